@@ -148,7 +148,7 @@ describe("a node whose ports are in use", () => {
       expect(result.exitCode).toBe(1);
       const [sentence, line] = result.errorOutput.trim().split("\n");
       expect(sentence).toMatch(
-        new RegExp(`^ferrite: ${setting} ${taken} is in use by process ${process.pid}\\b`),
+        new RegExp(`^ferrite: ${setting} ${taken} is in use by another program\\b`),
       );
       // The other nodes know the peer port, so no other one is offered.
       if (setting !== "peer-port") expect(line).toMatch(new RegExp(`--${setting} \\d+$`));

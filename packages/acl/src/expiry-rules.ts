@@ -2,8 +2,7 @@
  * Normalises the expiry rules `expire-at <unix seconds>` and `expire-in <seconds>`, given as two arguments or with "=". Only
  * `expire-at=<unix seconds>` is replicated, because a change is applied later than it is made. A value of 0 clears the expiry.
  */
-import { modifierError } from "./rule-errors.ts";
-import { NOT_A_NUMBER } from "./rule-reasons.ts";
+import { modifierError, NOT_A_NUMBER } from "./rule-errors.ts";
 
 export type ExpandedRules =
   | { readonly ok: true; readonly rules: readonly string[] }

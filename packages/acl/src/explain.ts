@@ -5,6 +5,7 @@ import { ruleToken } from "./command-rules.ts";
 import type { CompiledSelector } from "./compiled-selector.ts";
 import { CompiledUser } from "./compiled-user.ts";
 import type { SelectorDefinition } from "./selector-definition.ts";
+import { escapeBytes } from "./tokens.ts";
 
 /** The decision for one part of the request. */
 export interface AccessFinding {
@@ -166,8 +167,6 @@ function printable(request: AccessRequest, start: number, end: number): string {
   const SHOWN_BYTES_MAX = 128;
   const cut = end - start > SHOWN_BYTES_MAX;
   const bytes = Buffer.from(request.buffer.subarray(start, cut ? start + SHOWN_BYTES_MAX : end));
-  const escaped = bytes
-    .toString("latin1")
-    .replaceAll(/[^ -~]/g, (byte) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`);
+  const escaped = bytes.toString("latin1").replaceAll(/[^ -~]+/g, escapeBytes);
   return cut ? `${escaped}...` : escaped;
 }

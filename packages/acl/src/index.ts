@@ -28,6 +28,7 @@ export {
 } from "./password.ts";
 export type { HashOptions, StoredPassword } from "./password.ts";
 export { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "./glob.ts";
+export { escapeBytes } from "./tokens.ts";
 export { formatUserLine } from "./user-line.ts";
 export { createUserTable, DEFAULT_USER_RULES } from "./user-table.ts";
 export { DEFAULT_ACL_LIMITS } from "./limits.ts";

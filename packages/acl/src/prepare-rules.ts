@@ -7,8 +7,14 @@ import { AclError } from "./errors.ts";
 import { expandExpiry } from "./expiry-rules.ts";
 import { DEFAULT_ACL_LIMITS } from "./limits.ts";
 import { fastDigest, formatStoredPassword, parseStoredPassword } from "./password.ts";
-import { MALFORMED_HASH, NO_SUCH_PASSWORD, refuse, SYNTAX_ERROR } from "./rule-reasons.ts";
-import { modifierError, unmatchedParenthesis } from "./rule-errors.ts";
+import {
+  MALFORMED_HASH,
+  NO_SUCH_PASSWORD,
+  refuse,
+  SYNTAX_ERROR,
+  modifierError,
+  unmatchedParenthesis,
+} from "./rule-errors.ts";
 import { isSelectorRule, mergeSelectorArguments } from "./selector-arguments.ts";
 import { splitSelectorWords } from "./tokens.ts";
 

@@ -12,7 +12,7 @@ import {
   SYNTAX_ERROR,
   tooManyRules,
   UNKNOWN_COMMAND,
-} from "./rule-reasons.ts";
+} from "./rule-errors.ts";
 import { hasSpaceOrNul, quoteWord } from "./tokens.ts";
 import type { SelectorDescription } from "./api.ts";
 

@@ -43,11 +43,11 @@ function splitWords(text: string, quotesAnywhere: boolean): string[] | undefined
   let at = 0;
   let isInSelector = false;
   for (;;) {
-    while (at < text.length && isSpace(text[at])) at++;
+    while (at < text.length && hasSpaceOrNul(text[at])) at++;
     if (at >= text.length) return words;
     let word = "";
     const start = at;
-    while (at < text.length && !isSpace(text[at])) {
+    while (at < text.length && !hasSpaceOrNul(text[at])) {
       const isName = !quotesAnywhere && words.length === NAME_AT;
       const isQuote = text[at] === '"' || (text[at] === "'" && !isName);
       if (!isQuote || (!quotesAnywhere && (at > start || isInSelector))) {
@@ -58,7 +58,7 @@ function splitWords(text: string, quotesAnywhere: boolean): string[] | undefined
       if (quoted === undefined) return undefined;
       word += quoted.text;
       at = quoted.end;
-      if (at < text.length && !isSpace(text[at])) return undefined;
+      if (at < text.length && !hasSpaceOrNul(text[at])) return undefined;
     }
     words.push(word);
     // Quotes inside a selector are left for the selector's own parser. A name that starts with "(" is not a selector.
@@ -92,18 +92,15 @@ function readQuoted(text: string, start: number): Quoted | undefined {
 
 /** In double quotes; everything but printable ASCII is escaped. */
 export function quoteWord(word: string): string {
-  const escaped = word.replaceAll(/[^ !#-[\]-~]/g, (character) => {
-    if (character === '"' || character === "\\") return `\\${character}`;
-    return `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`;
-  });
-  return `"${escaped}"`;
+  return `"${word.replaceAll(/["\\]/g, "\\$&").replaceAll(/[^ -~]+/g, escapeBytes)}"`;
+}
+
+/** Writes every byte of a byte string as `\xHH`. */
+export function escapeBytes(bytes: string): string {
+  return Buffer.from(bytes, "latin1").toString("hex").replaceAll(/../g, "\\x$&");
 }
 
 /** Whether the text contains NUL or a character of C's isspace, which names and patterns must not. */
 export function hasSpaceOrNul(text: string): boolean {
   return /[\0\t-\r ]/.test(text);
-}
-
-function isSpace(character: string): boolean {
-  return /[\0\t-\r ]/.test(character);
 }

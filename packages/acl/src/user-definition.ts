@@ -13,7 +13,7 @@ import {
   refuse,
   SYNTAX_ERROR,
   tooManyRules,
-} from "./rule-reasons.ts";
+} from "./rule-errors.ts";
 import { SelectorDefinition } from "./selector-definition.ts";
 import { isSelectorRule } from "./selector-arguments.ts";
 import { splitSelectorWords } from "./tokens.ts";

@@ -1,6 +1,6 @@
 /** A user as one line: "user", the name and the rules, separated by single spaces. ACL LIST and the stored state use this form. */
 import { AclError } from "./errors.ts";
-import { refuse } from "./rule-reasons.ts";
+import { refuse } from "./rule-errors.ts";
 import { mergeSelectorArguments } from "./selector-arguments.ts";
 import { hasSpaceOrNul } from "./tokens.ts";
 import { UserDefinition, type DefinitionOptions } from "./user-definition.ts";

@@ -14,8 +14,8 @@ import { AclError } from "./errors.ts";
 import { expandExpiry } from "./expiry-rules.ts";
 import { DEFAULT_ACL_LIMITS, NO_LIMITS, type AclLimits } from "./limits.ts";
 import { fastDigest } from "./password.ts";
-import { EXPIRED_ALREADY } from "./rule-reasons.ts";
 import {
+  EXPIRED_ALREADY,
   DEFAULT_USER_REMOVED,
   INVALID_USER_NAME,
   modifierError,
@@ -23,8 +23,12 @@ import {
 } from "./rule-errors.ts";
 import { mergeSelectorArguments } from "./selector-arguments.ts";
 import { hasSpaceOrNul } from "./tokens.ts";
-import { DEFAULT_USER_NAME, UserDefinition } from "./user-definition.ts";
-import type { DefinitionOptions, PasswordForms } from "./user-definition.ts";
+import {
+  DEFAULT_USER_NAME,
+  UserDefinition,
+  type DefinitionOptions,
+  type PasswordForms,
+} from "./user-definition.ts";
 import { applyRules, parseUserLine, RefusedRule } from "./user-line.ts";
 import { parseUserTableRecord } from "./user-table-record.ts";
 

@@ -26,7 +26,7 @@ export {
 export type { SemanticCacheError } from "./search/semantic-cache/errors.ts";
 export { isCurrent } from "./security/encryption-at-rest/disk-files.ts";
 export { TrackedSnapshots } from "./security/encryption-at-rest/tracked-snapshots.ts";
-export { AuditOff } from "./security/audit/audit-off.ts";
+export { AuditOff } from "./security/audit/audit-service.ts";
 export type { EvictionPolicy } from "./engine/commands/setting-declarations.ts";
 export { commandCatalogue } from "./engine/commands/registry/catalogue.ts";
 export { UNSUPPORTED_COMMANDS } from "./engine/commands/registry/unsupported-commands.ts";

@@ -8,21 +8,24 @@ import {
   issueNodeCertificate,
   nodePaths,
   writePair,
+  type CertificatePair,
 } from "../../../packages/cli/src/certs/index.ts";
-import type { CertificatePair } from "../../../packages/cli/src/certs/index.ts";
 import type {
   LiveCredentials,
   ReloadOutcome,
 } from "../../../packages/node/src/platform/tls/live-credentials.ts";
-import { peerNameProblem } from "../../../packages/node/src/platform/tls/peer-name.ts";
-import type { CertificatePorts } from "../../../packages/node/src/platform/tls/ports.ts";
-import { SETTING_NAMES } from "../../../packages/node/src/platform/tls/source.ts";
-import { systemCertificatePorts } from "../../../packages/node/src/platform/tls/system-files.ts";
+import { peerNameProblem } from "../../../packages/node/src/platform/tls/member-identity.ts";
+import {
+  systemCertificatePorts,
+  type CertificatePorts,
+} from "../../../packages/node/src/platform/tls/ports.ts";
+import { SETTING_NAMES, type TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
 import { openCredentials } from "../../../packages/node/src/platform/tls/watched-credentials.ts";
-import type { TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
 import type { PeerRefusal } from "../../../packages/node/src/cluster/transport/connection-refusal.ts";
-import { DEFAULT_PEER_LIMITS } from "../../../packages/node/src/cluster/transport/limits.ts";
-import type { PeerLimits } from "../../../packages/node/src/cluster/transport/limits.ts";
+import {
+  DEFAULT_PEER_LIMITS,
+  type PeerLimits,
+} from "../../../packages/node/src/cluster/transport/limits.ts";
 import type { Genesis, NodeIdentity } from "../../../packages/node/src/engine/membership/member.ts";
 import { PeerNetwork } from "../../../packages/node/src/cluster/transport/network.ts";
 import type { PeerNetworkOptions } from "../../../packages/node/src/cluster/transport/options.ts";

@@ -4,7 +4,7 @@ import { isSecret } from "../start/other-ports.ts";
 import { shortPath } from "../terminal/short-path.ts";
 import { typedCommand } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
-import { freeBasePort, takenPorts, type TakenPort } from "./free-ports.ts";
+import { freeBasePort, takenPorts } from "./free-ports.ts";
 import {
   DATA_DIRECTORY_DEFAULT,
   NODES_DEFAULT,
@@ -52,16 +52,9 @@ async function requireIdleFolder(options: DevOptions, world: World): Promise<voi
   throw new CliError("dataDirectory", lines.join("\n"));
 }
 
-/** Groups the ports by the process that holds them. */
-function takenText(taken: readonly TakenPort[]): string {
-  const holders = [...new Set(taken.map(({ holder }) => holder))];
-  return holders
-    .map((holder) => {
-      const ports = taken.filter((each) => each.holder === holder).map(({ port }) => port);
-      const [subject, verb] = ports.length === 1 ? ["port", "is"] : ["ports", "are"];
-      return `${subject} ${ports.join(", ")} ${verb} in use by ${holder}`;
-    })
-    .join("\n");
+function takenText(ports: readonly string[]): string {
+  const [subject, verb] = ports.length === 1 ? ["port", "is"] : ["ports", "are"];
+  return `${subject} ${ports.join(", ")} ${verb} in use by another program`;
 }
 
 /** Reconstructs the command-line arguments from the options. */

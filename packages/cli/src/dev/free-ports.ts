@@ -1,5 +1,5 @@
 /** Checks that all ports of a cluster are free before any node starts, so that a cluster never comes up partially. */
-import { describeHolder, listenProblem, portHolder } from "@ferrite/node/machine";
+import { listenProblem } from "@ferrite/node/machine";
 import { CliError } from "../errors.ts";
 import { planCluster, type DevOptions, type PlannedNode } from "./plan.ts";
 
@@ -15,24 +15,16 @@ interface PlannedPort {
   readonly addresses: readonly string[];
 }
 
-/** A port that is in use, and the process that uses it. */
-export interface TakenPort {
-  /** Like `6479 (clients of node2)`. */
-  readonly port: string;
-  readonly holder: string;
-}
-
-/** Returns an empty list if the cluster can start. @throws CliError badArgument for privileged ports */
-export async function takenPorts(nodes: readonly PlannedNode[]): Promise<readonly TakenPort[]> {
-  const taken: TakenPort[] = [];
+/** Lists the ports that are in use, like `6479 (clients of node2)`. @throws CliError badArgument for privileged ports */
+export async function takenPorts(nodes: readonly PlannedNode[]): Promise<readonly string[]> {
+  const taken: string[] = [];
   for (const planned of nodes.flatMap((node) => plannedPorts(node, nodes.length > 1))) {
     const { port, purpose, addresses: hosts } = planned;
     // All hosts are optional, because a machine without IPv6 has no ::1.
     const problem = await listenProblem({ port, hosts, optionalHosts: hosts, ipv6Only: true });
     if (problem === null) continue;
     if (problem.code === "EACCES") throw privileged(port);
-    const holder = describeHolder(portHolder(problem.host, port));
-    taken.push({ port: `${port} (${purpose})`, holder });
+    taken.push(`${port} (${purpose})`);
   }
   return taken;
 }

@@ -208,16 +208,15 @@ async function occupyPort(host: string): Promise<number> {
 }
 
 describe("ports", () => {
-  it("in use are reported with their purpose, their node and the process that holds them", async () => {
+  it("in use are reported with their purpose and their node", async () => {
     const port = await occupyPort("127.0.0.1");
     const [node] = planCluster(options({ nodes: 1, basePort: 20_000 }));
     const taken = await takenPorts([{ ...node, port, tlsPort: port, httpPort: port }]);
-    expect(taken.map((each) => each.port)).toEqual([
+    expect(taken).toEqual([
       `${port} (clients of node1)`,
       `${port} (HTTP of node1)`,
       `${port} (TLS of node1)`,
     ]);
-    for (const { holder } of taken) expect(holder).toContain(`process ${process.pid}`);
   });
 
   it("for clients also count as in use if they are bound on IPv6", async () => {
@@ -234,7 +233,7 @@ describe("ports", () => {
     const plan = { ...node, port: 0, tlsPort: 0, httpPort: 0, peerPort: port };
     expect(await takenPorts([plan])).toEqual([]);
     const [taken] = await takenPorts([plan, plan]);
-    expect(taken.port).toBe(`${port} (peers of node1)`);
+    expect(taken).toBe(`${port} (peers of node1)`);
   });
 
   it("freeBasePort finds a base port for the whole cluster, or returns null", async () => {

@@ -115,7 +115,7 @@ describe("ferrite dev", () => {
     await new Promise<void>((resolve) => holder.listen(basePort + 100, "127.0.0.1", resolve));
     const dev = await startDev({}, ["--base-port", String(basePort)]);
     expect(await dev.exited).toBe(1);
-    const taken = `port ${basePort + 100} (clients of node2) is in use by process ${process.pid} (`;
+    const taken = `port ${basePort + 100} (clients of node2) is in use by another program`;
     expect(dev.output()).toContain(`ferrite: ${taken}`);
     const line = new RegExp(`dev --base-port ${basePort + 1000} --data-dir ${dev.dataDirectory}\n`);
     expect(dev.output()).toMatch(line);

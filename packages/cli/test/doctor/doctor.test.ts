@@ -152,7 +152,7 @@ it("--config names the process that holds a port, and finds a peer with another 
   expect(errorsIn(result)).toEqual(["ports", "peers"]);
   const { results } = reportOf(result);
   expect(results.find(({ check }) => check === "ports")).toMatchObject({
-    symptom: expect.stringContaining(`port ${taken} is in use by process ${process.pid}`),
+    symptom: expect.stringContaining(`port ${taken} is in use by another program`),
     command: expect.stringContaining("--port "),
   });
   const peerResults = results.filter(({ check }) => check === "peers");

@@ -1,3 +1,6 @@
+/** Suggests a name for one that was mistyped. */
+import { distance as editDistance } from "fastest-levenshtein";
+
 /** The largest edit distance that counts as a typo. */
 const DISTANCE_MAX = 3;
 
@@ -27,21 +30,4 @@ export function closestName(word: string, candidates: Iterable<string>): string 
 export function didYouMean(word: string, candidates: Iterable<string>): string {
   const name = closestName(word, candidates);
   return name === null ? "" : ` (did you mean "${name}"?)`;
-}
-
-/** Levenshtein distance with one row of memory. */
-function editDistance(left: string, right: string): number {
-  const row: number[] = [];
-  for (let j = 0; j <= right.length; j++) row.push(j);
-  for (let i = 1; i <= left.length; i++) {
-    let diagonal = row[0] ?? 0;
-    row[0] = i;
-    for (let j = 1; j <= right.length; j++) {
-      const above = row[j] ?? 0;
-      const substitution = diagonal + (left[i - 1] === right[j - 1] ? 0 : 1);
-      row[j] = Math.min(substitution, above + 1, (row[j - 1] ?? 0) + 1);
-      diagonal = above;
-    }
-  }
-  return row[right.length] ?? 0;
 }

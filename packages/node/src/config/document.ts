@@ -1,6 +1,6 @@
 /** Generates docs/reference/configuration.md from the table of settings. */
 import { FIXED_SETTINGS, shownFixed } from "./redis/fixed-settings.ts";
-import { IGNORED_DIRECTIVES } from "./redis/ignored-directives.ts";
+import { IGNORED_DIRECTIVES } from "./redis/redis-only-directives.ts";
 import {
   listedNames,
   SETTING_FIELDS,
@@ -60,7 +60,7 @@ requirepass "with spaces and a #"     # "\\xc3\\xa4" is an ä, as in Redis
 tls-auth-clients-user-map "Ada King=ada" build-*=ci
 \`\`\`
 
-- The file must be UTF-8 or UTF-16 text, with any style of line ending.
+- The file must be UTF-8, or UTF-16 with a byte order mark, and may have any style of line ending.
 - \`client-output-buffer-limit\` lines are cumulative, one for each client class.
 - \`include\` takes a path or a glob pattern. It is resolved against the current value of \`dir\`, the working directory and
   the directory of the including file. A pattern may match nothing, but a path must exist. Includes nest up to 16 levels.
@@ -139,7 +139,7 @@ function settingEntry(field: SettingField): string {
     (word) => word[0].toUpperCase() + word.slice(1),
   );
   const facts = [
-    `${label}${kind.range === "" ? "" : `, ${kind.range}`}.`,
+    `${label}${kind.range === undefined ? "" : `, ${kind.range}`}.`,
     `Default: ${byDefault}.`,
     ...olderNames.map((older) => `Also named \`${older}\`.`),
     ...environmentAliases.map((variable) => `Also read from \`${variable}\`.`),
@@ -160,12 +160,9 @@ function fixedTable(): string {
 }
 
 function insteadTable(): string {
-  const byInstead = new Map<string, string[]>();
-  for (const [name, instead] of IGNORED_DIRECTIVES) {
-    if (instead !== null) byInstead.set(instead, [...(byInstead.get(instead) ?? []), name]);
-  }
-  const rows = [...byInstead].map(
-    ([instead, names]) => `| ${names.map((name) => `\`${name}\``).join(", ")} | \`${instead}\` |`,
+  const replaced = [...IGNORED_DIRECTIVES].filter(([, instead]) => instead !== null);
+  const rows = [...Map.groupBy(replaced, ([, instead]) => instead)].map(
+    ([instead, names]) => `| ${names.map(([name]) => `\`${name}\``).join(", ")} | \`${instead}\` |`,
   );
   return ["| Redis | Ferrite |", "|---|---|", ...rows].join("\n");
 }

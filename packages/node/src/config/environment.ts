@@ -11,8 +11,9 @@ import {
   SETTING_FIELDS,
   SETTINGS,
   type Setting,
+  type SettingField,
 } from "./schema.ts";
-import type { SettingField } from "./schema.ts";
+import { REDIS_DIRECTIVES } from "./redis/redis-only-directives.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -34,7 +35,7 @@ export function readEnvironment(environment: Environment, given: Given): void {
     const variables = [...(setting.environmentAliases ?? []).toReversed(), ...own.toReversed()];
     for (const variable of variables) takeVariable(environment, { variable, field }, given);
   }
-  for (const name of given.redis.names()) {
+  for (const name of REDIS_DIRECTIVES) {
     const variable = environmentName(name);
     if (known.has(variable)) continue;
     known.add(variable);

@@ -5,7 +5,7 @@
 import type { ConfigProblem } from "./config-error.ts";
 import { didYouMean } from "./did-you-mean.ts";
 import type { RenamedCommand, UserLine } from "./node-config.ts";
-import { RedisOnlyDirectives } from "./redis/redis-only-directives.ts";
+import { REDIS_DIRECTIVES, RedisOnlyDirectives } from "./redis/redis-only-directives.ts";
 import { SETTINGS, settingNames, type Setting, type SettingField } from "./schema.ts";
 
 export type Origin = "default" | "file" | "environment" | "flag";
@@ -47,18 +47,18 @@ export class Given {
 
   take(field: SettingField, value: GivenValue): void {
     const setting = SETTINGS[field] as Setting<unknown>;
+    const { name } = setting;
     const before = this.#values.get(field);
     if (before !== undefined && erasesSecuritySetting(setting, before, value)) {
-      const text =
-        `${setting.name}: is empty and would erase the value from ${before.source}; remove one ` +
-        "of them";
-      this.problems.push({ setting: setting.name, source: value.source, text });
-      return;
+      const text = `is empty and would erase the value from ${before.source}; remove one of them`;
+      return this.refuse(value.source, `${name}: ${text}`, name);
     }
     if (setting.secret === true && UNREPLACED.test(value.text)) {
-      const text = `${setting.name}: is a variable reference that was not expanded`;
-      this.problems.push({ setting: setting.name, source: value.source, text });
-      return;
+      return this.refuse(
+        value.source,
+        `${name}: is a variable reference that was not expanded`,
+        name,
+      );
     }
     const addsUp = setting.kind.addsUp === true && before !== undefined;
     this.#values.set(field, addsUp ? { ...value, text: `${before.text} ${value.text}` } : value);
@@ -82,7 +82,7 @@ export class Given {
       this.refuse(source, `${noun} "${known}" is followed by ${nameOfSign(rest)}, not by a space`);
       return;
     }
-    const names = [...settingNames(), ...this.redis.names()];
+    const names = [...settingNames(), ...REDIS_DIRECTIVES];
     this.refuse(source, `unknown ${noun} "${name}"${didYouMean(name.toLowerCase(), names)}`);
   }
 }

@@ -9,7 +9,6 @@ import {
   readFileBytes,
   replaceFile,
   TextFileError,
-  type FileRights,
 } from "../platform/files/index.ts";
 import { ConfigError } from "./config-error.ts";
 import type { HostFacts, NodeConfig } from "./node-config.ts";
@@ -22,9 +21,8 @@ import {
   type SettingField,
 } from "./schema.ts";
 import { settingValue } from "./show.ts";
-import { ConfigText } from "./file/config-text.ts";
+import { ConfigText, type ConfigFile } from "./file/conf-file.ts";
 import { CONFIG_FILE_BYTES_MAX, readConfigFile } from "./file/read-config-file.ts";
-import type { ConfigFile } from "./file/conf-file.ts";
 import { quoteWord } from "./words.ts";
 
 /** Resolves with an error in the wording of Redis, or with null. */
@@ -39,7 +37,7 @@ export async function rewriteConfigFile(
     const text = rewritten({ ...file, content: textAsItIs(bytes, path) }, config, host);
     // Replace the target of a symbolic link, not the link.
     const target = await realpath(path);
-    await replaceFile(target, Buffer.from(text, "utf8"), await rightsOf(target));
+    await replaceFile(target, Buffer.from(text, "utf8"), await stat(target));
     return null;
   } catch (error) {
     return `ERR Rewriting config file: ${reasonOf(error)}`;
@@ -62,9 +60,12 @@ export function rewritten(file: ConfigFile, config: NodeConfig, host: HostFacts)
   for (const field of SETTING_FIELDS) {
     const setting = SETTINGS[field] as Setting<unknown>;
     if (setting.secret === true || isSame(field, said, config)) continue;
-    const { name, kind } = setting;
+    const {
+      name,
+      kind: { manyWords = false },
+    } = setting;
     const values = fileValues(field, config);
-    text.replace({ names: [name, ...acceptedNames(field)], manyWords: kind.manyWords, values });
+    text.replace({ names: [name, ...acceptedNames(field)], manyWords, values });
     said = read();
     if (isSame(field, said, config)) continue;
     // A later include overrides the replaced line.
@@ -93,11 +94,6 @@ function textAsItIs(bytes: Buffer, path: string): string {
   const raw = bytes.toString("utf8");
   const isTheSame = raw.replace(/^\ufeff/, "").replaceAll("\r\n", "\n") === text;
   return isTheSame ? raw : text;
-}
-
-async function rightsOf(path: string): Promise<FileRights> {
-  const { mode, uid, gid } = await stat(path);
-  return { mode, uid, gid };
 }
 
 function reasonOf(error: unknown): string {

@@ -146,31 +146,17 @@ export class Settings implements SettingsView {
     const next = this.#after(pairs);
     if (typeof next === "string") return null;
     const changed = this.#changedIn(next);
-    const checks = this.#checks.filter(({ fields }) =>
-      [...changed].some((field) => fields.has(field)),
-    );
+    const checks = this.#checks.filter(({ fields }) => !fields.isDisjointFrom(changed));
     if (checks.length === 0) return null;
-    return this.#ask(
-      checks.map(({ check }) => check),
-      next,
-      changed,
-      pairs,
-    );
-  }
-
-  async #ask(
-    checks: readonly SettingsCheck[],
-    next: NodeConfig,
-    changed: ReadonlySet<keyof NodeConfig>,
-    pairs: readonly (readonly [string, string])[],
-  ): Promise<string | null> {
-    for (const check of checks) {
-      const problem = await check(next, changed);
-      if (problem === null) continue;
-      const culprit = pairs.find(([name]) => changed.has(fieldOfName(name) as keyof NodeConfig));
-      return failed(culprit?.[0] ?? "", problem);
-    }
-    return null;
+    const culprit = pairs.find(([name]) => changed.has(fieldOfName(name) as keyof NodeConfig));
+    const firstProblem = async (): Promise<string | null> => {
+      for (const { check } of checks) {
+        const problem = await check(next, changed);
+        if (problem !== null) return failed(culprit?.[0] ?? "", problem);
+      }
+      return null;
+    };
+    return firstProblem();
   }
 
   get file(): string {

@@ -3,6 +3,8 @@
  * escapes, and single quotes only \'. An escape such as \xc3 is one byte, so several may form one character.
  */
 import { isUtf8 } from "node:buffer";
+import { escapeBytes } from "@ferrite/acl";
+import { isBlank, readWord } from "../engine/resp/inline.ts";
 
 export interface Word {
   readonly text: string;
@@ -18,18 +20,28 @@ export type ReadWords =
 
 export function readWords(line: string): ReadWords {
   const words: Word[] = [];
-  let at = 0;
-  while (at < line.length) {
-    if (isBlank(line[at])) {
+  const bytes = Buffer.from(line);
+  const unescaped = Buffer.alloc(bytes.length);
+  // `at` counts bytes, and `start` the characters of the line.
+  for (let at = 0, start = 0; at < bytes.length;) {
+    if (isBlank(bytes[at])) {
       at++;
+      start++;
       continue;
     }
-    const reader = new WordReader(line, at);
-    const problem = reader.read();
-    if (problem !== null) return { ok: false, problem };
-    const { text, end, isQuoted } = reader;
-    words.push({ text, start: at, end, isQuoted });
-    at = end;
+    const cursor = { at, length: 0 };
+    if (!readWord(bytes, bytes.length, unescaped, cursor))
+      return { ok: false, problem: "unbalanced quotes" };
+    const word = unescaped.subarray(0, cursor.length);
+    if (!isUtf8(word))
+      return {
+        ok: false,
+        problem: "the escapes are not valid UTF-8 (for example, \\xc3\\xa4 is an ä)",
+      };
+    const written = bytes.toString("utf8", at, cursor.at);
+    const end = start + written.length;
+    words.push({ text: word.toString(), start, end, isQuoted: /["']/.test(written) });
+    [at, start] = [cursor.at, end];
   }
   return { ok: true, words };
 }
@@ -44,117 +56,7 @@ export function quoteWord(word: string): string {
   if (isPlain) return word;
   const escaped = word.replaceAll(/["\\]|\p{Cc}/gu, (character) => {
     if (character === '"' || character === "\\") return `\\${character}`;
-    const bytes = Buffer.from(character, "utf8");
-    return [...bytes].map((byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
+    return escapeBytes(Buffer.from(character).toString("latin1"));
   });
   return `"${escaped}"`;
-}
-
-const UNBALANCED = "unbalanced quotes";
-const HIGH_BYTE = 0x80;
-const ESCAPES: Readonly<Record<string, string>> = {
-  n: "\n",
-  r: "\r",
-  t: "\t",
-  b: "\b",
-  a: "\u0007",
-};
-
-/** Reads one word. Escaped bytes are collected separately until the whole word can be validated as UTF-8. */
-class WordReader {
-  readonly #line: string;
-  text = "";
-  end: number;
-  isQuoted = false;
-  #bytes: Buffer[] = [];
-
-  constructor(line: string, start: number) {
-    this.#line = line;
-    this.end = start;
-  }
-
-  /** Returns the syntax error, or null. */
-  read(): string | null {
-    const line = this.#line;
-    this.#readPlain();
-    if (this.end < line.length && !isBlank(line[this.end])) {
-      const character = line[this.end];
-      this.end++;
-      this.isQuoted = true;
-      const isClosed = character === '"' ? this.#readDoubleQuoted() : this.#readSingleQuoted();
-      const isEnd = this.end >= line.length || isBlank(line[this.end]);
-      if (!isClosed || !isEnd) return UNBALANCED;
-    }
-    return this.#joinBytes();
-  }
-
-  /** Reads up to a quote, whitespace or the end of the line. */
-  #readPlain(): void {
-    const line = this.#line;
-    const start = this.end;
-    while (this.end < line.length && !isBlank(line[this.end])) {
-      if (line[this.end] === '"' || line[this.end] === "'") break;
-      this.end++;
-    }
-    this.text = line.slice(start, this.end);
-  }
-
-  #readDoubleQuoted(): boolean {
-    const line = this.#line;
-    while (this.end < line.length) {
-      const character = line[this.end] ?? "";
-      this.end++;
-      if (character === '"') return true;
-      if (character === "\\" && this.end < line.length) this.#readEscape();
-      else this.text += character;
-    }
-    return false;
-  }
-
-  #readEscape(): void {
-    const escaped = this.#line[this.end] ?? "";
-    const hex = /^x([0-9a-fA-F]{2})/.exec(this.#line.slice(this.end, this.end + 3));
-    if (hex === null) {
-      this.text += ESCAPES[escaped] ?? escaped;
-      this.end++;
-      return;
-    }
-    this.end += 3;
-    const byte = Number.parseInt(hex[1] ?? "", 16);
-    if (byte < HIGH_BYTE) this.text += String.fromCharCode(byte);
-    else {
-      this.#bytes.push(Buffer.from(this.text, "utf8"), Buffer.of(byte));
-      this.text = "";
-    }
-  }
-
-  #readSingleQuoted(): boolean {
-    const line = this.#line;
-    while (this.end < line.length) {
-      const character = line[this.end] ?? "";
-      const isEscapedQuote = character === "\\" && line[this.end + 1] === "'";
-      this.end += isEscapedQuote ? 2 : 1;
-      if (character === "'") return true;
-      this.text += isEscapedQuote ? "'" : character;
-    }
-    return false;
-  }
-
-  #joinBytes(): string | null {
-    if (this.#bytes.length === 0) return null;
-    const bytes = Buffer.concat([...this.#bytes, Buffer.from(this.text, "utf8")]);
-    if (!isUtf8(bytes)) return "the escapes are not valid UTF-8 (for example, \\xc3\\xa4 is an ä)";
-    this.text = bytes.toString("utf8");
-    return null;
-  }
-}
-
-function isBlank(character: string | undefined): boolean {
-  return (
-    character === " " ||
-    character === "\t" ||
-    character === "\r" ||
-    character === "\v" ||
-    character === "\f"
-  );
 }

@@ -6,7 +6,6 @@ import { discoveryAddresses } from "../../config/founders.ts";
 import { clientTlsFiles, peerTlsFiles } from "../../config/tls-files.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { listenProblem, nextFreePort, type WantedPort } from "../../platform/os/listen-trial.ts";
-import { describeHolder, portHolder } from "../../platform/os/port-holder.ts";
 import { socketPathState } from "../../platform/os/socket-file.ts";
 import { peerListenAddress } from "../../cluster/transport/listen-address.ts";
 import { ListenError, type ListenObstacle } from "./errors.ts";
@@ -44,13 +43,13 @@ export async function checkListening(config: NodeConfig): Promise<void> {
 }
 
 function describe(
-  { code, host, port, message }: { code: string; host: string; port: number; message: string },
+  { code, host, message }: { code: string; host: string; message: string },
   what: string,
   bindSetting: string,
 ): string {
   switch (code) {
     case "EADDRINUSE":
-      return `${what} is in use by ${describeHolder(portHolder(host, port))}`;
+      return `${what} is in use by another program`;
     case "EACCES":
       return `${what}: this user may not listen there`;
     case "EADDRNOTAVAIL":

@@ -13,7 +13,7 @@ import { beginRenewal, finishRenewal } from "../../cluster/disk-repair/renewal.t
 import type { NodeHandle, StartNodeOptions } from "./node-handle.ts";
 import { checkSyslogFiles } from "../../security/audit/create-audit-trail.ts";
 import { nodeStopped } from "../../security/audit/events.ts";
-import { systemCertificatePorts } from "../../platform/tls/system-files.ts";
+import { systemCertificatePorts } from "../../platform/tls/ports.ts";
 import { checkLiveness, LOG_WORKER_REPLY_MS_MAX } from "../../server/http/liveness.ts";
 import { collectWhenIdle } from "../../platform/os/idle-gc.ts";
 import { openFilesMax } from "../../platform/os/open-files.ts";

@@ -2,7 +2,7 @@
  * The main thread's interface to gossip. The protocol runs in a worker (gossip-worker.ts), so that neither a flood nor
  * signature checks block the event loop that serves clients.
  */
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
 import type { NodeId, Role } from "@ferrite/raft";
 import type {
   GossipRow,
@@ -24,6 +24,7 @@ import type {
   GossipThreadData,
   ToGossipThread,
 } from "./thread-messages.ts";
+import { startWorker } from "../../platform/os/worker-thread.ts";
 
 /** Gossip starts after this long even if the node does not serve yet, because it is most useful without a leader. */
 const BEGIN_MS_MAX = 3000;
@@ -252,12 +253,7 @@ export class GossipService implements GossipView {
 }
 
 function startGossipWorker(data: GossipThreadData): Worker {
-  // The worker has the same extension as this file: .ts in the source tree and .js in a build.
-  const file = import.meta.url.endsWith(".ts") ? "./gossip-worker.ts" : "./gossip-worker.js";
-  return new Worker(new URL(file, import.meta.url), {
-    execArgv: [],
-    // The environment may contain secrets, and the worker does not need it.
-    env: {},
+  return startWorker(import.meta.url, "./gossip-worker", {
     name: "ferrite-gossip",
     workerData: data,
     resourceLimits: {

@@ -81,7 +81,7 @@ class DirectiveReader {
 
   #readSetting(field: SettingField, written: readonly Word[]): void {
     const { name, secret, kind } = SETTINGS[field] as Setting<unknown>;
-    const { manyWords } = kind;
+    const { manyWords = false } = kind;
     const words = withoutComment(written, { manyWords, isSecret: secret === true });
     if (words === null) {
       const fix = "move the comment to its own line, or put the secret in quotes";

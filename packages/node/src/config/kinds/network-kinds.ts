@@ -8,7 +8,6 @@ import { accept, integer, refuse, type ValueKind } from "./value-kinds.ts";
 export const nodeName: ValueKind<string | null> = {
   label: "name",
   range: "letters, digits, `.`, `_`, `-`; at most 253",
-  manyWords: false,
   parse(value) {
     if (value === "") return accept(null);
     return isNodeName(value)
@@ -22,7 +21,6 @@ export const nodeName: ValueKind<string | null> = {
 export const locationName: ValueKind<string> = {
   label: "text",
   range: `at most ${LOCATION_LENGTH_MAX} characters`,
-  manyWords: false,
   parse: (value) =>
     isLocationName(value)
       ? accept(value)
@@ -39,8 +37,6 @@ export function isNodeName(value: string): boolean {
 /** `host:port`. Null when empty. */
 export const hostPort: ValueKind<string | null> = {
   label: "host:port",
-  range: "",
-  manyWords: false,
   parse(value) {
     if (value === "") return accept(null);
     return parseHostPort(value) === null
@@ -55,8 +51,6 @@ export function webUrl(protocols: readonly string[]): ValueKind<string | null> {
   const forms = protocols.map((protocol) => `${protocol}//host`).join(" or ");
   return {
     label: protocols.map((protocol) => `\`${protocol}//...\``).join(" or "),
-    range: "",
-    manyWords: false,
     parse(value) {
       if (value === "") return accept(null);
       const url = URL.parse(value);
@@ -86,7 +80,6 @@ export function listenPort(zero: "none" | "free", shown: "0" | "no"): ValueKind<
       zero === "none"
         ? `1 to ${PORT_MAX}, 0 for none, \`auto\` for a free one`
         : `1 to ${PORT_MAX}, 0 or \`auto\` for a free one, \`no\` for none`,
-    manyWords: false,
     parse(value) {
       const word = value.toLowerCase();
       if (word === "no") return accept(null);
@@ -114,8 +107,6 @@ export const derivedPort: ValueKind<number | null | "derived"> = {
 /** One interface to listen on. */
 export const listenAddress: ValueKind<string> = {
   label: "address",
-  range: "",
-  manyWords: false,
   parse(value) {
     const problem = addressProblem(value);
     return problem === null ? accept(value === "*" ? "0.0.0.0" : value) : refuse(problem);

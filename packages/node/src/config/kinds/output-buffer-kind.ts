@@ -30,16 +30,9 @@ const CLASSES: ReadonlyMap<string, ClientClass> = new Map([
   ["pubsub", "pubsub"],
 ]);
 const CLASS_NAMES: readonly ClientClass[] = ["normal", "replica", "pubsub"];
-/** The class names that CONFIG GET shows in Redis. */
-const SHOWN: readonly (readonly [string, ClientClass])[] = [
-  ["normal", "normal"],
-  ["slave", "replica"],
-  ["pubsub", "pubsub"],
-];
 
 export const outputBufferLimits: ValueKind<OutputBufferLimits> = {
   label: "`normal <bytes> <soft bytes> <seconds>`",
-  range: "",
   manyWords: true,
   addsUp: true,
   parse(value) {
@@ -60,7 +53,11 @@ export const outputBufferLimits: ValueKind<OutputBufferLimits> = {
     }
     return accept(limits);
   },
-  print: (value) => SHOWN.map(([name, each]) => printLimit(name, value[each])).join(" "),
+  // In Redis, CONFIG GET shows the replica class under its old name.
+  print: (value) =>
+    CLASS_NAMES.map((name) => printLimit(name === "replica" ? "slave" : name, value[name])).join(
+      " ",
+    ),
   fileLines: (value) =>
     CLASS_NAMES.flatMap((name) => {
       const limit = value[name];

@@ -2,23 +2,19 @@
 import { createSecureContext } from "node:tls";
 import { joinWords, readWords } from "../words.ts";
 import { accept, refuse, type ValueKind } from "./value-kinds.ts";
+import { splitList } from "./network-kinds.ts";
 
 /** Older versions are insecure and not supported. */
 export type TlsProtocol = "TLSv1.2" | "TLSv1.3";
 
 const PROTOCOLS: readonly TlsProtocol[] = ["TLSv1.2", "TLSv1.3"];
 
-function words(value: string): string[] {
-  return value.split(/[\s,]+/).filter((word) => word !== "");
-}
-
 /** Versions in the syntax of Redis: `"TLSv1.2 TLSv1.3"`. */
 export const tlsProtocols: ValueKind<readonly TlsProtocol[]> = {
   label: "`TLSv1.2`, `TLSv1.3` or both",
-  range: "",
   manyWords: true,
   parse(value) {
-    const asked = words(value).map((word) => word.toLowerCase());
+    const asked = splitList(value).map((word) => word.toLowerCase());
     const unknown = asked.find((word) => !PROTOCOLS.some((each) => each.toLowerCase() === word));
     if (unknown !== undefined) {
       return refuse(`"${unknown}" is not supported, only ${PROTOCOLS.join(" and ")}`);
@@ -41,7 +37,6 @@ const LOW_SECURITY_LEVEL = /@SECLEVEL=[01]\b/i;
 /** TLS 1.2 ciphers in OpenSSL syntax: `ECDHE+AESGCM:!AES256`. Empty selects the defaults. */
 export const cipherList: ValueKind<string> = {
   label: "OpenSSL cipher list",
-  range: "",
   manyWords: true,
   parse(value) {
     if (value.trim() === "") return accept("");
@@ -77,7 +72,6 @@ const CIPHERSUITES: readonly string[] = [
 /** Names of TLS 1.3 cipher suites. Empty selects the defaults. */
 export const ciphersuiteList: ValueKind<string> = {
   label: "names of cipher suites",
-  range: "",
   manyWords: true,
   parse(value) {
     const given = value.split(/[:,\s]+/).filter((word) => word !== "");
@@ -152,7 +146,7 @@ export const dayList: ValueKind<readonly number[]> = {
   range: `at most ${WARNINGS_MAX}, each 1 to ${WARNING_DAYS_MAX}; empty for none`,
   manyWords: true,
   parse(value) {
-    const given = words(value);
+    const given = splitList(value);
     const days = given.map(Number);
     const legal = days.every((day) => Number.isInteger(day) && day >= 1 && day <= WARNING_DAYS_MAX);
     if (!legal || given.length > WARNINGS_MAX) {
@@ -173,7 +167,7 @@ export const sanPatterns: ValueKind<readonly string[]> = {
   range: `at most ${PATTERNS_MAX}`,
   manyWords: true,
   parse(value) {
-    const patterns = words(value);
+    const patterns = splitList(value);
     if (patterns.length > PATTERNS_MAX) return refuse(`at most ${PATTERNS_MAX} patterns`);
     // A pattern of only wildcards would admit every certificate from the CA.
     const open = patterns.find(

@@ -19,10 +19,10 @@ export type Parsed<T> =
 export interface ValueKind<T> {
   /** The type as the documentation shows it: "bytes (64mb)". */
   readonly label: string;
-  /** The valid values in words, or empty if any text is valid. */
-  readonly range: string;
+  /** The valid values in words, if the label does not describe them. */
+  readonly range?: string;
   /** In a file, the directive takes several words, which are joined with spaces. */
-  readonly manyWords: boolean;
+  readonly manyWords?: true;
   /** Words that contain spaces stay quoted in the joined text. */
   readonly quotesWords?: true;
   /** Further lines and sources are appended to the earlier value instead of replacing it. */
@@ -58,7 +58,6 @@ export function integer(range: Range): ValueKind<number> {
   return {
     label: "number",
     range: `${range.min} to ${range.max}`,
-    manyWords: false,
     parse(text) {
       if (!/^-?\d{1,19}$/.test(text)) {
         return refuse("argument couldn't be parsed into an integer");
@@ -81,7 +80,6 @@ function countFrom(min: bigint): ValueKind<number> {
   return {
     label: "number",
     range: `${min} to ${LONG_MAX}`,
-    manyWords: false,
     parse(text) {
       if (!/^-?\d{1,19}$/.test(text)) return refuse("argument couldn't be parsed into an integer");
       const value = BigInt(text);
@@ -117,7 +115,6 @@ export function bytes(range: Range): ValueKind<number> {
   return {
     label: "bytes (`64mb`)",
     range: `${formatBytes(range.min)} to ${formatBytes(range.max)}`,
-    manyWords: false,
     parse(text) {
       const value = parseBytes(text);
       return value === null ? refuse("argument must be a memory value") : inRange(value, range);
@@ -141,8 +138,6 @@ export function formatBytes(value: number): string {
 
 export const yesNo: ValueKind<boolean> = {
   label: "`yes` or `no`",
-  range: "",
-  manyWords: false,
   parse(text) {
     const word = text.toLowerCase();
     if (word === "yes") return accept(true);
@@ -168,8 +163,6 @@ export function choice<T extends string>(
 ): ValueKind<T> {
   return {
     label: words.map((word) => `\`${word}\``).join(", "),
-    range: "",
-    manyWords: false,
     parse(text) {
       const asked = text.toLowerCase();
       const alias = Object.hasOwn(aliases, asked) ? aliases[asked] : undefined;
@@ -185,8 +178,6 @@ export function choice<T extends string>(
 /** Clients expect three numbers, so missing ones are 0. */
 export const versionNumber: ValueKind<string> = {
   label: "version (7.4.2)",
-  range: "",
-  manyWords: false,
   parse(text) {
     const [, major, minor = "0", patch = "0"] =
       /^(\d{1,3})(?:\.(\d{1,3}))?(?:\.(\d{1,3}))?$/.exec(text) ?? [];
@@ -204,7 +195,6 @@ const PERMISSIONS_DEFAULT = 0o700;
 export const permissions: ValueKind<number> = {
   label: "octal number",
   range: "0 to 777",
-  manyWords: false,
   parse(text) {
     if (!/^[0-7]{1,6}$/.test(text)) return refuse("argument couldn't be parsed into an integer");
     const value = Number.parseInt(text, 8);
@@ -220,8 +210,6 @@ export const permissions: ValueKind<number> = {
 /** Any text, unchanged. */
 export const password: ValueKind<string> = {
   label: "text",
-  range: "",
-  manyWords: false,
   parse: accept,
   print: (value) => value,
 };
@@ -230,7 +218,6 @@ export const password: ValueKind<string> = {
 export const eventClasses: ValueKind<number> = {
   label: "letters",
   range: "`Ag$lshzxeKEtmdn`",
-  manyWords: false,
   parse(text) {
     const classes = readEventClasses(text);
     return classes === null
@@ -265,8 +252,6 @@ export const percentiles: ValueKind<readonly number[]> = {
 /** A file or directory; null when empty. resolve-paths.ts resolves relative paths and `~`. */
 export const path: ValueKind<string | null> = {
   label: "path",
-  range: "",
-  manyWords: false,
   isPath: true,
   parse(value) {
     if (value === "") return accept(null);
@@ -289,7 +274,6 @@ const TOKEN_CHARACTERS_MAX = 1024;
 export const bearerToken: ValueKind<string> = {
   label: "text",
   range: `visible ASCII, at most ${TOKEN_CHARACTERS_MAX} characters`,
-  manyWords: false,
   parse(text) {
     if (text === "") return accept(text);
     const isLegal = text.length <= TOKEN_CHARACTERS_MAX && TOKEN.test(text);

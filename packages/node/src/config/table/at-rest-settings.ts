@@ -1,9 +1,70 @@
-/** The settings of encryption at rest. */
-import { keyText, vaultAddress, vaultName } from "../kinds/at-rest-kinds.ts";
-import type { SettingTable } from "./setting.ts";
-import { path, integer, yesNo } from "../kinds/value-kinds.ts";
+/** The settings of encryption at rest, and their value kinds. */
+import { HOUR_MS, settingGroup, type SettingTable } from "./setting.ts";
+import { path, integer, yesNo, accept, refuse, type ValueKind } from "../kinds/value-kinds.ts";
+import { parseKeyText } from "../key-text.ts";
 
-const HOUR_MS = 3_600_000;
+/** A key-encryption key, or empty for none. Errors never quote the value. */
+export const keyText: ValueKind<string> = {
+  label: "32 bytes in base64, optionally prefixed with `id:`",
+  parse(text) {
+    if (text === "") return accept(text);
+    const parsed = parseKeyText(text);
+    return parsed.ok
+      ? accept(text)
+      : refuse(`${parsed.problem}; generate one: openssl rand -base64 32`);
+  },
+  print: (value) => value,
+};
+
+const ADDRESS_CHARACTERS_MAX = 2048;
+
+/** Vault's base URL, optionally with a path. Null when empty. */
+export const vaultAddress: ValueKind<string | null> = {
+  label: "address (`https://vault.example.org:8200`)",
+  parse(text) {
+    if (text === "") return accept(null);
+    const url = text.length <= ADDRESS_CHARACTERS_MAX && URL.canParse(text) ? new URL(text) : null;
+    if (url === null || (url.protocol !== "https:" && url.protocol !== "http:")) {
+      return refuse("argument must be an address such as https://vault.example.org:8200");
+    }
+    if (url.username !== "" || url.password !== "" || url.search !== "" || url.hash !== "") {
+      return refuse("argument must not contain a user, query or fragment");
+    }
+    if (url.protocol === "http:" && !isLoopback(url.hostname)) {
+      return refuse(
+        "argument must begin with https:// (http:// is allowed only for a Vault or its agent on " +
+          "this machine)",
+      );
+    }
+    return accept(url.href.replace(/(?<!\/)\/+$/, ""));
+  },
+  print: (value) => value ?? "",
+};
+
+function isLoopback(hostname: string): boolean {
+  return hostname === "localhost" || hostname === "[::1]" || /^127(\.\d{1,3}){3}$/.test(hostname);
+}
+
+const NAME_CHARACTERS_MAX = 256;
+
+/** A mount, namespace or key name. It becomes part of a URL path, so path traversal is rejected. */
+export const vaultName: ValueKind<string> = {
+  label: "name",
+  parse(text) {
+    const name = text.replaceAll(/^\/+|(?<!\/)\/+$/g, "");
+    const isLegal =
+      name.length <= NAME_CHARACTERS_MAX &&
+      /^[A-Za-z0-9._/-]*$/.test(name) &&
+      name.split("/").every((part) => part !== "." && part !== "..") &&
+      !name.includes("//");
+    return isLegal
+      ? accept(name)
+      : refuse(
+          "argument must be letters, digits, dots, dashes and underscores, separated by slashes",
+        );
+  },
+  print: (value) => value,
+};
 
 export interface AtRestConfig {
   readonly atRestEncryption: boolean;
@@ -20,10 +81,9 @@ export interface AtRestConfig {
   readonly atRestVaultWaitMs: number;
 }
 
-export const AT_REST_SETTINGS: SettingTable<AtRestConfig> = {
+export const AT_REST_SETTINGS: SettingTable<AtRestConfig> = settingGroup("storage", {
   atRestEncryption: {
     name: "at-rest-encryption",
-    group: "storage",
     kind: yesNo,
     defaultText: "no",
     about:
@@ -35,9 +95,7 @@ export const AT_REST_SETTINGS: SettingTable<AtRestConfig> = {
   },
   atRestKeyFile: {
     name: "at-rest-key-file",
-    group: "storage",
     kind: path,
-    defaultText: "",
     about:
       "File with the key-encryption key: 32 bytes as raw data, hexadecimal or base64, or lines " +
       "of `id:base64`. The first key is the active one; the others can still unwrap what was " +
@@ -47,9 +105,7 @@ export const AT_REST_SETTINGS: SettingTable<AtRestConfig> = {
   },
   atRestKey: {
     name: "at-rest-key",
-    group: "storage",
     kind: keyText,
-    defaultText: "",
     about:
       "The key-encryption key itself. Set it in the environment (FERRITE_AT_REST_KEY), because " +
       "other users of the machine can see flags.",
@@ -57,9 +113,7 @@ export const AT_REST_SETTINGS: SettingTable<AtRestConfig> = {
   },
   atRestVaultAddress: {
     name: "at-rest-vault-address",
-    group: "storage",
     kind: vaultAddress,
-    defaultText: "",
     about:
       "Address of a HashiCorp Vault (or OpenBao) whose transit engine holds the key-encryption " +
       "key. The key never leaves Vault.",
@@ -68,16 +122,13 @@ export const AT_REST_SETTINGS: SettingTable<AtRestConfig> = {
   },
   atRestVaultTransitKey: {
     name: "at-rest-vault-transit-key",
-    group: "storage",
     kind: vaultName,
-    defaultText: "",
     about: "The name of the key in Vault's transit engine. Its type must be aes256-gcm96.",
     live: true,
     common: true,
   },
   atRestVaultMount: {
     name: "at-rest-vault-mount",
-    group: "storage",
     kind: vaultName,
     defaultText: "transit",
     about: "Mount path of the transit engine in Vault.",
@@ -85,9 +136,7 @@ export const AT_REST_SETTINGS: SettingTable<AtRestConfig> = {
   },
   atRestVaultTokenFile: {
     name: "at-rest-vault-token-file",
-    group: "storage",
     kind: path,
-    defaultText: "",
     about:
       "File with the Vault token. It is read at every use, so an agent can replace it at any " +
       "time.",
@@ -96,25 +145,20 @@ export const AT_REST_SETTINGS: SettingTable<AtRestConfig> = {
   },
   atRestVaultNamespace: {
     name: "at-rest-vault-namespace",
-    group: "storage",
     kind: vaultName,
-    defaultText: "",
     defaultMeaning: "none",
     about: "The Vault namespace.",
     live: true,
   },
   atRestVaultCaCertFile: {
     name: "at-rest-vault-ca-cert-file",
-    group: "storage",
     kind: path,
-    defaultText: "",
     defaultMeaning: "the CAs that Node.js trusts",
     about: "CA certificates for verifying Vault's certificate (PEM).",
     live: true,
   },
   atRestVaultTimeoutMs: {
     name: "at-rest-vault-timeout-ms",
-    group: "storage",
     kind: integer({ min: 100, max: HOUR_MS }),
     defaultText: "5000",
     about: "Timeout of each request to Vault.",
@@ -122,14 +166,13 @@ export const AT_REST_SETTINGS: SettingTable<AtRestConfig> = {
   },
   atRestVaultWaitMs: {
     name: "at-rest-vault-wait-ms",
-    group: "storage",
     kind: integer({ min: 0, max: 24 * HOUR_MS }),
     defaultText: "30000",
     about:
       "How long a starting node retries while Vault is sealed, busy or unreachable, before the " +
       "start fails. 0 means a single attempt.",
   },
-};
+});
 
 /** The settings that locate the key-encryption key. */
 export const AT_REST_SOURCE_FIELDS: readonly (keyof AtRestConfig)[] = [

@@ -1,11 +1,7 @@
 /** The settings of the audit log. */
 import { webUrl } from "../kinds/network-kinds.ts";
-import type { SettingTable } from "./setting.ts";
+import { MEBIBYTE, GIBIBYTE, HOUR_MS, settingGroup, type SettingTable } from "./setting.ts";
 import { path, bytes, choice, integer, password, yesNo } from "../kinds/value-kinds.ts";
-
-const MEBIBYTE = 1024 ** 2;
-const GIBIBYTE = 1024 ** 3;
-const HOUR_MS = 3_600_000;
 
 export type AuditKeyPolicy = "none" | "hash" | "names";
 export type AuditSyncPolicy = "always" | "interval" | "no";
@@ -34,10 +30,9 @@ export interface AuditSettings {
   readonly auditWebhookAuthorization: string;
 }
 
-export const AUDIT_SETTINGS: SettingTable<AuditSettings> = {
+export const AUDIT_SETTINGS: SettingTable<AuditSettings> = settingGroup("audit", {
   auditEnabled: {
     name: "audit",
-    group: "audit",
     kind: yesNo,
     defaultText: "yes",
     about:
@@ -48,7 +43,6 @@ export const AUDIT_SETTINGS: SettingTable<AuditSettings> = {
   },
   auditKeys: {
     name: "audit-keys",
-    group: "audit",
     kind: choice(["none", "hash", "names"]),
     defaultText: "hash",
     about:
@@ -58,9 +52,7 @@ export const AUDIT_SETTINGS: SettingTable<AuditSettings> = {
   },
   auditKeyFile: {
     name: "audit-key-file",
-    group: "audit",
     kind: path,
-    defaultText: "",
     defaultMeaning: "none",
     about:
       "File with a secret of at least 16 bytes. With it, only holders of the secret can create " +
@@ -69,7 +61,6 @@ export const AUDIT_SETTINGS: SettingTable<AuditSettings> = {
   },
   auditOnFailure: {
     name: "audit-on-failure",
-    group: "audit",
     kind: choice(["drop", "block"]),
     defaultText: "drop",
     about:
@@ -81,7 +72,6 @@ export const AUDIT_SETTINGS: SettingTable<AuditSettings> = {
   },
   auditFsync: {
     name: "audit-fsync",
-    group: "audit",
     kind: choice(["always", "interval", "no"]),
     defaultText: "interval",
     about:
@@ -90,21 +80,18 @@ export const AUDIT_SETTINGS: SettingTable<AuditSettings> = {
   },
   auditFileBytes: {
     name: "audit-file-bytes",
-    group: "audit",
     kind: bytes({ min: 256 * 1024, max: 16 * GIBIBYTE }),
     defaultText: "64mb",
     about: "Size at which an audit file is rotated.",
   },
   auditKeepFiles: {
     name: "audit-keep-files",
-    group: "audit",
     kind: integer({ min: 2, max: 100_000 }),
     defaultText: "16",
     about: "Number of audit files to keep. The oldest file is deleted first.",
   },
   auditAnchorIntervalMs: {
     name: "audit-anchor-interval-ms",
-    group: "audit",
     kind: integer({ min: 1000, max: 24 * HOUR_MS }),
     defaultText: "10000",
     about:
@@ -113,7 +100,6 @@ export const AUDIT_SETTINGS: SettingTable<AuditSettings> = {
   },
   auditRingEntries: {
     name: "audit-ring-entries",
-    group: "audit",
     kind: integer({ min: 16, max: 1_000_000 }),
     defaultText: "4096",
     about:
@@ -122,7 +108,6 @@ export const AUDIT_SETTINGS: SettingTable<AuditSettings> = {
   },
   auditQueueBytesMax: {
     name: "audit-queue-bytes",
-    group: "audit",
     kind: bytes({ min: MEBIBYTE, max: 4 * GIBIBYTE }),
     defaultText: "16mb",
     about:
@@ -131,7 +116,6 @@ export const AUDIT_SETTINGS: SettingTable<AuditSettings> = {
   },
   auditRepeatLimit: {
     name: "audit-repeat-limit",
-    group: "audit",
     kind: integer({ min: 0, max: 1_000_000 }),
     defaultText: "10",
     about:
@@ -141,16 +125,13 @@ export const AUDIT_SETTINGS: SettingTable<AuditSettings> = {
   },
   auditStdout: {
     name: "audit-stdout",
-    group: "audit",
     kind: yesNo,
     defaultText: "no",
     about: "Whether audit records are also printed to standard output, interleaved with the log.",
   },
   auditSyslog: {
     name: "audit-syslog",
-    group: "audit",
     kind: webUrl(["tcp:", "tls:"]),
-    defaultText: "",
     defaultMeaning: "off",
     about:
       "Syslog server that receives every audit record (RFC 5424): `tls://host:6514`, or " +
@@ -158,17 +139,13 @@ export const AUDIT_SETTINGS: SettingTable<AuditSettings> = {
   },
   auditSyslogCaCertFile: {
     name: "audit-syslog-ca-cert-file",
-    group: "audit",
     kind: path,
-    defaultText: "",
     defaultMeaning: "the CAs that Node.js trusts",
     about: "CA certificate for verifying the syslog server (PEM). It is reloaded when it changes.",
   },
   auditSyslogCertFile: {
     name: "audit-syslog-cert-file",
-    group: "audit",
     kind: path,
-    defaultText: "",
     defaultMeaning: "no client certificate",
     about:
       "Client certificate to present if the syslog server requests one (PEM). It is reloaded " +
@@ -176,16 +153,12 @@ export const AUDIT_SETTINGS: SettingTable<AuditSettings> = {
   },
   auditSyslogKeyFile: {
     name: "audit-syslog-key-file",
-    group: "audit",
     kind: path,
-    defaultText: "",
     about: "Private key for audit-syslog-cert-file (PEM, not encrypted).",
   },
   auditOtlpUrl: {
     name: "audit-otlp-url",
-    group: "audit",
     kind: webUrl(["https:", "http:"]),
-    defaultText: "",
     defaultMeaning: "off",
     about:
       "OpenTelemetry collector that receives every audit record (OTLP over HTTP, JSON): " +
@@ -193,26 +166,20 @@ export const AUDIT_SETTINGS: SettingTable<AuditSettings> = {
   },
   auditOtlpAuthorization: {
     name: "audit-otlp-authorization",
-    group: "audit",
     kind: password,
-    defaultText: "",
     about: "The value of the Authorization header for audit-otlp-url, such as `Bearer ...`.",
     secret: true,
   },
   auditWebhookUrl: {
     name: "audit-webhook-url",
-    group: "audit",
     kind: webUrl(["https:", "http:"]),
-    defaultText: "",
     defaultMeaning: "off",
     about: 'URL to which all audit records are posted in batches: `{"records":[...]}`.',
   },
   auditWebhookAuthorization: {
     name: "audit-webhook-authorization",
-    group: "audit",
     kind: password,
-    defaultText: "",
     about: "The value of the Authorization header for audit-webhook-url, such as `Bearer ...`.",
     secret: true,
   },
-};
+});

@@ -10,10 +10,8 @@ import {
   eventClasses,
   versionNumber,
 } from "../kinds/value-kinds.ts";
-import type { SettingTable } from "./setting.ts";
+import { MEBIBYTE, GIBIBYTE, settingGroup, type SettingTable } from "./setting.ts";
 
-const MEBIBYTE = 1024 ** 2;
-const GIBIBYTE = 1024 ** 3;
 const INT_MAX = 2147483647;
 const SECONDS_MAX = INT_MAX;
 /** Redis allows more, but documents that 10 samples are close to exact. */
@@ -43,10 +41,9 @@ export interface ClientConfig {
   readonly trackingKeysMax: number;
 }
 
-export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
+export const CLIENT_SETTINGS: SettingTable<ClientConfig> = settingGroup("clients", {
   bind: {
     name: "bind",
-    group: "clients",
     kind: bindAddresses,
     defaultText: "127.0.0.1 -::1",
     about:
@@ -56,7 +53,6 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   },
   port: {
     name: "port",
-    group: "clients",
     kind: listenPort("none", "0"),
     defaultText: "6379",
     about:
@@ -66,9 +62,7 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   },
   clientAnnounce: {
     name: "client-announce",
-    group: "clients",
     kind: hostPort,
-    defaultText: "",
     defaultMeaning:
       "node-address with the port that is open on it; else the first bind address and port",
     about:
@@ -77,9 +71,7 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   },
   requirepass: {
     name: "requirepass",
-    group: "clients",
     kind: password,
-    defaultText: "",
     defaultMeaning: "no password",
     about:
       "Password of the default user. Set it in FERRITE_REQUIREPASS or the configuration file, " +
@@ -90,7 +82,6 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   },
   maxClients: {
     name: "maxclients",
-    group: "clients",
     kind: integer({ min: 1, max: 4294967295 }),
     defaultText: "10000",
     about:
@@ -101,7 +92,6 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   },
   maxClientsReserved: {
     name: "maxclients-reserved",
-    group: "clients",
     kind: integer({ min: 0, max: 1000 }),
     defaultText: "5",
     about:
@@ -114,7 +104,6 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   },
   idleTimeoutSeconds: {
     name: "timeout",
-    group: "clients",
     kind: integer({ min: 0, max: SECONDS_MAX }),
     defaultText: "0",
     about:
@@ -124,7 +113,6 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   },
   cutOffClientTimeoutMs: {
     name: "cut-off-client-timeout-ms",
-    group: "clients",
     kind: integer({ min: 0, max: INT_MAX }),
     defaultText: "10000",
     about:
@@ -137,14 +125,12 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   },
   tcpKeepaliveSeconds: {
     name: "tcp-keepalive",
-    group: "clients",
     kind: integer({ min: 0, max: SECONDS_MAX }),
     defaultText: "300",
     about: "Seconds of inactivity after which TCP keepalive probes are sent. 0 disables them.",
   },
   protoMaxBulkBytes: {
     name: "proto-max-bulk-len",
-    group: "clients",
     kind: bytes({ min: MEBIBYTE, max: 512 * MEBIBYTE }),
     defaultText: "64mb",
     about:
@@ -153,7 +139,6 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   },
   clientQueryBufferBytesMax: {
     name: "client-query-buffer-limit",
-    group: "clients",
     kind: bytes({ min: MEBIBYTE, max: 64 * GIBIBYTE }),
     defaultText: "256mb",
     defaultMeaning: "`256mb`, or what `proto-max-bulk-len` needs",
@@ -164,7 +149,6 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   },
   clientOutputBufferLimits: {
     name: "client-output-buffer-limit",
-    group: "clients",
     kind: outputBufferLimits,
     defaultText: "normal 256mb 0 0 replica 256mb 0 0 pubsub 32mb 8mb 60",
     about:
@@ -177,7 +161,6 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   },
   maxMemoryBytes: {
     name: "maxmemory",
-    group: "clients",
     kind: bytes({ min: 0, max: Number.MAX_SAFE_INTEGER }),
     defaultText: "0",
     defaultMeaning:
@@ -191,7 +174,6 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   },
   maxMemorySamples: {
     name: "maxmemory-samples",
-    group: "clients",
     kind: integer({ min: 1, max: SAMPLES_MAX }),
     defaultText: "5",
     about:
@@ -201,7 +183,6 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   },
   lfuLogFactor: {
     name: "lfu-log-factor",
-    group: "clients",
     kind: integer({ min: 0, max: INT_MAX }),
     defaultText: "10",
     about:
@@ -211,7 +192,6 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   },
   lfuDecayMinutes: {
     name: "lfu-decay-time",
-    group: "clients",
     kind: integer({ min: 0, max: INT_MAX }),
     defaultText: "1",
     about:
@@ -221,7 +201,6 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   },
   announcedRedisVersion: {
     name: "announce-redis-version",
-    group: "clients",
     kind: versionNumber,
     defaultText: REDIS_VERSION,
     about:
@@ -231,9 +210,7 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   },
   notifyKeyspaceEvents: {
     name: "notify-keyspace-events",
-    group: "clients",
     kind: eventClasses,
-    defaultText: "",
     defaultMeaning: "none",
     about:
       "Which keyspace events are published to this node's clients, on `__keyspace@0__:<key>` " +
@@ -245,7 +222,6 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
   },
   trackingKeysMax: {
     name: "tracking-table-max-keys",
-    group: "clients",
     kind: count,
     defaultText: "1000000",
     about:
@@ -254,4 +230,4 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = {
       "means no limit.",
     live: true,
   },
-};
+});

@@ -2,11 +2,7 @@
 import { PRIORITY_DEFAULT, PRIORITY_MAX } from "../../engine/membership/limits.ts";
 import { hostPort, optionalListenAddress, derivedPort, peerList } from "../kinds/network-kinds.ts";
 import { bytes, choice, integer, password } from "../kinds/value-kinds.ts";
-import type { SettingTable } from "./setting.ts";
-
-const HOUR_MS = 3_600_000;
-const MEBIBYTE = 1024 ** 2;
-const GIBIBYTE = 1024 ** 3;
+import { MEBIBYTE, GIBIBYTE, HOUR_MS, settingGroup, type SettingTable } from "./setting.ts";
 
 /** An upper bound for the batch, entry and frame headers around one write between nodes. */
 export const PEER_FRAME_OVERHEAD_BYTES: number = 1024 ** 2;
@@ -27,12 +23,10 @@ export interface ClusterConfig {
   readonly peerFrameBytesMax: number;
 }
 
-export const CLUSTER_SETTINGS: SettingTable<ClusterConfig> = {
+export const CLUSTER_SETTINGS: SettingTable<ClusterConfig> = settingGroup("cluster", {
   peerBind: {
     name: "peer-bind",
-    group: "cluster",
     kind: optionalListenAddress,
-    defaultText: "",
     defaultMeaning:
       "the host of peer-announce, if that is an address of this machine; else 127.0.0.1",
     about:
@@ -41,9 +35,7 @@ export const CLUSTER_SETTINGS: SettingTable<ClusterConfig> = {
   },
   peerPort: {
     name: "peer-port",
-    group: "cluster",
     kind: derivedPort,
-    defaultText: "",
     defaultMeaning: "port + 10000",
     about:
       "TCP port for other nodes. A single-node cluster opens it only if `peer-tls-cert-file` is " +
@@ -52,17 +44,13 @@ export const CLUSTER_SETTINGS: SettingTable<ClusterConfig> = {
   },
   peerAnnounce: {
     name: "peer-announce",
-    group: "cluster",
     kind: hostPort,
-    defaultText: "",
     defaultMeaning: "the node's own entry in peers; else node-address or peer-bind, and peer-port",
     about: "Address that other nodes use to connect to this node.",
   },
   peers: {
     name: "peers",
-    group: "cluster",
     kind: peerList,
-    defaultText: "",
     defaultMeaning: "none (single-node cluster)",
     about:
       "The initial members of the cluster. A node skips its own entry, so all nodes can use the " +
@@ -71,16 +59,13 @@ export const CLUSTER_SETTINGS: SettingTable<ClusterConfig> = {
   },
   clusterToken: {
     name: "cluster-token",
-    group: "cluster",
     kind: password,
-    defaultText: "",
     about: "Nodes form a cluster only with nodes that have the same token.",
     secret: true,
     common: true,
   },
   heartbeatIntervalMs: {
     name: "heartbeat-interval-ms",
-    group: "cluster",
     kind: integer({ min: 5, max: 60_000 }),
     defaultText: "50",
     about:
@@ -89,7 +74,6 @@ export const CLUSTER_SETTINGS: SettingTable<ClusterConfig> = {
   },
   electionTimeoutMs: {
     name: "election-timeout-ms",
-    group: "cluster",
     kind: integer({ min: 20, max: 600_000 }),
     defaultText: "500",
     about:
@@ -99,7 +83,6 @@ export const CLUSTER_SETTINGS: SettingTable<ClusterConfig> = {
   },
   diskStallTimeoutMs: {
     name: "disk-stall-timeout-ms",
-    group: "cluster",
     kind: integer({ min: 0, max: 600_000 }),
     defaultText: "0",
     about:
@@ -108,7 +91,6 @@ export const CLUSTER_SETTINGS: SettingTable<ClusterConfig> = {
   },
   memberJoin: {
     name: "member-join",
-    group: "cluster",
     kind: choice(["invited", "auto"]),
     defaultText: "invited",
     about:
@@ -119,7 +101,6 @@ export const CLUSTER_SETTINGS: SettingTable<ClusterConfig> = {
   },
   memberPriority: {
     name: "member-priority",
-    group: "cluster",
     kind: integer({ min: 0, max: PRIORITY_MAX }),
     defaultText: String(PRIORITY_DEFAULT),
     about:
@@ -129,7 +110,6 @@ export const CLUSTER_SETTINGS: SettingTable<ClusterConfig> = {
   },
   stateCheckIntervalMs: {
     name: "state-check-interval-ms",
-    group: "cluster",
     kind: integer({ min: 0, max: 7 * 24 * HOUR_MS }),
     defaultText: "600000",
     about:
@@ -139,11 +119,10 @@ export const CLUSTER_SETTINGS: SettingTable<ClusterConfig> = {
   },
   peerFrameBytesMax: {
     name: "peer-frame-bytes-max",
-    group: "cluster",
     kind: bytes({ min: 2 * MEBIBYTE, max: GIBIBYTE }),
     defaultText: "80mb",
     defaultMeaning: "`80mb`, or what `proto-max-bulk-len` needs",
     about:
       "Maximum size of a frame between nodes. It must be at least proto-max-bulk-len plus 1mb.",
   },
-};
+});

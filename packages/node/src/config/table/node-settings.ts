@@ -1,7 +1,7 @@
 /** The settings of the node itself. */
 import { locationName, nodeAddress, nodeName } from "../kinds/network-kinds.ts";
 import { path, integer } from "../kinds/value-kinds.ts";
-import type { SettingTable } from "./setting.ts";
+import { settingGroup, type SettingTable } from "./setting.ts";
 
 export interface GeneralConfig {
   readonly nodeName: string | null;
@@ -12,21 +12,17 @@ export interface GeneralConfig {
   readonly availabilityZone: string;
 }
 
-export const NODE_SETTINGS: SettingTable<GeneralConfig> = {
+export const NODE_SETTINGS: SettingTable<GeneralConfig> = settingGroup("node", {
   nodeName: {
     name: "node-name",
-    group: "node",
     kind: nodeName,
-    defaultText: "",
     defaultMeaning: "the machine's host name",
     about: "The node's name, unique in the cluster. Its certificate must cover it.",
     common: true,
   },
   nodeAddress: {
     name: "node-address",
-    group: "node",
     kind: nodeAddress,
-    defaultText: "",
     about:
       "The address or host name at which other machines reach this node. The peer port and the " +
       "TLS port listen on it, and the node announces it to other nodes and to clients. The " +
@@ -35,7 +31,6 @@ export const NODE_SETTINGS: SettingTable<GeneralConfig> = {
   },
   dataDir: {
     name: "dir",
-    group: "node",
     kind: path,
     defaultText: "ferrite-data",
     about:
@@ -44,7 +39,6 @@ export const NODE_SETTINGS: SettingTable<GeneralConfig> = {
   },
   shutdownDelayMs: {
     name: "shutdown-delay-ms",
-    group: "node",
     kind: integer({ min: 0, max: 600_000 }),
     defaultText: "0",
     about:
@@ -53,9 +47,7 @@ export const NODE_SETTINGS: SettingTable<GeneralConfig> = {
   },
   region: {
     name: "region",
-    group: "node",
     kind: locationName,
-    defaultText: "",
     about:
       "The node's region. Learners in a region without voters are a standby: only nodes of their " +
       "own region announce them to clients. A node of such a region joins only by invitation.",
@@ -63,12 +55,10 @@ export const NODE_SETTINGS: SettingTable<GeneralConfig> = {
   },
   availabilityZone: {
     name: "availability-zone",
-    group: "node",
     kind: locationName,
-    defaultText: "",
     about:
       "The node's availability zone, so that clients can prefer a nearby node. As in Valkey, " +
       "INFO, HELLO, CLUSTER SHARDS and CLUSTER SLOTS report it.",
     live: true,
   },
-};
+});

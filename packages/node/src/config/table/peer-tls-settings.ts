@@ -1,7 +1,7 @@
 /** The settings of TLS between nodes. Unset files fall back to those for clients; see tls-files.ts. */
 import { path } from "../kinds/value-kinds.ts";
 import { sanPatterns } from "../kinds/tls-kinds.ts";
-import type { SettingTable } from "./setting.ts";
+import { settingGroup, type SettingTable } from "./setting.ts";
 
 export interface PeerTlsConfig {
   readonly peerTlsCertFile: string | null;
@@ -13,12 +13,10 @@ export interface PeerTlsConfig {
   readonly peerAllowedSan: readonly string[];
 }
 
-export const PEER_TLS_SETTINGS: SettingTable<PeerTlsConfig> = {
+export const PEER_TLS_SETTINGS: SettingTable<PeerTlsConfig> = settingGroup("cluster", {
   peerTlsCertFile: {
     name: "peer-tls-cert-file",
-    group: "cluster",
     kind: path,
-    defaultText: "",
     defaultMeaning: "tls-cert-file",
     about:
       "This node's certificate for peer connections (PEM). Required with peers, because nodes " +
@@ -28,9 +26,7 @@ export const PEER_TLS_SETTINGS: SettingTable<PeerTlsConfig> = {
   },
   peerTlsKeyFile: {
     name: "peer-tls-key-file",
-    group: "cluster",
     kind: path,
-    defaultText: "",
     defaultMeaning: "tls-key-file",
     about: "Private key for peer-tls-cert-file (PEM).",
     live: true,
@@ -38,18 +34,14 @@ export const PEER_TLS_SETTINGS: SettingTable<PeerTlsConfig> = {
   },
   peerTlsKeyPassphraseFile: {
     name: "peer-tls-key-passphrase-file",
-    group: "cluster",
     kind: path,
-    defaultText: "",
     defaultMeaning: "the passphrase of tls-key-file, if peers use that key",
     about: "A file whose first line is the passphrase of peer-tls-key-file.",
     live: true,
   },
   peerTlsCaCertFile: {
     name: "peer-tls-ca-cert-file",
-    group: "cluster",
     kind: path,
-    defaultText: "",
     defaultMeaning: "tls-ca-cert-file",
     about: "CA certificates for verifying other nodes (PEM).",
     live: true,
@@ -57,9 +49,7 @@ export const PEER_TLS_SETTINGS: SettingTable<PeerTlsConfig> = {
   },
   peerTlsCaCertDirectory: {
     name: "peer-tls-ca-cert-dir",
-    group: "cluster",
     kind: path,
-    defaultText: "",
     defaultMeaning: "tls-ca-cert-dir, if no separate peer CA is set",
     about:
       "Directory of CA certificates for peers; its .pem, .crt and .cer files are read. Other " +
@@ -68,18 +58,14 @@ export const PEER_TLS_SETTINGS: SettingTable<PeerTlsConfig> = {
   },
   peerTlsCrlFile: {
     name: "peer-tls-crl-file",
-    group: "cluster",
     kind: path,
-    defaultText: "",
     defaultMeaning: "tls-crl-file, if no separate peer CA is set",
     about: "Certificate revocation lists for node certificates (PEM or DER).",
     live: true,
   },
   peerAllowedSan: {
     name: "peer-allowed-san",
-    group: "cluster",
     kind: sanPatterns,
-    defaultText: "",
     defaultMeaning: "certificates must cover the node's name",
     about:
       "Patterns for node certificates that do not contain the node's name, such as " +
@@ -88,4 +74,4 @@ export const PEER_TLS_SETTINGS: SettingTable<PeerTlsConfig> = {
       "segment, and `{name}` stands for the node's name.",
     live: true,
   },
-};
+});

@@ -6,11 +6,7 @@ import {
   type Consistency,
 } from "../../engine/commands/arguments/consistency-levels.ts";
 import { bytes, choice, integer, yesNo, yesNoAuto } from "../kinds/value-kinds.ts";
-import type { SettingTable } from "./setting.ts";
-
-const HOUR_MS = 3_600_000;
-const MEBIBYTE = 1024 ** 2;
-const GIBIBYTE = 1024 ** 3;
+import { MEBIBYTE, GIBIBYTE, HOUR_MS, settingGroup, type SettingTable } from "./setting.ts";
 
 export interface ReadWriteConfig {
   readonly readConsistency: Consistency | "auto";
@@ -23,10 +19,9 @@ export interface ReadWriteConfig {
   readonly proposalQueueBytesMax: number;
 }
 
-export const READ_WRITE_SETTINGS: SettingTable<ReadWriteConfig> = {
+export const READ_WRITE_SETTINGS: SettingTable<ReadWriteConfig> = settingGroup("reads and writes", {
   readConsistency: {
     name: "read-consistency",
-    group: "reads and writes",
     kind: choice([...CONSISTENCY_LEVELS, "auto"]),
     defaultText: "auto",
     about:
@@ -42,7 +37,6 @@ export const READ_WRITE_SETTINGS: SettingTable<ReadWriteConfig> = {
   },
   readBoundMs: {
     name: "read-bound-ms",
-    group: "reads and writes",
     kind: integer({ min: READ_BOUND_MS_MIN, max: READ_BOUND_MS_MAX }),
     defaultText: "1000",
     about:
@@ -52,7 +46,6 @@ export const READ_WRITE_SETTINGS: SettingTable<ReadWriteConfig> = {
   },
   leaseReads: {
     name: "lease-reads",
-    group: "reads and writes",
     kind: yesNoAuto,
     defaultText: "auto",
     about:
@@ -66,7 +59,6 @@ export const READ_WRITE_SETTINGS: SettingTable<ReadWriteConfig> = {
   },
   leaseDelayMsMax: {
     name: "lease-delay-max-ms",
-    group: "reads and writes",
     kind: integer({ min: 1, max: HOUR_MS }),
     defaultText: "5",
     about:
@@ -77,7 +69,6 @@ export const READ_WRITE_SETTINGS: SettingTable<ReadWriteConfig> = {
   replicaServeStaleData: {
     name: "replica-serve-stale-data",
     alsoNamed: ["slave-serve-stale-data"],
-    group: "reads and writes",
     kind: yesNo,
     defaultText: "yes",
     about:
@@ -86,7 +77,6 @@ export const READ_WRITE_SETTINGS: SettingTable<ReadWriteConfig> = {
   },
   replicaMaxStalenessMs: {
     name: "replica-max-staleness-ms",
-    group: "reads and writes",
     kind: integer({ min: 0, max: 24 * HOUR_MS }),
     defaultText: "10000",
     about:
@@ -94,14 +84,12 @@ export const READ_WRITE_SETTINGS: SettingTable<ReadWriteConfig> = {
   },
   proposalTimeoutMs: {
     name: "proposal-timeout-ms",
-    group: "reads and writes",
     kind: integer({ min: 100, max: HOUR_MS }),
     defaultText: "10000",
     about: "Time after which a write whose outcome is still unknown returns an error.",
   },
   proposalQueueBytesMax: {
     name: "proposal-queue-bytes",
-    group: "reads and writes",
     kind: bytes({ min: MEBIBYTE, max: 16 * GIBIBYTE }),
     defaultText: "64mb",
     about:
@@ -109,4 +97,4 @@ export const READ_WRITE_SETTINGS: SettingTable<ReadWriteConfig> = {
       "Pipelines are throttled at half of this limit, but each may keep one write or 64 KiB in " +
       "flight. Set it to twice the total size of one write from every client of the node.",
   },
-};
+});

@@ -1,10 +1,7 @@
 /** The settings of authentication, ACLs and HTTP tokens. */
 import { DEFAULT_ITERATIONS } from "@ferrite/acl";
-import type { SettingTable } from "./setting.ts";
+import { MINUTE_MS, HOUR_MS, settingGroup, type SettingTable } from "./setting.ts";
 import { path, integer, permissions, choice, yesNo, bearerToken } from "../kinds/value-kinds.ts";
-
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
 
 export interface SecurityConfig {
   readonly protectedMode: boolean;
@@ -29,10 +26,9 @@ export interface SecurityConfig {
   readonly authTokenFile: string | null;
 }
 
-export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
+export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = settingGroup("security", {
   protectedMode: {
     name: "protected-mode",
-    group: "security",
     kind: yesNo,
     defaultText: "yes",
     about:
@@ -45,9 +41,7 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
   unixSocket: {
     name: "unixsocket",
-    group: "security",
     kind: path,
-    defaultText: "",
     defaultMeaning: "none",
     about:
       "Path of a Unix socket for local clients, in addition to the TCP port. A stale socket is " +
@@ -55,7 +49,6 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
   unixSocketPermissions: {
     name: "unixsocketperm",
-    group: "security",
     kind: permissions,
     defaultText: "700",
     about:
@@ -63,7 +56,6 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
   unauthenticatedClientsMax: {
     name: "unauthenticated-clients-max",
-    group: "security",
     kind: integer({ min: 1, max: 4294967295 }),
     defaultText: "1000",
     about:
@@ -73,7 +65,6 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
   unauthenticatedClientsPerAddressMax: {
     name: "unauthenticated-clients-per-address-max",
-    group: "security",
     kind: integer({ min: 1, max: 4294967295 }),
     defaultText: "500",
     about:
@@ -84,7 +75,6 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
   authTimeoutMs: {
     name: "auth-timeout-ms",
-    group: "security",
     kind: integer({ min: 0, max: HOUR_MS }),
     defaultText: "10000",
     about:
@@ -94,7 +84,6 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
   authThrottle: {
     name: "auth-throttle",
-    group: "security",
     kind: yesNo,
     defaultText: "yes",
     about:
@@ -105,7 +94,6 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
   authThrottleMaxDelayMs: {
     name: "auth-throttle-max-delay-ms",
-    group: "security",
     kind: integer({ min: 100, max: 10 * MINUTE_MS }),
     defaultText: "10000",
     about:
@@ -115,7 +103,6 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
   authQueueMax: {
     name: "auth-queue-max",
-    group: "security",
     kind: integer({ min: 1, max: 65_536 }),
     defaultText: "256",
     about:
@@ -125,7 +112,6 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
   authCacheEntriesMax: {
     name: "auth-cache-entries",
-    group: "security",
     kind: integer({ min: 0, max: 1_000_000 }),
     defaultText: "10000",
     about:
@@ -134,7 +120,6 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
   passwordHashIterations: {
     name: "password-hash-iterations",
-    group: "security",
     kind: integer({ min: 1_000, max: 10_000_000 }),
     defaultText: String(DEFAULT_ITERATIONS),
     about:
@@ -145,9 +130,7 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
   aclFile: {
     name: "aclfile",
-    group: "security",
     kind: path,
-    defaultText: "",
     defaultMeaning: "`acl.conf` in `dir`",
     about:
       "File of users that ACL SAVE writes and ACL LOAD reads. A restart applies the lines that " +
@@ -155,7 +138,6 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
   aclNewCommands: {
     name: "acl-new-commands",
-    group: "security",
     kind: choice(["allow", "deny"]),
     defaultText: "allow",
     about:
@@ -167,7 +149,6 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
   aclAutoSave: {
     name: "acl-auto-save",
-    group: "security",
     kind: yesNo,
     defaultText: "no",
     about:
@@ -177,7 +158,6 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
   aclLogEntriesMax: {
     name: "acllog-max-len",
-    group: "security",
     kind: integer({ min: 0, max: 100_000 }),
     defaultText: "128",
     about: "Maximum number of entries in ACL LOG.",
@@ -185,7 +165,6 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
   aclMaxStalenessMs: {
     name: "acl-max-staleness-ms",
-    group: "security",
     kind: integer({ min: 1_000, max: HOUR_MS }),
     defaultText: "10000",
     about:
@@ -195,9 +174,7 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
   authToken: {
     name: "auth-token",
-    group: "security",
     kind: bearerToken,
-    defaultText: "",
     defaultMeaning: "none",
     about:
       "Bearer token with full access to the HTTP API. Set it in the environment " +
@@ -211,9 +188,7 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
   },
   authTokenFile: {
     name: "auth-token-file",
-    group: "security",
     kind: path,
-    defaultText: "",
     defaultMeaning: "none",
     about:
       "File with named HTTP tokens and their permissions, one per line (see " +
@@ -221,7 +196,7 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = {
     live: true,
     common: true,
   },
-};
+});
 
 /** A shorter token made of words could be guessed. */
 const TOKEN_CHARACTERS_MIN = 16;

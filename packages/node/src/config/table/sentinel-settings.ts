@@ -1,7 +1,7 @@
 /** The settings of the Sentinel ports. */
 import { isNodeName, listenPort, nodeName } from "../kinds/network-kinds.ts";
 import { accept, refuse, type ValueKind } from "../kinds/value-kinds.ts";
-import type { SettingTable } from "./setting.ts";
+import { settingGroup, type SettingTable } from "./setting.ts";
 
 const anyPort = listenPort("none", "0");
 
@@ -27,10 +27,9 @@ export interface SentinelConfig {
   readonly sentinelMasterName: string;
 }
 
-export const SENTINEL_SETTINGS: SettingTable<SentinelConfig> = {
+export const SENTINEL_SETTINGS: SettingTable<SentinelConfig> = settingGroup("clients", {
   sentinelPort: {
     name: "sentinel-port",
-    group: "clients",
     kind: fixedPort,
     defaultText: "0",
     about:
@@ -40,7 +39,6 @@ export const SENTINEL_SETTINGS: SettingTable<SentinelConfig> = {
   },
   sentinelTlsPort: {
     name: "sentinel-tls-port",
-    group: "clients",
     kind: fixedPort,
     defaultText: "0",
     about:
@@ -49,9 +47,8 @@ export const SENTINEL_SETTINGS: SettingTable<SentinelConfig> = {
   },
   sentinelMasterName: {
     name: "sentinel-master-name",
-    group: "clients",
     kind: masterName,
     defaultText: "mymaster",
     about: "Master name that Sentinel clients ask for. Set the same name on every node.",
   },
-};
+});

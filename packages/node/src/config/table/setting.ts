@@ -1,6 +1,12 @@
 /** The description of one setting in the table. */
 import type { ValueKind } from "../kinds/value-kinds.ts";
 
+export const MEBIBYTE: number = 1024 ** 2;
+export const GIBIBYTE: number = 1024 ** 3;
+export const TEBIBYTE: number = 1024 ** 4;
+export const MINUTE_MS = 60_000;
+export const HOUR_MS = 3_600_000;
+
 export type SettingGroup =
   | "node"
   | "clients"
@@ -42,3 +48,17 @@ export interface Setting<T> {
  * port 0 picks a free port.
  */
 export type SettingTable<Values> = { readonly [Field in keyof Values]: Setting<Values[Field]> };
+
+type Declaration<T> = Omit<Setting<T>, "group" | "defaultText"> & Partial<Setting<T>>;
+
+/** Completes the declarations of one table. A setting is in `group`, and is empty by default, unless it says otherwise. */
+export function settingGroup<Values>(
+  group: SettingGroup,
+  declarations: NoInfer<{ readonly [Field in keyof Values]: Declaration<Values[Field]> }>,
+): SettingTable<Values> {
+  const settings = Object.entries<object>(declarations).map(([field, declaration]) => [
+    field,
+    { group, defaultText: "", ...declaration },
+  ]);
+  return Object.fromEntries(settings) as SettingTable<Values>;
+}

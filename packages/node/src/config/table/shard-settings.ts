@@ -2,7 +2,7 @@
 import { SHARDS_MAX } from "../../engine/shards/slot-map.ts";
 import { peerList } from "../kinds/network-kinds.ts";
 import { path, integer } from "../kinds/value-kinds.ts";
-import type { SettingTable } from "./setting.ts";
+import { settingGroup, type SettingTable } from "./setting.ts";
 
 export interface ShardConfig {
   readonly shardId: number;
@@ -11,10 +11,9 @@ export interface ShardConfig {
   readonly shards: number;
 }
 
-export const SHARD_SETTINGS: SettingTable<ShardConfig> = {
+export const SHARD_SETTINGS: SettingTable<ShardConfig> = settingGroup("cluster", {
   shardId: {
     name: "shard-id",
-    group: "cluster",
     kind: integer({ min: 0, max: SHARDS_MAX - 1 }),
     defaultText: "0",
     about:
@@ -23,9 +22,7 @@ export const SHARD_SETTINGS: SettingTable<ShardConfig> = {
   },
   firstShard: {
     name: "first-shard",
-    group: "cluster",
     kind: peerList,
-    defaultText: "",
     defaultMeaning: "none",
     about:
       "Names and peer addresses of nodes of the first shard, which a group with a `shard-id` " +
@@ -34,9 +31,7 @@ export const SHARD_SETTINGS: SettingTable<ShardConfig> = {
   },
   firstShardFile: {
     name: "first-shard-file",
-    group: "cluster",
     kind: path,
-    defaultText: "",
     defaultMeaning: "none",
     about:
       "File with up to 64 further `name=host:port` entries for `first-shard`; `#` starts a " +
@@ -44,7 +39,6 @@ export const SHARD_SETTINGS: SettingTable<ShardConfig> = {
   },
   shards: {
     name: "shards",
-    group: "cluster",
     kind: integer({ min: 1, max: SHARDS_MAX }),
     defaultText: "1",
     about:
@@ -52,4 +46,4 @@ export const SHARD_SETTINGS: SettingTable<ShardConfig> = {
       "the slots are divided evenly among them. That happens once for each higher value; a " +
       "lower value removes no shard. It does not turn sharding on while a member has a Sentinel port.",
   },
-};
+});

@@ -1,10 +1,6 @@
 /** The settings of the Raft log and snapshots. */
 import { bytes, yesNo } from "../kinds/value-kinds.ts";
-import type { SettingTable } from "./setting.ts";
-
-const MEBIBYTE = 1024 ** 2;
-const GIBIBYTE = 1024 ** 3;
-const TEBIBYTE = 1024 ** 4;
+import { MEBIBYTE, GIBIBYTE, TEBIBYTE, settingGroup, type SettingTable } from "./setting.ts";
 
 export interface StorageConfig {
   readonly logSegmentBytes: number;
@@ -14,10 +10,9 @@ export interface StorageConfig {
   readonly replBacklogBytes: number;
 }
 
-export const STORAGE_SETTINGS: SettingTable<StorageConfig> = {
+export const STORAGE_SETTINGS: SettingTable<StorageConfig> = settingGroup("storage", {
   logSegmentBytes: {
     name: "log-segment-bytes",
-    group: "storage",
     kind: bytes({ min: MEBIBYTE, max: GIBIBYTE }),
     defaultText: "64mb",
     about:
@@ -26,7 +21,6 @@ export const STORAGE_SETTINGS: SettingTable<StorageConfig> = {
   },
   repairDamagedDisk: {
     name: "repair-damaged-disk",
-    group: "storage",
     kind: yesNo,
     defaultText: "yes",
     about:
@@ -36,7 +30,6 @@ export const STORAGE_SETTINGS: SettingTable<StorageConfig> = {
   },
   snapshotLogBytes: {
     name: "snapshot-log-bytes",
-    group: "storage",
     kind: bytes({ min: 64 * 1024, max: TEBIBYTE }),
     defaultText: "64mb",
     about:
@@ -46,7 +39,6 @@ export const STORAGE_SETTINGS: SettingTable<StorageConfig> = {
   },
   logCacheBytesMax: {
     name: "log-cache-bytes",
-    group: "storage",
     kind: bytes({ min: MEBIBYTE, max: 64 * GIBIBYTE }),
     defaultText: "64mb",
     about:
@@ -55,7 +47,6 @@ export const STORAGE_SETTINGS: SettingTable<StorageConfig> = {
   },
   replBacklogBytes: {
     name: "repl-backlog-size",
-    group: "storage",
     kind: bytes({ min: 1, max: 64 * GIBIBYTE }),
     defaultText: "64mb",
     about:
@@ -63,4 +54,4 @@ export const STORAGE_SETTINGS: SettingTable<StorageConfig> = {
       "can resume without a full copy. It is used only while the cluster has such replicas.",
     live: true,
   },
-};
+});

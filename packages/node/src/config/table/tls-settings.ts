@@ -1,6 +1,6 @@
 /** The settings of TLS for clients and HTTP. tls-files.ts selects the files for each port. */
 import { optionalBindAddresses, listenPort, type BindAddress } from "../kinds/network-kinds.ts";
-import type { SettingTable } from "./setting.ts";
+import { MINUTE_MS, settingGroup, type SettingTable } from "./setting.ts";
 import {
   certificateUserMap,
   cipherList,
@@ -13,7 +13,6 @@ import {
 import { path, choice, integer, yesNo } from "../kinds/value-kinds.ts";
 
 const DAY_SECONDS = 86_400;
-const MINUTE_MS = 60_000;
 
 /** The field of a client certificate that names its user. */
 export type CertificateUserField = "off" | "CN" | "SAN-URI" | "SAN-DNS" | "SAN-EMAIL";
@@ -45,10 +44,9 @@ export interface ClientTlsConfig {
   readonly httpTls: boolean;
 }
 
-export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
+export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = settingGroup("tls", {
   tlsPort: {
     name: "tls-port",
-    group: "tls",
     kind: listenPort("none", "no"),
     defaultText: "no",
     defaultMeaning: "6380 when tls-cert-file is set, else off",
@@ -57,17 +55,13 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   tlsBind: {
     name: "tls-bind",
-    group: "tls",
     kind: optionalBindAddresses,
-    defaultText: "",
     defaultMeaning: "the same as bind, plus node-address if that is only loopback",
     about: "Addresses to listen on for Redis clients over TLS.",
   },
   tlsCertFile: {
     name: "tls-cert-file",
-    group: "tls",
     kind: path,
-    defaultText: "",
     about:
       "Server certificate presented to clients (PEM), followed by any intermediate " +
       "certificates. The peer and HTTP ports also use it unless they have their own.",
@@ -77,9 +71,7 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   tlsKeyFile: {
     name: "tls-key-file",
-    group: "tls",
     kind: path,
-    defaultText: "",
     about: "Private key for tls-cert-file (PEM).",
     live: true,
     common: true,
@@ -87,18 +79,14 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   tlsKeyPassphraseFile: {
     name: "tls-key-passphrase-file",
-    group: "tls",
     kind: path,
-    defaultText: "",
     defaultMeaning: "the key is not encrypted",
     about: "A file whose first line is the passphrase of tls-key-file.",
     live: true,
   },
   tlsCaCertFile: {
     name: "tls-ca-cert-file",
-    group: "tls",
     kind: path,
-    defaultText: "",
     about:
       "CA certificates for verifying clients (PEM). If this is set, clients must present a " +
       "certificate, unless tls-auth-clients says otherwise.",
@@ -108,9 +96,7 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   tlsCaCertDirectory: {
     name: "tls-ca-cert-dir",
-    group: "tls",
     kind: path,
-    defaultText: "",
     about:
       "Directory of CA certificates in addition to tls-ca-cert-file; its .pem, .crt and .cer " +
       "files are read. Other content in those files is ignored with a warning.",
@@ -118,7 +104,6 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   tlsAuthClients: {
     name: "tls-auth-clients",
-    group: "tls",
     kind: choice(["yes", "no", "optional"]),
     defaultText: "yes",
     about:
@@ -130,7 +115,6 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   tlsAuthClientsUser: {
     name: "tls-auth-clients-user",
-    group: "tls",
     kind: choice(["off", "CN", "SAN-URI", "SAN-DNS", "SAN-EMAIL"], {
       cn: "CN",
       "san-uri": "SAN-URI",
@@ -146,9 +130,7 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   tlsAuthClientsUserMap: {
     name: "tls-auth-clients-user-map",
-    group: "tls",
     kind: certificateUserMap,
-    defaultText: "",
     defaultMeaning: "the name in the certificate is the user name",
     about:
       "Rules that map certificate names to users: `name=user`, or `prefix*=user` for all names " +
@@ -158,7 +140,6 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   tlsProtocols: {
     name: "tls-protocols",
-    group: "tls",
     kind: tlsProtocols,
     defaultText: "TLSv1.2 TLSv1.3",
     about:
@@ -168,25 +149,20 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   tlsCiphers: {
     name: "tls-ciphers",
-    group: "tls",
     kind: cipherList,
-    defaultText: "",
     defaultMeaning: "ciphers with forward secrecy and authenticated encryption",
     about: "TLS 1.2 ciphers, in OpenSSL syntax.",
     live: true,
   },
   tlsCiphersuites: {
     name: "tls-ciphersuites",
-    group: "tls",
     kind: ciphersuiteList,
-    defaultText: "",
     defaultMeaning: "all three supported TLS 1.3 suites",
     about: "TLS 1.3 cipher suites, in OpenSSL syntax.",
     live: true,
   },
   tlsPreferServerCiphers: {
     name: "tls-prefer-server-ciphers",
-    group: "tls",
     kind: yesNo,
     defaultText: "no",
     about: "Whether the server's cipher order takes precedence over the client's.",
@@ -194,7 +170,6 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   tlsSessionCaching: {
     name: "tls-session-caching",
-    group: "tls",
     kind: yesNo,
     defaultText: "yes",
     about:
@@ -204,7 +179,6 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   tlsSessionCacheTimeoutSeconds: {
     name: "tls-session-cache-timeout",
-    group: "tls",
     kind: integer({ min: 1, max: DAY_SECONDS }),
     defaultText: "300",
     about: "Seconds for which a session can be resumed.",
@@ -212,7 +186,6 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   tlsHandshakeTimeoutMs: {
     name: "tls-handshake-timeout-ms",
-    group: "tls",
     kind: integer({ min: 100, max: 10 * MINUTE_MS }),
     defaultText: "10000",
     about: "Time within which a client must complete the TLS handshake before it is disconnected.",
@@ -220,7 +193,6 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   requireTls: {
     name: "require-tls",
-    group: "tls",
     kind: yesNo,
     defaultText: "no",
     about:
@@ -232,9 +204,7 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   tlsCrlFile: {
     name: "tls-crl-file",
-    group: "tls",
     kind: path,
-    defaultText: "",
     defaultMeaning: "nothing is revoked",
     about:
       "Certificate revocation lists of the CAs (PEM or DER). Connections that use a newly " +
@@ -243,7 +213,6 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   tlsCrlStale: {
     name: "tls-crl-stale",
-    group: "tls",
     kind: choice(["accept", "refuse"]),
     defaultText: "accept",
     about:
@@ -255,7 +224,6 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   tlsCloseExpired: {
     name: "tls-close-expired",
-    group: "tls",
     kind: yesNo,
     defaultText: "yes",
     about:
@@ -264,7 +232,6 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   tlsReloadIntervalSeconds: {
     name: "tls-reload-interval",
-    group: "tls",
     kind: integer({ min: 0, max: DAY_SECONDS }),
     defaultText: "60",
     about:
@@ -274,7 +241,6 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
   },
   tlsExpiryWarningDays: {
     name: "tls-expiry-warning-days",
-    group: "tls",
     kind: dayList,
     defaultText: "30 7 1",
     about:
@@ -292,4 +258,4 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = {
       "Whether the HTTP port uses TLS, with tls-cert-file. It does not request client " +
       "certificates.",
   },
-};
+});

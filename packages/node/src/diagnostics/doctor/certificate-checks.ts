@@ -1,7 +1,7 @@
 /** Checks the certificates that a running node uses, or those in the files of a stopped node. */
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import { endsSoon, NOTICE_DAYS, type Validity } from "../../platform/tls/expiry-notice.ts";
+import { endsSoon, NOTICE_DAYS, type Validity } from "../../platform/tls/expiry-watch.ts";
 import { inspectCredentials } from "../../platform/tls/inspect.ts";
 import type { CredentialHealth, CredentialUse } from "../../platform/tls/live-credentials.ts";
 import type { TlsFiles } from "../../platform/tls/source.ts";

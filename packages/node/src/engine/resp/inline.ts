@@ -60,7 +60,8 @@ interface Cursor {
   length: number;
 }
 
-function readWord(buffer: Buffer, end: number, out: Buffer, cursor: Cursor): boolean {
+/** Unescapes the word at `cursor` into `out`. Returns false if its quotes are not balanced. */
+export function readWord(buffer: Buffer, end: number, out: Buffer, cursor: Cursor): boolean {
   while (cursor.at < end) {
     const byte = buffer[cursor.at];
     if (endsWord(byte)) return true;
@@ -149,7 +150,7 @@ function hexValue(byte: number): number {
 }
 
 /** Separators between words: space, \t \n \v \f \r. */
-function isBlank(byte: number): boolean {
+export function isBlank(byte: number): boolean {
   return byte === 0x20 || (byte >= 0x09 && byte <= 0x0d);
 }
 

@@ -1,14 +1,13 @@
 /** Entry point for reading, watching and replacing user-written files and secrets. */
-export { decodeAsciiForm, decodeText } from "./decode-text.ts";
+export { decodeText } from "./decode-text.ts";
 export {
   TextFileError,
   systemProblem,
   type TextFileErrorCode,
   type TextFileProblem,
 } from "./errors.ts";
-export { fileKindOf, type FileKind, type FileKindId } from "./file-kind.ts";
 export { isLink, isFolder, isThere } from "./is-there.ts";
-export { makeDirectory } from "./make-directory.ts";
+export { makeDirectory, syncDirectory } from "./replace-file.ts";
 export {
   readDirectory,
   readFileBytes,

@@ -1,8 +1,45 @@
-/** Replaces a file atomically, without blocking the event loop. */
+/** Replaces files atomically and creates directories durably, without blocking the event loop. */
 import { randomBytes } from "node:crypto";
-import { lstat, open, rename, rm, type FileHandle } from "node:fs/promises";
+import { lstat, open, rename, rm, mkdir, type FileHandle } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { makeDirectory, syncDirectory } from "./make-directory.ts";
+
+/* Creates directories durably, so that a crash cannot lose them together with the files synced inside. */
+
+const DIRECTORY_MODE = 0o700;
+
+/**
+ * Also creates the parents. Node's `recursive` option loops forever if mkdir reports ENOENT inside an existing
+ * directory.
+ */
+export async function makeDirectory(path: string): Promise<void> {
+  try {
+    await makeOneDirectory(path);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT" || dirname(path) === path) throw error;
+    await makeDirectory(dirname(path));
+    await makeOneDirectory(path);
+  }
+}
+
+async function makeOneDirectory(path: string): Promise<void> {
+  try {
+    await mkdir(path, { mode: DIRECTORY_MODE });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "EEXIST") return;
+    throw error;
+  }
+  await syncDirectory(dirname(path));
+}
+
+/** Makes creations, renames and removals in a directory durable. */
+export async function syncDirectory(path: string): Promise<void> {
+  const handle = await open(path, "r");
+  try {
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
+}
 
 const FILE_MODE = 0o600;
 const IS_LINK =

@@ -5,8 +5,37 @@
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import { measureMemory } from "node:vm";
 import { untouchedBytes } from "@ferrite/storage";
-import { freeMemoryRelease } from "./free-memory.ts";
-import { withoutWarnings } from "./node-warnings.ts";
+
+/*
+ * Returns freed memory to the operating system. glibc does that by itself only for the end of its heap, so one lasting allocation keeps
+ * the pages of all freed buffers below it resident.
+ */
+
+/** Returns a function that releases the free pages of all threads, or null without glibc or `node:ffi`. */
+export function freeMemoryRelease(): (() => void) | null {
+  try {
+    const { functions } = withoutWarnings(() =>
+      process
+        .getBuiltinModule("node:ffi")
+        .dlopen(null, { malloc_trim: { arguments: ["u64"], return: "i32" } }),
+    );
+    return () => void functions.malloc_trim(0n);
+  } catch {
+    // Other C libraries lack the function, and an option of Node.js may forbid the module.
+    return null;
+  }
+}
+
+/** Suppresses Node's one-time ExperimentalWarning, which is not JSON and which operators cannot act on. */
+export function withoutWarnings<Result>(run: () => Result): Result {
+  const emitWarning: unknown = Reflect.get(process, "emitWarning");
+  Reflect.set(process, "emitWarning", () => undefined);
+  try {
+    return run();
+  } finally {
+    Reflect.set(process, "emitWarning", emitWarning);
+  }
+}
 
 export const MOMENT_MS = 1000;
 /** The node is idle after this many consecutive samples with lower utilization and less growth than the next two limits. */

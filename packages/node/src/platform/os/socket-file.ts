@@ -1,7 +1,7 @@
 /** Checks whether the path of a Unix socket is free, holds a stale socket or is in use. */
 import { lstatSync, type Stats } from "node:fs";
 import { connect } from "node:net";
-import { describeHolder, socketHolder } from "./port-holder.ts";
+import { once } from "node:events";
 
 /** The size of sun_path without its terminator. A longer path would be truncated silently. */
 const PATH_BYTES_MAX = 107;
@@ -25,8 +25,7 @@ export async function socketPathState(path: string): Promise<SocketPathState> {
   }
   if (!there.isSocket()) return { problem: "a file that is not a socket has that name" };
   const code = await connectionProblem(path);
-  if (code === null)
-    return { problem: `${describeHolder(socketHolder(path))} listens there already` };
+  if (code === null) return { problem: "another program listens there already" };
   if (code === "ENOENT") return "free";
   // Only a refused connection proves that there is no listener.
   return code === "ECONNREFUSED"
@@ -35,13 +34,14 @@ export async function socketPathState(path: string): Promise<SocketPathState> {
 }
 
 /** Returns the error code, or null if a listener accepts the connection. */
-function connectionProblem(path: string): Promise<string | null> {
-  return new Promise((resolve) => {
-    const socket = connect({ path });
-    socket.once("connect", () => {
-      socket.destroy();
-      resolve(null);
-    });
-    socket.once("error", (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
-  });
+async function connectionProblem(path: string): Promise<string | null> {
+  const socket = connect({ path });
+  try {
+    await once(socket, "connect");
+    return null;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code ?? (error as Error).message;
+  } finally {
+    socket.destroy();
+  }
 }

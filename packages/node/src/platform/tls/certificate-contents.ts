@@ -11,13 +11,7 @@
  * cost each new connection. The library still parses the values of extensions.
  */
 import { AsnParser } from "@peculiar/asn1-schema";
-import {
-  AlgorithmIdentifier,
-  BasicConstraints,
-  ExtendedKeyUsage,
-  KeyUsage,
-  KeyUsageFlags,
-} from "@peculiar/asn1-x509";
+import { BasicConstraints, ExtendedKeyUsage, KeyUsage, KeyUsageFlags } from "@peculiar/asn1-x509";
 import { DerError, DerReader, elementsOf, TAG } from "./der.ts";
 import { comparableName } from "./distinguished-name.ts";
 import { parseNameConstraints, type NameConstraints } from "./name-constraints.ts";
@@ -53,8 +47,6 @@ export interface CertificateContents {
   readonly mayIssueLists: boolean | null;
   /** Object identifiers, or null if the extension is absent. */
   readonly extendedUsages: readonly string[] | null;
-  /** An object identifier. */
-  readonly signatureAlgorithm: string;
   /** The serial number's bytes without leading zeros, as latin1. */
   readonly serial: string;
   /** The names in canonical form (distinguished-name.ts). */
@@ -94,7 +86,6 @@ export function certificateContents(certificate: EncodedCertificate): Certificat
     issuerName,
     subjectName: comparableName(subject),
     subject,
-    signatureAlgorithm: AsnParser.parse(algorithm, AlgorithmIdentifier).algorithm,
     alternativeNames: extensions.get(SUBJECT_ALTERNATIVE_NAME) ?? null,
     nameConstraints: constraints === undefined ? null : parseNameConstraints(constraints),
     ...limitsOf(extensions),

@@ -5,6 +5,7 @@
  * are candidates for path building, not trust anchors.
  */
 import type { X509Certificate } from "node:crypto";
+import { LRUCache } from "lru-cache";
 import {
   certificateContents,
   comparableNamesOf,
@@ -12,20 +13,19 @@ import {
 } from "./certificate-contents.ts";
 import { REMEMBERED_MAX } from "./limits.ts";
 
+/** Unlike `max`, a size limit allocates nothing in advance. */
+const CAPACITY = { maxSize: REMEMBERED_MAX, sizeCalculation: () => 1 };
+
 export class ChainCache {
-  readonly #contents = new BoundedMap<CertificateContents | null>();
-  readonly #signatures = new BoundedMap<boolean>();
-  readonly #intermediates = new BoundedMap<Intermediate>();
+  /** The cache cannot hold null, so `false` marks a malformed certificate. */
+  readonly #contents = new LRUCache<string, CertificateContents | false>(CAPACITY);
+  readonly #signatures = new LRUCache<string, boolean>(CAPACITY);
+  readonly #intermediates = new LRUCache<string, Intermediate>(CAPACITY);
 
   /** Returns null if the certificate is malformed. */
   contents(certificate: X509Certificate): CertificateContents | null {
-    return this.#contents.getOrSet(certificate.fingerprint256, () => {
-      try {
-        return certificateContents(certificate);
-      } catch {
-        return null;
-      }
-    });
+    const key = certificate.fingerprint256;
+    return cached(this.#contents, key, () => certificateContents(certificate)) || null;
   }
 
   /**
@@ -34,29 +34,19 @@ export class ChainCache {
    */
   hasSigned(issuer: X509Certificate, subject: X509Certificate): boolean {
     const key = `${issuer.fingerprint256}/${subject.fingerprint256}`;
-    return this.#signatures.getOrSet(key, () => {
-      try {
-        return subject.verify(issuer.publicKey);
-      } catch {
-        return false;
-      }
-    });
+    return cached(this.#signatures, key, () => subject.verify(issuer.publicKey));
   }
 
   rememberIntermediate(certificate: X509Certificate): void {
-    this.#intermediates.getOrSet(certificate.fingerprint256, () => ({
-      certificate,
-      name: comparableNamesOf(certificate).subjectName,
-    }));
+    const key = certificate.fingerprint256;
+    if (this.#intermediates.get(key) !== undefined) return;
+    this.#intermediates.set(key, { certificate, name: comparableNamesOf(certificate).subjectName });
   }
 
   /** `name` must be in canonical form. */
   intermediatesNamed(name: string): readonly X509Certificate[] {
-    const found: X509Certificate[] = [];
-    for (const each of this.#intermediates.values()) {
-      if (each.name === name) found.push(each.certificate);
-    }
-    return found;
+    const oldestFirst = [...this.#intermediates.values()].toReversed();
+    return oldestFirst.filter((each) => each.name === name).map(({ certificate }) => certificate);
   }
 }
 
@@ -65,23 +55,19 @@ interface Intermediate {
   readonly name: string;
 }
 
-/** An LRU cache. */
-class BoundedMap<T> {
-  readonly #entries = new Map<string, T>();
-
-  getOrSet(key: string, make: () => T): T {
-    const known = this.#entries.get(key);
-    const value = known === undefined ? make() : known;
-    this.#entries.delete(key);
-    this.#entries.set(key, value);
-    if (this.#entries.size > REMEMBERED_MAX) {
-      const [oldest] = this.#entries.keys();
-      this.#entries.delete(oldest);
-    }
-    return value;
+/** A computation that throws gives `false`, which is cached too. */
+function cached<T extends object | boolean>(
+  cache: LRUCache<string, T | false>,
+  key: string,
+  compute: () => T,
+): T | false {
+  let value = cache.get(key);
+  if (value !== undefined) return value;
+  try {
+    value = compute();
+  } catch {
+    value = false;
   }
-
-  values(): Iterable<T> {
-    return this.#entries.values();
-  }
+  cache.set(key, value);
+  return value;
 }

@@ -1,7 +1,6 @@
 /** Warnings about certificate files that are still usable. */
 import { subjectText, type TrustAnchors } from "./chain.ts";
-import { missingIssuer } from "./missing-issuer.ts";
-import { chainProblem, type OwnCertificate } from "./own-certificate.ts";
+import { missingIssuer, chainProblem, type OwnCertificate } from "./own-certificate.ts";
 import { nameOf } from "./read-files.ts";
 import type { RevocationList } from "./revocation-list.ts";
 import { isStale } from "./revocation-lists.ts";

@@ -1,5 +1,4 @@
 /** Error messages for a file with the wrong contents: what it holds, and the command that converts it. */
-import type { FileKind } from "../files/index.ts";
 import { nameOf, type RawFile } from "./read-files.ts";
 
 export type WantedContents = "certificate" | "authority" | "key" | "list" | "anything";
@@ -24,12 +23,8 @@ const PKCS12_PARTS: Readonly<Record<WantedContents, string>> = {
   anything: "-nodes",
 };
 
-/** `found` is the label of the first block, the kind of a file without blocks, or null if neither is known. */
-export function fileAdvice(
-  file: RawFile,
-  wanted: WantedContents,
-  found: string | FileKind | null,
-): string {
+/** `found` is the label of the first block, or null if the file has none. */
+export function fileAdvice(file: RawFile, wanted: WantedContents, found: string | null): string {
   const name = nameOf(file);
   const noun = NOUNS[wanted];
   if (found === null) {
@@ -38,27 +33,25 @@ export function fileAdvice(
           `${shellWord(file.path)} > node.pem`
       : `${name} holds no ${noun} in PEM form.`;
   }
-  if (typeof found === "string") {
-    if (found === "PKCS12")
-      return `${name} is a PKCS#12 file (.p12, .pfx): ${pkcs12(file, wanted)}.`;
-    const advice = adviceOn(found, file, wanted);
-    return `${name} holds no ${noun} (it holds: ${found.toLowerCase()})${advice === "" ? "" : `: ${advice}`}.`;
+  if (found === "PKCS12") {
+    // Files from Windows Server before 2022 need `-legacy` with OpenSSL 3.
+    return `${name} is a PKCS#12 file (.p12, .pfx): turn it into PEM with openssl pkcs12 -in ${shellWord(file.path)} ${PKCS12_PARTS[wanted]} -out node.pem (older ones need -legacy).`;
   }
-  switch (found.id) {
-    case "pkcs12":
-      return `${name} is ${found.name}: ${pkcs12(file, wanted)}.`;
-    case "javaKeyStore":
-      return `${name} is ${found.name}: take the PEM out of it: keytool -importkeystore -srckeystore ${shellWord(file.path)} -destkeystore node.p12 -deststoretype pkcs12, then openssl pkcs12 -in node.p12 ${PKCS12_PARTS[wanted]} -out node.pem.`;
-    case "der":
-      return `${name} is in DER form and truncated or corrupt: copy it again, as a binary file.`;
-    default:
-      return `${name} is ${found.name}, not PEM: name the file with the ${noun} itself.`;
-  }
+  const advice = adviceOn(found, file, wanted);
+  return `${name} holds no ${noun} (it holds: ${found.toLowerCase()})${advice === "" ? "" : `: ${advice}`}.`;
 }
 
-/** Files from Windows Server before 2022 need `-legacy` with OpenSSL 3. */
-function pkcs12({ path }: RawFile, wanted: WantedContents): string {
-  return `turn it into PEM with openssl pkcs12 -in ${shellWord(path)} ${PKCS12_PARTS[wanted]} -out node.pem (older ones need -legacy)`;
+/** Advice for a file that is not valid DER but begins like a key store or like DER. Null for any other file. */
+export function containerAdvice(file: RawFile, wanted: WantedContents): string | null {
+  const start = file.bytes.toString("hex", 0, 8);
+  if (/^(?:feedfeed|cececece)/.test(start)) {
+    return `${nameOf(file)} is a Java key store (${start.startsWith("fe") ? "JKS" : "JCEKS"}): take the PEM out of it: keytool -importkeystore -srckeystore ${shellWord(file.path)} -destkeystore node.p12 -deststoretype pkcs12, then openssl pkcs12 -in node.p12 ${PKCS12_PARTS[wanted]} -out node.pem.`;
+  }
+  // A SEQUENCE that begins with the version 3: the PFX of RFC 7292, which may be in BER.
+  if (/^30(?:80|82.{4}|83.{6})020103/.test(start)) return fileAdvice(file, wanted, "PKCS12");
+  return /^308[0-3]/.test(start)
+    ? `${nameOf(file)} is in DER form and truncated or corrupt: copy it again, as a binary file.`
+    : null;
 }
 
 function adviceOn(label: string, { path, bytes }: RawFile, wanted: WantedContents): string {

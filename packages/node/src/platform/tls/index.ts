@@ -5,8 +5,8 @@ export {
   readCertificateFile,
   readKeyFile,
   readPemFile,
-  type NamedFile,
 } from "./connection-files.ts";
+export type { NamedFile } from "./read-files.ts";
 export { DerReader, TAG } from "./der.ts";
 export { CertificateError, type CertificateErrorCode, type CertificateProblem } from "./errors.ts";
 export { inspectCredentials, type CredentialInspection, type InspectOptions } from "./inspect.ts";

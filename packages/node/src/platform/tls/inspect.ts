@@ -7,9 +7,8 @@ import { CertificateError, type CertificateProblem } from "./errors.ts";
 import type { CertificateRefusal, CredentialUse } from "./live-credentials.ts";
 import { examine, type Examination } from "./load-credentials.ts";
 import { issuerOf } from "./name-text.ts";
-import { peerNameProblem } from "./peer-name.ts";
+import { peerNameProblem } from "./member-identity.ts";
 import { readFiles } from "./read-files.ts";
-import { systemCertificatePorts } from "./system-files.ts";
 
 export interface InspectOptions {
   /** For peers, the name that the certificate must cover. If absent, the name is not checked. */
@@ -83,10 +82,8 @@ export async function inspectCredentials(
         : (certificate: X509Certificate) =>
             peerNameProblem(certificate, nodeName, options.allowedSans ?? []),
   };
-  const silent = (): void => undefined;
-  const logger = { debug: silent, info: silent, warn: silent, error: silent };
   try {
-    const raw = await readFiles(source, systemCertificatePorts(logger).files);
+    const raw = await readFiles(source);
     const found = await examine(raw, source, new ChainCache(), nowMs);
     return {
       problems: found.problems,

@@ -6,6 +6,34 @@
 import type { X509Certificate } from "node:crypto";
 import type { SecureContextOptions } from "node:tls";
 
+export type ExpiringKind = "leaf" | "authority" | "revocation_list";
+
+/** An item that expires: the node's certificate, a CA or a revocation list. */
+export interface Ending {
+  readonly kind: ExpiringKind;
+  /** The kind and fingerprint. */
+  readonly id: string;
+  /** For display. */
+  readonly name: string;
+  /** Unix ms. */
+  readonly untilMs: number;
+  /** The start of the validity period, in Unix ms. */
+  readonly fromMs: number;
+}
+
+export type CredentialEvent = { readonly use: CredentialUse } & (
+  | {
+      readonly kind: "reloaded";
+      readonly cause: ReloadCause;
+      readonly change: CredentialChange;
+      readonly before: string;
+      readonly after: string;
+    }
+  | { readonly kind: "refused"; readonly cause: ReloadCause; readonly text: string }
+  | { readonly kind: "expiring"; readonly ending: Ending; readonly daysLeft: number }
+  | { readonly kind: "expired"; readonly ending: Ending }
+);
+
 /**
  * What a set of certificates is used for, called its "use". Appears in logs, metrics (label `use`), INFO and the audit
  * log.
@@ -44,7 +72,7 @@ export interface LoadedCredentials {
   readonly certificate: X509Certificate;
   /**
    * Options for `node:tls`; the listener adds versions and ciphers. `allowPartialTrustChain` is set if a chain may end
-   * at a CA that is not self-signed. Node.js honors it only for outgoing connections; see tls-verdict.ts.
+   * at a CA that is not self-signed. Node.js honors it only for outgoing connections; see presented-chain.ts.
    */
   readonly contextOptions: Pick<
     SecureContextOptions,
@@ -75,7 +103,7 @@ export interface CredentialHealth {
   /** Unix ms. */
   readonly validFromMs: number;
   readonly validUntilMs: number;
-  /** It is time to renew: see expiry-notice.ts. */
+  /** It is time to renew: see expiry-watch.ts. */
   readonly endsSoon: boolean;
   /** The expiry times of the CAs, earliest first, in Unix ms. */
   readonly authoritiesUntilMs: readonly number[];

@@ -1,17 +1,21 @@
 /** Parses and validates one set of certificate files, and tests it with a handshake. */
 import type { KeyObject, X509Certificate } from "node:crypto";
-import { anchorProblems, readAuthorities } from "./authority-files.ts";
+import {
+  anchorProblems,
+  readAuthorities,
+  readCertificates,
+  type CertificateFile,
+} from "./certificate-file.ts";
 import { comparableNamesOf, isSelfIssued } from "./certificate-contents.ts";
 import { TrustAnchors, verifyChain } from "./chain.ts";
 import type { ChainCache } from "./chain-cache.ts";
-import { readCertificates, type CertificateFile } from "./certificate-file.ts";
 import { lastingWarnings, timeDependentWarnings } from "./credential-warnings.ts";
 import { CertificateError, certificateError, type CertificateProblem } from "./errors.ts";
 import type { LoadedCredentials } from "./live-credentials.ts";
 import { proveByHandshake } from "./loopback-proof.ts";
 import { ownCertificateProblems, type OwnCertificate } from "./own-certificate.ts";
 import { hasEncryptedKey, openPrivateKey, passphraseIn, type Passphrase } from "./private-key.ts";
-import { nameOf, type RawFiles } from "./read-files.ts";
+import { collect, nameOf, type RawFiles } from "./read-files.ts";
 import type { RevocationList } from "./revocation-list.ts";
 import { readRevocationLists } from "./revocation-file.ts";
 import { RevocationLists } from "./revocation-lists.ts";
@@ -75,8 +79,8 @@ export async function loadCredentials(
     digest: raw.digest,
     contents: {
       // The key need not be included, because the certificate determines it.
-      identity: fingerprints(own.chain),
-      trust: fingerprints(authorities.toSorted(byFingerprint)),
+      identity: fingerprints(own.chain).join(" "),
+      trust: fingerprints(authorities).toSorted().join(" "),
       revocations: lists.lists
         .map((list) => list.fingerprint)
         .sort()
@@ -96,15 +100,8 @@ export async function examine(
   nowMs: number,
 ): Promise<Examination> {
   const problems: CertificateProblem[] = [];
-  const attempt = async <T>(work: () => T | Promise<T>, otherwise: T): Promise<T> => {
-    try {
-      return await work();
-    } catch (error) {
-      if (!(error instanceof CertificateError)) throw error;
-      problems.push(...error.problems);
-      return otherwise;
-    }
-  };
+  const attempt = async <T>(work: () => T | Promise<T>, otherwise: T): Promise<T> =>
+    (await collect(problems, work)) ?? otherwise;
   const ownFile = await attempt(() => readCertificates(raw.cert, "certificate"), NO_CERTIFICATES);
   const chain = ownFile.certificates;
   const key = await attempt<KeyObject | null>(() => {
@@ -216,10 +213,6 @@ function contextOptions(
   };
 }
 
-function fingerprints(certificates: readonly X509Certificate[]): string {
-  return certificates.map((each) => each.fingerprint256).join(" ");
-}
-
-function byFingerprint(a: X509Certificate, b: X509Certificate): number {
-  return a.fingerprint256 < b.fingerprint256 ? -1 : 1;
+function fingerprints(certificates: readonly X509Certificate[]): string[] {
+  return certificates.map((each) => each.fingerprint256);
 }

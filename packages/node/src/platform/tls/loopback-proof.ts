@@ -7,8 +7,7 @@ import { duplexPair } from "node:stream";
 import { connect, createServer, type TLSSocket } from "node:tls";
 import { PROOF_TIMEOUT_MS } from "./limits.ts";
 import type { LoadedCredentials } from "./live-credentials.ts";
-import { presentedCertificate } from "./presented-chain.ts";
-import { opensslVerifyError } from "./tls-verdict.ts";
+import { presentedCertificate, opensslVerifyError } from "./presented-chain.ts";
 
 export interface Proof {
   readonly contextOptions: LoadedCredentials["contextOptions"];

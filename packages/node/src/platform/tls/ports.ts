@@ -1,6 +1,27 @@
-/** The logger, clock and file access that certificate handling depends on. */
-import type { ReadOptions } from "../files/index.ts";
+/** The logger, clock and file watching that certificate handling depends on, and their real implementations. */
 import type { ServerLogger } from "../logging/server-logger.ts";
+import { watchPaths } from "../files/index.ts";
+
+/** Its timers do not keep the process alive. */
+const systemCertificateClock: CertificateClock = {
+  nowMs: () => Date.now(),
+  after(delayMs, run) {
+    const timer = setTimeout(run, delayMs);
+    timer.unref();
+    return () => clearTimeout(timer);
+  },
+};
+
+export function systemCertificatePorts(logger: ServerLogger): CertificatePorts {
+  const files: CertificateFiles = {
+    // The periodic reload covers directories that cannot be watched.
+    watch: (paths, onChange) =>
+      watchPaths(paths, onChange, (directory, error) => {
+        logger.debug({ directory, error }, "cannot watch a directory of certificates");
+      }),
+  };
+  return { logger, clock: systemCertificateClock, files };
+}
 
 export interface CertificateClock {
   /** Unix ms. */
@@ -9,17 +30,7 @@ export interface CertificateClock {
   after(delayMs: number, run: () => void): () => void;
 }
 
-export interface ReadBytes {
-  readonly bytes: Buffer;
-  /** Whether every user of the machine may read it. */
-  readonly isReadableByOthers: boolean;
-}
-
 export interface CertificateFiles {
-  /** @throws TextFileError that calls the file `options.name` */
-  read(path: string, options: ReadOptions): Promise<ReadBytes>;
-  /** Lists a directory. @throws TextFileError that calls it `name` */
-  names(directory: string, name: string): Promise<readonly string[]>;
   /**
    * Calls `onChange` when a file, or a link on the way to it, may have changed. Returns a function that stops watching.
    * The periodic reload covers paths that cannot be watched.

@@ -2,8 +2,7 @@
 import { createPrivateKey, type KeyObject } from "node:crypto";
 import { readSecret, TextFileError, type Secret } from "../files/index.ts";
 import { certificateError } from "./errors.ts";
-import { blocksOf, pemText } from "./pem.ts";
-import type { PemBlock } from "./pem-block.ts";
+import { blocksOf, pemText, type PemBlock } from "./pem.ts";
 import { nameOf, sentenceOf, type RawFile } from "./read-files.ts";
 
 export interface Passphrase {

@@ -4,7 +4,12 @@
  */
 import { createHash, webcrypto } from "node:crypto";
 import { join } from "node:path";
-import { TextFileError, type TextFileErrorCode } from "../files/index.ts";
+import {
+  readDirectory,
+  readFileBytes,
+  TextFileError,
+  type TextFileErrorCode,
+} from "../files/index.ts";
 import { CertificateError, certificateError } from "./errors.ts";
 import type { CertificateErrorCode, CertificateProblem } from "./errors.ts";
 import {
@@ -13,12 +18,20 @@ import {
   FILE_BYTES_MAX,
   REVOCATION_FILE_BYTES_MAX,
 } from "./limits.ts";
-import type { CertificateFiles } from "./ports.ts";
 import type { CredentialSource } from "./source.ts";
 
-export interface RawFile {
+const READABLE_BY_OTHERS = 0o004;
+
+/** A path, with the setting or option that errors name. */
+export interface NamedFile {
+  /** If empty, errors name only the path. */
   readonly setting: string;
   readonly path: string;
+  /** Accepts a pipe; only for files that are read once. Default false. */
+  readonly acceptsPipe?: boolean;
+}
+
+export interface RawFile extends NamedFile {
   readonly bytes: Buffer;
   readonly isReadableByOthers: boolean;
   /** The file is from a CA directory, which may hold other files too. Default false. */
@@ -36,7 +49,7 @@ export interface RawFiles {
 }
 
 /** Names a file in messages: "tls-cert-file /etc/x.crt". */
-export function nameOf({ setting, path }: Pick<RawFile, "setting" | "path">): string {
+export function nameOf({ setting, path }: NamedFile): string {
   return setting === "" ? path : `${setting} ${path}`;
 }
 
@@ -45,34 +58,22 @@ export function sentenceOf({ message }: TextFileError): string {
 }
 
 /** @throws CertificateError that lists every unreadable file */
-export async function readFiles(
-  { files, settings }: CredentialSource,
-  port: CertificateFiles,
-): Promise<RawFiles> {
+export async function readFiles({ files, settings }: CredentialSource): Promise<RawFiles> {
   const problems: CertificateProblem[] = [];
-  const read = async (setting: string, path: string, bytesMax = FILE_BYTES_MAX) =>
-    await collect(problems, () => readOne(port, { setting, path }, bytesMax));
+  const read = async (setting: string, path: string | null, bytesMax = FILE_BYTES_MAX) =>
+    path === null ? null : await collect(problems, () => readOne({ setting, path }, bytesMax));
   const cert = await read(settings.cert, files.certFile);
   const key = await read(settings.key, files.keyFile);
-  const passphrase =
-    files.keyPassphraseFile === null
-      ? null
-      : await read(settings.passphrase, files.keyPassphraseFile);
-  const bundle =
-    files.caFile === null
-      ? null
-      : await read(settings.authorities, files.caFile, AUTHORITY_FILE_BYTES_MAX);
+  const passphrase = await read(settings.passphrase, files.keyPassphraseFile);
+  const bundle = await read(settings.authorities, files.caFile, AUTHORITY_FILE_BYTES_MAX);
   const { caDirectory } = files;
   const directory =
     caDirectory === null
       ? []
       : await collect(problems, () =>
-          readDirectory(port, { setting: settings.authorityDirectory, path: caDirectory }),
+          readAuthorityDirectory({ setting: settings.authorityDirectory, path: caDirectory }),
         );
-  const revocations =
-    files.crlFile === null
-      ? null
-      : await read(settings.revocations, files.crlFile, REVOCATION_FILE_BYTES_MAX);
+  const revocations = await read(settings.revocations, files.crlFile, REVOCATION_FILE_BYTES_MAX);
   if (cert === null || key === null || problems.length > 0) {
     throw new CertificateError(problems as [CertificateProblem, ...CertificateProblem[]]);
   }
@@ -81,9 +82,10 @@ export async function readFiles(
   return { ...all, digest: await digestOf(all) };
 }
 
-async function collect<T>(
+/** Returns null if `work` fails, and adds its problems to `problems`. */
+export async function collect<T>(
   problems: CertificateProblem[],
-  work: () => Promise<T>,
+  work: () => T | Promise<T>,
 ): Promise<T | null> {
   try {
     return await work();
@@ -94,22 +96,26 @@ async function collect<T>(
   }
 }
 
-async function readOne(
-  port: CertificateFiles,
-  file: { readonly setting: string; readonly path: string },
-  bytesMax: number,
+async function readOne(file: NamedFile, bytesMax: number): Promise<RawFile> {
+  const raw = await readRawFile(file, bytesMax);
+  if (raw.bytes.length === 0) throw certificateError("empty", `${nameOf(file)} is empty.`);
+  return raw;
+}
+
+/** @throws CertificateError */
+export async function readRawFile(
+  file: NamedFile,
+  bytesMax: number = AUTHORITY_FILE_BYTES_MAX,
 ): Promise<RawFile> {
-  const read = await port.read(file.path, { bytesMax, name: nameOf(file) }).catch(refuse);
-  if (read.bytes.length === 0) throw certificateError("empty", `${nameOf(file)} is empty.`);
-  return { ...file, ...read };
+  const { setting, path, acceptsPipe = false } = file;
+  const options = { bytesMax, name: nameOf(file), acceptsPipe };
+  const { bytes, mode } = await readFileBytes(path, options).catch(refuse);
+  return { setting, path, bytes, isReadableByOthers: (mode & READABLE_BY_OTHERS) !== 0 };
 }
 
 /** Skips hidden entries, because Kubernetes keeps its generations in `..data` and `..2026_01_01`. */
-async function readDirectory(
-  port: CertificateFiles,
-  directory: { readonly setting: string; readonly path: string },
-): Promise<readonly RawFile[]> {
-  const names = await port.names(directory.path, nameOf(directory)).catch(refuse);
+async function readAuthorityDirectory(directory: NamedFile): Promise<readonly RawFile[]> {
+  const names = await readDirectory(directory.path, nameOf(directory)).catch(refuse);
   const wanted = names
     .filter((name) => /\.(?:pem|crt|cer)$/i.test(name) && !name.startsWith("."))
     .sort();
@@ -124,7 +130,7 @@ async function readDirectory(
   const files: RawFile[] = [];
   for (const name of wanted) {
     const file = { setting: directory.setting, path: join(directory.path, name) };
-    files.push({ ...(await readOne(port, file, FILE_BYTES_MAX)), isFromDirectory: true });
+    files.push({ ...(await readOne(file, FILE_BYTES_MAX)), isFromDirectory: true });
   }
   return files;
 }
@@ -135,12 +141,9 @@ const CODES: Readonly<Partial<Record<TextFileErrorCode, CertificateErrorCode>>> 
   tooLarge: "tooLarge",
 };
 
-export function readingError(error: TextFileError): CertificateError {
-  return certificateError(CODES[error.code] ?? "unreadable", sentenceOf(error));
-}
-
 function refuse(error: unknown): never {
-  throw error instanceof TextFileError ? readingError(error) : error;
+  if (!(error instanceof TextFileError)) throw error;
+  throw certificateError(CODES[error.code] ?? "unreadable", sentenceOf(error));
 }
 
 /** CA files and lists can be large, so they are hashed in the thread pool. Keys are not copied to other threads. */

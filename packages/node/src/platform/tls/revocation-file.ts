@@ -1,5 +1,4 @@
 /** Reads a file of revocation lists. A large one takes a second to parse, so a worker thread does that. */
-import { Worker } from "node:worker_threads";
 import { CertificateError, certificateError, type CertificateProblem } from "./errors.ts";
 import { REVOCATION_BYTES_AT_ONCE, REVOCATION_LISTS_MAX } from "./limits.ts";
 import { blocksOf } from "./pem.ts";
@@ -9,6 +8,7 @@ import {
   RevocationList,
   type RevocationListContents,
 } from "./revocation-list.ts";
+import { startWorker, replyOf } from "../os/worker-thread.ts";
 
 /** The worker's reply. */
 export type RevocationWorkerReply =
@@ -44,24 +44,12 @@ function parse(file: RawFile, der: Buffer, index: number): RevocationListContent
 }
 
 async function readByThread(file: RawFile): Promise<readonly RevocationListContents[]> {
-  const name = import.meta.url.endsWith(".ts")
-    ? "./revocation-worker.ts"
-    : "./revocation-worker.js";
   const bytes = new Uint8Array(file.bytes);
-  const worker = new Worker(new URL(name, import.meta.url), {
+  const worker = startWorker(import.meta.url, "./revocation-worker", {
     workerData: { ...file, bytes },
-    execArgv: [],
-    // The environment may contain keys and passwords, which the worker does not need.
-    env: {},
     name: "ferrite-revocations",
   });
-  const answer = await new Promise<RevocationWorkerReply>((resolve, reject) => {
-    worker.once("message", resolve);
-    worker.once("error", reject);
-    worker.once("exit", (code) => {
-      reject(new Error(`the thread that reads revocation lists exited unexpectedly (${code})`));
-    });
-  });
+  const answer = await replyOf<RevocationWorkerReply>(worker, "reads revocation lists");
   if ("problems" in answer) throw new CertificateError(answer.problems);
   return answer.lists;
 }

@@ -4,12 +4,9 @@
  */
 import { ChainCache } from "./chain-cache.ts";
 import { subjectText } from "./chain.ts";
-import type { CredentialEvent, Ending } from "./credential-events.ts";
-import { endsSoon, NOTICE_DAYS } from "./expiry-notice.ts";
-import { CertificateError, mayBeHalfWritten } from "./errors.ts";
-import { ExpiryWatch } from "./expiry-watch.ts";
-import { CHANGE_SETTLES_MS, EXPIRY_CHECK_MS, HALF_WRITTEN_PAUSES_MS } from "./limits.ts";
 import type {
+  CredentialEvent,
+  Ending,
   CredentialChange,
   CredentialHealth,
   CredentialUse,
@@ -18,6 +15,9 @@ import type {
   ReloadCause,
   ReloadOutcome,
 } from "./live-credentials.ts";
+import { endsSoon, NOTICE_DAYS, ExpiryWatch } from "./expiry-watch.ts";
+import { CertificateError, mayBeHalfWritten } from "./errors.ts";
+import { CHANGE_SETTLES_MS, EXPIRY_CHECK_MS, HALF_WRITTEN_PAUSES_MS } from "./limits.ts";
 import { loadCredentials, type LoadedFiles } from "./load-credentials.ts";
 import type { CertificatePorts } from "./ports.ts";
 import { readFiles } from "./read-files.ts";
@@ -60,8 +60,8 @@ export async function openCredentials(
   environment: CredentialEnvironment,
 ): Promise<ManagedCredentials> {
   const memory = new ChainCache();
-  const { files, clock } = environment.ports;
-  const raw = await readFiles(options.source, files);
+  const { clock } = environment.ports;
+  const raw = await readFiles(options.source);
   const loaded = await loadCredentials(raw, options.source, memory, clock.nowMs());
   return new WatchedCredentials(options, environment, memory, loaded);
 }
@@ -225,8 +225,7 @@ class WatchedCredentials implements ManagedCredentials {
 
   /** Returns the active credentials if the files are unchanged. Expiry is checked separately. */
   async #load(source: CredentialSource): Promise<LoadedFiles> {
-    const { ports } = this.#environment;
-    const raw = await readFiles(source, ports.files);
+    const raw = await readFiles(source);
     const { loaded, sourceKey } = this.#served;
     if (raw.digest === loaded.digest && source.key === sourceKey) return loaded;
     return await loadCredentials(raw, source, this.#memory, this.#nowMs());

@@ -3,7 +3,7 @@
  * numbered spaces. Small spaces stay on the main thread (`NearVectors`), and the worker starts with the first large
  * one. A worker that crashes ("is lost") is restarted empty; its owner is notified and sends all vectors again.
  */
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { EventLoop, LoopTimer } from "../../platform/os/event-loop.ts";
 import { GATHERED_MS, RESTARTS, type ThreadLimits } from "./limits.ts";
@@ -16,6 +16,7 @@ import type {
   VectorChanges,
 } from "./vector-messages.ts";
 import { DIMENSIONS_MAX } from "../vectors/memory-map.ts";
+import { startWorker } from "../../platform/os/worker-thread.ts";
 
 export interface VectorsThreadOptions {
   /** What the vectors belong to, in the plural. Used in the log and in the thread's name. */
@@ -242,12 +243,7 @@ export class VectorsThread {
 }
 
 function startVectorsWorker(owners: string): Worker {
-  // Matches this file's extension: .ts in the source tree, .js in the build.
-  const file = import.meta.url.endsWith(".ts") ? "./vectors-worker.ts" : "./vectors-worker.js";
-  return new Worker(new URL(file, import.meta.url), {
-    execArgv: [],
-    // The environment may contain passwords, and the thread does not need it.
-    env: {},
+  return startWorker(import.meta.url, "./vectors-worker", {
     name: `ferrite-${owners}`,
   });
 }

@@ -50,23 +50,23 @@ export interface AuditEvent {
   readonly action: string;
   readonly severity: AuditSeverity;
   readonly outcome: "success" | "failure";
-  readonly client?: AuditClient;
+  readonly client?: AuditClient | undefined;
   /** Overrides the client's user, for example with the name tried in a failed AUTH. */
-  readonly user?: string;
+  readonly user?: string | undefined;
   /** See `AuthenticationMethod`. */
-  readonly method?: string;
+  readonly method?: string | undefined;
   /** Full name of the command, lower case. */
-  readonly command?: string;
+  readonly command?: string | undefined;
   /** Key names, recorded as `audit-keys` allows. Values are never recorded. */
-  readonly keys?: readonly string[];
+  readonly keys?: readonly string[] | undefined;
   /** A readable explanation, without secrets. */
-  readonly reason?: string;
+  readonly reason?: string | undefined;
   /** The state before and after a change, without secrets. */
-  readonly before?: string;
-  readonly after?: string;
+  readonly before?: string | undefined;
+  readonly after?: string | undefined;
   /** Log position of the change. */
-  readonly index?: number;
-  readonly term?: number;
+  readonly index?: number | undefined;
+  readonly term?: number | undefined;
 }
 
 export interface AuditTrail extends AuditView {

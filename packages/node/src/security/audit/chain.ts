@@ -26,26 +26,22 @@ export interface ChainStart extends ChainHead {
   readonly chain: string;
 }
 
+interface ChainParts {
+  readonly identity: ChainIdentity;
+  readonly key: ChainKey | null;
+  readonly clock: AuditClock;
+  readonly keyNames: KeyNames;
+  /** The head that the next record links to. */
+  readonly start: ChainStart;
+}
+
 export class Chain {
-  readonly #identity: ChainIdentity;
-  readonly #key: ChainKey | null;
-  readonly #clock: AuditClock;
-  readonly #keyNames: KeyNames;
+  readonly #parts: ChainParts;
   #chain: string;
   #head: ChainHead;
 
-  /** `start` is the head that the next record links to. */
-  constructor(parts: {
-    readonly identity: ChainIdentity;
-    readonly key: ChainKey | null;
-    readonly clock: AuditClock;
-    readonly keyNames: KeyNames;
-    readonly start: ChainStart;
-  }) {
-    this.#identity = parts.identity;
-    this.#key = parts.key;
-    this.#clock = parts.clock;
-    this.#keyNames = parts.keyNames;
+  constructor(parts: ChainParts) {
+    this.#parts = parts;
     this.#chain = parts.start.chain;
     this.#head = parts.start;
   }
@@ -67,8 +63,8 @@ export class Chain {
   /** `count` is the number of equal events that the record represents. */
   seal(event: AuditEvent, count = 1): SealedRecord {
     const record = this.#toRecord(event, count);
-    const body = recordBody(record, algorithmOf(this.#key), this.#head.hash);
-    const hash = hashBody(body, this.#key);
+    const body = recordBody(record, algorithmOf(this.#parts.key), this.#head.hash);
+    const hash = hashBody(body, this.#parts.key);
     this.#head = { sequence: record.sequence, hash };
     return { record, hash, line: recordLine(body, hash) };
   }
@@ -76,9 +72,9 @@ export class Chain {
   #toRecord(event: AuditEvent, count: number): AuditRecord {
     const { client } = event;
     return {
-      ...this.#identity,
+      ...this.#parts.identity,
       sequence: this.#head.sequence + 1,
-      timestampNanoseconds: this.#clock.nowNanoseconds(),
+      timestampNanoseconds: this.#parts.clock.nowNanoseconds(),
       chain: this.#chain,
       category: event.category,
       severity: event.severity,
@@ -88,7 +84,7 @@ export class Chain {
       method: capped(event.method, TEXT_LIMITS.method),
       client: client === undefined ? null : toClient(client),
       command: capped(event.command, TEXT_LIMITS.command),
-      ...this.#keyNames.show(event.keys),
+      ...this.#parts.keyNames.show(event.keys),
       reason: capped(event.reason, TEXT_LIMITS.reason),
       index: wholeNumber(event.index),
       term: wholeNumber(event.term),

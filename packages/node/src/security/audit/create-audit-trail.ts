@@ -1,19 +1,16 @@
 /** Creates a node's audit service from its settings. */
-import { AuditOff } from "./audit-off.ts";
-import type { AuditService } from "./audit-service.ts";
+import { AuditOff, type AuditService } from "./audit-service.ts";
 import type { AuditSettings } from "../../config/table/audit-settings.ts";
 import type { ChainIdentity } from "./chain.ts";
 import { SystemAuditClock, type AuditClock } from "./clock.ts";
 import { DiskAuditFileSystem, type AuditFileSystem } from "./files/audit-file-system.ts";
 import { EnabledAuditTrail } from "./enabled-audit-trail.ts";
 import { SINK_TIMEOUT_MS } from "./limits.ts";
-import { OtlpSink } from "./sinks/otlp-sink.ts";
-import type { Receiver } from "./sinks/sink.ts";
+import { OtlpSink, WebhookSink } from "./sinks/http-post.ts";
+import { StdoutSink, type Receiver } from "./sinks/sink.ts";
 import { SinkQueue } from "./sinks/sink-queue.ts";
-import { StdoutSink } from "./sinks/stdout-sink.ts";
 import { SyslogSink } from "./sinks/syslog-sink.ts";
 import { readSyslogTls, type SyslogTlsFiles } from "./sinks/syslog-tls.ts";
-import { WebhookSink } from "./sinks/webhook-sink.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { standardOutput } from "../../platform/logging/standard-output.ts";
 

@@ -39,13 +39,14 @@ import {
   auditLogRead,
   writingFailed,
   writingRecovered,
+  newChainId,
+  openingEvents,
+  startOf,
 } from "./own-events.ts";
-import { newChainId, openingEvents, startOf } from "./opening.ts";
-import { PageReader } from "./page-reader.ts";
+import { PageReader, Ring } from "./page-reader.ts";
 import { NO_HASH, splitLine } from "./record.ts";
 import { Readers } from "./readers.ts";
 import { RepeatLimiter } from "./repeat-limiter.ts";
-import { Ring } from "./ring.ts";
 import type { SinkQueue } from "./sinks/sink-queue.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { msToSharedWake } from "../../platform/os/shared-wakes.ts";

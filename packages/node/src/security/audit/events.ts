@@ -3,8 +3,26 @@
  */
 import { hasCredentials } from "../../engine/commands/secret-arguments.ts";
 import { fieldOfName, SETTINGS, type Setting } from "../../config/schema.ts";
-import type { AuditClient, AuditEvent, AuditSeverity } from "./audit-trail.ts";
-import { redactUserLine } from "./redaction.ts";
+import type { AuditCategory, AuditClient, AuditEvent, AuditSeverity } from "./audit-trail.ts";
+
+/**
+ * Matches a password or hash: a bare or quoted word that starts with `#`, `!`, `>` or `<`. A user name that starts that way is redacted
+ * too, which is safer than leaking a password that a crafted line disguises as a name.
+ */
+const SECRET_WORD =
+  /(?<=^|\s)(?:"([#!><])(?:\\[\s\S]|[^"\\])*"?|'([#!><])(?:\\[\s\S]|[^'\\])*'?|([#!><])\S*)/g;
+
+/**
+ * The line or rules of a user (`user alice on #5e88... ~app:* +@read`, or what was given to ACL SETUSER) with every
+ * password and hash replaced: `#(redacted)`.
+ */
+export function redactUserLine(line: string): string {
+  return line.replaceAll(
+    SECRET_WORD,
+    (_word, double: string | undefined, single: string | undefined, bare: string | undefined) =>
+      `${double ?? single ?? bare ?? ""}(redacted)`,
+  );
+}
 
 export type AuthenticationMethod = "password" | "certificate" | "implicit" | "token" | "console";
 
@@ -14,21 +32,25 @@ export interface ChangePosition {
   readonly term?: number;
 }
 
+/** The category, name, severity and outcome of an event. It has failed if there is a `refusal`, which becomes its reason. */
+export function auditEvent(
+  category: AuditCategory,
+  action: string,
+  severity: AuditSeverity,
+  refusal?: string,
+): AuditEvent {
+  return refusal === undefined
+    ? { category, action, severity, outcome: "success" }
+    : { category, action, severity, outcome: "failure", reason: refusal };
+}
+
 /** A client has logged in as `user`. */
 export function authenticationAccepted(
   client: AuditClient,
   user: string,
   method: AuthenticationMethod,
 ): AuditEvent {
-  return {
-    category: "auth",
-    action: "auth.accepted",
-    severity: "info",
-    outcome: "success",
-    client,
-    user,
-    method,
-  };
+  return { ...auditEvent("auth", "auth.accepted", "info"), client, user, method };
 }
 
 /** `user` is the name that was tried. The reason appears only in the audit log, never in the reply. */
@@ -40,14 +62,7 @@ export function authenticationRefused(
     readonly reason: string;
   },
 ): AuditEvent {
-  return {
-    category: "auth",
-    action: "auth.refused",
-    severity: "warning",
-    outcome: "failure",
-    client,
-    ...attempt,
-  };
+  return { ...auditEvent("auth", "auth.refused", "warning", attempt.reason), client, ...attempt };
 }
 
 /** A request was denied. `kind` is the ACL LOG reason, where "auth" means a command sent before authentication. */
@@ -60,15 +75,8 @@ export function commandDenied(
     readonly reason: string;
   },
 ): AuditEvent {
-  const { kind, ...facts } = denial;
-  return {
-    category: "denial",
-    action: `denied.${kind}`,
-    severity: "warning",
-    outcome: "failure",
-    client,
-    ...facts,
-  };
+  const { kind, reason, ...facts } = denial;
+  return { ...auditEvent("denial", `denied.${kind}`, "warning", reason), client, ...facts };
 }
 
 export type UsersAction =
@@ -87,24 +95,20 @@ export type UsersAction =
  */
 export function usersChanged(change: {
   readonly action: UsersAction;
-  readonly client?: AuditClient;
-  readonly before?: string;
-  readonly after?: string;
+  readonly client?: AuditClient | undefined;
+  readonly before?: string | undefined;
+  readonly after?: string | undefined;
   readonly position?: ChangePosition;
   /** The reason for a refusal. Omitted on success. */
   readonly refusal?: string;
 }): AuditEvent {
-  const { client, before, after, position, refusal } = change;
+  const { action, client, before, after, position, refusal } = change;
   return {
-    category: "acl",
-    action: `acl.${change.action}`,
-    severity: "notice",
-    outcome: refusal === undefined ? "success" : "failure",
-    ...(client === undefined ? {} : { client }),
-    ...(change.action === "applied" ? {} : { command: `acl|${change.action}` }),
-    ...(before === undefined ? {} : { before: redactUserLine(before) }),
-    ...(after === undefined ? {} : { after: redactUserLine(after) }),
-    ...(refusal === undefined ? {} : { reason: redactUserLine(refusal) }),
+    ...auditEvent("acl", `acl.${action}`, "notice", refusal && redactUserLine(refusal)),
+    client,
+    command: action === "applied" ? undefined : `acl|${action}`,
+    before: before && redactUserLine(before),
+    after: after && redactUserLine(after),
     ...position,
   };
 }
@@ -137,25 +141,16 @@ export function settingChanged(
 ): AuditEvent {
   const shown = (value: string): string =>
     (isSecretSetting(change.name) && value !== "") || hasCredentials(value) ? REDACTED : value;
-  const { refusal } = change;
+  const isSecret = isSecretSetting(change.name) || hasCredentials(change.after);
+  const refusal =
+    isSecret && change.refusal !== undefined ? "the value is refused" : change.refusal;
   const name = hasCredentials(change.name) ? REDACTED : change.name;
   return {
-    category: "config",
-    action: "config.set",
-    severity: "notice",
-    outcome: refusal === undefined ? "success" : "failure",
+    ...auditEvent("config", "config.set", "notice", refusal),
     client,
     command: "config|set",
     before: `${name} ${shown(change.before)}`,
     after: `${name} ${shown(change.after)}`,
-    ...(refusal === undefined
-      ? {}
-      : {
-          reason:
-            isSecretSetting(change.name) || hasCredentials(change.after)
-              ? "the value is refused"
-              : refusal,
-        }),
   };
 }
 
@@ -167,15 +162,7 @@ export function tokensChanged(change: {
   readonly refusal?: string;
 }): AuditEvent {
   const { before, after, refusal } = change;
-  return {
-    category: "config",
-    action: "config.tokens",
-    severity: "notice",
-    outcome: refusal === undefined ? "success" : "failure",
-    before,
-    after,
-    ...(refusal === undefined ? {} : { reason: refusal }),
-  };
+  return { ...auditEvent("config", "config.tokens", "notice", refusal), before, after };
 }
 
 /** An unknown name counts as secret, because it may be a mistyped secret setting. */
@@ -195,18 +182,9 @@ export function dangerousCommand(
     readonly position?: ChangePosition;
   },
 ): AuditEvent {
-  const { command, keys, failure, position } = run;
-  return {
-    category: "command",
-    action: "command.dangerous",
-    severity: "notice",
-    outcome: failure === undefined ? "success" : "failure",
-    client,
-    command,
-    ...(keys === undefined ? {} : { keys }),
-    ...(failure === undefined ? {} : { reason: failure }),
-    ...position,
-  };
+  const { failure, position, ...facts } = run;
+  const event = auditEvent("command", "command.dangerous", "notice", failure);
+  return { ...event, client, ...facts, ...position };
 }
 
 /** A command that was recorded at its start has failed. Only the error code is kept, because the message may quote arguments. */
@@ -238,15 +216,8 @@ export function membershipChanged(change: {
   readonly refusal?: string;
 }): AuditEvent {
   const { action, position, refusal, ...facts } = change;
-  return {
-    category: "membership",
-    action: `membership.${action}`,
-    severity: "notice",
-    outcome: refusal === undefined ? "success" : "failure",
-    ...facts,
-    ...(refusal === undefined ? {} : { reason: refusal }),
-    ...position,
-  };
+  const event = auditEvent("membership", `membership.${action}`, "notice", refusal);
+  return { ...event, ...facts, ...position };
 }
 
 /** A limit was exceeded. unauthenticated-limit covers connections, arguments and bytes. cross-protocol is an HTTP request on a RESP port. */
@@ -266,26 +237,13 @@ export function connectionRefused(
   client: AuditClient,
   refusal: { readonly kind: ConnectionRefusal; readonly reason: string },
 ): AuditEvent {
-  return {
-    category: "connection",
-    action: `connection.refused.${refusal.kind}`,
-    severity: "warning",
-    outcome: "failure",
-    client,
-    reason: refusal.reason,
-  };
+  const action = `connection.refused.${refusal.kind}`;
+  return { ...auditEvent("connection", action, "warning", refusal.reason), client };
 }
 
 /** A connection was closed because its user was deleted, was disabled or lost permissions. */
 export function connectionRevoked(client: AuditClient, reason: string): AuditEvent {
-  return {
-    category: "connection",
-    action: "connection.revoked",
-    severity: "notice",
-    outcome: "success",
-    client,
-    reason,
-  };
+  return { ...auditEvent("connection", "connection.revoked", "notice"), client, reason };
 }
 
 /** `settings` are those that are not at their default, secrets hidden (config/show.ts). */
@@ -295,10 +253,7 @@ export function nodeStarted(facts: {
 }): AuditEvent {
   const settings = Object.entries(facts.settings).map(([name, value]) => `${name} ${value}`);
   return {
-    category: "node",
-    action: "node.started",
-    severity: "notice",
-    outcome: "success",
+    ...auditEvent("node", "node.started", "notice"),
     reason: `version ${facts.version}`,
     after: settings.join("; "),
   };
@@ -306,12 +261,5 @@ export function nodeStarted(facts: {
 
 /** `cause` is the fatal error, or null for a requested shutdown. */
 export function nodeStopped(cause: Error | null): AuditEvent {
-  const severity: AuditSeverity = cause === null ? "notice" : "alert";
-  return {
-    category: "node",
-    action: "node.stopped",
-    severity,
-    outcome: cause === null ? "success" : "failure",
-    ...(cause === null ? {} : { reason: cause.message }),
-  };
+  return auditEvent("node", "node.stopped", cause === null ? "notice" : "alert", cause?.message);
 }

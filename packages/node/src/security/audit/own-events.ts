@@ -1,7 +1,32 @@
-/** Events about the audit log itself. */
+/** Events about the audit log itself, and the chain's starting point after recovery. */
 import type { AuditClient, AuditEvent } from "./audit-trail.ts";
 import type { ChainHead } from "../../engine/commands/views/chain-head.ts";
 import { CHAIN_STARTED, NO_HASH } from "./record.ts";
+import { randomBytes } from "node:crypto";
+import type { ChainStart } from "./chain.ts";
+import type { Recovered } from "./files/recovery.ts";
+
+export function newChainId(): string {
+  return randomBytes(8).toString("hex");
+}
+
+/** Returns the head that the next record links to. */
+export function startOf(recovered: Recovered): ChainStart {
+  if (recovered.kind === "resumed") return recovered.start;
+  const sequence = recovered.kind === "damaged" ? recovered.sequence : 0;
+  return { sequence, hash: NO_HASH, chain: newChainId() };
+}
+
+/** Returns the events that report what recovery found. A clean resume produces none. */
+export function openingEvents(recovered: Recovered): AuditEvent[] {
+  if (recovered.kind === "empty") return [chainStarted("the first record of this node", null)];
+  if (recovered.kind === "damaged") {
+    const { problem, sequence, lastHash } = recovered;
+    const hash = lastHash === null ? {} : { hash: lastHash };
+    return [chainStarted(problem, { sequence, ...hash })];
+  }
+  return recovered.tornBytes > 0 ? [tornTailCut(recovered.tornBytes, recovered.file.name)] : [];
+}
 
 function own(event: Omit<AuditEvent, "category" | "outcome">, failed = true): AuditEvent {
   return { ...event, category: "audit", outcome: failed ? "failure" : "success" };

@@ -4,6 +4,7 @@
  * records out of the log collector.
  */
 import { Buffer, isUtf8 } from "node:buffer";
+import { escapeBytes } from "@ferrite/acl";
 
 const PLAIN = /^[\x20-\x7e]*$/;
 const LOOKS_ESCAPED = /\\x[0-9a-f]{2}/;
@@ -16,15 +17,10 @@ export function readableText(text: string, unitsMax: number): string {
   if (text.length <= unitsMax && PLAIN.test(text) && !text.includes("\\x")) return text;
   // A code unit takes at most four bytes, so this window covers all that can be shown. The rest may be hundreds of megabytes.
   const window = text.length > unitsMax * 4 ? text.slice(0, unitsMax * 4) : text;
-  const decoded = isWide(window) ? window.toWellFormed() : decodeBytes(window);
+  // A character above 0xff means that the caller has already decoded the text.
+  const decoded = /[\u0100-\uffff]/.test(window) ? window.toWellFormed() : decodeBytes(window);
   if (decoded.length <= unitsMax && window.length === text.length) return decoded;
   return `${cut(decoded, unitsMax)}...(cut, ${text.length} long)`;
-}
-
-/** A character above 0xff means that the caller has already decoded the text. */
-function isWide(text: string): boolean {
-  for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) > 0xff) return true;
-  return false;
 }
 
 function decodeBytes(text: string): string {
@@ -34,7 +30,7 @@ function decodeBytes(text: string): string {
     if (!isUtf8(bytes.subarray(0, end))) continue;
     if (end < bytes.length && !isStartOfCharacter(bytes.subarray(end))) break;
     const decoded = bytes.toString("utf8", 0, end);
-    const rest = escapeBytes(bytes.subarray(end));
+    const rest = escapeBytes(text.slice(end));
     if (rest === "" && !LOOKS_ESCAPED.test(decoded)) return decoded;
     return `${decoded.replaceAll("\\", "\\\\")}${rest}`;
   }
@@ -50,7 +46,7 @@ function escapeInvalid(bytes: Buffer): string {
   let at = 0;
   while (at < bytes.length) {
     const length = characterLength(bytes, at);
-    if (length === 0) out += escapeBytes(bytes.subarray(at, ++at));
+    if (length === 0) out += escapeBytes(bytes.toString("latin1", at, ++at));
     else {
       const character = bytes.toString("utf8", at, at + length);
       out += character === "\\" ? "\\\\" : character;
@@ -66,10 +62,6 @@ function characterLength(bytes: Buffer, at: number): number {
   if (lead < 0x80) return 1;
   const length = lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2;
   return at + length <= bytes.length && isUtf8(bytes.subarray(at, at + length)) ? length : 0;
-}
-
-function escapeBytes(bytes: Buffer): string {
-  return [...bytes].map((byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
 }
 
 /** Truncates without splitting a surrogate pair. */

@@ -15,12 +15,7 @@ export class Readers {
     const who = id === 0 ? `${name} ${hostOf(address)}` : id;
     const key = `${who} ${user ?? ""}`;
     if (this.#known.has(key)) return false;
-    if (this.#known.size >= READERS_MAX) {
-      for (const oldest of this.#known) {
-        this.#known.delete(oldest);
-        break;
-      }
-    }
+    if (this.#known.size >= READERS_MAX) this.#known.delete(this.#known.values().next().value!);
     this.#known.add(key);
     return true;
   }

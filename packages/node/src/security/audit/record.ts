@@ -8,7 +8,7 @@
  * unused. Readers therefore need no special cases, and omitting a field cannot change a record's meaning.
  */
 import { Buffer } from "node:buffer";
-import type { AuditCategory, AuditSeverity } from "./audit-trail.ts";
+import type { AuditCategory, AuditClient, AuditSeverity } from "./audit-trail.ts";
 import { timestampText } from "./clock.ts";
 import { jsonText } from "./readable-text.ts";
 
@@ -20,18 +20,7 @@ export const NO_HASH: string = "0".repeat(64);
 /** The action that starts a chain, at the first startup or when the existing chain cannot be continued. */
 export const CHAIN_STARTED = "audit.chain.started";
 
-export interface RecordClient {
-  readonly id: number;
-  readonly address: string;
-  readonly localAddress: string;
-  readonly name: string;
-  /** The selected database. Defaults to 0. */
-  readonly database?: number;
-  readonly isTls: boolean;
-  readonly certificateFingerprint: string | null;
-  readonly certificateSerial: string | null;
-  readonly certificateSubject: string | null;
-}
+export type RecordClient = Omit<Required<AuditClient>, "user">;
 
 /** An event with its position in the chain. All texts are decoded and truncated. */
 export interface AuditRecord {

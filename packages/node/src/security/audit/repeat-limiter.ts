@@ -5,6 +5,7 @@
 import { LogLimiter } from "../../platform/logging/log-limiter.ts";
 import type { AuditEvent } from "./audit-trail.ts";
 import { REPEAT_KEYS_MAX, REPEAT_WINDOW_MS } from "./limits.ts";
+import { hostOf } from "../authentication/client-endpoints.ts";
 
 /** Data commands that Redis puts in @dangerous. Applications and imports run them thousands of times per second. */
 const DATA_COMMANDS: ReadonlySet<string | undefined> = new Set([
@@ -54,10 +55,4 @@ function repeatKey({ action, outcome, command, client }: AuditEvent): string | n
   if (action !== "command.dangerous" || !DATA_COMMANDS.has(command)) return null;
   const { address, database, certificateFingerprint, user } = client;
   return `${command} ${hostOf(address)} ${database} ${certificateFingerprint} ${user}`;
-}
-
-/** Strips the port, which differs for each connection. */
-function hostOf(address: string): string {
-  const colon = address.lastIndexOf(":");
-  return colon < 0 ? address : address.slice(0, colon);
 }

@@ -13,9 +13,15 @@
  * The caller supplies the time, in milliseconds from a monotonic clock.
  */
 import { hash } from "node:crypto";
-import { countFailure, delayAfter, forget, nextSlot } from "./throttle-record.ts";
-import type { ThrottleRecord, ThrottleRule } from "./throttle-record.ts";
-import { ThrottleTable } from "./throttle-table.ts";
+import {
+  countFailure,
+  delayAfter,
+  forget,
+  nextSlot,
+  ThrottleTable,
+  type ThrottleRecord,
+  type ThrottleRule,
+} from "./throttle-table.ts";
 
 export interface ThrottleSettings {
   readonly isEnabled: boolean;

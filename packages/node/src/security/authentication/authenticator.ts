@@ -120,8 +120,7 @@ export class Authenticator {
    */
   authenticate(attempt: LoginAttempt): AuthenticationResult | Promise<AuthenticationResult> {
     const result = this.#begin(attempt);
-    if (!(result instanceof Promise)) this.#count(result);
-    return result;
+    return result instanceof Promise ? result : this.#counted(result);
   }
 
   /** Call this when the hashing policy changes, so that the next login with each password is verified again. */
@@ -287,12 +286,8 @@ export class Authenticator {
   }
 
   #counted(result: AuthenticationResult): AuthenticationResult {
-    this.#count(result);
-    return result;
-  }
-
-  #count(result: AuthenticationResult): void {
     if (result.kind !== "unavailable") this.counters[result.kind]++;
+    return result;
   }
 
   /** Upgrades a hash that is weaker than the policy. That is possible only during a login, when the password is available. */
@@ -302,27 +297,15 @@ export class Authenticator {
     if (this.#equalWork.candidatesOf(user)[position].iterations >= iterations) return;
     if (this.#rehashing.has(stored)) return;
     this.#rehashing.add(stored);
-    void this.#rehash(user, stored, {
-      digest: new Uint8Array(check.digest),
-      iterations,
-      order: check.order,
-    });
+    void this.#rehash(user, stored, check, iterations);
   }
 
-  async #rehash(
-    user: User,
-    oldStored: string,
-    work: {
-      readonly digest: Uint8Array;
-      readonly iterations: number;
-      readonly order: HashingOrder;
-    },
-  ): Promise<void> {
-    const { digest, iterations } = work;
+  async #rehash(user: User, oldStored: string, check: Check, iterations: number): Promise<void> {
+    const digest = new Uint8Array(check.digest);
     const salt = randomBytes(SALT_BYTES);
     const order: HashingOrder = {
       lane: "background",
-      address: work.order.address,
+      address: check.order.address,
       // Skip the job if another node has rehashed the password or it was removed.
       isAnswered: () => !this.#options.users().get(user.name)?.passwords.includes(oldStored),
     };

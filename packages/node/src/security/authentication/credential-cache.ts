@@ -7,44 +7,36 @@
  */
 import { createHmac, randomBytes } from "node:crypto";
 import type { User } from "@ferrite/acl";
+import { LRUCache } from "lru-cache";
 
 const SECRET_BYTES = 32;
 
 export class CredentialCache {
   readonly #secret = randomBytes(SECRET_BYTES);
-  readonly #entriesMax: number;
-  /** Maps an HMAC to the stored hash that matched, least recently used first. */
-  readonly #entries = new Map<string, string>();
+  /** Maps an HMAC to the stored hash that matched. */
+  readonly #entries: LRUCache<string, string> | null;
 
-  /** An `entriesMax` of 0 disables the cache. */
+  /** An `entriesMax` of 0 disables the cache. Unlike `max`, a size limit allocates nothing in advance. */
   constructor(entriesMax: number) {
-    this.#entriesMax = entriesMax;
-  }
-
-  get size(): number {
-    return this.#entries.size;
+    this.#entries =
+      entriesMax === 0 ? null : new LRUCache({ maxSize: entriesMax, sizeCalculation: () => 1 });
   }
 
   clear(): void {
-    this.#entries.clear();
+    this.#entries?.clear();
   }
 
   /** Returns the stored hash that this digest matched earlier, if the user still has it. */
   find(user: User, digest: Uint8Array): string | undefined {
     const key = this.key(String(user.id), digest);
-    const stored = this.#entries.get(key);
-    if (stored === undefined) return undefined;
-    this.#entries.delete(key);
-    if (!user.passwords.includes(stored)) return undefined;
-    this.#entries.set(key, stored);
-    return stored;
+    const stored = this.#entries?.get(key);
+    if (stored === undefined || user.passwords.includes(stored)) return stored;
+    this.#entries?.delete(key);
+    return undefined;
   }
 
   remember(userId: number, digest: Uint8Array, stored: string): void {
-    this.#entries.set(this.key(String(userId), digest), stored);
-    if (this.#entries.size <= this.#entriesMax) return;
-    const oldest = this.#entries.keys().next();
-    if (oldest.done !== true) this.#entries.delete(oldest.value);
+    this.#entries?.set(this.key(String(userId), digest), stored);
   }
 
   /** Identifies a password within `scope` without revealing anything about it. */

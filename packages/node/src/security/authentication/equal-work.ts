@@ -20,12 +20,9 @@ export class EqualWork {
 
   /** Returns the user's parsed password hashes. Throws AclError MALFORMED_PASSWORD_HASH. */
   candidatesOf(user: User): readonly StoredPassword[] {
-    let candidates = this.#candidates.get(user);
-    if (candidates === undefined) {
-      candidates = user.passwords.map(parseStoredPassword);
-      this.#candidates.set(user, candidates);
-    }
-    return candidates;
+    return this.#candidates.getOrInsertComputed(user, () =>
+      user.passwords.map(parseStoredPassword),
+    );
   }
 
   /** Returns the number of dummy iterations to run if none of the candidates matches. */

@@ -3,20 +3,24 @@
  * The hashing thread runs these jobs ahead of logins.
  */
 import { randomBytes } from "node:crypto";
-import { formatStoredPassword, parseStoredPassword } from "@ferrite/acl";
-import type { Hashing, HashingOrder } from "./hashing/hashing-service.ts";
+import { formatStoredPassword, parseStoredPassword, type PasswordWork } from "@ferrite/acl";
+import type { Hashing, HashingOrder, HashingOutcome } from "./hashing/hashing-service.ts";
 
-export type StoredPasswordOutcome =
-  | { readonly kind: "stored"; readonly stored: string }
-  | { readonly kind: "busy" }
-  | { readonly kind: "failed" };
+/** The hashing thread was busy or failed. The message is an error reply for the client. */
+export class HashingUnavailable extends Error {
+  override readonly name = "HashingUnavailable";
 
-export type FindPasswordOutcome =
-  /** `stored` is the hash that matches, or null. */
-  | { readonly kind: "found"; readonly stored: string | null }
-  | { readonly kind: "busy" }
-  | { readonly kind: "failed" };
+  constructor(kind: HashingOutcome["kind"]) {
+    super(
+      kind === "busy"
+        ? "ERR too many passwords are being hashed, try again later; nothing was changed"
+        : "ERR the password could not be hashed; nothing was changed",
+    );
+  }
+}
 
+/** The hashing queue is fair per address. ACL changes come from authenticated clients and share this pseudo-address. */
+const ORDER: HashingOrder = { lane: "change", address: "rules" };
 const SALT_BYTES = 16;
 
 export class PasswordHasher {
@@ -28,40 +32,27 @@ export class PasswordHasher {
     this.#policyIterations = policyIterations;
   }
 
-  /**
-   * Hashes a password's SHA-256 `digest` with a fresh salt, and zeroes the digest.
-   * `address` identifies the requester for fair queuing (see `addressGroup`).
-   */
-  async store(digest: Uint8Array, address: string): Promise<StoredPasswordOutcome> {
-    const salt = randomBytes(SALT_BYTES);
-    const iterations = this.#policyIterations();
-    const job = { kind: "derive", digest, salt, iterations } as const;
-    const outcome = await this.#hashing.run(job, order(address));
-    if (outcome.kind === "derived") {
-      const stored = formatStoredPassword({ salt, iterations, hash: outcome.hash });
-      return { kind: "stored", stored };
-    }
-    return outcome.kind === "busy" ? outcome : { kind: "failed" };
+  /** The returned methods zero the digest. They reject with HashingUnavailable if the thread is busy or has failed. */
+  work(nowMs: () => number): PasswordWork {
+    return {
+      nowMs,
+      hash: async (digest) => {
+        const salt = randomBytes(SALT_BYTES);
+        const iterations = this.#policyIterations();
+        const outcome = await this.#hashing.run(
+          { kind: "derive", digest, salt, iterations },
+          ORDER,
+        );
+        if (outcome.kind !== "derived") throw new HashingUnavailable(outcome.kind);
+        return formatStoredPassword({ salt, iterations, hash: outcome.hash });
+      },
+      verify: async (digest, stored) => {
+        const candidates = [parseStoredPassword(stored)];
+        const job = { kind: "verify", digest, candidates, paddingIterations: 0 } as const;
+        const outcome = await this.#hashing.run(job, ORDER);
+        if (outcome.kind !== "verified") throw new HashingUnavailable(outcome.kind);
+        return outcome.index === 0;
+      },
+    };
   }
-
-  /**
-   * Finds the stored hash that matches a password's SHA-256 `digest`, and zeroes the digest.
-   * Throws AclError MALFORMED_PASSWORD_HASH if a stored hash is invalid.
-   */
-  async find(
-    digest: Uint8Array,
-    stored: readonly string[],
-    address: string,
-  ): Promise<FindPasswordOutcome> {
-    const candidates = stored.map(parseStoredPassword);
-    const job = { kind: "verify", digest, candidates, paddingIterations: 0 } as const;
-    const outcome = await this.#hashing.run(job, order(address));
-    if (outcome.kind === "verified")
-      return { kind: "found", stored: stored[outcome.index] ?? null };
-    return outcome.kind === "busy" ? outcome : { kind: "failed" };
-  }
-}
-
-function order(address: string): HashingOrder {
-  return { lane: "change", address };
 }

@@ -5,19 +5,12 @@
  *   request --> authenticated? --> ACL state current? --> user expired? --> commands, keys, channels --> rate limit --> run
  */
 import { KeyAccess, Verdict, type AccessRequest, type User, type UserTable } from "@ferrite/acl";
-import type { AuditTrail } from "../audit/audit-trail.ts";
 import { commandDenied } from "../audit/events.ts";
-import type { NumberedCatalogue } from "../../engine/commands/registry/catalogue.ts";
 import type { CommandSpec } from "../../engine/commands/command.ts";
-import type { AccessState } from "../../engine/commands/views/access-state.ts";
 import type { ShardActor } from "../../engine/commands/views/shards-view.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
-import type {
-  AclLogEntry,
-  AclLogView,
-  UserRefusal,
-} from "../../engine/commands/views/access-view.ts";
+import type { AclLogEntry, UserRefusal } from "../../engine/commands/views/access-view.ts";
 import { auditClient } from "../audit/audit-client.ts";
 import type { ClientAccess } from "./client-access.ts";
 import {
@@ -28,8 +21,8 @@ import {
 } from "../../engine/commands/denial.ts";
 import { OperationRate } from "./operation-rate.ts";
 import { AccessRequestFiller, newAccessRequest } from "./request-filler.ts";
-import type { EarlyLogins } from "./early-logins.ts";
 import { isServedWithoutCredentials, reachesSubscribers } from "./without-credentials.ts";
+import { logDenial, type AccessParts } from "./access-parts.ts";
 
 /** The error that Redis returns to an unauthenticated client. */
 export const NOAUTH = "NOAUTH Authentication required.";
@@ -54,19 +47,6 @@ export interface DenialCounters {
   deniedCertificates: number;
 }
 
-export interface AccessControlParts {
-  readonly state: AccessState;
-  readonly early: EarlyLogins | null;
-  readonly catalogue: NumberedCatalogue;
-  readonly log: AclLogView;
-  readonly audit: AuditTrail;
-  /** This node's view of the leader's clock, which determines when users expire. */
-  logicalNowMs(): number;
-  nowMs(): number;
-  /** Returns the client's CLIENT INFO line, for ACL LOG. */
-  describeClient(client: ClientView): string;
-}
-
 export class AccessControl {
   readonly counters: DenialCounters = {
     deniedCommands: 0,
@@ -74,12 +54,12 @@ export class AccessControl {
     deniedChannels: 0,
     deniedCertificates: 0,
   };
-  readonly #parts: AccessControlParts;
+  readonly #parts: AccessParts;
   readonly #filler: AccessRequestFiller;
   readonly #request: AccessRequest = newAccessRequest();
   readonly #rate = new OperationRate();
 
-  constructor(parts: AccessControlParts) {
+  constructor(parts: AccessParts) {
     this.#parts = parts;
     this.#filler = new AccessRequestFiller(parts.catalogue);
   }
@@ -101,7 +81,7 @@ export class AccessControl {
   ): Promise<void> | null {
     const isEarly = refusal.startsWith("LOADING ") && reachesSubscribers(command);
     if (!isEarly && !refusal.startsWith("CLUSTERDOWN ")) return null;
-    return this.#parts.early?.turnOf(sizeBytes) ?? null;
+    return this.#parts.earlyLogins?.turnOf(sizeBytes) ?? null;
   }
 
   /**
@@ -125,7 +105,7 @@ export class AccessControl {
       if (!isPartOfWrite || (this.#parts.state.credentialsDelay?.() ?? null) === null)
         return refusal;
     }
-    if (user.expiresAtMs > 0 && user.expiresAtMs <= this.#parts.logicalNowMs()) {
+    if (user.expiresAtMs > 0 && user.expiresAtMs <= this.#parts.clusterNowMs()) {
       return this.#withoutLogin(command, client);
     }
     if (user.isUnrestricted) return null;
@@ -221,7 +201,7 @@ export class AccessControl {
     }
     const user = state.users().byId(actor.userId);
     if (user?.isEnabled !== true) return NOAUTH;
-    if (user.expiresAtMs > 0 && user.expiresAtMs <= this.#parts.logicalNowMs()) return NOAUTH;
+    if (user.expiresAtMs > 0 && user.expiresAtMs <= this.#parts.clusterNowMs()) return NOAUTH;
     const verdict = this.verdictOn(user, command, argv, 0);
     return verdict === Verdict.Allowed ? user : denialText(verdict, command.name, user.name);
   }
@@ -236,7 +216,7 @@ export class AccessControl {
   /** See AccessView. `spec` is null for a command that the ACL catalogue lists but this version does not implement. */
   refusalOf(name: string, command: string, spec: CommandSpec | null): UserRefusal | null {
     const { state } = this.#parts;
-    const nowMs = this.#parts.logicalNowMs();
+    const nowMs = this.#parts.clusterNowMs();
     const user = state.users().get(name);
     const hasEnded = user !== undefined && user.expiresAtMs > 0 && user.expiresAtMs <= nowMs;
     const isActiveUser = user?.isEnabled === true && !hasEnded;
@@ -262,24 +242,12 @@ export class AccessControl {
     isQueued = false,
   ): void {
     this.counters.deniedCommands++;
-    const username = client.user ?? "";
-    const clientInfo = this.#parts.describeClient(client);
+    const { name } = command;
     const context = isQueued ? "multi" : "toplevel";
-    const denial = {
-      reason: "command",
-      context,
-      object: command.name,
-      username,
-      clientInfo,
-    } as const;
-    this.#parts.log.add(denial, this.#parts.nowMs());
-    this.#parts.audit.record(
-      commandDenied(auditClient(client), {
-        kind: "command",
-        command: command.name,
-        reason: errorText,
-      }),
-    );
+    const username = client.user ?? "";
+    logDenial(this.#parts, client, { reason: "command", context, object: name, username });
+    const denial = { kind: "command", command: name, reason: errorText } as const;
+    this.#parts.audit.record(commandDenied(auditClient(client), denial));
   }
 
   /** Records the denial of a command that this client's script called. */
@@ -362,16 +330,8 @@ export class AccessControl {
     this.countDenial(verdict);
     const name = this.deniedName(verdict, user);
     const reason = denialReason(verdict);
-    this.#parts.log.add(
-      {
-        reason,
-        context,
-        object: name ?? command.name,
-        username: user.name,
-        clientInfo: this.#parts.describeClient(client),
-      },
-      this.#parts.nowMs(),
-    );
+    const object = name ?? command.name;
+    logDenial(this.#parts, client, { reason, context, object, username: user.name });
     const hasKey = name !== null && verdict === Verdict.Key;
     this.#parts.audit.record(
       commandDenied(auditClient(client), {

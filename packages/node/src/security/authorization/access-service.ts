@@ -8,21 +8,17 @@ import {
   type User,
   type UserTable,
 } from "@ferrite/acl";
-import type { AuditTrail } from "../audit/audit-trail.ts";
 import { auditInfo } from "../audit/audit-info.ts";
 import { settingChanged } from "../audit/events.ts";
 import { acceptsCount, asCString } from "../../engine/commands/registry/refusal.ts";
 import type { NumberedCatalogue } from "../../engine/commands/registry/catalogue.ts";
-import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import {
-  type AccessState,
+  committedOutcome,
   type UsersOutcome,
   type UsersProposal,
-  committedOutcome,
 } from "../../engine/commands/views/access-state.ts";
 import { USERS_COMMANDS } from "../../engine/state-machine/write-check.ts";
 import { Argv } from "../../engine/resp/argv.ts";
-import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
 import type { AccessControl } from "./access-control.ts";
 import type {
@@ -37,35 +33,26 @@ import type {
 } from "../../engine/commands/views/access-view.ts";
 import { auditClient } from "../audit/audit-client.ts";
 import { denialText } from "../../engine/commands/denial.ts";
-import type { Logins } from "./login.ts";
-import { HashingUnavailable } from "./password-work.ts";
+import type { AccessParts } from "./access-parts.ts";
+import { Logins } from "./login.ts";
+import { HashingUnavailable } from "../authentication/password-hasher.ts";
 import { recordsOfProposal } from "./users-records.ts";
-
-export interface AccessServiceParts {
-  readonly state: AccessState;
-  readonly table: CommandTable;
-  readonly catalogue: NumberedCatalogue;
-  readonly guard: AccessControl;
-  readonly logins: Logins;
-  readonly log: AclLogView;
-  readonly file: AclFileView;
-  /** Hashes and compares passwords, in the hashing thread. */
-  readonly passwords: PasswordWork;
-  readonly audit: AuditTrail;
-  readonly logger: ServerLogger;
-  /** Returns authentication statistics: login outcomes and pending work. */
-  readonly loginFacts: () => AccessFacts;
-}
 
 export class AccessService implements AccessView {
   readonly catalogue: NumberedCatalogue;
   readonly log: AclLogView;
   readonly file: AclFileView;
-  readonly #parts: AccessServiceParts;
+  readonly #parts: AccessParts;
+  readonly #guard: AccessControl;
+  readonly #logins: Logins;
+  readonly #passwords: PasswordWork;
   readonly #argv = new Argv();
 
-  constructor(parts: AccessServiceParts) {
+  constructor(parts: AccessParts, guard: AccessControl) {
     this.#parts = parts;
+    this.#guard = guard;
+    this.#logins = new Logins(parts);
+    this.#passwords = parts.hasher.work(parts.clusterNowMs);
     this.catalogue = parts.catalogue;
     this.log = parts.log;
     this.file = parts.file;
@@ -76,28 +63,29 @@ export class AccessService implements AccessView {
   }
 
   facts(): AccessFacts {
-    const { state, guard, loginFacts, audit } = this.#parts;
+    const { state, loginFacts, audit } = this.#parts;
+    const { counters } = this.#guard;
     const users = state.users();
     return [
       ["acl_users", users.size],
       ["acl_revision", users.revision],
       ["acl_credentials_honoured", state.credentialsRefusal() === null ? 1 : 0],
-      ["acl_access_denied_cmd", guard.counters.deniedCommands],
-      ["acl_access_denied_key", guard.counters.deniedKeys],
-      ["acl_access_denied_channel", guard.counters.deniedChannels],
+      ["acl_access_denied_cmd", counters.deniedCommands],
+      ["acl_access_denied_key", counters.deniedKeys],
+      ["acl_access_denied_channel", counters.deniedChannels],
       // Valkey uses the same field name.
-      ["acl_access_denied_tls_cert", guard.counters.deniedCertificates],
+      ["acl_access_denied_tls_cert", counters.deniedCertificates],
       ...loginFacts(),
       ...(audit.log === undefined ? [] : auditInfo(audit.log.status())),
     ];
   }
 
   refusalOf(name: string, command: string): UserRefusal | null {
-    return this.#parts.guard.refusalOf(name, command, this.#parts.table.byName(command));
+    return this.#guard.refusalOf(name, command, this.#parts.table.byName(command));
   }
 
   logIn(login: Login, client: ClientView): string | null | Promise<string | null> {
-    return this.#parts.logins.logIn(login, client);
+    return this.#logins.logIn(login, client);
   }
 
   async prepareRules(
@@ -105,7 +93,7 @@ export class AccessService implements AccessView {
     current: User | undefined,
   ): ReturnType<AccessView["prepareRules"]> {
     try {
-      return await prepareRules(rules, current, this.#parts.passwords);
+      return await prepareRules(rules, current, this.#passwords);
     } catch (error) {
       if (error instanceof HashingUnavailable) return { ok: false, errorText: error.message };
       this.#parts.logger.error({ err: error }, "preparing rules failed: this is a defect");
@@ -184,14 +172,14 @@ export class AccessService implements AccessView {
       const errorText = `ERR wrong number of arguments for '${command.name}' command`;
       return { kind: "notACommand", errorText };
     }
-    const verdict = this.#parts.guard.verdictOn(user, command, argv, database);
-    return { kind: "judged", verdict, denied: this.#parts.guard.deniedName(verdict, user) };
+    const verdict = this.#guard.verdictOn(user, command, argv, database);
+    return { kind: "judged", verdict, denied: this.#guard.deniedName(verdict, user) };
   }
 
   explain(user: User, words: readonly Buffer[], database = 0): AccessExplained {
     const judgement = this.evaluate(user, words, database);
     if (judgement.kind === "notACommand") return judgement;
-    const explanation = explainAccess(user, this.#parts.guard.judged);
+    const explanation = explainAccess(user, this.#guard.judged);
     return { kind: "explained", explanation, denied: judgement.denied };
   }
 

@@ -18,7 +18,7 @@ import type { AclFileView } from "../../engine/commands/views/access-view.ts";
 import { decodeText, replaceFile, TextFileError } from "../../platform/files/index.ts";
 import { AccessError } from "./errors.ts";
 import type { FileSealing } from "./file-sealing.ts";
-import { HashingUnavailable } from "./password-work.ts";
+import { HashingUnavailable } from "../authentication/password-hasher.ts";
 import { readTrustedFile } from "./trusted-file.ts";
 
 /** A hint for encoding errors. Redis writes binary patterns unescaped, so its files may not be valid UTF-8. */

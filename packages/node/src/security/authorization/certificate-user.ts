@@ -5,7 +5,26 @@
 import type { CertificateNames } from "../../platform/tls/certificate-names.ts";
 import type { CertificateUserField } from "../../config/table/tls-settings.ts";
 import type { CertificateUserRule } from "../../config/kinds/tls-kinds.ts";
-import { isBrokenSpiffeId } from "./spiffe-id.ts";
+
+/* Validates SPIFFE IDs, `spiffe://trust-domain/path` (SPIFFE-ID specification, 2). Node.js does not check certificate URIs. */
+
+/** The specification's limit for the whole ID. */
+const ID_BYTES_MAX = 2048;
+const TRUST_DOMAIN = /^[a-z0-9._-]{1,255}$/;
+const SEGMENT = /^[A-Za-z0-9._-]+$/;
+const SCHEME = "spiffe://";
+
+/**
+ * Whether `uri` has the SPIFFE scheme but is invalid. Ports, user info, queries, escapes, dot segments and empty segments are
+ * forbidden, because two spellings of one ID could map to different users.
+ */
+export function isBrokenSpiffeId(uri: string): boolean {
+  if (!/^spiffe:/i.test(uri)) return false;
+  if (!uri.startsWith(SCHEME) || uri.length > ID_BYTES_MAX) return true;
+  const [trustDomain, ...segments] = uri.slice(SCHEME.length).split("/");
+  if (!TRUST_DOMAIN.test(trustDomain)) return true;
+  return segments.some((each) => !SEGMENT.test(each) || each === "." || each === "..");
+}
 
 export type NamedUser =
   | { readonly ok: true; readonly user: string }
@@ -17,13 +36,20 @@ export type NamedUser =
 const CONTROL = /[\u0000-\u001f\u007f]/;
 const URI = /^[A-Za-z][A-Za-z0-9+.-]*:[!-~]+$/;
 
+const NAMES_OF_FIELD = {
+  CN: "commonNames",
+  "SAN-URI": "uris",
+  "SAN-DNS": "dnsNames",
+  "SAN-EMAIL": "emails",
+} as const;
+
 /** Returns the user name as a byte string, after applying the mapping `rules`. */
 export function namedUser(
   names: CertificateNames,
   field: Exclude<CertificateUserField, "off">,
   rules: readonly CertificateUserRule[],
 ): NamedUser {
-  const found = namesOf(names, field);
+  const found = names[NAMES_OF_FIELD[field]];
   if (found.length !== 1) {
     const count = found.length === 0 ? "no" : String(found.length);
     return refused(`the certificate has ${count} names of kind ${field}, and has to have one`);
@@ -35,24 +61,6 @@ export function namedUser(
     return refused("its SAN-URI is not a URI, or not a SPIFFE id as it should be");
   }
   return { ok: true, user: Buffer.from(mapped(name, rules), "utf8").toString("latin1") };
-}
-
-function namesOf(
-  names: CertificateNames,
-  field: Exclude<CertificateUserField, "off">,
-): readonly string[] {
-  switch (field) {
-    case "CN":
-      return names.commonNames;
-    case "SAN-URI":
-      return names.uris;
-    case "SAN-DNS":
-      return names.dnsNames;
-    case "SAN-EMAIL":
-      return names.emails;
-    default:
-      return [];
-  }
 }
 
 function mapped(name: string, rules: readonly CertificateUserRule[]): string {

@@ -13,7 +13,7 @@ import {
 } from "@ferrite/acl";
 import type { AccessState } from "../../engine/commands/views/access-state.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
-import { HashingUnavailable } from "./password-work.ts";
+import { HashingUnavailable } from "../authentication/password-hasher.ts";
 import { namedUsers, type SettingsUsers } from "./settings-users.ts";
 
 /** The maximum number of names that a warning lists for each kind of difference. */
@@ -33,12 +33,6 @@ export interface ComparisonParts {
   readonly logger: ServerLogger;
   /** Null when there is no ACL file. */
   readonly fileUsers: readonly AclFileUser[] | null;
-}
-
-export interface UserDifferences {
-  readonly different: readonly string[];
-  readonly onlyInFile: readonly string[];
-  readonly onlyInCluster: readonly string[];
 }
 
 /** Logs the names of users that differ, but never their rules or passwords. The promise never rejects. */
@@ -79,32 +73,22 @@ type NamedUser = Pick<AclFileUser, "name" | "rules">;
 
 async function compare(
   parts: ComparisonParts,
-  users: readonly NamedUser[],
+  fileUsers: readonly NamedUser[],
   warning: string,
 ): Promise<void> {
-  const differences = await compareUsers(parts, users);
-  if (Object.values(differences).some((names: readonly string[]) => names.length > 0)) {
-    parts.logger.warn(reported(differences), warning);
-  }
-}
-
-async function compareUsers(
-  parts: ComparisonParts,
-  fileUsers: readonly NamedUser[],
-): Promise<UserDifferences> {
   const users = parts.state.users();
   const inFile = await usersOfFile(parts, users, fileUsers);
-  const names = new Set([...inFile.keys(), ...users.all().map(({ name }) => name)]);
-  const different: string[] = [];
-  const onlyInFile: string[] = [];
-  const onlyInCluster: string[] = [];
-  for (const name of names) {
-    const [theirs, ours] = [inFile.get(name), users.get(name)];
-    if (ours === undefined) onlyInFile.push(name);
-    else if (theirs === undefined) onlyInCluster.push(name);
-    else if (rulesOf(theirs) !== rulesOf(ours)) different.push(name);
-  }
-  return { different, onlyInFile, onlyInCluster };
+  const isDifferent = ([name, theirs]: [string, User]): boolean => {
+    const ours = users.get(name);
+    return ours !== undefined && rulesOf(theirs) !== rulesOf(ours);
+  };
+  const inCluster = new Set(users.all().map(({ name }) => name));
+  const differences = {
+    different: reported([...inFile].filter(isDifferent).map(([name]) => name)),
+    onlyInFile: reported([...inFile.keys()].filter((name) => !inCluster.has(name))),
+    onlyInCluster: reported([...inCluster].filter((name) => !inFile.has(name))),
+  };
+  if (Object.values(differences).flat().length > 0) parts.logger.warn(differences, warning);
 }
 
 /** Omits the flag that `reset` adds, which has no effect. */
@@ -155,15 +139,11 @@ async function isPasswordOfDefault({
   return false;
 }
 
-/** Decodes the names from byte strings and truncates each list for the log. */
-function reported(differences: UserDifferences): Record<string, readonly string[]> {
-  return Object.fromEntries(
-    Object.entries(differences).map(([kind, names]: [string, readonly string[]]) => {
-      const shown = names
-        .slice(0, NAMES_REPORTED_MAX)
-        .map((name) => Buffer.from(name, "latin1").toString("utf8"));
-      const rest = names.length - shown.length;
-      return [kind, rest > 0 ? [...shown, `and ${rest} more`] : shown];
-    }),
-  );
+/** Decodes the names from byte strings and truncates the list for the log. */
+function reported(names: readonly string[]): readonly string[] {
+  const shown = names
+    .slice(0, NAMES_REPORTED_MAX)
+    .map((name) => Buffer.from(name, "latin1").toString("utf8"));
+  const rest = names.length - shown.length;
+  return rest > 0 ? [...shown, `and ${rest} more`] : shown;
 }

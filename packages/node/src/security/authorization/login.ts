@@ -2,52 +2,32 @@
  * Handles AUTH and HELLO logins: verifies the credentials (security/authentication/), sets the client's user, and records the result
  * in ACL LOG and the audit log. A failed attempt leaves the client unchanged.
  */
-import type { User, UserTable } from "@ferrite/acl";
-import type { AuditTrail } from "../audit/audit-trail.ts";
+import type { User } from "@ferrite/acl";
 import { authenticationAccepted, authenticationRefused } from "../audit/events.ts";
-import { authenticationError } from "../authentication/authentication-result.ts";
-import type { AuthenticationResult } from "../authentication/authentication-result.ts";
-import type { LoginAttempt } from "../authentication/authenticator.ts";
+import {
+  authenticationError,
+  type AuthenticationResult,
+} from "../authentication/authentication-result.ts";
 import type { ClientView } from "../../engine/commands/views/client-view.ts";
-import type { AclLogView, Login } from "../../engine/commands/views/access-view.ts";
+import type { Login } from "../../engine/commands/views/access-view.ts";
 import { auditClient } from "../audit/audit-client.ts";
 import { hostOf } from "../authentication/client-endpoints.ts";
-import type { EarlyLogins } from "./early-logins.ts";
+import { clientsMaxRefusal, logDenial, type AccessParts } from "./access-parts.ts";
 
 const NO_PASSWORD_SET =
   "ERR AUTH <password> called without any password configured for the default user. " +
   "Are you sure your configuration is correct?";
 
-/** Verifies passwords. See Authenticator. */
-export interface LoginCheck {
-  authenticate(attempt: LoginAttempt): AuthenticationResult | Promise<AuthenticationResult>;
-}
-
-export interface LoginParts {
-  readonly check: LoginCheck;
-  readonly log: AclLogView;
-  readonly audit: AuditTrail;
-  readonly early: EarlyLogins | null;
-  users(): UserTable;
-  credentialsRefusal(): string | null;
-  nowMs(): number;
-  describeClient(client: ClientView): string;
-  /** Counts this node's connections that act as the named user. */
-  readonly clientsOf: (name: string) => number;
-  /** Called at the start and end of an asynchronous check, during which the client is waiting for the server and is not idle. */
-  checking(client: ClientView, begins: boolean): void;
-}
-
 export class Logins {
-  readonly #parts: LoginParts;
+  readonly #parts: AccessParts;
 
-  constructor(parts: LoginParts) {
+  constructor(parts: AccessParts) {
     this.#parts = parts;
   }
 
   /** Logs `client` in, or returns the error reply. Zeroes the password buffer. */
   logIn(login: Login, client: ClientView): string | null | Promise<string | null> {
-    const turn = this.#parts.early?.turnOf(login) ?? null;
+    const turn = this.#parts.earlyLogins?.turnOf(login) ?? null;
     if (turn === null) return this.#check(login, client);
     this.#parts.checking(client, true);
     return turn.then(() => {
@@ -62,7 +42,7 @@ export class Logins {
       login.password.fill(0);
       return refusal;
     }
-    const result = this.#parts.check.authenticate({
+    const result = this.#parts.authenticator.authenticate({
       name: login.user,
       password: login.password,
       origin: client.origin,
@@ -79,35 +59,28 @@ export class Logins {
 
   /** Reports that no password is set only if the ACL state is current, because client libraries then continue without logging in. */
   #isNeedless({ user, isNameless = false }: Login): boolean {
-    if (!isNameless || this.#parts.credentialsRefusal() !== null) return false;
-    return this.#parts.users().get(user)?.hasNoPassword === true;
+    if (!isNameless || this.#parts.state.credentialsRefusal() !== null) return false;
+    return this.#parts.state.users().get(user)?.hasNoPassword === true;
   }
 
   #finish(result: AuthenticationResult, login: Login, client: ClientView): string | null {
     const errorText = authenticationError(result);
     if (result.kind === "accepted") return this.#enter(result.user, client);
     if (result.kind === "refused") {
-      this.#parts.log.add(
-        {
-          reason: "auth",
-          object: login.command,
-          username: login.user,
-          clientInfo: this.#parts.describeClient(client),
-        },
-        this.#parts.nowMs(),
-      );
+      const denial = { reason: "auth", object: login.command, username: login.user } as const;
+      logDenial(this.#parts, client, denial);
     }
     this.#record(client, login.user, result.kind === "refused" ? result.reason : result.kind);
     return errorText;
   }
 
   #enter(user: User, client: ClientView): string | null {
-    const full = clientsMaxRefusal(user, client, this.#parts.clientsOf);
+    const full = clientsMaxRefusal(this.#parts, user, client);
     if (full !== null) {
       this.#record(client, user.name, "too many connections of this user");
       return full;
     }
-    client.logIn(user, this.#parts.users());
+    client.logIn(user, this.#parts.state.users());
     this.#record(client, user.name, null);
     return null;
   }
@@ -120,16 +93,4 @@ export class Logins {
         : authenticationRefused(who, { user, method: "password", reason }),
     );
   }
-}
-
-/** Returns the error reply if this client would exceed the user's `max-clients=` limit, or null. */
-export function clientsMaxRefusal(
-  user: User,
-  client: ClientView,
-  clientsOf: (name: string) => number,
-): string | null {
-  const { clientsMax } = user;
-  if (clientsMax === 0 || client.user === user.name || clientsOf(user.name) < clientsMax)
-    return null;
-  return `ERR this user may have ${clientsMax} connections to a node (max-clients)`;
 }

@@ -18,7 +18,7 @@ export function recordsOfProposal(
   client: AuditClient | null,
   outcome: UsersOutcome,
 ): AuditEvent[] {
-  const facts = { action: ACTIONS[proposal.kind], ...(client === null ? {} : { client }) };
+  const facts = { action: ACTIONS[proposal.kind], client: client ?? undefined };
   if (!outcome.ok) {
     return [usersChanged({ ...facts, refusal: outcome.errorText + aboutWhom(proposal) })];
   }
@@ -44,10 +44,9 @@ function recordsOfUsers(
   { changed, removed }: UsersChange,
 ): AuditEvent[] {
   return [
-    ...changed.map(({ before, after }) => {
-      const was = before === null ? {} : { before: before.describe() };
-      return usersChanged({ ...facts, ...was, after: after.describe() });
-    }),
+    ...changed.map(({ before, after }) =>
+      usersChanged({ ...facts, before: before?.describe(), after: after.describe() }),
+    ),
     ...removed.map((user) => usersChanged({ ...facts, before: user.describe() })),
   ];
 }

@@ -2,8 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AtRestConfig } from "../../config/table/at-rest-settings.ts";
 import { AtRestError } from "./errors.ts";
-import { GivenKey } from "./given-key.ts";
-import { KeyFile } from "./key-file.ts";
+import { GivenKey, KeyFile } from "./local-wrap.ts";
 import type { KeySource } from "./key-source.ts";
 import { VaultTransit } from "./vault-transit.ts";
 

@@ -33,48 +33,46 @@ export function readKeyringFile(fileSystem: FileSystem, path: string): KeyringFi
   }
 }
 
+interface KeyringLocation {
+  readonly fileSystem: FileSystem;
+  readonly path: string;
+}
+
+interface KeyringState {
+  readonly keyring: Keyring;
+  readonly keyringKey: Uint8Array;
+  readonly wrapping: WrappedSecret;
+}
+
 /**
  * An unlocked keyring. Changes are encrypted with the keyring's own key and need no key-encryption key, so a rotation can finish
  * while Vault is down.
  */
 export class OpenKeyring {
-  readonly #fileSystem: FileSystem;
-  readonly #path: string;
-  #keyring: Keyring;
-  #keyringKey: Uint8Array;
-  #wrapping: WrappedSecret;
+  readonly #at: KeyringLocation;
+  #state: KeyringState;
 
-  private constructor(
-    at: { readonly fileSystem: FileSystem; readonly path: string },
-    parts: {
-      readonly keyring: Keyring;
-      readonly keyringKey: Uint8Array;
-      readonly wrapping: WrappedSecret;
-    },
-  ) {
-    this.#fileSystem = at.fileSystem;
-    this.#path = at.path;
-    this.#keyring = parts.keyring;
-    this.#keyringKey = parts.keyringKey;
-    this.#wrapping = parts.wrapping;
+  private constructor(at: KeyringLocation, state: KeyringState) {
+    this.#at = at;
+    this.#state = state;
   }
 
   /** Wraps a new keyring and writes it. @throws AtRestError, in which case no file is created */
   static async create(
-    at: { readonly fileSystem: FileSystem; readonly path: string },
+    at: KeyringLocation,
     keyring: Keyring,
     source: KeySource,
   ): Promise<OpenKeyring> {
     const keyringKey = newKeyringKey();
     const wrapping = await source.wrap(keyringKey, keyring);
     const opened = new OpenKeyring(at, { keyring, keyringKey, wrapping });
-    opened.#write();
+    opened.#write({});
     return opened;
   }
 
   /** @throws AtRestError `WRONG_KEY`, `KEYRING_DAMAGED` or what the source throws; nothing is written */
   static async open(
-    at: { readonly fileSystem: FileSystem; readonly path: string },
+    at: KeyringLocation,
     file: KeyringFile,
     source: KeySource,
   ): Promise<OpenKeyring> {
@@ -84,34 +82,26 @@ export class OpenKeyring {
   }
 
   get contents(): Keyring {
-    return this.#keyring;
+    return this.#state.keyring;
   }
 
   /** The ID of the key-encryption key that currently wraps the keyring. */
   get wrappingKeyId(): string {
-    return this.#wrapping.keyId;
+    return this.#state.wrapping.keyId;
   }
 
   get wrappedBy(): WrappedSecret["by"] {
-    return this.#wrapping.by;
+    return this.#state.wrapping.by;
   }
 
   /** @throws AtRestError if `source` cannot unwrap the keyring's current key */
   async prove(source: KeySource): Promise<void> {
-    const { contents: context } = this;
-    await proveOpens(source, { keyringKey: this.#keyringKey, wrapping: this.#wrapping, context });
+    await proveOpens(source, { ...this.#state, context: this.contents });
   }
 
   /** The change is durable on return. A file system error is thrown and leaves the old contents, on disk and in memory. */
   replace(keyring: Keyring): void {
-    const before = this.#keyring;
-    this.#keyring = keyring;
-    try {
-      this.#write();
-    } catch (error) {
-      this.#keyring = before;
-      throw error;
-    }
+    this.#write({ keyring });
   }
 
   /**
@@ -121,24 +111,19 @@ export class OpenKeyring {
    */
   async rewrap(source: KeySource): Promise<void> {
     const keyringKey = newKeyringKey();
-    const wrapping = await source.wrap(keyringKey, this.#keyring);
-    await proveOpens(source, { keyringKey, wrapping, context: this.#keyring });
-    const before = { keyringKey: this.#keyringKey, wrapping: this.#wrapping };
-    this.#keyringKey = keyringKey;
-    this.#wrapping = wrapping;
-    try {
-      this.#write();
-    } catch (error) {
-      this.#keyringKey = before.keyringKey;
-      this.#wrapping = before.wrapping;
-      throw error;
-    }
-    before.keyringKey.fill(0);
+    const wrapping = await source.wrap(keyringKey, this.#state.keyring);
+    await proveOpens(source, { keyringKey, wrapping, context: this.#state.keyring });
+    const before = this.#state.keyringKey;
+    this.#write({ keyringKey, wrapping });
+    before.fill(0);
   }
 
-  #write(): void {
-    const bytes = sealKeyring(this.#keyring, this.#keyringKey, this.#wrapping);
-    writeFileDurably(this.#fileSystem, this.#path, bytes);
+  /** The change takes effect in memory only once it is durable. */
+  #write(change: Partial<KeyringState>): void {
+    const next = { ...this.#state, ...change };
+    const bytes = sealKeyring(next.keyring, next.keyringKey, next.wrapping);
+    writeFileDurably(this.#at.fileSystem, this.#at.path, bytes);
+    this.#state = next;
   }
 }
 
@@ -156,11 +141,7 @@ async function unwrapped(path: string, file: KeyringFile, source: KeySource): Pr
 /** Detects a source that can wrap but not unwrap (such as through a Vault policy), which would otherwise fail the next startup. */
 async function proveOpens(
   source: KeySource,
-  wrapped: {
-    readonly keyringKey: Uint8Array;
-    readonly wrapping: WrappedSecret;
-    readonly context: WrapContext;
-  },
+  wrapped: Omit<KeyringState, "keyring"> & { readonly context: WrapContext },
 ): Promise<void> {
   const back = await source.unwrap(wrapped.wrapping, wrapped.context);
   if (!Buffer.from(back).equals(wrapped.keyringKey)) {

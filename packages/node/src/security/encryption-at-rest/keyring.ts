@@ -11,12 +11,13 @@
  * attacker cannot read a node key, re-enable `acceptsPlainFiles` or move the file to another node. An older copy of the file is still
  * valid: it opens with keys that have since been retired, but cannot decrypt files created under newer node keys.
  */
-import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import { atRestKeyBytes, type AtRestKey, type AtRestKeys } from "@ferrite/storage";
 import { z } from "zod";
 import { decodeText, TextFileError } from "../../platform/files/index.ts";
 import { AtRestError } from "./errors.ts";
 import type { WrapContext, WrappedSecret } from "./key-source.ts";
+import { decrypt, encrypt, NONCE_BYTES } from "./gcm.ts";
 
 /** The decrypted contents of the keyring. */
 export interface Keyring {
@@ -31,9 +32,6 @@ export interface Keyring {
   readonly keys: readonly [AtRestKey, ...AtRestKey[]];
 }
 
-const CIPHER = "aes-256-gcm";
-const NONCE_BYTES = 12;
-const TAG_BYTES = 16;
 /** Limits the node keys that files may still need. Each completed rotation drops the older ones. */
 export const NODE_KEYS_MAX = 16;
 
@@ -105,9 +103,7 @@ export function sealKeyring(
   );
   const nonce = randomBytes(NONCE_BYTES);
   const outside = { format: 1 as const, nodeId, clusterId, wrapping };
-  const cipher = createCipheriv(CIPHER, keyringKey, nonce);
-  cipher.setAAD(associatedData(outside));
-  const sealed = Buffer.concat([cipher.update(contents), cipher.final(), cipher.getAuthTag()]);
+  const sealed = encrypt(keyringKey, nonce, associatedData(outside), contents);
   contents.fill(0);
   const file: KeyringFile = {
     ...outside,
@@ -139,12 +135,7 @@ export function parseKeyringFile(bytes: Buffer, path: string): KeyringFile {
 export function openKeyring(file: KeyringFile, keyringKey: Uint8Array, path: string): Keyring {
   const sealed = Buffer.from(file.sealed, "base64");
   const nonce = Buffer.from(file.nonce, "base64");
-  const contents =
-    keyringKey.length === atRestKeyBytes &&
-    nonce.length === NONCE_BYTES &&
-    sealed.length >= TAG_BYTES
-      ? open(file, sealed, { key: keyringKey, nonce })
-      : null;
+  const contents = decrypt(keyringKey, nonce, associatedData(file), sealed);
   if (contents === null) throw damaged(path, "it was changed, or put together from two files");
   const checked = contentsSchema.safeParse(JSON.parse(contents.toString("utf8")));
   contents.fill(0);
@@ -157,24 +148,6 @@ export function openKeyring(file: KeyringFile, keyringKey: Uint8Array, path: str
   if (first === undefined) throw damaged(path, "it holds no key");
   const { nodeId, clusterId } = file;
   return { nodeId, clusterId, ...rest, keys: [first, ...others] };
-}
-
-function open(
-  file: KeyringFile,
-  sealed: Buffer,
-  under: { readonly key: Uint8Array; readonly nonce: Uint8Array },
-): Buffer | null {
-  const { format, nodeId, clusterId, wrapping } = file;
-  const decipher = createDecipheriv(CIPHER, under.key, under.nonce, { authTagLength: TAG_BYTES });
-  decipher.setAAD(associatedData({ format, nodeId, clusterId, wrapping }));
-  decipher.setAuthTag(sealed.subarray(sealed.length - TAG_BYTES));
-  try {
-    const head = decipher.update(sealed.subarray(0, sealed.length - TAG_BYTES));
-    return Buffer.concat([head, decipher.final()]);
-  } catch {
-    // Authentication failed, and GCM gives no further detail.
-    return null;
-  }
 }
 
 function associatedData(outside: Omit<KeyringFile, "nonce" | "sealed">): Buffer {

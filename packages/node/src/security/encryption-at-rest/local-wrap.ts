@@ -6,15 +6,136 @@
  * Each wrap derives its own key with a random salt, so the key-encryption key never encrypts anything directly. Many nodes can therefore
  * share it without coordinating nonces, and its fingerprint (config/key-text.ts) is independent of the derived keys.
  */
-import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from "node:crypto";
+import { hkdfSync, randomBytes } from "node:crypto";
 import { AtRestError } from "./errors.ts";
-import { contextBytes, type WrapContext, type WrappedSecret } from "./key-source.ts";
-import type { LocalKey } from "../../config/key-text.ts";
+import {
+  contextBytes,
+  type WrapContext,
+  type WrappedSecret,
+  type KeySource,
+} from "./key-source.ts";
+import { parseKeyText, rawKey, type LocalKey } from "../../config/key-text.ts";
+import { decrypt, encrypt, NONCE_BYTES } from "./gcm.ts";
+import { readSmallFile, smallText } from "./small-file.ts";
+
+export const KEY_VARIABLE = "FERRITE_AT_REST_KEY";
+
+export class GivenKey implements KeySource {
+  readonly kind = "environment";
+  readonly place: string = `at-rest-key (${KEY_VARIABLE})`;
+  readonly #key: LocalKey;
+
+  /** @throws AtRestError `KEY_UNREADABLE` */
+  constructor(text: string) {
+    const parsed = parseKeyText(text);
+    if (!parsed.ok) throw new AtRestError("KEY_UNREADABLE", `${this.place}: ${parsed.problem}`);
+    this.#key = parsed.key;
+  }
+
+  currentKeyId(): Promise<string> {
+    return Promise.resolve(keyIdOf(this.#key));
+  }
+
+  wrap(secret: Uint8Array, context: WrapContext): Promise<WrappedSecret> {
+    return Promise.resolve(wrapLocally(secret, this.#key, context));
+  }
+
+  async unwrap(wrapped: WrappedSecret, context: WrapContext): Promise<Uint8Array> {
+    return await Promise.resolve(
+      unwrapLocally(wrapped, [this.#key], { place: this.place, context }),
+    );
+  }
+}
+
+/**
+ * Removes the key from the environment, so that child processes and threads do not inherit it. The initial environment remains
+ * visible to the same user and to root in /proc/<pid>/environ.
+ */
+export function forgetKeyVariable(environment: Record<string, string | undefined>): void {
+  delete environment[KEY_VARIABLE];
+}
+
+/*
+ * A file of key-encryption keys, read on every use. The first key wraps and any key can unwrap, so an operator rotates by adding a
+ * line at the top. Errors give line numbers and never quote the contents.
+ */
+
+const SETTING = "at-rest-key-file";
+const KEYS_MAX = 64;
+export const KEY_FILE_BYTES_MAX: number = 16 * 1024;
+const RAW_KEY_BYTES = 32;
+
+export class KeyFile implements KeySource {
+  readonly kind = "file";
+  readonly place: string;
+  readonly #path: string;
+  readonly #warn: (message: string) => void;
+
+  /** `warn` is called if other users can read the file. */
+  constructor(path: string, warn: (message: string) => void) {
+    this.#path = path;
+    this.place = `${SETTING} ${path}`;
+    this.#warn = warn;
+  }
+
+  async currentKeyId(): Promise<string> {
+    const keys = await this.#read();
+    return keyIdOf(keys[0]);
+  }
+
+  async wrap(secret: Uint8Array, context: WrapContext): Promise<WrappedSecret> {
+    const keys = await this.#read();
+    return wrapLocally(secret, keys[0], context);
+  }
+
+  async unwrap(wrapped: WrappedSecret, context: WrapContext): Promise<Uint8Array> {
+    const keys = await this.#read();
+    return unwrapLocally(wrapped, keys, { place: this.place, context });
+  }
+
+  async #read(): Promise<readonly [LocalKey, ...LocalKey[]]> {
+    const { bytes, isOpenToOthers } = await readSmallFile(
+      this.place,
+      this.#path,
+      KEY_FILE_BYTES_MAX,
+    );
+    const keys = this.#parse(bytes);
+    if (isOpenToOthers) {
+      this.#warn(`${this.place} can be read by other users of this machine; chmod 600 it`);
+    }
+    return keys;
+  }
+
+  #parse(bytes: Buffer): readonly [LocalKey, ...LocalKey[]] {
+    if (bytes.length === RAW_KEY_BYTES) {
+      const raw = rawKey(bytes);
+      if (!raw.ok) throw this.#refuse(raw.problem);
+      return [raw.key];
+    }
+    const keys: LocalKey[] = [];
+    for (const [index, line] of smallText(bytes, this.place).split("\n").entries()) {
+      if (line.trim() === "" || line.trimStart().startsWith("#")) continue;
+      const parsed = parseKeyText(line);
+      if (!parsed.ok) throw this.#refuse(`line ${index + 1}: ${parsed.problem}`);
+      keys.push(parsed.key);
+    }
+    const [first, ...others] = keys;
+    if (first === undefined) throw this.#refuse("it holds no key");
+    if (keys.length > KEYS_MAX) throw this.#refuse(`it holds more than ${KEYS_MAX} keys`);
+    return [first, ...others];
+  }
+
+  #refuse(why: string): AtRestError {
+    return new AtRestError(
+      "KEY_UNREADABLE",
+      `${this.place} cannot be used: ${why}. Encrypted data opens only with its original key, ` +
+        "so never replace the key. For a node without data, create one with: openssl rand -base64 " +
+        "32",
+    );
+  }
+}
 
 const SALT_BYTES = 16;
-const NONCE_BYTES = 12;
-const TAG_BYTES = 16;
-const CIPHER = "aes-256-gcm";
 
 /** Returns the key's public ID: its optional label, followed by its fingerprint. */
 export function keyIdOf(key: LocalKey): string {
@@ -28,9 +149,7 @@ export function wrapLocally(
 ): WrappedSecret {
   const salt = randomBytes(SALT_BYTES);
   const nonce = randomBytes(NONCE_BYTES);
-  const cipher = createCipheriv(CIPHER, derive(key, salt), nonce);
-  cipher.setAAD(contextBytes(context));
-  const parts = [salt, nonce, cipher.update(secret), cipher.final(), cipher.getAuthTag()];
+  const parts = [salt, nonce, encrypt(derive(key, salt), nonce, contextBytes(context), secret)];
   return { by: "local", keyId: keyIdOf(key), text: Buffer.concat(parts).toString("base64") };
 }
 
@@ -55,32 +174,14 @@ export function unwrapLocally(
     );
   }
   const bytes = Buffer.from(wrapped.text, "base64");
-  if (bytes.length > SALT_BYTES + NONCE_BYTES + TAG_BYTES) {
-    const nonceEnd = SALT_BYTES + NONCE_BYTES;
-    const decipher = createDecipheriv(
-      CIPHER,
-      derive(key, bytes.subarray(0, SALT_BYTES)),
-      bytes.subarray(SALT_BYTES, nonceEnd),
-      { authTagLength: TAG_BYTES },
-    );
-    decipher.setAAD(contextBytes(from.context));
-    decipher.setAuthTag(bytes.subarray(bytes.length - TAG_BYTES));
-    try {
-      const head = decipher.update(bytes.subarray(nonceEnd, bytes.length - TAG_BYTES));
-      return Buffer.concat([head, decipher.final()]);
-    } catch (error) {
-      throw damaged(error);
-    }
-  }
-  throw damaged();
-}
-
-function damaged(cause?: unknown): AtRestError {
-  return new AtRestError(
-    "KEYRING_DAMAGED",
-    "the keyring's key does not open with the key that wrapped it: the keyring was changed",
-    { cause },
-  );
+  const nonceEnd = SALT_BYTES + NONCE_BYTES;
+  const derived = derive(key, bytes.subarray(0, SALT_BYTES));
+  const nonce = bytes.subarray(SALT_BYTES, nonceEnd);
+  const secret = decrypt(derived, nonce, contextBytes(from.context), bytes.subarray(nonceEnd));
+  if (secret !== null) return secret;
+  const text =
+    "the keyring's key does not open with the key that wrapped it: the keyring was changed";
+  throw new AtRestError("KEYRING_DAMAGED", text);
 }
 
 function derive(key: LocalKey, salt: Uint8Array): Uint8Array {

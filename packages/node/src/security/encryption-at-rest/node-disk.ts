@@ -6,11 +6,39 @@ import {
   type ColdFiles,
   type ColdSegment,
   type FileSystem,
+  type SnapshotStore,
 } from "@ferrite/storage";
-import { copySnapshot } from "./copy-snapshot.ts";
 import type { DiskFile, DiskFiles } from "./disk-files.ts";
-import { rewrapFiles } from "./rewrap-files.ts";
+import type { RewrapWork } from "./rewrap-worker.ts";
 import type { TrackedSnapshots } from "./tracked-snapshots.ts";
+import { replyOf, startWorker } from "../../platform/os/worker-thread.ts";
+import { promisify } from "node:util";
+import type { SnapshotMeta } from "@ferrite/raft";
+
+/*
+ * Replaces a plaintext snapshot with an encrypted copy. The body is identical, so a transfer to a follower can continue from the copy.
+ */
+
+/** Four blocks of the file. */
+const PIECE_BYTES: number = 1024 * 1024;
+
+/** @throws the disk error, leaving the snapshot unchanged */
+export async function copySnapshot(store: SnapshotStore, meta: SnapshotMeta): Promise<void> {
+  const sink = store.create(meta);
+  const read = promisify(store.read.bind(store));
+  const write = promisify(sink.write.bind(sink));
+  try {
+    for (let offsetBytes = 0; ; offsetBytes += PIECE_BYTES) {
+      const piece = await read(meta, { offsetBytes, lengthBytes: PIECE_BYTES });
+      if (piece.length > 0) await write(piece);
+      if (piece.length < PIECE_BYTES) break;
+    }
+  } catch (error) {
+    sink.abort();
+    throw error;
+  }
+  await promisify(sink.commit.bind(sink))();
+}
 
 export interface NodeDiskParts {
   readonly fileSystem: FileSystem;
@@ -88,10 +116,10 @@ export class NodeDisk implements DiskFiles {
   }
 
   async rewrap(files: readonly DiskFile[], keys: AtRestKeys): Promise<void> {
-    await rewrapFiles(
-      files.map(({ path }) => path),
-      keys,
-    );
+    const workerData: RewrapWork = { paths: files.map(({ path }) => path), keys };
+    // The thread inherits the options of Node.js, which decide how it resolves the storage package.
+    const options = { workerData, name: "ferrite-rewrap", execArgv: undefined, env: undefined };
+    await replyOf(startWorker(import.meta.url, "./rewrap-worker", options), "rewraps keys");
   }
 
   renew(plain: readonly DiskFile[]): void {

@@ -11,7 +11,7 @@ import type { AtRestConfig } from "../../config/table/at-rest-settings.ts";
 import { AtRestService } from "./at-rest-service.ts";
 import { configuredSource, patiently } from "./configured-source.ts";
 import { AtRestError } from "./errors.ts";
-import { forgetKeyVariable } from "./given-key.ts";
+import { forgetKeyVariable } from "./local-wrap.ts";
 import { keyringPath, OpenKeyring, probeSource, readKeyringFile } from "./keyring-file.ts";
 import { newKeyring } from "./keyring.ts";
 import type { KeySource, WrapContext } from "./key-source.ts";
@@ -57,8 +57,17 @@ export async function prepareAtRest(boot: AtRestBoot): Promise<PreparedAtRest | 
   const at = { fileSystem: boot.fileSystem, path };
   if (file === null) {
     await withRetries(boot, () => probeSource(source()));
-    const { hasPlain } = found;
-    return { begin: (context) => createKeyring(boot, { at, context, hasPlain, source }) };
+    return {
+      begin: async (context) => {
+        const keyring = await withRetries(boot, () =>
+          OpenKeyring.create(at, newKeyring(context, found.hasPlain), source()),
+        );
+        if (found.hasPlain) {
+          boot.logger.info({}, "encryption at rest was switched on: what is on disk is rewritten");
+        }
+        return new AtRestService({ keyring, isNew: true, source, logger: boot.logger });
+      },
+    };
   }
   const stored = boot.storedNodeId();
   if (stored !== null && stored !== file.nodeId) throw foreign(path, `node ${file.nodeId}`);
@@ -72,25 +81,6 @@ export async function prepareAtRest(boot: AtRestBoot): Promise<PreparedAtRest | 
       );
     },
   };
-}
-
-async function createKeyring(
-  boot: AtRestBoot,
-  parts: {
-    readonly at: { readonly fileSystem: FileSystem; readonly path: string };
-    readonly context: WrapContext;
-    readonly hasPlain: boolean;
-    readonly source: () => KeySource;
-  },
-): Promise<AtRestService> {
-  const { at, context, hasPlain, source } = parts;
-  const keyring = await withRetries(boot, () =>
-    OpenKeyring.create(at, newKeyring(context, hasPlain), source()),
-  );
-  if (hasPlain) {
-    boot.logger.info({}, "encryption at rest was switched on: what is on disk is rewritten");
-  }
-  return new AtRestService({ keyring, isNew: true, source, logger: boot.logger });
 }
 
 /** Returns a function that creates the key source from the current settings. Each distinct warning is logged only once. */

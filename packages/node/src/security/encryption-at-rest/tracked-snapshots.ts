@@ -25,8 +25,7 @@ export class TrackedSnapshots implements SnapshotStore {
 
   /** Whether a snapshot that began before the last `useKeys` is still being written. */
   hasEarlier(): boolean {
-    for (const mark of this.#earlier) if (this.#open.has(mark)) return true;
-    return false;
+    return !this.#open.isDisjointFrom(this.#earlier);
   }
 
   latest(): SnapshotMeta | null {

@@ -2,13 +2,9 @@
  * Sends one HTTP request to Vault. Errors never contain the token or a secret, whatever the response says.
  * Redirects are not followed, because they could send the token to another server.
  */
-import type { IncomingMessage } from "node:http";
-import { request as requestTls } from "node:https";
-import { plainHttp } from "../../platform/os/plain-http.ts";
+import { postJson, RESPONSE_BYTES_MAX, type HttpResponse } from "../../platform/os/http-client.ts";
 import { AtRestError } from "./errors.ts";
 
-/** Responses of the transit engine take a few hundred bytes. */
-const REPLY_BYTES_MAX: number = 64 * 1024;
 const ERROR_TEXT_CHARACTERS_MAX = 200;
 
 export interface VaultRequest {
@@ -42,59 +38,24 @@ export async function askVault(ask: VaultRequest): Promise<Readonly<Record<strin
   throw refusal(ask, status, text);
 }
 
-function send(ask: VaultRequest): Promise<{ readonly status: number; readonly text: string }> {
-  const body = Buffer.from(JSON.stringify(ask.body));
-  const options = {
-    method: "POST",
+async function send(ask: VaultRequest): Promise<HttpResponse> {
+  const response = await postJson(ask.url, JSON.stringify(ask.body), {
     agent: false,
     signal: AbortSignal.timeout(ask.timeoutMs),
+    minVersion: "TLSv1.2",
+    ca: ask.ca?.slice(),
     headers: {
-      "content-type": "application/json",
-      "content-length": body.length,
       "x-vault-token": ask.token,
       // A Vault agent can be configured to refuse requests without this header.
       "x-vault-request": "true",
       ...(ask.namespace === "" ? {} : { "x-vault-namespace": ask.namespace }),
     },
-  };
-  return new Promise((resolve, reject) => {
-    const onAnswer = (answer: IncomingMessage): void => {
-      readAnswer(answer).then(
-        (text) => resolve({ status: answer.statusCode ?? 0, text }),
-        (error: Error) => reject(unavailable(ask, error)),
-      );
-    };
-    const request = ask.url.startsWith("https:")
-      ? requestTls(
-          ask.url,
-          {
-            ...options,
-            minVersion: "TLSv1.2",
-            // This overrides NODE_TLS_REJECT_UNAUTHORIZED, because the server receives the token and the keyring's key.
-            rejectUnauthorized: true,
-            allowPartialTrustChain: true,
-            ...(ask.ca === null ? {} : { ca: [...ask.ca] }),
-          },
-          onAnswer,
-        )
-      : plainHttp().request(ask.url, options, onAnswer);
-    request.on("error", (error) => reject(unavailable(ask, error)));
-    request.end(body);
+  }).catch((error: Error) => {
+    throw unavailable(ask, error);
   });
-}
-
-async function readAnswer(answer: IncomingMessage): Promise<string> {
-  const pieces: Buffer[] = [];
-  let sizeBytes = 0;
-  for await (const piece of answer) {
-    const bytes = piece as Buffer;
-    sizeBytes += bytes.length;
-    if (sizeBytes > REPLY_BYTES_MAX) {
-      throw new Error(`the response has more than ${REPLY_BYTES_MAX} bytes`);
-    }
-    pieces.push(bytes);
-  }
-  return Buffer.concat(pieces).toString("utf8");
+  // Responses of the transit engine take a few hundred bytes.
+  if (!response.isTruncated) return response;
+  throw unavailable(ask, new Error(`the response has more than ${RESPONSE_BYTES_MAX} bytes`));
 }
 
 function readJson(text: string): Readonly<Record<string, unknown>> | null {

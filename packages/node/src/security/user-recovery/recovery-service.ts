@@ -72,8 +72,8 @@ export class RecoveryService {
     audit.record(
       userRecovered(name, {
         position: { index },
-        ...(before ? { before: before.describe() } : {}),
-        ...(after ? { after: after.describe() } : {}),
+        before: before?.describe(),
+        after: after?.describe(),
       }),
     );
     logger.warn(

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { freeMemoryRelease } from "../../../src/platform/os/free-memory.ts";
+import { freeMemoryRelease } from "../../../src/platform/os/idle-gc.ts";
 import { collectGarbage } from "../../../src/platform/os/full-gc.ts";
 
 const { header } = process.report.getReport() as { header: { glibcVersionRuntime?: string } };

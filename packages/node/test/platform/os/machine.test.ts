@@ -1,13 +1,10 @@
-/** Finding the process that holds a port or socket, and test binds without side effects. */
-import { spawn, type ChildProcess } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+/** Checks of ports and Unix socket paths, without side effects. */
+import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
-import { tmpdir, userInfo } from "node:os";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { listenProblem, mayLack, nextFreePort } from "../../../src/platform/os/listen-trial.ts";
-import { describeHolder, portHolder, socketHolder } from "../../../src/platform/os/port-holder.ts";
 import { socketPathState } from "../../../src/platform/os/socket-file.ts";
 
 const OWN_ADDRESS = "127.77.1.1";
@@ -71,64 +68,13 @@ describe("A test bind", () => {
   });
 });
 
-describe("The process that holds a port", () => {
-  it.each(["127.0.0.1", "::1", "0.0.0.0", "::"])("is found on %s", async (host) => {
-    const port = await listening({ host });
-    const asked = host.includes(":") ? "::1" : "127.0.0.1";
-    expect(portHolder(asked, port)).toMatchObject({
-      pid: process.pid,
-      user: userInfo().username,
-    });
-  });
-
-  it("is null for a free port", async () => {
-    const port = await listening({ host: "127.0.0.1" });
-    await cleanups.pop()?.();
-    expect(portHolder("127.0.0.1", port)).toBeNull();
-  });
-
-  it("is described by its script, never by its arguments", async () => {
-    const script = join(folder(), "shop.cjs");
-    const code =
-      "require('net').createServer().listen(0, function () { console.log(this.address().port) })";
-    writeFileSync(script, code);
-    const started: ChildProcess[] = [];
-    cleanups.push(() => started.forEach((child) => child.kill("SIGKILL")));
-    const portOf = async (...args: string[]): Promise<number> => {
-      const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
-      started.push(child);
-      const [line] = (await once(child.stdout, "data")) as [Buffer];
-      return Number(line.toString());
-    };
-    const scriptPort = await portOf("--no-warnings", script, "secret");
-    expect(describeHolder(portHolder("127.0.0.1", scriptPort))).toBe(
-      `process ${started[0]?.pid} (node ${script})`,
-    );
-    const codePort = await portOf("-e", code, "secret");
-    expect(describeHolder(portHolder("127.0.0.1", codePort))).toBe(
-      `process ${started[1]?.pid} (node)`,
-    );
-  });
-
-  it("is described with as much detail as is known", () => {
-    const unknown = { pid: null, program: null, user: null };
-    expect(describeHolder(null)).toBe("another program");
-    expect(describeHolder(unknown)).toBe("another program");
-    expect(describeHolder({ ...unknown, user: "redis" })).toBe("a program of user redis");
-    expect(describeHolder({ ...unknown, pid: 7 })).toBe("process 7");
-  });
-});
-
 describe("The path of a Unix socket", () => {
-  it("is reported as free, or with the process that listens on it", async () => {
+  it("is reported as free, or as in use", async () => {
     const path = join(folder(), "a socket");
     expect(await socketPathState(path)).toBe("free");
     await listening({ path });
-    expect(socketHolder(path)).toMatchObject({ pid: process.pid });
     expect(await socketPathState(path)).toEqual({
-      problem: expect.stringMatching(
-        new RegExp(`^process ${process.pid} \\(node.*\\) listens there already$`),
-      ) as string,
+      problem: "another program listens there already",
     });
   });
 });

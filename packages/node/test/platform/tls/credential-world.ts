@@ -3,18 +3,19 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import type { CredentialEvent } from "../../../src/platform/tls/credential-events.ts";
-import type { CredentialUse } from "../../../src/platform/tls/live-credentials.ts";
-import { peerNameProblem } from "../../../src/platform/tls/peer-name.ts";
-import type { CertificatePorts } from "../../../src/platform/tls/ports.ts";
-import { SETTING_NAMES, type CredentialSource } from "../../../src/platform/tls/source.ts";
-import { systemCertificatePorts } from "../../../src/platform/tls/system-files.ts";
+import type { CredentialEvent, CredentialUse } from "../../../src/platform/tls/live-credentials.ts";
+import { peerNameProblem } from "../../../src/platform/tls/member-identity.ts";
+import { systemCertificatePorts, type CertificatePorts } from "../../../src/platform/tls/ports.ts";
+import {
+  SETTING_NAMES,
+  type CredentialSource,
+  type TlsFiles,
+} from "../../../src/platform/tls/source.ts";
 import {
   openCredentials,
   type CredentialOptions,
   type ManagedCredentials,
 } from "../../../src/platform/tls/watched-credentials.ts";
-import type { TlsFiles } from "../../../src/platform/tls/source.ts";
 import { makeAuthority, makeNode, type Made } from "./certificate-maker.ts";
 
 export const NODE_NAME = "n1";

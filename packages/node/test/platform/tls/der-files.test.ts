@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { derBlocks } from "../../../src/platform/tls/der-files.ts";
+import { derBlocks } from "../../../src/platform/tls/pem.ts";
 import { octets, sequence } from "./der-maker.ts";
 
 it.each(["", "\n", "\r\n", "\x1a"])(

@@ -127,10 +127,8 @@ describe("CA certificates", () => {
     await expect(world.open("peers", { files })).rejects.toMatchObject({ code: "missingFile" });
     mkdirSync(world.path("authorities"));
     await expect(world.open("peers", { files })).rejects.toMatchObject({ code: "badAuthority" });
-    const crowd = Array.from({ length: AUTHORITY_FILES_MAX + 1 }, (_, i) => `${i}.pem`);
-    const ports = { ...world.ports.files, names: () => Promise.resolve(crowd) };
-    const { readFiles } = await import("../../../src/platform/tls/read-files.ts");
-    await expect(readFiles(world.source("peers", { files }), ports)).rejects.toMatchObject({
+    for (let i = 0; i <= AUTHORITY_FILES_MAX; i++) world.write(`authorities/${i}.pem`, "");
+    await expect(world.open("peers", { files })).rejects.toMatchObject({
       code: "tooLarge",
     });
     const notOne = { ...world.files, caDirectory: world.path("ca.crt") };

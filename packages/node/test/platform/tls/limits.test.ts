@@ -1,5 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import { symlinkSync } from "node:fs";
+import { symlinkSync, truncateSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { ChainCache } from "../../../src/platform/tls/chain-cache.ts";
 import { comparableName } from "../../../src/platform/tls/distinguished-name.ts";
@@ -34,22 +34,19 @@ function verify(chain: readonly Made[]): string | null {
 describe("The limits on TLS files", () => {
   it("are specific to CA files and revocation lists", async () => {
     const world = new CredentialWorld();
-    const asked = new Map<string, number>();
-    const { files } = world.ports;
-    const read: typeof files.read = (path, options) => {
-      asked.set(path, options.bytesMax);
-      return files.read(path, options);
-    };
     const crlFile = world.write("list.crl", "x");
     const source = world.source("peers", { files: { ...world.files, crlFile } });
-    await readFiles(source, { ...files, read });
-    expect(asked.get(world.path("ca.crt"))).toBe(AUTHORITY_FILE_BYTES_MAX);
-    expect(asked.get(crlFile)).toBe(REVOCATION_FILE_BYTES_MAX);
+    const { revocations } = await readFiles(source);
+    expect(revocations).toMatchObject({ isReadableByOthers: false });
 
-    await expect(files.read(crlFile, { bytesMax: 0 })).rejects.toThrow(crlFile);
-    await expect(files.read(crlFile, { bytesMax: 1 })).resolves.toMatchObject({
-      isReadableByOthers: false,
-    });
+    truncateSync(world.path("ca.crt"), AUTHORITY_FILE_BYTES_MAX + 1);
+    truncateSync(crlFile, REVOCATION_FILE_BYTES_MAX + 1);
+    const tooLarge = (path: string, bytesMax: number): string =>
+      `${path} cannot be read: it has more than ${bytesMax} bytes`;
+    await expect(readFiles(source)).rejects.toThrow(
+      tooLarge(world.path("ca.crt"), AUTHORITY_FILE_BYTES_MAX),
+    );
+    await expect(readFiles(source)).rejects.toThrow(tooLarge(crlFile, REVOCATION_FILE_BYTES_MAX));
   });
 
   it("cap the number of certificates in a file", () => {

@@ -135,7 +135,12 @@ describe("A file of the wrong type is identified, with the command that converts
     ["a request", "node.crt", block("CERTIFICATE REQUEST", request), /request\): .* the CA issued/],
     ["a request in DER", "node.crt", request, /certificate request\): .* the CA issued/],
     ["a zip archive", "ca.crt", Buffer.from("504b030400", "hex"), /is a zip archive/],
-    ["a web page", "ca.crt", "<!DOCTYPE html><title>Sign in</title>", /is a web page/],
+    [
+      "a web page",
+      "ca.crt",
+      "<!DOCTYPE html><title>Sign in</title>",
+      /holds no certificate in PEM form/,
+    ],
     [
       "PEM in base64, as kubectl shows it",
       "node.crt",

@@ -10,7 +10,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { systemCertificatePorts } from "../../../src/platform/tls/system-files.ts";
+import { systemCertificatePorts } from "../../../src/platform/tls/ports.ts";
 import { watchPoints } from "../../../src/platform/files/watch-points.ts";
 import { openCredentials } from "../../../src/platform/tls/watched-credentials.ts";
 import { makeNode } from "./certificate-maker.ts";

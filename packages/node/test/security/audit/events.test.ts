@@ -14,9 +14,9 @@ import {
   nodeStopped,
   settingChanged,
   usersChanged,
+  redactUserLine,
   type ConnectionRefusal,
 } from "../../../src/security/audit/events.ts";
-import { redactUserLine } from "../../../src/security/audit/redaction.ts";
 import { SETTINGS as TABLE, SETTING_FIELDS, type Setting } from "../../../src/config/schema.ts";
 import { CLIENT, recordsOnDisk, startWorld } from "./trail-world.ts";
 

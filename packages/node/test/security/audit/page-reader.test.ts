@@ -1,8 +1,7 @@
 import { expect, it, vi } from "vitest";
 import type { AuditClock } from "../../../src/security/audit/clock.ts";
 import type { FileReader } from "../../../src/security/audit/files/file-reader.ts";
-import { PageReader } from "../../../src/security/audit/page-reader.ts";
-import type { Ring } from "../../../src/security/audit/ring.ts";
+import { PageReader, type Ring } from "../../../src/security/audit/page-reader.ts";
 
 it("stops at a page whose sequence numbers do not advance, as in a tampered file", async () => {
   const [fifth, third] = [5, 3].map((sequence) => Buffer.from(`{"v":1,"seq":${sequence},"a":1}`));

@@ -12,13 +12,11 @@ import { auditInfo } from "../../../src/security/audit/audit-info.ts";
 import { Chain, type SealedRecord } from "../../../src/security/audit/chain.ts";
 import { KeyNames } from "../../../src/security/audit/key-names.ts";
 import { NO_HASH } from "../../../src/security/audit/record.ts";
-import { OtlpSink } from "../../../src/security/audit/sinks/otlp-sink.ts";
-import { BatchRefused, type Receiver } from "../../../src/security/audit/sinks/sink.ts";
+import { OtlpSink, WebhookSink } from "../../../src/security/audit/sinks/http-post.ts";
+import { BatchRefused, StdoutSink, type Receiver } from "../../../src/security/audit/sinks/sink.ts";
 import { SinkQueue } from "../../../src/security/audit/sinks/sink-queue.ts";
-import { StdoutSink } from "../../../src/security/audit/sinks/stdout-sink.ts";
 import { syslogFrame } from "../../../src/security/audit/sinks/syslog-message.ts";
 import { SyslogSink } from "../../../src/security/audit/sinks/syslog-sink.ts";
-import { WebhookSink } from "../../../src/security/audit/sinks/webhook-sink.ts";
 import { auditMetrics } from "../../../src/diagnostics/metrics/security-metrics.ts";
 import { registerMetrics } from "../../../src/diagnostics/metrics/metric.ts";
 import {

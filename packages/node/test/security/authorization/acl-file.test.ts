@@ -12,7 +12,7 @@ import {
 import { join } from "node:path";
 import { ACL_FILE_BYTES_MAX, ACL_LINE_BYTES_MAX, type UserTable } from "@ferrite/acl";
 import { describe, expect, test } from "vitest";
-import { HashingUnavailable } from "../../../src/security/authorization/password-work.ts";
+import { HashingUnavailable } from "../../../src/security/authentication/password-hasher.ts";
 import { aclFile, CheapPasswords, NOW_MS, newUsers, sha256 } from "./access-fixtures.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
 

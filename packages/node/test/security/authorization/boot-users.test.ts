@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { bootUsers } from "../../../src/security/authorization/boot-users.ts";
 import { reportDifferences } from "../../../src/security/authorization/compare-users.ts";
-import { HashingUnavailable } from "../../../src/security/authorization/password-work.ts";
+import { HashingUnavailable } from "../../../src/security/authentication/password-hasher.ts";
 import {
   aclFile,
   applyProposal,

@@ -1,7 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { namedUser } from "../../../src/security/authorization/certificate-user.ts";
-import { isBrokenSpiffeId } from "../../../src/security/authorization/spiffe-id.ts";
+import {
+  namedUser,
+  isBrokenSpiffeId,
+} from "../../../src/security/authorization/certificate-user.ts";
 import { certificateUserMap } from "../../../src/config/kinds/tls-kinds.ts";
 
 const NONE = { commonNames: [], dnsNames: [], uris: [], emails: [] };

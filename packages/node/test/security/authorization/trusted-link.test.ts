@@ -9,8 +9,10 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { readTrustedFile } from "../../../src/security/authorization/trusted-file.ts";
-import { TRUSTED_LINKS_MAX } from "../../../src/security/authorization/trusted-link.ts";
+import {
+  readTrustedFile,
+  TRUSTED_LINKS_MAX,
+} from "../../../src/security/authorization/trusted-file.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
 
 const isRoot = process.geteuid?.() === 0;

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it, vi } from "vitest";
-import { KEY_WATCH_MS } from "../../../src/security/encryption-at-rest/key-watch.ts";
+import { KEY_WATCH_MS } from "../../../src/security/encryption-at-rest/at-rest-service.ts";
 import type { KeySource } from "../../../src/security/encryption-at-rest/key-source.ts";
 import { AtRestError } from "../../../src/security/encryption-at-rest/errors.ts";
 import { newSource, ServiceWorld } from "./disk-world.ts";

@@ -4,7 +4,7 @@ import { NodeFileSystem, type AtRestKeys, type ColdFile } from "@ferrite/storage
 import { onTestFinished, vi } from "vitest";
 import { AtRestService } from "../../../src/security/encryption-at-rest/at-rest-service.ts";
 import type { DiskFile, DiskFiles } from "../../../src/security/encryption-at-rest/disk-files.ts";
-import { GivenKey } from "../../../src/security/encryption-at-rest/given-key.ts";
+import { GivenKey } from "../../../src/security/encryption-at-rest/local-wrap.ts";
 import {
   keyringPath,
   OpenKeyring,

@@ -3,8 +3,12 @@ import { chmodSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { AtRestError } from "../../../src/security/encryption-at-rest/errors.ts";
-import { forgetKeyVariable, GivenKey } from "../../../src/security/encryption-at-rest/given-key.ts";
-import { KeyFile, KEY_FILE_BYTES_MAX } from "../../../src/security/encryption-at-rest/key-file.ts";
+import {
+  forgetKeyVariable,
+  GivenKey,
+  KeyFile,
+  KEY_FILE_BYTES_MAX,
+} from "../../../src/security/encryption-at-rest/local-wrap.ts";
 import { parseKeyText } from "../../../src/config/key-text.ts";
 import { temporaryDirectory } from "../authorization/temporary-directory.ts";
 import { refusalOf } from "./refusal-of.ts";

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { NodeFileSystem, type FileSystem } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
-import { GivenKey } from "../../../src/security/encryption-at-rest/given-key.ts";
+import { GivenKey } from "../../../src/security/encryption-at-rest/local-wrap.ts";
 import {
   KEYRING_FILE_NAME,
   keyringPath,

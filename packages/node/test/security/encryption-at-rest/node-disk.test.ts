@@ -23,9 +23,12 @@ import {
   write,
   type Sample,
 } from "../../../../storage/test/disk/cold-fixtures.ts";
-import { copySnapshot } from "../../../src/security/encryption-at-rest/copy-snapshot.ts";
 import { isCurrent, type DiskFile } from "../../../src/security/encryption-at-rest/disk-files.ts";
-import { NodeDisk, placesIn } from "../../../src/security/encryption-at-rest/node-disk.ts";
+import {
+  NodeDisk,
+  placesIn,
+  copySnapshot,
+} from "../../../src/security/encryption-at-rest/node-disk.ts";
 import {
   COLD_FILES_PER_PASS_MAX,
   Rewriting,

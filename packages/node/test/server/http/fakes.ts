@@ -6,7 +6,7 @@ import type { CredentialHealth } from "../../../src/platform/tls/live-credential
 import { DurationCounts } from "../../../src/platform/os/duration-counts.ts";
 import type { DiskMetricsSource } from "../../../src/diagnostics/metrics/storage-metrics.ts";
 import { TlsStatistics } from "../../../src/server/redis/tls/tls-statistics.ts";
-import { AuditOff } from "../../../src/security/audit/audit-off.ts";
+import { AuditOff } from "../../../src/security/audit/audit-service.ts";
 import { SemanticCacheCounts } from "../../../src/server/http/semantic-cache/cache-counts.ts";
 import { Readiness } from "../../../src/cluster/replica/readiness.ts";
 import { TIERING_OFF } from "../../../src/engine/commands/views/tiering-facts.ts";

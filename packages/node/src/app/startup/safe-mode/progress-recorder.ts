@@ -5,7 +5,7 @@
  */
 import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
 import type { LogPosition } from "@ferrite/raft";
 import type { Logger } from "pino";
 import type { BusyThread, BusyWatchData } from "../../../cluster/failure-detector/busy-notifier.ts";
@@ -31,6 +31,7 @@ import {
   type SharedProgress,
 } from "./shared-progress.ts";
 import { loadProgress, progressFile, type StateDirectory } from "./state-files.ts";
+import { startWorker } from "../../../platform/os/worker-thread.ts";
 
 /** The longest wait for the worker. After a timeout there is no further wait until the worker has caught up. */
 const WRITE_WAIT_MS_MAX = 50;
@@ -64,11 +65,8 @@ export class ProgressRecorder implements CommandObserver, BusyThread {
       cells: this.#cells,
       progress: this.atStart,
     };
-    const file = import.meta.url.endsWith(".ts") ? "./progress-worker.ts" : "./progress-worker.js";
-    const worker = new Worker(new URL(file, import.meta.url), {
+    const worker = startWorker(import.meta.url, "./progress-worker", {
       workerData,
-      execArgv: [],
-      env: {},
       name: "ferrite-progress",
       resourceLimits: SMALL_THREAD_LIMITS,
     });

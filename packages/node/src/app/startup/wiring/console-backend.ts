@@ -3,13 +3,13 @@ import { Verdict } from "@ferrite/acl";
 import { denialText } from "../../../engine/commands/denial.ts";
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";
 import { CONSOLE_DATA_CALL } from "../../../engine/commands/views/shards-view.ts";
-import { clientsMaxRefusal } from "../../../security/authorization/login.ts";
 import { auditClient, auditEnds } from "../../../security/audit/audit-client.ts";
 import { authenticationAccepted, dangerousCommand } from "../../../security/audit/events.ts";
 import type { ConsoleBackend, DataBackend } from "../../../server/http/console/console-backend.ts";
 import type { DataService } from "../../../server/http/console/data-service.ts";
 import { HttpError } from "../../../server/http/http-error.ts";
 import type { RespServer } from "../../../server/redis/server.ts";
+import { clientsMaxRefusal } from "../../../security/authorization/access-parts.ts";
 
 export function consoleBackend(server: RespServer): ConsoleBackend {
   return {
@@ -107,9 +107,7 @@ function logIn(
   if (user?.isEnabled !== true) {
     return `the ${method === "token" ? "token" : "session"}'s user cannot be used`;
   }
-  const full = clientsMaxRefusal(user, client, (wanted) => {
-    return [...server.clients()].filter((other) => other.user === wanted).length;
-  });
+  const full = clientsMaxRefusal({ clients: () => server.clients() }, user, client);
   if (full !== null) return full;
   client.logIn(user, users);
   server.audit.record(authenticationAccepted(auditClient(client), name, method));

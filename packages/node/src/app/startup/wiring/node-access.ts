@@ -20,7 +20,6 @@ import type { ConfiguredUsersPort } from "../configured-settings.ts";
 import { AppliedConfigFile, type AppliedConfig } from "../identity/applied-config-file.ts";
 import { AclFile } from "../../../security/authorization/acl-file.ts";
 import { fileSealing, type SealingKeys } from "../../../security/authorization/file-sealing.ts";
-import { passwordWork } from "../../../security/authorization/password-work.ts";
 import { recordsOfApplied } from "../../../security/authorization/users-records.ts";
 import { RecoveryService } from "../../../security/user-recovery/recovery-service.ts";
 import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
@@ -113,7 +112,7 @@ export class NodeAccess {
     });
     const hasher = new PasswordHasher(this.hashing, policyIterations);
     this.#catalogue = commandCatalogue(options.table);
-    this.#passwords = passwordWork(hasher, () => replica.logicalNowMs());
+    this.#passwords = hasher.work(() => replica.logicalNowMs());
     this.file = new AclFile({
       path: config().aclFile ?? join(config().dataDir, "acl.conf"),
       catalogue: this.#catalogue,

@@ -4,15 +4,15 @@
  */
 import type { AuditEvent, AuditTrail } from "../../../security/audit/audit-trail.ts";
 import { credentialEvent } from "../../../security/audit/certificate-events.ts";
-import type { CredentialEvent } from "../../../platform/tls/credential-events.ts";
-import { endsSoon } from "../../../platform/tls/expiry-notice.ts";
 import type {
+  CredentialEvent,
   CredentialHealth,
   LiveCredentials,
   ReloadCause,
   ReloadOutcome,
   CredentialUse,
 } from "../../../platform/tls/live-credentials.ts";
+import { endsSoon } from "../../../platform/tls/expiry-watch.ts";
 import type { CertificatePorts } from "../../../platform/tls/ports.ts";
 import {
   openCredentials,
@@ -20,7 +20,7 @@ import {
   type ManagedCredentials,
 } from "../../../platform/tls/watched-credentials.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
-import { peerNameProblem } from "../../../platform/tls/peer-name.ts";
+import { peerNameProblem } from "../../../platform/tls/member-identity.ts";
 import {
   SETTING_NAMES,
   type CredentialSource,

@@ -5,13 +5,16 @@
  * metrics and the audit log. This check runs before any application byte is sent or read. Both OpenSSL and our own verification must
  * accept the chain.
  */
-import { createSecureContext } from "node:tls";
-import type { SecureContext, SecureContextOptions, TLSSocket } from "node:tls";
+import {
+  createSecureContext,
+  type SecureContext,
+  type SecureContextOptions,
+  type TLSSocket,
+} from "node:tls";
 import type { X509Certificate } from "node:crypto";
 import { certificateNames } from "../../../platform/tls/certificate-names.ts";
 import type { LiveCredentials } from "../../../platform/tls/live-credentials.ts";
-import { checkPresented } from "../../../platform/tls/presented-chain.ts";
-import { opensslVerifyError } from "../../../platform/tls/tls-verdict.ts";
+import { checkPresented, opensslVerifyError } from "../../../platform/tls/presented-chain.ts";
 import { fingerprintOf, type ConnectionRefusal } from "../connection-refusal.ts";
 import { IdentityBindings } from "./identity-bindings.ts";
 import { identityOf, type MemberIdentity } from "../../../platform/tls/member-identity.ts";

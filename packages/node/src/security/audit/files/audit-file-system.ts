@@ -4,34 +4,12 @@
  */
 import { constants } from "node:fs";
 import { chmod, lstat, open, readdir, stat, unlink, type FileHandle } from "node:fs/promises";
-import { makeDirectory } from "../../../platform/files/index.ts";
+import { makeDirectory, syncDirectory } from "../../../platform/files/index.ts";
 import { AuditError } from "../errors.ts";
 
-export interface AuditFile {
-  readonly path: string;
-  /** Writes all of `bytes` at `position`, or rejects; part of them may then be there. */
-  write(bytes: Uint8Array, position: number): Promise<void>;
-  /** Reads up to `into.length` bytes; resolves with how many were there. */
-  read(into: Uint8Array, position: number): Promise<number>;
-  /** fdatasync */
-  sync(): Promise<void>;
-  truncate(sizeBytes: number): Promise<void>;
-  sizeBytes(): Promise<number>;
-  /** Whether the path still refers to this file, which another process may have removed or replaced. */
-  isInPlace(): Promise<boolean>;
-  close(): Promise<void>;
-}
-
-export interface AuditFileSystem {
-  /** Creates the directory with mode 0700. @throws AuditError unsafePath if it is a link or has another owner */
-  prepareDirectory(directory: string): Promise<void>;
-  list(directory: string): Promise<string[]>;
-  /** `create` fails when the file exists (mode 0600). Links are never followed. */
-  open(path: string, mode: "create" | "read" | "readWrite"): Promise<AuditFile>;
-  remove(path: string): Promise<void>;
-  /** Makes new directory entries durable. */
-  syncDirectory(directory: string): Promise<void>;
-}
+/** Tests supply other implementations of these two classes. */
+export type AuditFile = Pick<DiskAuditFile, keyof DiskAuditFile>;
+export type AuditFileSystem = Pick<DiskAuditFileSystem, keyof DiskAuditFileSystem>;
 
 const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
@@ -42,7 +20,8 @@ const OPEN_FLAGS = {
   readWrite: constants.O_RDWR,
 } as const;
 
-export class DiskAuditFileSystem implements AuditFileSystem {
+export class DiskAuditFileSystem {
+  /** Creates the directory with mode 0700. @throws AuditError unsafePath if it is a link or has another owner */
   async prepareDirectory(directory: string): Promise<void> {
     await makeDirectory(directory);
     const stats = await lstat(directory);
@@ -57,6 +36,7 @@ export class DiskAuditFileSystem implements AuditFileSystem {
     return await readdir(directory);
   }
 
+  /** `create` fails when the file exists (mode 0600). Links are never followed. */
   async open(path: string, mode: "create" | "read" | "readWrite"): Promise<AuditFile> {
     let handle: FileHandle;
     try {
@@ -90,12 +70,7 @@ export class DiskAuditFileSystem implements AuditFileSystem {
   }
 
   async syncDirectory(directory: string): Promise<void> {
-    const handle = await open(directory, constants.O_RDONLY | constants.O_DIRECTORY);
-    try {
-      await handle.sync();
-    } finally {
-      await handle.close();
-    }
+    await syncDirectory(directory);
   }
 }
 
@@ -108,7 +83,7 @@ function checkOwner(owner: number, path: string): void {
   );
 }
 
-class DiskAuditFile implements AuditFile {
+class DiskAuditFile {
   readonly path: string;
   readonly #handle: FileHandle;
 
@@ -117,6 +92,7 @@ class DiskAuditFile implements AuditFile {
     this.#handle = handle;
   }
 
+  /** Writes all of `bytes` at `position`, or rejects; part of them may then be there. */
   async write(bytes: Uint8Array, position: number): Promise<void> {
     // A write may be short, for example on a nearly full disk. Continue until it completes or fails.
     let done = 0;
@@ -131,6 +107,7 @@ class DiskAuditFile implements AuditFile {
     }
   }
 
+  /** Reads up to `into.length` bytes; resolves with how many were there. */
   async read(into: Uint8Array, position: number): Promise<number> {
     let done = 0;
     while (done < into.length) {
@@ -158,6 +135,7 @@ class DiskAuditFile implements AuditFile {
     return (await this.#handle.stat()).size;
   }
 
+  /** Whether the path still refers to this file, which another process may have removed or replaced. */
   async isInPlace(): Promise<boolean> {
     const own = await this.#handle.stat();
     try {

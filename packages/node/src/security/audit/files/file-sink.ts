@@ -6,12 +6,8 @@ import type { AuditSyncPolicy } from "../../../config/table/audit-settings.ts";
 import type { ChainHead } from "../../../engine/commands/views/chain-head.ts";
 import type { SealedRecord } from "../chain.ts";
 import type { AuditClock } from "../clock.ts";
-import {
-  BATCH_BYTES_MAX,
-  BATCH_RECORDS_MAX,
-  RETRY_DELAY_MS_MAX,
-  RETRY_DELAY_MS_MIN,
-} from "../limits.ts";
+import { Backoff, nextBatch } from "../delivery.ts";
+import { BATCH_RECORDS_MAX } from "../limits.ts";
 import type { AuditFile, AuditFileSystem } from "./audit-file-system.ts";
 import { fileName, auditFiles } from "./file-names.ts";
 
@@ -46,21 +42,25 @@ export class FileSink {
   readonly #options: FileSinkOptions;
   readonly #events: FileSinkEvents;
   readonly #queue: SealedRecord[] = [];
-  #queuedBytes = 0;
+  queuedBytes = 0;
   #file: OpenFile | null = null;
   /** The next record begins a file. */
   #wantsNewFile = false;
   #written: ChainHead | null = null;
-  #durable: ChainHead | null = null;
-  #failure: Error | null = null;
-  #failures = 0;
-  #records = 0;
+  /** The newest synced record. */
+  durable: ChainHead | null = null;
+  /** The error that currently prevents writing, or null. */
+  failure: Error | null = null;
+  /** Failed writes and syncs since the start. */
+  failures = 0;
+  /** Records written since the start. */
+  records = 0;
   /** Serializes file operations. */
   #work: Promise<void> = Promise.resolve();
   #syncing: Promise<void> | null = null;
   #pumping = false;
   #closing = false;
-  #retry: (() => void) | null = null;
+  readonly #backoff: Backoff;
 
   constructor(
     parts: { readonly fileSystem: AuditFileSystem; readonly clock: AuditClock },
@@ -69,6 +69,7 @@ export class FileSink {
   ) {
     this.#fileSystem = parts.fileSystem;
     this.#clock = parts.clock;
+    this.#backoff = new Backoff(parts.clock);
     this.#options = options;
     this.#events = events;
   }
@@ -86,37 +87,13 @@ export class FileSink {
     this.#written = head;
   }
 
-  get queuedBytes(): number {
-    return this.#queuedBytes;
-  }
-
   get queuedRecords(): number {
     return this.#queue.length;
   }
 
-  /** Records written since the start. */
-  get records(): number {
-    return this.#records;
-  }
-
-  /** Failed writes and syncs since the start. */
-  get failures(): number {
-    return this.#failures;
-  }
-
-  /** The error that currently prevents writing, or null. */
-  get failure(): Error | null {
-    return this.#failure;
-  }
-
-  /** The newest synced record. */
-  get durable(): ChainHead | null {
-    return this.#durable;
-  }
-
   enqueue(record: SealedRecord): void {
     this.#queue.push(record);
-    this.#queuedBytes += record.line.length;
+    this.queuedBytes += record.line.length;
     this.#pump();
   }
 
@@ -147,12 +124,12 @@ export class FileSink {
     this.#closing = true;
     const timeIsUp = Promise.withResolvers<void>();
     const cancel = this.#clock.after(timeoutMs, timeIsUp.resolve);
-    this.#retry?.();
+    this.#backoff.wake();
     await Promise.race([this.#drained(), timeIsUp.promise]);
     cancel();
     const left = this.#queue.length;
     this.#queue.length = 0;
-    this.#retry?.();
+    this.#backoff.wake();
     await Promise.race([this.#closeFile(), timeIsUp.promise]);
     return left;
   }
@@ -163,15 +140,7 @@ export class FileSink {
 
   #closeFile(): Promise<void> {
     return this.#exclusive(async () => {
-      const file = this.#file;
-      this.#file = null;
-      if (file === null) return;
-      try {
-        await this.#syncFile(file);
-      } catch (error) {
-        this.#fail(error as Error);
-      }
-      await file.handle.close();
+      if (this.#file !== null) await this.#leave(this.#file);
     });
   }
 
@@ -189,61 +158,37 @@ export class FileSink {
   }
 
   async #drain(): Promise<void> {
-    let delayMs = RETRY_DELAY_MS_MIN;
+    this.#backoff.reset();
     while (this.#queue.length > 0) {
       try {
         await this.#exclusive(() => this.#writeBatch());
         this.#succeed();
-        delayMs = RETRY_DELAY_MS_MIN;
+        this.#backoff.reset();
       } catch (error) {
         this.#fail(error as Error);
         if (this.#closing) break;
-        await this.#pause(delayMs);
-        delayMs = Math.min(delayMs * 2, RETRY_DELAY_MS_MAX);
+        await this.#backoff.pause();
       }
     }
     // This must run in the same tick as the queue check, so that a later record starts a new drain.
     this.#pumping = false;
   }
 
-  #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const cancel = this.#clock.after(delayMs, resolve);
-      this.#retry = () => {
-        cancel();
-        resolve();
-      };
-    });
-  }
-
   async #writeBatch(): Promise<void> {
     const first = this.#queue[0];
     if (first === undefined) return;
     const file = await this.#fileFor(first);
-    const count = this.#fitting(file.sizeBytes);
-    const batch = this.#queue.slice(0, count);
+    const freeBytes = this.#options.fileBytes - file.sizeBytes;
+    const batch = nextBatch(this.#queue, BATCH_RECORDS_MAX, freeBytes);
     const bytes = Buffer.concat(batch.map(({ line }) => line));
     await file.handle.write(bytes, file.sizeBytes);
     file.sizeBytes += bytes.length;
-    this.#queue.splice(0, count);
-    this.#queuedBytes -= bytes.length;
-    this.#records += count;
+    this.#queue.splice(0, batch.length);
+    this.queuedBytes -= bytes.length;
+    this.records += batch.length;
     const last = batch.at(-1)!;
     this.#written = { sequence: last.record.sequence, hash: last.hash };
     if (this.#options.sync === "always") await this.#syncFile(file);
-  }
-
-  /** How many records of the queue go into one write: at least one, and no more than the file has room for. */
-  #fitting(sizeBytes: number): number {
-    let bytes = 0;
-    let count = 0;
-    for (const { line } of this.#queue) {
-      const isFull = bytes + line.length > BATCH_BYTES_MAX || count === BATCH_RECORDS_MAX;
-      if (count > 0 && (isFull || sizeBytes + bytes + line.length > this.#options.fileBytes)) break;
-      bytes += line.length;
-      count++;
-    }
-    return count;
   }
 
   async #fileFor(first: SealedRecord): Promise<OpenFile> {
@@ -311,7 +256,7 @@ export class FileSink {
 
   async #syncFile(file: OpenFile): Promise<void> {
     const written = this.#written;
-    if (written === null || written.sequence === this.#durable?.sequence || file.isSuspect) return;
+    if (written === null || written.sequence === this.durable?.sequence || file.isSuspect) return;
     try {
       await file.handle.sync();
     } catch (error) {
@@ -320,7 +265,7 @@ export class FileSink {
       this.#wantsNewFile = true;
       throw error;
     }
-    this.#durable = written;
+    this.durable = written;
   }
 
   async #checkFile(file: OpenFile): Promise<void> {
@@ -333,15 +278,15 @@ export class FileSink {
   }
 
   #fail(error: Error): void {
-    this.#failures++;
-    const isFirst = this.#failure === null;
-    this.#failure = error;
+    this.failures++;
+    const isFirst = this.failure === null;
+    this.failure = error;
     if (isFirst) this.#events.failed(error);
   }
 
   #succeed(): void {
-    if (this.#failure === null) return;
-    this.#failure = null;
+    if (this.failure === null) return;
+    this.failure = null;
     this.#events.recovered();
   }
 }

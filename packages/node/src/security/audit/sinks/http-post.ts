@@ -1,9 +1,64 @@
-/** Posts JSON for a sink, with a deadline, no redirects and a bounded response size. */
-import type { IncomingMessage } from "node:http";
-import { request as requestTls } from "node:https";
-import { plainHttp } from "../../../platform/os/plain-http.ts";
+/** The sinks that post records over HTTP: a webhook and an OpenTelemetry collector. */
+import { postJson } from "../../../platform/os/http-client.ts";
 import { AuditError } from "../errors.ts";
-import { BatchRefused } from "./sink.ts";
+import { BatchRefused, type Receiver } from "./sink.ts";
+import type { SealedRecord } from "../chain.ts";
+import { otlpRequest } from "./otlp-message.ts";
+
+/** Posts batches of records to an OpenTelemetry collector. */
+export class OtlpSink implements Receiver {
+  readonly name = "otlp";
+  readonly #target: HttpTarget;
+  readonly #serviceVersion: string;
+
+  /** @throws AuditError badSink */
+  constructor(target: HttpTarget, serviceVersion: string) {
+    checkTarget("audit-otlp-url", target);
+    this.#target = target;
+    this.#serviceVersion = serviceVersion;
+  }
+
+  /** OTLP forbids resending a partially accepted batch, so its rejected records are counted as dropped. */
+  async deliver(batch: readonly SealedRecord[]): Promise<number> {
+    const answer = await post(this.#target, otlpRequest(batch, this.#serviceVersion));
+    return Math.min(rejectedRecords(answer), batch.length);
+  }
+}
+
+/** A 200 response can still reject records: `{"partialSuccess":{"rejectedLogRecords":"1"}}`. */
+function rejectedRecords(answer: string): number {
+  if (!answer.includes("rejectedLogRecords")) return 0;
+  let value: unknown;
+  try {
+    value = JSON.parse(answer);
+  } catch {
+    // Status 200 means that the records were accepted, even if the body is not JSON.
+    return 0;
+  }
+  const partial = (
+    value as { readonly partialSuccess?: { readonly rejectedLogRecords?: unknown } } | null
+  )?.partialSuccess;
+  const count = Number(partial?.rejectedLogRecords ?? 0);
+  return Number.isSafeInteger(count) && count > 0 ? count : 0;
+}
+
+/** Posts batches of records as `{"records":[...]}`, each exactly as it stands in the file. */
+export class WebhookSink implements Receiver {
+  readonly name = "webhook";
+  readonly #target: HttpTarget;
+
+  /** @throws AuditError badSink */
+  constructor(target: HttpTarget) {
+    checkTarget("audit-webhook-url", target);
+    this.#target = target;
+  }
+
+  async deliver(batch: readonly SealedRecord[]): Promise<number> {
+    const lines = batch.map(({ line }) => line.toString("utf8", 0, line.length - 1));
+    await post(this.#target, `{"records":[${lines.join(",")}]}`);
+    return 0;
+  }
+}
 
 export interface HttpTarget {
   readonly url: string;
@@ -14,13 +69,12 @@ export interface HttpTarget {
 
 /** Statuses that reject a batch permanently. All other failures are retried. */
 const REFUSALS: ReadonlySet<number> = new Set([400, 413, 422]);
-const REPLY_BYTES_MAX: number = 64 * 1024;
 
 /**
  * Checks a target before anything depends on it. Credentials belong in the header: those in an URL end up in logs.
  * @throws AuditError badSink
  */
-export function checkTarget(setting: string, target: HttpTarget): void {
+function checkTarget(setting: string, target: HttpTarget): void {
   const url = URL.parse(target.url);
   if (url === null || (url.protocol !== "http:" && url.protocol !== "https:")) {
     throw new AuditError("badSink", `${setting} is an http or https URL`);
@@ -41,19 +95,13 @@ export function checkTarget(setting: string, target: HttpTarget): void {
 }
 
 /** Resolves with the start of the response body. @throws BatchRefused, AuditError delivery */
-export async function postJson(target: HttpTarget, body: string | Buffer): Promise<string> {
-  const signal = AbortSignal.timeout(target.timeoutMs);
-  let status: number;
-  let text: string;
-  try {
-    const answer = await send(target, Buffer.from(body), signal);
-    status = answer.statusCode ?? 0;
-    text = await beginningOf(answer);
-  } catch (error) {
-    const isLate = signal.aborted;
-    const reason = isLate ? "no response before the timeout" : (error as Error).message;
+async function post({ url, authorization, timeoutMs }: HttpTarget, body: string): Promise<string> {
+  const signal = AbortSignal.timeout(timeoutMs);
+  const headers = authorization === "" ? {} : { authorization };
+  const { status, text } = await postJson(url, body, { signal, headers }).catch((error: Error) => {
+    const reason = signal.aborted ? "no response before the timeout" : error.message;
     throw new AuditError("delivery", reason, { cause: error });
-  }
+  });
   if (status >= 200 && status < 300) return text;
   // Following a redirect could send records and credentials to another host.
   const isRedirect = status >= 300 && status < 400;
@@ -62,39 +110,4 @@ export async function postJson(target: HttpTarget, body: string | Buffer): Promi
     `${status}${isRedirect ? ", a redirect, which is not followed" : ""}`;
   if (REFUSALS.has(status)) throw new BatchRefused(what);
   throw new AuditError("delivery", what);
-}
-
-function send(target: HttpTarget, body: Buffer, signal: AbortSignal): Promise<IncomingMessage> {
-  const { authorization } = target;
-  const url = new URL(target.url);
-  const options = {
-    method: "POST",
-    signal,
-    headers: {
-      "content-type": "application/json",
-      "content-length": body.length,
-      ...(authorization === "" ? {} : { authorization }),
-    },
-  };
-  return new Promise((resolve, reject) => {
-    const request =
-      url.protocol === "https:"
-        ? // Trust the CAs in NODE_EXTRA_CA_CERTS even if they are intermediates.
-          requestTls(url, { ...options, rejectUnauthorized: true, allowPartialTrustChain: true })
-        : plainHttp().request(url, options);
-    request.on("response", resolve);
-    request.on("error", reject);
-    request.end(body);
-  });
-}
-
-async function beginningOf(answer: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of answer as AsyncIterable<Buffer>) {
-    chunks.push(chunk);
-    bytes += chunk.length;
-    if (bytes > REPLY_BYTES_MAX) break;
-  }
-  return Buffer.concat(chunks).toString("utf8");
 }

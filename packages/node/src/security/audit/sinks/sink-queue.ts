@@ -8,12 +8,8 @@
  */
 import type { SealedRecord } from "../chain.ts";
 import type { AuditClock } from "../clock.ts";
-import {
-  BATCH_BYTES_MAX,
-  BATCH_RECORDS_MAX,
-  RETRY_DELAY_MS_MAX,
-  RETRY_DELAY_MS_MIN,
-} from "../limits.ts";
+import { Backoff, nextBatch } from "../delivery.ts";
+import { BATCH_RECORDS_MAX } from "../limits.ts";
 import { BatchRefused, type Receiver } from "./sink.ts";
 
 export interface SinkCounters {
@@ -41,20 +37,20 @@ export class SinkQueue {
   /** The error that closed the connection of the unsettled batches, until they are requeued. */
   #lost: Error | null = null;
   /** The total size of queued and unsettled records. */
-  #queuedBytes = 0;
-  #delayMs = RETRY_DELAY_MS_MIN;
+  queuedBytes = 0;
+  readonly #backoff: Backoff;
   #untoldDrops = 0;
-  #failure: Error | null = null;
+  /** Why the last delivery failed, until one succeeds. */
+  failure: Error | null = null;
   #isRunning = false;
   #closing = false;
-  #wake: (() => void) | null = null;
-  #idle: PromiseWithResolvers<void> = Promise.withResolvers<void>();
+  #idle: Promise<void> = Promise.resolve();
 
   constructor(receiver: Receiver, clock: AuditClock, bytesMax: number) {
     this.#receiver = receiver;
     this.#clock = clock;
+    this.#backoff = new Backoff(clock);
     this.#bytesMax = bytesMax;
-    this.#idle.resolve();
     receiver.settling?.onLost((error) => {
       // An idle connection may end. The next delivery makes a new one.
       if (this.#unsettled.length === 0 && !this.#isRunning) return;
@@ -71,29 +67,20 @@ export class SinkQueue {
     return this.#unsettled.reduce((sum, { records }) => sum + records.length, this.#queue.length);
   }
 
-  get queuedBytes(): number {
-    return this.#queuedBytes;
-  }
-
-  /** Why the last delivery failed, until one succeeds. */
-  get failure(): Error | null {
-    return this.#failure;
-  }
-
   enqueue(record: SealedRecord): void {
-    if (this.#closing || this.#queuedBytes + record.line.length > this.#bytesMax) {
+    if (this.#closing || this.queuedBytes + record.line.length > this.#bytesMax) {
       this.#drop(1);
       return;
     }
     this.#queue.push(record);
-    this.#queuedBytes += record.line.length;
+    this.queuedBytes += record.line.length;
     this.#start();
   }
 
   /** Returns and resets the count of unreported drops. Returns 0 until the receiver accepts records again. */
   takeDrops(): number {
-    if (this.#untoldDrops === 0 || this.#failure !== null) return 0;
-    if (this.#queuedBytes > this.#bytesMax / 2) return 0;
+    if (this.#untoldDrops === 0 || this.failure !== null) return 0;
+    if (this.queuedBytes > this.#bytesMax / 2) return 0;
     const drops = this.#untoldDrops;
     this.#untoldDrops = 0;
     return drops;
@@ -104,12 +91,12 @@ export class SinkQueue {
     this.#closing = true;
     const timeIsUp = Promise.withResolvers<void>();
     const cancel = this.#clock.after(timeoutMs, timeIsUp.resolve);
-    this.#wake?.();
-    await Promise.race([this.#idle.promise, timeIsUp.promise]);
+    this.#backoff.wake();
+    await Promise.race([this.#idle, timeIsUp.promise]);
     cancel();
     this.#drop(this.#queue.splice(0).length);
     try {
-      await this.#receiver.close();
+      await this.#receiver.close?.();
     } catch (error) {
       this.#lost ??= error as Error;
     }
@@ -118,14 +105,13 @@ export class SinkQueue {
       if (this.#lost === null) this.counters.delivered += records.length;
       else this.#drop(records.length);
     }
-    this.#queuedBytes = 0;
+    this.queuedBytes = 0;
   }
 
   #start(): void {
     if (this.#isRunning) return;
     this.#isRunning = true;
-    this.#idle = Promise.withResolvers<void>();
-    void this.#run();
+    this.#idle = this.#run();
   }
 
   async #run(): Promise<void> {
@@ -136,7 +122,7 @@ export class SinkQueue {
         if (this.#takeBack() && !(await this.#mayRetry(lost))) break;
         continue;
       }
-      const batch = this.#batch(countMax);
+      const batch = nextBatch(this.#queue, countMax);
       try {
         const rejected = await this.#receiver.deliver(batch);
         const records = this.#queue.splice(0, batch.length);
@@ -155,12 +141,11 @@ export class SinkQueue {
       }
     }
     this.#isRunning = false;
-    this.#idle.resolve();
   }
 
   #arrived(records: readonly SealedRecord[], rejected: number): void {
-    this.#failure = null;
-    this.#delayMs = RETRY_DELAY_MS_MIN;
+    this.failure = null;
+    this.#backoff.reset();
     this.counters.delivered += records.length - rejected;
     this.#drop(rejected);
     this.#forget(records);
@@ -185,7 +170,7 @@ export class SinkQueue {
   }
 
   #failed(error: Error): void {
-    this.#failure = error;
+    this.failure = error;
     this.counters.failures++;
   }
 
@@ -193,8 +178,7 @@ export class SinkQueue {
   async #mayRetry(error: Error): Promise<boolean> {
     this.#failed(error);
     if (this.#closing) return false;
-    await this.#pause(this.#delayMs);
-    this.#delayMs = Math.min(this.#delayMs * 2, RETRY_DELAY_MS_MAX);
+    await this.#backoff.pause();
     return true;
   }
 
@@ -206,33 +190,12 @@ export class SinkQueue {
     return BATCH_RECORDS_MAX;
   }
 
-  #batch(countMax: number): SealedRecord[] {
-    let bytes = 0;
-    let count = 0;
-    for (const { line } of this.#queue) {
-      if (count === countMax || (count > 0 && bytes + line.length > BATCH_BYTES_MAX)) break;
-      bytes += line.length;
-      count++;
-    }
-    return this.#queue.slice(0, count);
-  }
-
   #forget(records: readonly SealedRecord[]): void {
-    for (const { line } of records) this.#queuedBytes -= line.length;
+    for (const { line } of records) this.queuedBytes -= line.length;
   }
 
   #drop(count: number): void {
     this.counters.dropped += count;
     this.#untoldDrops += count;
-  }
-
-  #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const cancel = this.#clock.after(delayMs, resolve);
-      this.#wake = () => {
-        cancel();
-        resolve();
-      };
-    });
   }
 }

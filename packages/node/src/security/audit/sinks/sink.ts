@@ -1,6 +1,20 @@
 /** Where records go besides the files. */
 import type { SealedRecord } from "../chain.ts";
 
+export class StdoutSink implements Receiver {
+  readonly name = "stdout";
+  readonly #output: { deliver(bytes: Buffer): Promise<void> };
+
+  constructor(output: { deliver(bytes: Buffer): Promise<void> }) {
+    this.#output = output;
+  }
+
+  async deliver(batch: readonly SealedRecord[]): Promise<number> {
+    await this.#output.deliver(Buffer.concat(batch.map(({ line }) => line)));
+    return 0;
+  }
+}
+
 export interface Receiver {
   /** In metrics and records: "syslog", "otlp". */
   readonly name: string;
@@ -10,7 +24,7 @@ export interface Receiver {
    */
   deliver(batch: readonly SealedRecord[]): Promise<number>;
   /** Rejects when what was delivered last may not have arrived. */
-  close(): Promise<void>;
+  close?(): Promise<void>;
   /** Set for a receiver without acknowledgements, whose `deliver` resolves once the batch is written to the connection. */
   readonly settling?: Settling;
 }

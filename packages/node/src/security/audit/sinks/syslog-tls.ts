@@ -5,10 +5,10 @@ import {
   readAuthorityFile,
   readCertificateFile,
   readKeyFile,
-  type NamedFile,
 } from "../../../platform/tls/connection-files.ts";
 import { SETTING_NAMES } from "../../../platform/tls/source.ts";
 import { AuditError } from "../errors.ts";
+import type { NamedFile } from "../../../platform/tls/read-files.ts";
 
 export interface SyslogTlsFiles {
   /** Authorities that may have signed the server's certificate; null: those that Node.js trusts. */

@@ -1,7 +1,11 @@
 /** Verifies the files of one node's audit log, from the first record to the last, in constant memory. Needs no node. */
-import { ChainCheck, type ChainCheckOptions } from "./chain-check.ts";
-import type { Problem, VerificationReport } from "./findings.ts";
-import { linesOf } from "./line-source.ts";
+import {
+  ChainCheck,
+  type ChainCheckOptions,
+  type Problem,
+  type VerificationReport,
+} from "./chain-check.ts";
+import { linesOf } from "./audit-files.ts";
 
 export interface VerifyOptions extends ChainCheckOptions {
   /** In the order of their records. */

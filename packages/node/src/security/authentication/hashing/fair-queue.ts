@@ -30,10 +30,13 @@ export class FairQueue<Item> {
       return null;
     }
     const own = this.#byAddress.get(address)?.length ?? 0;
-    const longest = this.#longest();
-    if (longest === null || own + 1 >= longest.items.length) return item;
+    // A linear scan is acceptable: it runs only when the queue is full, and there are at most `sizeMax` addresses.
+    const longest = this.#byAddress
+      .values()
+      .reduce((most, items) => (items.length > most.length ? items : most), []);
+    if (own + 1 >= longest.length) return item;
     // The longest list cannot become empty, because it has at least two items more than this address's list.
-    const displaced = longest.items.pop()!;
+    const displaced = longest.pop()!;
     this.#size--;
     this.#append(address, item);
     return displaced;
@@ -59,18 +62,7 @@ export class FairQueue<Item> {
   }
 
   #append(address: string, item: Item): void {
-    const items = this.#byAddress.get(address);
-    if (items === undefined) this.#byAddress.set(address, [item]);
-    else items.push(item);
+    this.#byAddress.getOrInsert(address, []).push(item);
     this.#size++;
-  }
-
-  /** A linear scan is acceptable: it runs only when the queue is full, and there are at most `sizeMax` addresses. */
-  #longest(): { readonly items: Item[] } | null {
-    let longest: Item[] | null = null;
-    for (const items of this.#byAddress.values()) {
-      if (longest === null || items.length > longest.length) longest = items;
-    }
-    return longest === null ? null : { items: longest };
   }
 }

@@ -10,12 +10,13 @@
  *   remote      all other logins, round-robin by address                    /
  *   background  rehashes of passwords that are weaker than the policy       when the other lanes are empty
  */
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
 import { SMALL_THREAD_LIMITS } from "../../../platform/os/thread-memory.ts";
 import { FairQueue } from "./fair-queue.ts";
 import type { HashingAnswer, HashingJob } from "./hashing-job.ts";
 import type { HashingReport, HashingRequest } from "./hashing-worker.ts";
+import { startWorker } from "../../../platform/os/worker-thread.ts";
 
 export type HashingLane = "change" | "local" | "remote" | "background";
 
@@ -260,12 +261,7 @@ export class HashingService implements Hashing {
 }
 
 function startHashingWorker(): Worker {
-  // The worker has this file's extension, so that it is found both in the source tree and in the build.
-  const file = import.meta.url.endsWith(".ts") ? "./hashing-worker.ts" : "./hashing-worker.js";
-  return new Worker(new URL(file, import.meta.url), {
-    execArgv: [],
-    // The environment may contain passwords, and this thread does not need it.
-    env: {},
+  return startWorker(import.meta.url, "./hashing-worker", {
     name: "ferrite-hashing",
     resourceLimits: SMALL_THREAD_LIMITS,
   });

@@ -7,10 +7,12 @@
 import { randomBytes, type X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import type { CredentialChange, LiveCredentials } from "../../../platform/tls/live-credentials.ts";
-import type { CertificateRefusal } from "../../../platform/tls/live-credentials.ts";
-import { checkPresented } from "../../../platform/tls/presented-chain.ts";
-import { opensslVerifyError } from "../../../platform/tls/tls-verdict.ts";
+import type {
+  CredentialChange,
+  LiveCredentials,
+  CertificateRefusal,
+} from "../../../platform/tls/live-credentials.ts";
+import { checkPresented, opensslVerifyError } from "../../../platform/tls/presented-chain.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { CertificateReview } from "../tls/certificate-review.ts";
 import {

@@ -1,6 +1,7 @@
 /** The clients in MONITOR mode. Without any, a command costs only a check of `count`. */
 import type { ClientView } from "../../../engine/commands/views/client-view.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
+import { escapeBytes } from "@ferrite/acl";
 
 const PLAIN = /^[ !#-[\]-~]*$/;
 const NEEDS_ESCAPE = /[^ !#-[\]-~]/g;
@@ -53,9 +54,5 @@ export class Monitors {
 /** Escapes an argument so that it cannot close its quotes, end the line or inject terminal sequences. */
 function quoted(text: string): string {
   if (PLAIN.test(text)) return text;
-  return text.replace(
-    NEEDS_ESCAPE,
-    (character) =>
-      ESCAPES[character] ?? `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`,
-  );
+  return text.replace(NEEDS_ESCAPE, (character) => ESCAPES[character] ?? escapeBytes(character));
 }

@@ -80,32 +80,34 @@ const REMOTE = { lane: "remote", address: "10.0.0.9" } as const;
 describe("The hashing thread", () => {
   it("computes and verifies stored hashes, and wipes the digests", async () => {
     const { service, messages } = makeService();
-    const hasher = new PasswordHasher(service, () => 1_000);
+    const hasher = new PasswordHasher(service, () => 1_000).work(Date.now);
     const password = Buffer.from("secret");
     const digest = fastDigest(password);
-    const outcome = await hasher.store(digest, "10.0.0.9");
-    if (outcome.kind !== "stored") throw new Error(outcome.kind);
+    const stored = await hasher.hash(digest);
     expect(digest.every((byte) => byte === 0)).toBe(true);
-    expect(parseStoredPassword(outcome.stored).iterations).toBe(1_000);
-    expect(await verifyPassword(password, outcome.stored)).toBe(true);
-    const forms = [storedPassword("other", 1_000), outcome.stored];
-    expect(await hasher.find(fastDigest(password), forms, "x")).toEqual({
-      kind: "found",
-      stored: outcome.stored,
+    expect(parseStoredPassword(stored).iterations).toBe(1_000);
+    expect(await verifyPassword(password, stored)).toBe(true);
+    const candidates = [storedPassword("other", 1_000), stored].map(parseStoredPassword);
+    const job = {
+      kind: "verify",
+      digest: fastDigest(password),
+      candidates,
+      paddingIterations: 0,
+    } as const;
+    expect(await service.run(job, { lane: "change", address: "x" })).toEqual({
+      kind: "verified",
+      index: 1,
     });
-    expect(await hasher.find(fastDigest(Buffer.from("no")), forms, "x")).toEqual({
-      kind: "found",
-      stored: null,
-    });
+    expect(await hasher.verify(fastDigest(password), stored)).toBe(true);
+    expect(await hasher.verify(fastDigest(Buffer.from("no")), stored)).toBe(false);
     expect(messages).toEqual([]);
   });
 
   it("gives each password its own salt (F19)", async () => {
-    const hasher = new PasswordHasher(makeService().service, () => 1_000);
+    const hasher = new PasswordHasher(makeService().service, () => 1_000).work(Date.now);
     const stored = new Set<string>();
     for (let count = 0; count < 3; count++) {
-      const outcome = await hasher.store(fastDigest(Buffer.from("same")), "x");
-      if (outcome.kind === "stored") stored.add(outcome.stored);
+      stored.add(await hasher.hash(fastDigest(Buffer.from("same"))));
     }
     expect(stored.size).toBe(3);
   });

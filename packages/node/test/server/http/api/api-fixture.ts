@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { AuditOff } from "../../../../src/security/audit/audit-off.ts";
+import { AuditOff } from "../../../../src/security/audit/audit-service.ts";
 import type { AuditEvent } from "../../../../src/security/audit/audit-trail.ts";
 import { createApi, type HandleRequest } from "../../../../src/server/http/api/api-server.ts";
 import { SemanticCacheCounts } from "../../../../src/server/http/semantic-cache/cache-counts.ts";

@@ -1,10 +1,7 @@
 /** Access control with a local user table. Changes apply at once, and passwords are hashed cheaply in this thread. */
-import { createUserTable } from "@ferrite/acl";
-import type { ApplyOutcome, UsersChange, UserTable } from "@ferrite/acl";
-import { createAccess } from "../../../../src/security/authorization/create-access.ts";
-import type { Access } from "../../../../src/security/authorization/create-access.ts";
+import { createUserTable, type ApplyOutcome, type UsersChange, type UserTable } from "@ferrite/acl";
+import { createAccess, type Access } from "../../../../src/security/authorization/create-access.ts";
 import type { EarlyLogins } from "../../../../src/security/authorization/early-logins.ts";
-import type { CertificateUserSettings } from "../../../../src/security/authorization/certificate-login.ts";
 import { AclLog } from "../../../../src/security/authorization/acl-log.ts";
 import type { AuditEvent, AuditTrail } from "../../../../src/security/audit/audit-trail.ts";
 import { commandCatalogue } from "../../../../src/engine/commands/registry/catalogue.ts";
@@ -21,6 +18,7 @@ import type { Hashing } from "../../../../src/security/authentication/hashing/ha
 import { PasswordHasher } from "../../../../src/security/authentication/password-hasher.ts";
 import type { ClientView } from "../../../../src/engine/commands/views/client-view.ts";
 import { collectingLogger } from "./test-logger.ts";
+import type { CertificateUserSettings } from "../../../../src/security/authorization/access-parts.ts";
 
 export const TEST_ITERATIONS = 1000;
 
