@@ -17,12 +17,9 @@ export {
   DEFAULT_ITERATIONS,
   fastDigest,
   formatStoredPassword,
-  hashDigest,
   hashDigestSync,
   hashPassword,
-  needsRehash,
   parseStoredPassword,
-  verifyDigest,
   verifyDigestSync,
   verifyPassword,
 } from "./password.ts";

@@ -36,16 +36,11 @@ export function fastDigest(password: Uint8Array): Buffer {
 }
 
 /** The stored form of a password. Hashing runs in the thread pool. */
-export function hashPassword(password: Uint8Array, options: HashOptions): Promise<string> {
-  return hashDigest(fastDigest(password), options);
+export async function hashPassword(password: Uint8Array, options: HashOptions): Promise<string> {
+  return formatStoredPassword({ ...options, hash: await stretch(fastDigest(password), options) });
 }
 
-/** The stored form of a password, given only its SHA-256. */
-export async function hashDigest(digest: Uint8Array, options: HashOptions): Promise<string> {
-  return formatStoredPassword({ ...options, hash: await stretch(digest, options) });
-}
-
-/** Like `hashDigest`, but blocking, for a dedicated thread. */
+/** The stored form of a password, given only its SHA-256. It blocks the thread. */
 export function hashDigestSync(digest: Uint8Array, options: HashOptions): string {
   return formatStoredPassword({ ...options, hash: stretchSync(digest, options) });
 }
@@ -61,28 +56,15 @@ export function formatStoredPassword(parts: StoredPassword): string {
  * Whether `password` matches the stored form, using a constant-time comparison. Throws AclError MALFORMED_PASSWORD_HASH if `stored` is
  * malformed.
  */
-export function verifyPassword(password: Uint8Array, stored: string): Promise<boolean> {
-  return verifyDigest(fastDigest(password), stored);
-}
-
-/** Like `verifyPassword`, for the password with this SHA-256. */
-export async function verifyDigest(digest: Uint8Array, stored: string): Promise<boolean> {
+export async function verifyPassword(password: Uint8Array, stored: string): Promise<boolean> {
   const { hash, ...options } = parseStoredPassword(stored);
-  return timingSafeEqual(await stretch(digest, options), hash);
+  return timingSafeEqual(await stretch(fastDigest(password), options), hash);
 }
 
-/** Like `verifyDigest`, but blocking, for a dedicated thread. */
+/** Like `verifyPassword`, for the password with this SHA-256. It blocks the thread. */
 export function verifyDigestSync(digest: Uint8Array, stored: string): boolean {
   const { hash, ...options } = parseStoredPassword(stored);
   return timingSafeEqual(stretchSync(digest, options), hash);
-}
-
-/**
- * Whether a stored form has fewer iterations than the policy, and should be rehashed at the next login. Throws AclError
- * MALFORMED_PASSWORD_HASH if it is malformed.
- */
-export function needsRehash(stored: string, policy: { readonly iterations: number }): boolean {
-  return parseStoredPassword(stored).iterations < policy.iterations;
 }
 
 /** Throws AclError MALFORMED_PASSWORD_HASH if `stored` is malformed. */

@@ -2,11 +2,8 @@ import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import {
   fastDigest,
-  hashDigest,
   hashDigestSync,
   hashPassword,
-  needsRehash,
-  verifyDigest,
   verifyDigestSync,
   verifyPassword,
 } from "../src/password.ts";
@@ -44,20 +41,12 @@ describe("a stored password", () => {
     expect(fastDigest(password).toString("hex")).toBe(hex);
   });
 
-  it("can be created and verified from the digest alone, synchronously or asynchronously (S15)", async () => {
+  it("can be created and verified from the digest alone (S15)", async () => {
     const stored = await hashPassword(password, { salt, iterations });
     const digest = fastDigest(password);
-    expect(await hashDigest(digest, { salt, iterations })).toBe(stored);
     expect(hashDigestSync(digest, { salt, iterations })).toBe(stored);
-    expect([await verifyDigest(digest, stored), verifyDigestSync(digest, stored)]).toEqual([
-      true,
-      true,
-    ]);
-    const wrong = fastDigest(Buffer.from("wrong"));
-    expect([await verifyDigest(wrong, stored), verifyDigestSync(wrong, stored)]).toEqual([
-      false,
-      false,
-    ]);
+    expect(verifyDigestSync(digest, stored)).toBe(true);
+    expect(verifyDigestSync(fastDigest(Buffer.from("wrong")), stored)).toBe(false);
   });
 
   it("cannot be used as the password, and neither can its digest (S13, S15)", async () => {
@@ -66,13 +55,6 @@ describe("a stored password", () => {
     for (const stolen of [stored, `#${stored}`, digest.toString("hex"), digest]) {
       expect(await verifyPassword(Buffer.from(stolen as string), stored)).toBe(false);
     }
-  });
-
-  it("needs rehashing when the policy requires more iterations", async () => {
-    const stored = await hashPassword(password, { salt, iterations });
-    expect(needsRehash(stored, { iterations: iterations + 1 })).toBe(true);
-    expect(needsRehash(stored, { iterations })).toBe(false);
-    expect(() => needsRehash("x", { iterations })).toThrow("not of a known form");
   });
 
   it.each([

@@ -222,9 +222,7 @@ describe("ports", () => {
   it("for clients also count as in use if they are bound on IPv6", async () => {
     const port = await occupyPort("::1");
     const [node] = planCluster(options({ nodes: 1, basePort: 20_000 }));
-    expect(await takenPorts([{ ...node, port }])).toEqual([
-      expect.objectContaining({ port: `${port} (clients of node1)` }),
-    ]);
+    expect(await takenPorts([{ ...node, port }])).toEqual([`${port} (clients of node1)`]);
   });
 
   it("for peers are not checked for a single node", async () => {

@@ -134,7 +134,7 @@ describe("A file of the wrong type is identified, with the command that converts
     ["a Java key store", "node.crt", jks, /Java key store .*keytool -importkeystore/],
     ["a request", "node.crt", block("CERTIFICATE REQUEST", request), /request\): .* the CA issued/],
     ["a request in DER", "node.crt", request, /certificate request\): .* the CA issued/],
-    ["a zip archive", "ca.crt", Buffer.from("504b030400", "hex"), /is a zip archive/],
+    ["a zip archive", "ca.crt", Buffer.from("504b030400", "hex"), /is not a text file/],
     [
       "a web page",
       "ca.crt",

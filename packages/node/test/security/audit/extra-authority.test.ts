@@ -27,8 +27,8 @@ it("A webhook may be trusted through an intermediate CA without its root", async
   const { port } = server.address() as AddressInfo;
   const target = { url: `https://localhost:${port}/`, authorization: "", timeoutMs: 60_000 };
   const program = `
-    import { postJson } from ${JSON.stringify(POST)};
-    console.log(await postJson(${JSON.stringify(target)}, "[1]"));
+    import { post } from ${JSON.stringify(POST)};
+    console.log(await post(${JSON.stringify(target)}, "[1]"));
     process.exit();`;
   const file = join(temporaryDirectory(), "middle.pem");
   writeFileSync(file, middle.pem);

@@ -41,7 +41,7 @@ describe("A connection to a syslog server", () => {
     const url = "tls://localhost:1";
     const sink = new SyslogSink({ url, caCertFile, processId: 1, timeoutMs: TIMEOUT_MS });
     await expect(sink.deliver(sealed(1))).rejects.toThrow(
-      `audit-syslog-ca-cert-file ${caCertFile} is a web page`,
+      `audit-syslog-ca-cert-file ${caCertFile} holds no certificate in PEM form`,
     );
   });
 

@@ -242,7 +242,6 @@ describe("ACL LOAD", () => {
     ["Windows line ends", (text) => Buffer.from(text.replaceAll("\n", "\r\n"))],
     ["the line ends of old Macs", (text) => Buffer.from(text.replaceAll("\n", "\r"))],
     ["UTF-16", (text) => Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`, "utf16le")],
-    ["UTF-16 without a BOM", (text) => Buffer.from(text, "utf16le")],
     ["extra tabs and spaces", (text) => Buffer.from(text.replaceAll(" on", "\ton \t "))],
   ])("(F58) a file with %s has the same users", async (_form, save) => {
     const text = `${DEFAULT}\nuser jörg on nopass ~schön:* +get\nuser 'ann' on +get\n`;

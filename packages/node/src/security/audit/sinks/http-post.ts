@@ -95,7 +95,10 @@ function checkTarget(setting: string, target: HttpTarget): void {
 }
 
 /** Resolves with the start of the response body. @throws BatchRefused, AuditError delivery */
-async function post({ url, authorization, timeoutMs }: HttpTarget, body: string): Promise<string> {
+export async function post(
+  { url, authorization, timeoutMs }: HttpTarget,
+  body: string,
+): Promise<string> {
   const signal = AbortSignal.timeout(timeoutMs);
   const headers = authorization === "" ? {} : { authorization };
   const { status, text } = await postJson(url, body, { signal, headers }).catch((error: Error) => {
