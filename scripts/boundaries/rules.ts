@@ -67,7 +67,7 @@ export const groups: Layers = [
 export const modules: Readonly<Record<string, Layers>> = {
   app: [["promotion"], ["backup"], ["startup"], ["export"]],
   diagnostics: [["metrics"], ["doctor"]],
-  server: [["redis"], ["http", "pubsub", "tracking"], ["commands"]],
+  server: [["redis"], ["http"], ["commands"], ["monitoring"], ["pubsub", "tracking"]],
   cluster: [
     ["disk-repair", "standby"],
     ["discovery", "transport", "failure-detector", "gossip"],
@@ -84,6 +84,7 @@ export const modules: Readonly<Record<string, Layers>> = {
     ["authorization", "encryption-at-rest"],
     ["audit"],
     ["authentication"],
+    ["client", "access-state.ts"],
   ],
   engine: [
     ["state-machine"],
@@ -124,7 +125,6 @@ export const folderRules: readonly FolderRule[] = [
       "replay",
       "feature-level.ts",
     ],
-    types: ["../platform/tls"],
   },
   {
     ...NOTHING,
@@ -156,8 +156,14 @@ export const folderRules: readonly FolderRule[] = [
   {
     ...COMMANDS,
     folder: `${NODE_SOURCE}/server/commands`,
-    values: ["../engine", "../search/commands"],
-    types: [".."],
+    values: [
+      "../engine",
+      "../search/commands",
+      "../security/client",
+      "../cluster/shards/shards-view.ts",
+      "../cluster/replica/members/liveness-view.ts",
+    ],
+    types: ["..", "monitoring", "pubsub", "tracking"],
   },
   { ...NOTHING, folder: `${NODE_SOURCE}/search/vectors`, values: ["../engine/vectors"] },
   {

@@ -2,7 +2,7 @@
 import { parseConfig } from "@ferrite/node/config";
 import { Settings } from "@ferrite/node/simulation";
 import { expect, test } from "vitest";
-import type { SettingsView } from "../../packages/node/src/engine/commands/views/settings-view.ts";
+import type { SettingsView } from "../../packages/node/src/config/settings-view.ts";
 import { startTestServer } from "../../packages/node/test/server/redis/support/test-server.ts";
 import { missingRedis, startRedis } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";

@@ -105,10 +105,10 @@ export type {
   Transport,
   TransportEvents,
 } from "./cluster/replica/transport.ts";
-export type { UsersProposal } from "./engine/commands/views/access-state.ts";
+export type { UsersProposal } from "./engine/state-machine/users-writes.ts";
 export type { AccessPorts } from "./engine/state-machine/write-check.ts";
 export type { WriteClient } from "./engine/state-machine/write-client.ts";
-export type { ProcessFacts } from "./server/commands/server-view.ts";
+export type { ProcessFacts } from "./server/monitoring/process-facts.ts";
 export { Argv } from "./engine/resp/argv.ts";
 export { semanticCacheBackend } from "./app/startup/wiring/semantic-cache-backend.ts";
 export { accessPorts } from "./app/startup/boot/access-ports.ts";
@@ -131,7 +131,7 @@ export { FIRST_CONTACT_MS } from "./cluster/shards/secondary-shard.ts";
 export { BEHIND_AFTER_MS } from "./cluster/shards/shards-behind.ts";
 export { ShardService } from "./cluster/shards/shard-service.ts";
 export type { ShardOptions } from "./cluster/shards/shard-node.ts";
-export type { CallOutcome } from "./engine/commands/views/shards-view.ts";
+export type { CallOutcome } from "./cluster/shards/shards-view.ts";
 export {
   isRepairing,
   lostSlots,

@@ -11,7 +11,7 @@ import {
   encodeMessage,
   HELLO_BYTES_MAX,
 } from "../../../packages/node/src/cluster/transport/shards/shard-socket.ts";
-import type { CallOutcome } from "../../../packages/node/src/engine/commands/views/shards-view.ts";
+import type { CallOutcome } from "../../../packages/node/src/cluster/shards/shards-view.ts";
 import type { TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
 import { withList, writeList, writeOwn } from "./changing-files.ts";
 import { PeerFixture } from "./peer-fixture.ts";

@@ -8,8 +8,8 @@ import {
   type PromotionOrder,
 } from "../../../packages/node/src/cluster/standby/promotion.ts";
 import type { FormerCluster } from "../../../packages/node/src/cluster/standby/supersession.ts";
-import type { MemberView } from "../../../packages/node/src/engine/commands/views/replica-view.ts";
-import type { CallOutcome } from "../../../packages/node/src/engine/commands/views/shards-view.ts";
+import type { MemberView } from "../../../packages/node/src/cluster/replica/replica-view.ts";
+import type { CallOutcome } from "../../../packages/node/src/cluster/shards/shards-view.ts";
 import type { ShardRecord } from "../../../packages/node/src/engine/shards/shard-state.ts";
 import type { Prng } from "../world/prng.ts";
 import { every, Scheduler } from "../world/scheduler.ts";

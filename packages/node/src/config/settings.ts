@@ -3,7 +3,7 @@
  * creates a new one and passes it to the listeners.
  */
 import { Glob } from "@ferrite/acl";
-import type { SettingsView } from "../engine/commands/views/settings-view.ts";
+import type { SettingsView } from "./settings-view.ts";
 import { crossCheck } from "./cross-check.ts";
 import { rewriteConfigFile } from "./rewrite-config-file.ts";
 import type { OutputBufferLimits } from "./kinds/output-buffer-kind.ts";

@@ -2,7 +2,7 @@
 import { inScenario, type Mutation } from "../mutation.ts";
 
 const CHECKS = "packages/node/src/cluster/replica/checks/state-checks.ts";
-const PORTS = "packages/node/src/cluster/replica/checks/replica-checks.ts";
+const PORTS = "packages/node/src/cluster/replica/replica-checks.ts";
 const VERDICT = "packages/node/src/cluster/replica/checks/state-verdict.ts";
 const HEADER = "packages/node/src/engine/state-machine/state-header.ts";
 

@@ -12,7 +12,7 @@ import {
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { Settings } from "../../config/settings.ts";
-import { keyList, LOST_KEYS_NAMED_MAX } from "../../engine/commands/views/tiering-facts.ts";
+import { keyList, LOST_KEYS_NAMED_MAX } from "../../cluster/replica/tiering/tiering-facts.ts";
 import type { Genesis } from "../../engine/membership/member.ts";
 import { repairPaths } from "../../cluster/disk-repair/paths.ts";
 import { initialConfiguration } from "../../cluster/replica/options.ts";

@@ -3,8 +3,8 @@ import { randomBytes } from "node:crypto";
 import { setImmediate, setTimeout as delay } from "node:timers/promises";
 import type { SnapshotMeta } from "@ferrite/raft";
 import type { Logger } from "pino";
-import type { BackupsView } from "../../engine/commands/views/backups-view.ts";
-import type { SyncRequest } from "../../engine/commands/views/feed-view.ts";
+import type { Backups } from "../../cluster/replica/snapshots/backups.ts";
+import type { SyncRequest } from "../../cluster/replica/source-view.ts";
 import { ANY_REDIS, type RdbTarget } from "../../engine/rdb/target.ts";
 import type { FeedRecord } from "../../engine/state-machine/feed/change-feed.ts";
 import { OmissionCounts, type Omission } from "./omissions.ts";
@@ -25,7 +25,7 @@ const POLL_MS = 5;
 const MARK_BYTES = 20;
 
 export interface RdbDownloadPorts {
-  readonly backups: Pick<BackupsView, "begin" | "read" | "end">;
+  readonly backups: Pick<Backups, "begin" | "read" | "end">;
   readonly logger: Pick<Logger, "warn">;
   readonly freeMemoryBytes: () => number;
   /** Announces work that may block the event loop, so that the other members do not suspect a failure. */

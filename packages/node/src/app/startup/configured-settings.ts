@@ -11,12 +11,14 @@ import {
   KEYSPACE_EVENTS,
   type AgreedSettings,
 } from "../../engine/commands/agreed-settings.ts";
-import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
-import { isIncomplete } from "../../engine/commands/views/shards-view.ts";
+import type {
+  AgreedChange,
+  ReplicatedSettings,
+} from "../../cluster/replica/settings/replicated-settings.ts";
+import { isIncomplete } from "../../cluster/shards/shards-view.ts";
 import { LEVEL_0_4, RELEASED_LEVEL } from "../../engine/feature-level.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
-import type { ReplicatedSettings } from "../../cluster/replica/settings/replicated-settings.ts";
 import type { AppliedConfig } from "./identity/applied-config-file.ts";
 
 const RETRY_DELAY_MS = 100;

@@ -1,7 +1,7 @@
 /** The options and the handle of `startNode`. */
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
-import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
+import type { ReplicaView } from "../../cluster/replica/replica-view.ts";
 import type { ShardRecord } from "../../engine/shards/shard-state.ts";
 
 export interface StartNodeOptions {

@@ -10,7 +10,7 @@ import type { AtRestService } from "../../security/encryption-at-rest/at-rest-se
 import type { AuditService } from "../../security/audit/audit-service.ts";
 import { AGREED_FIELDS } from "../../engine/commands/agreed-settings.ts";
 import { isolationRule } from "../../engine/shards/majority.ts";
-import type { ShutdownView } from "../../engine/commands/views/shutdown-view.ts";
+import type { ShutdownView } from "../../server/commands/server-view.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import { ElementIndex } from "../../search/vector-set-index/element-index.ts";
 import { startDocumentIndexes } from "./wiring/node-documents.ts";

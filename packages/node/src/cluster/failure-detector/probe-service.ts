@@ -5,7 +5,7 @@ import {
   type LivenessView,
   type MemberHealth,
   type MemberLiveness,
-} from "../../engine/commands/views/liveness-view.ts";
+} from "../replica/members/liveness-view.ts";
 import { formatHostPort, type HostPort } from "../../config/host-port.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { ProbeContact, ProbeLinks } from "../../engine/membership/probe-links.ts";

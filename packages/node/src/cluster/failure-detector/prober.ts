@@ -9,7 +9,7 @@
  * A member is late when its reply takes much longer than its earlier ones did (watched-member.ts).
  */
 import type { NodeId } from "@ferrite/raft";
-import { isMissing, type MemberHealth } from "../../engine/commands/views/liveness-view.ts";
+import { isMissing, type MemberHealth } from "../replica/members/liveness-view.ts";
 import {
   ACQUAINTANCE_MS,
   AGREEING_MAX,

@@ -1,6 +1,6 @@
 /** The probe state of one other member. */
 import type { NodeId } from "@ferrite/raft";
-import type { MemberHealth } from "../../engine/commands/views/liveness-view.ts";
+import type { MemberHealth } from "../replica/members/liveness-view.ts";
 import {
   PHI_MAX,
   REPEAT_MS_MIN,

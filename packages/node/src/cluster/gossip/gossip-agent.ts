@@ -6,7 +6,7 @@
  * decides who may publish, and a message changes only its author's row.
  */
 import type { NodeId } from "@ferrite/raft";
-import type { MemberFacts } from "../../engine/commands/views/gossip-view.ts";
+import type { MemberFacts } from "../replica/members/gossip-view.ts";
 import type {
   IntroducedMember,
   GossipIntroduction,

@@ -1,10 +1,6 @@
 /** Builds one row per member from the received gossip. The replicated table determines the members, never gossip. */
 import type { NodeId } from "@ferrite/raft";
-import type {
-  GossipRow,
-  GossipState,
-  MemberFacts,
-} from "../../engine/commands/views/gossip-view.ts";
+import type { GossipRow, GossipState, MemberFacts } from "../replica/members/gossip-view.ts";
 import type { IntroducedMember } from "../../engine/membership/membership-ports.ts";
 import type { NodeIdentity } from "../../engine/membership/member.ts";
 import { intervalsFor } from "./intervals.ts";

@@ -4,11 +4,7 @@
  */
 import type { Worker } from "node:worker_threads";
 import type { NodeId, Role } from "@ferrite/raft";
-import type {
-  GossipRow,
-  GossipView,
-  MemberFacts,
-} from "../../engine/commands/views/gossip-view.ts";
+import type { GossipRow, GossipView, MemberFacts } from "../replica/members/gossip-view.ts";
 import { formatHostPort } from "../../config/host-port.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type {

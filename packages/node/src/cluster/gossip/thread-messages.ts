@@ -2,7 +2,7 @@
  * The messages between the main thread and the gossip worker. Their queues are bounded: the worker repeats a message
  * only after the previous one has been answered, and a report's size is proportional to the number of members.
  */
-import type { MemberFacts } from "../../engine/commands/views/gossip-view.ts";
+import type { MemberFacts } from "../replica/members/gossip-view.ts";
 import type { IntroducedMember } from "../../engine/membership/membership-ports.ts";
 import type { DropReason, MemberGossipState } from "./gossip-agent.ts";
 import type { NetworkCounters } from "./network.ts";

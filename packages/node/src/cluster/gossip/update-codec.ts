@@ -13,7 +13,7 @@
 import type { Role } from "@ferrite/raft";
 // This entry point of msgpackr does not load its native addon.
 import { Packr, Unpackr } from "msgpackr/pack";
-import type { ListenerAddresses, MemberFacts } from "../../engine/commands/views/gossip-view.ts";
+import type { ListenerAddresses, MemberFacts } from "../replica/members/gossip-view.ts";
 import { parseHostPort } from "../../config/host-port.ts";
 import { PAYLOAD_BYTES_MAX, SUSPECTED_MAX } from "./limits.ts";
 import type { GossipTopic } from "./network.ts";

@@ -1,6 +1,6 @@
 /** The gossip messages. Each replaces its author's previous message on the same topic. */
 import type { NodeId } from "@ferrite/raft";
-import type { MemberFacts } from "../../engine/commands/views/gossip-view.ts";
+import type { MemberFacts } from "../replica/members/gossip-view.ts";
 
 /** A member that does not respond to the author. */
 export interface Suspicion {

@@ -2,7 +2,7 @@
  * Replicates audit log anchors. An anchor is the sequence number and hash of a node's newest audit record, and reveals
  * later tampering.
  */
-import type { AuditAnchors } from "../../engine/commands/views/access-state.ts";
+import type { AuditAnchors } from "../../security/access-state.ts";
 import {
   encodeAnchor,
   isAnchor,

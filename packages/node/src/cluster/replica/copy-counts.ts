@@ -3,8 +3,14 @@
  * the leader. The result is one less than that count, because Redis counts replicas but not the master.
  */
 import type { Index, NodeId, RaftCoreApi } from "@ferrite/raft";
-import type { CopiesRequest } from "../../engine/commands/views/replica-view.ts";
 import type { PeerPayload } from "./transport.ts";
+
+/** A request to wait until `wanted` nodes have the log up to `index`. A `timeoutMs` of 0 means no timeout. */
+export interface CopiesRequest {
+  readonly index: Index;
+  readonly wanted: number;
+  readonly timeoutMs: number;
+}
 
 /** The leader keeps a follower's query for at most this long. The follower then asks again. */
 const MAX_REMOTE_WAIT_MS = 60_000;

@@ -20,7 +20,7 @@ import type {
   TouchMemory,
 } from "@ferrite/storage";
 import type { Genesis } from "../../engine/membership/member.ts";
-import type { StateVerdict } from "../../engine/commands/views/state-checks-view.ts";
+import type { StateVerdict } from "./checks/state-verdict.ts";
 import type { WatchedClock } from "./logical-clock.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { Transport } from "./transport.ts";

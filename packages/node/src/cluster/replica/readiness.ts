@@ -4,7 +4,7 @@
  */
 import type { Shortage } from "@ferrite/storage";
 import { AWAITS_RAISE } from "../../engine/commands/error-texts.ts";
-import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
+import type { ReplicaView } from "./replica-view.ts";
 
 /** A node with more committed but unapplied entries is not ready. */
 export const READY_APPLY_LAG_ENTRIES_MAX = 10_000;

@@ -42,7 +42,7 @@ import { Proposals } from "./writes/proposals.ts";
 import { LinearizableReads } from "./reads/reads.ts";
 import { ReadRunner } from "./reads/read-runner.ts";
 import { ReadyWrites } from "./writes/ready-writes.ts";
-import { newStateChecks } from "./checks/replica-checks.ts";
+import { newStateChecks } from "./replica-checks.ts";
 import { Evictor } from "./eviction/evictor.ts";
 import { ReplicatedSettings } from "./settings/replicated-settings.ts";
 import { ReplicatedMembers } from "./members/replicated-members.ts";

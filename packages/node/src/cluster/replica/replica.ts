@@ -13,7 +13,7 @@ import type { Message, NodeId, Role } from "@ferrite/raft";
 import type { KeyspaceApi, Shortage } from "@ferrite/storage";
 import type { LookupCounters, ReadRun } from "../../engine/commands/command.ts";
 import type { Consistency } from "../../engine/commands/arguments/consistency-levels.ts";
-import type { DiskStallFacts } from "../../engine/commands/views/disk-facts.ts";
+import type { DiskStallFacts } from "./disk/disk-watch.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
 import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";

@@ -1,6 +1,5 @@
 /** Connects cluster/shards/ to this group's log. It proposes shard writes and reports changes of the group's shard state. */
-import type { ShardActor } from "../../engine/commands/views/shards-view.ts";
-import type { ShardRecord } from "../../engine/shards/shard-state.ts";
+import type { ShardActor, ShardRecord } from "../../engine/shards/shard-state.ts";
 import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { WriteClient } from "../../engine/state-machine/write-client.ts";

@@ -1,5 +1,5 @@
 /**
- * Routes requests for a leadership transfer or step-down (LeadershipControl) from any node to the leader.
+ * Routes requests for a leadership transfer or step-down (TransferRequests) from any node to the leader.
  *
  *   requester ─── leadershipAsk ──▶ leader: accepts or rejects ─── leadershipAnswer ──▶ requester
  *                                     │ retries until the timeout                         │ waits until it sees another leader
@@ -8,13 +8,10 @@
  * request by its ID.
  */
 import type { NodeId, RaftCoreApi } from "@ferrite/raft";
-import type {
-  LeadershipResponse,
-  LeadershipControl,
-  LeadershipOutcome,
-  LeadershipOperation,
-} from "../../engine/commands/views/leadership-control.ts";
-import type { PeerPayload } from "./transport.ts";
+import type { LeadershipResponse, LeadershipOperation, PeerPayload } from "./transport.ts";
+
+/** "timeout": no leader responded in time. "stays": the request was accepted, but the leader has not changed. */
+export type LeadershipOutcome = LeadershipResponse | "timeout" | "stays";
 
 const ASK_AGAIN_MS = 500;
 /** The pause between two transfer attempts, which lets the writes that the transfer held back proceed. */
@@ -54,7 +51,7 @@ export interface TransferRequestsPorts {
   plan(): void;
 }
 
-export class TransferRequests implements LeadershipControl {
+export class TransferRequests {
   readonly #ports: TransferRequestsPorts;
   readonly #questions: Map<number, Question> = new Map();
   #nextRequestId: number;
@@ -66,6 +63,10 @@ export class TransferRequests implements LeadershipControl {
     this.#nextRequestId = firstRequestId;
   }
 
+  /**
+   * Sends a request to the leader, and calls `done` once with its rejection or acceptance. With `until: "moved"`,
+   * "accepted" is reported only when another node leads. A transfer is retried until the timeout.
+   */
   ask(
     operation: LeadershipOperation,
     options: { readonly until: "accepted" | "moved"; readonly timeoutMs: number },
@@ -80,6 +81,7 @@ export class TransferRequests implements LeadershipControl {
     this.#look();
   }
 
+  /** Whether this node is transferring leadership. */
   isHandingOver(): boolean {
     const { core } = this.#ports;
     if (core.role() !== "leader") return false;

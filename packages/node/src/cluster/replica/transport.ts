@@ -12,12 +12,30 @@ import type {
   SnapshotSource,
 } from "@ferrite/raft";
 import type { ColdSegment } from "@ferrite/storage";
-import type {
-  LeadershipResponse,
-  LeadershipOperation,
-} from "../../engine/commands/views/leadership-control.ts";
 import type { EntryPool } from "../../engine/state-machine/entry-pool.ts";
 import type { SkipMessage } from "./safe-mode/skip-votes.ts";
+
+/**
+ * - `transfer`: moves leadership to `target`, or for null to the most up-to-date voter. Writes wait meanwhile.
+ * - `stepDown`: the leader steps down at once.
+ * - `cancel`: aborts a transfer in progress.
+ */
+export type LeadershipOperation =
+  | { readonly kind: "transfer"; readonly target: NodeId | null }
+  | { readonly kind: "stepDown" }
+  | { readonly kind: "cancel" };
+
+/** The leader's response to a request. */
+export type LeadershipResponse =
+  | "accepted"
+  /** The node that received the request is not the leader. */
+  | "notLeader"
+  /** The target, or any other voter, cannot take over now. */
+  | "nobody"
+  /** A transfer is already in progress. */
+  | "underWay"
+  /** There is nothing to cancel. */
+  | "nothing";
 
 export type PeerPayload =
   | { readonly kind: "raft"; readonly message: Message }

@@ -5,7 +5,7 @@ import type { Argv } from "../../engine/resp/argv.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
 import type { ReadCommand, ReadRun } from "../../engine/commands/command.ts";
 import type { SearchReader } from "../../engine/commands/views/document-search-view.ts";
-import type { Unblock } from "../../engine/commands/views/client-view.ts";
+import type { Unblock } from "../../security/client/client-view.ts";
 import type { Consistency } from "../../engine/commands/arguments/consistency-levels.ts";
 import type { WriteClient, QueuedRead } from "../../engine/state-machine/write-client.ts";
 

@@ -2,11 +2,7 @@
  * Asks every shard for its part of a result. Each part names the slots that its shard owned in the step that computed it, and the parts
  * count only if they cover every slot exactly once. So a move can delay a search, but cannot make it miss or repeat a key.
  */
-import type {
-  CallOutcome,
-  ShardCall,
-  ShardsView,
-} from "../../engine/commands/views/shards-view.ts";
+import type { CallOutcome, ShardCall, ShardsView } from "./shards-view.ts";
 import type { SlotOwnership } from "../../engine/shards/shard-state.ts";
 import {
   countSlots,

@@ -1,6 +1,6 @@
 /** Decides when the first shard may acknowledge a change of the shared state. DESIGN.md has the safety argument. */
 import { copyHolders } from "../../engine/commands/shared-level.ts";
-import { incompleteText } from "../../engine/commands/views/shards-view.ts";
+import { incompleteText } from "./shards-view.ts";
 import { isMajority } from "../../engine/shards/majority.ts";
 import { FIRST_SHARD, type Shard } from "../../engine/shards/slot-map.ts";
 import type { Confirmation } from "../replica/users/freshness.ts";

@@ -2,14 +2,11 @@
  * The role of a node in the first shard (shard 0). It admits other Raft groups as shards, serves them the shared state
  * (slot map, users, function libraries, index definitions, settings), and propagates changes of that state.
  */
-import type { UsersOutcome, UsersProposal } from "../../engine/commands/views/access-state.ts";
-import {
-  isIncomplete,
-  type CallOutcome,
-  type ShardActor,
-  type SharedCommand,
-} from "../../engine/commands/views/shards-view.ts";
-import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
+import type { UsersOutcome } from "../../security/access-state.ts";
+import type { UsersProposal } from "../../engine/state-machine/users-writes.ts";
+import { isIncomplete, type CallOutcome, type SharedCommand } from "./shards-view.ts";
+import type { ShardActor } from "../../engine/shards/shard-state.ts";
+import type { AgreedChange } from "../replica/settings/replicated-settings.ts";
 import { LEVEL_0_4 } from "../../engine/feature-level.ts";
 import { encodeRequest } from "../../engine/resp/multibulk.ts";
 import {

@@ -5,13 +5,9 @@
  * A node that is in contact with its leader describes its own shard. Of two hints for a shard, the higher term wins, and then the one
  * whose author heard from the leader more recently. Hints carry an age instead of a time, because shards share no clock.
  */
-import { isMissing } from "../../engine/commands/views/liveness-view.ts";
-import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
-import type {
-  ShardNode,
-  ShardStatus,
-  ShardsView,
-} from "../../engine/commands/views/shards-view.ts";
+import { isMissing } from "../replica/members/liveness-view.ts";
+import type { ReplicaView } from "../replica/replica-view.ts";
+import type { ShardNode, ShardStatus, ShardsView } from "./shards-view.ts";
 import { isAnnouncedIn, isLocationName } from "../../engine/membership/regions.ts";
 import { joinedShards, shardOf, SHARDS_MAX } from "../../engine/shards/slot-map.ts";
 import type { Shard, ShardMember } from "../../engine/shards/slot-map.ts";

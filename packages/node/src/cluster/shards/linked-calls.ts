@@ -5,7 +5,7 @@ import {
   type CallOutcome,
   type ShardCall,
   type ShardCalls,
-} from "../../engine/commands/views/shards-view.ts";
+} from "./shards-view.ts";
 import { shardOf, type ShardMember } from "../../engine/shards/slot-map.ts";
 import { FailureReasons, UNAVAILABLE } from "./failure-reasons.ts";
 import type { LinkedNode, RequestHandler, ShardRequest } from "./shard-links.ts";

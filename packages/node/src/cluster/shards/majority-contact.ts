@@ -1,5 +1,5 @@
 /** Establishes that this shard is in contact with a majority of the shards. DESIGN.md has the safety argument. */
-import type { CallOutcome } from "../../engine/commands/views/shards-view.ts";
+import type { CallOutcome } from "./shards-view.ts";
 import { isMajority, votingShards } from "../../engine/shards/majority.ts";
 import { FIRST_SHARD } from "../../engine/shards/slot-map.ts";
 import type { Confirmation } from "../replica/users/freshness.ts";

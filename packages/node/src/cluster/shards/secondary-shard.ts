@@ -2,13 +2,10 @@
  * A node of any shard but the first (shard 0). It copies the first shard's shared state (slot map, users, function
  * libraries, index definitions, settings) into its own Raft group's log, and forwards changes of that state.
  */
-import type { UsersOutcome, UsersProposal } from "../../engine/commands/views/access-state.ts";
-import {
-  isIncomplete,
-  type CallOutcome,
-  type ShardActor,
-} from "../../engine/commands/views/shards-view.ts";
-import type { ShardRecord } from "../../engine/shards/shard-state.ts";
+import type { UsersOutcome } from "../../security/access-state.ts";
+import type { UsersProposal } from "../../engine/state-machine/users-writes.ts";
+import { isIncomplete, type CallOutcome } from "./shards-view.ts";
+import type { ShardActor, ShardRecord } from "../../engine/shards/shard-state.ts";
 import { FIRST_SHARD } from "../../engine/shards/slot-map.ts";
 import { NOT_EMPTY, usersDifference } from "../../engine/state-machine/shards/shards-in-apply.ts";
 import type { Confirmation } from "../replica/users/freshness.ts";

@@ -1,5 +1,5 @@
 /** What a node needs of the network to reach other shards: mutual TLS in production, and virtual links in the simulator. */
-import type { CallOutcome } from "../../engine/commands/views/shards-view.ts";
+import type { CallOutcome } from "./shards-view.ts";
 
 /** The prefix of a link's errors, which distinguishes them from a node's error replies. */
 export const UNREACHABLE = "CLUSTERDOWN cannot reach node";

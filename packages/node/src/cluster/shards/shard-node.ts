@@ -1,8 +1,7 @@
 /** The context that all parts of the shard service share: this node's replica, settings and ports. */
-import type { ShardActor } from "../../engine/commands/views/shards-view.ts";
+import { claimsOf, type ShardActor, type ShardRecord } from "../../engine/shards/shard-state.ts";
 import { isolationRule, type IsolationRule } from "../../engine/shards/majority.ts";
 import type { GroupReport, GroupStatus } from "../../engine/shards/map-changes.ts";
-import { claimsOf, type ShardRecord } from "../../engine/shards/shard-state.ts";
 import { FIRST_SHARD, joinedShards, type ShardMember } from "../../engine/shards/slot-map.ts";
 import {
   encodeShardWrite,

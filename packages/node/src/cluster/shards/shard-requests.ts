@@ -1,8 +1,9 @@
 /** The bodies of the requests between shards, and their validation. Each kind has one handler on the receiving node. */
 import { AGREED_FIELDS, OPTIONAL_FIELDS } from "../../engine/commands/agreed-settings.ts";
-import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
-import type { UsersProposal } from "../../engine/commands/views/access-state.ts";
-import type { ShardActor, SharedCommand } from "../../engine/commands/views/shards-view.ts";
+import type { AgreedChange } from "../replica/settings/replicated-settings.ts";
+import type { UsersProposal } from "../../engine/state-machine/users-writes.ts";
+import type { SharedCommand } from "./shards-view.ts";
+import type { ShardActor } from "../../engine/shards/shard-state.ts";
 import { SHARED_COMMANDS } from "../../engine/commands/registry/request-slot.ts";
 import { SHARD_NAMES_MAX, type GroupReport } from "../../engine/shards/map-changes.ts";
 import { SHARDS_MAX, type ShardChange } from "../../engine/shards/slot-map.ts";

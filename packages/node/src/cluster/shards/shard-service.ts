@@ -2,15 +2,11 @@
  * The entry point of sharding on a node. In an unsharded cluster it runs no timer and sends nothing. The first shard
  * (shard 0) holds the slot map, users and other state that all shards share.
  */
-import type { UsersOutcome, UsersProposal } from "../../engine/commands/views/access-state.ts";
-import type {
-  ShardActor,
-  SharedCommand,
-  ShardStatus,
-  ShardsView,
-} from "../../engine/commands/views/shards-view.ts";
-import type { AgreedChange } from "../../engine/commands/views/cluster-settings-view.ts";
-import { isPaused, type SlotOwnership } from "../../engine/shards/shard-state.ts";
+import type { UsersOutcome } from "../../security/access-state.ts";
+import type { UsersProposal } from "../../engine/state-machine/users-writes.ts";
+import type { SharedCommand, ShardStatus, ShardsView } from "./shards-view.ts";
+import { isPaused, type ShardActor, type SlotOwnership } from "../../engine/shards/shard-state.ts";
+import type { AgreedChange } from "../replica/settings/replicated-settings.ts";
 import { copyHolders } from "../../engine/commands/shared-level.ts";
 import { FIRST_SHARD, type ShardChange } from "../../engine/shards/slot-map.ts";
 import type { Replica } from "../replica/replica.ts";

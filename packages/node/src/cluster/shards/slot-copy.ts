@@ -5,7 +5,7 @@ import type { SlotMove } from "../../engine/shards/slot-map.ts";
 import { chainedChecksum } from "../../engine/state-machine/shards/moved-keys.ts";
 import type { TargetWrite } from "../../engine/state-machine/shards/shard-writes.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
-import type { CallOutcome, ShardCalls } from "../../engine/commands/views/shards-view.ts";
+import type { CallOutcome, ShardCalls } from "./shards-view.ts";
 import {
   BATCH_BYTES_MAX,
   BATCH_KEYS_MAX,

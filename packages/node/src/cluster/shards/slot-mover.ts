@@ -2,7 +2,7 @@
  * Drives slot moves on a shard's leader. The next step depends only on the group's replicated state, so a new leader
  * continues where the previous one stopped.
  */
-import type { CallOutcome, ShardCalls } from "../../engine/commands/views/shards-view.ts";
+import type { CallOutcome, ShardCalls } from "./shards-view.ts";
 import { CANCELLED } from "../../engine/shards/map-changes.ts";
 import { isSending, SlotState, type OutgoingMove } from "../../engine/shards/shard-state.ts";
 import { moveOf, type SlotMove } from "../../engine/shards/slot-map.ts";

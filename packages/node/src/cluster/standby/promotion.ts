@@ -1,6 +1,6 @@
 /** A running node's part in the promotion of a standby. DESIGN.md has the steps. */
-import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
-import type { CallOutcome } from "../../engine/commands/views/shards-view.ts";
+import type { ReplicaView } from "../replica/replica-view.ts";
+import type { CallOutcome } from "../shards/shards-view.ts";
 import type { Genesis } from "../../engine/membership/member.ts";
 import { standbyMembers } from "../../engine/membership/regions.ts";
 import { mayOwnSlots } from "../../engine/shards/map-changes.ts";

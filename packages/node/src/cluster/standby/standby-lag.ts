@@ -1,6 +1,6 @@
 /** The leader's measure of how far each standby node is behind. */
 import type { Index } from "@ferrite/raft";
-import type { StandbyLag } from "../../engine/commands/views/replica-view.ts";
+import type { StandbyLag } from "../replica/replica-view.ts";
 
 /** Beyond this many samples, every second one is dropped. That can only make a reported lag longer. */
 export const LAG_SAMPLES_MAX = 1024;

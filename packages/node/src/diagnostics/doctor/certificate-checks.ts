@@ -6,7 +6,7 @@ import { inspectCredentials } from "../../platform/tls/inspect.ts";
 import type { CredentialHealth, CredentialUse } from "../../platform/tls/live-credentials.ts";
 import type { TlsFiles } from "../../platform/tls/source.ts";
 import { certificateDaysLeft } from "../../engine/commands/certificate-days.ts";
-import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
+import type { CheckResult } from "../../server/commands/checkup-view.ts";
 import { parseHostPort } from "../../config/host-port.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { clientTlsFiles, peerTlsFiles } from "../../config/tls-files.ts";

@@ -2,10 +2,10 @@
 import type { X509Certificate } from "node:crypto";
 import type { UserTable } from "@ferrite/acl";
 import type { CredentialHealth } from "../../platform/tls/live-credentials.ts";
-import type { AtRestView } from "../../engine/commands/views/at-rest-view.ts";
-import type { AuditView } from "../../engine/commands/views/audit-log-view.ts";
-import type { DiskFacts } from "../../engine/commands/views/disk-facts.ts";
-import type { TieringFacts } from "../../engine/commands/views/tiering-facts.ts";
+import type { AtRestView } from "../../security/encryption-at-rest/at-rest-view.ts";
+import type { AuditView } from "../../security/audit/audit-log-view.ts";
+import type { DiskFacts } from "../../cluster/replica/disk/disk-watch.ts";
+import type { TieringFacts } from "../../cluster/replica/tiering/tiering-facts.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { SETTINGS, type SettingField } from "../../config/schema.ts";
 import { originOfAddress } from "../../security/authentication/client-origin.ts";

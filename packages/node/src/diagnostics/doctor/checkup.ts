@@ -1,9 +1,5 @@
 /** Runs all checks of one node. Results are reported in the order of the groups. */
-import type {
-  CheckResult,
-  CheckupScope,
-  CheckupView,
-} from "../../engine/commands/views/checkup-view.ts";
+import type { CheckResult, CheckupScope, CheckupView } from "../../server/commands/checkup-view.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { certificateChecks } from "./certificate-checks.ts";
 import type { CheckedNode, LiveNode } from "./checked-node.ts";

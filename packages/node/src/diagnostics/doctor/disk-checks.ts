@@ -1,6 +1,6 @@
 /** Checks the sync latency, free space and corruption of the data directory's disk. */
 import { dirname } from "node:path";
-import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
+import type { CheckResult } from "../../server/commands/checkup-view.ts";
 import { diskSpace, type DiskSpace } from "../../platform/os/disk-space.ts";
 import { trySync, type SyncTrial } from "../../platform/os/sync-trial.ts";
 import { isThere } from "../../platform/files/index.ts";

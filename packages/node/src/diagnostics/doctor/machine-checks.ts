@@ -1,6 +1,6 @@
 /** Checks the machine's memory, open file limit and clock. */
 import { getHeapStatistics } from "node:v8";
-import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
+import type { CheckResult } from "../../server/commands/checkup-view.ts";
 import { memoryLimit, type MemoryLimit } from "../../platform/os/memory-limit.ts";
 import { OPEN_FILES_RESERVED, openFilesCount, openFilesMax } from "../../platform/os/open-files.ts";
 import { CLOCK_OFFSET_MS_MAX } from "../../cluster/replica/majority-clock.ts";

@@ -1,6 +1,6 @@
 /** Checks that the host names in the settings resolve, with the resolvers that the node uses. */
 import { isIP } from "node:net";
-import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
+import type { CheckResult } from "../../server/commands/checkup-view.ts";
 import { parseHostPort } from "../../config/host-port.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { systemResolver, type NameResolver } from "../../cluster/discovery/resolver.ts";

@@ -1,6 +1,6 @@
 /** Checks the permissions of a node's sensitive files, and the user that it runs as. */
 import { stat } from "node:fs/promises";
-import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
+import type { CheckResult } from "../../server/commands/checkup-view.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { shellWord, type CheckedNode } from "./checked-node.ts";
 import { error, good, warning } from "./results.ts";

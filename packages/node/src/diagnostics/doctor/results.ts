@@ -1,5 +1,5 @@
 /** Constructors and number formatting for check results. */
-import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
+import type { CheckResult } from "../../server/commands/checkup-view.ts";
 
 export function good(check: string, symptom: string): CheckResult {
   return { check, state: "good", symptom, cause: null, command: null };

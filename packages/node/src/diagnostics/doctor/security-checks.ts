@@ -1,6 +1,6 @@
 /** Checks a node against the production security checklist, and lists the items that need manual review. */
 import { isIP } from "node:net";
-import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
+import type { CheckResult } from "../../server/commands/checkup-view.ts";
 import { parseHostPort } from "../../config/host-port.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { peerTlsFiles } from "../../config/tls-files.ts";

@@ -1,5 +1,5 @@
 /** Checks a node's services: encryption keys, audit sinks, the semantic cache, Sentinel, read consistency and leases. */
-import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
+import type { CheckResult } from "../../server/commands/checkup-view.ts";
 import { toSet, type CheckedNode } from "./checked-node.ts";
 import { error, good, manual, unknown, warning } from "./results.ts";
 

@@ -1,7 +1,7 @@
 /** Finds valid settings that work badly together. Startup already rejects invalid combinations. */
 import { isIP } from "node:net";
 import { hostname } from "node:os";
-import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
+import type { CheckResult } from "../../server/commands/checkup-view.ts";
 import { formatHostPort, parseHostPort } from "../../config/host-port.ts";
 import { isThisMachine, toSet, type CheckedNode } from "./checked-node.ts";
 import { good, warning, type Found } from "./results.ts";

@@ -1,6 +1,6 @@
 /** Checks that values can move to disk, that they are intact, and that the volume can hold `maxdisk`. */
-import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
-import { keyList, type TieringFacts } from "../../engine/commands/views/tiering-facts.ts";
+import type { CheckResult } from "../../server/commands/checkup-view.ts";
+import { keyList, type TieringFacts } from "../../cluster/replica/tiering/tiering-facts.ts";
 import type { DiskSpace } from "../../platform/os/disk-space.ts";
 import { toSet, type CheckedNode } from "./checked-node.ts";
 import { error, good, sizeText, warning } from "./results.ts";

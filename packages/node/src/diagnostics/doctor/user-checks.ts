@@ -1,6 +1,6 @@
 /** Checks the ACL users for missing passwords and excessive permissions. */
 import type { User, UserTable } from "@ferrite/acl";
-import type { CheckResult } from "../../engine/commands/views/checkup-view.ts";
+import type { CheckResult } from "../../server/commands/checkup-view.ts";
 import { hasFullPermissions } from "../../security/authorization/full-permissions.ts";
 import { shellWord, type CheckedNode } from "./checked-node.ts";
 import { error, good, manual, unknown, warning } from "./results.ts";

@@ -1,7 +1,7 @@
 /** Metrics of certificate expiry and reloads. They contain no certificate names. */
 import { Counter, Gauge, type Metric } from "prom-client";
 import { gaugeBy } from "./metric.ts";
-import type { CertificatesView } from "../../engine/commands/views/certificates-view.ts";
+import type { CertificatesView } from "../../server/commands/server-view.ts";
 import type { CredentialHealth } from "../../platform/tls/live-credentials.ts";
 
 const SECOND_MS = 1000;

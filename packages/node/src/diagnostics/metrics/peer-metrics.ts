@@ -4,7 +4,7 @@ import { counter, counterBy, gaugeBy, gauge } from "./metric.ts";
 import type { PeerCounters } from "../../cluster/transport/counters.ts";
 import type { PeerNetwork } from "../../cluster/transport/network.ts";
 import type { GossipService } from "../../cluster/gossip/gossip-service.ts";
-import { isMissing } from "../../engine/commands/views/liveness-view.ts";
+import { isMissing } from "../../cluster/replica/members/liveness-view.ts";
 import type { ProbeService } from "../../cluster/failure-detector/probe-service.ts";
 
 export type PeerMetricsSource = Pick<PeerNetwork, "counters" | "refusals" | "certificateExpiries">;

@@ -2,7 +2,7 @@
 import type { Metric } from "prom-client";
 import { counter, gauge, gaugeBy } from "./metric.ts";
 import { underWay } from "../../engine/membership/member-record.ts";
-import type { ReplicaView, StandbyLag } from "../../engine/commands/views/replica-view.ts";
+import type { ReplicaView, StandbyLag } from "../../cluster/replica/replica-view.ts";
 
 export type RaftMetricsSource = Pick<
   ReplicaView,

@@ -29,7 +29,7 @@ import {
   type DiskMetricsSource,
   type KeyspaceMetricsSource,
 } from "./storage-metrics.ts";
-import type { CertificatesView } from "../../engine/commands/views/certificates-view.ts";
+import type { CertificatesView } from "../../server/commands/server-view.ts";
 import { certificateMetrics } from "./certificate-metrics.ts";
 import {
   httpMetrics,

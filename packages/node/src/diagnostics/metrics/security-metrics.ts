@@ -4,7 +4,7 @@ import type { UserTable } from "@ferrite/acl";
 import { counter, gauge, counterBy, gaugeBy } from "./metric.ts";
 import type { AuthenticationCounters } from "../../security/authentication/authenticator.ts";
 import type { DenialCounters } from "../../security/authorization/access-control.ts";
-import type { AuditLogView, SinkStatus } from "../../engine/commands/views/audit-log-view.ts";
+import type { AuditLogView, SinkStatus } from "../../security/audit/audit-log-view.ts";
 
 export interface AuthMetricsSource {
   /** Authenticator.counters */

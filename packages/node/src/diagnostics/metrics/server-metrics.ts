@@ -1,8 +1,10 @@
 /** Metrics of client traffic: connections, commands, pub/sub, latency and rejected HTTP requests. */
 import type { Metric } from "prom-client";
 import { counter, counterBy, gauge, histogram } from "./metric.ts";
-import type { ServerCounters, ServerView, TlsView } from "../../server/commands/server-view.ts";
-import type { SubscriptionKind } from "../../engine/commands/views/client-subscriptions.ts";
+import type { ServerView } from "../../server/commands/server-view.ts";
+import type { TlsStatistics } from "../../server/monitoring/tls-statistics.ts";
+import type { ServerCounters, Statistics } from "../../server/monitoring/statistics.ts";
+import type { SubscriptionKind } from "../../engine/commands/views/pubsub-view.ts";
 import type { PubSubCounters } from "../../server/pubsub/pubsub.ts";
 import type { DurationCounts } from "../../platform/os/duration-counts.ts";
 import type { HttpRefusals } from "../../server/http/counters.ts";
@@ -23,15 +25,11 @@ const TLS_COUNTERS: readonly (readonly [
 
 export type ServerMetricsSource = Pick<
   ServerView,
-  | "counters"
-  | "statistics"
-  | "slowLog"
-  | "tls"
-  | "clientCount"
-  | "reservedClientCount"
-  | "startedAtMs"
-  | "ferriteVersion"
->;
+  "counters" | "tls" | "clientCount" | "reservedClientCount" | "startedAtMs" | "ferriteVersion"
+> & {
+  readonly statistics: Pick<Statistics, "commands" | "errors">;
+  readonly watch: { readonly slowLog: { readonly total: number } };
+};
 
 const COUNTERS: readonly (readonly [keyof ServerCounters, string, string])[] = [
   ["connectionsReceived", "connections_received", "Connections accepted from clients."],
@@ -89,7 +87,7 @@ export function serverMetrics(server: ServerMetricsSource): Metric[] {
     counter(
       "ferrite_slow_commands_total",
       "Commands that took at least slowlog-log-slower-than.",
-      () => server.slowLog.total,
+      () => server.watch.slowLog.total,
     ),
     ...tlsMetrics(server.tls),
     counterBy("code", "ferrite_errors_total", "Error replies by error code.", () =>
@@ -98,7 +96,7 @@ export function serverMetrics(server: ServerMetricsSource): Metric[] {
   ];
 }
 
-function tlsMetrics(tls: TlsView): Metric[] {
+function tlsMetrics(tls: TlsStatistics): Metric[] {
   return [
     ...TLS_COUNTERS.map(([field, name, help]) =>
       counter(`ferrite_${name}_total`, help, () => tls[field]),

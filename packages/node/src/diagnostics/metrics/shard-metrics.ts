@@ -1,7 +1,7 @@
 /** Metrics of this node's shard, its contact with other shards, and slot moves. */
 import type { Metric } from "prom-client";
 import { counter, gauge, gaugeBy, histogram } from "./metric.ts";
-import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
+import type { ShardsView } from "../../cluster/shards/shards-view.ts";
 import { ALL_SLOTS, countSlots } from "../../engine/shards/slots.ts";
 import type { DurationCounts } from "../../platform/os/duration-counts.ts";
 

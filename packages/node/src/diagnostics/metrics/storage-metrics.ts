@@ -2,7 +2,7 @@
 import type { KeyspaceApi } from "@ferrite/storage";
 import { Gauge, type Metric } from "prom-client";
 import { gauge, counter, gaugeBy } from "./metric.ts";
-import type { AtRestStatus, AtRestView } from "../../engine/commands/views/at-rest-view.ts";
+import type { AtRestStatus, AtRestView } from "../../security/encryption-at-rest/at-rest-view.ts";
 
 /** The keyspace is fetched at each scrape, because installing a snapshot replaces it. */
 export interface KeyspaceMetricsSource {

@@ -1,7 +1,7 @@
 /** Metrics of the values that have moved to disk. */
 import type { Metric } from "prom-client";
-import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
-import type { TieringFacts } from "../../engine/commands/views/tiering-facts.ts";
+import type { ReplicaView } from "../../cluster/replica/replica-view.ts";
+import type { TieringFacts } from "../../cluster/replica/tiering/tiering-facts.ts";
 import { counter, gauge } from "./metric.ts";
 
 export type TieringMetricsSource = Pick<ReplicaView, "tiering">;

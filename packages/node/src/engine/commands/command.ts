@@ -199,6 +199,11 @@ export interface CommandFacts {
   readonly mayReplicate?: true;
   /** The reply depends on the node. Scripts must be deterministic, so they cannot call the command. */
   readonly isNodeSpecific?: true;
+  /**
+   * A call is not audited although the command is in @admin or @dangerous. It has more detailed audit events of its own, continues
+   * an audited request, or is polled by monitoring tools.
+   */
+  readonly skipsAudit?: true;
   readonly arguments: readonly CommandArgument[];
   /** [version, what changed] */
   readonly history?: readonly (readonly [string, string])[];

@@ -1,6 +1,8 @@
 /** The errors for requests that the ACL denies, worded as in Redis. */
 import { Verdict } from "@ferrite/acl";
-import type { AclLogReason } from "./views/access-view.ts";
+
+/** The `reason` field of ACL LOG. */
+export type AclLogReason = "command" | "database" | "key" | "channel" | "auth" | "tls-cert";
 
 const KEY_DENIED = "NOPERM No permissions to access a key";
 /** For commands that read all keys without naming any. */

@@ -1,5 +1,7 @@
 /** The digest of DEBUG DIGEST, computed as in Redis. */
-import type { Sha1 } from "./views/sha1.ts";
+
+/** Returns the 20 bytes of a SHA-1 digest. It names scripts and compares the contents of keys, and protects nothing. */
+export type Sha1 = (bytes: Uint8Array) => Buffer;
 
 const DIGEST_BYTES = 20;
 

@@ -14,7 +14,7 @@ import {
 } from "../search/definition-parser.ts";
 import { quoted, SearchError } from "../search/errors.ts";
 import type { IndexDefinition } from "../search/index-definition.ts";
-import type { Sha1 } from "./views/sha1.ts";
+import type { Sha1 } from "./digest.ts";
 
 export const INDEXES_MAX = 1024;
 export const LEGACY_INDEXES_MAX = 128;

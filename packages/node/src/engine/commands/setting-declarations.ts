@@ -34,7 +34,7 @@ export interface DeclaredSettings extends Readonly<CollectionLimits> {
   readonly maxMemoryPolicy: EvictionPolicy;
   readonly maxDiskBytes: number;
   readonly debugSpillBytes: number;
-  /** Nodes read this through `ClusterSettingsView.defaultConsistency`, which also covers a cluster that is still forming. */
+  /** Nodes read this through `ReplicatedSettings.defaultConsistency`, which also covers a cluster that is still forming. */
   readonly defaultReadConsistency: DefaultConsistency;
   /** The state holds `majority` under its former name `refuse`, or as `unset`. Read it with `isolationRule`. */
   readonly isolatedShards: (typeof ISOLATION_RULES)[number] | "refuse" | "unset";

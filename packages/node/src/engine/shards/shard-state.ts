@@ -6,6 +6,12 @@
 import { FIRST_SHARD, hasEnded, type SlotClaims, type SlotMap } from "./slot-map.ts";
 import { isSlotRanges, SLOT_COUNT, slotOf, type SlotRanges } from "./slots.ts";
 
+/** A user, and the revision of the user table under which a node has checked the request. Both mean the same on all shards. */
+export interface ShardActor {
+  readonly userId: number;
+  readonly aclRevision: number;
+}
+
 export const SlotState = {
   Owned: 0,
   /** Owned, and being copied to another shard. */

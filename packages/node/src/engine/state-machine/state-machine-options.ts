@@ -1,7 +1,7 @@
 /** What a state machine is created with. */
 import type { Configuration } from "@ferrite/raft";
 import type { KeyspaceOptions } from "@ferrite/storage";
-import type { Sha1 } from "../commands/views/sha1.ts";
+import type { Sha1 } from "../commands/digest.ts";
 import type { Member } from "../membership/member.ts";
 import type { CommandObserver } from "./apply-listener.ts";
 import type { BudgetParts } from "./budget/budget.ts";

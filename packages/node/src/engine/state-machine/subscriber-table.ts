@@ -9,9 +9,12 @@
  */
 import { Glob, GLOB_BYTES_MAX } from "@ferrite/acl";
 import { NameMap, NameSet } from "../commands/registry/name-map.ts";
-import type { SubscriptionKind } from "../commands/views/client-subscriptions.ts";
-import type { Publication, SubscribersView } from "../commands/views/pubsub-view.ts";
-import type { Sha1 } from "../commands/views/sha1.ts";
+import type {
+  SubscriptionKind,
+  Publication,
+  SubscribersView,
+} from "../commands/views/pubsub-view.ts";
+import type { Sha1 } from "../commands/digest.ts";
 
 /** Every snapshot header holds the table. Names beyond either limit are left out. */
 export const SUBSCRIBER_TABLE_BYTES_MAX: number = 8 * 1024 * 1024;

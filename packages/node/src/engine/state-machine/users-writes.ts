@@ -1,7 +1,21 @@
 /** Encodes ACL changes as internal writes, and applies them to the user table deterministically, with the entry's time. */
-import type { ApplyOutcome, UserTable } from "@ferrite/acl";
-import type { UsersProposal } from "../commands/views/access-state.ts";
+import type { ApplyOutcome, UserTable, NewCommandsPolicy } from "@ferrite/acl";
 import { encodeInternalWrite, InternalWrite } from "./internal-writes.ts";
+
+/** A change of users, to be proposed to the log. Passwords are already hashed. Names, rules and lines are byte strings. */
+export type UsersProposal =
+  | { readonly kind: "set"; readonly name: string; readonly rules: readonly string[] }
+  | { readonly kind: "delete"; readonly names: readonly string[] }
+  /** ACL LOAD: the lines replace all users. */
+  | { readonly kind: "replace"; readonly lines: readonly string[] }
+  /** Like "replace", but only if the cluster's users have never been changed. */
+  | { readonly kind: "seed"; readonly lines: readonly string[] }
+  /** `acl-new-commands`: the known commands, and the policy for all others. */
+  | {
+      readonly kind: "policy";
+      readonly policy: NewCommandsPolicy;
+      readonly known: readonly string[];
+    };
 
 export type UsersWriteKind = UsersProposal["kind"];
 

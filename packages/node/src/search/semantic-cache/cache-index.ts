@@ -7,7 +7,6 @@
  *   search ─▶ vectors-thread: candidates ─▶ rescored against the current keyspace
  */
 import type { Worker } from "node:worker_threads";
-import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { DurationCounts } from "../../platform/os/duration-counts.ts";
 import { eventLoop, type EventLoop } from "../../platform/os/event-loop.ts";
@@ -33,6 +32,7 @@ import { hasDirection } from "./similarity.ts";
 import { changedCacheEntryKey, StoredCacheEntries, type StoredState } from "./stored-entries.ts";
 import { VectorFeeder } from "./vector-feeder.ts";
 import { VectorsThread } from "../worker/vectors-thread.ts";
+import type { SlotOwnership } from "../../engine/shards/shard-state.ts";
 
 /**
  * The share of a time slice for sending vectors while keys are still being read. It is small so that exact matches work
@@ -43,7 +43,7 @@ const READING_SHARE = 1 / 4;
 export interface SemanticCacheIndexOptions {
   readonly state: StoredState;
   /** Searches skip stored keys whose slots belong to another shard. Counts include them. */
-  readonly shards?: Pick<ShardsView, "slots">;
+  readonly shards?: { readonly slots: SlotOwnership };
   readonly keyEvents: KeyEvents;
   readonly cold?: ColdKeys | undefined;
   readonly logger: ServerLogger;

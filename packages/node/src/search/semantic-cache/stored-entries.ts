@@ -1,9 +1,9 @@
 /** Reads cache entries from the keyspace. Returned bytes are valid until the keyspace changes. */
 import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
-import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
 import { byteString, writeByteString } from "../../engine/resp/byte-strings.ts";
 import { CACHE_KEY_PREFIX } from "./cache-namespace.ts";
 import type { ColdKeys } from "../../engine/commands/views/cold-keys.ts";
+import type { SlotOwnership } from "../../engine/shards/shard-state.ts";
 
 export interface StoredState {
   /** The keyspace of the current state. */
@@ -26,9 +26,9 @@ const SAMPLED_KEYS = 500;
 export class StoredCacheEntries {
   readonly cold: ColdKeys | undefined;
   readonly #state: StoredState;
-  readonly #shards: Pick<ShardsView, "slots"> | undefined;
+  readonly #shards: { readonly slots: SlotOwnership } | undefined;
 
-  constructor(state: StoredState, shards?: Pick<ShardsView, "slots">, cold?: ColdKeys) {
+  constructor(state: StoredState, shards?: { readonly slots: SlotOwnership }, cold?: ColdKeys) {
     this.cold = cold;
     this.#state = state;
     this.#shards = shards;

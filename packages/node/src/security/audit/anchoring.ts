@@ -4,8 +4,8 @@
  *
  * The node also verifies its files against the committed anchor, which detects changes made while it was down.
  */
-import type { AuditAnchors } from "../../engine/commands/views/access-state.ts";
-import type { ChainHead } from "../../engine/commands/views/chain-head.ts";
+import type { AuditAnchors } from "../access-state.ts";
+import type { ChainHead } from "./audit-log-view.ts";
 
 export interface AnchoringParts {
   readonly nodeId: string;

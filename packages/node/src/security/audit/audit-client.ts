@@ -2,7 +2,7 @@
 import type { AuditClient } from "./audit-trail.ts";
 import type { ClientEndpoints } from "../authentication/client-endpoints.ts";
 import type { ClientTls } from "../../platform/tls/client-tls.ts";
-import type { ClientView } from "../../engine/commands/views/client-view.ts";
+import type { ClientView } from "../client/client-view.ts";
 
 export function auditClient(client: ClientView): AuditClient {
   return {

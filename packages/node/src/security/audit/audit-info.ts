@@ -1,5 +1,5 @@
 /** The audit fields of INFO, in output order. */
-import type { AuditStatus } from "../../engine/commands/views/audit-log-view.ts";
+import type { AuditStatus } from "./audit-log-view.ts";
 
 export function auditInfo(status: AuditStatus): readonly (readonly [string, string | number])[] {
   const total = (field: "dropped" | "failures" | "queuedRecords"): number =>

@@ -1,10 +1,6 @@
 /** The node's interface to the audit log, whether it is enabled or not. */
-import type { AuditAnchors } from "../../engine/commands/views/access-state.ts";
-import type {
-  AuditLogView,
-  AuditPage,
-  AuditStatus,
-} from "../../engine/commands/views/audit-log-view.ts";
+import type { AuditAnchors } from "../access-state.ts";
+import type { AuditLogView, AuditPage, AuditStatus } from "./audit-log-view.ts";
 import type { AuditSettings } from "../../config/table/audit-settings.ts";
 import type { AuditClient, AuditTrail } from "./audit-trail.ts";
 import { NO_HASH } from "./record.ts";

@@ -5,7 +5,7 @@
  * truncates them (readable-text.ts, limits.ts).
  */
 
-import type { AuditView } from "../../engine/commands/views/audit-log-view.ts";
+import type { AuditView } from "./audit-log-view.ts";
 
 export const AUDIT_CATEGORIES = [
   "auth",

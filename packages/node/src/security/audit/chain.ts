@@ -1,6 +1,6 @@
 /** A node's hash chain. It gives each event a sequence number, links it to the previous record and hashes it. */
 import type { AuditEvent } from "./audit-trail.ts";
-import type { ChainHead } from "../../engine/commands/views/chain-head.ts";
+import type { ChainHead } from "./audit-log-view.ts";
 import { algorithmOf, hashBody, type ChainKey } from "./chain-key.ts";
 import type { AuditClock } from "./clock.ts";
 import type { KeyNames } from "./key-names.ts";

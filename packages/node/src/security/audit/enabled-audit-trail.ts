@@ -3,18 +3,13 @@
  * to the ring buffer, the files and the other sinks, each at its own pace.
  */
 import { auditClient } from "./audit-client.ts";
-import type { AuditAnchors } from "../../engine/commands/views/access-state.ts";
-import type { ClientView } from "../../engine/commands/views/client-view.ts";
+import type { AuditAnchors } from "../access-state.ts";
+import type { ClientView } from "../client/client-view.ts";
 import { Anchoring } from "./anchoring.ts";
-import type {
-  AuditLogView,
-  AuditPage,
-  AuditStatus,
-} from "../../engine/commands/views/audit-log-view.ts";
+import type { AuditLogView, AuditPage, AuditStatus, ChainHead } from "./audit-log-view.ts";
 import type { AuditService } from "./audit-service.ts";
 import type { AuditSettings } from "../../config/table/audit-settings.ts";
 import type { AuditClient, AuditEvent } from "./audit-trail.ts";
-import type { ChainHead } from "../../engine/commands/views/chain-head.ts";
 import { Chain, type ChainIdentity } from "./chain.ts";
 import { readChainKey } from "./chain-key.ts";
 import type { AuditClock } from "./clock.ts";

@@ -1,6 +1,6 @@
 /** Events about the audit log itself, and the chain's starting point after recovery. */
 import type { AuditClient, AuditEvent } from "./audit-trail.ts";
-import type { ChainHead } from "../../engine/commands/views/chain-head.ts";
+import type { ChainHead } from "./audit-log-view.ts";
 import { CHAIN_STARTED, NO_HASH } from "./record.ts";
 import { randomBytes } from "node:crypto";
 import type { ChainStart } from "./chain.ts";

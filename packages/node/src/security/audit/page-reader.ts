@@ -1,5 +1,5 @@
 /** Serves FERRITE.AUDIT from the ring buffer, or from the files for older records. */
-import type { AuditPage } from "../../engine/commands/views/audit-log-view.ts";
+import type { AuditPage } from "./audit-log-view.ts";
 import type { AuditClock } from "./clock.ts";
 import type { FileReader } from "./files/file-reader.ts";
 import { FOLLOWERS_MAX, PAGE_BYTES_MAX, PAGE_RECORDS_MAX } from "./limits.ts";

@@ -13,7 +13,7 @@
  */
 import { hash, randomBytes } from "node:crypto";
 import { formatStoredPassword, type User, type UserTable } from "@ferrite/acl";
-import type { ClientOrigin } from "../../engine/commands/views/client-view.ts";
+import type { ClientOrigin } from "../client/client-view.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { AuthenticationResult, RefusalReason } from "./authentication-result.ts";
 import type { AuthThrottle, ThrottleTicket } from "./auth-throttle.ts";

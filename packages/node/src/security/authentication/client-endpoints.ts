@@ -1,6 +1,6 @@
 /** The two endpoints of a client connection, formatted for CLIENT LIST, the server log and the audit log. */
 import type { Socket } from "node:net";
-import type { ClientOrigin } from "../../engine/commands/views/client-view.ts";
+import type { ClientOrigin } from "../client/client-view.ts";
 import { originOfAddress } from "./client-origin.ts";
 import type { ClientPlace } from "./pre-auth-registry.ts";
 

@@ -4,7 +4,7 @@
  */
 import { isIPv4, isIPv6 } from "node:net";
 
-import type { ClientOrigin } from "../../engine/commands/views/client-view.ts";
+import type { ClientOrigin } from "../client/client-view.ts";
 
 /** Stands in for the address of a Unix socket client. */
 export const UNIX_SOCKET_ADDRESS = "unix";

@@ -2,7 +2,7 @@
  * Limits the number and lifetime of unauthenticated connections, so that they cannot use up the slots of legitimate clients.
  * Local clients have the same deadline but use no slot, so that an administrator can connect even when all slots are taken.
  */
-import type { ClientOrigin } from "../../engine/commands/views/client-view.ts";
+import type { ClientOrigin } from "../client/client-view.ts";
 import { addressGroup, isLocalOrigin } from "./client-origin.ts";
 
 export interface PreAuthLimits {

@@ -3,7 +3,7 @@
  * open the passwordless default user to the network. That user stays local-only, and remote clients must authenticate.
  */
 import type { User, UserTable } from "@ferrite/acl";
-import type { ClientOrigin } from "../../engine/commands/views/client-view.ts";
+import type { ClientOrigin } from "../client/client-view.ts";
 import { isLocalOrigin } from "./client-origin.ts";
 
 /** refuse: send an error and close. unauthenticated: AUTH is required. implicitDefault: the client starts as the default user. */

@@ -7,7 +7,7 @@
  * Neither unauthenticated clients nor an application's idle connections can therefore hold the slots permanently. Local and remote
  * clients have separate pools of equal size, so that a flood from the network cannot lock out a local administrator.
  */
-import type { ClientOrigin } from "../../engine/commands/views/client-view.ts";
+import type { ClientOrigin } from "../client/client-view.ts";
 import { isLocalOrigin } from "./client-origin.ts";
 import { FixedWindowCounter } from "../../platform/os/fixed-window-counter.ts";
 

@@ -7,10 +7,10 @@
 import { KeyAccess, Verdict, type AccessRequest, type User, type UserTable } from "@ferrite/acl";
 import { commandDenied } from "../audit/events.ts";
 import type { CommandSpec } from "../../engine/commands/command.ts";
-import type { ShardActor } from "../../engine/commands/views/shards-view.ts";
+import type { ShardActor } from "../../engine/shards/shard-state.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
-import type { ClientView } from "../../engine/commands/views/client-view.ts";
-import type { AclLogEntry, UserRefusal } from "../../engine/commands/views/access-view.ts";
+import type { ClientView } from "../client/client-view.ts";
+import type { AclLogEntry, UserRefusal } from "./access-view.ts";
 import { auditClient } from "../audit/audit-client.ts";
 import type { ClientAccess } from "./client-access.ts";
 import {

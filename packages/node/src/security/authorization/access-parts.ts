@@ -3,20 +3,16 @@ import type { User } from "@ferrite/acl";
 import type { AuditTrail } from "../audit/audit-trail.ts";
 import type { NumberedCatalogue } from "../../engine/commands/registry/catalogue.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
-import type { AccessState } from "../../engine/commands/views/access-state.ts";
+import type { AccessState } from "../access-state.ts";
 import type { Authenticator } from "../authentication/authenticator.ts";
 import type { PasswordHasher } from "../authentication/password-hasher.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
-import type { ClientView } from "../../engine/commands/views/client-view.ts";
-import type {
-  AccessFacts,
-  AclFileView,
-  AclLogView,
-} from "../../engine/commands/views/access-view.ts";
+import type { ClientView } from "../client/client-view.ts";
+import type { AccessFacts, AclFileView, AclLogView } from "./access-view.ts";
 import type { EarlyLogins } from "./early-logins.ts";
 import type { TlsConfig } from "../../config/node-config.ts";
 import type { Denial } from "./acl-log.ts";
-import { clientLine } from "../../engine/commands/views/client-line.ts";
+import { clientLine } from "../client/client-line.ts";
 
 /** The current values of `tls-auth-clients-user` and its mapping rules. */
 export type CertificateUserSettings = Pick<

@@ -12,14 +12,11 @@ import { auditInfo } from "../audit/audit-info.ts";
 import { settingChanged } from "../audit/events.ts";
 import { acceptsCount, asCString } from "../../engine/commands/registry/refusal.ts";
 import type { NumberedCatalogue } from "../../engine/commands/registry/catalogue.ts";
-import {
-  committedOutcome,
-  type UsersOutcome,
-  type UsersProposal,
-} from "../../engine/commands/views/access-state.ts";
+import { committedOutcome, type UsersOutcome } from "../access-state.ts";
+import type { UsersProposal } from "../../engine/state-machine/users-writes.ts";
 import { USERS_COMMANDS } from "../../engine/state-machine/write-check.ts";
 import { Argv } from "../../engine/resp/argv.ts";
-import type { ClientView } from "../../engine/commands/views/client-view.ts";
+import type { ClientView } from "../client/client-view.ts";
 import type { AccessControl } from "./access-control.ts";
 import type {
   AccessExplained,
@@ -30,7 +27,7 @@ import type {
   AclLogView,
   Login,
   UserRefusal,
-} from "../../engine/commands/views/access-view.ts";
+} from "./access-view.ts";
 import { auditClient } from "../audit/audit-client.ts";
 import { denialText } from "../../engine/commands/denial.ts";
 import type { AccessParts } from "./access-parts.ts";

@@ -14,7 +14,7 @@ import {
   type PasswordWork,
   type UserTable,
 } from "@ferrite/acl";
-import type { AclFileView } from "../../engine/commands/views/access-view.ts";
+import type { AclFileView } from "./access-view.ts";
 import { decodeText, replaceFile, TextFileError } from "../../platform/files/index.ts";
 import { AccessError } from "./errors.ts";
 import type { FileSealing } from "./file-sealing.ts";

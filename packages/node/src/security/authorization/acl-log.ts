@@ -1,9 +1,6 @@
 /** ACL LOG: recent denials on this node, kept in memory only. */
-import type {
-  AclLogEntry,
-  AclLogReason,
-  AclLogView,
-} from "../../engine/commands/views/access-view.ts";
+import type { AclLogEntry, AclLogView } from "./access-view.ts";
+import type { AclLogReason } from "../../engine/commands/denial.ts";
 
 /** How many of the newest entries are compared with a new one, as in Redis. */
 const GROUPED_ENTRIES_MAX = 10;

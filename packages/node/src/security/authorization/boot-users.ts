@@ -3,11 +3,7 @@
  * settings. Later edits of those are applied by changed-users.ts.
  */
 import type { AclFileUser, PasswordWork } from "@ferrite/acl";
-import {
-  committedOutcome,
-  type AccessState,
-  type UsersOutcome,
-} from "../../engine/commands/views/access-state.ts";
+import { committedOutcome, type AccessState, type UsersOutcome } from "../access-state.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { AclFile } from "./acl-file.ts";
 import type { ComparisonParts } from "./compare-users.ts";

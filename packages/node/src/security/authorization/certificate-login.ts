@@ -6,7 +6,7 @@ import type { User, UserTable } from "@ferrite/acl";
 import { authenticationAccepted, authenticationRefused } from "../audit/events.ts";
 import { certificateNames } from "../../platform/tls/certificate-names.ts";
 import type { ClientCertificate } from "../../platform/tls/client-tls.ts";
-import type { ClientView } from "../../engine/commands/views/client-view.ts";
+import type { ClientView } from "../client/client-view.ts";
 import type { DenialCounters } from "./access-control.ts";
 import { auditClient } from "../audit/audit-client.ts";
 import { namedUser, type NamedUser } from "./certificate-user.ts";

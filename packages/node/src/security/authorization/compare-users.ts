@@ -11,7 +11,7 @@ import {
   type User,
   type UserTable,
 } from "@ferrite/acl";
-import type { AccessState } from "../../engine/commands/views/access-state.ts";
+import type { AccessState } from "../access-state.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { HashingUnavailable } from "../authentication/password-hasher.ts";
 import { namedUsers, type SettingsUsers } from "./settings-users.ts";

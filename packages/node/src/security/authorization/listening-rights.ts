@@ -1,7 +1,6 @@
 /** Rechecks a listening client after its user's rules change. Such a client sends no further command that could be denied. */
 import type { User } from "@ferrite/acl";
-import type { ClientSubscriptions } from "../../engine/commands/views/client-subscriptions.ts";
-import type { ClientView } from "../../engine/commands/views/client-view.ts";
+import type { ClientSubscriptions, ClientView } from "../client/client-view.ts";
 
 /** Returns the commands through which the client is still receiving the activity of other clients. */
 export function standingCommandsOf({

@@ -8,8 +8,8 @@ import {
   authenticationError,
   type AuthenticationResult,
 } from "../authentication/authentication-result.ts";
-import type { ClientView } from "../../engine/commands/views/client-view.ts";
-import type { Login } from "../../engine/commands/views/access-view.ts";
+import type { ClientView } from "../client/client-view.ts";
+import type { Login } from "./access-view.ts";
 import { auditClient } from "../audit/audit-client.ts";
 import { hostOf } from "../authentication/client-endpoints.ts";
 import { clientsMaxRefusal, logDenial, type AccessParts } from "./access-parts.ts";

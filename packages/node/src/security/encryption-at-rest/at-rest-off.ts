@@ -1,9 +1,5 @@
 /** The view of a node that encrypts nothing. */
-import type {
-  AtRestStatus,
-  AtRestView,
-  FileCount,
-} from "../../engine/commands/views/at-rest-view.ts";
+import type { AtRestStatus, AtRestView, FileCount } from "./at-rest-view.ts";
 
 const NONE: FileCount = { files: 0, bytes: 0 };
 const STATUS: AtRestStatus = {

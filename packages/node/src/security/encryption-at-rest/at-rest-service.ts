@@ -7,8 +7,8 @@
 import type { AtRestKeys } from "@ferrite/storage";
 import { auditClient } from "../audit/audit-client.ts";
 import type { AuditClient, AuditTrail, AuditEvent } from "../audit/audit-trail.ts";
-import type { ClientView } from "../../engine/commands/views/client-view.ts";
-import type { AtRestStatus, AtRestView } from "../../engine/commands/views/at-rest-view.ts";
+import type { ClientView } from "../client/client-view.ts";
+import type { AtRestStatus, AtRestView } from "./at-rest-view.ts";
 import { countFiles, type DiskFile, type DiskFiles } from "./disk-files.ts";
 import { AtRestError } from "./errors.ts";
 import type { OpenKeyring } from "./keyring-file.ts";

@@ -1,6 +1,6 @@
 /** The storage operations needed to bring all files under the current node key. node-disk.ts implements them. */
 import type { AtRestKeys, ColdFile } from "@ferrite/storage";
-import type { AtRestStatus, FileCount } from "../../engine/commands/views/at-rest-view.ts";
+import type { AtRestStatus, FileCount } from "./at-rest-view.ts";
 
 /** A file that holds users' data. */
 export interface DiskFile {

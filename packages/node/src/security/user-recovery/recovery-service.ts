@@ -1,10 +1,6 @@
 /** The node's side of `ferrite user recover`: it executes the requests that appear in its data directory. */
 import { parseStoredPassword } from "@ferrite/acl";
-import {
-  committedOutcome,
-  type AccessState,
-  type UsersOutcome,
-} from "../../engine/commands/views/access-state.ts";
+import { committedOutcome, type AccessState, type UsersOutcome } from "../access-state.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { AuditTrail } from "../audit/audit-trail.ts";
 import { userRecovered } from "../audit/events.ts";

@@ -5,7 +5,7 @@ import type {
   PromptCommand,
   RunnableCommand,
 } from "../../engine/commands/command.ts";
-import type { ClientView, Unblock } from "../../engine/commands/views/client-view.ts";
+import type { ClientView, Unblock } from "../../security/client/client-view.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
 import type { ServerView } from "./server-view.ts";

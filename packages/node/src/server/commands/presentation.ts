@@ -3,10 +3,9 @@
  * standalone master. Only shards and Sentinel ports, which make clients expect replicas, turn followers into replicas.
  * CLUSTER also describes an unsharded cluster, so that a client in cluster mode can fail over.
  *
- * The exceptions for libraries are all here. They are recognized by the names that they send when they connect.
+ * The exceptions for libraries are here and in `isCountedLocally`. They are recognized by the names that they send when they connect.
  */
 import type { EdgeContext } from "./edge-command.ts";
-import type { ClientView } from "../../engine/commands/views/client-view.ts";
 
 /**
  * These have no option for cluster mode. They send CLUSTER to every server, and after any reply but an error they
@@ -36,12 +35,4 @@ export function unlessProbing(run: (context: EdgeContext) => void): (context: Ed
     if (server.shards.isSharded || !PROBES_FOR_CLUSTER.test(client.libraryName)) run(context);
     else reply.error("ERR This instance has cluster support disabled");
   };
-}
-
-/**
- * Whether only its own node counts this subscriber in PUBSUB NUMSUB and SHARDNUMSUB, as in Redis Cluster. Programs on
- * ioredis's `Cluster`, such as Socket.IO's adapter, add up the counts of all nodes.
- */
-export function isCountedLocally(subscriber: Pick<ClientView, "name">): boolean {
-  return subscriber.name.startsWith("ioredis-cluster(");
 }

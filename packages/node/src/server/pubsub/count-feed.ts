@@ -1,6 +1,6 @@
 /** Keeps this node's subscriber counts up to date in the log of one shard (engine/state-machine/subscriber-table.ts). */
 import { NameSet } from "../../engine/commands/registry/name-map.ts";
-import type { SubscriptionKind } from "../../engine/commands/views/client-subscriptions.ts";
+import type { SubscriptionKind } from "../../engine/commands/views/pubsub-view.ts";
 import { COUNTED_NAME_BYTES_MAX } from "../../engine/state-machine/subscriber-table.ts";
 import { COUNT_CHECK_TICKS, COUNT_UPDATE_BYTES, COUNT_WAIT_TICKS } from "./limits.ts";
 import type { Subscriptions } from "./subscriptions.ts";

@@ -1,6 +1,6 @@
 /** Delivers messages to this node's subscribers. */
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
-import type { ClientView } from "../../engine/commands/views/client-view.ts";
+import type { ClientView } from "../../security/client/client-view.ts";
 import { encodeReply } from "../../engine/resp/encoded-reply.ts";
 import { DELIVERIES_PER_TICK_MAX } from "./limits.ts";
 import type { SubscriptionTarget, Subscriptions } from "./subscriptions.ts";

@@ -1,8 +1,8 @@
 /** Publishes keyspace notifications (`notify-keyspace-events`) to this node's clients. */
 import { EventChannels, KeyEvent } from "../../engine/commands/key-event.ts";
-import type { ClientSubscriptions } from "../../engine/commands/views/client-subscriptions.ts";
+import type { ClientSubscriptions } from "../../security/client/client-view.ts";
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
-import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
+import type { ShardsView } from "../../cluster/shards/shards-view.ts";
 
 const PREFIXES = ["__keyspace@", "__keyevent@"];
 

@@ -3,7 +3,7 @@
  * with its receivers. The log position in a batch means nothing in another shard, so it is delivered at once.
  */
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
-import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
+import type { ShardsView } from "../../cluster/shards/shards-view.ts";
 import { joinedShards, type ShardMember, type SlotMap } from "../../engine/shards/slot-map.ts";
 import type { MessageWord } from "../../cluster/replica/transport.ts";
 import { asBuffer } from "../../engine/state-machine/batch.ts";

@@ -1,12 +1,8 @@
 /** Publish and subscribe: connects local subscriptions with the other nodes. */
 import type { NodeId } from "@ferrite/raft";
-import type { ClientView } from "../../engine/commands/views/client-view.ts";
-import type {
-  ClientSubscriptions,
-  SubscriptionKind,
-} from "../../engine/commands/views/client-subscriptions.ts";
-import type { Publication, PubSubView } from "../../engine/commands/views/pubsub-view.ts";
-import type { ShardsView } from "../../engine/commands/views/shards-view.ts";
+import type { ClientView, ClientSubscriptions } from "../../security/client/client-view.ts";
+import type { SubscriptionKind, Publication } from "../../engine/commands/views/pubsub-view.ts";
+import type { ShardsView } from "../../cluster/shards/shards-view.ts";
 import { encodeReply } from "../../engine/resp/encoded-reply.ts";
 import { hasSlot, slotOf, type SlotRanges } from "../../engine/shards/slots.ts";
 import type { MessageReceiver } from "../../cluster/replica/pubsub-relay.ts";
@@ -72,7 +68,7 @@ export interface PubSubPorts {
   knowsUsers(): boolean;
 }
 
-export class PubSub implements PubSubView, MessageReceiver {
+export class PubSub implements MessageReceiver {
   readonly counters: PubSubCounters = {
     published: 0,
     delivered: 0,
@@ -155,6 +151,7 @@ export class PubSub implements PubSubView, MessageReceiver {
 
   // ---- subscriptions --------------------------------------------------------------------------------------------
 
+  /** Does nothing if the client is already subscribed. */
   subscribe(client: ClientView, kind: SubscriptionKind, name: string): void {
     const wasEmpty = this.#subscriptions.isEmpty;
     this.#subscriptions.add(client, kind, name, this.#ports.post.monotonicMs());
@@ -162,11 +159,13 @@ export class PubSub implements PubSubView, MessageReceiver {
     if (wasEmpty) this.#ports.audienceChanged(true);
   }
 
+  /** Does nothing if the client is not subscribed. */
   unsubscribe(client: ClientView, kind: SubscriptionKind, name: string): void {
     this.#less(() => this.#subscriptions.remove(client, kind, name));
     this.#counts.changed(kind, name);
   }
 
+  /** Removes all of a client's subscriptions, on RESET or disconnect. */
   forget(client: ClientView): void {
     const own = client.subscriptions;
     if (own === null) return;
@@ -174,10 +173,12 @@ export class PubSub implements PubSubView, MessageReceiver {
     for (const kind of KINDS) for (const name of own[kind]) this.#counts.changed(kind, name);
   }
 
+  /** Whether the subscriber counts are replicated, which depends on the feature level. */
   get replicatesCounts(): boolean {
     return this.#counts.isOn;
   }
 
+  /** Calls `done`, possibly synchronously, when scripts everywhere count the subscriptions as they are now, or after about a second. */
   whenCounted(done: () => void): void {
     this.#counts.whenCurrent(done);
   }
@@ -221,20 +222,24 @@ export class PubSub implements PubSubView, MessageReceiver {
     }
   }
 
+  /** Records that a subscriber is disconnected because it did not read its messages. */
   dropped(client: ClientView): void {
     if (client.subscriptions !== null) this.counters.droppedClients++;
   }
 
+  /** Returns the number of distinct subscribed names of a kind on this node. */
   size(kind: SubscriptionKind): number {
     return this.#subscriptions.size(kind);
   }
 
+  /** Returns the distinct subscribed names in this shard that match `pattern`. For other nodes, it uses the replicated counts. */
   names(kind: SubscriptionKind, pattern: string | null): readonly string[] {
     const { post } = this.#ports;
     const elsewhere = post.subscribers()?.names(kind, pattern, post.nodeId) ?? [];
     return [...new NameSet([...this.#subscriptions.names(kind, pattern), ...elsewhere])];
   }
 
+  /** Returns the number of subscribers of each name, as `names` finds them. */
   counts(kind: SubscriptionKind, names: readonly string[]): readonly number[] {
     const { post } = this.#ports;
     const table = post.subscribers();
@@ -252,10 +257,12 @@ export class PubSub implements PubSubView, MessageReceiver {
 
   // ---- messages -------------------------------------------------------------------------------------------------
 
+  /** The largest combined size of channel and message that can be relayed. */
   get publicationBytesMax(): number {
     return this.#ports.publicationBytesMax();
   }
 
+  /** Delivers to this node's subscribers, and returns the number of deliveries. */
   deliver(publication: Publication): number {
     const receivers = this.#deliveries.deliver(publication);
     this.counters.delivered += receivers;
@@ -267,6 +274,7 @@ export class PubSub implements PubSubView, MessageReceiver {
     this.#deliveries.withhold(publication, 1);
   }
 
+  /** Gives up a message that cannot be sent. The subscribers that miss it are closed. */
   discard(publication: Publication): void {
     this.withhold(publication);
     this.#gaps.published(publication.isShard);
@@ -277,10 +285,12 @@ export class PubSub implements PubSubView, MessageReceiver {
     this.#due.goOn();
   }
 
+  /** Returns the number of deliveries that `deliver` would make. */
   receivers(publication: Pick<Publication, "isShard" | "channel">): number {
     return this.#subscriptions.each(publication, () => undefined);
   }
 
+  /** Like `receivers`, plus the replicated counts of all other nodes. */
   allReceivers(publication: Pick<Publication, "isShard" | "channel">): number {
     const { post } = this.#ports;
     return (
@@ -288,6 +298,11 @@ export class PubSub implements PubSubView, MessageReceiver {
     );
   }
 
+  /**
+   * Delivers to the subscribers of all other reachable nodes, and calls `done`, possibly synchronously, with the number
+   * of deliveries or an error. A node delivers only after it has applied `afterIndex`, so a subscriber that then reads sees the
+   * publisher's writes. Null means the entry that is being applied, or the last applied one.
+   */
   relay(
     publication: Publication,
     afterIndex: number | null,
@@ -319,6 +334,10 @@ export class PubSub implements PubSubView, MessageReceiver {
 
   // ---- the other nodes ------------------------------------------------------------------------------------------
 
+  /**
+   * Calls `done` once, possibly synchronously, when all reachable nodes have applied `index` (null as in `relay`). It
+   * gives up after `timeoutMs`, or about a second.
+   */
   whenOthersApplied(index: number | null, timeoutMs: number, done: () => void): void {
     const { post } = this.#ports;
     let isOver = false;
@@ -335,6 +354,7 @@ export class PubSub implements PubSubView, MessageReceiver {
     this.#questions.ask({ kind: "messages", bytes, answered: () => undefined, over });
   }
 
+  /** Like `names`, but asks all reachable nodes. */
   allNames(
     kind: SubscriptionKind,
     pattern: string | null,
@@ -343,6 +363,7 @@ export class PubSub implements PubSubView, MessageReceiver {
     this.#survey.names(kind, pattern, done);
   }
 
+  /** Like `counts`, but asks all reachable nodes. */
   allCounts(
     kind: SubscriptionKind,
     names: readonly string[],

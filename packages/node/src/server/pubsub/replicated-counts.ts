@@ -2,8 +2,8 @@
  * Replicates this node's subscriber counts to the log of every shard, and commits those of other shards' nodes to this one. A leader also
  * removes the counts of nodes that are gone. A node that was removed by mistake notices that and sends them again.
  */
-import type { SubscriptionKind } from "../../engine/commands/views/client-subscriptions.ts";
-import type { CallHandler, ShardsView } from "../../engine/commands/views/shards-view.ts";
+import type { SubscriptionKind } from "../../engine/commands/views/pubsub-view.ts";
+import type { CallHandler, ShardsView } from "../../cluster/shards/shards-view.ts";
 import { joinedShards } from "../../engine/shards/slot-map.ts";
 import { isOfOtherShard } from "../../engine/state-machine/subscriber-table.ts";
 import { CountFeed, type CountFeedPorts } from "./count-feed.ts";

@@ -8,7 +8,7 @@
  */
 import { GLOB_BYTES_MAX } from "@ferrite/acl";
 import { NameSet } from "../../engine/commands/registry/name-map.ts";
-import type { SubscriptionKind } from "../../engine/commands/views/client-subscriptions.ts";
+import type { SubscriptionKind } from "../../engine/commands/views/pubsub-view.ts";
 import type { PeerQuestions } from "./peer-questions.ts";
 import type { Subscriptions } from "./subscriptions.ts";
 

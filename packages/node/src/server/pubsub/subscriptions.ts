@@ -1,13 +1,16 @@
 /** The subscriptions of this node's clients. */
 import { Glob } from "@ferrite/acl";
-import { isCountedLocally } from "../commands/presentation.ts";
 import { NameMap, NameSet } from "../../engine/commands/registry/name-map.ts";
-import type { ClientView } from "../../engine/commands/views/client-view.ts";
-import type {
-  ClientSubscriptions,
-  SubscriptionKind,
-} from "../../engine/commands/views/client-subscriptions.ts";
-import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
+import type { ClientView, ClientSubscriptions } from "../../security/client/client-view.ts";
+import type { SubscriptionKind, Publication } from "../../engine/commands/views/pubsub-view.ts";
+
+/**
+ * Whether only its own node counts this subscriber in PUBSUB NUMSUB and SHARDNUMSUB, as in Redis Cluster. Programs on
+ * ioredis's `Cluster`, such as Socket.IO's adapter, add up the counts of all nodes.
+ */
+export function isCountedLocally(subscriber: Pick<ClientView, "name">): boolean {
+  return subscriber.name.startsWith("ioredis-cluster(");
+}
 
 const KINDS: readonly SubscriptionKind[] = ["channel", "pattern", "shard"];
 

@@ -4,20 +4,24 @@
  */
 import { randomBytes } from "node:crypto";
 import type { AccessControl } from "../../security/authorization/access-control.ts";
-import type { AccessView } from "../../engine/commands/views/access-view.ts";
+import type { AccessView } from "../../security/authorization/access-view.ts";
 import { AT_REST_OFF } from "../../security/encryption-at-rest/at-rest-off.ts";
-import type { AtRestView } from "../../engine/commands/views/at-rest-view.ts";
+import type { AtRestView } from "../../security/encryption-at-rest/at-rest-view.ts";
 import type { AuditTrail } from "../../security/audit/audit-trail.ts";
 import { auditedCommands } from "../../security/authorization/audited-commands.ts";
 import type { RunnableCommand } from "../../engine/commands/command.ts";
-import type { CertificatesView } from "../../engine/commands/views/certificates-view.ts";
-import { NO_SHUTDOWN, type ShutdownView } from "../../engine/commands/views/shutdown-view.ts";
-import { CHECKUP_OFF, type CheckupView } from "../../engine/commands/views/checkup-view.ts";
+import {
+  NO_SHUTDOWN,
+  type CertificatesView,
+  type ServerView,
+  type ShutdownView,
+} from "../commands/server-view.ts";
+import { CHECKUP_OFF, type CheckupView } from "../commands/checkup-view.ts";
 import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import type { DocumentIndexes } from "../../search/document-index/document-indexes.ts";
 import type { ElementIndex } from "../../search/vector-set-index/element-index.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
-import type { ReplicaView } from "../../engine/commands/views/replica-view.ts";
+import type { ReplicaView } from "../../cluster/replica/replica-view.ts";
 import { everyInterval } from "../../platform/os/shared-wakes.ts";
 import { relayWithoutPeers } from "../pubsub/transport.ts";
 import type { PubSub } from "../pubsub/pubsub.ts";
@@ -27,7 +31,7 @@ import { ChunkPool } from "../../engine/resp/chunk-pool.ts";
 import { DEFAULT_LIMITS, type DecoderLimits } from "../../engine/resp/limits.ts";
 import type { ServerClock } from "./clock.ts";
 import type { ClientEndpoints } from "../../security/authentication/client-endpoints.ts";
-import { OtherNodes } from "./connection/other-nodes.ts";
+import { OtherNodes, type KillFilter } from "../pubsub/other-nodes.ts";
 import { PartitionedClients } from "./connection/partitioned-clients.ts";
 import { AdmissionControl } from "./client/admission-control.ts";
 import type { ByteStream } from "./sockets/byte-stream.ts";
@@ -36,19 +40,15 @@ import type { Consistency } from "../../engine/commands/arguments/consistency-le
 import { ConnectedClients, type PartingLimits } from "./connection/connected-clients.ts";
 import type { Connection } from "./connection/connection.ts";
 import { usedMemoryBytes } from "../commands/server/memory/memory-figures.ts";
-import type { ClientView } from "../../engine/commands/views/client-view.ts";
-import type { ProcessFacts, ServerCounters, ServerView } from "../commands/server-view.ts";
-import type {
-  HotKeysView,
-  LatencyView,
-  SlowLogView,
-} from "../../engine/commands/views/monitoring-view.ts";
-import type { SettingsView } from "../../engine/commands/views/settings-view.ts";
+import type { ClientView } from "../../security/client/client-view.ts";
+import { currentProcessFacts, type ProcessFacts } from "../monitoring/process-facts.ts";
+import { newCounters, Statistics, type ServerCounters } from "../monitoring/statistics.ts";
+import type { SettingsView } from "../../config/settings-view.ts";
 import { Acceptor, type Manner } from "./listeners/acceptor.ts";
 import { FlushRound, type FlushedClient } from "./output/flush-round.ts";
 import type { NotifiedClient } from "./output/invalidation-order.ts";
 import { KeyEvents } from "./key-events.ts";
-import { KeyspaceLookups } from "./monitoring/keyspace-lookups.ts";
+import { KeyspaceLookups } from "../monitoring/keyspace-lookups.ts";
 import { listeningOf } from "./client/listening.ts";
 import { LevelGate } from "./client/level-gate.ts";
 import { DEFAULT_CONNECTION_LIMITS, type ConnectionLimits } from "./limits.ts";
@@ -56,21 +56,20 @@ import type { ListenAddress } from "./listeners/listener.ts";
 import { TurnQueue } from "../../platform/os/turn-queue.ts";
 import { LogLimiter } from "../../platform/logging/log-limiter.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
-import { currentProcessFacts } from "./monitoring/process-facts.ts";
-import { newCounters, Statistics } from "./monitoring/statistics.ts";
 import { WatchedKeys } from "./transactions/watched-keys.ts";
-import { ClientPause } from "./monitoring/client-pause.ts";
-import { CommandWatch } from "./monitoring/command-watch.ts";
-import { TlsStatistics } from "./tls/tls-statistics.ts";
+import { ClientPause } from "../monitoring/client-pause.ts";
+import { CommandWatch } from "../monitoring/command-watch.ts";
+import { TlsStatistics } from "../monitoring/tls-statistics.ts";
 import type { Tracking } from "../tracking/tracking.ts";
 import { FERRITE_VERSION } from "../../engine/commands/ferrite-version.ts";
 import { ClientTurns } from "./client/client-turns.ts";
 import { Sentinel } from "./sentinel/sentinel.ts";
-import { QueuedWork } from "./queued-work.ts";
+import { QueuedWork } from "../monitoring/queued-work.ts";
 import type { RespServerOptions } from "./server-options.ts";
 import { sha1 } from "../../platform/os/sha1.ts";
-import { NO_SHARDS, type ShardsView } from "../../engine/commands/views/shards-view.ts";
-import type { Sha1 } from "../../engine/commands/views/sha1.ts";
+import { NO_SHARDS, type ShardsView } from "../../cluster/shards/shards-view.ts";
+import type { Sha1 } from "../../engine/commands/digest.ts";
+import { killMatching } from "../commands/connection/client-kill.ts";
 
 /** The interval for checking idle and closing clients, and for sampling rates. */
 const HOUSEKEEPING_INTERVAL_MS = 250;
@@ -372,7 +371,7 @@ export class RespServer implements ServerView, ConnectionHost {
   /** Runs the periodic checks. `start` schedules it every 250 ms. */
   runMaintenance(): void {
     this.statistics.sample(this.clock.nowMs());
-    this.watch.hotKeys.expire();
+    this.watch.runMaintenance();
     this.peakMemoryBytes = Math.max(this.peakMemoryBytes, usedMemoryBytes(this));
     this.#clients.closeOverdue();
     this.#cutOffClients.look();
@@ -390,18 +389,6 @@ export class RespServer implements ServerView, ConnectionHost {
 
   config(): NodeConfig {
     return this.#config;
-  }
-
-  get slowLog(): SlowLogView {
-    return this.watch.slowLog;
-  }
-
-  get latency(): LatencyView {
-    return this.watch.latency;
-  }
-
-  get hotKeys(): HotKeysView {
-    return this.watch.hotKeys;
   }
 
   get hasPlaintextPort(): boolean {
@@ -444,6 +431,10 @@ export class RespServer implements ServerView, ConnectionHost {
   clientById(id: number): ClientView | undefined {
     const client = this.#clients.byId.get(id);
     return client?.hasParted === true ? undefined : client;
+  }
+
+  kill(filter: KillFilter): number {
+    return killMatching(this, filter);
   }
 
   readinessRefusal(): string | null {

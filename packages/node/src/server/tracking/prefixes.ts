@@ -1,6 +1,6 @@
 /** Broadcast tracking (BCAST): the clients of each prefix, and the keys changed since their last invalidation. */
 import { NameMap } from "../../engine/commands/registry/name-map.ts";
-import type { ClientView } from "../../engine/commands/views/client-view.ts";
+import type { ClientView } from "../../security/client/client-view.ts";
 import { Invalidation } from "./invalidation.ts";
 
 interface Prefix {

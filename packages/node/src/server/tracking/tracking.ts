@@ -7,9 +7,11 @@ import type { CommandSpec, RunnableCommand } from "../../engine/commands/command
 import { nameIn } from "../../engine/commands/arguments/database.ts";
 import type { KeyEvent } from "../../engine/commands/key-event.ts";
 import { extractKeys } from "../../engine/commands/registry/key-extraction.ts";
-import type { ClientView } from "../../engine/commands/views/client-view.ts";
-import type { ClientTracking, TrackingMode } from "../../engine/commands/views/client-tracking.ts";
-import type { TrackingView } from "../../engine/commands/views/tracking-view.ts";
+import type {
+  ClientView,
+  ClientTracking,
+  TrackingMode,
+} from "../../security/client/client-view.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import { asBuffer } from "../../engine/state-machine/batch.ts";
 import { Invalidation, redirectionBroken } from "./invalidation.ts";
@@ -38,7 +40,7 @@ export interface TrackingPorts {
   listens(isAnybody: boolean): void;
 }
 
-export class Tracking implements TrackingView {
+export class Tracking {
   readonly #ports: TrackingPorts;
   readonly #clients = new Set<ClientView>();
   readonly #keys = new ReadKeys();
@@ -62,6 +64,7 @@ export class Tracking implements TrackingView {
     return this.#keys.keyCount;
   }
 
+  /** The number of tracked pairs of key and client. */
   get itemCount(): number {
     return this.#keys.itemCount;
   }
@@ -70,6 +73,7 @@ export class Tracking implements TrackingView {
     return this.#prefixes.count;
   }
 
+  /** Starts tracking, or changes the mode and adds prefixes. */
   begin(client: ClientView, mode: TrackingMode, prefixes: readonly string[]): void {
     const before = client.tracking?.prefixes ?? [];
     const added = mode.isBroadcast && prefixes.length === 0 ? [""] : prefixes;

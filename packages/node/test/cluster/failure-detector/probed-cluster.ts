@@ -1,5 +1,5 @@
 /** The probers of many nodes on virtual time, with datagrams that are delayed, lost or blocked. */
-import type { MemberHealth } from "../../../src/engine/commands/views/liveness-view.ts";
+import type { MemberHealth } from "../../../src/cluster/replica/members/liveness-view.ts";
 import type { ProbeMessage } from "../../../src/cluster/failure-detector/message.ts";
 import {
   Prober,

@@ -3,7 +3,7 @@ import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
-import type { GossipRow, MemberFacts } from "../../../src/engine/commands/views/gossip-view.ts";
+import type { GossipRow, MemberFacts } from "../../../src/cluster/replica/members/gossip-view.ts";
 import { GossipService } from "../../../src/cluster/gossip/gossip-service.ts";
 import { silentLogger } from "../../../src/platform/logging/server-logger.ts";
 import type {

@@ -1,10 +1,10 @@
 /** Leadership operations requested at any node (R51). Writes are held during a transfer, never failed. */
 import { describe, expect, it } from "vitest";
-import { QUESTIONS_MAX } from "../../../src/cluster/replica/transfer-requests.ts";
-import type {
-  LeadershipOutcome,
-  LeadershipOperation,
-} from "../../../src/engine/commands/views/leadership-control.ts";
+import {
+  QUESTIONS_MAX,
+  type LeadershipOutcome,
+} from "../../../src/cluster/replica/transfer-requests.ts";
+import type { LeadershipOperation } from "../../../src/cluster/replica/transport.ts";
 import { TestCluster, type Pending, type TestNode } from "./cluster.ts";
 
 const TRANSFER: LeadershipOperation = { kind: "transfer", target: null };

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
-import type { StateVerdict } from "../../../src/engine/commands/views/state-checks-view.ts";
+import type { StateVerdict } from "../../../src/cluster/replica/checks/state-verdict.ts";
 import { InternalWrite } from "../../../src/engine/state-machine/internal-writes.ts";
 import {
   DOUBT_INTERVAL_MS,

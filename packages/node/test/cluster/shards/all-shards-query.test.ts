@@ -4,7 +4,7 @@ import {
   QUERY_RETRY_MS,
   type QueryOutcome,
 } from "../../../src/cluster/shards/all-shards-query.ts";
-import { NO_SHARDS, type CallOutcome } from "../../../src/engine/commands/views/shards-view.ts";
+import { NO_SHARDS, type CallOutcome } from "../../../src/cluster/shards/shards-view.ts";
 import type { ShardRecord } from "../../../src/engine/shards/shard-state.ts";
 import type { SlotRanges } from "../../../src/engine/shards/slots.ts";
 

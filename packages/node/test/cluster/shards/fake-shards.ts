@@ -1,10 +1,10 @@
 /** Nodes of several shards whose calls reach each other in memory. Slots are divided evenly. */
-import { NO_SHARDS } from "../../../src/engine/commands/views/shards-view.ts";
+import { NO_SHARDS } from "../../../src/cluster/shards/shards-view.ts";
 import type {
   CallHandler,
   ShardCalls,
   ShardsView,
-} from "../../../src/engine/commands/views/shards-view.ts";
+} from "../../../src/cluster/shards/shards-view.ts";
 import { ShardState, type ShardRecord } from "../../../src/engine/shards/shard-state.ts";
 import type { ShardMember, SlotMap } from "../../../src/engine/shards/slot-map.ts";
 import { SLOT_COUNT } from "../../../src/engine/shards/slots.ts";

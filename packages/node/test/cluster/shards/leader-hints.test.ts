@@ -5,8 +5,8 @@ import {
   LeaderHints,
   type HintPorts,
 } from "../../../src/cluster/shards/leader-hints.ts";
-import { GOSSIP_OFF } from "../../../src/engine/commands/views/gossip-view.ts";
-import { LIVENESS_OFF } from "../../../src/engine/commands/views/liveness-view.ts";
+import { GOSSIP_OFF } from "../../../src/cluster/replica/members/gossip-view.ts";
+import { LIVENESS_OFF } from "../../../src/cluster/replica/members/liveness-view.ts";
 import { FakeShards, memberNamed, shardIdOf } from "./fake-shards.ts";
 
 beforeEach(() => void vi.useFakeTimers());

@@ -11,7 +11,7 @@ import {
 } from "../../../src/diagnostics/doctor/machine-checks.ts";
 import { serviceChecks } from "../../../src/diagnostics/doctor/service-checks.ts";
 import { settingChecks } from "../../../src/diagnostics/doctor/setting-checks.ts";
-import type { CheckResult } from "../../../src/engine/commands/views/checkup-view.ts";
+import type { CheckResult } from "../../../src/server/commands/checkup-view.ts";
 import { DnsServer } from "../../cluster/discovery/dns-server.ts";
 import { running, stopped, usersWith } from "./support/checked.ts";
 

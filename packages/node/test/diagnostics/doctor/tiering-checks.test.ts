@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { CheckedNode, LiveNode } from "../../../src/diagnostics/doctor/checked-node.ts";
 import { diskChecks } from "../../../src/diagnostics/doctor/disk-checks.ts";
 import { tieringChecks } from "../../../src/diagnostics/doctor/tiering-checks.ts";
-import { TIERING_OFF } from "../../../src/engine/commands/views/tiering-facts.ts";
+import { TIERING_OFF } from "../../../src/cluster/replica/tiering/tiering-facts.ts";
 import { running, stopped } from "./support/checked.ts";
 
 const GIBIBYTE = 1024 ** 3;

@@ -1,6 +1,6 @@
 import { Registry } from "prom-client";
 import { expect, it } from "vitest";
-import type { GossipRow } from "../../../src/engine/commands/views/gossip-view.ts";
+import type { GossipRow } from "../../../src/cluster/replica/members/gossip-view.ts";
 import {
   gossipMetrics,
   type GossipMetricsSource,

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { NO_SHARDS } from "../../../src/engine/commands/views/shards-view.ts";
+import { NO_SHARDS } from "../../../src/cluster/shards/shards-view.ts";
 import { SHARD_NAMES_MAX } from "../../../src/engine/shards/map-changes.ts";
 import { ShardState } from "../../../src/engine/shards/shard-state.ts";
 import type { Shard, ShardChange, SlotMove } from "../../../src/engine/shards/slot-map.ts";

@@ -9,7 +9,7 @@ import type {
   AskedChange,
   OperatorMemberWrite,
 } from "../../../src/engine/membership/member-writes.ts";
-import type { MemberOutcome } from "../../../src/engine/commands/views/membership-view.ts";
+import type { MemberOutcome } from "../../../src/cluster/replica/members/replicated-members.ts";
 import { MembershipService } from "../../../src/engine/membership/membership-service.ts";
 import type { ReplicaLimits } from "../../../src/cluster/replica/options.ts";
 import { TestCluster, type Pending, type TestNode } from "../../cluster/replica/cluster.ts";

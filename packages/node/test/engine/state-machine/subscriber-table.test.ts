@@ -8,7 +8,7 @@ import { sha1 } from "../../../src/platform/os/sha1.ts";
 import { CountFeed } from "../../../src/server/pubsub/count-feed.ts";
 import { COUNT_UPDATE_BYTES, COUNT_WAIT_TICKS } from "../../../src/server/pubsub/limits.ts";
 import { Subscriptions } from "../../../src/server/pubsub/subscriptions.ts";
-import type { ClientView } from "../../../src/engine/commands/views/client-view.ts";
+import type { ClientView } from "../../../src/security/client/client-view.ts";
 
 const NEWS = { isShard: false, channel: Buffer.from("news") };
 

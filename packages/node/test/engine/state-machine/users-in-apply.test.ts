@@ -18,8 +18,10 @@ import {
 } from "../../../src/engine/state-machine/snapshot-format.ts";
 import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
 import type { ApplyListener } from "../../../src/engine/state-machine/apply-listener.ts";
-import { encodeUsersWrite } from "../../../src/engine/state-machine/users-writes.ts";
-import type { UsersProposal } from "../../../src/engine/commands/views/access-state.ts";
+import {
+  encodeUsersWrite,
+  type UsersProposal,
+} from "../../../src/engine/state-machine/users-writes.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";

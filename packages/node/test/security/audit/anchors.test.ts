@@ -1,7 +1,7 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { Anchoring } from "../../../src/security/audit/anchoring.ts";
-import type { AuditAnchors } from "../../../src/engine/commands/views/access-state.ts";
+import type { AuditAnchors } from "../../../src/security/access-state.ts";
 import {
   auditDirectory,
   auditFiles,

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import type { AuditPage } from "../../../src/engine/commands/views/audit-log-view.ts";
+import type { AuditPage } from "../../../src/security/audit/audit-log-view.ts";
 import type { AuditService } from "../../../src/security/audit/audit-service.ts";
 import type { AuditSettings } from "../../../src/config/table/audit-settings.ts";
 import type { AuditClient, AuditEvent } from "../../../src/security/audit/audit-trail.ts";

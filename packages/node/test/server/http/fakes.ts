@@ -1,15 +1,16 @@
-import type { DiskFacts } from "../../../src/engine/commands/views/disk-facts.ts";
+import type { DiskFacts } from "../../../src/cluster/replica/disk/disk-watch.ts";
+import { CommandCounts } from "../../../src/server/monitoring/command-counts.ts";
 import type { Registry } from "prom-client";
 import { startHttpServer, type HttpServerOptions } from "../../../src/server/http/http-server.ts";
 import type { HttpServerHandle } from "../../../src/server/http/listener.ts";
 import type { CredentialHealth } from "../../../src/platform/tls/live-credentials.ts";
 import { DurationCounts } from "../../../src/platform/os/duration-counts.ts";
 import type { DiskMetricsSource } from "../../../src/diagnostics/metrics/storage-metrics.ts";
-import { TlsStatistics } from "../../../src/server/redis/tls/tls-statistics.ts";
+import { TlsStatistics } from "../../../src/server/monitoring/tls-statistics.ts";
 import { AuditOff } from "../../../src/security/audit/audit-service.ts";
 import { SemanticCacheCounts } from "../../../src/server/http/semantic-cache/cache-counts.ts";
 import { Readiness } from "../../../src/cluster/replica/readiness.ts";
-import { TIERING_OFF } from "../../../src/engine/commands/views/tiering-facts.ts";
+import { TIERING_OFF } from "../../../src/cluster/replica/tiering/tiering-facts.ts";
 import { noRefusals } from "../../../src/server/http/counters.ts";
 import {
   createMetricsRegistry,
@@ -129,26 +130,21 @@ export class FakeNode {
           size: () => 3,
         },
         clientCount: 2,
-        slowLog: { length: 1, total: 3, newest: () => [], reset: () => undefined },
+        watch: { slowLog: { total: 3 } },
         reservedClientCount: 1,
         startedAtMs: 1_700_000_000_000,
         ferriteVersion: "0.1.0",
         statistics: {
-          instantaneousOperationsPerSecond: 0,
-          instantaneousInputKilobytesPerSecond: 0,
-          instantaneousOutputKilobytesPerSecond: 0,
           commands: () => [
-            {
-              name: "get",
+            Object.assign(new CommandCounts("get"), {
               calls: 11,
-              microseconds: 5,
-              latency: null,
+              timedCalls: 11,
+              timedMicroseconds: 5,
               rejectedCalls: 1,
               failedCalls: 2,
-            },
+            }),
           ],
           errors: () => [["ERR", 8]],
-          reset: () => undefined,
         },
       },
       keyspace: {

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import {
   CLIENT_ORDER_RETRY_MS,
   CLIENT_ORDERS_MAX,
-} from "../../../src/server/redis/connection/other-nodes.ts";
+} from "../../../src/server/pubsub/other-nodes.ts";
 import { PEER_REPLY_MS_MAX, HELD_MS_MAX } from "../../../src/server/pubsub/limits.ts";
 import { MessageBatch } from "../../../src/server/pubsub/message-batch.ts";
 import type { RawClient } from "../redis/support/raw-client.ts";

@@ -1,6 +1,6 @@
 /** When a shard computes its part of another node's search. The results are tested in test/e2e/shards/search.test.ts. */
 import { expect, it } from "vitest";
-import { NO_SHARDS, type CallHandler } from "../../../src/engine/commands/views/shards-view.ts";
+import { NO_SHARDS, type CallHandler } from "../../../src/cluster/shards/shards-view.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { serveGatheredReads } from "../../../src/server/redis/dispatch/gathered-read.ts";
 import { startTestServer } from "./support/test-server.ts";

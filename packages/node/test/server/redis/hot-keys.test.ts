@@ -4,12 +4,12 @@ import {
   KEPT_KEYS,
   KEY_NAME_BYTES_MAX,
   keyId,
-} from "../../../src/server/redis/monitoring/heaviest-keys.ts";
+} from "../../../src/server/monitoring/hot-keys.ts";
 import { request } from "./support/raw-client.ts";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 
 function bytesByKey({ server }: TestServer): Record<string, number> {
-  const { byNet } = server.hotKeys.report()!;
+  const { byNet } = server.watch.hotKeys.report()!;
   return Object.fromEntries(byNet.map(({ name, weight }) => [String(name), weight]));
 }
 
@@ -27,7 +27,7 @@ describe("HOTKEYS", () => {
     expect(timesEveryCall()).toBe(false);
     await client.ask("GET", "k");
     expect(bytesByKey(test)).toEqual({ k: 100 * (request("GET", "k").length + "$-1\r\n".length) });
-    expect(test.server.hotKeys.report()!.byCpu[0].weight).toBeGreaterThan(0);
+    expect(test.server.watch.hotKeys.report()!.byCpu[0].weight).toBeGreaterThan(0);
   });
 
   it("stops after its duration, also without any request", async () => {
@@ -39,7 +39,7 @@ describe("HOTKEYS", () => {
     test.clock.time += 500;
     await client.ask("GET", "late");
     expect(Object.keys(bytesByKey(test))).toEqual(["in-time"]);
-    expect(test.server.hotKeys.report()!.durationMs).toBe(2000);
+    expect(test.server.watch.hotKeys.report()!.durationMs).toBe(2000);
     expect(await client.ask("HOTKEYS", "START", "METRICS", "1", "NET", "DURATION", "1")).toBe(
       "+OK\r\n",
     );
@@ -54,7 +54,7 @@ describe("HOTKEYS", () => {
     await client.ask("HOTKEYS", "START", "METRICS", "1", "NET", "SAMPLE", "4");
     for (let call = 0; call < 1000; call++) await client.ask("GET", "k");
     const callBytes = request("GET", "k").length + "$-1\r\n".length;
-    expect(test.server.hotKeys.report()!.all.bytes).toBe(1000 * callBytes);
+    expect(test.server.watch.hotKeys.report()!.all.bytes).toBe(1000 * callBytes);
     // The bounds are seven standard deviations from the mean.
     expect(bytesByKey(test)["k"] / callBytes).toBeGreaterThan(150);
     expect(bytesByKey(test)["k"] / callBytes).toBeLessThan(350);

@@ -1,7 +1,10 @@
 import { expect, it, vi } from "vitest";
 import { lpushx } from "../../../src/engine/commands/list/push-commands.ts";
 import { PASSING_WRITE_BYTES } from "../../../src/server/redis/client/client-turns.ts";
-import { RecentWork, UNCERTAIN_MICROSECONDS_MIN } from "../../../src/server/redis/queued-work.ts";
+import {
+  RecentWork,
+  UNCERTAIN_MICROSECONDS_MIN,
+} from "../../../src/server/monitoring/queued-work.ts";
 import { request } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";

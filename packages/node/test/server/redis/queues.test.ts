@@ -6,8 +6,8 @@ import {
   SPARE_BUFFERS_MAX,
   SPARE_BYTES_MAX,
 } from "../../../src/server/redis/sockets/input-buffer.ts";
-import { QueuedWork } from "../../../src/server/redis/queued-work.ts";
-import { CommandCounts } from "../../../src/server/redis/monitoring/command-counts.ts";
+import { QueuedWork } from "../../../src/server/monitoring/queued-work.ts";
+import { CommandCounts } from "../../../src/server/monitoring/command-counts.ts";
 import { WritesInFlight } from "../../../src/server/redis/dispatch/writes-in-flight.ts";
 import { echo, ping } from "../../../src/server/commands/connection/basic-commands.ts";
 

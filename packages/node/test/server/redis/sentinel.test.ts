@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from "vitest";
 import { parseConfig } from "../../../src/config/parse-config.ts";
-import type { MemberView } from "../../../src/engine/commands/views/replica-view.ts";
+import type { MemberView } from "../../../src/cluster/replica/replica-view.ts";
 import {
   LEADERLESS_ELECTION_TIMEOUTS_MAX,
   LeaderWatch,

@@ -1,7 +1,7 @@
 /** What the CLUSTER commands, INFO and HELLO report in a sharded cluster. */
 import { beforeEach, describe, expect, it } from "vitest";
 import { toolNodeId } from "../../../src/server/commands/cluster/tool-node-id.ts";
-import type { ShardNode } from "../../../src/engine/commands/views/shards-view.ts";
+import type { ShardNode } from "../../../src/cluster/shards/shards-view.ts";
 import type { ShardChange } from "../../../src/engine/shards/slot-map.ts";
 import { FakeShards, memberNamed, type FakeShardNode } from "../../cluster/shards/fake-shards.ts";
 import type { RawClient } from "./support/raw-client.ts";

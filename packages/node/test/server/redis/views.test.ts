@@ -1,12 +1,12 @@
 import type { CredentialHealth } from "../../../src/platform/tls/live-credentials.ts";
 import { describe, expect, it } from "vitest";
-import { GOSSIP_OFF } from "../../../src/engine/commands/views/gossip-view.ts";
+import { GOSSIP_OFF } from "../../../src/cluster/replica/members/gossip-view.ts";
 import {
   UNWATCHED,
   type LivenessView,
   type MemberHealth,
-} from "../../../src/engine/commands/views/liveness-view.ts";
-import type { MemberView } from "../../../src/engine/commands/views/replica-view.ts";
+} from "../../../src/cluster/replica/members/liveness-view.ts";
+import type { MemberView } from "../../../src/cluster/replica/replica-view.ts";
 import { FERRITE_VERSION } from "../../../src/engine/commands/ferrite-version.ts";
 import packageManifest from "../../../package.json" with { type: "json" };
 import { infoOf } from "./support/info-fields.ts";

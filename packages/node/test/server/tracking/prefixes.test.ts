@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import type { ClientView } from "../../../src/engine/commands/views/client-view.ts";
+import type { ClientView } from "../../../src/security/client/client-view.ts";
 import { Invalidation } from "../../../src/server/tracking/invalidation.ts";
 import { Prefixes } from "../../../src/server/tracking/prefixes.ts";
 

@@ -1,9 +1,13 @@
 /** Logs the replica's events and forwards them to listeners. */
 import type { SnapshotMeta } from "@ferrite/raft";
-import { reserveSpareSpace, type FileSystem, type Shortage } from "@ferrite/storage";
-import type { ColdSegment } from "@ferrite/storage";
+import {
+  reserveSpareSpace,
+  type FileSystem,
+  type Shortage,
+  type ColdSegment,
+} from "@ferrite/storage";
 import type { Logger } from "pino";
-import type { StateVerdict } from "../../../engine/commands/views/state-checks-view.ts";
+import type { StateVerdict } from "../../../cluster/replica/checks/state-verdict.ts";
 import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
 import type { SegmentEvent } from "../../../cluster/replica/tiering/cold-tier.ts";
 import { distrustState } from "../../../cluster/disk-repair/distrust.ts";

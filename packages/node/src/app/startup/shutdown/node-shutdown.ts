@@ -9,7 +9,7 @@ import type { Logger } from "pino";
 import type { Draining } from "./draining.ts";
 import { UnclosedError } from "../errors.ts";
 import type { Parts } from "./parts.ts";
-import type { ShutdownView } from "../../../engine/commands/views/shutdown-view.ts";
+import type { ShutdownView } from "../../../server/commands/server-view.ts";
 
 /**
  * After a failure, the node counts as stopped after this time even if a component hangs, because its disk may be the

@@ -1,8 +1,8 @@
 /** Runs console sessions as ordinary clients of the RESP server, so that the same rules apply to them. */
 import { Verdict } from "@ferrite/acl";
 import { denialText } from "../../../engine/commands/denial.ts";
-import type { ClientView } from "../../../engine/commands/views/client-view.ts";
-import { CONSOLE_DATA_CALL } from "../../../engine/commands/views/shards-view.ts";
+import type { ClientView } from "../../../security/client/client-view.ts";
+import { CONSOLE_DATA_CALL } from "../../../cluster/shards/shards-view.ts";
 import { auditClient, auditEnds } from "../../../security/audit/audit-client.ts";
 import { authenticationAccepted, dangerousCommand } from "../../../security/audit/events.ts";
 import type { ConsoleBackend, DataBackend } from "../../../server/http/console/console-backend.ts";

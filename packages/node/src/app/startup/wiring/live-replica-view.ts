@@ -2,27 +2,23 @@
 import type { Index, NodeId, Role } from "@ferrite/raft";
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { ScriptsView } from "../../../engine/commands/views/scripts-view.ts";
-import type { ClusterSettingsView } from "../../../engine/commands/views/cluster-settings-view.ts";
-import type { MembershipControl } from "../../../engine/commands/views/membership-view.ts";
+import type { ReplicatedSettings } from "../../../cluster/replica/settings/replicated-settings.ts";
+import type { ReplicatedMembers } from "../../../cluster/replica/members/replicated-members.ts";
 import type { Genesis, Member } from "../../../engine/membership/member.ts";
 import { standbyMembers, type Location } from "../../../engine/membership/regions.ts";
 import { CommitHistory } from "../../../cluster/standby/standby-lag.ts";
-import type { AccessState, AuditAnchors } from "../../../engine/commands/views/access-state.ts";
+import type { AccessState, AuditAnchors } from "../../../security/access-state.ts";
 import type { DamageFacts } from "../../../cluster/disk-repair/group-disk.ts";
-import type { BackupsView } from "../../../engine/commands/views/backups-view.ts";
-import type { SavesView } from "../../../engine/commands/views/saves-view.ts";
-import type { StateChecksView } from "../../../engine/commands/views/state-checks-view.ts";
-import type { DiskFacts } from "../../../engine/commands/views/disk-facts.ts";
-import { GOSSIP_OFF, type GossipView } from "../../../engine/commands/views/gossip-view.ts";
-import type { LeadershipControl } from "../../../engine/commands/views/leadership-control.ts";
-import { LIVENESS_OFF, type LivenessView } from "../../../engine/commands/views/liveness-view.ts";
-import type {
-  CopiesRequest,
-  LeaseFacts,
-  MemberView,
-  ReplicaView,
-} from "../../../engine/commands/views/replica-view.ts";
-import { TIERING_OFF, type TieringFacts } from "../../../engine/commands/views/tiering-facts.ts";
+import type { Backups } from "../../../cluster/replica/snapshots/backups.ts";
+import type { Saves } from "../../../cluster/replica/snapshots/saves.ts";
+import type { StateChecks } from "../../../cluster/replica/checks/state-checks.ts";
+import type { DiskFacts } from "../../../cluster/replica/disk/disk-watch.ts";
+import { GOSSIP_OFF, type GossipView } from "../../../cluster/replica/members/gossip-view.ts";
+import type { TransferRequests } from "../../../cluster/replica/transfer-requests.ts";
+import { LIVENESS_OFF, type LivenessView } from "../../../cluster/replica/members/liveness-view.ts";
+import type { LeaseFacts, MemberView, ReplicaView } from "../../../cluster/replica/replica-view.ts";
+import type { CopiesRequest } from "../../../cluster/replica/copy-counts.ts";
+import { TIERING_OFF, type TieringFacts } from "../../../cluster/replica/tiering/tiering-facts.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
 import { ReplicaSource, type ReplicaSourcePorts } from "../../export/replica-source.ts";
 import { memoryLimit } from "../../../platform/os/memory-limit.ts";
@@ -89,27 +85,27 @@ export class LiveReplicaView implements ReplicaView {
     return this.#replica.anchors;
   }
 
-  get leadership(): LeadershipControl {
+  get leadership(): TransferRequests {
     return this.#replica.leadership;
   }
 
-  get membership(): MembershipControl {
+  get membership(): ReplicatedMembers {
     return this.#replica.members;
   }
 
-  get settings(): ClusterSettingsView {
+  get settings(): ReplicatedSettings {
     return this.#replica.settings;
   }
 
-  get checks(): StateChecksView {
+  get checks(): StateChecks {
     return this.#replica.checks;
   }
 
-  get backups(): BackupsView {
+  get backups(): Backups {
     return this.#replica.snapshots.backups;
   }
 
-  get saves(): SavesView {
+  get saves(): Saves {
     return this.#replica.snapshots.saves;
   }
 

@@ -23,7 +23,7 @@ import { fileSealing, type SealingKeys } from "../../../security/authorization/f
 import { recordsOfApplied } from "../../../security/authorization/users-records.ts";
 import { RecoveryService } from "../../../security/user-recovery/recovery-service.ts";
 import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
-import type { AccessFacts } from "../../../engine/commands/views/access-view.ts";
+import type { AccessFacts } from "../../../security/authorization/access-view.ts";
 import type { AuthMetricsSource } from "../../../diagnostics/metrics/security-metrics.ts";
 import { bootUsers } from "../../../security/authorization/boot-users.ts";
 import {
@@ -32,7 +32,7 @@ import {
 } from "../../../engine/commands/registry/catalogue.ts";
 import type { CommandTable } from "../../../engine/commands/registry/table.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
-import type { ReplicaView } from "../../../engine/commands/views/replica-view.ts";
+import type { ReplicaView } from "../../../cluster/replica/replica-view.ts";
 import {
   Authenticator,
   type RehashProposal,
@@ -40,15 +40,12 @@ import {
 import { AuthThrottle } from "../../../security/authentication/auth-throttle.ts";
 import { HashingService } from "../../../security/authentication/hashing/hashing-service.ts";
 import { PasswordHasher } from "../../../security/authentication/password-hasher.ts";
-import type { ClientView } from "../../../engine/commands/views/client-view.ts";
+import type { ClientView } from "../../../security/client/client-view.ts";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 import { LOADING } from "../../../engine/commands/error-texts.ts";
-import type {
-  AccessState,
-  UsersOutcome,
-  UsersProposal,
-} from "../../../engine/commands/views/access-state.ts";
+import type { AccessState, UsersOutcome } from "../../../security/access-state.ts";
+import type { UsersProposal } from "../../../engine/state-machine/users-writes.ts";
 
 /** The delay between a change of users and writing the ACL file. */
 const AUTO_SAVE_DELAY_MS = 200;

@@ -6,7 +6,7 @@ import { ShardService } from "../../../cluster/shards/shard-service.ts";
 import type { Promotion } from "../../../cluster/standby/promotion.ts";
 import type { Settings } from "../../../config/settings.ts";
 import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
-import type { ReplicaView } from "../../../engine/commands/views/replica-view.ts";
+import type { ReplicaView } from "../../../cluster/replica/replica-view.ts";
 import type { ClusterLinks } from "../boot/join-cluster.ts";
 import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import { membershipChanged } from "../../../security/audit/events.ts";

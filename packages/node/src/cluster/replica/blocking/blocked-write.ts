@@ -1,6 +1,6 @@
 import type { WriteCommand } from "../../../engine/commands/command.ts";
 import { UNBLOCKED } from "../../../engine/commands/error-texts.ts";
-import type { Unblock } from "../../../engine/commands/views/client-view.ts";
+import type { Unblock } from "../../../security/client/client-view.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";

@@ -19,12 +19,13 @@ import {
 } from "../../../engine/state-machine/internal-writes.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
-import { BUSY, compareStates, type StateVoters } from "./state-verdict.ts";
-import type {
-  StateReport,
-  StateVerdict,
-  StateChecksView,
-} from "../../../engine/commands/views/state-checks-view.ts";
+import {
+  BUSY,
+  compareStates,
+  type StateVoters,
+  type StateReport,
+  type StateVerdict,
+} from "./state-verdict.ts";
 
 /** A member that has not reported within this time counts as missing. */
 export const STATE_REPORT_TIMEOUT_MS = 60_000;
@@ -67,7 +68,7 @@ interface OpenCheck {
   isReported: boolean;
 }
 
-export class StateChecks implements StateChecksView {
+export class StateChecks {
   readonly #ports: StateChecksPorts;
   readonly #intervalMs: number;
   #nextAtMs: number;
@@ -90,6 +91,7 @@ export class StateChecks implements StateChecksView {
     this.#nextAtMs = ports.monotonicMs() + intervalMs;
   }
 
+  /** The verdict of the latest check, which may be in progress; null before the first. */
   get verdict(): StateVerdict | null {
     return this.#verdict;
   }
@@ -99,6 +101,7 @@ export class StateChecks implements StateChecksView {
     return this.#walk !== null;
   }
 
+  /** Starts a check. `done` receives the verdict when all members have reported or at the timeout, or an error text. */
   check(done: (verdict: StateVerdict | string) => void): void {
     const id = this.#newId();
     this.#waiting.set(id, [done]);

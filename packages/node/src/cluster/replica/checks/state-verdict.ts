@@ -3,12 +3,33 @@
  * weight, and a missing hash never counts as equal.
  */
 import type { NodeId } from "@ferrite/raft";
-import type {
-  StateReport,
-  StateVerdict,
-  MemberState,
-  StateOutcome,
-} from "../../../engine/commands/views/state-checks-view.ts";
+
+/** A member's state hash, or "busy" if it could not compute one. */
+export type StateReport = string;
+
+/** "unknown" means that the member did not respond or was busy, or that no hash has a majority. */
+export type MemberState = "equal" | "different" | "unknown";
+
+/**
+ * - `equal`: all members have the majority's state.
+ * - `different`: some members differ from it.
+ * - `incomplete`: all reports agree, but some are missing.
+ * - `undecided`: the reports differ, and none has a majority.
+ */
+export type StateOutcome = "equal" | "different" | "incomplete" | "undecided";
+
+export interface StateVerdict {
+  readonly checkId: string;
+  /** The log index at which the state was compared. */
+  readonly index: number;
+  readonly outcome: StateOutcome;
+  readonly members: readonly {
+    readonly id: NodeId;
+    readonly state: MemberState;
+    /** Null if the member has not responded. */
+    readonly report: StateReport | null;
+  }[];
+}
 
 export const BUSY: StateReport = "busy";
 

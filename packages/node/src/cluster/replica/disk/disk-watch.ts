@@ -8,10 +8,23 @@
  * A large value can take a slow disk longer than the timeout, which would depose every leader in turn. Each write therefore gets extra time
  * for its own bytes and those queued before it.
  */
-import type { Index, Term } from "@ferrite/raft";
+import type { Index, Term, LogPosition } from "@ferrite/raft";
 import type { LogWrite, LogWriter, Vote } from "@ferrite/storage";
-import type { DiskStallFacts } from "../../../engine/commands/views/disk-facts.ts";
 import type { ReplicaLimits } from "../options.ts";
+
+export interface DiskStallFacts {
+  /** How long the oldest unfinished write has waited, if that counts as a stall; otherwise null. */
+  readonly stalledMs: number | null;
+  /** The number of stalls since startup, including a current one. */
+  readonly stalls: number;
+}
+
+export interface DiskFacts extends DiskStallFacts {
+  /** The number of corrupt regions that were found at startup, or are not repaired yet. */
+  readonly damages: number;
+  /** Where the log ended before the corruption; null once it reaches that position again. */
+  readonly missingUpTo: LogPosition | null;
+}
 
 export interface DiskWatchOptions {
   /** A write that waits longer than this is a stall. */

@@ -17,6 +17,8 @@ import {
   underWay,
   type MemberAlarm,
   type MemberChange,
+  type MemberRecord,
+  type MemberRole,
 } from "../../../engine/membership/member-record.ts";
 import {
   memberWriteText,
@@ -24,11 +26,23 @@ import {
   type MemberWrite,
 } from "../../../engine/membership/member-writes.ts";
 import type { MembersTable } from "../../../engine/membership/members-table.ts";
-import type {
-  MemberOutcome,
-  MembershipControl,
-  MemberStatus,
-} from "../../../engine/commands/views/membership-view.ts";
+
+export interface MemberStatus extends MemberRecord {
+  readonly role: MemberRole;
+  readonly isLeader: boolean;
+  /** Whether this node has a link to the member. Always true for the node itself. */
+  readonly isConnected: boolean;
+  /** Known at the leader only. */
+  readonly matchIndex: number | null;
+}
+
+/**
+ * The outcome of a membership write. `changeId` identifies the change that it began or ended, and is 0 for other
+ * writes.
+ */
+export type MemberOutcome =
+  | { readonly ok: true; readonly changeId: number }
+  | { readonly ok: false; readonly errorText: string };
 
 export interface MembersState {
   readonly members: MembersTable;
@@ -55,7 +69,7 @@ export interface ReplicatedMembersPorts extends Pick<
   submit(bytes: Buffer, userId: number, client: WriteClient): string | null;
 }
 
-export class ReplicatedMembers implements MembershipControl {
+export class ReplicatedMembers {
   readonly #ports: ReplicatedMembersPorts;
   readonly #leader: LeaderHandler;
   readonly #followers: ChangeFollowers = new ChangeFollowers();
@@ -98,18 +112,22 @@ export class ReplicatedMembers implements MembershipControl {
     });
   }
 
+  /** The change under way, or the last one. */
   change(): MemberChange | null {
     return this.table.change;
   }
 
+  /** The cluster's feature level. */
   featureLevel(): number {
     return this.table.level;
   }
 
+  /** The alarms that the leader has raised about members. */
   alarms(): readonly MemberAlarm[] {
     return this.table.alarms();
   }
 
+  /** The leader's last log index, which a new member has to reach; null on other nodes. */
   goalIndex(): Index | null {
     const { core } = this.#ports;
     return core.role() === "leader" ? core.lastIndex() : null;
@@ -117,6 +135,11 @@ export class ReplicatedMembers implements MembershipControl {
 
   // ---- Changes ----------------------------------------------------------------------------------------------
 
+  /**
+   * Proposes a write and calls `done` once: when this node has applied it, or with an error. CLUSTERDOWN means not
+   * applied, UNKNOWNOUTCOME means possibly applied, and REFUSED gives a reason. `actorId` is the requesting user, or
+   * null for the node itself.
+   */
   propose(
     write: MemberWrite,
     actorId: number | null,
@@ -130,6 +153,10 @@ export class ReplicatedMembers implements MembershipControl {
     if (errorText !== null) done({ ok: false, errorText });
   }
 
+  /**
+   * Calls `done` once with the change's state, when it reaches `until` or at the timeout. The state is null if this
+   * node no longer knows the change. Returns a function that cancels the wait.
+   */
   follow(
     request: {
       readonly changeId: number;

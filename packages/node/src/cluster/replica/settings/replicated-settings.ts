@@ -5,10 +5,6 @@ import {
   levelOfField,
   type AgreedSettings,
 } from "../../../engine/commands/agreed-settings.ts";
-import type {
-  AgreedChange,
-  ClusterSettingsView,
-} from "../../../engine/commands/views/cluster-settings-view.ts";
 import type { DefaultConsistency } from "../../../engine/commands/arguments/consistency-levels.ts";
 import { FEATURE_LEVEL_MIN, LEVEL_0_1 } from "../../../engine/feature-level.ts";
 import type { MembersTable } from "../../../engine/membership/members-table.ts";
@@ -21,6 +17,8 @@ import {
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 import { InternalClient } from "../internal-client.ts";
 
+export type AgreedChange = readonly [field: keyof AgreedSettings, text: string];
+
 const NEW_CLUSTER: AgreedSettings = defaultAgreedSettings();
 
 export interface ReplicatedSettingsPorts {
@@ -30,7 +28,7 @@ export interface ReplicatedSettingsPorts {
   submit(bytes: Buffer, userId: number, client: WriteClient): string | null;
 }
 
-export class ReplicatedSettings implements ClusterSettingsView {
+export class ReplicatedSettings {
   readonly #ports: ReplicatedSettingsPorts;
 
   constructor(ports: ReplicatedSettingsPorts) {
@@ -58,6 +56,10 @@ export class ReplicatedSettings implements ClusterSettingsView {
     return !members.awaitsRaise && settings.revision === 0;
   }
 
+  /**
+   * Proposes the changes atomically. `done` is called once: with null when this node has applied them, or with an error
+   * text. `actorId` is the requesting user.
+   */
   propose(
     changes: readonly AgreedChange[],
     actorId: number,

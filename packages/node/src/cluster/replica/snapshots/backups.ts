@@ -4,12 +4,23 @@
  */
 import type { Entry, Index, SnapshotMeta } from "@ferrite/raft";
 import { encodeEntries, type ColdSegment, type SnapshotStore } from "@ferrite/storage";
-import type {
-  BackupReader,
-  BackupRequest,
-  BackupsView,
-} from "../../../engine/commands/views/backups-view.ts";
 import type { SnapshotCallback } from "./snapshot-requests.ts";
+
+/**
+ * The client that began a backup. The backup outlives this client, because another connection may continue reading it.
+ * A backup whose client has gone is dropped when the limit on concurrent backups is reached.
+ */
+export interface BackupReader {
+  hasGone(): boolean;
+}
+
+export interface BackupRequest {
+  /** The snapshot must contain every acknowledged write. Otherwise it is this node's local state, which needs no leader. */
+  readonly isFresh: boolean;
+  /** The client will also read the segments of cold values. Without this, a snapshot that names any is refused. */
+  readonly withSegments: boolean;
+  readonly reader: BackupReader;
+}
 
 /** Each backup may pin a separate file as large as the whole data set. */
 export const BACKUPS_MAX = 4;
@@ -61,7 +72,7 @@ export interface BackupsPorts {
   take(done: (answer: SnapshotCallback) => void): void;
 }
 
-export class Backups implements BackupsView {
+export class Backups {
   readonly #ports: BackupsPorts;
   readonly #held: Map<string, Held> = new Map();
   readonly #followers: Map<string, Place> = new Map();
@@ -74,6 +85,7 @@ export class Backups implements BackupsView {
     this.#ports = ports;
   }
 
+  /** Retains a snapshot under a secret `name`. `done` is called once, with the snapshot or an error text. */
   begin(name: string, request: BackupRequest, done: (backup: SnapshotMeta | string) => void): void {
     this.tick();
     if (this.#held.size + this.#beginning >= BACKUPS_MAX && !this.#displace(this.#held)) {
@@ -118,6 +130,10 @@ export class Backups implements BackupsView {
     });
   }
 
+  /**
+   * Reads a byte range of the snapshot and of its segments, which follow it in the order of their IDs. The result is
+   * shorter only at the end of one of them. Gives an error text if the snapshot was released or is unreadable.
+   */
   read(name: string, range: Range, done: (bytes: Uint8Array | string) => void): void {
     const held = this.#held.get(name);
     if (held === undefined) return done(GONE);
@@ -152,6 +168,7 @@ export class Backups implements BackupsView {
     });
   }
 
+  /** Records that the client has stored this backup. Returns an error if it is not held, otherwise null. */
   markStored(name: string, nowMs: number): string | null {
     if (!this.#held.has(name)) return GONE;
     this.#lastStoredMs = nowMs;
@@ -163,6 +180,7 @@ export class Backups implements BackupsView {
     return this.#lastStoredMs;
   }
 
+  /** Records that the client has archived the log, and when it will do so again. Returns an error if it does not follow the log. */
   markArchived(name: string, dueMs: number): string | null {
     if (!this.#followers.has(name)) return GONE;
     this.#archiveDueMs = dueMs;
@@ -174,12 +192,14 @@ export class Backups implements BackupsView {
     return this.#archiveDueMs;
   }
 
+  /** Releases the backup. */
   end(name: string): void {
     this.#held.get(name)?.release();
     this.#held.delete(name);
     this.#followers.delete(name);
   }
 
+  /** Registers `name` for `log`. Returns an error text or null. */
   follow(name: string, reader: BackupReader): string | null {
     this.tick();
     if (this.#followers.size >= FOLLOWERS_MAX && !this.#displace(this.#followers)) {
@@ -189,6 +209,10 @@ export class Backups implements BackupsView {
     return null;
   }
 
+  /**
+   * Returns the applied entries after an index, encoded for `decodeEntries`, and empty if there are none. Null means
+   * that they are no longer in memory, so a new backup is needed. A string is an error.
+   */
   log(name: string, after: Index): Uint8Array | string | null {
     const follower = this.#followers.get(name);
     if (follower === undefined) return GONE;

@@ -1,6 +1,19 @@
 /** Snapshot requests from commands such as SAVE, and the statistics for INFO. */
-import type { SaveFacts, SavesView } from "../../../engine/commands/views/saves-view.ts";
 import type { SnapshotCallback } from "./snapshot-requests.ts";
+
+/** This node's snapshots, for SAVE, LASTSAVE and INFO persistence. */
+export interface SaveFacts {
+  /** The number of snapshots written since startup. */
+  readonly written: number;
+  /** Whether the last snapshot failed. */
+  readonly hasFailed: boolean;
+  /** The time since all writes were last known to be in a snapshot; null if that has not happened since startup. */
+  readonly savedAgoMs: number | null;
+  /** The duration of the last snapshot, or null. */
+  readonly lastTookMs: number | null;
+  /** The elapsed time of the snapshot in progress, or null. */
+  readonly takesMs: number | null;
+}
 
 export interface SavesPorts {
   monotonicMs(): number;
@@ -8,7 +21,7 @@ export interface SavesPorts {
   ask(done: (answer: SnapshotCallback) => void): void;
 }
 
-export class Saves implements SavesView {
+export class Saves {
   readonly #ports: SavesPorts;
   #asked = 0;
   #written = 0;
@@ -21,10 +34,12 @@ export class Saves implements SavesView {
     this.#ports = ports;
   }
 
+  /** Whether a requested snapshot is pending. */
   get isSaving(): boolean {
     return this.#asked > 0;
   }
 
+  /** Calls `done` with null once everything applied so far is in a snapshot on disk, or with an error text. */
   save(done: (errorText: string | null) => void): void {
     this.#asked++;
     this.#ports.ask((answer) => {

@@ -12,7 +12,7 @@ import {
   type Keyspace,
 } from "@ferrite/storage";
 import { withDatabase } from "../../../engine/commands/arguments/database.ts";
-import { LOST_KEYS_NAMED_MAX } from "../../../engine/commands/views/tiering-facts.ts";
+import { LOST_KEYS_NAMED_MAX } from "./tiering-facts.ts";
 import { copyKey, type NamedKey } from "../eviction/candidates.ts";
 import { readRemains, type Remains } from "./remains.ts";
 import {

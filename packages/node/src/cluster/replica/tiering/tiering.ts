@@ -1,7 +1,7 @@
 /** Connects a node's cold tier to its replica: loads for clients, compaction, and the snapshots that free segments. */
 import type { RaftCoreApi } from "@ferrite/raft";
 import type { ColdPlace } from "@ferrite/storage";
-import type { TieringFacts } from "../../../engine/commands/views/tiering-facts.ts";
+import type { TieringFacts } from "./tiering-facts.ts";
 import { NeededValues } from "../../../engine/state-machine/needed-values.ts";
 import type { WriteLookup } from "../../../engine/state-machine/write-client.ts";
 import type { ColdKeys, ColdLoad } from "../../../engine/commands/views/cold-keys.ts";

@@ -5,18 +5,17 @@
  */
 import type { UsersChange, UserTable } from "@ferrite/acl";
 import type { Index, NodeId, RaftCoreApi } from "@ferrite/raft";
-import type {
-  AccessState,
-  UsersOutcome,
-  UsersProposal,
-} from "../../../engine/commands/views/access-state.ts";
+import type { AccessState, UsersOutcome } from "../../../security/access-state.ts";
+import {
+  encodeUsersWrite,
+  type UsersProposal,
+} from "../../../engine/state-machine/users-writes.ts";
 import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
 import { InternalClient, type InternalOutcome } from "../internal-client.ts";
 import { LOADING } from "../../../engine/commands/error-texts.ts";
 import type { PeerPayload } from "../transport.ts";
-import { encodeUsersWrite } from "../../../engine/state-machine/users-writes.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
-import type { ShardActor } from "../../../engine/commands/views/shards-view.ts";
+import type { ShardActor } from "../../../engine/shards/shard-state.ts";
 import { Freshness, type Confirmation } from "./freshness.ts";
 import { SettleWaiters } from "./settle-waiters.ts";
 import { Settlements } from "./settlements.ts";

@@ -3,10 +3,9 @@
  * of every write, so they are encoded by hand. The body of a forward is the batch itself. `LAYOUTS` defines all others.
  */
 import type { NodeId } from "@ferrite/raft";
-import type { LeadershipOperation } from "../../../engine/commands/views/leadership-control.ts";
+import type { LeadershipOperation, PeerPayload } from "../../replica/transport.ts";
 import { PROBE_SECRET_BYTES, type ProbeKey } from "../../../engine/membership/probe-links.ts";
 import { PeerError } from "../errors.ts";
-import type { PeerPayload } from "../../replica/transport.ts";
 import {
   BOOLEAN,
   COUNT,

@@ -1,6 +1,6 @@
 /** The link that this node dials to a node of another shard, with the requests that wait for their replies. */
 import type { TLSSocket } from "node:tls";
-import type { CallOutcome } from "../../../engine/commands/views/shards-view.ts";
+import type { CallOutcome } from "../../shards/shards-view.ts";
 import { UNREACHABLE, type ShardRequest } from "../../shards/shard-links.ts";
 import { DialAttempt } from "../dialing/dial-attempt.ts";
 import type { LinkCertificates } from "../handshake/peer-gate.ts";

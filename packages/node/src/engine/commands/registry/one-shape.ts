@@ -33,6 +33,7 @@ export function inOneShape(spec: CommandSpec): CommandSpec {
     scriptsNeedLevel: given.scriptsNeedLevel,
     isNodeSpecific: given.isNodeSpecific,
     mayReplicate: given.mayReplicate,
+    skipsAudit: given.skipsAudit,
     keySpecs: given.keySpecs,
     readsAllKeys: given.readsAllKeys,
     databasesOf: given.databasesOf,

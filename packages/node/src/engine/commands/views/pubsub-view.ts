@@ -1,6 +1,7 @@
 /** Subscriptions and message delivery, on this node and across the cluster. Names are byte strings (latin1). */
-import type { SubscriptionKind } from "./client-subscriptions.ts";
-import type { ClientView } from "./client-view.ts";
+
+/** The kinds that SUBSCRIBE, PSUBSCRIBE and SSUBSCRIBE create. */
+export type SubscriptionKind = "channel" | "pattern" | "shard";
 
 export interface Publication {
   /** Set by SPUBLISH: only SSUBSCRIBE subscribers of exactly this channel receive the message. */
@@ -28,62 +29,4 @@ export interface SubscribersView {
   matchingNs(channelBytes: number): number;
   listingNs(patternBytes: number): number;
   lookupNs(nameBytes: number): number;
-}
-
-export interface PubSubView {
-  /** Does nothing if the client is already subscribed. */
-  subscribe(client: ClientView, kind: SubscriptionKind, name: string): void;
-  /** Does nothing if the client is not subscribed. */
-  unsubscribe(client: ClientView, kind: SubscriptionKind, name: string): void;
-  /** Removes all of a client's subscriptions, on RESET or disconnect. */
-  forget(client: ClientView): void;
-  /** Whether the subscriber counts are replicated, which depends on the feature level. */
-  readonly replicatesCounts: boolean;
-  /** Calls `done`, possibly synchronously, when scripts everywhere count the subscriptions as they are now, or after about a second. */
-  whenCounted(done: () => void): void;
-  /** Gives up a message that cannot be sent. The subscribers that miss it are closed. */
-  discard(publication: Publication): void;
-  /** Delivers to this node's subscribers, and returns the number of deliveries. */
-  deliver(publication: Publication): number;
-  /** Returns the number of deliveries that `deliver` would make. */
-  receivers(publication: Pick<Publication, "isShard" | "channel">): number;
-  /** Like `receivers`, plus the replicated counts of all other nodes. */
-  allReceivers(publication: Pick<Publication, "isShard" | "channel">): number;
-  /**
-   * Delivers to the subscribers of all other reachable nodes, and calls `done`, possibly synchronously, with the number
-   * of deliveries or an error. A node delivers only after it has applied `afterIndex`, so a subscriber that then reads sees the
-   * publisher's writes. Null means the entry that is being applied, or the last applied one.
-   */
-  relay(
-    publication: Publication,
-    afterIndex: number | null,
-    done?: (receivers: number | string) => void,
-  ): void;
-  /**
-   * Calls `done` once, possibly synchronously, when all reachable nodes have applied `index` (null as in `relay`). It
-   * gives up after `timeoutMs`, or about a second.
-   */
-  whenOthersApplied(index: number | null, timeoutMs: number, done: () => void): void;
-  /** The largest combined size of channel and message that can be relayed. */
-  readonly publicationBytesMax: number;
-  /** Returns the distinct subscribed names in this shard that match `pattern`. For other nodes, it uses the replicated counts. */
-  names(kind: SubscriptionKind, pattern: string | null): readonly string[];
-  /** Like `names`, but asks all reachable nodes. */
-  allNames(
-    kind: SubscriptionKind,
-    pattern: string | null,
-    done: (names: readonly string[]) => void,
-  ): void;
-  /** Returns the number of subscribers of each name, as `names` finds them. */
-  counts(kind: SubscriptionKind, names: readonly string[]): readonly number[];
-  /** Like `counts`, but asks all reachable nodes. */
-  allCounts(
-    kind: SubscriptionKind,
-    names: readonly string[],
-    done: (counts: readonly number[]) => void,
-  ): void;
-  /** Records that a subscriber is disconnected because it did not read its messages. */
-  dropped(client: ClientView): void;
-  /** Returns the number of distinct subscribed names of a kind on this node. */
-  size(kind: SubscriptionKind): number;
 }

@@ -16,7 +16,7 @@ import {
 import type { FunctionFacts, Registered } from "./registration.ts";
 import { argumentList, messageOf, type Runner } from "./runner.ts";
 import type { Runtimes } from "./runtimes.ts";
-import type { Sha1 } from "../../commands/views/sha1.ts";
+import type { Sha1 } from "../../commands/digest.ts";
 import { LoadMeter } from "./script-budget.ts";
 import type { BudgetView } from "../../commands/views/budget-view.ts";
 

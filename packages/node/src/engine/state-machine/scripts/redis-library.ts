@@ -18,7 +18,7 @@ import { LuaTable } from "../../lua/values/table.ts";
 import type { LuaValue } from "../../lua/values/value.ts";
 import { errorTable } from "./lua-reply.ts";
 import type { ScriptCommands } from "./script-commands.ts";
-import type { Sha1 } from "../../commands/views/sha1.ts";
+import type { Sha1 } from "../../commands/digest.ts";
 
 /** The levels of `redis.log`, from least to most severe. */
 const LOG_LEVELS = ["debug", "verbose", "notice", "warning"] as const;

@@ -10,7 +10,7 @@ import { NO_VERSION_MARK, olderRedisOf, type OlderRedis } from "../../replay/old
 import { loadingLibrary, redisLibrary, osLibrary } from "./redis-library.ts";
 import type { ScriptCommands } from "./script-commands.ts";
 import { entriesOf } from "./table-entries.ts";
-import type { Sha1 } from "../../commands/views/sha1.ts";
+import type { Sha1 } from "../../commands/digest.ts";
 import { chargesScriptsEqually, obeysStepLimit } from "../../replay/level-rules.ts";
 
 /** `lua-memory-limit`: the total that one script may allocate, including garbage. V8 may hold a multiple of it. */

@@ -47,7 +47,7 @@ import { ColdCharges } from "./cold-charges.ts";
 import { ScriptReadAhead } from "./script-read-ahead.ts";
 import { ScriptArgv } from "./script-argv.ts";
 import { ScriptRenames } from "./script-renames.ts";
-import type { Sha1 } from "../../commands/views/sha1.ts";
+import type { Sha1 } from "../../commands/digest.ts";
 import { LuaReply } from "./lua-reply.ts";
 import { legacySteps, legacyWork } from "./legacy-charges.ts";
 import { acceptsCount } from "../../commands/registry/refusal.ts";

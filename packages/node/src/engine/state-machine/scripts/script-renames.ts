@@ -2,7 +2,7 @@
  * `rename-command` for the commands that a script calls. Nodes may be configured differently, so the renames of the client's node travel
  * in the record, as the text `flushall= config=0123456789abcdef`. It has only a digest of each new name, which operators treat as a secret.
  */
-import type { Sha1 } from "../../commands/views/sha1.ts";
+import type { Sha1 } from "../../commands/digest.ts";
 
 const DIGEST_DIGITS = 16;
 /** The most names whose translation is cached, and the length of the longest. */

@@ -2,7 +2,7 @@ import type { CachedScript, ScriptCall, ScriptCaller } from "../../commands/view
 import { chunkFunction, compile, LuaError, type LuaFunction } from "../../lua/index.ts";
 import { argumentList, messageOf, type Runner } from "./runner.ts";
 import { ARGV_HASH, KEYS_HASH, type Runtimes } from "./runtimes.ts";
-import type { Sha1 } from "../../commands/views/sha1.ts";
+import type { Sha1 } from "../../commands/digest.ts";
 
 const CHUNK_NAME = "@user_script";
 /** Arguments of EVAL before the keys. */

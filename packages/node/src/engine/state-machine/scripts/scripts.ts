@@ -13,7 +13,7 @@ import { Runtimes } from "./runtimes.ts";
 import { ScriptCache, type ScriptCacheRecord } from "./script-cache.ts";
 import { ScriptCommands } from "./script-commands.ts";
 import { SubscriberTable } from "../subscriber-table.ts";
-import type { Sha1 } from "../../commands/views/sha1.ts";
+import type { Sha1 } from "../../commands/digest.ts";
 import type { SearchIndexes } from "../../commands/search-indexes.ts";
 import type { ShardState } from "../../shards/shard-state.ts";
 

@@ -3,7 +3,7 @@
  * offset, which overwrites any partial line that a full disk left behind.
  */
 import type { AuditSyncPolicy } from "../../../config/table/audit-settings.ts";
-import type { ChainHead } from "../../../engine/commands/views/chain-head.ts";
+import type { ChainHead } from "../audit-log-view.ts";
 import type { SealedRecord } from "../chain.ts";
 import type { AuditClock } from "../clock.ts";
 import { Backoff, nextBatch } from "../delivery.ts";

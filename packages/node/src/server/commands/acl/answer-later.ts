@@ -1,7 +1,7 @@
 /** Sends a reply that had to wait for password hashing, disk I/O or a commit. */
 import type { Reply } from "../../../engine/resp/reply.ts";
 import type { LaterContext } from "../edge-command.ts";
-import type { Unblock } from "../../../engine/commands/views/client-view.ts";
+import type { Unblock } from "../../../security/client/client-view.ts";
 
 export type Answer = (write: (reply: Reply) => void) => void;
 

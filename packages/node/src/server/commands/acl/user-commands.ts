@@ -7,7 +7,7 @@ import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { secretsFrom } from "../../../engine/commands/secret-arguments.ts";
 import { answerLater, type Answer } from "./answer-later.ts";
 import { replyBytes, replyByteStrings } from "./byte-string.ts";
-import type { UsersProposal } from "../../../engine/commands/views/access-state.ts";
+import type { UsersProposal } from "../../../engine/state-machine/users-writes.ts";
 import { levelForRules, newCommandRefusal } from "./new-commands.ts";
 
 const MALFORMED_NAME = "ERR Usernames can't contain spaces or null characters";
@@ -37,6 +37,7 @@ export const aclSetuser: EdgeCommand = edge("acl|setuser", "server", {
     ["7.0.0", "Added selectors and separate read and write permissions."],
   ],
   secretsOf: secretsFrom(2),
+  skipsAudit: true,
   run(context) {
     const { argv, reply, server, client } = context;
     const name = argv.latin1(2);
@@ -73,6 +74,7 @@ export const aclDeluser: EdgeCommand = edge("acl|deluser", "server", {
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [multiple(arg("username", "string"))],
+  skipsAudit: true,
   run(context) {
     const { argv, reply } = context;
     const names: string[] = [];
@@ -204,6 +206,7 @@ export const aclLoad: EdgeCommand = edge("acl|load", "server", {
   since: "6.0.0",
   arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
+  skipsAudit: true,
   run(context) {
     const { server, client } = context;
     const answer = answerLater(context);

@@ -1,5 +1,5 @@
 /** Formats the node lines of CLUSTER NODES and CLUSTER REPLICAS. */
-import type { MemberHealth } from "../../../engine/commands/views/liveness-view.ts";
+import type { MemberHealth } from "../../../cluster/replica/members/liveness-view.ts";
 import { splitAddress } from "../../../engine/commands/arguments/host-and-port.ts";
 import { formatSlots } from "../../../engine/shards/slots.ts";
 import { toolNodeId } from "./tool-node-id.ts";

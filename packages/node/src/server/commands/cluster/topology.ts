@@ -3,9 +3,9 @@ import { announcedMembers } from "../../../engine/membership/regions.ts";
 import type { SlotOwnership, ShardRecord } from "../../../engine/shards/shard-state.ts";
 import { ALL_SLOTS, SLOT_COUNT, type SlotRanges } from "../../../engine/shards/slots.ts";
 import type { EdgeContext } from "../edge-command.ts";
-import { UNWATCHED, type MemberLiveness } from "../../../engine/commands/views/liveness-view.ts";
+import { UNWATCHED, type MemberLiveness } from "../../../cluster/replica/members/liveness-view.ts";
 import type { ServerView } from "../server-view.ts";
-import { addressFor } from "../../../engine/commands/views/shards-view.ts";
+import { addressFor } from "../../../cluster/shards/shards-view.ts";
 
 export interface ListedNode {
   readonly id: string;

@@ -5,8 +5,8 @@ import { arg, multiple, oneOf, optional, word } from "../../../engine/commands/b
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { quotedArgument, syntaxErrorText } from "../../../engine/commands/registry/refusal.ts";
-import type { ClientView } from "../../../engine/commands/views/client-view.ts";
-import { clientLine } from "../../../engine/commands/views/client-line.ts";
+import type { ClientView } from "../../../security/client/client-view.ts";
+import { clientLine } from "../../../security/client/client-line.ts";
 import { clientTypeOf, readClientType, unknownClientType } from "./client-type.ts";
 
 /** CLIENT ID */

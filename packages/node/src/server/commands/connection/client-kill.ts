@@ -1,8 +1,8 @@
 import { arg, multiple, oneOf, optional, word } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
-import type { ClientView } from "../../../engine/commands/views/client-view.ts";
-import type { KillFilter } from "../../../engine/commands/views/other-nodes-view.ts";
+import type { ClientView } from "../../../security/client/client-view.ts";
+import type { KillFilter } from "../../pubsub/other-nodes.ts";
 import type { ServerView } from "../server-view.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import { SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";

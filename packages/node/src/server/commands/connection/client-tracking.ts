@@ -9,8 +9,8 @@ import { NameSet } from "../../../engine/commands/registry/name-map.ts";
 import type {
   ClientTracking,
   TrackingMode,
-} from "../../../engine/commands/views/client-tracking.ts";
-import type { ClientView } from "../../../engine/commands/views/client-view.ts";
+  ClientView,
+} from "../../../security/client/client-view.ts";
 
 /** CLIENT TRACKING ON|OFF [REDIRECT id] [PREFIX prefix ...] [BCAST] [OPTIN] [OPTOUT] [NOLOOP] */
 export const clientTracking: EdgeCommand = edge("client|tracking", "connection", {

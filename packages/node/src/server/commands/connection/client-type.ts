@@ -1,7 +1,7 @@
 /** The client types of CLIENT LIST TYPE and CLIENT KILL TYPE. */
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
-import type { ClientView } from "../../../engine/commands/views/client-view.ts";
+import type { ClientView } from "../../../security/client/client-view.ts";
 
 export type ClientType = "normal" | "master" | "replica" | "pubsub";
 

@@ -4,9 +4,8 @@
  */
 import { DATABASES, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import { withDatabase } from "../../../engine/commands/arguments/database.ts";
-import { Digest } from "../../../engine/commands/digest.ts";
+import { Digest, type Sha1 } from "../../../engine/commands/digest.ts";
 import { VALUE_TYPES } from "../../../engine/commands/value-types.ts";
-import type { Sha1 } from "../../../engine/commands/views/sha1.ts";
 
 export function keyspaceDigest(keyspace: KeyspaceApi, nowMs: number, sha1: Sha1): string {
   const all = new Digest(sha1);

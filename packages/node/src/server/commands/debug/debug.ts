@@ -2,7 +2,7 @@ import { ALL_DATABASES } from "@ferrite/acl";
 import { edge, type LaterContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { subcommandSyntaxText } from "../../../engine/commands/registry/refusal.ts";
-import type { ClientView } from "../../../engine/commands/views/client-view.ts";
+import type { ClientView } from "../../../security/client/client-view.ts";
 import { DEBUG_WORDS } from "./debug-words.ts";
 
 function isLocal({ origin }: ClientView): boolean {

@@ -1,7 +1,7 @@
 import { edge } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
-import type { GossipRow } from "../../../engine/commands/views/gossip-view.ts";
-import type { MemberLiveness } from "../../../engine/commands/views/liveness-view.ts";
+import type { GossipRow } from "../../../cluster/replica/members/gossip-view.ts";
+import type { MemberLiveness } from "../../../cluster/replica/members/liveness-view.ts";
 import { replyFacts, type Fact } from "./facts-reply.ts";
 
 /** FERRITE.GOSSIP */

@@ -1,10 +1,10 @@
-import type { AtRestStatus } from "../../../engine/commands/views/at-rest-view.ts";
+import type { AtRestStatus } from "../../../security/encryption-at-rest/at-rest-view.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import type { CredentialHealth } from "../../../platform/tls/live-credentials.ts";
-import type { GossipRow } from "../../../engine/commands/views/gossip-view.ts";
-import type { MemberHealth } from "../../../engine/commands/views/liveness-view.ts";
-import type { MemberView } from "../../../engine/commands/views/replica-view.ts";
+import type { GossipRow } from "../../../cluster/replica/members/gossip-view.ts";
+import type { MemberHealth } from "../../../cluster/replica/members/liveness-view.ts";
+import type { MemberView } from "../../../cluster/replica/replica-view.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import { replyFacts, type Fact } from "./facts-reply.ts";
 import { certificateDaysLeft } from "../../../engine/commands/certificate-days.ts";

@@ -1,8 +1,5 @@
 /** The text output of LATENCY GRAPH and LATENCY DOCTOR. The graph has one column per sample, labelled with its age. */
-import type {
-  LatencyEvent,
-  LatencySample,
-} from "../../../engine/commands/views/monitoring-view.ts";
+import type { LatencyEvent, LatencySample } from "../../monitoring/latency-events.ts";
 
 const COLUMNS_MAX = 80;
 const ROWS = 4;

@@ -4,7 +4,7 @@ import { edge, type EdgeContext } from "../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../engine/commands/command.ts";
 import { replyHelp } from "../../../engine/commands/registry/help.ts";
 import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
-import type { CommandStatistic } from "../server-view.ts";
+import type { CommandCounts } from "../../monitoring/command-counts.ts";
 import { delayGraph, delayReport } from "./delay-graph.ts";
 
 /** LATENCY LATEST */
@@ -15,8 +15,9 @@ const latencyLatest: EdgeCommand = edge("latency|latest", "server", {
   arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
+  skipsAudit: true,
   run({ reply, server }) {
-    const events = server.latency.events();
+    const events = server.watch.latency.events();
     reply.array(events.length);
     for (const { name, samples, worstMilliseconds } of events) {
       const last = samples.at(-1);
@@ -40,7 +41,8 @@ const latencyHistory: EdgeCommand = edge("latency|history", "server", {
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
   run({ argv, reply, server }) {
     const name = argv.latin1(2);
-    const samples = server.latency.events().find((event) => event.name === name)?.samples ?? [];
+    const samples =
+      server.watch.latency.events().find((event) => event.name === name)?.samples ?? [];
     reply.array(samples.length);
     for (const { atSeconds, milliseconds } of samples) {
       reply.array(2);
@@ -62,6 +64,7 @@ const latencyHistogram: EdgeCommand = edge("latency|histogram", "server", {
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [optional(multiple(arg("command", "string")))],
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
+  skipsAudit: true,
   run({ argv, reply, server }) {
     const known = server.statistics.commands().filter(({ latency }) => latency !== null);
     const chosen = argv.count === 2 ? known : asked(argv, known);
@@ -85,9 +88,9 @@ const latencyHistogram: EdgeCommand = edge("latency|histogram", "server", {
 /** Returns the statistics in request order. A container's name selects all its subcommands. */
 function asked(
   argv: EdgeContext["argv"],
-  known: readonly CommandStatistic[],
-): readonly CommandStatistic[] {
-  const chosen: CommandStatistic[] = [];
+  known: readonly CommandCounts[],
+): readonly CommandCounts[] {
+  const chosen: CommandCounts[] = [];
   for (let index = 2; index < argv.count; index++) {
     const wanted = argv.latin1(index).toLowerCase();
     chosen.push(...known.filter(({ name }) => name === wanted || name.startsWith(`${wanted}|`)));
@@ -106,7 +109,7 @@ const latencyGraph: EdgeCommand = edge("latency|graph", "server", {
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
   run({ argv, reply, server }) {
     const name = argv.latin1(2);
-    const event = server.latency.events().find((one) => one.name === name);
+    const event = server.watch.latency.events().find((one) => one.name === name);
     if (event === undefined) {
       return reply.error(`ERR No samples available for event '${quotedArgument(argv, 2)}'`);
     }
@@ -125,7 +128,7 @@ const latencyDoctor: EdgeCommand = edge("latency|doctor", "server", {
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
   run({ reply, server }) {
     const isOff = server.settings.get("latency-monitor-threshold") === "0";
-    const events = server.latency.events();
+    const events = server.watch.latency.events();
     reply.verbatim("txt", delayReport(events, { isOff, nowSeconds: server.nowMs() / 1000 }));
   },
 });
@@ -140,7 +143,7 @@ const latencyReset: EdgeCommand = edge("latency|reset", "server", {
   arguments: [optional(multiple(arg("event", "string")))],
   tips: ["request_policy:all_nodes", "response_policy:agg_sum"],
   run({ argv, reply, server }) {
-    const { latency } = server;
+    const { latency } = server.watch;
     if (argv.count === 2) return reply.integer(latency.reset());
     let count = 0;
     for (let index = 2; index < argv.count; index++) count += latency.reset(argv.latin1(index));

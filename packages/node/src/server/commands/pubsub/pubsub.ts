@@ -12,7 +12,7 @@ import type {
 } from "../../../engine/commands/command.ts";
 import { replyHelp } from "../../../engine/commands/registry/help.ts";
 import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
-import type { SubscriptionKind } from "../../../engine/commands/views/client-subscriptions.ts";
+import type { SubscriptionKind } from "../../../engine/commands/views/pubsub-view.ts";
 
 /** Redis's error for a PUBSUB subcommand with too many arguments. */
 function wrongCountText(argv: Argv): string {

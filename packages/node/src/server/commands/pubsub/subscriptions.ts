@@ -3,7 +3,7 @@ import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import { encodeReply } from "../../../engine/resp/encoded-reply.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import type { EdgeContext } from "../edge-command.ts";
-import type { SubscriptionKind } from "../../../engine/commands/views/client-subscriptions.ts";
+import type { SubscriptionKind } from "../../../engine/commands/views/pubsub-view.ts";
 
 type Words = Readonly<Record<SubscriptionKind, string>>;
 

@@ -15,6 +15,7 @@ export const role: EdgeCommand = edge("role", "server", {
   arity: 1,
   flags: ["noscript", "loading", "stale", "fast"],
   categories: ["admin", "dangerous"],
+  skipsAudit: true,
   run({ reply, client, server }) {
     if (client.sentinel !== null) {
       reply.array(2);

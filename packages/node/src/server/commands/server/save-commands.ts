@@ -68,6 +68,7 @@ export const lastsave: EdgeCommand = edge("lastsave", "server", {
   flags: ["loading", "stale", "fast"],
   categories: ["admin", "dangerous"],
   tips: ["nondeterministic_output"],
+  skipsAudit: true,
   run({ reply, server }) {
     reply.integer(lastSaveSeconds(server));
   },

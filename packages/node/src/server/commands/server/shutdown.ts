@@ -1,7 +1,7 @@
 import { oneOf, optional, word } from "../../../engine/commands/builders.ts";
 import { edge, type LaterContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
-import { staysBlocked } from "../../../engine/commands/views/client-view.ts";
+import { staysBlocked } from "../../../security/client/client-view.ts";
 import { answerLater } from "../acl/answer-later.ts";
 import { syntaxErrorText } from "../../../engine/commands/registry/refusal.ts";
 

@@ -6,8 +6,8 @@ import type { EdgeContext, LaterContext } from "../edge-command.ts";
 import { integerAt } from "../../../engine/commands/arguments/integer.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
 import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
-import type { ClientView } from "../../../engine/commands/views/client-view.ts";
-import type { ReplicaHandshake, SyncRequest } from "../../../engine/commands/views/feed-view.ts";
+import type { ClientView } from "../../../security/client/client-view.ts";
+import type { ReplicaHandshake, SyncRequest } from "../../../cluster/replica/source-view.ts";
 
 const SYNC_REQUEST = [Buffer.from("sync")];
 const HOST = /^[\w.:-]{1,255}$/;
@@ -36,6 +36,7 @@ export const replconf: EdgeCommand = {
   arity: -1,
   flags: ["admin", "noscript", "loading", "stale", "allow_busy"],
   docFlags: ["syscmd"],
+  skipsAudit: true,
   run: runReplconf,
 };
 

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { AuditPage } from "../../../engine/commands/views/audit-log-view.ts";
+import type { AuditPage } from "../../../security/audit/audit-log-view.ts";
 import { HttpError } from "../http-error.ts";
 import { JsonBytes, route, wholeNumber, type Call, type HttpRoute } from "./route.ts";
 

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { ClientView } from "../../../engine/commands/views/client-view.ts";
+import type { ClientView } from "../../../security/client/client-view.ts";
 import { route, wholeNumber, type HttpRoute } from "./route.ts";
 
 const COUNT_DEFAULT = 100;

@@ -1,7 +1,7 @@
 import { z } from "zod";
-import type { GossipRow } from "../../../engine/commands/views/gossip-view.ts";
-import type { LivenessView } from "../../../engine/commands/views/liveness-view.ts";
-import type { MemberView } from "../../../engine/commands/views/replica-view.ts";
+import type { GossipRow } from "../../../cluster/replica/members/gossip-view.ts";
+import type { LivenessView } from "../../../cluster/replica/members/liveness-view.ts";
+import type { MemberView } from "../../../cluster/replica/replica-view.ts";
 import type { HttpNode } from "./http-node.ts";
 import { route, type HttpRoute } from "./route.ts";
 import { SHARDS_STATUS, shardsStatus } from "./shards-status.ts";

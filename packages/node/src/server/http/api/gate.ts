@@ -14,7 +14,7 @@ import { TLSSocket } from "node:tls";
 import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import { auditEnds } from "../../../security/audit/audit-client.ts";
 import { authenticationRefused, commandDenied } from "../../../security/audit/events.ts";
-import type { AccessView } from "../../../engine/commands/views/access-view.ts";
+import type { AccessView } from "../../../security/authorization/access-view.ts";
 import {
   addressGroup,
   isLocalOrigin,

@@ -1,6 +1,6 @@
 /** The part of the cluster status that describes the shards. */
 import { z } from "zod";
-import type { ShardsView } from "../../../engine/commands/views/shards-view.ts";
+import type { ShardsView } from "../../../cluster/shards/shards-view.ts";
 import { countSlots, formatSlots } from "../../../engine/shards/slots.ts";
 
 export interface ShardsStatus {

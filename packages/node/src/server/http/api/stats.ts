@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { CommandStatistic } from "../../commands/server-view.ts";
+import type { CommandCounts } from "../../monitoring/command-counts.ts";
 import type { HttpNode } from "./http-node.ts";
 import { route, type HttpRoute } from "./route.ts";
 
@@ -99,6 +99,6 @@ function stats(node: HttpNode): z.infer<typeof STATS> {
   };
 }
 
-function callsOf(names: ReadonlySet<string>, commands: readonly CommandStatistic[]): number {
+function callsOf(names: ReadonlySet<string>, commands: readonly CommandCounts[]): number {
   return commands.reduce((sum, { name, calls }) => (names.has(name) ? sum + calls : sum), 0);
 }

@@ -1,6 +1,6 @@
 /** How console sessions and HTTP requests become RESP clients. The wiring layer implements it. */
-import type { ClientView } from "../../../engine/commands/views/client-view.ts";
-import type { ShardsView } from "../../../engine/commands/views/shards-view.ts";
+import type { ClientView } from "../../../security/client/client-view.ts";
+import type { ShardsView } from "../../../cluster/shards/shards-view.ts";
 import type { ShardMember } from "../../../engine/shards/slot-map.ts";
 import type { WriteConditions } from "../../../engine/state-machine/conditional-write.ts";
 import type { HttpError } from "../http-error.ts";

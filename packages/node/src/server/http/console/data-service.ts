@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
 import { QUERY_RETRY_MS, UNAVAILABLE } from "../../../cluster/shards/all-shards-query.ts";
-import { CONSOLE_DATA_CALL, type CallOutcome } from "../../../engine/commands/views/shards-view.ts";
+import { CONSOLE_DATA_CALL, type CallOutcome } from "../../../cluster/shards/shards-view.ts";
 import { slotOf } from "../../../engine/shards/slots.ts";
 import { HttpError } from "../http-error.ts";
 import type { DataBackend } from "./console-backend.ts";

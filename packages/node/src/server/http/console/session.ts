@@ -4,7 +4,7 @@
  */
 import type { AuditClient } from "../../../security/audit/audit-trail.ts";
 import { auditClient } from "../../../security/audit/audit-client.ts";
-import type { ClientView } from "../../../engine/commands/views/client-view.ts";
+import type { ClientView } from "../../../security/client/client-view.ts";
 import type { TokenRegistry } from "../tokens/token-registry.ts";
 import type { Token, TokenRights } from "../tokens/token.ts";
 import type { ConsoleClient } from "./inner-client.ts";

@@ -1,6 +1,6 @@
 /** How semantic cache requests become RESP clients. The wiring layer implements it. */
 import type { PoolBackend, PoolCaller } from "../console/console-backend.ts";
-import type { ShardsView } from "../../../engine/commands/views/shards-view.ts";
+import type { ShardsView } from "../../../cluster/shards/shards-view.ts";
 
 /** The kind of the requests between shards. */
 export const SEMANTIC_CACHE_CALL = "semantic-cache";

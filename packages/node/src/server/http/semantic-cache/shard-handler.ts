@@ -4,7 +4,7 @@
  * HTTP requests.
  */
 import { shardPart, UNAVAILABLE } from "../../../cluster/shards/all-shards-query.ts";
-import type { CallOutcome, ShardsView } from "../../../engine/commands/views/shards-view.ts";
+import type { CallOutcome, ShardsView } from "../../../cluster/shards/shards-view.ts";
 import type { SemanticCacheIndex } from "../../../search/semantic-cache/cache-index.ts";
 import {
   NIL_ENTRY_ID,

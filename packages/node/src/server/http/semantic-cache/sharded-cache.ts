@@ -10,7 +10,7 @@ import {
   UNAVAILABLE,
   type QueryOutcome,
 } from "../../../cluster/shards/all-shards-query.ts";
-import type { CallOutcome, ShardsView } from "../../../engine/commands/views/shards-view.ts";
+import type { CallOutcome, ShardsView } from "../../../cluster/shards/shards-view.ts";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { slotOf } from "../../../engine/shards/slots.ts";
 import {

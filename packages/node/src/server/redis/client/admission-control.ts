@@ -21,8 +21,8 @@ import {
   type ClientEndpoints,
 } from "../../../security/authentication/client-endpoints.ts";
 import type { ClientTls } from "../../../platform/tls/client-tls.ts";
-import type { ClientOrigin, ClientView } from "../../../engine/commands/views/client-view.ts";
-import type { ServerCounters } from "../../commands/server-view.ts";
+import type { ClientOrigin, ClientView } from "../../../security/client/client-view.ts";
+import type { ServerCounters } from "../../monitoring/statistics.ts";
 
 /** A connection that has not been accepted yet. */
 export interface Newcomer {

@@ -21,10 +21,10 @@ import type {
   ClientView,
   SentinelPort,
   Unblock,
-} from "../../../engine/commands/views/client-view.ts";
-import type { ClientSubscriptions } from "../../../engine/commands/views/client-subscriptions.ts";
-import type { ClientTracking } from "../../../engine/commands/views/client-tracking.ts";
-import type { TransactionView } from "../../../engine/commands/views/transaction-view.ts";
+  ClientSubscriptions,
+  ClientTracking,
+  TransactionView,
+} from "../../../security/client/client-view.ts";
 import type { WriteConditions } from "../../../engine/state-machine/conditional-write.ts";
 import type { Output } from "../output/output.ts";
 import type { QueuedRead } from "../../../engine/state-machine/write-client.ts";

@@ -13,7 +13,7 @@ import {
 } from "../../../engine/commands/arguments/consistency-levels.ts";
 import { Decoder } from "../../../engine/resp/decoder.ts";
 import type { CommandTable } from "../../../engine/commands/registry/table.ts";
-import type { SentinelPort, Unblock } from "../../../engine/commands/views/client-view.ts";
+import type { SentinelPort, Unblock } from "../../../security/client/client-view.ts";
 import type { ImplicitDefault } from "../../../security/authorization/client-access.ts";
 import { ClientState, type ClientIdentity } from "./client-state.ts";
 import type { ByteStream } from "../sockets/byte-stream.ts";

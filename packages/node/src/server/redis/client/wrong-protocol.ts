@@ -2,7 +2,7 @@
 import { auditClient } from "../../../security/audit/audit-client.ts";
 import { connectionRefused } from "../../../security/audit/events.ts";
 import type { ConnectionHost } from "./connection-host.ts";
-import type { ClientView } from "../../../engine/commands/views/client-view.ts";
+import type { ClientView } from "../../../security/client/client-view.ts";
 
 /** With require-tls, the connection is closed so that nothing more is exposed in plaintext. */
 export function notePlaintext(host: ConnectionHost, client: ClientView): void {

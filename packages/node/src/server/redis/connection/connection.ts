@@ -8,7 +8,7 @@
 import type { ImplicitDefault } from "../../../security/authorization/client-access.ts";
 import type { LookupCounters, WriteCommand } from "../../../engine/commands/command.ts";
 import type { LateAnswer } from "../../commands/edge-command.ts";
-import type { Unblock } from "../../../engine/commands/views/client-view.ts";
+import type { Unblock } from "../../../security/client/client-view.ts";
 import type { WriteClient, QueuedRead } from "../../../engine/state-machine/write-client.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import { NEED_MORE, PROTOCOL_ERROR } from "../../../engine/resp/decoder.ts";

@@ -1,5 +1,5 @@
 /** The reasons why a connection's decoding is stalled. */
-import type { Unblock } from "../../../engine/commands/views/client-view.ts";
+import type { Unblock } from "../../../security/client/client-view.ts";
 import type { Withdraw } from "../client/client-stream.ts";
 
 export const Stall = {

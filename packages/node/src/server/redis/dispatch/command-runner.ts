@@ -18,7 +18,7 @@ import {
   KEYSPACE_FULL,
   OOM,
 } from "../../../engine/commands/memory-refusals.ts";
-import type { Unblock } from "../../../engine/commands/views/client-view.ts";
+import type { Unblock } from "../../../security/client/client-view.ts";
 import type { DiskWait } from "../../../engine/commands/views/cold-keys.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";

@@ -17,7 +17,8 @@ import type {
   RunnableCommand,
 } from "../../../engine/commands/command.ts";
 import type { CommandTable } from "../../../engine/commands/registry/table.ts";
-import type { CallOutcome, ShardActor } from "../../../engine/commands/views/shards-view.ts";
+import type { CallOutcome } from "../../../cluster/shards/shards-view.ts";
+import type { ShardActor } from "../../../engine/shards/shard-state.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import { Decoder } from "../../../engine/resp/decoder.ts";
 import { LOG_LIMITS } from "../../../engine/resp/limits.ts";

@@ -27,7 +27,7 @@ import { Deferred, DeferredQueue, type DeferredKind } from "./deferred-queue.ts"
 import { TAKEN } from "./outcomes.ts";
 import { runQueued, runTransaction } from "./queued-commands.ts";
 import { growthOf } from "./write-growth.ts";
-import { codeOf } from "../monitoring/statistics.ts";
+import { codeOf } from "../../monitoring/statistics.ts";
 import { WritesInFlight } from "./writes-in-flight.ts";
 import { versionMark } from "./record-marks.ts";
 import { NO_VERSION_MARK } from "../../../engine/replay/older-redis.ts";

@@ -10,7 +10,7 @@ import type { Publication } from "../../../engine/commands/views/pubsub-view.ts"
 import type { Argv } from "../../../engine/resp/argv.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import { countRun, recordFailure } from "./command-runner.ts";
-import { codeOf } from "../monitoring/statistics.ts";
+import { codeOf } from "../../monitoring/statistics.ts";
 
 /** The most characters of a script's log message. */
 const LOGGED_TEXT_MAX = 1024;

@@ -59,7 +59,7 @@ async function answerLater(
     } catch (error) {
       commandThrew(client, command, error);
     }
-    if (watch.hotKeys.isOn)
+    if (watch.chargesKeys)
       watch.chargeKeys(command, argv, client, performance.now() - startedMs, 0);
     if (client.tracking === null) return;
     // Track the keys again. A change during the wait has already used up the earlier registration.

@@ -6,7 +6,7 @@ import {
   type RequestSlot,
 } from "../../../engine/commands/registry/request-slot.ts";
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
-import { addressFor } from "../../../engine/commands/views/shards-view.ts";
+import { addressFor } from "../../../cluster/shards/shards-view.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { isPaused, SlotState } from "../../../engine/shards/shard-state.ts";
 import type { ClientStream } from "../client/client-stream.ts";

@@ -16,7 +16,7 @@ import { loggedRenames } from "./record-marks.ts";
 import { PAUSED, TAKEN } from "./outcomes.ts";
 import { neverWrites } from "./never-writes.ts";
 import type { Pipeline } from "./pipeline.ts";
-import { execSpelling } from "../monitoring/exec-spelling.ts";
+import { execSpelling } from "../../monitoring/exec-spelling.ts";
 import { TOO_LARGE, type Transaction } from "../transactions/transaction.ts";
 import { usableDatabase } from "../../../engine/commands/arguments/database.ts";
 import { LEVEL_0_4 } from "../../../engine/feature-level.ts";

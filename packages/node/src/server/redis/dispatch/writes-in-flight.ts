@@ -6,7 +6,7 @@ import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import { PASSING_WRITE_BYTES } from "../client/client-turns.ts";
 import type { ConnectionHost } from "../client/connection-host.ts";
 import { TAKEN } from "./outcomes.ts";
-import type { QueuedWork } from "../queued-work.ts";
+import type { QueuedWork } from "../../monitoring/queued-work.ts";
 
 export class WritesInFlight {
   /** Writes ever submitted. */

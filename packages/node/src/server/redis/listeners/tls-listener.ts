@@ -29,7 +29,7 @@ import {
   clientContextOptions,
   TLS_CONTEXT_FIELDS,
 } from "../tls/tls-context.ts";
-import type { HandshakeFailure } from "../tls/tls-failure.ts";
+import type { HandshakeFailure } from "../../monitoring/tls-failure.ts";
 import { TlsHandshakes } from "../tls/tls-handshakes.ts";
 
 /** An open connection, as far as its certificate is concerned. */

@@ -17,13 +17,13 @@ import {
 import type { ClientTls } from "../../../platform/tls/client-tls.ts";
 import type { Connection } from "../connection/connection.ts";
 import type { AdmissionControl } from "../client/admission-control.ts";
-import type { ServerCounters } from "../../commands/server-view.ts";
+import type { ServerCounters } from "../../monitoring/statistics.ts";
 import { HANDSHAKE_LOG_INTERVAL_MS } from "../limits.ts";
 import type { ListenAddress, ListenOptions } from "./listener.ts";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
-import { isCertificateReason, type HandshakeFailure } from "../tls/tls-failure.ts";
+import { isCertificateReason, type HandshakeFailure } from "../../monitoring/tls-failure.ts";
 import { TlsListener } from "./tls-listener.ts";
-import type { TlsStatistics } from "../tls/tls-statistics.ts";
+import type { TlsStatistics } from "../../monitoring/tls-statistics.ts";
 
 export interface TlsServiceOptions {
   readonly credentials: LiveCredentials;

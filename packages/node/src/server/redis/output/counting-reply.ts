@@ -1,7 +1,7 @@
 /** The replies of one client, with its errors counted for INFO stats and errorstats. */
 import { RespReply, SilentReply } from "../../../engine/resp/encoder.ts";
 import type { ChunkPool } from "../../../engine/resp/chunk-pool.ts";
-import { codeOf, type ErrorCounts } from "../monitoring/statistics.ts";
+import { codeOf, type ErrorCounts } from "../../monitoring/statistics.ts";
 
 export class CountingReply extends RespReply {
   readonly #errors: ErrorCounts;

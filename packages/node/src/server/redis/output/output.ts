@@ -10,8 +10,7 @@ import { CountingReply } from "./counting-reply.ts";
 import { writeLast } from "../sockets/last-write.ts";
 import { LINE_PLACES_MAX, PUSHED_STEP_BYTES } from "../limits.ts";
 import { PushedMessages } from "./pushed-messages.ts";
-import type { ServerCounters } from "../../commands/server-view.ts";
-import type { ErrorCounts } from "../monitoring/statistics.ts";
+import type { ServerCounters, ErrorCounts } from "../../monitoring/statistics.ts";
 
 /** Marks an incomplete write of shared memory, which must not be returned to the pool. */
 const SHARED: Buffer = Buffer.alloc(0);

@@ -4,7 +4,7 @@
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { outputBufferLimitsOf, subscriberLimitOf } from "../../../config/output-buffers.ts";
 import { NO_LIMIT } from "../../../config/kinds/output-buffer-kind.ts";
-import type { ClientView } from "../../../engine/commands/views/client-view.ts";
+import type { ClientView } from "../../../security/client/client-view.ts";
 
 type Limited = Pick<ClientView, "outputBufferBytes" | "subscriptions">;
 

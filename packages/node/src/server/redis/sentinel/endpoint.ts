@@ -1,7 +1,7 @@
 /** One Sentinel port with its subscribers. Its channels are separate from the data ports', so no client can forge an event. */
-import type { SubscriptionKind } from "../../../engine/commands/views/client-subscriptions.ts";
-import type { ClientView, SentinelPort } from "../../../engine/commands/views/client-view.ts";
-import type { MemberView } from "../../../engine/commands/views/replica-view.ts";
+import type { SubscriptionKind } from "../../../engine/commands/views/pubsub-view.ts";
+import type { ClientView, SentinelPort } from "../../../security/client/client-view.ts";
+import type { MemberView } from "../../../cluster/replica/replica-view.ts";
 import { Deliveries } from "../../pubsub/deliveries.ts";
 import { Subscriptions } from "../../pubsub/subscriptions.ts";
 import { Topology, type SentinelRecord } from "./topology.ts";

@@ -1,5 +1,5 @@
 /** Decides which member this node names as the master, and when it has lost the quorum. */
-import type { MemberView, ReplicaView } from "../../../engine/commands/views/replica-view.ts";
+import type { MemberView, ReplicaView } from "../../../cluster/replica/replica-view.ts";
 
 /** A node that has had no leader for this many election timeouts has lost the quorum. It allows for one split vote. */
 export const LEADERLESS_ELECTION_TIMEOUTS_MAX = 4;

@@ -3,7 +3,7 @@
  * (engine/state-machine/transaction-record.ts).
  */
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
-import type { TransactionView } from "../../../engine/commands/views/transaction-view.ts";
+import type { TransactionView } from "../../../security/client/client-view.ts";
 import {
   TRANSACTION_HEADER_BYTES,
   WATCHED_KEY_HEADER_BYTES,

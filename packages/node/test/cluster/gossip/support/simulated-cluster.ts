@@ -1,6 +1,6 @@
 /** Gossip agents of many members in one process, on the in-memory network and virtual time. */
 import { GossipAgent } from "../../../../src/cluster/gossip/gossip-agent.ts";
-import type { MemberFacts } from "../../../../src/engine/commands/views/gossip-view.ts";
+import type { MemberFacts } from "../../../../src/cluster/replica/members/gossip-view.ts";
 import type { IntroducedMember } from "../../../../src/engine/membership/membership-ports.ts";
 import { MemoryHub, type MemoryNetwork } from "./memory-network.ts";
 import { seededRandom } from "./seeded-random.ts";

@@ -10,7 +10,7 @@ import {
   RETRIED_BYTES_PER_MS,
   SCANNED_BYTES_MAX,
 } from "../../../../src/cluster/replica/tiering/segment-repairs.ts";
-import { LOST_KEYS_NAMED_MAX } from "../../../../src/engine/commands/views/tiering-facts.ts";
+import { LOST_KEYS_NAMED_MAX } from "../../../../src/cluster/replica/tiering/tiering-facts.ts";
 import { ColdMachine } from "../../../engine/state-machine/cold-machine.ts";
 import { removeText, setText } from "../../../../../storage/test/keyspace/twin.ts";
 import { TestTier } from "./test-tier.ts";

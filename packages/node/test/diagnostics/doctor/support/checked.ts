@@ -5,7 +5,7 @@ import { AT_REST_OFF } from "../../../../src/security/encryption-at-rest/at-rest
 import { commandCatalogue } from "../../../../src/engine/commands/registry/catalogue.ts";
 import { createCommandTable } from "../../../../src/server/commands/all-commands.ts";
 import { parseConfig } from "../../../../src/config/parse-config.ts";
-import { TIERING_OFF } from "../../../../src/engine/commands/views/tiering-facts.ts";
+import { TIERING_OFF } from "../../../../src/cluster/replica/tiering/tiering-facts.ts";
 
 export function stopped(settings: Readonly<Record<string, string>> = {}): CheckedNode {
   const flags = Object.entries(settings).map(([name, value]) => ({

@@ -12,20 +12,18 @@ import { AclLog } from "../../../../src/security/authorization/acl-log.ts";
 import type {
   AccessCheckResult,
   AccessView,
-} from "../../../../src/engine/commands/views/access-view.ts";
+} from "../../../../src/security/authorization/access-view.ts";
 import {
   AccessRequestFiller,
   newAccessRequest,
 } from "../../../../src/security/authorization/request-filler.ts";
 import { createCommandTable } from "../../../../src/server/commands/all-commands.ts";
 import { commandCatalogue } from "../../../../src/engine/commands/registry/catalogue.ts";
-import type {
-  UsersOutcome,
-  UsersProposal,
-} from "../../../../src/engine/commands/views/access-state.ts";
+import type { UsersOutcome } from "../../../../src/security/access-state.ts";
+import type { UsersProposal } from "../../../../src/engine/state-machine/users-writes.ts";
 import { Argv } from "../../../../src/engine/resp/argv.ts";
 import { RespReply } from "../../../../src/engine/resp/encoder.ts";
-import type { ClientView } from "../../../../src/engine/commands/views/client-view.ts";
+import type { ClientView } from "../../../../src/security/client/client-view.ts";
 import type { LaterContext } from "../../../../src/server/commands/edge-command.ts";
 import type { ServerView } from "../../../../src/server/commands/server-view.ts";
 

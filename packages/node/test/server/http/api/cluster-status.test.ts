@@ -1,10 +1,10 @@
 /** How /cluster/status reports another member, in ferrocache's terms. */
 import { afterEach, expect, it } from "vitest";
-import type { MemberView } from "../../../../src/engine/commands/views/replica-view.ts";
+import type { MemberView } from "../../../../src/cluster/replica/replica-view.ts";
 import {
   UNWATCHED,
   type MemberHealth,
-} from "../../../../src/engine/commands/views/liveness-view.ts";
+} from "../../../../src/cluster/replica/members/liveness-view.ts";
 import { ApiFixture } from "./api-fixture.ts";
 
 const OTHER: MemberView = {

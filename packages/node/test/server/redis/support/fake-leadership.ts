@@ -1,9 +1,6 @@
 /** A fake leadership control whose outcomes a test sets. */
-import type {
-  LeadershipControl,
-  LeadershipOutcome,
-  LeadershipOperation,
-} from "../../../../src/engine/commands/views/leadership-control.ts";
+import type { LeadershipOutcome } from "../../../../src/cluster/replica/transfer-requests.ts";
+import type { LeadershipOperation } from "../../../../src/cluster/replica/transport.ts";
 
 interface AskedLeadership {
   readonly operation: LeadershipOperation;
@@ -11,7 +8,7 @@ interface AskedLeadership {
   readonly timeoutMs: number;
 }
 
-export class FakeLeadership implements LeadershipControl {
+export class FakeLeadership {
   /** The immediate outcome. If null, the callback is queued in `waiting`. */
   outcome: LeadershipOutcome | null = "accepted";
   asked: AskedLeadership[] = [];

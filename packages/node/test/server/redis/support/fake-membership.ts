@@ -2,13 +2,13 @@
 import { FEATURE_LEVEL_MAX } from "../../../../src/engine/feature-level.ts";
 import type { MemberAlarm, MemberChange } from "../../../../src/engine/membership/member-record.ts";
 import type {
+  ReplicatedMembers,
   MemberOutcome,
-  MembershipControl,
   MemberStatus,
-} from "../../../../src/engine/commands/views/membership-view.ts";
+} from "../../../../src/cluster/replica/members/replicated-members.ts";
 import type { MemberWrite } from "../../../../src/engine/membership/member-writes.ts";
 
-export class FakeMembership implements MembershipControl {
+export class FakeMembership {
   members: MemberStatus[] = [];
   lastChange: MemberChange | null = null;
   alarmList: MemberAlarm[] = [];
@@ -19,7 +19,7 @@ export class FakeMembership implements MembershipControl {
   /** The outcome of every proposal. */
   outcome: MemberOutcome = { ok: true, changeId: 1 };
   follows: {
-    readonly request: Parameters<MembershipControl["follow"]>[0];
+    readonly request: Parameters<ReplicatedMembers["follow"]>[0];
     readonly done: (change: MemberChange | null) => void;
   }[] = [];
 
@@ -47,7 +47,7 @@ export class FakeMembership implements MembershipControl {
     setImmediate(() => done(this.outcome));
   }
   follow(
-    request: Parameters<MembershipControl["follow"]>[0],
+    request: Parameters<ReplicatedMembers["follow"]>[0],
     done: (change: MemberChange | null) => void,
   ): () => void {
     this.follows.push({ request, done });

@@ -5,7 +5,7 @@
 import {
   LIVENESS_OFF,
   type LivenessView,
-} from "../../../../src/engine/commands/views/liveness-view.ts";
+} from "../../../../src/cluster/replica/members/liveness-view.ts";
 import type { NodeId, Role } from "@ferrite/raft";
 import { Keyspace, type ColdValues } from "@ferrite/storage";
 import { defaultAgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
@@ -15,17 +15,14 @@ import { COLD_UNREADABLE } from "../../../../src/engine/commands/error-texts.ts"
 import { AWAITED_VALUES } from "../../../../src/engine/commands/views/cold-keys.ts";
 import { isColdUnreadable } from "../../../../src/engine/state-machine/errors.ts";
 import { FakeStateChecks } from "./fake-state-checks.ts";
-import type { DiskFacts } from "../../../../src/engine/commands/views/disk-facts.ts";
-import type {
-  AccessState,
-  AuditAnchors,
-} from "../../../../src/engine/commands/views/access-state.ts";
+import type { DiskFacts } from "../../../../src/cluster/replica/disk/disk-watch.ts";
+import type { AccessState, AuditAnchors } from "../../../../src/security/access-state.ts";
 import type { ElementSearchView } from "../../../../src/engine/commands/views/element-search-view.ts";
-import { GOSSIP_OFF, type GossipView } from "../../../../src/engine/commands/views/gossip-view.ts";
-import type {
-  MemberView,
-  ReplicaView,
-} from "../../../../src/engine/commands/views/replica-view.ts";
+import {
+  GOSSIP_OFF,
+  type GossipView,
+} from "../../../../src/cluster/replica/members/gossip-view.ts";
+import type { MemberView, ReplicaView } from "../../../../src/cluster/replica/replica-view.ts";
 import type { WriteClient } from "../../../../src/engine/state-machine/write-client.ts";
 import {
   ANY_READER,
@@ -39,7 +36,7 @@ import type { Scripts } from "../../../../src/engine/state-machine/scripts/scrip
 import type { Reply } from "../../../../src/engine/resp/reply.ts";
 import { FakeApply } from "./fake-apply.ts";
 import { FakeLeadership } from "./fake-leadership.ts";
-import { TIERING_OFF } from "../../../../src/engine/commands/views/tiering-facts.ts";
+import { TIERING_OFF } from "../../../../src/cluster/replica/tiering/tiering-facts.ts";
 import { FakeMembership } from "./fake-membership.ts";
 
 interface PendingWrite {

@@ -1,10 +1,7 @@
 /** A fake state comparison whose result a test sets. */
-import type {
-  StateChecksView,
-  StateVerdict,
-} from "../../../../src/engine/commands/views/state-checks-view.ts";
+import type { StateVerdict } from "../../../../src/cluster/replica/checks/state-verdict.ts";
 
-export class FakeStateChecks implements StateChecksView {
+export class FakeStateChecks {
   verdict: StateVerdict | null = null;
   /** The immediate result of a check. */
   outcome: StateVerdict | string = "CLUSTERDOWN no leader";

@@ -6,17 +6,14 @@ import { AclLog } from "../../../../src/security/authorization/acl-log.ts";
 import type { AuditEvent, AuditTrail } from "../../../../src/security/audit/audit-trail.ts";
 import { commandCatalogue } from "../../../../src/engine/commands/registry/catalogue.ts";
 import type { CommandTable } from "../../../../src/engine/commands/registry/table.ts";
-import type {
-  AccessState,
-  UsersOutcome,
-  UsersProposal,
-} from "../../../../src/engine/commands/views/access-state.ts";
+import type { AccessState, UsersOutcome } from "../../../../src/security/access-state.ts";
+import type { UsersProposal } from "../../../../src/engine/state-machine/users-writes.ts";
 import { Authenticator } from "../../../../src/security/authentication/authenticator.ts";
 import { AuthThrottle } from "../../../../src/security/authentication/auth-throttle.ts";
 import { runHashingJob } from "../../../../src/security/authentication/hashing/hashing-job.ts";
 import type { Hashing } from "../../../../src/security/authentication/hashing/hashing-service.ts";
 import { PasswordHasher } from "../../../../src/security/authentication/password-hasher.ts";
-import type { ClientView } from "../../../../src/engine/commands/views/client-view.ts";
+import type { ClientView } from "../../../../src/security/client/client-view.ts";
 import { collectingLogger } from "./test-logger.ts";
 import type { CertificateUserSettings } from "../../../../src/security/authorization/access-parts.ts";
 

@@ -1,25 +1,24 @@
 /** A RespServer on a free port with a fake replica behind it. */
-import type { ShardsView } from "../../../../src/engine/commands/views/shards-view.ts";
+import type { ShardsView } from "../../../../src/cluster/shards/shards-view.ts";
 import type { ConnectionOptions } from "node:tls";
 import { onTestFinished } from "vitest";
 import { requirepassRules } from "../../../../src/security/authorization/access-service.ts";
 import { defaultAgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
 import { createCommandTable } from "../../../../src/server/commands/all-commands.ts";
-import type { CertificatesView } from "../../../../src/engine/commands/views/certificates-view.ts";
+import type { CertificatesView } from "../../../../src/server/commands/server-view.ts";
 import type { ElementIndex } from "../../../../src/search/vector-set-index/element-index.ts";
 import type { LiveCredentials } from "../../../../src/platform/tls/live-credentials.ts";
 import type { NodeConfig } from "../../../../src/config/node-config.ts";
 import type { EarlyLogins } from "../../../../src/security/authorization/early-logins.ts";
 import { Readiness } from "../../../../src/cluster/replica/readiness.ts";
 import type { ServerClock } from "../../../../src/server/redis/clock.ts";
-import type { SettingsView } from "../../../../src/engine/commands/views/settings-view.ts";
+import type { SettingsView } from "../../../../src/config/settings-view.ts";
 import type { PubSubTransport } from "../../../../src/server/pubsub/transport.ts";
 import type { ConnectionLimits } from "../../../../src/server/redis/limits.ts";
 import { RespServer } from "../../../../src/server/redis/server.ts";
 import { FakeReplica } from "./fake-replica.ts";
 import { RawClient } from "./raw-client.ts";
-import { testAccess } from "./test-access.ts";
-import type { TestAccess } from "./test-access.ts";
+import { testAccess, type TestAccess } from "./test-access.ts";
 import { collectingLogger } from "./test-logger.ts";
 
 const MEBIBYTE = 1024 * 1024;

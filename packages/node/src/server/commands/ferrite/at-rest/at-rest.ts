@@ -9,7 +9,7 @@ import type {
   AtRestStatus,
   AtRestView,
   FileCount,
-} from "../../../../engine/commands/views/at-rest-view.ts";
+} from "../../../../security/encryption-at-rest/at-rest-view.ts";
 import { replyFacts, type Fact } from "../facts-reply.ts";
 
 /** Replies OK when the change is done. After an error, the keys are unchanged. */
@@ -38,6 +38,7 @@ const atRestStatus: EdgeCommand = edge("ferrite.atrest|status", "ferrite", {
   arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["nondeterministic_output"],
+  skipsAudit: true,
   run(context) {
     const answer = answerLater(context);
     void context.server.atRest.look().then((status) => {
@@ -82,6 +83,7 @@ const atRestRotate: EdgeCommand = edge("ferrite.atrest|rotate", "ferrite", {
   arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  skipsAudit: true,
   run: (context) => changeKeys(context, (atRest) => atRest.rotate(context.client)),
 });
 
@@ -94,6 +96,7 @@ const atRestRewrap: EdgeCommand = edge("ferrite.atrest|rewrap", "ferrite", {
   arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  skipsAudit: true,
   run: (context) => changeKeys(context, (atRest) => atRest.rewrap(context.client)),
 });
 

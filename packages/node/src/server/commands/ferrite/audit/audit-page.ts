@@ -1,7 +1,7 @@
 /** Helpers for the FERRITE.AUDIT subcommands that return records. */
-import type { AuditLogView, AuditPage } from "../../../../engine/commands/views/audit-log-view.ts";
+import type { AuditLogView, AuditPage } from "../../../../security/audit/audit-log-view.ts";
 import type { LaterContext } from "../../edge-command.ts";
-import type { Unblock } from "../../../../engine/commands/views/client-view.ts";
+import type { Unblock } from "../../../../security/client/client-view.ts";
 import { NOT_AN_INTEGER } from "../../../../engine/commands/error-texts.ts";
 import { parseSmallInteger } from "../../../../engine/commands/arguments/integer.ts";
 

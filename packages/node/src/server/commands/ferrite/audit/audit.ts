@@ -5,8 +5,8 @@ import { edge } from "../../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../../engine/commands/command.ts";
 import { SYNTAX_ERROR } from "../../../../engine/commands/error-texts.ts";
 import { replyHelp } from "../../../../engine/commands/registry/help.ts";
-import type { SinkStatus } from "../../../../engine/commands/views/audit-log-view.ts";
-import { staysBlocked } from "../../../../engine/commands/views/client-view.ts";
+import type { SinkStatus } from "../../../../security/audit/audit-log-view.ts";
+import { staysBlocked } from "../../../../security/client/client-view.ts";
 import { replyFacts, type Fact } from "../facts-reply.ts";
 import { COUNT_DEFAULT, COUNT_RANGE, readCount, replyPage, SEQUENCE_RANGE } from "./audit-page.ts";
 
@@ -18,6 +18,7 @@ const auditStatus: EdgeCommand = edge("ferrite.audit|status", "ferrite", {
   arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["nondeterministic_output"],
+  skipsAudit: true,
   run({ reply, server }) {
     const status = server.audit.log?.status();
     if (status === undefined) return reply.error("ERR the audit log is disabled on this node");
@@ -73,6 +74,7 @@ const auditRecent: EdgeCommand = edge("ferrite.audit|recent", "ferrite", {
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [arg("count", "integer")],
   tips: ["nondeterministic_output"],
+  skipsAudit: true,
   run(context) {
     const count = readCount(context, 2, COUNT_RANGE);
     if (count === null) return;
@@ -98,6 +100,7 @@ const auditSince: EdgeCommand = edge("ferrite.audit|since", "ferrite", {
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [arg("sequence", "integer"), optional(arg("count", "integer", "COUNT"))],
   tips: ["nondeterministic_output"],
+  skipsAudit: true,
   run(context) {
     const { argv, reply } = context;
     const hasCount = argv.count === 5 && argv.isWord(3, "COUNT");
@@ -134,6 +137,8 @@ const auditFollow: EdgeCommand = edge("ferrite.audit|follow", "ferrite", {
   flags: ["admin", "noscript", "blocking", "loading", "stale"],
   arguments: [arg("sequence", "integer"), optional(arg("timeout-ms", "integer"))],
   tips: ["nondeterministic_output"],
+  // Each call would create a record for the next call to return.
+  skipsAudit: true,
   run(context) {
     const { argv, reply } = context;
     if (argv.count > 4)

@@ -8,7 +8,7 @@ import { edge, type EdgeContext } from "../../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../../engine/commands/command.ts";
 import { SYNTAX_ERROR } from "../../../../engine/commands/error-texts.ts";
 import { replyHelp } from "../../../../engine/commands/registry/help.ts";
-import type { BackupReader } from "../../../../engine/commands/views/backups-view.ts";
+import type { BackupReader } from "../../../../cluster/replica/snapshots/backups.ts";
 import type { ServerView } from "../../server-view.ts";
 import { readCount, SEQUENCE_RANGE } from "../audit/audit-page.ts";
 import { replyFacts } from "../facts-reply.ts";
@@ -101,6 +101,7 @@ const backupRead: EdgeCommand = edge("ferrite.backup|read", "ferrite", {
   readsAllKeys: true,
   arguments: [arg("backup", "string"), arg("offset", "integer"), arg("length", "integer")],
   tips: ["nondeterministic_output"],
+  skipsAudit: true,
   run(context) {
     const { argv, server } = context;
     const offsetBytes = readCount(context, 3, SEQUENCE_RANGE);
@@ -126,6 +127,7 @@ const backupEnd: EdgeCommand = edge("ferrite.backup|end", "ferrite", {
   arity: 3,
   flags: ["admin", "noscript", "stale"],
   arguments: [arg("backup", "string")],
+  skipsAudit: true,
   run: ({ argv, reply, server }) => {
     server.replica.backups.end(argv.latin1(2));
     reply.ok();
@@ -146,6 +148,7 @@ const backupLog: EdgeCommand = edge("ferrite.backup|log", "ferrite", {
   readsAllKeys: true,
   arguments: [arg("backup", "string"), arg("index", "integer")],
   tips: ["nondeterministic_output"],
+  skipsAudit: true,
   run(context) {
     const { argv, reply, server } = context;
     const after = readCount(context, 3, SEQUENCE_RANGE);
@@ -199,6 +202,7 @@ const backupStored: EdgeCommand = edge("ferrite.backup|stored", "ferrite", {
   needsLevel: LEVEL_0_2,
   flags: ["admin", "noscript", "stale"],
   arguments: [arg("backup", "string"), optional(arg("interval", "integer"))],
+  skipsAudit: true,
   run(context) {
     const { argv, reply, server } = context;
     if (argv.count > 4) return reply.error(SYNTAX_ERROR);

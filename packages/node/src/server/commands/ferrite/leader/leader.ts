@@ -9,7 +9,7 @@ import type {
   EdgeCommand,
 } from "../../../../engine/commands/command.ts";
 import { replyHelp } from "../../../../engine/commands/registry/help.ts";
-import type { LeadershipOutcome } from "../../../../engine/commands/views/leadership-control.ts";
+import type { LeadershipOutcome } from "../../../../cluster/replica/transfer-requests.ts";
 import { replyFacts } from "../facts-reply.ts";
 
 const ERRORS: Readonly<Record<Exclude<LeadershipOutcome, "accepted">, string>> = {

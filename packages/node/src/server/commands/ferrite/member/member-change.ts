@@ -1,7 +1,7 @@
 /** Helpers for the FERRITE.MEMBER subcommands that change the membership. */
 import type { OperatorMemberWrite } from "../../../../engine/membership/member-writes.ts";
 import type { LaterContext } from "../../edge-command.ts";
-import { staysBlocked } from "../../../../engine/commands/views/client-view.ts";
+import { staysBlocked } from "../../../../security/client/client-view.ts";
 import { answerLater } from "../../acl/answer-later.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../../engine/commands/error-texts.ts";
 import { parseSmallInteger } from "../../../../engine/commands/arguments/integer.ts";

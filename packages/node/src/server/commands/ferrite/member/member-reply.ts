@@ -1,6 +1,6 @@
 /** Writes members and membership changes as map replies. */
 import type { MemberChange } from "../../../../engine/membership/member-record.ts";
-import type { MemberStatus } from "../../../../engine/commands/views/membership-view.ts";
+import type { MemberStatus } from "../../../../cluster/replica/members/replicated-members.ts";
 import type { Reply } from "../../../../engine/resp/reply.ts";
 import { replyFacts } from "../facts-reply.ts";
 

@@ -8,8 +8,9 @@ import type {
   EdgeCommand,
 } from "../../../../engine/commands/command.ts";
 import { replyHelp } from "../../../../engine/commands/registry/help.ts";
-import type { MemberView, StateVerdict } from "../../../../engine/commands/views/replica-view.ts";
+import type { MemberView } from "../../../../cluster/replica/replica-view.ts";
 import { replyFacts } from "../facts-reply.ts";
+import type { StateVerdict } from "../../../../cluster/replica/checks/state-verdict.ts";
 
 /** Writes the result of a state check. A member's `report` is its hash, "busy", or null if it did not respond. */
 function replyVerdict(reply: Reply, verdict: StateVerdict, members: readonly MemberView[]): void {

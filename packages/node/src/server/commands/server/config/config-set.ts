@@ -3,13 +3,13 @@ import { edge, type LaterContext } from "../../edge-command.ts";
 import type { EdgeCommand } from "../../../../engine/commands/command.ts";
 import type { Reply } from "../../../../engine/resp/reply.ts";
 import { answerLater } from "../../acl/answer-later.ts";
-import { isIncomplete } from "../../../../engine/commands/views/shards-view.ts";
+import { isIncomplete } from "../../../../cluster/shards/shards-view.ts";
 import {
   agreedField,
   KEYSPACE_EVENTS,
   SHARED_FIELDS,
 } from "../../../../engine/commands/agreed-settings.ts";
-import type { AgreedChange } from "../../../../engine/commands/views/cluster-settings-view.ts";
+import type { AgreedChange } from "../../../../cluster/replica/settings/replicated-settings.ts";
 import { SYNTAX_ERROR } from "../../../../engine/commands/error-texts.ts";
 import { secretSettings } from "../../../../engine/commands/secret-arguments.ts";
 import { readEventClasses } from "../../../../engine/commands/key-event.ts";
@@ -33,6 +33,7 @@ export const configSet: EdgeCommand = edge("config|set", "server", {
   secretsOf: secretSettings,
   history: [["7.0.0", "Accepts multiple settings at once."]],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  skipsAudit: true,
   run(context) {
     const { argv, reply } = context;
     if (argv.count % 2 !== 0) return reply.error(SYNTAX_ERROR);

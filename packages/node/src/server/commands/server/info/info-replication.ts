@@ -4,7 +4,7 @@
  */
 import { announcedMembers } from "../../../../engine/membership/regions.ts";
 import type { PresentedRole } from "../../presentation.ts";
-import type { ReplicaView } from "../../../../engine/commands/views/replica-view.ts";
+import type { ReplicaView } from "../../../../cluster/replica/replica-view.ts";
 import type { ServerView } from "../../server-view.ts";
 import { splitAddress } from "../../../../engine/commands/arguments/host-and-port.ts";
 import { toolNodeId } from "../../cluster/tool-node-id.ts";

@@ -78,7 +78,8 @@ function processorLines({ process }: ServerView): readonly InfoLine[] {
 }
 
 /** INFO hotkeys. As in Redis, the section is empty while there are no results. */
-function hotKeysLines({ hotKeys: { isActive, overheadMs } }: ServerView): readonly InfoLine[] {
+function hotKeysLines({ watch }: ServerView): readonly InfoLine[] {
+  const { isActive, overheadMs } = watch.hotKeys;
   if (overheadMs === null) return [];
   return [
     ["hotkeys-tracking-active", Number(isActive)],

@@ -1,5 +1,5 @@
 /** INFO on a Sentinel port. */
-import type { SentinelView } from "../../../../engine/commands/views/sentinel-view.ts";
+import type { SentinelView } from "../../../../security/client/client-view.ts";
 import type { InfoSection } from "./info-sections.ts";
 import { serverLines } from "./info-server.ts";
 

@@ -24,6 +24,7 @@ export const info: EdgeCommand = edge("info", "server", {
   arguments: [optional(multiple(arg("section", "string")))],
   history: [["7.0.0", "Accepts multiple sections."]],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
+  skipsAudit: true,
   run: (context) => {
     const { sentinel } = context.client;
     const sections =

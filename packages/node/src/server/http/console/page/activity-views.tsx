@@ -42,7 +42,7 @@ function useNodes({ nodes }: Session) {
   return [node === "" ? nodes : [node], select] as const;
 }
 
-export function SlowLogView({ session, isShown }: Props) {
+export function SlowLog({ session, isShown }: Props) {
   const [nodes, select] = useNodes(session);
   const load = useLoad(
     isShown && (() => askNodes(nodes, ["SLOWLOG", "GET", String(SLOW_ENTRIES_MAX)])),
@@ -93,7 +93,7 @@ export function SlowLogView({ session, isShown }: Props) {
   );
 }
 
-export function HotKeysView({ session, isShown }: Props) {
+export function HotKeys({ session, isShown }: Props) {
   const [nodes, select] = useNodes(session);
   const [seconds, setSeconds] = useState("10");
   const [active, setActive] = useState<string[]>([]);

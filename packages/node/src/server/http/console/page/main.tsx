@@ -1,7 +1,7 @@
 /** The console's entry point: the login, or the header and the tabs of the session. */
 import { render } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { HotKeysView, SlowLogView } from "./activity-views.tsx";
+import { HotKeys, SlowLog } from "./activity-views.tsx";
 import { Dialog } from "./confirmation.tsx";
 import { Button, Problem } from "./elements.tsx";
 import { clock } from "./formats.ts";
@@ -27,8 +27,8 @@ const TABS = [
   { id: undefined, title: "Overview", View: Overview },
   { id: "keys", title: "Keys", View: KeysView },
   { id: "memory", title: "Memory", View: MemoryView },
-  { id: "slow-log", title: "Slow log", View: SlowLogView },
-  { id: "hot-keys", title: "Hot keys", View: HotKeysView },
+  { id: "slow-log", title: "Slow log", View: SlowLog },
+  { id: "hot-keys", title: "Hot keys", View: HotKeys },
 ];
 
 function Console({ current }: { current: Session }) {

@@ -1,0 +1,283 @@
+/** HOTKEYS and its subcommands. */
+import { LEVEL_0_3 } from "../../engine/feature-level.ts";
+import type { Reply } from "../../engine/resp/reply.ts";
+import { joinSlots, SLOT_COUNT, SLOT_LAST, type SlotRanges } from "../../engine/shards/slots.ts";
+import { arg, block, container, multiple, optional, word } from "../../engine/commands/builders.ts";
+import { edge } from "./edge-command.ts";
+import type { ContainerCommand, EdgeCommand } from "../../engine/commands/command.ts";
+import { replyHelp } from "../../engine/commands/registry/help.ts";
+import type { HotKeysReport, HotKey, HotKeysOptions } from "../monitoring/hot-keys.ts";
+import type { Argv } from "../../engine/resp/argv.ts";
+import { SlotState, type SlotOwnership } from "../../engine/shards/shard-state.ts";
+import { parseSmallInteger } from "../../engine/commands/arguments/integer.ts";
+
+const METRICS = ["CPU", "NET"] as const;
+const FIRST_METRIC = 4;
+const COUNT_DEFAULT = 10;
+const COUNT_MAX = 64;
+const DURATION_SECONDS_MAX = 1_000_000;
+const SAMPLE_RATIO_MAX = 2 ** 31 - 1;
+
+/** The options that take a positive integer. */
+const NUMBERS = [
+  { word: "COUNT", max: COUNT_MAX, error: `ERR COUNT must be between 1 and ${COUNT_MAX}` },
+  {
+    word: "DURATION",
+    max: DURATION_SECONDS_MAX,
+    error: `ERR DURATION must be between 1 and ${DURATION_SECONDS_MAX}`,
+  },
+  { word: "SAMPLE", max: SAMPLE_RATIO_MAX, error: "ERR SAMPLE ratio must be positive" },
+] as const;
+
+/** Returns the options of HOTKEYS START, or the error of Redis 8.6. */
+function parseStartOptions(argv: Argv, ownership: SlotOwnership): HotKeysOptions | string {
+  if (argv.count < FIRST_METRIC || !argv.isWord(2, "METRICS")) {
+    return "ERR METRICS parameter is required";
+  }
+  const metricCount = integerAt(argv, 3, 1, METRICS.length);
+  if (metricCount === null) return `ERR METRICS count must be > 0 and <= ${METRICS.length}`;
+  const metrics = parseMetrics(argv, FIRST_METRIC + metricCount);
+  if (typeof metrics === "string") return metrics;
+  const numbers = { COUNT: COUNT_DEFAULT, DURATION: Infinity, SAMPLE: 1 };
+  let slots: readonly number[] | null = null;
+  for (let at = FIRST_METRIC + metricCount; at < argv.count; at += 2) {
+    if (at + 1 === argv.count) return "ERR syntax error";
+    const option = NUMBERS.find(({ word }) => argv.isWord(at, word));
+    if (option !== undefined) {
+      const value = integerAt(argv, at + 1, 1, option.max);
+      if (value === null) return option.error;
+      numbers[option.word] = value;
+      continue;
+    }
+    if (!argv.isWord(at, "SLOTS")) return "ERR syntax error";
+    if (!ownership.isSharded) return "ERR SLOTS parameter cannot be used in non-cluster mode";
+    if (slots !== null) return "ERR SLOTS parameter already specified";
+    const parsed = parseSlots(argv, at + 1, ownership);
+    if (typeof parsed === "string") return parsed;
+    slots = parsed;
+    at += slots.length;
+  }
+  return {
+    tracksCpu: metrics.includes("CPU"),
+    tracksNet: metrics.includes("NET"),
+    count: numbers.COUNT,
+    durationMs: numbers.DURATION * 1000,
+    sampleRatio: numbers.SAMPLE,
+    slots: slots === null ? null : rangesOf(slots),
+  };
+}
+
+/** The slots of this node's shard, which are all slots in a cluster without shards. */
+function ownSlots(ownership: SlotOwnership): SlotRanges {
+  const all = Array.from({ length: SLOT_COUNT }, (_, slot) => slot);
+  return rangesOf(all.filter((slot) => owns(ownership, slot)));
+}
+
+/** As in Redis, an unknown metric is ignored if another one is valid. */
+function parseMetrics(argv: Argv, end: number): readonly string[] | string {
+  const metrics: string[] = [];
+  for (let at = FIRST_METRIC; at < Math.min(end, argv.count); at++) {
+    const metric = METRICS.find((word) => argv.isWord(at, word));
+    if (metric === undefined) continue;
+    if (metrics.includes(metric)) return `ERR METRICS ${metric} defined more than once!`;
+    metrics.push(metric);
+  }
+  if (end > argv.count) return "ERR METRICS count does not match number of metric types provided";
+  return metrics.length > 0 ? metrics : "ERR METRICS no valid metrics passed. Supported: CPU|NET";
+}
+
+function parseSlots(argv: Argv, countAt: number, ownership: SlotOwnership): number[] | string {
+  const count = integerAt(argv, countAt, 1, SLOT_COUNT);
+  if (count === null) return `ERR SLOTS count must be between 1 and ${SLOT_COUNT}`;
+  if (countAt + count >= argv.count) return "ERR not enough slot numbers provided";
+  const slots = new Set<number>();
+  for (let at = countAt + 1; at <= countAt + count; at++) {
+    const slot = integerAt(argv, at, 0, SLOT_LAST);
+    if (slot === null) return "ERR Invalid or out of range slot";
+    if (!owns(ownership, slot)) return `ERR slot ${slot} not handled by this node`;
+    if (slots.has(slot)) return "ERR duplicate slot number";
+    slots.add(slot);
+  }
+  return [...slots];
+}
+
+function owns(ownership: SlotOwnership, slot: number): boolean {
+  return ownership.stateOf(slot) <= SlotState.Frozen;
+}
+
+function rangesOf(slots: readonly number[]): SlotRanges {
+  return joinSlots(slots.map((slot) => [slot, slot]));
+}
+
+function integerAt(argv: Argv, index: number, min: number, max: number): number | null {
+  const value = parseSmallInteger(argv.buffer, argv.starts[index], argv.ends[index]);
+  return value >= min && value <= max ? value : null;
+}
+
+const FACTS = {
+  complexity: "O(1)",
+  since: "8.6.0",
+  arity: 2,
+  needsLevel: LEVEL_0_3,
+  flags: ["admin", "noscript"],
+  tips: ["request_policy:special"],
+} as const;
+
+/** HOTKEYS START METRICS count [CPU] [NET] [COUNT k] [DURATION seconds] [SAMPLE ratio] [SLOTS count slot [slot ...]] */
+const hotkeysStart: EdgeCommand = edge("hotkeys|start", "server", {
+  ...FACTS,
+  summary: "Starts to measure the load on each key",
+  differs:
+    "each node measures the requests of its own clients. The time of a write excludes replication",
+  arity: -2,
+  arguments: [
+    {
+      ...block("metrics", arg("count", "integer"), optional(word("CPU")), optional(word("NET"))),
+      token: "METRICS",
+    },
+    optional(arg("k", "integer", "COUNT")),
+    optional(arg("seconds", "integer", "DURATION")),
+    optional(arg("ratio", "integer", "SAMPLE")),
+    optional({
+      ...block("slots", arg("count", "integer"), multiple(arg("slot", "integer"))),
+      token: "SLOTS",
+    }),
+  ],
+  run({ argv, reply, server }) {
+    const { hotKeys } = server.watch;
+    if (hotKeys.isActive) return reply.error("ERR hotkey tracking session already in progress");
+    const options = parseStartOptions(argv, server.shards.slots);
+    if (typeof options === "string") return reply.error(options);
+    hotKeys.start(options);
+    reply.ok();
+  },
+});
+
+/** HOTKEYS STOP */
+const hotkeysStop: EdgeCommand = edge("hotkeys|stop", "server", {
+  ...FACTS,
+  summary: "Stops measuring and keeps the results",
+  run({ reply, server }) {
+    const { hotKeys } = server.watch;
+    if (!hotKeys.isActive) return reply.nullBulk();
+    hotKeys.stop();
+    reply.ok();
+  },
+});
+
+/** HOTKEYS RESET */
+const hotkeysReset: EdgeCommand = edge("hotkeys|reset", "server", {
+  ...FACTS,
+  summary: "Discards the results of a stopped measurement",
+  run({ reply, server }) {
+    const { hotKeys } = server.watch;
+    if (hotKeys.isActive) {
+      return reply.error("ERR hotkey tracking session in progress, stop tracking first");
+    }
+    hotKeys.reset();
+    reply.ok();
+  },
+});
+
+/** HOTKEYS GET */
+const hotkeysGet: EdgeCommand = edge("hotkeys|get", "server", {
+  ...FACTS,
+  summary: "Returns the keys with the most execution time and network traffic",
+  differs: "a key name is truncated after 1,024 bytes",
+  complexity: "O(K) where K is the number of keys returned",
+  tips: ["nondeterministic_output", "request_policy:special", "response_policy:special"],
+  skipsAudit: true,
+  run({ reply, server }) {
+    const { hotKeys } = server.watch;
+    const report = hotKeys.report();
+    if (report === null) return reply.nullBulk();
+    const slots = report.options.slots ?? ownSlots(server.shards.slots);
+    const fields = fieldsOf(report, hotKeys.isActive, slots).filter(([, isShown]) => isShown);
+    reply.array(1);
+    reply.map(fields.length);
+    for (const [name, , value] of fields) {
+      reply.bulkText(name);
+      if (typeof value === "number") reply.integer(Math.round(value));
+      else value(reply);
+    }
+  },
+});
+
+type Field = readonly [name: string, isShown: boolean, value: number | ((reply: Reply) => void)];
+
+function fieldsOf(report: HotKeysReport, isActive: boolean, slots: SlotRanges): readonly Field[] {
+  const { options, all, selected, sampled } = report;
+  const { tracksCpu, tracksNet, sampleRatio } = options;
+  const hasSlots = options.slots !== null;
+  const hasSampledSlots = hasSlots && sampleRatio > 1;
+  return [
+    ["tracking-active", true, Number(isActive)],
+    ["sample-ratio", true, sampleRatio],
+    ["selected-slots", true, (reply) => replySlots(reply, slots)],
+    ["sampled-commands-selected-slots-us", hasSampledSlots, sampled.microseconds],
+    ["all-commands-selected-slots-us", hasSlots, selected.microseconds],
+    ["all-commands-all-slots-us", true, all.microseconds],
+    ["net-bytes-sampled-commands-selected-slots", hasSampledSlots, sampled.bytes],
+    ["net-bytes-all-commands-selected-slots", hasSlots, selected.bytes],
+    ["net-bytes-all-commands-all-slots", true, all.bytes],
+    ["collection-start-time-unix-ms", true, report.startedAtMs],
+    ["collection-duration-ms", true, report.durationMs],
+    ["total-cpu-time-user-ms", tracksCpu, report.cpuUserMs],
+    ["total-cpu-time-sys-ms", tracksCpu, report.cpuSystemMs],
+    ["total-net-bytes", tracksNet, report.keyBytes],
+    ["by-cpu-time-us", tracksCpu, (reply) => replyKeys(reply, report.byCpu)],
+    ["by-net-bytes", tracksNet, (reply) => replyKeys(reply, report.byNet)],
+  ];
+}
+
+function replySlots(reply: Reply, slots: SlotRanges): void {
+  reply.array(slots.length);
+  for (const [first, last] of slots) {
+    reply.array(first === last ? 1 : 2);
+    reply.integer(first);
+    if (first !== last) reply.integer(last);
+  }
+}
+
+function replyKeys(reply: Reply, keys: readonly HotKey[]): void {
+  reply.array(2 * keys.length);
+  for (const { name, weight } of keys) {
+    reply.bulk(name);
+    reply.integer(Math.round(weight));
+  }
+}
+
+const LINES: readonly string[] = [
+  "START METRICS <count> [CPU] [NET] [COUNT <k>] [DURATION <seconds>] [SAMPLE <ratio>] [SLOTS <count> <slot> ...]",
+  "    Start to measure the execution time (CPU) or network bytes (NET) of each key.",
+  "    * COUNT: report the top <k> keys, at most 64 (default: 10).",
+  "    * DURATION: stop after this time (default: run until STOP).",
+  "    * SAMPLE: count one request in <ratio> (default: 1).",
+  "    * SLOTS: count only keys of these slots, in a sharded cluster (default: all).",
+  "STOP",
+  "    Stop measuring and keep the results.",
+  "GET",
+  "    Return the results so far.",
+  "RESET",
+  "    Discard the results. The measurement must have stopped.",
+];
+
+/** HOTKEYS HELP */
+const hotkeysHelp: EdgeCommand = edge("hotkeys|help", "server", {
+  ...FACTS,
+  summary: "Returns help text for the subcommands",
+  since: "8.6.1",
+  flags: ["loading", "stale"],
+  tips: [],
+  run: (context) => replyHelp(context, "HOTKEYS", LINES),
+});
+
+/** HOTKEYS GET | HELP | RESET | START | STOP */
+export const hotkeys: ContainerCommand = container("hotkeys", "server", {
+  summary: "A container for commands that find the most used keys",
+  complexity: "Depends on the subcommand",
+  since: "8.6.0",
+  arity: -2,
+  needsLevel: LEVEL_0_3,
+  subcommands: [hotkeysGet, hotkeysHelp, hotkeysReset, hotkeysStart, hotkeysStop],
+});

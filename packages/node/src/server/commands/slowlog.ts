@@ -1,0 +1,104 @@
+/** SLOWLOG and its subcommands. */
+import { parseInt64 } from "../../engine/commands/arguments/integer.ts";
+import { arg, container, optional } from "../../engine/commands/builders.ts";
+import { edge } from "./edge-command.ts";
+import type { ContainerCommand, EdgeCommand } from "../../engine/commands/command.ts";
+import { replyHelp } from "../../engine/commands/registry/help.ts";
+import { subcommandSyntaxText } from "../../engine/commands/registry/refusal.ts";
+
+const COUNT_DEFAULT = 10;
+
+/** SLOWLOG GET [count] */
+const slowlogGet: EdgeCommand = edge("slowlog|get", "server", {
+  summary: "Returns the entries of the slow log",
+  differs:
+    "each node has its own slow log. Fast commands such as `GET` and `SET` are sampled once in " +
+    "64 calls, unless `slowlog-log-slower-than` is below 1000",
+  complexity: "O(N) where N is the number of commands shown",
+  since: "2.2.12",
+  arity: -2,
+  flags: ["admin", "loading", "stale"],
+  arguments: [optional(arg("count", "integer"))],
+  history: [["4.0.0", "Added the client address and name."]],
+  tips: ["request_policy:all_nodes", "nondeterministic_output"],
+  skipsAudit: true,
+  run({ argv, reply, server }) {
+    const { slowLog } = server.watch;
+    if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "SLOWLOG"));
+    const asked =
+      argv.count === 3 ? parseInt64(argv.buffer, argv.starts[2], argv.ends[2]) : COUNT_DEFAULT;
+    if (asked === null || asked < -1) {
+      return reply.error("ERR count should be greater than or equal to -1");
+    }
+    const { length } = slowLog;
+    const entries = slowLog.newest(asked < 0 || asked > length ? length : Number(asked));
+    reply.array(entries.length);
+    for (const { id, atSeconds, microseconds, words, address, clientName } of entries) {
+      reply.array(6);
+      reply.integer(id);
+      reply.integer(atSeconds);
+      reply.integer(microseconds);
+      reply.array(words.length);
+      for (const word of words) reply.bulk(word);
+      reply.bulkText(address);
+      reply.bulkText(clientName);
+    }
+  },
+});
+
+/** SLOWLOG LEN */
+const slowlogLen: EdgeCommand = edge("slowlog|len", "server", {
+  summary: "Returns the number of entries in the slow log",
+  complexity: "O(1)",
+  since: "2.2.12",
+  arity: 2,
+  flags: ["admin", "loading", "stale"],
+  tips: ["request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"],
+  skipsAudit: true,
+  run: ({ reply, server }) => reply.integer(server.watch.slowLog.length),
+});
+
+/** SLOWLOG RESET */
+const slowlogReset: EdgeCommand = edge("slowlog|reset", "server", {
+  summary: "Empties the slow log",
+  complexity: "O(1)",
+  since: "2.2.12",
+  arity: 2,
+  flags: ["admin", "loading", "stale"],
+  tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  run: ({ reply, server }) => {
+    server.watch.slowLog.reset();
+    reply.ok();
+  },
+});
+
+const LINES: readonly string[] = [
+  "GET [<count>]",
+  "    Return top <count> entries from the slowlog (default: 10, -1 mean all).",
+  "    Entries are made of:",
+  "    id, timestamp, time in microseconds, arguments array, client IP and port,",
+  "    client name",
+  "LEN",
+  "    Return the length of the slowlog.",
+  "RESET",
+  "    Reset the slowlog.",
+];
+
+/** SLOWLOG HELP */
+const slowlogHelp: EdgeCommand = edge("slowlog|help", "server", {
+  summary: "Returns help text for the subcommands",
+  complexity: "O(1)",
+  since: "6.2.0",
+  arity: 2,
+  flags: ["loading", "stale"],
+  run: (context) => replyHelp(context, "SLOWLOG", LINES),
+});
+
+/** SLOWLOG GET | HELP | LEN | RESET */
+export const slowlog: ContainerCommand = container("slowlog", "server", {
+  summary: "A container for slow log commands",
+  complexity: "Depends on the subcommand",
+  since: "2.2.12",
+  arity: -2,
+  subcommands: [slowlogGet, slowlogHelp, slowlogLen, slowlogReset],
+});

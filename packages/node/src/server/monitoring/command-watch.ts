@@ -1,0 +1,226 @@
+/**
+ * Observes running commands for the statistics, the slow log, LATENCY, HOTKEYS and MONITOR. The command runner reports reads and
+ * node-local commands. Writes are reported during apply, on their client's node.
+ */
+import type { RunnableCommand } from "../../engine/commands/command.ts";
+import type { ClientView } from "../../security/client/client-view.ts";
+import type { NodeConfig } from "../../config/node-config.ts";
+import type { DurationCounts } from "../../platform/os/duration-counts.ts";
+import type { Argv } from "../../engine/resp/argv.ts";
+import { multibulkBytes } from "../../engine/resp/multibulk.ts";
+import { FAST_REQUEST_BYTES_MAX } from "./fast-commands.ts";
+import type { CommandCounts } from "./command-counts.ts";
+import { execRequest } from "./exec-spelling.ts";
+import { HotKeys } from "./hot-keys.ts";
+import { LatencyEvents } from "./latency-events.ts";
+import { Monitors } from "./monitors.ts";
+import { keptWords, SlowLog } from "./slow-log.ts";
+
+/** One in this many calls of the fast commands is timed. It must be a power of two. */
+const TIMED_CALLS_INTERVAL = 64;
+/** With a slow log threshold below this, every call is timed. */
+const FINE_MICROSECONDS = 1000;
+/** Replaces secret arguments, as in Redis. */
+const REDACTED = "(redacted)";
+
+export interface CommandWatchParts {
+  readonly config: () => NodeConfig;
+  readonly clock: { nowMs(): number; nowMicroseconds(): number };
+  readonly counts: (command: RunnableCommand) => CommandCounts;
+  /** The durations of a 1-in-64 sample of non-write calls. */
+  readonly durations: DurationCounts;
+  readonly isSecretSetting: (name: string) => boolean;
+}
+
+export interface WatchedClient extends ClientView {
+  /** Returns the number of reply bytes that were written since the previous call. */
+  takeReplyBytes(): number;
+}
+
+export class CommandWatch {
+  readonly slowLog: SlowLog;
+  readonly latency: LatencyEvents;
+  readonly hotKeys: HotKeys;
+  readonly monitors: Monitors = new Monitors();
+  readonly #parts: CommandWatchParts;
+  #timesAll = false;
+  #slowMicroseconds = Infinity;
+  #delayMs = Infinity;
+  #isTracked = true;
+  #hasShownScript = false;
+
+  constructor(parts: CommandWatchParts) {
+    this.#parts = parts;
+    this.slowLog = new SlowLog(() => parts.config().slowLogLengthMax);
+    this.latency = new LatencyEvents(() => parts.clock.nowMs());
+    this.hotKeys = new HotKeys(
+      () => parts.clock.nowMs(),
+      () => this.#chooseTimedCalls(),
+    );
+    this.applyConfig(parts.config());
+  }
+
+  applyConfig({
+    slowLogMicroseconds,
+    latencyThresholdMs,
+    latencyTracking,
+  }: Pick<NodeConfig, "slowLogMicroseconds" | "latencyThresholdMs" | "latencyTracking">): void {
+    this.#slowMicroseconds = slowLogMicroseconds < 0 ? Infinity : slowLogMicroseconds;
+    this.#delayMs = latencyThresholdMs === 0 ? Infinity : latencyThresholdMs;
+    this.#isTracked = latencyTracking;
+    this.#chooseTimedCalls();
+  }
+
+  /** HOTKEYS sees only timed calls, so that the others need no check for it. */
+  #chooseTimedCalls(): void {
+    this.#timesAll = this.#slowMicroseconds < FINE_MICROSECONDS || this.hotKeys.isOn;
+  }
+
+  runMaintenance(): void {
+    this.hotKeys.expire();
+  }
+
+  /** Whether `chargeKeys` records anything. */
+  get chargesKeys(): boolean {
+    return this.hotKeys.isOn;
+  }
+
+  /** Whether the command's next call is timed. */
+  times(counts: CommandCounts, requestBytes: number): boolean {
+    return (
+      !counts.isBrief ||
+      (counts.calls & (TIMED_CALLS_INTERVAL - 1)) === 0 ||
+      requestBytes > FAST_REQUEST_BYTES_MAX ||
+      this.#timesAll
+    );
+  }
+
+  /** Shows a request to monitors. `scriptDatabase` is set for a command that a script runs. */
+  show(command: RunnableCommand, argv: Argv, client: ClientView, scriptDatabase?: number): void {
+    const { flags } = command;
+    if (flags.includes("admin")) return;
+    if (flags.includes("skip_monitor") && this.#wasScriptShown()) return;
+    this.#show(argv, client, this.#hidden(command, argv), scriptDatabase);
+  }
+
+  /** Monitors see a script before the commands that it runs. */
+  showScript(argv: Argv, client: ClientView): void {
+    this.#hasShownScript = true;
+    this.#show(argv, client, () => null);
+  }
+
+  /** Whether the last call's script was already shown. It was not if it never started, because its source or name was invalid. */
+  #wasScriptShown(): boolean {
+    const wasShown = this.#hasShownScript;
+    this.#hasShownScript = false;
+    return wasShown;
+  }
+
+  /** Shows the EXEC of a transaction that does not run. */
+  showEnd(argv: Argv, client: ClientView): void {
+    this.#show(argv, client, () => null);
+  }
+
+  /** Shows EXEC, in its original letter case, after the transaction's commands. */
+  showExec(client: ClientView, spelling: number): void {
+    this.#show(execRequest(spelling), client, () => null);
+  }
+
+  #show(
+    argv: Argv,
+    client: ClientView,
+    hidden: (index: number) => string | null,
+    scriptDatabase?: number,
+  ): void {
+    const atMicroseconds = this.#parts.clock.nowMicroseconds();
+    const database = scriptDatabase ?? client.database;
+    const origin = scriptDatabase === undefined ? originOf(client) : "lua";
+    this.monitors.show(argv, { atMicroseconds, database, origin }, hidden);
+  }
+
+  /** Returns the start time of a timed call, whose reply is the next output of the client. */
+  begin(client: WatchedClient): number {
+    if (this.hotKeys.isOn) client.takeReplyBytes();
+    return performance.now();
+  }
+
+  /** Records a call that began at the monotonic time `startedMs`, and returns its end time. */
+  ran(command: RunnableCommand, argv: Argv, client: WatchedClient, startedMs: number): number {
+    const endedMs = performance.now();
+    const tookMs = endedMs - startedMs;
+    this.#count(command, tookMs);
+    if (tookMs * 1000 >= this.#slowMicroseconds) {
+      this.#log(command, this.wordsOf(command, argv), client, tookMs);
+    }
+    if (!this.hotKeys.isOn) return endedMs;
+    this.chargeKeys(command, argv, client, tookMs);
+    return performance.now();
+  }
+
+  /** Attributes a call and its reply to its keys. A call that runs again after a wait passes 0 for `requestBytes`. */
+  chargeKeys(
+    command: RunnableCommand,
+    argv: Argv,
+    client: WatchedClient,
+    tookMs: number,
+    requestBytes: number = multibulkBytes(argv),
+  ): void {
+    const bytes = requestBytes + client.takeReplyBytes();
+    this.hotKeys.record(command, argv, { microseconds: tookMs * 1000, bytes });
+  }
+
+  /** Like `ran`, for a call that blocked. `tookMs` excludes the wait, and `words` is the result of `wordsOf` from before it. */
+  hasWaited(
+    command: RunnableCommand,
+    words: readonly Buffer[],
+    client: ClientView,
+    tookMs: number,
+  ): void {
+    this.#count(command, tookMs);
+    if (tookMs * 1000 >= this.#slowMicroseconds) this.#log(command, words, client, tookMs);
+  }
+
+  /** What the slow log keeps of a request. */
+  wordsOf(command: RunnableCommand, argv: Argv): readonly Buffer[] {
+    return keptWords(argv, this.#hidden(command, argv));
+  }
+
+  #count(command: RunnableCommand, tookMs: number): void {
+    const counts = this.#parts.counts(command);
+    counts.addTimed(tookMs, this.#isTracked);
+    if (command.kind !== "write" && (counts.calls & (TIMED_CALLS_INTERVAL - 1)) === 1) {
+      this.#parts.durations.add(tookMs / 1000);
+    }
+    this.delayed(command.flags.includes("fast") ? "fast-command" : "command", tookMs);
+  }
+
+  /** Records a latency event if it reaches the threshold. */
+  delayed(event: string, tookMs: number): void {
+    if (tookMs >= this.#delayMs) this.latency.add(event, tookMs);
+  }
+
+  #log(
+    command: RunnableCommand,
+    words: readonly Buffer[],
+    client: ClientView,
+    tookMs: number,
+  ): void {
+    if (command.flags.includes("skip_slowlog")) return;
+    this.slowLog.add({
+      atSeconds: Math.floor(this.#parts.clock.nowMs() / 1000),
+      microseconds: Math.floor(tookMs * 1000),
+      words,
+      address: client.address,
+      clientName: client.name,
+    });
+  }
+
+  #hidden(command: RunnableCommand, argv: Argv): (index: number) => string | null {
+    const secrets = command.secretsOf?.(argv, this.#parts.isSecretSetting) ?? [];
+    return (index) => (secrets.includes(index) ? REDACTED : null);
+  }
+}
+
+function originOf({ address, origin }: ClientView): string {
+  return origin === "unix" ? `unix:${address.replace(/:0$/, "")}` : address;
+}
