@@ -1,6 +1,6 @@
 /** With default settings, every way to read sees each write that another node has acknowledged. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { toolNodeId } from "../../packages/node/src/server/commands/cluster/tool-node-id.ts";
+import { toolNodeId } from "../../packages/node/src/server/commands/cluster/topology.ts";
 import { slotOf } from "../../packages/node/src/engine/shards/slots.ts";
 import { TestCluster, until, type TestNode } from "./harness/cluster.ts";
 import { eventually } from "./harness/eventually.ts";

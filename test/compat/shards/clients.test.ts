@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { Cluster } from "ioredis";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { toolNodeId } from "../../../packages/node/src/server/commands/cluster/tool-node-id.ts";
+import { toolNodeId } from "../../../packages/node/src/server/commands/cluster/topology.ts";
 import { until } from "../../e2e/harness/cluster.ts";
 import { findProgram, runProgram } from "../../e2e/harness/program.ts";
 import { ShardedCluster } from "../../e2e/harness/sharded-cluster.ts";

@@ -2,7 +2,7 @@
 import { acl } from "./acl/acl.ts";
 import { bitmapCommands } from "../../engine/commands/bitmap/index.ts";
 import { bloomCommands } from "../../engine/commands/bloom/index.ts";
-import { clusterCommands } from "./cluster/index.ts";
+import { clusterCommands } from "./cluster/cluster.ts";
 import type { CommandSpec } from "../../engine/commands/command.ts";
 import { connectionCommands } from "./connection/index.ts";
 import * as countMin from "../../engine/commands/count-min/commands.ts";
@@ -15,8 +15,7 @@ import { genericCommands } from "../../engine/commands/generic/index.ts";
 import { geoCommands } from "../../engine/commands/geo/index.ts";
 import { hashCommands } from "../../engine/commands/hash/index.ts";
 import { hyperLogLogCommands } from "../../engine/commands/hyperloglog/index.ts";
-import { commandCommand } from "./introspection/index.ts";
-import type { TableView } from "./introspection/table-view.ts";
+import { commandCommand, type TableView } from "./introspection/index.ts";
 import { jsonCommands } from "../../engine/commands/json/index.ts";
 import { hotkeys } from "./hotkeys.ts";
 import { latency } from "./latency/latency.ts";

@@ -1,15 +1,15 @@
 /** HOTKEYS and its subcommands. */
 import { LEVEL_0_3 } from "../../engine/feature-level.ts";
-import type { Reply } from "../../engine/resp/reply.ts";
 import { joinSlots, SLOT_COUNT, SLOT_LAST, type SlotRanges } from "../../engine/shards/slots.ts";
 import { arg, block, container, multiple, optional, word } from "../../engine/commands/builders.ts";
 import { edge } from "./edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../engine/commands/command.ts";
-import { replyHelp } from "../../engine/commands/registry/help.ts";
 import type { HotKeysReport, HotKey, HotKeysOptions } from "../monitoring/hot-keys.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import { SlotState, type SlotOwnership } from "../../engine/shards/shard-state.ts";
 import { parseSmallInteger } from "../../engine/commands/arguments/integer.ts";
+import { replyValue, type ReplyValue } from "./replies.ts";
+import { helpCommand } from "../../engine/commands/registry/help.ts";
 
 const METRICS = ["CPU", "NET"] as const;
 const FIRST_METRIC = 4;
@@ -192,90 +192,61 @@ const hotkeysGet: EdgeCommand = edge("hotkeys|get", "server", {
     const report = hotKeys.report();
     if (report === null) return reply.nullBulk();
     const slots = report.options.slots ?? ownSlots(server.shards.slots);
-    const fields = fieldsOf(report, hotKeys.isActive, slots).filter(([, isShown]) => isShown);
-    reply.array(1);
-    reply.map(fields.length);
-    for (const [name, , value] of fields) {
-      reply.bulkText(name);
-      if (typeof value === "number") reply.integer(Math.round(value));
-      else value(reply);
-    }
+    replyValue(reply, [fieldsOf(report, hotKeys.isActive, slots)]);
   },
 });
 
-type Field = readonly [name: string, isShown: boolean, value: number | ((reply: Reply) => void)];
-
-function fieldsOf(report: HotKeysReport, isActive: boolean, slots: SlotRanges): readonly Field[] {
+function fieldsOf(report: HotKeysReport, isActive: boolean, slots: SlotRanges): ReplyValue {
   const { options, all, selected, sampled } = report;
   const { tracksCpu, tracksNet, sampleRatio } = options;
   const hasSlots = options.slots !== null;
   const hasSampledSlots = hasSlots && sampleRatio > 1;
-  return [
-    ["tracking-active", true, Number(isActive)],
-    ["sample-ratio", true, sampleRatio],
-    ["selected-slots", true, (reply) => replySlots(reply, slots)],
-    ["sampled-commands-selected-slots-us", hasSampledSlots, sampled.microseconds],
-    ["all-commands-selected-slots-us", hasSlots, selected.microseconds],
-    ["all-commands-all-slots-us", true, all.microseconds],
-    ["net-bytes-sampled-commands-selected-slots", hasSampledSlots, sampled.bytes],
-    ["net-bytes-all-commands-selected-slots", hasSlots, selected.bytes],
-    ["net-bytes-all-commands-all-slots", true, all.bytes],
-    ["collection-start-time-unix-ms", true, report.startedAtMs],
-    ["collection-duration-ms", true, report.durationMs],
-    ["total-cpu-time-user-ms", tracksCpu, report.cpuUserMs],
-    ["total-cpu-time-sys-ms", tracksCpu, report.cpuSystemMs],
-    ["total-net-bytes", tracksNet, report.keyBytes],
-    ["by-cpu-time-us", tracksCpu, (reply) => replyKeys(reply, report.byCpu)],
-    ["by-net-bytes", tracksNet, (reply) => replyKeys(reply, report.byNet)],
-  ];
+  const figure = (value: number, isShown = true): number | undefined =>
+    isShown ? Math.round(value) : undefined;
+  const keys = (top: readonly HotKey[]): ReplyValue =>
+    top.flatMap(({ name, weight }) => [name, Math.round(weight)]);
+  return {
+    "tracking-active": Number(isActive),
+    "sample-ratio": sampleRatio,
+    "selected-slots": slots.map(([first, last]) => (first === last ? [first] : [first, last])),
+    "sampled-commands-selected-slots-us": figure(sampled.microseconds, hasSampledSlots),
+    "all-commands-selected-slots-us": figure(selected.microseconds, hasSlots),
+    "all-commands-all-slots-us": figure(all.microseconds),
+    "net-bytes-sampled-commands-selected-slots": figure(sampled.bytes, hasSampledSlots),
+    "net-bytes-all-commands-selected-slots": figure(selected.bytes, hasSlots),
+    "net-bytes-all-commands-all-slots": figure(all.bytes),
+    "collection-start-time-unix-ms": figure(report.startedAtMs),
+    "collection-duration-ms": figure(report.durationMs),
+    "total-cpu-time-user-ms": figure(report.cpuUserMs, tracksCpu),
+    "total-cpu-time-sys-ms": figure(report.cpuSystemMs, tracksCpu),
+    "total-net-bytes": figure(report.keyBytes, tracksNet),
+    "by-cpu-time-us": tracksCpu ? keys(report.byCpu) : undefined,
+    "by-net-bytes": tracksNet ? keys(report.byNet) : undefined,
+  };
 }
 
-function replySlots(reply: Reply, slots: SlotRanges): void {
-  reply.array(slots.length);
-  for (const [first, last] of slots) {
-    reply.array(first === last ? 1 : 2);
-    reply.integer(first);
-    if (first !== last) reply.integer(last);
-  }
-}
-
-function replyKeys(reply: Reply, keys: readonly HotKey[]): void {
-  reply.array(2 * keys.length);
-  for (const { name, weight } of keys) {
-    reply.bulk(name);
-    reply.integer(Math.round(weight));
-  }
-}
-
-const LINES: readonly string[] = [
-  "START METRICS <count> [CPU] [NET] [COUNT <k>] [DURATION <seconds>] [SAMPLE <ratio>] [SLOTS <count> <slot> ...]",
-  "    Start to measure the execution time (CPU) or network bytes (NET) of each key.",
-  "    * COUNT: report the top <k> keys, at most 64 (default: 10).",
-  "    * DURATION: stop after this time (default: run until STOP).",
-  "    * SAMPLE: count one request in <ratio> (default: 1).",
-  "    * SLOTS: count only keys of these slots, in a sharded cluster (default: all).",
-  "STOP",
-  "    Stop measuring and keep the results.",
-  "GET",
-  "    Return the results so far.",
-  "RESET",
-  "    Discard the results. The measurement must have stopped.",
-];
-
-/** HOTKEYS HELP */
-const hotkeysHelp: EdgeCommand = edge("hotkeys|help", "server", {
-  ...FACTS,
-  summary: "Returns help text for the subcommands",
-  since: "8.6.1",
-  flags: ["loading", "stale"],
-  tips: [],
-  run: (context) => replyHelp(context, "HOTKEYS", LINES),
-});
+const hotkeysHelp: EdgeCommand = helpCommand(
+  "hotkeys",
+  { group: "server", since: "8.6.1", needsLevel: LEVEL_0_3 },
+  [
+    "START METRICS <count> [CPU] [NET] [COUNT <k>] [DURATION <seconds>] [SAMPLE <ratio>] [SLOTS <count> <slot> ...]",
+    "    Start to measure the execution time (CPU) or network bytes (NET) of each key.",
+    "    * COUNT: report the top <k> keys, at most 64 (default: 10).",
+    "    * DURATION: stop after this time (default: run until STOP).",
+    "    * SAMPLE: count one request in <ratio> (default: 1).",
+    "    * SLOTS: count only keys of these slots, in a sharded cluster (default: all).",
+    "STOP",
+    "    Stop measuring and keep the results.",
+    "GET",
+    "    Return the results so far.",
+    "RESET",
+    "    Discard the results. The measurement must have stopped.",
+  ],
+);
 
 /** HOTKEYS GET | HELP | RESET | START | STOP */
 export const hotkeys: ContainerCommand = container("hotkeys", "server", {
   summary: "A container for commands that find the most used keys",
-  complexity: "Depends on the subcommand",
   since: "8.6.0",
   arity: -2,
   needsLevel: LEVEL_0_3,

@@ -3,7 +3,8 @@ import { arg, block, container, multiple, optional } from "../../engine/commands
 import { edge, type EdgeContext } from "./edge-command.ts";
 import { BUILT_IN_MODULES } from "./built-in-modules.ts";
 import type { ContainerCommand, EdgeCommand } from "../../engine/commands/command.ts";
-import { replyHelp } from "../../engine/commands/registry/help.ts";
+import { replyValue } from "./replies.ts";
+import { helpCommand } from "../../engine/commands/registry/help.ts";
 
 /**
  * Rejects MODULE LOAD and LOADEX. Clients match Redis's error text, so the reason goes to the log that the text refers
@@ -19,24 +20,14 @@ const moduleList: EdgeCommand = edge("module|list", "server", {
   summary: "Lists the loaded modules",
   differs:
     "lists `search`, `ReJSON` and `bf`, which are built in, so that clients detect their commands",
-  complexity: "O(1)",
   since: "4.0.0",
-  arity: 2,
   flags: ["admin", "noscript"],
   tips: ["nondeterministic_output_order"],
   run: ({ reply }) => {
-    reply.array(BUILT_IN_MODULES.length);
-    for (const [name, version] of BUILT_IN_MODULES) {
-      reply.map(4);
-      reply.bulkText("name");
-      reply.bulkText(name);
-      reply.bulkText("ver");
-      reply.integer(version);
-      reply.bulkText("path");
-      reply.bulkText("");
-      reply.bulkText("args");
-      reply.array(0);
-    }
+    replyValue(
+      reply,
+      BUILT_IN_MODULES.map(([name, ver]) => ({ name, ver, path: "", args: [] })),
+    );
   },
 });
 
@@ -44,9 +35,7 @@ const moduleList: EdgeCommand = edge("module|list", "server", {
 const moduleLoad: EdgeCommand = edge("module|load", "server", {
   summary: "Loads a module",
   differs: "always returns an error, because Ferrite does not load modules",
-  complexity: "O(1)",
   since: "4.0.0",
-  arity: -3,
   flags: ["admin", "noscript", "no_async_loading"],
   arguments: [arg("path", "string"), optional(multiple(arg("arg", "string")))],
   run: refuseModule,
@@ -56,9 +45,7 @@ const moduleLoad: EdgeCommand = edge("module|load", "server", {
 const moduleLoadex: EdgeCommand = edge("module|loadex", "server", {
   summary: "Loads a module with its settings",
   differs: "always returns an error, because Ferrite does not load modules",
-  complexity: "O(1)",
   since: "7.0.0",
-  arity: -3,
   flags: ["admin", "noscript", "no_async_loading"],
   arguments: [
     arg("path", "string"),
@@ -76,31 +63,21 @@ const moduleLoadex: EdgeCommand = edge("module|loadex", "server", {
 const moduleUnload: EdgeCommand = edge("module|unload", "server", {
   summary: "Unloads a module",
   differs: "always returns an error, because Ferrite does not load modules",
-  complexity: "O(1)",
   since: "4.0.0",
-  arity: 3,
   flags: ["admin", "noscript", "no_async_loading"],
   arguments: [arg("name", "string")],
   run: ({ reply }) => reply.error("ERR Error unloading module: no such module with that name"),
 });
 
-const LINES: readonly string[] = ["LIST", "    Return a list of loaded modules."];
-
 /** MODULE HELP: Redis' text without the sub-commands that are refused. */
-const moduleHelp: EdgeCommand = edge("module|help", "server", {
-  summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
-  since: "5.0.0",
-  arity: 2,
-  flags: ["loading", "stale"],
-  run: (context) => replyHelp(context, "MODULE", LINES),
-});
+const moduleHelp: EdgeCommand = helpCommand("module", { group: "server", since: "5.0.0" }, [
+  "LIST",
+  "    Return a list of loaded modules.",
+]);
 
 /** MODULE HELP | LIST | LOAD | LOADEX | UNLOAD */
 export const module: ContainerCommand = container("module", "server", {
   summary: "A container for commands about modules",
-  complexity: "Depends on the subcommand",
   since: "4.0.0",
-  arity: -2,
   subcommands: [moduleHelp, moduleList, moduleLoad, moduleLoadex, moduleUnload],
 });

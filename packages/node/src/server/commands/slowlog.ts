@@ -3,8 +3,9 @@ import { parseInt64 } from "../../engine/commands/arguments/integer.ts";
 import { arg, container, optional } from "../../engine/commands/builders.ts";
 import { edge } from "./edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../engine/commands/command.ts";
-import { replyHelp } from "../../engine/commands/registry/help.ts";
 import { subcommandSyntaxText } from "../../engine/commands/registry/refusal.ts";
+import { replyValue } from "./replies.ts";
+import { helpCommand } from "../../engine/commands/registry/help.ts";
 
 const COUNT_DEFAULT = 10;
 
@@ -16,7 +17,6 @@ const slowlogGet: EdgeCommand = edge("slowlog|get", "server", {
     "64 calls, unless `slowlog-log-slower-than` is below 1000",
   complexity: "O(N) where N is the number of commands shown",
   since: "2.2.12",
-  arity: -2,
   flags: ["admin", "loading", "stale"],
   arguments: [optional(arg("count", "integer"))],
   history: [["4.0.0", "Added the client address and name."]],
@@ -32,26 +32,17 @@ const slowlogGet: EdgeCommand = edge("slowlog|get", "server", {
     }
     const { length } = slowLog;
     const entries = slowLog.newest(asked < 0 || asked > length ? length : Number(asked));
-    reply.array(entries.length);
-    for (const { id, atSeconds, microseconds, words, address, clientName } of entries) {
-      reply.array(6);
-      reply.integer(id);
-      reply.integer(atSeconds);
-      reply.integer(microseconds);
-      reply.array(words.length);
-      for (const word of words) reply.bulk(word);
-      reply.bulkText(address);
-      reply.bulkText(clientName);
-    }
+    const rows = entries.map(({ id, atSeconds, microseconds, words, address, clientName }) => {
+      return [id, atSeconds, microseconds, words, address, clientName];
+    });
+    replyValue(reply, rows);
   },
 });
 
 /** SLOWLOG LEN */
 const slowlogLen: EdgeCommand = edge("slowlog|len", "server", {
   summary: "Returns the number of entries in the slow log",
-  complexity: "O(1)",
   since: "2.2.12",
-  arity: 2,
   flags: ["admin", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"],
   skipsAudit: true,
@@ -61,9 +52,7 @@ const slowlogLen: EdgeCommand = edge("slowlog|len", "server", {
 /** SLOWLOG RESET */
 const slowlogReset: EdgeCommand = edge("slowlog|reset", "server", {
   summary: "Empties the slow log",
-  complexity: "O(1)",
   since: "2.2.12",
-  arity: 2,
   flags: ["admin", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run: ({ reply, server }) => {
@@ -72,7 +61,7 @@ const slowlogReset: EdgeCommand = edge("slowlog|reset", "server", {
   },
 });
 
-const LINES: readonly string[] = [
+const slowlogHelp: EdgeCommand = helpCommand("slowlog", { group: "server", since: "6.2.0" }, [
   "GET [<count>]",
   "    Return top <count> entries from the slowlog (default: 10, -1 mean all).",
   "    Entries are made of:",
@@ -82,23 +71,11 @@ const LINES: readonly string[] = [
   "    Return the length of the slowlog.",
   "RESET",
   "    Reset the slowlog.",
-];
-
-/** SLOWLOG HELP */
-const slowlogHelp: EdgeCommand = edge("slowlog|help", "server", {
-  summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
-  since: "6.2.0",
-  arity: 2,
-  flags: ["loading", "stale"],
-  run: (context) => replyHelp(context, "SLOWLOG", LINES),
-});
+]);
 
 /** SLOWLOG GET | HELP | LEN | RESET */
 export const slowlog: ContainerCommand = container("slowlog", "server", {
   summary: "A container for slow log commands",
-  complexity: "Depends on the subcommand",
   since: "2.2.12",
-  arity: -2,
   subcommands: [slowlogGet, slowlogHelp, slowlogLen, slowlogReset],
 });

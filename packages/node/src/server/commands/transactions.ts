@@ -56,7 +56,6 @@ export const watch: EdgeCommand = edge("watch", "transactions", {
   summary: "Watches keys and aborts the next transaction if any of them changes",
   complexity: "O(1) for each key",
   since: "2.2.0",
-  arity: -2,
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
   keySpecs: [keyRange(1, -1, "RO")],
   arguments: [multiple(KEY)],
@@ -73,9 +72,7 @@ export const watch: EdgeCommand = edge("watch", "transactions", {
 
 export const unwatch: EdgeCommand = edge("unwatch", "transactions", {
   summary: "Unwatches all keys",
-  complexity: "O(1)",
   since: "2.2.0",
-  arity: 1,
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
   run: ({ client, reply }) => {
     client.transaction.unwatch();

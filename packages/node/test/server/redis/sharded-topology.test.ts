@@ -1,6 +1,6 @@
 /** What the CLUSTER commands, INFO and HELLO report in a sharded cluster. */
 import { beforeEach, describe, expect, it } from "vitest";
-import { toolNodeId } from "../../../src/server/commands/cluster/tool-node-id.ts";
+import { toolNodeId } from "../../../src/server/commands/cluster/topology.ts";
 import type { ShardNode } from "../../../src/cluster/shards/shards-view.ts";
 import type { ShardChange } from "../../../src/engine/shards/slot-map.ts";
 import { FakeShards, memberNamed, type FakeShardNode } from "../../cluster/shards/fake-shards.ts";

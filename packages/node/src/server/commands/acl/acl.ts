@@ -5,7 +5,6 @@ import { arg, container, optional } from "../../../engine/commands/builders.ts";
 import { edge } from "../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../engine/commands/command.ts";
 import { NOT_AN_INTEGER } from "../../../engine/commands/error-texts.ts";
-import { replyHelp } from "../../../engine/commands/registry/help.ts";
 import { quotedArgument, subcommandSyntaxText } from "../../../engine/commands/registry/refusal.ts";
 import {
   aclDeluser,
@@ -17,25 +16,25 @@ import {
   aclUsers,
 } from "./user-commands.ts";
 import { aclDryrun, aclExplain, aclLog } from "./permission-commands.ts";
-import { replyBytes, replyByteStrings } from "./byte-string.ts";
+import { bytesOf, replyValue } from "../replies.ts";
+import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
 /** ACL CAT [categoryname] */
 const aclCat: EdgeCommand = edge("acl|cat", "server", {
   summary: "Lists the categories of commands, or the commands of one",
   complexity: "O(1): their number is fixed",
   since: "6.0.0",
-  arity: -2,
   flags: ["noscript", "loading", "stale"],
   arguments: [optional(arg("category", "string"))],
   run({ argv, reply, server }) {
     const { catalogue } = server.access;
-    if (argv.count === 2) return replyByteStrings(reply, catalogue.categories);
+    if (argv.count === 2) return replyValue(reply, catalogue.categories);
     if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "ACL"));
     const category = argv.latin1(2).toLowerCase();
     if (!catalogue.categories.includes(category)) {
       return reply.error(`ERR Unknown category '${quotedArgument(argv, 2)}'`);
     }
-    return replyByteStrings(reply, commandsIn(catalogue, category));
+    return replyValue(reply, commandsIn(catalogue, category));
   },
 });
 
@@ -59,9 +58,7 @@ const OUT_OF_RANGE =
 /** ACL GENPASS [bits] */
 const aclGenpass: EdgeCommand = edge("acl|genpass", "server", {
   summary: "Generates a random password",
-  complexity: "O(1)",
   since: "6.0.0",
-  arity: -2,
   flags: ["noscript", "loading", "stale"],
   arguments: [optional(arg("bits", "integer"))],
   run({ argv, reply, server }) {
@@ -82,17 +79,13 @@ const aclGenpass: EdgeCommand = edge("acl|genpass", "server", {
 /** ACL WHOAMI */
 const aclWhoami: EdgeCommand = edge("acl|whoami", "server", {
   summary: "Returns the username of the connection",
-  complexity: "O(1)",
   since: "6.0.0",
-  arity: 2,
   flags: ["noscript", "loading", "stale"],
-  run: ({ reply, client }) => {
-    if (client.user === null) reply.nullBulk();
-    else replyBytes(reply, client.user);
-  },
+  run: ({ reply, client }) => replyValue(reply, client.user === null ? null : bytesOf(client.user)),
 });
 
-const LINES: readonly string[] = [
+/** ACL HELP: the text of Redis, plus EXPLAIN. */
+const aclHelp: EdgeCommand = helpCommand("acl", { group: "server", since: "6.0.0" }, [
   "CAT [<category>]",
   "    List all commands that belong to <category>, or all command categories",
   "    when no category is specified.",
@@ -121,24 +114,12 @@ const LINES: readonly string[] = [
   "    List all the registered usernames.",
   "WHOAMI",
   "    Return the current connection username.",
-];
-
-/** ACL HELP: the text of Redis, plus EXPLAIN. */
-const aclHelp: EdgeCommand = edge("acl|help", "server", {
-  summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
-  since: "6.0.0",
-  arity: 2,
-  flags: ["loading", "stale"],
-  run: (context) => replyHelp(context, "ACL", LINES),
-});
+]);
 
 /** ACL */
 export const acl: ContainerCommand = container("acl", "server", {
   summary: "A container for commands that manage users and their rules",
-  complexity: "Depends on the subcommand",
   since: "6.0.0",
-  arity: -2,
   subcommands: [
     aclCat,
     aclDeluser,

@@ -1,7 +1,6 @@
 /** The ACL subcommands that test permissions and show denials. */
-import { Verdict, type AccessFinding, type CommandCatalogue } from "@ferrite/acl";
+import { Verdict, type CommandCatalogue } from "@ferrite/acl";
 import type { Argv } from "../../../engine/resp/argv.ts";
-import type { Reply } from "../../../engine/resp/reply.ts";
 import { parseInteger } from "../../../engine/commands/arguments/integer.ts";
 import { arg, multiple, oneOf, optional, word } from "../../../engine/commands/builders.ts";
 import { edge } from "../edge-command.ts";
@@ -10,7 +9,7 @@ import { NOT_AN_INTEGER } from "../../../engine/commands/error-texts.ts";
 import { quotedArgument, subcommandSyntaxText } from "../../../engine/commands/registry/refusal.ts";
 import { secretsOfQuoted } from "../../../engine/commands/secret-arguments.ts";
 import type { AclLogEntry } from "../../../security/authorization/access-view.ts";
-import { replyBytes } from "./byte-string.ts";
+import { bytesOf, doubleOf, replyValue, type ReplyValue } from "../replies.ts";
 
 /** Copies the arguments after `ACL DRYRUN username` or `ACL EXPLAIN username`. */
 function requestWords(argv: Argv): Buffer[] {
@@ -26,19 +25,21 @@ function commandName(catalogue: CommandCatalogue, words: readonly Buffer[]): str
   return (subcommand ?? catalogue.find(first))?.name ?? first;
 }
 
-/** ACL DRYRUN username command [arg ...] */
-export const aclDryrun: EdgeCommand = edge("acl|dryrun", "server", {
-  summary: "Checks whether a user may run a command, without running it",
-  complexity: "O(1)",
-  since: "7.0.0",
-  arity: -4,
-  flags: ["admin", "noscript", "loading", "stale"],
+const QUOTED_REQUEST = {
   arguments: [
     arg("username", "string"),
     arg("command", "string"),
     optional(multiple(arg("arg", "string"))),
   ],
   secretsOf: secretsOfQuoted(3),
+};
+
+/** ACL DRYRUN username command [arg ...] */
+export const aclDryrun: EdgeCommand = edge("acl|dryrun", "server", {
+  ...QUOTED_REQUEST,
+  summary: "Checks whether a user may run a command, without running it",
+  since: "7.0.0",
+  flags: ["admin", "noscript", "loading", "stale"],
   run({ argv, reply, server, client }) {
     const { access } = server;
     const user = access.users().get(argv.latin1(2));
@@ -49,7 +50,7 @@ export const aclDryrun: EdgeCommand = edge("acl|dryrun", "server", {
     const { verdict, denied } = judgement;
     if (verdict === Verdict.Allowed) return reply.ok();
     const refusal = refusalOf(verdict, denied ?? commandName(access.catalogue, words));
-    return replyBytes(reply, `User ${user.name} has no permissions to ${refusal}`);
+    return reply.bulk(bytesOf(`User ${user.name} has no permissions to ${refusal}`));
   },
 });
 
@@ -69,17 +70,11 @@ function refusalOf(verdict: Verdict, what: string): string {
  * one selector allows all its parts. Selector 0 holds the user's root rules.
  */
 export const aclExplain: EdgeCommand = edge("acl|explain", "ferrite", {
+  ...QUOTED_REQUEST,
   summary: "Returns the ACL rule that allows or denies a command for a user",
   complexity: "O(N) where N is the number of rules of the user",
   since: "0.1.0",
-  arity: -4,
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [
-    arg("username", "string"),
-    arg("command", "string"),
-    optional(multiple(arg("arg", "string"))),
-  ],
-  secretsOf: secretsOfQuoted(3),
   run({ argv, reply, server, client }) {
     const { access } = server;
     const user = access.users().get(argv.latin1(2));
@@ -88,21 +83,23 @@ export const aclExplain: EdgeCommand = edge("acl|explain", "ferrite", {
     const explained = access.explain(user, words, client.database);
     if (explained.kind === "notACommand") return reply.error(explained.errorText);
     const { verdict, selectors } = explained.explanation;
-    const part = DENIED_PARTS[verdict];
     const command = verdict === Verdict.Command ? commandName(access.catalogue, words) : null;
-    reply.map(4);
-    reply.bulkText("allowed");
-    reply.boolean(verdict === Verdict.Allowed);
-    reply.bulkText("denied-part");
-    replyOptional(reply, part);
-    reply.bulkText("denied-object");
-    replyOptional(reply, explained.denied ?? command);
-    reply.bulkText("findings");
-    const findings = selectors.flatMap((selector) =>
-      selector.findings.map((finding) => [selector.selector, finding] as const),
-    );
-    reply.array(findings.length);
-    for (const [selector, finding] of findings) replyFinding(reply, selector, finding);
+    replyValue(reply, {
+      allowed: verdict === Verdict.Allowed,
+      "denied-part": DENIED_PARTS[verdict],
+      "denied-object": bytesOrNull(explained.denied ?? command),
+      findings: selectors.flatMap(({ selector, findings }) =>
+        findings.map(({ part, isAllowed, rule, text }) => {
+          return {
+            selector,
+            part,
+            allowed: isAllowed,
+            rule: bytesOrNull(rule),
+            text: bytesOf(text),
+          };
+        }),
+      ),
+    });
   },
 });
 
@@ -114,23 +111,8 @@ const DENIED_PARTS: Readonly<Record<Verdict, string | null>> = {
   [Verdict.Database]: "database",
 };
 
-function replyFinding(reply: Reply, selector: number, finding: AccessFinding): void {
-  reply.map(5);
-  reply.bulkText("selector");
-  reply.integer(selector);
-  reply.bulkText("part");
-  reply.bulkText(finding.part);
-  reply.bulkText("allowed");
-  reply.boolean(finding.isAllowed);
-  reply.bulkText("rule");
-  replyOptional(reply, finding.rule);
-  reply.bulkText("text");
-  replyBytes(reply, finding.text);
-}
-
-function replyOptional(reply: Reply, text: string | null): void {
-  if (text === null) reply.nullBulk();
-  else replyBytes(reply, text);
+function bytesOrNull(text: string | null): ReplyValue {
+  return text === null ? null : bytesOf(text);
 }
 
 const COUNT_DEFAULT = 10;
@@ -140,7 +122,6 @@ export const aclLog: EdgeCommand = edge("acl|log", "server", {
   summary: "Lists recently denied requests, or clears the list",
   complexity: "O(N) where N is the number of entries returned",
   since: "6.0.0",
-  arity: -2,
   history: [["7.2.0", "Added the ID and the timestamps of an entry."]],
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [optional(oneOf("operation", arg("count", "integer"), word("RESET")))],
@@ -160,31 +141,24 @@ export const aclLog: EdgeCommand = edge("acl|log", "server", {
     }
     const entries = log.entries().slice(0, Number(count));
     const nowMs = server.nowMs();
-    reply.array(entries.length);
-    for (const entry of entries) replyEntry(reply, entry, nowMs);
+    replyValue(
+      reply,
+      entries.map((entry) => entryFacts(entry, nowMs)),
+    );
   },
 });
 
-function replyEntry(reply: Reply, entry: AclLogEntry, nowMs: number): void {
-  reply.map(10);
-  reply.bulkText("count");
-  reply.integer(entry.count);
-  reply.bulkText("reason");
-  reply.bulkText(entry.reason);
-  reply.bulkText("context");
-  reply.bulkText(entry.context);
-  reply.bulkText("object");
-  replyBytes(reply, entry.object);
-  reply.bulkText("username");
-  replyBytes(reply, entry.username);
-  reply.bulkText("age-seconds");
-  reply.double(Math.max(0, nowMs - entry.updatedAtMs) / 1000);
-  reply.bulkText("client-info");
-  replyBytes(reply, entry.clientInfo);
-  reply.bulkText("entry-id");
-  reply.integer(entry.id);
-  reply.bulkText("timestamp-created");
-  reply.integer(Math.floor(entry.createdAtMs));
-  reply.bulkText("timestamp-last-updated");
-  reply.integer(Math.floor(entry.updatedAtMs));
+function entryFacts(entry: AclLogEntry, nowMs: number): ReplyValue {
+  return {
+    count: entry.count,
+    reason: entry.reason,
+    context: entry.context,
+    object: bytesOf(entry.object),
+    username: bytesOf(entry.username),
+    "age-seconds": doubleOf(Math.max(0, nowMs - entry.updatedAtMs) / 1000),
+    "client-info": bytesOf(entry.clientInfo),
+    "entry-id": entry.id,
+    "timestamp-created": Math.floor(entry.createdAtMs),
+    "timestamp-last-updated": Math.floor(entry.updatedAtMs),
+  };
 }

@@ -1,14 +1,19 @@
 /** The ACL subcommands that change, list, save and load users. */
-import type { SelectorDescription, User } from "@ferrite/acl";
-import type { Reply } from "../../../engine/resp/reply.ts";
+import type { SelectorDescription } from "@ferrite/acl";
 import { arg, multiple, optional } from "../../../engine/commands/builders.ts";
-import { edge, type LaterContext } from "../edge-command.ts";
+import { edge, type LaterContext, type LateAnswer } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { secretsFrom } from "../../../engine/commands/secret-arguments.ts";
-import { answerLater, type Answer } from "./answer-later.ts";
-import { replyBytes, replyByteStrings } from "./byte-string.ts";
 import type { UsersProposal } from "../../../engine/state-machine/users-writes.ts";
 import { levelForRules, newCommandRefusal } from "./new-commands.ts";
+import {
+  answerLater,
+  bytesOf,
+  okOrError,
+  replyValue,
+  setOf,
+  type ReplyFields,
+} from "../replies.ts";
 
 const MALFORMED_NAME = "ERR Usernames can't contain spaces or null characters";
 /** Matches the whitespace of C's `isspace`, and the zero byte. */
@@ -28,7 +33,6 @@ export const aclSetuser: EdgeCommand = edge("acl|setuser", "server", {
     "unintended way",
   complexity: "O(N) where N is the number of rules given",
   since: "6.0.0",
-  arity: -3,
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [arg("username", "string"), optional(multiple(arg("rule", "string")))],
@@ -39,7 +43,7 @@ export const aclSetuser: EdgeCommand = edge("acl|setuser", "server", {
   secretsOf: secretsFrom(2),
   skipsAudit: true,
   run(context) {
-    const { argv, reply, server, client } = context;
+    const { argv, reply, server } = context;
     const name = argv.latin1(2);
     if (NOT_IN_A_NAME.test(name)) return reply.error(MALFORMED_NAME);
     const rules: string[] = [];
@@ -52,11 +56,7 @@ export const aclSetuser: EdgeCommand = edge("acl|setuser", "server", {
     const answer = answerLater(context);
     void access.prepareRules(rules, access.users().get(name)).then((prepared) => {
       if (!prepared.ok) return answer((later) => later.error(prepared.errorText));
-      return proposeWith(
-        { server, client },
-        { kind: "set", name, rules: prepared.rules },
-        { answer, write: (later) => later.ok() },
-      );
+      return propose(context, { kind: "set", name, rules: prepared.rules }, answer);
     });
   },
 });
@@ -70,7 +70,6 @@ export const aclDeluser: EdgeCommand = edge("acl|deluser", "server", {
     "is sent",
   complexity: "O(1) for each user",
   since: "6.0.0",
-  arity: -3,
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [multiple(arg("username", "string"))],
@@ -83,7 +82,7 @@ export const aclDeluser: EdgeCommand = edge("acl|deluser", "server", {
       if (name === "default") return reply.error("ERR The 'default' user cannot be removed");
       names.push(name);
     }
-    return proposeUsers(context, { kind: "delete", names }, (later, count) => later.integer(count));
+    return propose(context, { kind: "delete", names }, answerLater(context));
   },
 });
 
@@ -95,7 +94,6 @@ export const aclGetuser: EdgeCommand = edge("acl|getuser", "server", {
     "does not have",
   complexity: "O(N) where N is the number of rules and passwords of the user",
   since: "6.0.0",
-  arity: 3,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [arg("username", "string")],
   history: [
@@ -106,58 +104,28 @@ export const aclGetuser: EdgeCommand = edge("acl|getuser", "server", {
     const user = server.access.users().get(argv.latin1(2));
     if (user === undefined) return reply.nullBulk();
     const [own, ...selectors] = user.selectors();
-    const limits = limitsOf(user);
-    reply.map(REDIS_FIELDS + limits.length + Number(own.databases !== undefined));
-    replyFlags(reply, user.flags());
-    reply.bulkText("passwords");
-    replyByteStrings(reply, user.passwords);
-    replySelector(reply, own);
-    reply.bulkText("selectors");
-    reply.array(selectors.length);
-    for (const selector of selectors) {
-      reply.map(3 + Number(selector.databases !== undefined));
-      replySelector(reply, selector);
-    }
-    for (const [name, value] of limits) {
-      reply.bulkText(name);
-      reply.integer(value);
-    }
+    // The limits have the units of the ACL rules: Unix seconds, connections, and commands per second.
+    const limit = (value: number): number | undefined => (value > 0 ? value : undefined);
+    replyValue(reply, {
+      flags: setOf(user.flags()),
+      passwords: user.passwords.map(bytesOf),
+      ...selectorFacts(own),
+      selectors: selectors.map(selectorFacts),
+      "expire-at": limit(Math.ceil(user.expiresAtMs / 1000)),
+      "max-clients": limit(user.clientsMax),
+      "ops-per-sec": limit(user.operationsPerSecondMax),
+    });
   },
 });
 
-/** The number of fields in the reply of Redis. */
-const REDIS_FIELDS = 6;
-
-function replyFlags(reply: Reply, flags: readonly string[]): void {
-  reply.bulkText("flags");
-  reply.set(flags.length);
-  for (const flag of flags) reply.bulkText(flag);
-}
-
-/** Writes three fields, plus Valkey's `databases` if the selector restricts them. */
-function replySelector(
-  reply: Reply,
-  { commands, keys, channels, databases }: SelectorDescription,
-): void {
-  reply.bulkText("commands");
-  replyBytes(reply, commands);
-  reply.bulkText("keys");
-  replyBytes(reply, keys);
-  reply.bulkText("channels");
-  replyBytes(reply, channels);
-  if (databases === undefined) return;
-  reply.bulkText("databases");
-  reply.bulkText(databases);
-}
-
-/** Uses the units of the ACL rules: Unix seconds, connections, and commands per second. */
-function limitsOf(user: User): readonly (readonly [string, number])[] {
-  const all: readonly (readonly [string, number])[] = [
-    ["expire-at", Math.ceil(user.expiresAtMs / 1000)],
-    ["max-clients", user.clientsMax],
-    ["ops-per-sec", user.operationsPerSecondMax],
-  ];
-  return all.filter(([, value]) => value > 0);
+/** Three fields, plus Valkey's `databases` if the selector restricts them. */
+function selectorFacts({ commands, keys, channels, databases }: SelectorDescription): ReplyFields {
+  return {
+    commands: bytesOf(commands),
+    keys: bytesOf(keys),
+    channels: bytesOf(channels),
+    databases,
+  };
 }
 
 /** ACL LIST: sorted by user name. */
@@ -166,13 +134,12 @@ export const aclList: EdgeCommand = edge("acl|list", "server", {
   differs: "returns command rules as they were entered, and slow password hashes",
   complexity: "O(N) where N is the number of users",
   since: "6.0.0",
-  arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
   run: ({ reply, server }) => {
     const users = server.access.users().all();
-    replyByteStrings(
+    replyValue(
       reply,
-      users.map((user) => user.describe()),
+      users.map((user) => bytesOf(user.describe())),
     );
   },
 });
@@ -182,13 +149,12 @@ export const aclUsers: EdgeCommand = edge("acl|users", "server", {
   summary: "Lists the names of all users",
   complexity: "O(N) where N is the number of users",
   since: "6.0.0",
-  arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
   run: ({ reply, server }) => {
     const users = server.access.users().all();
-    replyByteStrings(
+    replyValue(
       reply,
-      users.map((user) => user.name),
+      users.map((user) => bytesOf(user.name)),
     );
   },
 });
@@ -204,19 +170,14 @@ export const aclLoad: EdgeCommand = edge("acl|load", "server", {
     "replaces the users of the whole cluster; without `aclfile` it reads `acl.conf` in the data directory",
   complexity: "O(N) where N is the number of users",
   since: "6.0.0",
-  arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
   skipsAudit: true,
   run(context) {
-    const { server, client } = context;
+    const { server } = context;
     const answer = answerLater(context);
     void server.access.file.read().then((file) => {
       if (!file.ok) return answer((reply) => reply.error(file.errorText));
-      return proposeWith(
-        { server, client },
-        { kind: "replace", lines: file.lines },
-        { answer, write: (reply) => reply.ok() },
-      );
+      return propose(context, { kind: "replace", lines: file.lines }, answer);
     });
   },
 });
@@ -228,50 +189,27 @@ export const aclSave: EdgeCommand = edge("acl|save", "server", {
   differs: "without `aclfile` it writes `acl.conf` in the data directory",
   complexity: "O(N) where N is the number of users",
   since: "6.0.0",
-  arity: 2,
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   flags: ["admin", "noscript", "loading", "stale"],
   run: (context) => {
     const answer = answerLater(context);
-    void context.server.access.file.save().then((errorText) => {
-      answer((reply) => {
-        if (errorText === null) reply.ok();
-        else reply.error(errorText);
-      });
-    });
+    void context.server.access.file.save().then((errorText) => answer(okOrError(errorText)));
   },
 });
 
-/**
- * Proposes a change and replies once every reachable node has applied it, or with an error. `write` receives the number
- * of affected users.
- */
-function proposeUsers(
-  context: LaterContext,
+/** Proposes a change, and replies once every reachable node has applied it. A deletion replies with the number of users. */
+function propose(
+  { server, client }: LaterContext,
   proposal: UsersProposal,
-  write: (reply: Reply, count: number) => void,
-): void {
-  proposeWith(context, proposal, { answer: answerLater(context), write });
-}
-
-/** Like `proposeUsers`, for a client whose reply is already deferred. */
-function proposeWith(
-  { server, client }: Pick<LaterContext, "server" | "client">,
-  proposal: UsersProposal,
-  { answer, write }: { answer: Answer; write: (reply: Reply, count: number) => void },
+  answer: LateAnswer,
 ): void {
   const { access, replica } = server;
   const level = (): number =>
     levelForRules(replica.membership.featureLevel(), server.shards.slots.record?.map.shards ?? []);
   const refusal = newCommandRefusal(proposal, access.catalogue, level);
-  if (refusal !== null) {
-    answer((reply) => reply.error(refusal));
-    return;
-  }
+  if (refusal !== null) return answer(okOrError(refusal));
   access.propose(proposal, client, (outcome) => {
-    answer((reply) => {
-      if (outcome.ok) write(reply, outcome.count);
-      else reply.error(outcome.errorText);
-    });
+    if (outcome.ok && proposal.kind === "delete") answer((reply) => reply.integer(outcome.count));
+    else answer(okOrError(outcome.ok ? null : outcome.errorText));
   });
 }

@@ -3,9 +3,9 @@ import { joinSlots, SLOT_LAST } from "../../../engine/shards/slots.ts";
 import { arg, block, multiple } from "../../../engine/commands/builders.ts";
 import { edge } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
-import { proposeShardChange } from "../ferrite/shard/shard-changes.ts";
+import { proposeShardChange } from "../ferrite/shard/subcommands.ts";
 import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
-import { toolNodeId } from "./tool-node-id.ts";
+import { toolNodeId } from "./topology.ts";
 
 const SYNTAX = "ERR syntax error: expected SLOTSRANGE start end [start end ...] NODE node-id";
 
@@ -16,7 +16,6 @@ export const clusterMigrateslots: EdgeCommand = edge("cluster|migrateslots", "cl
   differs: "is Valkey's command, with one target; any node accepts it",
   complexity: "O(N) where N is the number of slot ranges",
   since: "9.0.0",
-  arity: -7,
   needsLevel: LEVEL_0_2,
   flags: ["admin", "noscript", "stale"],
   arguments: [

@@ -1,8 +1,11 @@
-/** CLUSTER and its help. */
+/** CLUSTER, and the commands with which cluster clients choose a node. */
 import { container } from "../../../engine/commands/builders.ts";
 import { edge } from "../edge-command.ts";
-import type { ContainerCommand, EdgeCommand } from "../../../engine/commands/command.ts";
-import { replyHelp } from "../../../engine/commands/registry/help.ts";
+import type {
+  ContainerCommand,
+  EdgeCommand,
+  CommandSpec,
+} from "../../../engine/commands/command.ts";
 import {
   clusterInfo,
   clusterKeyslot,
@@ -15,8 +18,40 @@ import {
   clusterSlots,
 } from "./topology-commands.ts";
 import { clusterMigrateslots } from "./cluster-migrateslots.ts";
+import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
-const LINES: readonly string[] = [
+/** ASKING */
+const asking: EdgeCommand = edge("asking", "cluster", {
+  summary: "Signals that the next command follows an ASK redirect",
+  differs:
+    "has no effect and always returns `OK`, because slots move atomically and no `ASK` is ever sent",
+  since: "3.0.0",
+  flags: ["fast"],
+  categories: ["connection"],
+  run: ({ reply }) => reply.ok(),
+});
+
+/** READONLY */
+const readonly: EdgeCommand = edge("readonly", "cluster", {
+  summary: "Allows reads from a replica",
+  differs: "has no effect and always returns `OK`, because every node serves all keys of its shard",
+  since: "3.0.0",
+  flags: ["loading", "stale", "fast"],
+  categories: ["connection"],
+  run: ({ reply }) => reply.ok(),
+});
+
+/** READWRITE */
+const readwrite: EdgeCommand = edge("readwrite", "cluster", {
+  summary: "Reverts READONLY for the connection",
+  differs: "has no effect and always returns `OK`, because every node serves all keys of its shard",
+  since: "3.0.0",
+  flags: ["loading", "stale", "fast"],
+  categories: ["connection"],
+  run: ({ reply }) => reply.ok(),
+});
+
+const clusterHelp: EdgeCommand = helpCommand("cluster", { group: "cluster", since: "5.0.0" }, [
   "INFO",
   "    Return information about the cluster.",
   "KEYSLOT <key>",
@@ -35,24 +70,12 @@ const LINES: readonly string[] = [
   "    start, end, master and replicas IP addresses, ports and ids",
   "SHARDS",
   "    Return information about slot range mappings and the nodes associated with them.",
-];
-
-/** CLUSTER HELP */
-const clusterHelp: EdgeCommand = edge("cluster|help", "cluster", {
-  summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
-  since: "5.0.0",
-  arity: 2,
-  flags: ["loading", "stale"],
-  run: (context) => replyHelp(context, "CLUSTER", LINES),
-});
+]);
 
 /** CLUSTER: the topology for cluster clients and tools, also without shards (see ../presentation.ts). */
-export const cluster: ContainerCommand = container("cluster", "cluster", {
+const cluster: ContainerCommand = container("cluster", "cluster", {
   summary: "A container for commands that describe the cluster",
-  complexity: "Depends on the subcommand",
   since: "3.0.0",
-  arity: -2,
   subcommands: [
     clusterHelp,
     clusterInfo,
@@ -67,3 +90,5 @@ export const cluster: ContainerCommand = container("cluster", "cluster", {
     clusterSlots,
   ],
 });
+
+export const clusterCommands: readonly CommandSpec[] = [asking, cluster, readonly, readwrite];

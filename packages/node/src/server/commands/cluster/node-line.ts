@@ -2,8 +2,7 @@
 import type { MemberHealth } from "../../../cluster/replica/members/liveness-view.ts";
 import { splitAddress } from "../../../engine/commands/arguments/host-and-port.ts";
 import { formatSlots } from "../../../engine/shards/slots.ts";
-import { toolNodeId } from "./tool-node-id.ts";
-import { type ListedNode, type ListedShard, listShards } from "./topology.ts";
+import { toolNodeId, listShards, type ListedNode, type ListedShard } from "./topology.ts";
 import type { EdgeContext } from "../edge-command.ts";
 import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
 

@@ -1,6 +1,5 @@
 /** The CLUSTER subcommands that describe nodes, shards and slots. */
 import { LEVEL_0_2 } from "../../../engine/feature-level.ts";
-import type { Reply } from "../../../engine/resp/reply.ts";
 import { countSlots, slotOf } from "../../../engine/shards/slots.ts";
 import { splitAddress } from "../../../engine/commands/arguments/host-and-port.ts";
 import { arg } from "../../../engine/commands/builders.ts";
@@ -8,8 +7,8 @@ import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { unlessProbing } from "../presentation.ts";
 import { nodeLine, replyReplicas } from "./node-line.ts";
-import { toolNodeId } from "./tool-node-id.ts";
-import { listShards, type ListedNode, type ListedShard } from "./topology.ts";
+import { toolNodeId, listShards, type ListedNode, type ListedShard } from "./topology.ts";
+import { replyValue, type ReplyFields, type ReplyValue } from "../replies.ts";
 
 /** CLUSTER INFO: as with `cluster-require-full-coverage no`, the failure of another shard leaves the state `ok`. */
 export const clusterInfo: EdgeCommand = edge("cluster|info", "cluster", {
@@ -17,9 +16,7 @@ export const clusterInfo: EdgeCommand = edge("cluster|info", "cluster", {
   differs:
     "`cluster_state` says whether this node's shard accepts writes; an unsharded cluster is " +
     "reported as one shard that owns every slot",
-  complexity: "O(1)",
   since: "3.0.0",
-  arity: 2,
   flags: ["stale"],
   tips: ["nondeterministic_output"],
   run: unlessProbing((context) => {
@@ -57,9 +54,7 @@ function infoLines(context: EdgeContext): readonly (readonly [string, string | n
 /** CLUSTER MYID */
 export const clusterMyid: EdgeCommand = edge("cluster|myid", "cluster", {
   summary: "Returns the ID of this node",
-  complexity: "O(1)",
   since: "3.0.0",
-  arity: 2,
   flags: ["stale"],
   run: ({ reply, server }) => reply.bulkText(toolNodeId(server.replica.nodeId)),
 });
@@ -67,9 +62,7 @@ export const clusterMyid: EdgeCommand = edge("cluster|myid", "cluster", {
 /** CLUSTER MYSHARDID */
 export const clusterMyshardid: EdgeCommand = edge("cluster|myshardid", "cluster", {
   summary: "Returns the ID of this node's shard",
-  complexity: "O(1)",
   since: "7.2.0",
-  arity: 2,
   needsLevel: LEVEL_0_2,
   flags: ["stale"],
   tips: ["nondeterministic_output"],
@@ -82,7 +75,6 @@ export const clusterNodes: EdgeCommand = edge("cluster|nodes", "cluster", {
   differs: "a shard's leader is the master of its slots, and the other members are its replicas",
   complexity: "O(N) where N is the number of nodes",
   since: "3.0.0",
-  arity: 2,
   flags: ["stale"],
   tips: ["nondeterministic_output"],
   run: unlessProbing((context) => {
@@ -99,7 +91,6 @@ export const clusterReplicas: EdgeCommand = edge("cluster|replicas", "cluster", 
   differs: "a shard's other members are the replicas of its leader",
   complexity: "O(N) where N is the number of nodes",
   since: "5.0.0",
-  arity: 3,
   flags: ["admin", "stale"],
   arguments: [arg("node-id", "string")],
   tips: ["nondeterministic_output"],
@@ -112,11 +103,9 @@ export const clusterSlaves: EdgeCommand = edge("cluster|slaves", "cluster", {
   differs: "a shard's other members are the replicas of its leader",
   complexity: "O(N) where N is the number of nodes",
   since: "3.0.0",
-  arity: 3,
   flags: ["admin", "stale"],
   arguments: [arg("node-id", "string")],
   tips: ["nondeterministic_output"],
-  docFlags: ["deprecated"],
   deprecatedSince: "5.0.0",
   replacedBy: "`CLUSTER REPLICAS`",
   run: replyReplicas,
@@ -128,53 +117,34 @@ export const clusterShards: EdgeCommand = edge("cluster|shards", "cluster", {
   differs: "an unsharded cluster is one shard that contains all nodes",
   complexity: "O(N) where N is the number of nodes",
   since: "7.0.0",
-  arity: 2,
   flags: ["stale"],
   tips: ["nondeterministic_output"],
   run: unlessProbing((context) => {
-    const { reply } = context;
-    const shards = listShards(context);
-    reply.array(shards.length);
-    for (const { slots, nodes, masterId } of shards) {
-      reply.map(2);
-      reply.bulkText("slots");
-      reply.array(2 * slots.length);
-      for (const slot of slots.flat()) reply.integer(slot);
-      reply.bulkText("nodes");
-      reply.array(nodes.length);
-      for (const node of nodes) replyShardNode(reply, node, node.id === masterId);
-    }
+    const shards = listShards(context).map(({ slots, nodes, masterId }) => ({
+      slots: slots.flat(),
+      nodes: nodes.map((node) => shardNode(node, node.id === masterId)),
+    }));
+    replyValue(context.reply, shards);
   }),
 });
 
-function replyShardNode(reply: Reply, node: ListedNode, isMaster: boolean): void {
+function shardNode(node: ListedNode, isMaster: boolean): ReplyValue {
   const { host, port } = splitAddress(node.clientAddress);
-  reply.map(7 + Number(node.tlsAddress !== null) + Number(node.zone !== ""));
-  reply.bulkText("id");
-  reply.bulkText(toolNodeId(node.id));
-  reply.bulkText("port");
-  reply.integer(port);
-  if (node.tlsAddress !== null) {
-    reply.bulkText("tls-port");
-    reply.integer(splitAddress(node.tlsAddress).port);
-  }
-  reply.bulkText("ip");
-  reply.bulkText(host);
-  reply.bulkText("endpoint");
-  reply.bulkText(host);
-  reply.bulkText("role");
-  reply.bulkText(isMaster ? "master" : "replica");
-  reply.bulkText("replication-offset");
-  reply.integer(node.offset);
-  reply.bulkText("health");
-  reply.bulkText(node.isConnected ? "online" : "fail");
-  replyZone(reply, node);
+  return {
+    id: toolNodeId(node.id),
+    port,
+    "tls-port": node.tlsAddress === null ? undefined : splitAddress(node.tlsAddress).port,
+    ip: host,
+    endpoint: host,
+    role: isMaster ? "master" : "replica",
+    "replication-offset": node.offset,
+    health: node.isConnected ? "online" : "fail",
+    ...zoneOf(node),
+  };
 }
 
-function replyZone(reply: Reply, { zone }: ListedNode): void {
-  if (zone === "") return;
-  reply.bulkText("availability-zone");
-  reply.bulkText(zone);
+function zoneOf({ zone }: ListedNode): ReplyFields {
+  return zone === "" ? {} : { "availability-zone": zone };
 }
 
 /** CLUSTER SLOTS: in an unsharded cluster it is empty while there is no leader. */
@@ -183,14 +153,12 @@ export const clusterSlots: EdgeCommand = edge("cluster|slots", "cluster", {
   differs: "a shard's leader comes first; an unsharded cluster has one range",
   complexity: "O(N) where N is the number of nodes",
   since: "3.0.0",
-  arity: 2,
   flags: ["stale"],
   history: [
     ["4.0.0", "Added node IDs."],
     ["7.0.0", "Added networking metadata."],
   ],
   tips: ["nondeterministic_output"],
-  docFlags: ["deprecated"],
   deprecatedSince: "7.0.0",
   replacedBy: "`CLUSTER SHARDS`",
   run: unlessProbing((context) => {
@@ -202,24 +170,17 @@ export const clusterSlots: EdgeCommand = edge("cluster|slots", "cluster", {
       const replicas = nodes.filter((node) => node !== master && node.isConnected);
       return slots.map(([first, last]) => ({ first, last, nodes: [master, ...replicas] }));
     });
-    reply.array(rows.length);
-    for (const { first, last, nodes } of rows.toSorted((one, other) => one.first - other.first)) {
-      reply.array(nodes.length + 2);
-      reply.integer(first);
-      reply.integer(last);
-      for (const node of nodes) replySlotNode(reply, node);
-    }
+    const sorted = rows.toSorted((one, other) => one.first - other.first);
+    replyValue(
+      reply,
+      sorted.map(({ first, last, nodes }) => [first, last, ...nodes.map(slotNode)]),
+    );
   }),
 });
 
-function replySlotNode(reply: Reply, node: ListedNode): void {
+function slotNode(node: ListedNode): ReplyValue {
   const { host, port } = splitAddress(node.address);
-  reply.array(4);
-  reply.bulkText(host);
-  reply.integer(port);
-  reply.bulkText(toolNodeId(node.id));
-  reply.map(Number(node.zone !== ""));
-  replyZone(reply, node);
+  return [host, port, toolNodeId(node.id), zoneOf(node)];
 }
 
 /** CLUSTER KEYSLOT key */
@@ -227,7 +188,6 @@ export const clusterKeyslot: EdgeCommand = edge("cluster|keyslot", "cluster", {
   summary: "Returns the slot of a key",
   complexity: "O(N) where N is the number of bytes in the key",
   since: "3.0.0",
-  arity: 3,
   flags: ["stale"],
   arguments: [arg("key", "string")],
   run: ({ argv, reply }) => reply.integer(slotOf(argv.bytes(2))),

@@ -3,6 +3,7 @@ import { edge, type LaterContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
 import { secretsFrom } from "../../../engine/commands/secret-arguments.ts";
+import { answerLater } from "../replies.ts";
 
 /** AUTH [username] password */
 export const auth: EdgeCommand = edge("auth", "connection", {
@@ -12,7 +13,6 @@ export const auth: EdgeCommand = edge("auth", "connection", {
     "failed attempts are throttled ([users.md](../operating/users.md#brute-force-protection))",
   complexity: "O(N) where N is the number of passwords of the user",
   since: "1.0.0",
-  arity: -2,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   arguments: [
     { ...optional(arg("username", "string")), since: "6.0.0" },
@@ -22,10 +22,7 @@ export const auth: EdgeCommand = edge("auth", "connection", {
   history: [["6.0.0", "Added the username argument."]],
   run(context) {
     const { argv, reply, server } = context;
-    if (argv.count > 3) {
-      reply.error(SYNTAX_ERROR);
-      return;
-    }
+    if (argv.count > 3) return reply.error(SYNTAX_ERROR);
     const user = argv.count === 3 ? argv.latin1(1) : "default";
     const password = Buffer.from(argv.bytes(argv.count - 1));
     const login = { user, password, command: argv.latin1(0), isNameless: argv.count === 2 };
@@ -40,26 +37,15 @@ export const auth: EdgeCommand = edge("auth", "connection", {
 export type LoginOutcome = string | null | Promise<string | null>;
 
 /**
- * Calls `done` at once if the outcome is known. Otherwise blocks the connection until it is, and skips `done` if the
+ * Calls `write` at once if the outcome is known. Otherwise blocks the connection until it is, and skips `write` if the
  * client has disconnected.
  */
 export function awaitLogin(
   context: LaterContext,
   outcome: LoginOutcome,
-  done: (errorText: string | null) => void,
+  write: (errorText: string | null) => void,
 ): void {
-  if (!(outcome instanceof Promise)) {
-    done(outcome);
-    return;
-  }
-  const state = { gone: false };
-  const waiting = context.defer(() => {
-    state.gone = true;
-  });
-  const finish = (errorText: string | null): void => {
-    if (state.gone) return;
-    done(errorText);
-    waiting.resume();
-  };
-  void outcome.then(finish);
+  if (!(outcome instanceof Promise)) return write(outcome);
+  const answer = answerLater(context);
+  void outcome.then((errorText) => answer(() => write(errorText)));
 }

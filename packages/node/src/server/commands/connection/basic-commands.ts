@@ -9,9 +9,7 @@ import { wrongArityText } from "../../../engine/commands/registry/refusal.ts";
 export const ping: EdgeCommand = edge("ping", "connection", {
   summary: "Returns PONG, or the given message",
   differs: "returns an error while the node cannot serve requests, as `/readyz` does",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: -1,
   flags: ["fast"],
   arguments: [optional(arg("message", "string"))],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
@@ -39,9 +37,7 @@ function answer({ argv, reply }: Pick<KeyContext, "argv" | "reply">): void {
 /** ECHO message */
 export const echo: EdgeCommand = edge("echo", "connection", {
   summary: "Returns the given string",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 2,
   flags: ["loading", "stale", "fast"],
   arguments: [arg("message", "string")],
   run: runEcho,
@@ -55,9 +51,7 @@ function runEcho({ argv, reply }: Pick<KeyContext, "argv" | "reply">): void {
 /** SELECT index */
 export const select: EdgeCommand = edge("select", "connection", {
   summary: "Selects a database",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 2,
   flags: ["loading", "stale", "fast"],
   databasesOf: (argv) => databaseBit(argv, 1),
   arguments: [arg("index", "integer")],
@@ -81,9 +75,7 @@ function selectInScript({ argv, keyspace, reply }: WriteContext): void {
 /** RESET: the library name is kept, as in Redis. */
 export const reset: EdgeCommand = edge("reset", "connection", {
   summary: "Resets the connection to its initial state",
-  complexity: "O(1)",
   since: "6.2.0",
-  arity: 1,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   run(context) {
     const { client, server } = context;
@@ -109,10 +101,8 @@ export const reset: EdgeCommand = edge("reset", "connection", {
 export const quit: EdgeCommand = edge("quit", "connection", {
   summary: "Closes the connection",
   differs: "closes the connection also after `CLIENT REPLY OFF`; Redis leaves it open",
-  complexity: "O(1)",
   since: "1.0.0",
   arity: -1,
-  docFlags: ["deprecated"],
   deprecatedSince: "7.2.0",
   replacedBy: "just closing the connection",
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],

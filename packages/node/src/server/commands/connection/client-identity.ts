@@ -7,14 +7,12 @@ import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { quotedArgument, syntaxErrorText } from "../../../engine/commands/registry/refusal.ts";
 import type { ClientView } from "../../../security/client/client-view.ts";
 import { clientLine } from "../../../security/client/client-line.ts";
-import { clientTypeOf, readClientType, unknownClientType } from "./client-type.ts";
+import { clientTypeOf, readClientType, unknownClientType } from "./client-kill.ts";
 
 /** CLIENT ID */
 export const clientId: EdgeCommand = edge("client|id", "connection", {
   summary: "Returns the ID of the connection",
-  complexity: "O(1)",
   since: "5.0.0",
-  arity: 2,
   flags: ["noscript", "loading", "stale"],
   run: ({ reply, client }) => reply.integer(client.id),
 });
@@ -22,9 +20,7 @@ export const clientId: EdgeCommand = edge("client|id", "connection", {
 /** CLIENT GETNAME */
 export const clientGetname: EdgeCommand = edge("client|getname", "connection", {
   summary: "Returns the name of this connection",
-  complexity: "O(1)",
   since: "2.6.9",
-  arity: 2,
   flags: ["noscript", "loading", "stale"],
   run: ({ reply, client }) => {
     if (client.name === "") reply.nullBulk();
@@ -35,18 +31,13 @@ export const clientGetname: EdgeCommand = edge("client|getname", "connection", {
 /** CLIENT SETNAME connection-name: an empty name clears it. */
 export const clientSetname: EdgeCommand = edge("client|setname", "connection", {
   summary: "Sets the name of the connection",
-  complexity: "O(1)",
   since: "2.6.9",
-  arity: 3,
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   flags: ["noscript", "loading", "stale"],
   arguments: [arg("connection-name", "string")],
   run: ({ argv, reply, client }) => {
     const name = argv.latin1(2);
-    if (!isPrintable(name)) {
-      reply.error(INVALID_CLIENT_NAME);
-      return;
-    }
+    if (!isPrintable(name)) return reply.error(INVALID_CLIENT_NAME);
     client.name = name;
     reply.ok();
   },
@@ -55,9 +46,7 @@ export const clientSetname: EdgeCommand = edge("client|setname", "connection", {
 /** CLIENT SETINFO LIB-NAME libname | LIB-VER libver: from Redis 7.2, as current client libraries send it. */
 export const clientSetinfo: EdgeCommand = edge("client|setinfo", "connection", {
   summary: "Sets the name or version of the client library",
-  complexity: "O(1)",
   since: "7.2.0",
-  arity: 4,
   flags: ["noscript", "loading", "stale"],
   arguments: [
     oneOf("attr", arg("libname", "string", "LIB-NAME"), arg("libver", "string", "LIB-VER")),
@@ -65,10 +54,8 @@ export const clientSetinfo: EdgeCommand = edge("client|setinfo", "connection", {
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run({ argv, reply, client }) {
     const isName = argv.isWord(2, "LIB-NAME");
-    if (!isName && !argv.isWord(2, "LIB-VER")) {
-      reply.error(`ERR Unrecognized option '${quotedArgument(argv, 2)}'`);
-      return;
-    }
+    if (!isName && !argv.isWord(2, "LIB-VER"))
+      return reply.error(`ERR Unrecognized option '${quotedArgument(argv, 2)}'`);
     const value = argv.latin1(3);
     if (!isPrintable(value)) {
       const attribute = argv.latin1(2);
@@ -84,9 +71,7 @@ export const clientSetinfo: EdgeCommand = edge("client|setinfo", "connection", {
 /** CLIENT CAPA capability [capability ...], from Valkey */
 export const clientCapa: EdgeCommand = edge("client|capa", "connection", {
   summary: "Declares capabilities of the client, as in Valkey",
-  complexity: "O(1)",
   since: "8.0.0",
-  arity: -3,
   needsLevel: LEVEL_0_2,
   flags: ["noscript", "loading", "stale", "allow_busy"],
   differs: "has no effect, because every node accepts writes and none redirects",
@@ -97,9 +82,7 @@ export const clientCapa: EdgeCommand = edge("client|capa", "connection", {
 /** CLIENT INFO */
 export const clientInfo: EdgeCommand = edge("client|info", "connection", {
   summary: "Returns information about this connection",
-  complexity: "O(1)",
   since: "6.2.0",
-  arity: 2,
   flags: ["noscript", "loading", "stale"],
   tips: ["nondeterministic_output"],
   run: ({ reply, client, server }) =>
@@ -111,7 +94,6 @@ export const clientList: EdgeCommand = edge("client|list", "connection", {
   summary: "Returns information about all connections",
   complexity: "O(N) where N is the number of connections",
   since: "2.4.0",
-  arity: -2,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [
     {
@@ -141,10 +123,7 @@ export const clientList: EdgeCommand = edge("client|list", "connection", {
   tips: ["nondeterministic_output"],
   run(context) {
     const chosen = chooseClients(context);
-    if (typeof chosen === "string") {
-      context.reply.error(chosen);
-      return;
-    }
+    if (typeof chosen === "string") return context.reply.error(chosen);
     const nowMs = context.server.nowMs();
     let text = "";
     for (const client of chosen) text += `${clientLine(client, nowMs)}\n`;

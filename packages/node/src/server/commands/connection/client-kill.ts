@@ -8,7 +8,32 @@ import type { Reply } from "../../../engine/resp/reply.ts";
 import { SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
 import { parseInteger } from "../../../engine/commands/arguments/integer.ts";
 import { quotedArgument, syntaxErrorText } from "../../../engine/commands/registry/refusal.ts";
-import { clientTypeOf, readClientType, unknownClientType } from "./client-type.ts";
+import type { Argv } from "../../../engine/resp/argv.ts";
+
+export type ClientType = "normal" | "master" | "replica" | "pubsub";
+
+const TYPES: readonly (readonly [string, ClientType])[] = [
+  ["NORMAL", "normal"],
+  ["SLAVE", "replica"],
+  ["REPLICA", "replica"],
+  ["PUBSUB", "pubsub"],
+  ["MASTER", "master"],
+];
+
+export function readClientType(argv: Argv, index: number): ClientType | null {
+  for (const [word, type] of TYPES) if (argv.isWord(index, word)) return type;
+  return null;
+}
+
+export function unknownClientType(argv: Argv, index: number): string {
+  return `ERR Unknown client type '${quotedArgument(argv, index)}'`;
+}
+
+/** No client is a master, because nodes use their own peer links. */
+export function clientTypeOf({ subscriptions, isReplica }: ClientView): ClientType {
+  if (isReplica) return "replica";
+  return subscriptions === null ? "normal" : "pubsub";
+}
 
 /** CLIENT KILL ip:port, and CLIENT KILL with filters. */
 export const clientKill: EdgeCommand = edge("client|kill", "connection", {
@@ -68,10 +93,7 @@ export const clientKill: EdgeCommand = edge("client|kill", "connection", {
     const filter: OwnFilter = { skipSelf: true };
     for (let index = 2; index < argv.count; index += 2) {
       const problem = index + 1 < argv.count ? readFilter(context, index, filter) : SYNTAX_ERROR;
-      if (problem !== null) {
-        reply.error(problem);
-        return;
-      }
+      if (problem !== null) return reply.error(problem);
     }
     killEverywhere(context, filter, (to, count) => to.integer(count));
   },

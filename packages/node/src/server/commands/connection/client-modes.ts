@@ -1,6 +1,6 @@
 /** The CLIENT subcommands that change how the server treats this connection. */
 import { oneOf, word } from "../../../engine/commands/builders.ts";
-import { edge } from "../edge-command.ts";
+import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
 
@@ -10,48 +10,33 @@ export const clientNoEvict: EdgeCommand = edge("client|no-evict", "connection", 
   differs:
     "the flag is stored and reported, but Ferrite does not evict clients based on their total " +
     "memory",
-  complexity: "O(1)",
   since: "7.0.0",
-  arity: 3,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [oneOf("enabled", word("ON"), word("OFF"))],
-  run: ({ argv, reply, client }) => {
-    const on = argv.isWord(2, "ON");
-    if (!on && !argv.isWord(2, "OFF")) {
-      reply.error(SYNTAX_ERROR);
-      return;
-    }
-    client.noEvict = on;
-    reply.ok();
-  },
+  run: (context) => switchMode(context, "noEvict"),
 });
 
 /** CLIENT NO-TOUCH ON|OFF: from Redis 7.2. */
 export const clientNoTouch: EdgeCommand = edge("client|no-touch", "connection", {
   summary: "Controls whether the connection's commands update the LRU and LFU data of keys",
   differs: "applies only to reads; writes still count as key accesses",
-  complexity: "O(1)",
   since: "7.2.0",
-  arity: 3,
   flags: ["noscript", "loading", "stale"],
   arguments: [oneOf("enabled", word("ON"), word("OFF"))],
-  run: ({ argv, reply, client }) => {
-    const on = argv.isWord(2, "ON");
-    if (!on && !argv.isWord(2, "OFF")) {
-      reply.error(SYNTAX_ERROR);
-      return;
-    }
-    client.noTouch = on;
-    reply.ok();
-  },
+  run: (context) => switchMode(context, "noTouch"),
 });
+
+function switchMode({ argv, reply, client }: EdgeContext, mode: "noEvict" | "noTouch"): void {
+  const isOn = argv.isWord(2, "ON");
+  if (!isOn && !argv.isWord(2, "OFF")) return reply.error(SYNTAX_ERROR);
+  client[mode] = isOn;
+  reply.ok();
+}
 
 /** CLIENT REPLY ON|OFF|SKIP */
 export const clientReply: EdgeCommand = edge("client|reply", "connection", {
   summary: "Turns replies to the connection on or off",
-  complexity: "O(1)",
   since: "3.2.0",
-  arity: 3,
   flags: ["noscript", "loading", "stale"],
   arguments: [oneOf("action", word("ON"), word("OFF"), word("SKIP"))],
   run(context) {

@@ -10,9 +10,7 @@ import { subcommandSyntaxText } from "../../../engine/commands/registry/refusal.
 export const clientPause: EdgeCommand = edge("client|pause", "connection", {
   summary: "Suspends command processing on all nodes for a given time",
   differs: "`CLIENT UNPAUSE` is served during the pause",
-  complexity: "O(1)",
   since: "3.0.0",
-  arity: -3,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [
     arg("timeout", "integer"),
@@ -50,7 +48,6 @@ export const clientUnpause: EdgeCommand = edge("client|unpause", "connection", {
   summary: "Resumes command processing on all nodes",
   complexity: "O(N) where N is the number of paused connections",
   since: "6.2.0",
-  arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
   run: (context) => {
     context.server.pause.end();
@@ -62,9 +59,7 @@ export const clientUnpause: EdgeCommand = edge("client|unpause", "connection", {
 export const clientUnblock: EdgeCommand = edge("client|unblock", "connection", {
   answersLater: false,
   summary: "Unblocks a client that is waiting in a blocking command",
-  complexity: "O(1)",
   since: "5.0.0",
-  arity: -3,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [
     arg("client-id", "integer"),
@@ -77,20 +72,12 @@ function runUnblock(context: LaterContext): void {
   const { argv, reply, server } = context;
   if (argv.count > 4) return reply.error(subcommandSyntaxText(argv, "CLIENT"));
   const isError = argv.count > 3 && argv.isWord(3, "ERROR");
-  if (argv.count > 3 && !isError && !argv.isWord(3, "TIMEOUT")) {
-    reply.error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
-    return;
-  }
+  if (argv.count > 3 && !isError && !argv.isWord(3, "TIMEOUT"))
+    return reply.error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
   const id = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
-  if (id === null) {
-    reply.error(NOT_AN_INTEGER);
-    return;
-  }
+  if (id === null) return reply.error(NOT_AN_INTEGER);
   const client = server.clientById(Number(id));
-  if (client === undefined) {
-    reply.integer(0);
-    return;
-  }
+  if (client === undefined) return reply.integer(0);
   const how = isError ? "error" : "timeout";
   if (context.answersNow) {
     reply.integer(client.isBlocked ? 1 : 0);

@@ -11,6 +11,7 @@ import type {
   TrackingMode,
   ClientView,
 } from "../../../security/client/client-view.ts";
+import { bytesOf, replyValue, setOf } from "../replies.ts";
 
 /** CLIENT TRACKING ON|OFF [REDIRECT id] [PREFIX prefix ...] [BCAST] [OPTIN] [OPTOUT] [NOLOOP] */
 export const clientTracking: EdgeCommand = edge("client|tracking", "connection", {
@@ -20,7 +21,6 @@ export const clientTracking: EdgeCommand = edge("client|tracking", "connection",
     "error",
   complexity: "O(1), and O(N) in the prefixes",
   since: "6.0.0",
-  arity: -3,
   flags: ["noscript", "loading", "stale"],
   arguments: [
     oneOf("status", word("ON"), word("OFF")),
@@ -153,22 +153,14 @@ function overlapText(prefix: string, other: string): string {
 /** CLIENT TRACKINGINFO */
 export const clientTrackinginfo: EdgeCommand = edge("client|trackinginfo", "connection", {
   summary: "Returns the client-side caching settings of the connection",
-  complexity: "O(1)",
   since: "6.2.0",
-  arity: 2,
   flags: ["noscript", "loading", "stale"],
   run: ({ reply, client: { tracking } }) => {
-    const flags = tracking === null ? ["off"] : flagsOf(tracking);
-    const prefixes = tracking?.prefixes ?? [];
-    reply.map(3);
-    reply.bulkText("flags");
-    reply.set(flags.length);
-    for (const flag of flags) reply.bulkText(flag);
-    reply.bulkText("redirect");
-    reply.integer(tracking?.redirectsTo ?? -1);
-    reply.bulkText("prefixes");
-    reply.array(prefixes.length);
-    for (const prefix of prefixes) reply.bulk(Buffer.from(prefix, "latin1"));
+    replyValue(reply, {
+      flags: setOf(tracking === null ? ["off"] : flagsOf(tracking)),
+      redirect: tracking?.redirectsTo ?? -1,
+      prefixes: tracking?.prefixes.map(bytesOf) ?? [],
+    });
   },
 });
 
@@ -193,9 +185,7 @@ const NOT_TRACKING =
 /** CLIENT CACHING YES|NO */
 export const clientCaching: EdgeCommand = edge("client|caching", "connection", {
   summary: "Sets whether the keys that the next command reads are tracked",
-  complexity: "O(1)",
   since: "6.0.0",
-  arity: 3,
   flags: ["noscript", "loading", "stale"],
   arguments: [oneOf("mode", word("YES"), word("NO"))],
   run: ({ argv, reply, client: { tracking } }) => {
@@ -215,9 +205,7 @@ export const clientCaching: EdgeCommand = edge("client|caching", "connection", {
 /** CLIENT GETREDIR */
 export const clientGetredir: EdgeCommand = edge("client|getredir", "connection", {
   summary: "Returns the ID of the client that receives this connection's invalidation messages",
-  complexity: "O(1)",
   since: "6.0.0",
-  arity: 2,
   flags: ["noscript", "loading", "stale"],
   run: ({ reply, client }) => reply.integer(client.tracking?.redirectsTo ?? -1),
 });

@@ -1,8 +1,6 @@
 /** CLIENT and its help. */
 import { container } from "../../../engine/commands/builders.ts";
-import { edge } from "../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../engine/commands/command.ts";
-import { replyHelp } from "../../../engine/commands/registry/help.ts";
 import {
   clientCaching,
   clientGetredir,
@@ -21,8 +19,10 @@ import {
 import { clientKill } from "./client-kill.ts";
 import { clientNoEvict, clientNoTouch, clientReply } from "./client-modes.ts";
 import { clientPause, clientUnblock, clientUnpause } from "./client-pause.ts";
+import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
-const LINES: readonly string[] = [
+/** CLIENT HELP: the text of Redis, without unsupported subcommands. */
+const clientHelp: EdgeCommand = helpCommand("client", { group: "connection", since: "5.0.0" }, [
   "CACHING (YES|NO)",
   "    Enable/disable tracking of the keys for next command in OPTIN/OPTOUT modes.",
   "GETREDIR",
@@ -67,24 +67,12 @@ const LINES: readonly string[] = [
   "    Protect current client connection from eviction.",
   "NO-TOUCH (ON|OFF)",
   "    Do not count accesses of this connection as use of keys.",
-];
-
-/** CLIENT HELP: the text of Redis, without unsupported subcommands. */
-const clientHelp: EdgeCommand = edge("client|help", "connection", {
-  summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
-  since: "5.0.0",
-  arity: 2,
-  flags: ["loading", "stale"],
-  run: (context) => replyHelp(context, "CLIENT", LINES),
-});
+]);
 
 /** CLIENT */
 export const client: ContainerCommand = container("client", "connection", {
   summary: "A container for commands about connections",
-  complexity: "Depends on the subcommand",
   since: "2.4.0",
-  arity: -2,
   subcommands: [
     clientCaching,
     clientCapa,

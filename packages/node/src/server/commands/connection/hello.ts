@@ -10,6 +10,7 @@ import { secretsAfterAuth } from "../../../engine/commands/secret-arguments.ts";
 import { awaitLogin } from "./auth.ts";
 import type { Login } from "../../../security/authorization/access-view.ts";
 import { INVALID_CLIENT_NAME, isPrintable } from "./client-identity.ts";
+import { replyValue } from "../replies.ts";
 
 const NOT_A_VERSION = "ERR Protocol version is not an integer or out of range";
 const UNKNOWN_VERSION = "NOPROTO unsupported protocol version";
@@ -24,9 +25,7 @@ export const hello: EdgeCommand = edge("hello", "connection", {
   answersLater: (argv) => argv.count > 4,
   summary: "Selects RESP2 or RESP3, and optionally authenticates and names the connection",
   differs: "failed `AUTH` attempts are throttled, as with the `AUTH` command",
-  complexity: "O(1)",
   since: "6.0.0",
-  arity: -1,
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   arguments: [
     optional(
@@ -88,33 +87,20 @@ function greet(
   version: 2 | 3,
   name: string | null,
 ): void {
-  if (client.user === null) {
-    reply.error(LOGIN_FIRST);
-    return;
-  }
+  if (client.user === null) return reply.error(LOGIN_FIRST);
   if (name !== null) client.name = name;
   client.protocol = version;
   const zone = server.settings.get("availability-zone") ?? "";
-  reply.map((client.sentinel === null ? 7 : 6) + Number(zone !== ""));
-  reply.bulkText("server");
-  reply.bulkText("redis");
-  reply.bulkText("version");
-  reply.bulkText(server.redisVersion);
-  reply.bulkText("proto");
-  reply.integer(version);
-  reply.bulkText("id");
-  reply.integer(client.id);
-  reply.bulkText("mode");
-  if (client.sentinel === null) {
-    reply.bulkText(server.shards.isSharded ? "cluster" : "standalone");
-    reply.bulkText("role");
-    reply.bulkText(presentedRole({ server, client }) === "replica" ? "replica" : "master");
-  } else {
-    reply.bulkText("sentinel");
-  }
-  reply.bulkText("modules");
-  reply.array(0);
-  if (zone === "") return;
-  reply.bulkText("availability_zone");
-  reply.bulkText(zone);
+  const isSentinel = client.sentinel !== null;
+  const role = presentedRole({ server, client }) === "replica" ? "replica" : "master";
+  replyValue(reply, {
+    server: "redis",
+    version: server.redisVersion,
+    proto: version,
+    id: client.id,
+    mode: isSentinel ? "sentinel" : server.shards.isSharded ? "cluster" : "standalone",
+    role: isSentinel ? undefined : role,
+    modules: [],
+    availability_zone: zone === "" ? undefined : zone,
+  });
 }

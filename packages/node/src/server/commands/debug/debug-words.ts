@@ -1,7 +1,6 @@
 /** The subcommands of DEBUG. As in Redis, they form a single command, so ACL rules cannot tell them apart. */
 import { ANY_REDIS } from "../../../engine/rdb/target.ts";
 import { ValueOutput } from "../../../engine/rdb/value-output.ts";
-import { answerLater } from "../acl/answer-later.ts";
 import type { LaterContext } from "../edge-command.ts";
 import { withDatabase } from "../../../engine/commands/arguments/database.ts";
 import { NO_SUCH_KEY } from "../../../engine/commands/error-texts.ts";
@@ -9,6 +8,7 @@ import { replyHelp } from "../../../engine/commands/registry/help.ts";
 import { VALUE_TYPES } from "../../../engine/commands/value-types.ts";
 import { keyspaceDigest, valueDigest } from "./content-digest.ts";
 import { replySample } from "./protocol-samples.ts";
+import { answerLater } from "../replies.ts";
 
 /** DEBUG SLEEP blocks the whole node, so its duration is limited. */
 const SLEEP_SECONDS_MAX = 10;

@@ -17,9 +17,7 @@ const BOUND =
 /** FERRITE.CONSISTENCY [session | linearizable | lease | bounded [ms] | local] */
 export const ferriteConsistency: EdgeCommand = edge("ferrite.consistency", "ferrite", {
   summary: "Sets or returns the read consistency level of the connection",
-  complexity: "O(1)",
   since: "0.1.0",
-  arity: -1,
   flags: ["loading", "stale", "fast"],
   categories: ["connection"],
   arguments: [
@@ -41,15 +39,10 @@ export const ferriteConsistency: EdgeCommand = edge("ferrite.consistency", "ferr
       return;
     }
     const level = CONSISTENCY_LEVELS.find((word) => argv.isWord(1, word.toUpperCase()));
-    if (level === undefined || argv.count > (level === "bounded" ? 3 : 2)) {
-      reply.error(SYNTAX);
-      return;
-    }
+    if (level === undefined || argv.count > (level === "bounded" ? 3 : 2))
+      return reply.error(SYNTAX);
     const boundMs = argv.count === 3 ? boundIn(argv) : server.defaultReadBoundMs;
-    if (boundMs === null) {
-      reply.error(BOUND);
-      return;
-    }
+    if (boundMs === null) return reply.error(BOUND);
     client.chooseConsistency({ level, boundMs });
     reply.ok();
   },

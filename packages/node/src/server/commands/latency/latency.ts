@@ -2,40 +2,32 @@
 import { arg, container, multiple, optional } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../engine/commands/command.ts";
-import { replyHelp } from "../../../engine/commands/registry/help.ts";
 import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
 import type { CommandCounts } from "../../monitoring/command-counts.ts";
 import { delayGraph, delayReport } from "./delay-graph.ts";
+import { mapOf, replyValue } from "../replies.ts";
+import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
 /** LATENCY LATEST */
 const latencyLatest: EdgeCommand = edge("latency|latest", "server", {
   summary: "Returns the latest latency sample of each event",
-  complexity: "O(1)",
   since: "2.8.13",
-  arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
   skipsAudit: true,
   run({ reply, server }) {
-    const events = server.watch.latency.events();
-    reply.array(events.length);
-    for (const { name, samples, worstMilliseconds } of events) {
+    const rows = server.watch.latency.events().map(({ name, samples, worstMilliseconds }) => {
       const last = samples.at(-1);
-      reply.array(4);
-      reply.bulkText(name);
-      reply.integer(last?.atSeconds ?? 0);
-      reply.integer(last?.milliseconds ?? 0);
-      reply.integer(worstMilliseconds);
-    }
+      return [name, last?.atSeconds ?? 0, last?.milliseconds ?? 0, worstMilliseconds];
+    });
+    replyValue(reply, rows);
   },
 });
 
 /** LATENCY HISTORY event */
 const latencyHistory: EdgeCommand = edge("latency|history", "server", {
   summary: "Returns the latency samples of an event",
-  complexity: "O(1)",
   since: "2.8.13",
-  arity: 3,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [arg("event", "string")],
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
@@ -43,12 +35,10 @@ const latencyHistory: EdgeCommand = edge("latency|history", "server", {
     const name = argv.latin1(2);
     const samples =
       server.watch.latency.events().find((event) => event.name === name)?.samples ?? [];
-    reply.array(samples.length);
-    for (const { atSeconds, milliseconds } of samples) {
-      reply.array(2);
-      reply.integer(atSeconds);
-      reply.integer(milliseconds);
-    }
+    replyValue(
+      reply,
+      samples.map(({ atSeconds, milliseconds }) => [atSeconds, milliseconds]),
+    );
   },
 });
 
@@ -60,7 +50,6 @@ const latencyHistogram: EdgeCommand = edge("latency|histogram", "server", {
     "GET`)",
   complexity: "O(N) where N is the number of commands shown",
   since: "7.0.0",
-  arity: -2,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [optional(multiple(arg("command", "string")))],
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
@@ -68,20 +57,13 @@ const latencyHistogram: EdgeCommand = edge("latency|histogram", "server", {
   run({ argv, reply, server }) {
     const known = server.statistics.commands().filter(({ latency }) => latency !== null);
     const chosen = argv.count === 2 ? known : asked(argv, known);
-    reply.map(chosen.length);
-    for (const { name, calls, latency } of chosen) {
-      const shares = latency?.shares() ?? [];
-      reply.bulkText(name);
-      reply.map(2);
-      reply.bulkText("calls");
-      reply.integer(calls);
-      reply.bulkText("histogram_usec");
-      reply.map(shares.length);
-      for (const [microseconds, share] of shares) {
-        reply.integer(microseconds);
-        reply.integer(Math.round(share * calls));
-      }
-    }
+    const rows = chosen.map(({ name, calls, latency }) => {
+      const counts = (latency?.shares() ?? []).map(
+        ([end, share]) => [end, Math.round(share * calls)] as const,
+      );
+      return [name, { calls, histogram_usec: mapOf(counts) }] as const;
+    });
+    replyValue(reply, mapOf(rows));
   },
 });
 
@@ -101,9 +83,7 @@ function asked(
 /** LATENCY GRAPH event */
 const latencyGraph: EdgeCommand = edge("latency|graph", "server", {
   summary: "Returns a latency graph for an event",
-  complexity: "O(1)",
   since: "2.8.13",
-  arity: 3,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [arg("event", "string")],
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
@@ -121,9 +101,7 @@ const latencyGraph: EdgeCommand = edge("latency|graph", "server", {
 const latencyDoctor: EdgeCommand = edge("latency|doctor", "server", {
   summary: "Returns a human-readable latency analysis report",
   differs: "the report uses Ferrite's own wording",
-  complexity: "O(1)",
   since: "2.8.13",
-  arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
   run({ reply, server }) {
@@ -136,9 +114,7 @@ const latencyDoctor: EdgeCommand = edge("latency|doctor", "server", {
 /** LATENCY RESET [event ...] */
 const latencyReset: EdgeCommand = edge("latency|reset", "server", {
   summary: "Resets the recorded latency samples",
-  complexity: "O(1)",
   since: "2.8.13",
-  arity: -2,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [optional(multiple(arg("event", "string")))],
   tips: ["request_policy:all_nodes", "response_policy:agg_sum"],
@@ -151,7 +127,7 @@ const latencyReset: EdgeCommand = edge("latency|reset", "server", {
   },
 });
 
-const LINES: readonly string[] = [
+const latencyHelp: EdgeCommand = helpCommand("latency", { group: "server", since: "2.8.13" }, [
   "DOCTOR",
   "    Return a human readable latency analysis report.",
   "GRAPH <event>",
@@ -166,24 +142,12 @@ const LINES: readonly string[] = [
   "HISTOGRAM [COMMAND ...]",
   "    Return a cumulative distribution of latencies in the format of a histogram for the specified command names.",
   "    If no commands are specified then all histograms are replied.",
-];
-
-/** LATENCY HELP */
-const latencyHelp: EdgeCommand = edge("latency|help", "server", {
-  summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
-  since: "2.8.13",
-  arity: 2,
-  flags: ["loading", "stale"],
-  run: (context) => replyHelp(context, "LATENCY", LINES),
-});
+]);
 
 /** LATENCY DOCTOR | GRAPH | HELP | HISTOGRAM | HISTORY | LATEST | RESET */
 export const latency: ContainerCommand = container("latency", "server", {
   summary: "A container for latency diagnostics commands",
-  complexity: "Depends on the subcommand",
   since: "2.8.13",
-  arity: -2,
   subcommands: [
     latencyDoctor,
     latencyGraph,

@@ -1,12 +1,83 @@
 /** The commands that publish, subscribe and unsubscribe. */
-import { GLOB_BYTES_MAX } from "@ferrite/acl";
+import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import type { Journal } from "@ferrite/storage";
-import type { Publication } from "../../../engine/commands/views/pubsub-view.ts";
+import type { Publication, SubscriptionKind } from "../../../engine/commands/views/pubsub-view.ts";
 import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import { arg, keyRange, multiple, optional } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand, KeySpec, ScriptContext } from "../../../engine/commands/command.ts";
-import { runSubscribe, runUnsubscribe } from "./subscriptions.ts";
+import { encodeReply } from "../../../engine/resp/encoded-reply.ts";
+import type { Reply } from "../../../engine/resp/reply.ts";
+
+type Words = Readonly<Record<SubscriptionKind, string>>;
+
+const BEGUN: Words = { channel: "subscribe", pattern: "psubscribe", shard: "ssubscribe" };
+const ENDED: Words = { channel: "unsubscribe", pattern: "punsubscribe", shard: "sunsubscribe" };
+
+export function runSubscribe(context: EdgeContext, kind: SubscriptionKind): void {
+  const { argv, reply, client, server } = context;
+  for (let index = 1; index < argv.count; index++) {
+    const isTooLong = kind === "pattern" && argv.length(index) > GLOB_BYTES_MAX;
+    if (isTooLong) return reply.error(PATTERN_TOO_LONG);
+  }
+  const release = holdConfirmations(context);
+  for (let index = 1; index < argv.count; index++) {
+    const name = argv.latin1(index);
+    (client.sentinel ?? server.pubsub).subscribe(client, kind, name);
+    confirm(context, BEGUN, kind, name);
+  }
+  if (release !== null) server.pubsub.whenCounted(release);
+}
+
+export function runUnsubscribe(context: EdgeContext, kind: SubscriptionKind): void {
+  const { argv, client, server } = context;
+  const given = Array.from({ length: argv.count - 1 }, (_, index) => argv.latin1(index + 1));
+  const names = given.length > 0 ? given : [...(client.subscriptions?.[kind] ?? [])];
+  const release = holdConfirmations(context);
+  for (const name of names) {
+    (client.sentinel ?? server.pubsub).unsubscribe(client, kind, name);
+    confirm(context, ENDED, kind, name);
+  }
+  if (names.length === 0) confirm(context, ENDED, kind, null);
+  if (release !== null) server.pubsub.whenCounted(release);
+}
+
+/** An empty pending reply holds back the confirmations, so that a script that a client starts after them sees the new counts. */
+function holdConfirmations(context: EdgeContext): (() => void) | null {
+  const { answersNow, client, server } = context;
+  if (answersNow || client.sentinel !== null || !server.pubsub.replicatesCounts) return null;
+  const answer = context.answerLater();
+  return () => answer(() => undefined);
+}
+
+/**
+ * Confirms one name with a push message, even under CLIENT REPLY OFF. Inside EXEC the message is part of the reply.
+ * Shard channels have a count of their own.
+ */
+function confirm(
+  { client, reply, answersNow }: EdgeContext,
+  words: Words,
+  kind: SubscriptionKind,
+  name: string | null,
+): void {
+  const { channel, pattern, shard } = client.subscriptions ?? {
+    channel: NONE,
+    pattern: NONE,
+    shard: NONE,
+  };
+  const count = kind === "shard" ? shard.size : channel.size + pattern.size;
+  const write = (to: Reply): void => {
+    to.push(3);
+    to.bulkText(words[kind]);
+    if (name === null) to.nullBulk();
+    else to.bulk(Buffer.from(name, "latin1"));
+    to.integer(count);
+  };
+  if (answersNow) write(reply);
+  else client.push(encodeReply(client.protocol, write));
+}
+
+const NONE: ReadonlySet<string> = new Set();
 
 /**
  * It runs after the connection's earlier writes are acknowledged, so a subscriber can read what they wrote. The reply waits for the
@@ -82,7 +153,6 @@ export const publish: EdgeCommand = edge("publish", "pubsub", {
   summary: "Publishes a message to the subscribers of a channel on all nodes",
   complexity: "O(N+M) for N subscribers and M subscribed patterns",
   since: "2.0.0",
-  arity: 3,
   flags: ["pubsub", "loading", "stale", "fast"],
   mayReplicate: true,
   channels: { first: 1, last: 1, arePatterns: false },
@@ -96,7 +166,6 @@ export const spublish: EdgeCommand = edge("spublish", "pubsub", {
   summary: "Publishes a message to a shard channel",
   complexity: "O(N) where N is the number of receivers",
   since: "7.0.0",
-  arity: 3,
   flags: ["pubsub", "loading", "stale", "fast"],
   mayReplicate: true,
   keySpecs: [ONE_SHARD_CHANNEL],
@@ -111,7 +180,6 @@ export const subscribe: EdgeCommand = edge("subscribe", "pubsub", {
   summary: "Subscribes to channels",
   complexity: "O(N) where N is the number of channels",
   since: "2.0.0",
-  arity: -2,
   flags: ["pubsub", "noscript", "loading", "stale"],
   channels: { first: 1, last: -1, arePatterns: false },
   arguments: [multiple(arg("channel", "string"))],
@@ -124,7 +192,6 @@ export const psubscribe: EdgeCommand = edge("psubscribe", "pubsub", {
   differs: `patterns have at most ${GLOB_BYTES_MAX} bytes`,
   complexity: "O(N) where N is the number of patterns",
   since: "2.0.0",
-  arity: -2,
   flags: ["pubsub", "noscript", "loading", "stale"],
   channels: { first: 1, last: -1, arePatterns: true },
   arguments: [multiple(arg("pattern", "pattern"))],
@@ -136,7 +203,6 @@ export const ssubscribe: EdgeCommand = edge("ssubscribe", "pubsub", {
   summary: "Subscribes to shard channels",
   complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
-  arity: -2,
   flags: ["pubsub", "noscript", "loading", "stale"],
   keySpecs: [SHARD_CHANNELS],
   channels: { first: 1, last: -1, arePatterns: false },
@@ -149,7 +215,6 @@ export const unsubscribe: EdgeCommand = edge("unsubscribe", "pubsub", {
   summary: "Unsubscribes from the given channels, or from all channels",
   complexity: "O(N) where N is the number of channels",
   since: "2.0.0",
-  arity: -1,
   flags: ["pubsub", "noscript", "loading", "stale"],
   arguments: [optional(multiple(arg("channel", "string")))],
   run: (context) => runUnsubscribe(context, "channel"),
@@ -160,7 +225,6 @@ export const punsubscribe: EdgeCommand = edge("punsubscribe", "pubsub", {
   summary: "Unsubscribes from the given patterns, or from all patterns",
   complexity: "O(N) where N is the number of patterns",
   since: "2.0.0",
-  arity: -1,
   flags: ["pubsub", "noscript", "loading", "stale"],
   arguments: [optional(multiple(arg("pattern", "pattern")))],
   run: (context) => runUnsubscribe(context, "pattern"),
@@ -171,7 +235,6 @@ export const sunsubscribe: EdgeCommand = edge("sunsubscribe", "pubsub", {
   summary: "Unsubscribes from the given shard channels, or from all of them",
   complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
-  arity: -1,
   flags: ["pubsub", "noscript", "loading", "stale"],
   keySpecs: [SHARD_CHANNELS],
   arguments: [optional(multiple(arg("shardchannel", "string")))],

@@ -10,9 +10,9 @@ import type {
   EdgeCommand,
   ScriptContext,
 } from "../../../engine/commands/command.ts";
-import { replyHelp } from "../../../engine/commands/registry/help.ts";
 import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
 import type { SubscriptionKind } from "../../../engine/commands/views/pubsub-view.ts";
+import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
 /** Redis's error for a PUBSUB subcommand with too many arguments. */
 function wrongCountText(argv: Argv): string {
@@ -24,7 +24,6 @@ const pubsubChannels: EdgeCommand = edge("pubsub|channels", "pubsub", {
   summary: "Lists the active channels on all nodes",
   complexity: "O(N) where N is the number of channels",
   since: "2.8.0",
-  arity: -2,
   flags: ["pubsub", "loading", "stale"],
   arguments: [optional(arg("pattern", "pattern"))],
   run: (context) => runChannels(context, "channel"),
@@ -73,7 +72,6 @@ const pubsubShardchannels: EdgeCommand = edge("pubsub|shardchannels", "pubsub", 
   summary: "Lists the active shard channels on all nodes",
   complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
-  arity: -2,
   flags: ["pubsub", "loading", "stale"],
   arguments: [optional(arg("pattern", "pattern"))],
   run: (context) => runChannels(context, "shard"),
@@ -93,7 +91,6 @@ const pubsubNumsub: EdgeCommand = edge("pubsub|numsub", "pubsub", {
   differs: COUNTS_DIFFER,
   complexity: "O(N) where N is the number of channels",
   since: "2.8.0",
-  arity: -2,
   flags: ["pubsub", "loading", "stale"],
   arguments: [optional(multiple(arg("channel", "string")))],
   run: (context) => runNumsub(context, "channel"),
@@ -132,7 +129,6 @@ const pubsubShardnumsub: EdgeCommand = edge("pubsub|shardnumsub", "pubsub", {
   differs: COUNTS_DIFFER,
   complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
-  arity: -2,
   flags: ["pubsub", "loading", "stale"],
   arguments: [optional(multiple(arg("shardchannel", "string")))],
   run: (context) => runNumsub(context, "shard"),
@@ -145,7 +141,6 @@ const pubsubNumpat: EdgeCommand = edge("pubsub|numpat", "pubsub", {
   summary: "Returns the number of subscribed patterns on all nodes",
   complexity: "O(N) where N is the number of patterns",
   since: "2.8.0",
-  arity: 2,
   flags: ["pubsub", "loading", "stale"],
   run: (context) => {
     const { pubsub } = context.server;
@@ -157,7 +152,7 @@ const pubsubNumpat: EdgeCommand = edge("pubsub|numpat", "pubsub", {
   runInScript: (context) => context.reply.integer(namesInScript(context, "pattern", null).length),
 });
 
-const LINES: readonly string[] = [
+const pubsubHelp: EdgeCommand = helpCommand("pubsub", { group: "pubsub", since: "6.2.0" }, [
   "CHANNELS [<pattern>]",
   "    Return the currently active channels matching a <pattern> (default: '*').",
   "NUMPAT",
@@ -169,24 +164,12 @@ const LINES: readonly string[] = [
   "    Return the currently active shard level channels matching a <pattern> (default: '*').",
   "SHARDNUMSUB [<shardchannel> ...]",
   "    Return the number of subscribers for the specified shard level channel(s)",
-];
-
-/** PUBSUB HELP */
-const pubsubHelp: EdgeCommand = edge("pubsub|help", "pubsub", {
-  summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
-  since: "6.2.0",
-  arity: 2,
-  flags: ["loading", "stale"],
-  run: (context) => replyHelp(context, "PUBSUB", LINES),
-});
+]);
 
 /** PUBSUB */
 export const pubsub: ContainerCommand = container("pubsub", "pubsub", {
   summary: "A container for Pub/Sub introspection commands",
-  complexity: "Depends on the subcommand",
   since: "2.8.0",
-  arity: -2,
   subcommands: [
     pubsubChannels,
     pubsubHelp,

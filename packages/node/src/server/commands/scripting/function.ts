@@ -3,7 +3,6 @@ import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import { checksFooterAsRelease03 } from "../../../engine/commands/dump/payload-version.ts";
 import { dumpLibraries, readLibraries } from "../../../engine/rdb/libraries.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
-import type { Reply } from "../../../engine/resp/reply.ts";
 import { arg, container, oneOf, optional, word, write } from "../../../engine/commands/builders.ts";
 import { edge } from "../edge-command.ts";
 import type {
@@ -11,22 +10,18 @@ import type {
   EdgeCommand,
   WriteCommand,
 } from "../../../engine/commands/command.ts";
-import { basicCost, scriptCost, unpackingCharge } from "../../../engine/commands/costs.ts";
-import { replyHelp } from "../../../engine/commands/registry/help.ts";
+import { scriptCost, unpackingCharge } from "../../../engine/commands/costs.ts";
 import { quotedArgument, subcommandSyntaxText } from "../../../engine/commands/registry/refusal.ts";
-import type {
-  Library,
-  RestorePolicy,
-  ScriptFunction,
-} from "../../../engine/commands/views/scripts-view.ts";
+import type { Library, RestorePolicy } from "../../../engine/commands/views/scripts-view.ts";
 import { SCRIPT_FLAGS } from "../../../engine/commands/scripting/script-flags.ts";
+import { bytesOf, replyValue, wordSet, type ReplyValue } from "../replies.ts";
+import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
 /** FUNCTION LOAD [REPLACE] function-code */
 const functionLoad: WriteCommand = write("function|load", "scripting", {
   summary: "Loads a function library",
   complexity: "O(N) where N is the length of the code",
   since: "7.0.0",
-  arity: -3,
   flags: ["write", "denyoom", "noscript"],
   arguments: [optional(word("REPLACE")), arg("function-code", "string")],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
@@ -50,13 +45,10 @@ const functionLoad: WriteCommand = write("function|load", "scripting", {
 /** FUNCTION DELETE library-name */
 const functionDelete: WriteCommand = write("function|delete", "scripting", {
   summary: "Deletes a library with its functions",
-  complexity: "O(1)",
   since: "7.0.0",
-  arity: 3,
   flags: ["write", "noscript"],
   arguments: [arg("library-name", "string")],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
-  cost: basicCost,
   run: ({ argv, reply, scripts, slots }) => {
     // Cluster clients send the command to every shard, and the first call deletes it for all of them.
     if (scripts.libraries.delete(argv.latin1(2)) || slots?.isSharded === true) reply.ok();
@@ -69,11 +61,9 @@ const functionFlush: WriteCommand = write("function|flush", "scripting", {
   summary: "Deletes all libraries",
   complexity: "O(N) where N is the number of functions",
   since: "7.0.0",
-  arity: -2,
   flags: ["write", "noscript"],
   arguments: [optional(oneOf("flush-type", word("ASYNC"), word("SYNC")))],
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
-  cost: basicCost,
   run: ({ argv, reply, scripts }) => {
     if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "FUNCTION"));
     if (argv.count === 3 && !argv.isWord(2, "ASYNC") && !argv.isWord(2, "SYNC")) {
@@ -89,7 +79,6 @@ const functionList: EdgeCommand = edge("function|list", "scripting", {
   summary: "Lists the libraries and their functions",
   complexity: "O(N) where N is the number of functions",
   since: "7.0.0",
-  arity: -2,
   flags: ["noscript"],
   arguments: [
     optional(arg("library-name-pattern", "string", "LIBRARYNAME")),
@@ -107,8 +96,10 @@ const functionList: EdgeCommand = edge("function|list", "scripting", {
     const pattern = patternAt === 0 ? null : new Glob(argv.bytes(patternAt), { ignoreCase: true });
     const { all } = server.replica.scripts.libraries;
     const found = pattern === null ? all : all.filter(({ name }) => matches(pattern, name));
-    reply.array(found.length);
-    for (const library of found) replyLibrary(reply, library, withCode);
+    replyValue(
+      reply,
+      found.map((library) => libraryFacts(library, withCode)),
+    );
   },
 });
 
@@ -138,31 +129,17 @@ function matches(pattern: Glob, name: string): boolean {
   return pattern.matches(bytes, 0, bytes.length);
 }
 
-function replyLibrary(reply: Reply, { name, code, functions }: Library, withCode: boolean): void {
-  reply.map(withCode ? 4 : 3);
-  reply.bulkText("library_name");
-  reply.bulkText(name);
-  reply.bulkText("engine");
-  reply.bulkText("LUA");
-  reply.bulkText("functions");
-  reply.array(functions.length);
-  for (const each of functions) replyFunction(reply, each);
-  if (!withCode) return;
-  reply.bulkText("library_code");
-  reply.bulk(Buffer.from(code, "latin1"));
-}
-
-function replyFunction(reply: Reply, { name, description, flags }: ScriptFunction): void {
-  reply.map(3);
-  reply.bulkText("name");
-  reply.bulkText(name);
-  reply.bulkText("description");
-  if (description === null) reply.nullBulk();
-  else reply.bulk(Buffer.from(description, "latin1"));
-  reply.bulkText("flags");
-  const named = SCRIPT_FLAGS.filter((_, at) => (flags & (1 << at)) !== 0);
-  reply.set(named.length);
-  for (const flag of named) reply.simple(flag);
+function libraryFacts({ name, code, functions }: Library, withCode: boolean): ReplyValue {
+  return {
+    library_name: name,
+    engine: "LUA",
+    functions: functions.map(({ name, description, flags }) => ({
+      name,
+      description: description === null ? null : bytesOf(description),
+      flags: wordSet(SCRIPT_FLAGS.filter((_, at) => (flags & (1 << at)) !== 0)),
+    })),
+    library_code: withCode ? bytesOf(code) : undefined,
+  };
 }
 
 /** FUNCTION DUMP */
@@ -170,7 +147,6 @@ const functionDump: EdgeCommand = edge("function|dump", "scripting", {
   summary: "Serializes all libraries for FUNCTION RESTORE",
   complexity: "O(N) where N is the length of their code",
   since: "7.0.0",
-  arity: 2,
   flags: ["noscript"],
   isConfirmed: true,
   run: ({ reply, server }) => {
@@ -183,7 +159,6 @@ const functionRestore: WriteCommand = write("function|restore", "scripting", {
   summary: "Restores libraries serialized by FUNCTION DUMP",
   complexity: "O(N) where N is the length of their code",
   since: "7.0.0",
-  arity: -3,
   flags: ["write", "denyoom", "noscript"],
   arguments: [
     arg("serialized-value", "string"),
@@ -225,24 +200,14 @@ function policyOf(argv: Argv): RestorePolicy | null {
 /** FUNCTION STATS: never reports a running function, because no command runs during one. */
 const functionStats: EdgeCommand = edge("function|stats", "scripting", {
   summary: "Returns the running function and the number of functions",
-  complexity: "O(1)",
   since: "7.0.0",
-  arity: 2,
   flags: ["noscript", "allow_busy"],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run: ({ reply, server }) => {
     const { all } = server.replica.scripts.libraries;
-    reply.map(2);
-    reply.bulkText("running_script");
-    reply.nullBulk();
-    reply.bulkText("engines");
-    reply.map(1);
-    reply.bulkText("LUA");
-    reply.map(2);
-    reply.bulkText("libraries_count");
-    reply.integer(all.length);
-    reply.bulkText("functions_count");
-    reply.integer(all.reduce((sum, { functions }) => sum + functions.length, 0));
+    const count = all.reduce((sum, { functions }) => sum + functions.length, 0);
+    const engines = { LUA: { libraries_count: all.length, functions_count: count } };
+    replyValue(reply, { running_script: null, engines });
   },
 });
 
@@ -250,68 +215,55 @@ const functionStats: EdgeCommand = edge("function|stats", "scripting", {
 const functionKill: EdgeCommand = edge("function|kill", "scripting", {
   summary: "Terminates the running function",
   differs: "never finds anything to terminate; `request-work-limit` aborts code that runs too long",
-  complexity: "O(1)",
   since: "7.0.0",
-  arity: 2,
   flags: ["noscript", "allow_busy"],
   tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
   run: ({ reply }) => reply.error("NOTBUSY No scripts in execution right now."),
 });
 
-/** FUNCTION HELP */
-const functionHelp: EdgeCommand = edge("function|help", "scripting", {
-  summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
-  since: "7.0.0",
-  arity: 2,
-  flags: ["loading", "stale"],
-  run: (context) =>
-    replyHelp(context, "FUNCTION", [
-      "LOAD [REPLACE] <FUNCTION CODE>",
-      "    Create a new library with the given library name and code.",
-      "DELETE <LIBRARY NAME>",
-      "    Delete the given library.",
-      "LIST [LIBRARYNAME PATTERN] [WITHCODE]",
-      "    Return general information on all the libraries:",
-      "    * Library name",
-      "    * The engine used to run the Library",
-      "    * Functions list",
-      "    * Library code (if WITHCODE is given)",
-      "    It also possible to get only function that matches a pattern using LIBRARYNAME argument.",
-      "STATS",
-      "    Return information about the current function running:",
-      "    * Function name",
-      "    * Command used to run the function",
-      "    * Duration in MS that the function is running",
-      "    If no function is running, return nil",
-      "    In addition, returns a list of available engines.",
-      "KILL",
-      "    Kill the current running function.",
-      "FLUSH [ASYNC|SYNC]",
-      "    Delete all the libraries.",
-      "    When called without the optional mode argument, the behavior is determined by the",
-      "    lazyfree-lazy-user-flush configuration directive. Valid modes are:",
-      "    * ASYNC: Asynchronously flush the libraries.",
-      "    * SYNC: Synchronously flush the libraries.",
-      "DUMP",
-      "    Return a serialized payload representing the current libraries, can be restored using FUNCTION RESTORE command",
-      "RESTORE <PAYLOAD> [FLUSH|APPEND|REPLACE]",
-      "    Restore the libraries represented by the given payload, it is possible to give a restore policy to",
-      "    control how to handle existing libraries (default APPEND):",
-      "    * FLUSH: delete all existing libraries.",
-      "    * APPEND: appends the restored libraries to the existing libraries. On collision, abort.",
-      "    * REPLACE: appends the restored libraries to the existing libraries, On collision, replace the old",
-      "      libraries with the new libraries (notice that even on this option there is a chance of failure",
-      "      in case of functions name collision with another library).",
-    ]),
-});
+const functionHelp: EdgeCommand = helpCommand("function", { group: "scripting", since: "7.0.0" }, [
+  "LOAD [REPLACE] <FUNCTION CODE>",
+  "    Create a new library with the given library name and code.",
+  "DELETE <LIBRARY NAME>",
+  "    Delete the given library.",
+  "LIST [LIBRARYNAME PATTERN] [WITHCODE]",
+  "    Return general information on all the libraries:",
+  "    * Library name",
+  "    * The engine used to run the Library",
+  "    * Functions list",
+  "    * Library code (if WITHCODE is given)",
+  "    It also possible to get only function that matches a pattern using LIBRARYNAME argument.",
+  "STATS",
+  "    Return information about the current function running:",
+  "    * Function name",
+  "    * Command used to run the function",
+  "    * Duration in MS that the function is running",
+  "    If no function is running, return nil",
+  "    In addition, returns a list of available engines.",
+  "KILL",
+  "    Kill the current running function.",
+  "FLUSH [ASYNC|SYNC]",
+  "    Delete all the libraries.",
+  "    When called without the optional mode argument, the behavior is determined by the",
+  "    lazyfree-lazy-user-flush configuration directive. Valid modes are:",
+  "    * ASYNC: Asynchronously flush the libraries.",
+  "    * SYNC: Synchronously flush the libraries.",
+  "DUMP",
+  "    Return a serialized payload representing the current libraries, can be restored using FUNCTION RESTORE command",
+  "RESTORE <PAYLOAD> [FLUSH|APPEND|REPLACE]",
+  "    Restore the libraries represented by the given payload, it is possible to give a restore policy to",
+  "    control how to handle existing libraries (default APPEND):",
+  "    * FLUSH: delete all existing libraries.",
+  "    * APPEND: appends the restored libraries to the existing libraries. On collision, abort.",
+  "    * REPLACE: appends the restored libraries to the existing libraries, On collision, replace the old",
+  "      libraries with the new libraries (notice that even on this option there is a chance of failure",
+  "      in case of functions name collision with another library).",
+]);
 
 /** FUNCTION DELETE | DUMP | FLUSH | HELP | KILL | LIST | LOAD | RESTORE | STATS */
 export const functionCommand: ContainerCommand = container("function", "scripting", {
   summary: "A container for commands about libraries of functions",
-  complexity: "Depends on the subcommand",
   since: "7.0.0",
-  arity: -2,
   subcommands: [
     functionDelete,
     functionDump,

@@ -15,16 +15,15 @@ import type {
   EdgeCommand,
   WriteCommand,
 } from "../../../engine/commands/command.ts";
-import { basicCost, scriptCost } from "../../../engine/commands/costs.ts";
-import { replyHelp } from "../../../engine/commands/registry/help.ts";
+import { scriptCost } from "../../../engine/commands/costs.ts";
 import { hashOf } from "../../../engine/commands/scripting/run-script.ts";
+import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
 /** SCRIPT LOAD script */
 const scriptLoad: WriteCommand = write("script|load", "scripting", {
   summary: "Loads a script into the cluster's script cache without running it",
   complexity: "O(N) where N is the length of the script",
   since: "2.6.0",
-  arity: 3,
   flags: ["noscript", "stale"],
   arguments: [arg("script", "string")],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
@@ -41,7 +40,6 @@ const scriptExists: EdgeCommand = edge("script|exists", "scripting", {
   summary: "Checks whether scripts exist in the script cache",
   complexity: "O(N) where N is the number of scripts given",
   since: "2.6.0",
-  arity: -3,
   flags: ["noscript"],
   arguments: [multiple(arg("sha1", "string"))],
   tips: ["request_policy:all_shards", "response_policy:agg_logical_and"],
@@ -59,7 +57,6 @@ const scriptShow: EdgeCommand = edge("script|show", "scripting", {
   summary: "Returns the source of a cached script, as in Valkey",
   complexity: "O(N) where N is the length of the script",
   since: "8.0.0",
-  arity: 3,
   needsLevel: LEVEL_0_2,
   flags: ["noscript"],
   arguments: [arg("sha1", "string")],
@@ -76,12 +73,10 @@ const scriptFlush: WriteCommand = write("script|flush", "scripting", {
   summary: "Removes all scripts from the script cache",
   complexity: "O(N) where N is the number of scripts",
   since: "2.6.0",
-  arity: -2,
   flags: ["noscript"],
   arguments: [{ ...optional(oneOf("flush-type", word("ASYNC"), word("SYNC"))), since: "6.2.0" }],
   history: [["6.2.0", "Added the `ASYNC` and `SYNC` options."]],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  cost: basicCost,
   run: ({ argv, reply, scripts }) => {
     const isPlain = argv.count === 2;
     if (!isPlain && !(argv.count === 3 && (argv.isWord(2, "ASYNC") || argv.isWord(2, "SYNC")))) {
@@ -96,9 +91,7 @@ const scriptFlush: WriteCommand = write("script|flush", "scripting", {
 const scriptKill: EdgeCommand = edge("script|kill", "scripting", {
   summary: "Terminates the running script",
   differs: "never finds anything to terminate; `request-work-limit` aborts code that runs too long",
-  complexity: "O(1)",
   since: "2.6.0",
-  arity: 2,
   flags: ["noscript", "allow_busy"],
   tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
   run: ({ reply }) => reply.error("NOTBUSY No scripts in execution right now."),
@@ -111,9 +104,7 @@ const NO_DEBUGGER =
 const scriptDebug: EdgeCommand = edge("script|debug", "scripting", {
   summary: "Sets the script debug mode",
   differs: "there is no debugger: `YES` and `SYNC` are rejected",
-  complexity: "O(1)",
   since: "3.2.0",
-  arity: 3,
   flags: ["noscript"],
   arguments: [oneOf("mode", word("YES"), word("SYNC"), word("NO"))],
   run: ({ argv, reply }) => {
@@ -123,38 +114,27 @@ const scriptDebug: EdgeCommand = edge("script|debug", "scripting", {
   },
 });
 
-/** SCRIPT HELP */
-const scriptHelp: EdgeCommand = edge("script|help", "scripting", {
-  summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
-  since: "5.0.0",
-  arity: 2,
-  flags: ["loading", "stale"],
-  run: (context) =>
-    replyHelp(context, "SCRIPT", [
-      "DEBUG (YES|SYNC|NO)",
-      "    Set the debug mode for subsequent scripts executed.",
-      "EXISTS <sha1> [<sha1> ...]",
-      "    Return information about the existence of the scripts in the script cache.",
-      "FLUSH [ASYNC|SYNC]",
-      "    Flush the Lua scripts cache. Very dangerous on replicas.",
-      "    When called without the optional mode argument, the behavior is determined by the",
-      "    lazyfree-lazy-user-flush configuration directive. Valid modes are:",
-      "    * ASYNC: Asynchronously flush the scripts cache.",
-      "    * SYNC: Synchronously flush the scripts cache.",
-      "KILL",
-      "    Kill the currently executing Lua script.",
-      "LOAD <script>",
-      "    Load a script into the scripts cache without executing it.",
-    ]),
-});
+const scriptHelp: EdgeCommand = helpCommand("script", { group: "scripting", since: "5.0.0" }, [
+  "DEBUG (YES|SYNC|NO)",
+  "    Set the debug mode for subsequent scripts executed.",
+  "EXISTS <sha1> [<sha1> ...]",
+  "    Return information about the existence of the scripts in the script cache.",
+  "FLUSH [ASYNC|SYNC]",
+  "    Flush the Lua scripts cache. Very dangerous on replicas.",
+  "    When called without the optional mode argument, the behavior is determined by the",
+  "    lazyfree-lazy-user-flush configuration directive. Valid modes are:",
+  "    * ASYNC: Asynchronously flush the scripts cache.",
+  "    * SYNC: Synchronously flush the scripts cache.",
+  "KILL",
+  "    Kill the currently executing Lua script.",
+  "LOAD <script>",
+  "    Load a script into the scripts cache without executing it.",
+]);
 
 /** SCRIPT DEBUG | EXISTS | FLUSH | HELP | KILL | LOAD | SHOW */
 export const script: ContainerCommand = container("script", "scripting", {
   summary: "A container for script cache commands",
-  complexity: "Depends on the subcommand",
   since: "2.6.0",
-  arity: -2,
   subcommands: [
     scriptDebug,
     scriptExists,

@@ -6,10 +6,10 @@ import type { LeadershipOutcome } from "../../../cluster/replica/transfer-reques
 import { arg, block, optional, word } from "../../../engine/commands/builders.ts";
 import { edge, type LaterContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
-import { answerLater } from "../acl/answer-later.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
 import { splitAddress } from "../../../engine/commands/arguments/host-and-port.ts";
 import { parseSmallInteger } from "../../../engine/commands/arguments/integer.ts";
+import { answerLater, okOrError } from "../replies.ts";
 
 /** Applies without TIMEOUT, where Redis tries indefinitely. */
 const DEFAULT_TIMEOUT_MS = 10_000;
@@ -41,9 +41,7 @@ export const failover: EdgeCommand = edge("failover", "server", {
   differs:
     "can be sent to any node; `FORCE` is rejected, because a node that lacks acknowledged " +
     "writes cannot become leader",
-  complexity: "O(1)",
   since: "6.2.0",
-  arity: -1,
   flags: ["admin", "noscript", "stale"],
   arguments: [
     {
@@ -61,11 +59,13 @@ export const failover: EdgeCommand = edge("failover", "server", {
     if (argv.count === 2 && argv.isWord(1, "ABORT")) {
       const answer = answerLater(context);
       const options = { until: "accepted", timeoutMs: DEFAULT_TIMEOUT_MS } as const;
-      leadership.ask({ kind: "cancel" }, options, (outcome) => answerWith(answer, outcome));
+      leadership.ask({ kind: "cancel" }, options, (outcome) =>
+        answer(okOrError(REFUSALS[outcome])),
+      );
       return;
     }
     const request = readRequest(context);
-    if (request === null) return;
+    if (typeof request === "string") return reply.error(request);
     const { target, timeoutMs, isForced } = request;
     if (isForced) {
       return reply.error(timeoutMs === 0 || target === null ? FORCE_NEEDS : NO_FORCE);
@@ -76,7 +76,7 @@ export const failover: EdgeCommand = edge("failover", "server", {
     leadership.ask(
       { kind: "transfer", target: targetId },
       { until: "accepted", timeoutMs: timeoutMs === 0 ? DEFAULT_TIMEOUT_MS : timeoutMs },
-      (outcome) => answerWith(answer, outcome),
+      (outcome) => answer(okOrError(REFUSALS[outcome])),
     );
   },
 });
@@ -87,13 +87,8 @@ interface FailoverRequest {
   readonly isForced: boolean;
 }
 
-function answerWith(answer: ReturnType<typeof answerLater>, outcome: LeadershipOutcome): void {
-  const refusal = REFUSALS[outcome];
-  answer((reply) => (refusal === null ? reply.ok() : reply.error(refusal)));
-}
-
-/** Returns null after an error reply. */
-function readRequest({ argv, reply }: LaterContext): FailoverRequest | null {
+/** Returns an error text for invalid arguments. */
+function readRequest({ argv }: LaterContext): FailoverRequest | string {
   let timeoutMs = 0;
   let target: FailoverRequest["target"] = null;
   let isForced = false;
@@ -101,23 +96,16 @@ function readRequest({ argv, reply }: LaterContext): FailoverRequest | null {
     if (argv.isWord(at, "TIMEOUT") && at + 1 < argv.count && timeoutMs === 0) {
       timeoutMs = integerAt(argv, ++at);
       const error = timeoutError(timeoutMs);
-      if (error !== null) {
-        reply.error(error);
-        return null;
-      }
+      if (error !== null) return error;
     } else if (argv.isWord(at, "TO") && at + 2 < argv.count && target === null) {
       const port = integerAt(argv, at + 2);
-      if (Number.isNaN(port)) {
-        reply.error(NOT_AN_INTEGER);
-        return null;
-      }
+      if (Number.isNaN(port)) return NOT_AN_INTEGER;
       target = { host: argv.latin1(at + 1), port };
       at += 2;
     } else if (argv.isWord(at, "FORCE") && !isForced) {
       isForced = true;
     } else {
-      reply.error(SYNTAX_ERROR);
-      return null;
+      return SYNTAX_ERROR;
     }
   }
   return { timeoutMs, target, isForced };

@@ -12,7 +12,6 @@ export const lolwut: EdgeCommand = edge("lolwut", "server", {
     "between the poles",
   complexity: "",
   since: "5.0.0",
-  arity: -1,
   flags: ["readonly", "fast"],
   arguments: [optional(arg("version", "integer", "VERSION"))],
   run({ argv, reply, server }) {

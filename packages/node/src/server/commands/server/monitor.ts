@@ -8,7 +8,6 @@ export const monitor: EdgeCommand = edge("monitor", "server", {
   differs: "each node shows only the commands of its own clients",
   complexity: "",
   since: "1.0.0",
-  arity: 1,
   flags: ["admin", "noscript", "loading", "stale"],
   databasesOf: () => ALL_DATABASES,
   run({ reply, client, answersNow }) {

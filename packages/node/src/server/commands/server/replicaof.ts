@@ -20,9 +20,7 @@ const REPLICAOF_DIFFERS: string =
 export const replicaof: EdgeCommand = edge("replicaof", "server", {
   summary: "Confirms that this node is not a replica",
   differs: REPLICAOF_DIFFERS,
-  complexity: "O(1)",
   since: "5.0.0",
-  arity: 3,
   flags: ["admin", "noscript", "stale", "no_async_loading"],
   arguments: REPLICAOF_ARGUMENTS,
   run: runReplicaof,
@@ -44,12 +42,9 @@ function runReplicaof({ argv, reply, server, client }: EdgeContext): void {
 export const slaveof: EdgeCommand = edge("slaveof", "server", {
   summary: "Confirms that this node is not a replica",
   differs: REPLICAOF_DIFFERS,
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 3,
   flags: ["admin", "noscript", "stale", "no_async_loading"],
   arguments: REPLICAOF_ARGUMENTS,
-  docFlags: ["deprecated"],
   deprecatedSince: "5.0.0",
   replacedBy: "`REPLICAOF`",
   run: runReplicaof,

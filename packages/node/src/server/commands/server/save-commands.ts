@@ -1,10 +1,10 @@
 /** The commands that ask for a snapshot or report the last one. */
-import { answerLater } from "../acl/answer-later.ts";
 import { optional, word } from "../../../engine/commands/builders.ts";
 import { edge } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { syntaxErrorText } from "../../../engine/commands/registry/refusal.ts";
 import type { ServerView } from "../server-view.ts";
+import { answerLater, okOrError } from "../replies.ts";
 
 /** SAVE: replies once a snapshot with all earlier writes is on disk. */
 export const save: EdgeCommand = edge("save", "server", {
@@ -13,12 +13,11 @@ export const save: EdgeCommand = edge("save", "server", {
   differs: "does not block other clients, and does not fail if a snapshot is already in progress",
   complexity: "O(N) where N is the number of keys; other commands run concurrently",
   since: "1.0.0",
-  arity: 1,
   flags: ["admin", "noscript", "no_async_loading", "no_multi"],
   run(context) {
     const answer = answerLater(context);
     context.server.replica.saves.save((errorText) => {
-      answer((reply) => (errorText === null ? reply.ok() : reply.error(`ERR ${errorText}`)));
+      answer(okOrError(errorText === null ? null : `ERR ${errorText}`));
     });
   },
 });
@@ -26,9 +25,7 @@ export const save: EdgeCommand = edge("save", "server", {
 /** BGSAVE [SCHEDULE] */
 export const bgsave: EdgeCommand = edge("bgsave", "server", {
   summary: "Writes a snapshot in the background",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: -1,
   flags: ["admin", "noscript", "no_async_loading"],
   arguments: [{ ...optional(word("SCHEDULE")), since: "3.2.2" }],
   history: [["3.2.2", "Added the `SCHEDULE` option."]],
@@ -48,9 +45,7 @@ export const bgsave: EdgeCommand = edge("bgsave", "server", {
 export const bgrewriteaof: EdgeCommand = edge("bgrewriteaof", "server", {
   summary: "Starts compacting the Raft log",
   differs: "writes a snapshot, as `BGSAVE` does, so that the log up to that point can be discarded",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 1,
   flags: ["admin", "noscript", "no_async_loading"],
   run: ({ reply, server }) => {
     server.replica.saves.save(() => undefined);
@@ -62,9 +57,7 @@ export const bgrewriteaof: EdgeCommand = edge("bgrewriteaof", "server", {
 export const lastsave: EdgeCommand = edge("lastsave", "server", {
   summary: "Returns the Unix time of the last snapshot",
   differs: "returns the node's start time until it writes a snapshot",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: 1,
   flags: ["loading", "stale", "fast"],
   categories: ["admin", "dangerous"],
   tips: ["nondeterministic_output"],

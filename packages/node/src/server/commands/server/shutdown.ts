@@ -2,8 +2,8 @@ import { oneOf, optional, word } from "../../../engine/commands/builders.ts";
 import { edge, type LaterContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { staysBlocked } from "../../../security/client/client-view.ts";
-import { answerLater } from "../acl/answer-later.ts";
 import { syntaxErrorText } from "../../../engine/commands/registry/refusal.ts";
+import { answerLater } from "../replies.ts";
 
 const FAILED = "ERR Errors trying to SHUTDOWN. Check logs.";
 const WORDS = ["NOSAVE", "SAVE", "NOW", "FORCE", "ABORT"] as const;
@@ -18,7 +18,6 @@ export const shutdown: EdgeCommand = edge("shutdown", "server", {
     "writes. `NOW` skips `shutdown-delay-ms`, during which `ABORT` can cancel the shutdown",
   complexity: "O(1), and O(N) in the keys with `SAVE`",
   since: "1.0.0",
-  arity: -1,
   flags: ["admin", "noscript", "loading", "stale", "no_multi", "allow_busy"],
   arguments: [
     optional(oneOf("save-selector", word("NOSAVE"), word("SAVE"))),

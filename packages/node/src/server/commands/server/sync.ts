@@ -2,12 +2,13 @@
 import { Verdict } from "@ferrite/acl";
 import { LEVEL_0_2, LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
-import type { EdgeContext, LaterContext } from "../edge-command.ts";
+import { edge, type EdgeContext, type LaterContext } from "../edge-command.ts";
 import { integerAt } from "../../../engine/commands/arguments/integer.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
 import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
 import type { ClientView } from "../../../security/client/client-view.ts";
 import type { ReplicaHandshake, SyncRequest } from "../../../cluster/replica/source-view.ts";
+import { arg } from "../../../engine/commands/builders.ts";
 
 const SYNC_REQUEST = [Buffer.from("sync")];
 const HOST = /^[\w.:-]{1,255}$/;
@@ -16,20 +17,14 @@ const VERSION = /^\d{1,3}\.\d{1,2}\.\d{1,3}$/;
 const handshakes = new WeakMap<ClientView, ReplicaHandshake>();
 
 const SHARED = {
-  kind: "edge",
   differs: "the ACL rules for `FERRITE.BACKUP BEGIN` apply",
   group: "server",
   complexity: "",
   needsLevel: LEVEL_0_2,
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
-  arguments: [],
   authorizedAs: "ferrite.backup|begin",
 } as const;
 
-export const replconf: EdgeCommand = {
-  ...SHARED,
-  name: "replconf",
+export const replconf: EdgeCommand = edge("replconf", SHARED, {
   summary: "Configures a replica's connection, or acknowledges its offset",
   complexity: "O(1)",
   since: "3.0.0",
@@ -38,34 +33,27 @@ export const replconf: EdgeCommand = {
   docFlags: ["syscmd"],
   skipsAudit: true,
   run: runReplconf,
-};
+});
 
-export const sync: EdgeCommand = {
-  ...SHARED,
-  name: "sync",
+export const sync: EdgeCommand = edge("sync", SHARED, {
   summary: "Sends all keys as an RDB file, and then every change",
   since: "1.0.0",
-  arity: 1,
   flags: ["admin", "noscript", "no_async_loading", "no_multi"],
   readsAllKeys: true,
   answersLater: true,
-  run: (context) => runSync(context, null),
-};
+  run: (context: LaterContext) => runSync(context, null),
+});
 
-export const psync: EdgeCommand = {
-  ...sync,
-  name: "psync",
+export const psync: EdgeCommand = edge("psync", SHARED, {
   summary: "Sends every change after an offset, or all keys first if the offset is unknown",
   differs: `a replica can resume at any node; ${SHARED.differs}`,
   since: "2.8.0",
   needsLevel: LEVEL_0_4,
   arity: -3,
-  arguments: [
-    { name: "replicationid", type: "string" },
-    { name: "offset", type: "integer" },
-  ],
+  flags: sync.flags,
+  arguments: [arg("replicationid", "string"), arg("offset", "integer")],
+  readsAllKeys: true,
   answersLater: true,
-  runInScript: undefined,
   run(context: LaterContext): void {
     const { argv, reply } = context;
     const wanted = integerAt(argv, 2);
@@ -74,7 +62,7 @@ export const psync: EdgeCommand = {
     // Redis counts the bytes of the stream from 1.
     return runSync(context, { id: argv.latin1(1), offset: wanted - 1 });
   },
-};
+});
 
 function handshakeOf(client: ClientView): ReplicaHandshake {
   if (!handshakes.has(client)) {

@@ -7,9 +7,7 @@ const MICROSECONDS_PER_SECOND = 1_000_000;
 /** TIME: this node's clock, in seconds and microseconds. */
 export const time: EdgeCommand = edge("time", "server", {
   summary: "Returns the server's time",
-  complexity: "O(1)",
   since: "2.6.0",
-  arity: 1,
   flags: ["loading", "stale", "fast"],
   tips: ["nondeterministic_output"],
   run: ({ reply, server }) => replyTime(reply, server.nowMicroseconds()),

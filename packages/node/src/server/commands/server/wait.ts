@@ -20,9 +20,7 @@ export const wait: EdgeCommand = edge("wait", "generic", {
     "counts the other nodes that have the write; a quorum already had it when it was " +
     "acknowledged. After waiting for all replicas, the write is readable on every node, unless " +
     "a node needs more than the remaining timeout, or one second, to apply it. Scripts cannot call it",
-  complexity: "O(1)",
   since: "3.0.0",
-  arity: 3,
   flags: ["noscript", "blocking"],
   categories: ["connection"],
   arguments: [arg("numreplicas", "integer"), arg("timeout", "integer")],

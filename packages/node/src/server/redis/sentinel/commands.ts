@@ -1,7 +1,7 @@
 /** The commands of a Sentinel port: SENTINEL, and a few that it shares with the data ports. */
 import type { CommandSpec, LaterCommand } from "../../../engine/commands/command.ts";
 import type { LaterContext } from "../../commands/edge-command.ts";
-import { runTransferTo } from "../../commands/ferrite/leader/leader.ts";
+import { runTransferTo } from "../../commands/ferrite/leader.ts";
 import { replyHelp } from "../../../engine/commands/registry/help.ts";
 import { CommandTable } from "../../../engine/commands/registry/table.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";

@@ -5,8 +5,8 @@ import type { Unblock } from "../../../../security/client/client-view.ts";
 import { NOT_AN_INTEGER } from "../../../../engine/commands/error-texts.ts";
 import { parseSmallInteger } from "../../../../engine/commands/arguments/integer.ts";
 
-/** Starts a read and returns a function that cancels it. A slow file read blocks only the requesting connection. */
-type Ask = (log: AuditLogView, done: (page: AuditPage) => void) => () => void;
+/** Starts a read and may return a function that cancels it. A slow file read blocks only the requesting connection. */
+type Ask = (log: AuditLogView, done: (page: AuditPage) => void) => (() => void) | void;
 
 /** Reads the audit log and replies with its records, each as the JSON line that the file contains. */
 export function replyPage(context: LaterContext, ask: Ask, unblock?: Unblock): void {
@@ -14,14 +14,19 @@ export function replyPage(context: LaterContext, ask: Ask, unblock?: Unblock): v
   const { log } = server.audit;
   if (log === undefined) return reply.error("ERR the audit log is disabled on this node");
   log.readBy(client);
-  const state = { isAnswered: false };
+  const state = { isOver: false };
   let waiting: { resume(): void } | null = null;
-  const giveUp = ask(log, (page) => {
-    state.isAnswered = true;
+  const cancel = ask(log, (page) => {
+    if (state.isOver) return;
+    state.isOver = true;
     writePage(context, page);
     waiting?.resume();
   });
-  if (!state.isAnswered) waiting = context.defer(giveUp, unblock);
+  const giveUp = (): void => {
+    state.isOver = true;
+    cancel?.();
+  };
+  if (!state.isOver) waiting = context.defer(giveUp, unblock);
 }
 
 function writePage({ reply }: LaterContext, page: AuditPage): void {

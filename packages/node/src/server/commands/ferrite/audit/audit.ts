@@ -1,67 +1,57 @@
 /** FERRITE.AUDIT and its subcommands. */
-import type { Reply } from "../../../../engine/resp/reply.ts";
 import { arg, container, optional } from "../../../../engine/commands/builders.ts";
 import { edge } from "../../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../../engine/commands/command.ts";
 import { SYNTAX_ERROR } from "../../../../engine/commands/error-texts.ts";
-import { replyHelp } from "../../../../engine/commands/registry/help.ts";
 import type { SinkStatus } from "../../../../security/audit/audit-log-view.ts";
 import { staysBlocked } from "../../../../security/client/client-view.ts";
-import { replyFacts, type Fact } from "../facts-reply.ts";
 import { COUNT_DEFAULT, COUNT_RANGE, readCount, replyPage, SEQUENCE_RANGE } from "./audit-page.ts";
+import { replyValue, type ReplyValue } from "../../replies.ts";
+import { helpCommand } from "../../../../engine/commands/registry/help.ts";
 
 /** FERRITE.AUDIT STATUS */
 const auditStatus: EdgeCommand = edge("ferrite.audit|status", "ferrite", {
   summary: "Returns the status of this node's audit log and the anchors of all nodes",
   complexity: "O(N) where N is the number of nodes",
   since: "0.1.0",
-  arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["nondeterministic_output"],
   skipsAudit: true,
   run({ reply, server }) {
     const status = server.audit.log?.status();
     if (status === undefined) return reply.error("ERR the audit log is disabled on this node");
-    const facts: readonly Fact[] = [
-      ["enabled", Number(status.enabled)],
-      ["node_id", server.replica.nodeId],
-      ["chain", status.chain],
-      ["sequence", status.head.sequence],
-      ["head", status.head.hash],
-      ["anchored_sequence", status.anchored?.sequence ?? null],
-      ["anchored_head", status.anchored?.hash ?? null],
-      ["records", status.records],
-      ["dropped", status.dropped],
-      ["repeated", status.repeated],
-      ["refusal", status.refusal],
-    ];
-    replyFacts(reply, facts, 2);
-    reply.bulkText("anchors");
-    reply.array(status.anchors.length);
-    for (const [nodeId, { sequence, hash }] of status.anchors) {
-      replyFacts(reply, [
-        ["node_id", nodeId],
-        ["sequence", sequence],
-        ["head", hash],
-      ]);
-    }
-    reply.bulkText("sinks");
-    reply.array(status.sinks.length);
-    for (const sink of status.sinks) replySink(reply, sink);
+    replyValue(reply, {
+      enabled: Number(status.enabled),
+      node_id: server.replica.nodeId,
+      chain: status.chain,
+      sequence: status.head.sequence,
+      head: status.head.hash,
+      anchored_sequence: status.anchored?.sequence ?? null,
+      anchored_head: status.anchored?.hash ?? null,
+      records: status.records,
+      dropped: status.dropped,
+      repeated: status.repeated,
+      refusal: status.refusal,
+      anchors: status.anchors.map(([id, { sequence, hash }]) => ({
+        node_id: id,
+        sequence,
+        head: hash,
+      })),
+      sinks: status.sinks.map(sinkFacts),
+    });
   },
 });
 
-function replySink(reply: Reply, sink: SinkStatus): void {
-  const facts: readonly Fact[] = [
-    ["name", sink.name],
-    ["delivered", sink.delivered],
-    ["failures", sink.failures],
-    ["dropped", sink.dropped],
-    ["queued_records", sink.queuedRecords],
-    ["queued_bytes", sink.queuedBytes],
-    ["failure", sink.failure],
-  ];
-  replyFacts(reply, facts);
+function sinkFacts(sink: SinkStatus): ReplyValue {
+  return {
+    name: sink.name,
+    delivered: sink.delivered,
+    failures: sink.failures,
+    dropped: sink.dropped,
+    queued_records: sink.queuedRecords,
+    queued_bytes: sink.queuedBytes,
+    failure: sink.failure,
+  };
 }
 
 /** FERRITE.AUDIT RECENT count: newest first. */
@@ -70,7 +60,6 @@ const auditRecent: EdgeCommand = edge("ferrite.audit|recent", "ferrite", {
   summary: "Returns the most recent audit records",
   complexity: "O(N) where N is the number of records returned",
   since: "0.1.0",
-  arity: 3,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [arg("count", "integer")],
   tips: ["nondeterministic_output"],
@@ -78,15 +67,7 @@ const auditRecent: EdgeCommand = edge("ferrite.audit|recent", "ferrite", {
   run(context) {
     const count = readCount(context, 2, COUNT_RANGE);
     if (count === null) return;
-    replyPage(context, (log, done) => {
-      let isWanted = true;
-      log.newest(count, (page) => {
-        if (isWanted) done(page);
-      });
-      return () => {
-        isWanted = false;
-      };
-    });
+    replyPage(context, (log, done) => log.newest(count, done));
   },
 });
 
@@ -96,7 +77,6 @@ const auditSince: EdgeCommand = edge("ferrite.audit|since", "ferrite", {
   summary: "Returns the audit records after a sequence number",
   complexity: "O(N) where N is the number of records returned",
   since: "0.1.0",
-  arity: -3,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [arg("sequence", "integer"), optional(arg("count", "integer", "COUNT"))],
   tips: ["nondeterministic_output"],
@@ -109,15 +89,7 @@ const auditSince: EdgeCommand = edge("ferrite.audit|since", "ferrite", {
     if (after === null) return undefined;
     const count = hasCount ? readCount(context, 4, COUNT_RANGE) : COUNT_DEFAULT;
     if (count === null) return undefined;
-    return replyPage(context, (log, done) => {
-      let isWanted = true;
-      log.since(after, count, (page) => {
-        if (isWanted) done(page);
-      });
-      return () => {
-        isWanted = false;
-      };
-    });
+    return replyPage(context, (log, done) => log.since(after, count, done));
   },
 });
 
@@ -133,7 +105,6 @@ const auditFollow: EdgeCommand = edge("ferrite.audit|follow", "ferrite", {
   summary: "Blocks until there are audit records after a sequence number",
   complexity: "O(N) where N is the number of records returned",
   since: "0.1.0",
-  arity: -3,
   flags: ["admin", "noscript", "blocking", "loading", "stale"],
   arguments: [arg("sequence", "integer"), optional(arg("timeout-ms", "integer"))],
   tips: ["nondeterministic_output"],
@@ -155,7 +126,7 @@ const auditFollow: EdgeCommand = edge("ferrite.audit|follow", "ferrite", {
   },
 });
 
-const LINES: readonly string[] = [
+const auditHelp: EdgeCommand = helpCommand("ferrite.audit", { group: "ferrite", since: "0.1.0" }, [
   "RECENT <count>",
   "    Return the newest records, newest first.",
   "SINCE <sequence> [COUNT <count>]",
@@ -164,24 +135,12 @@ const LINES: readonly string[] = [
   "    Like SINCE, but block until there is a record. Return an empty reply on timeout.",
   "STATUS",
   "    Return the head of the hash chain, its anchors, and the status of files and receivers.",
-];
-
-/** FERRITE.AUDIT HELP */
-const auditHelp: EdgeCommand = edge("ferrite.audit|help", "ferrite", {
-  summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
-  since: "0.1.0",
-  arity: 2,
-  flags: ["loading", "stale"],
-  run: (context) => replyHelp(context, "FERRITE.AUDIT", LINES),
-});
+]);
 
 /** FERRITE.AUDIT */
 export const ferriteAudit: ContainerCommand = container("ferrite.audit", "ferrite", {
   summary: "A container for commands that read the audit log of this node",
-  complexity: "Depends on the subcommand",
   since: "0.1.0",
-  arity: -2,
   categories: ["admin", "dangerous"],
   subcommands: [auditFollow, auditHelp, auditRecent, auditSince, auditStatus],
 });

@@ -1,11 +1,47 @@
-/** Helpers for the FERRITE.MEMBER subcommands that change the membership. */
+/** The arguments, proposals and replies of the FERRITE.MEMBER subcommands. */
 import type { OperatorMemberWrite } from "../../../../engine/membership/member-writes.ts";
-import type { LaterContext } from "../../edge-command.ts";
+import type { LaterContext, LateAnswer } from "../../edge-command.ts";
 import { staysBlocked } from "../../../../security/client/client-view.ts";
-import { answerLater } from "../../acl/answer-later.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../../engine/commands/error-texts.ts";
 import { parseSmallInteger } from "../../../../engine/commands/arguments/integer.ts";
-import { replyChange } from "./member-reply.ts";
+import { answerLater, replyValue, type ReplyValue } from "../../replies.ts";
+import type { MemberChange } from "../../../../engine/membership/member-record.ts";
+import type { MemberStatus } from "../../../../cluster/replica/members/replicated-members.ts";
+
+export function memberFacts(member: MemberStatus): ReplyValue {
+  return {
+    name: member.name,
+    id: member.id,
+    role: member.role,
+    leader: member.isLeader,
+    connected: member.isConnected,
+    match_index: member.matchIndex,
+    peer_address: member.peerAddress,
+    client_address: member.clientAddress,
+    tls_address: member.tlsAddress,
+    priority: member.priority,
+    version: member.version,
+    feature_level: member.featureLevel,
+  };
+}
+
+/** Describes the current or last change, or null if there was none. Times are in Unix ms. */
+export function changeFacts(change: MemberChange | null): ReplyValue {
+  if (change === null) return null;
+  return {
+    id: change.id,
+    kind: change.kind,
+    name: change.name,
+    newcomer: change.newcomer,
+    target_id: change.target,
+    replaced_id: change.replaces,
+    learner: change.asLearner,
+    address: change.address,
+    phase: change.phase,
+    reason: change.reason,
+    started_ms: change.startedMs,
+  };
+}
 
 /** How long to wait for the leader to accept or reject a change. After that, the reply shows its current phase. */
 const ACCEPT_WITHIN_MS = 10_000;
@@ -83,7 +119,7 @@ export function requestMemberChange(
       answer((reply) => {
         const isRefused = change?.phase === "refused";
         if (isRefused) reply.error(`REFUSED ${change.reason ?? "the leader gave no reason"}`);
-        else replyChange(reply, change);
+        else replyValue(reply, changeFacts(change));
       });
     });
   });
@@ -114,7 +150,7 @@ export function runMemberChange(
 export function propose(
   context: LaterContext,
   { write, blocks }: { readonly write: OperatorMemberWrite; readonly blocks: boolean },
-  then: (answer: ReturnType<typeof answerLater>, changeId: number) => void,
+  then: (answer: LateAnswer, changeId: number) => void,
 ): void {
   const { server, client, reply } = context;
   const blocked = server.audit.refusal();

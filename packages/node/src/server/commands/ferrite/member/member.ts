@@ -4,8 +4,6 @@ import { arg, container, optional, word } from "../../../../engine/commands/buil
 import { edge } from "../../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../../engine/commands/command.ts";
 import { NOT_AN_INTEGER } from "../../../../engine/commands/error-texts.ts";
-import { replyHelp } from "../../../../engine/commands/registry/help.ts";
-import { replyFacts } from "../facts-reply.ts";
 import {
   runMemberChange,
   requestMemberChange,
@@ -15,53 +13,39 @@ import {
   readName,
   readOptions,
   readWait,
+  memberFacts,
+  changeFacts,
 } from "./member-change.ts";
-import { replyChange, replyMember } from "./member-reply.ts";
+import { mapOf, replyValue } from "../../replies.ts";
+import { helpCommand } from "../../../../engine/commands/registry/help.ts";
 
 /** FERRITE.MEMBER LIST: reports this node's applied state. */
 const memberList: EdgeCommand = edge("ferrite.member|list", "ferrite", {
   summary: "Lists the cluster members and the membership change in progress",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  arity: 2,
   flags: ["loading", "stale"],
   tips: ["nondeterministic_output"],
   run({ reply, server }) {
     const { membership } = server.replica;
     const members = membership.all();
-    const alarms = membership.alarms();
-    const goal = membership.goalIndex();
     const names = new Set([
       ...members.map(({ name }) => name),
       ...[membership.change()?.newcomer ?? []].flat(),
       ...(server.shards.slots.record?.map.shards.flatMap(({ invited }) => invited) ?? []),
     ]);
-    const problems = [...names]
-      .map((name) => [name, server.checkup.linkProblemOf(name)] as const)
-      .filter(([, problem]) => problem !== null);
-    reply.map(6);
-    reply.bulkText("feature_level");
-    reply.integer(membership.featureLevel());
-    reply.bulkText("goal_index");
-    if (goal === null) reply.nullBulk();
-    else reply.integer(goal);
-    reply.bulkText("members");
-    reply.array(members.length);
-    for (const member of members) replyMember(reply, member);
-    reply.bulkText("change");
-    replyChange(reply, membership.change());
-    reply.bulkText("alarms");
-    reply.array(alarms.length);
-    for (const { kind, nodeId, text, sinceMs } of alarms) {
-      replyFacts(reply, [
-        ["kind", kind],
-        ["node_id", nodeId],
-        ["text", text],
-        ["since_ms", sinceMs],
-      ]);
-    }
-    reply.bulkText("link_problems");
-    replyFacts(reply, problems);
+    replyValue(reply, {
+      feature_level: membership.featureLevel(),
+      goal_index: membership.goalIndex(),
+      members: members.map(memberFacts),
+      change: changeFacts(membership.change()),
+      alarms: membership.alarms().map(({ kind, nodeId, text, sinceMs }) => {
+        return { kind, node_id: nodeId, text, since_ms: sinceMs };
+      }),
+      link_problems: mapOf(
+        [...names].map((name) => [name, server.checkup.linkProblemOf(name) ?? undefined]),
+      ),
+    });
   },
 });
 
@@ -74,7 +58,6 @@ const memberAdd: EdgeCommand = edge("ferrite.member|add", "ferrite", {
   summary: "Invites a node to join the cluster",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  arity: -3,
   flags: ["admin", "noscript", "stale"],
   arguments: [
     arg("name", "string"),
@@ -113,7 +96,6 @@ const memberRemove: EdgeCommand = edge("ferrite.member|remove", "ferrite", {
   summary: "Removes a member from the cluster",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  arity: -3,
   flags: ["admin", "noscript", "stale"],
   arguments: [arg("name", "string"), optional(arg("milliseconds", "integer", "WAIT"))],
   run: (context) => runMemberChange(context, "remove"),
@@ -128,7 +110,6 @@ const memberReplace: EdgeCommand = edge("ferrite.member|replace", "ferrite", {
   summary: "Replaces a member with a new disk under the same name, or with another node",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  arity: -3,
   flags: ["admin", "noscript", "stale"],
   arguments: [
     arg("name", "string"),
@@ -158,7 +139,6 @@ const memberPromote: EdgeCommand = edge("ferrite.member|promote", "ferrite", {
   summary: "Promotes a learner to a voter",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  arity: -3,
   flags: ["admin", "noscript", "stale"],
   arguments: [arg("name", "string"), optional(arg("milliseconds", "integer", "WAIT"))],
   run: (context) => runMemberChange(context, "promote"),
@@ -170,7 +150,6 @@ const memberDemote: EdgeCommand = edge("ferrite.member|demote", "ferrite", {
   summary: "Demotes a voter to a learner",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  arity: -3,
   flags: ["admin", "noscript", "stale"],
   arguments: [arg("name", "string"), optional(arg("milliseconds", "integer", "WAIT"))],
   run: (context) => runMemberChange(context, "demote"),
@@ -187,7 +166,6 @@ const memberPriority: EdgeCommand = edge("ferrite.member|priority", "ferrite", {
   summary: "Sets the leader priority of a member",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  arity: 4,
   flags: ["admin", "noscript", "stale"],
   arguments: [arg("name", "string"), arg("priority", "integer")],
   run(context) {
@@ -207,47 +185,38 @@ const memberCancel: EdgeCommand = edge("ferrite.member|cancel", "ferrite", {
   summary: "Cancels the membership change in progress",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  arity: 2,
   flags: ["admin", "noscript", "stale"],
   run: (context) => requestMemberChange(context, { write: "cancel" }, 0),
 });
 
-const LINES: readonly string[] = [
-  "ADD <name> [ADDRESS <host:port>] [LEARNER] [WAIT <ms>]",
-  "    Invite a node. It joins when it starts and becomes a voter once it has caught up, unless " +
-    "LEARNER is given.",
-  "CANCEL",
-  "    Cancel the membership change in progress, unless it has begun to change the voters.",
-  "DEMOTE <name> [WAIT <ms>]",
-  "    Demote a voter to a learner.",
-  "LIST",
-  "    Return the members, the current or last membership change, and alarms.",
-  "PRIORITY <name> <0-100>",
-  "    Set a member's leader priority. A member with priority 0 leads only if no other can.",
-  "PROMOTE <name> [WAIT <ms>]",
-  "    Promote a learner that has caught up to a voter.",
-  "REMOVE <name> [WAIT <ms>]",
-  "    Remove a member. It stops and can rejoin only with an empty data directory.",
-  "REPLACE <name> [BY <newcomer>] [WAIT <ms>]",
-  "    Replace a member with a new disk under the same name, or with another node.",
-];
-
-/** FERRITE.MEMBER HELP */
-const memberHelp: EdgeCommand = edge("ferrite.member|help", "ferrite", {
-  summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
-  since: "0.1.0",
-  arity: 2,
-  flags: ["loading", "stale"],
-  run: (context) => replyHelp(context, "FERRITE.MEMBER", LINES),
-});
+const memberHelp: EdgeCommand = helpCommand(
+  "ferrite.member",
+  { group: "ferrite", since: "0.1.0" },
+  [
+    "ADD <name> [ADDRESS <host:port>] [LEARNER] [WAIT <ms>]",
+    "    Invite a node. It joins when it starts and becomes a voter once it has caught up, unless " +
+      "LEARNER is given.",
+    "CANCEL",
+    "    Cancel the membership change in progress, unless it has begun to change the voters.",
+    "DEMOTE <name> [WAIT <ms>]",
+    "    Demote a voter to a learner.",
+    "LIST",
+    "    Return the members, the current or last membership change, and alarms.",
+    "PRIORITY <name> <0-100>",
+    "    Set a member's leader priority. A member with priority 0 leads only if no other can.",
+    "PROMOTE <name> [WAIT <ms>]",
+    "    Promote a learner that has caught up to a voter.",
+    "REMOVE <name> [WAIT <ms>]",
+    "    Remove a member. It stops and can rejoin only with an empty data directory.",
+    "REPLACE <name> [BY <newcomer>] [WAIT <ms>]",
+    "    Replace a member with a new disk under the same name, or with another node.",
+  ],
+);
 
 /** FERRITE.MEMBER */
 export const ferriteMember: ContainerCommand = container("ferrite.member", "ferrite", {
   summary: "A container for commands about the members of the cluster",
-  complexity: "Depends on the subcommand",
   since: "0.1.0",
-  arity: -2,
   subcommands: [
     memberAdd,
     memberCancel,

@@ -2,7 +2,6 @@ import { arg, block, multiple } from "../../../../engine/commands/builders.ts";
 import { edge, type LaterContext } from "../../edge-command.ts";
 import type { EdgeCommand } from "../../../../engine/commands/command.ts";
 import type { Reply } from "../../../../engine/resp/reply.ts";
-import { answerLater } from "../../acl/answer-later.ts";
 import { isIncomplete } from "../../../../cluster/shards/shards-view.ts";
 import {
   agreedField,
@@ -13,6 +12,7 @@ import type { AgreedChange } from "../../../../cluster/replica/settings/replicat
 import { SYNTAX_ERROR } from "../../../../engine/commands/error-texts.ts";
 import { secretSettings } from "../../../../engine/commands/secret-arguments.ts";
 import { readEventClasses } from "../../../../engine/commands/key-event.ts";
+import { answerLater } from "../../replies.ts";
 
 /** Matches the part of a quoted name that Redis omits from an error: from a zero byte to the closing quote. */
 const REST_OF_NAME = /^([^\0]*)\0.*?(?='(?:\) - |$))/s;
@@ -27,7 +27,6 @@ export const configSet: EdgeCommand = edge("config|set", "server", {
     "no effect in Ferrite is rejected with an explanation",
   complexity: "O(N) where N is the number of settings given",
   since: "2.0.0",
-  arity: -4,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [multiple(block("data", arg("parameter", "string"), arg("value", "string")))],
   secretsOf: secretSettings,

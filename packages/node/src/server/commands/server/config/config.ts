@@ -1,10 +1,10 @@
 /** CONFIG and its subcommands, apart from SET. */
-import { answerLater } from "../../acl/answer-later.ts";
 import { arg, container, multiple } from "../../../../engine/commands/builders.ts";
 import { edge } from "../../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../../engine/commands/command.ts";
-import { replyHelp } from "../../../../engine/commands/registry/help.ts";
 import { configSet } from "./config-set.ts";
+import { answerLater } from "../../replies.ts";
+import { helpCommand } from "../../../../engine/commands/registry/help.ts";
 
 /** CONFIG GET pattern [pattern ...] */
 const configGet: EdgeCommand = edge("config|get", "server", {
@@ -12,7 +12,6 @@ const configGet: EdgeCommand = edge("config|get", "server", {
   differs: "secrets are `(redacted)`",
   complexity: "O(N) where N is the number of names given",
   since: "2.0.0",
-  arity: -3,
   flags: ["admin", "noscript", "loading", "stale"],
   arguments: [multiple(arg("parameter", "string"))],
   history: [["7.0.0", "Accepts multiple patterns."]],
@@ -33,9 +32,7 @@ const configRewrite: EdgeCommand = edge("config|rewrite", "server", {
   answersLater: true,
   summary: "Writes the current settings to the configuration file",
   differs: "writes no secrets",
-  complexity: "O(1)",
   since: "2.8.0",
-  arity: 2,
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   flags: ["admin", "noscript", "loading", "stale"],
   run: (context) => {
@@ -52,9 +49,7 @@ const configRewrite: EdgeCommand = edge("config|rewrite", "server", {
 /** CONFIG RESETSTAT */
 const configResetstat: EdgeCommand = edge("config|resetstat", "server", {
   summary: "Resets the statistics reported by INFO",
-  complexity: "O(1)",
   since: "2.0.0",
-  arity: 2,
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   flags: ["admin", "noscript", "loading", "stale"],
   run: ({ reply, server }) => {
@@ -63,7 +58,7 @@ const configResetstat: EdgeCommand = edge("config|resetstat", "server", {
   },
 });
 
-const LINES: readonly string[] = [
+const configHelp: EdgeCommand = helpCommand("config", { group: "server", since: "5.0.0" }, [
   "GET <pattern>",
   "    Return parameters matching the glob-like <pattern> and their values.",
   "SET <directive> <value>",
@@ -72,23 +67,11 @@ const LINES: readonly string[] = [
   "    Reset statistics reported by the INFO command.",
   "REWRITE",
   "    Rewrite the configuration file.",
-];
-
-/** CONFIG HELP */
-const configHelp: EdgeCommand = edge("config|help", "server", {
-  summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
-  since: "5.0.0",
-  arity: 2,
-  flags: ["loading", "stale"],
-  run: (context) => replyHelp(context, "CONFIG", LINES),
-});
+]);
 
 /** CONFIG */
 export const config: ContainerCommand = container("config", "server", {
   summary: "A container for commands that read and change settings",
-  complexity: "Depends on the subcommand",
   since: "2.0.0",
-  arity: -2,
   subcommands: [configGet, configHelp, configResetstat, configRewrite, configSet],
 });

@@ -7,7 +7,7 @@ import type { PresentedRole } from "../../presentation.ts";
 import type { ReplicaView } from "../../../../cluster/replica/replica-view.ts";
 import type { ServerView } from "../../server-view.ts";
 import { splitAddress } from "../../../../engine/commands/arguments/host-and-port.ts";
-import { toolNodeId } from "../../cluster/tool-node-id.ts";
+import { toolNodeId } from "../../cluster/topology.ts";
 import type { InfoLine } from "./info-line.ts";
 
 export function replicationLines(

@@ -16,9 +16,7 @@ export const info: EdgeCommand = edge("info", "server", {
   differs:
     "adds fields for Raft, certificates and users; fields for forks, replication buffers and " +
     "defragmentation are 0. Scripts see only the fields that are identical on all nodes",
-  complexity: "O(1)",
   since: "1.0.0",
-  arity: -1,
   flags: ["loading", "stale"],
   categories: ["dangerous"],
   arguments: [optional(multiple(arg("section", "string")))],

@@ -18,9 +18,10 @@ import type {
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../../engine/commands/error-texts.ts";
 import { measuringCost } from "../../../../engine/commands/generic/costs.ts";
 import { keyBytes } from "../../../../engine/commands/key-bytes.ts";
-import { replyHelp } from "../../../../engine/commands/registry/help.ts";
 import { memoryFigures, percentOf } from "./memory-figures.ts";
 import { memoryReport } from "./memory-report.ts";
+import { doubleOf, replyValue } from "../../replies.ts";
+import { helpCommand } from "../../../../engine/commands/registry/help.ts";
 
 /**
  * MEMORY USAGE key [SAMPLES count]: the bytes of the entry, with its share of the index. A large collection is estimated
@@ -31,9 +32,7 @@ const memoryUsage: ReadCommand = read("memory|usage", "server", {
   differs:
     "returns the size in Ferrite's memory layout, which is an estimate for a large collection; " +
     "`SAMPLES` has no effect. Scripts get a size that is identical on all nodes",
-  complexity: "O(1)",
   since: "4.0.0",
-  arity: -3,
   flags: ["readonly"],
   keySpecs: [keyAt(2, "RO")],
   arguments: [KEY, optional(arg("count", "integer", "SAMPLES"))],
@@ -41,10 +40,7 @@ const memoryUsage: ReadCommand = read("memory|usage", "server", {
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
     const problem = checkOptions(argv);
-    if (problem !== null) {
-      reply.error(problem);
-      return;
-    }
+    if (problem !== null) return reply.error(problem);
     // Introspection counts neither as an access nor as a keyspace hit.
     const ref = keyspace.find(argv.buffer, argv.starts[2], argv.ends[2], nowMs);
     if (ref === 0) reply.nullBulk();
@@ -67,37 +63,24 @@ function checkOptions(argv: Argv): string | null {
 const memoryStats: EdgeCommand = edge("memory|stats", "server", {
   summary: "Returns a breakdown of memory usage",
   differs: "returns only the fields that apply to Ferrite; `INFO memory` has more",
-  complexity: "O(1)",
   since: "4.0.0",
-  arity: 2,
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run({ reply, server }) {
     const { used, peak, resident, process, dataset, clients } = memoryFigures(server);
     const keys = server.replica.keyspace.size;
-    const integers: readonly (readonly [string, number])[] = [
-      ["peak.allocated", peak],
-      ["total.allocated", used],
-      ["clients.normal", clients],
-      ["overhead.total", used - dataset],
-      ["keys.count", keys],
-      ["keys.bytes-per-key", keys === 0 ? 0 : Math.round(dataset / keys)],
-      ["dataset.bytes", dataset],
-      ["fragmentation.bytes", resident - process],
-    ];
-    const doubles: readonly (readonly [string, number])[] = [
-      ["dataset.percentage", percentOf(dataset, used)],
-      ["peak.percentage", percentOf(used, peak)],
-      ["fragmentation", resident / process],
-    ];
-    reply.map(integers.length + doubles.length);
-    for (const [name, value] of integers) {
-      reply.bulkText(name);
-      reply.integer(value);
-    }
-    for (const [name, value] of doubles) {
-      reply.bulkText(name);
-      reply.double(value);
-    }
+    replyValue(reply, {
+      "peak.allocated": peak,
+      "total.allocated": used,
+      "clients.normal": clients,
+      "overhead.total": used - dataset,
+      "keys.count": keys,
+      "keys.bytes-per-key": keys === 0 ? 0 : Math.round(dataset / keys),
+      "dataset.bytes": dataset,
+      "fragmentation.bytes": resident - process,
+      "dataset.percentage": doubleOf(percentOf(dataset, used)),
+      "peak.percentage": doubleOf(percentOf(used, peak)),
+      fragmentation: doubleOf(resident / process),
+    });
   },
 });
 
@@ -107,7 +90,6 @@ const memoryDoctor: EdgeCommand = edge("memory|doctor", "server", {
   differs: "the report uses Ferrite's own wording; `FERRITE.DOCTOR` runs broader checks",
   complexity: "O(N) where N is the number of connections",
   since: "4.0.0",
-  arity: 2,
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run({ reply, server }) {
     reply.verbatim("txt", memoryReport(server));
@@ -121,7 +103,6 @@ const memoryMallocStats: EdgeCommand = edge("memory|malloc-stats", "server", {
     "reports the sizes of the keyspace blocks and of the V8 heap, which holds everything else",
   complexity: "O(N) where N is the number of connections",
   since: "4.0.0",
-  arity: 2,
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run({ reply, server }) {
     const { process, resident, clients } = memoryFigures(server);
@@ -141,14 +122,12 @@ const memoryMallocStats: EdgeCommand = edge("memory|malloc-stats", "server", {
 const memoryPurge: EdgeCommand = edge("memory|purge", "server", {
   summary: "Releases free memory to the operating system",
   differs: "has no effect; a node runs garbage collection automatically after two idle seconds",
-  complexity: "O(1)",
   since: "4.0.0",
-  arity: 2,
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   run: ({ reply }) => reply.ok(),
 });
 
-const LINES: readonly string[] = [
+const memoryHelp: EdgeCommand = helpCommand("memory", { group: "server", since: "4.0.0" }, [
   "DOCTOR",
   "    Return memory problems reports.",
   "MALLOC-STATS",
@@ -160,23 +139,11 @@ const LINES: readonly string[] = [
   "USAGE <key> [SAMPLES <count>]",
   "    Return memory in bytes used by <key> and its value. Nested values are",
   "    sampled up to <count> times (default: 5, 0 means sample all).",
-];
-
-/** MEMORY HELP */
-const memoryHelp: EdgeCommand = edge("memory|help", "server", {
-  summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
-  since: "4.0.0",
-  arity: 2,
-  flags: ["loading", "stale"],
-  run: (context) => replyHelp(context, "MEMORY", LINES),
-});
+]);
 
 /** MEMORY DOCTOR | HELP | MALLOC-STATS | PURGE | STATS | USAGE */
 export const memory: ContainerCommand = container("memory", "server", {
   summary: "A container for commands about memory",
-  complexity: "Depends on the subcommand",
   since: "4.0.0",
-  arity: -2,
   subcommands: [memoryDoctor, memoryHelp, memoryMallocStats, memoryPurge, memoryStats, memoryUsage],
 });

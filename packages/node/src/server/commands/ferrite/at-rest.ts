@@ -1,16 +1,15 @@
 /** The subcommands for encryption at rest. */
-import type { Reply } from "../../../../engine/resp/reply.ts";
-import { answerLater } from "../../acl/answer-later.ts";
-import { container } from "../../../../engine/commands/builders.ts";
-import { edge, type LaterContext } from "../../edge-command.ts";
-import type { ContainerCommand, EdgeCommand } from "../../../../engine/commands/command.ts";
-import { replyHelp } from "../../../../engine/commands/registry/help.ts";
+import type { Reply } from "../../../engine/resp/reply.ts";
+import { container } from "../../../engine/commands/builders.ts";
+import { edge, type LaterContext } from "../edge-command.ts";
+import type { ContainerCommand, EdgeCommand } from "../../../engine/commands/command.ts";
 import type {
   AtRestStatus,
   AtRestView,
   FileCount,
-} from "../../../../security/encryption-at-rest/at-rest-view.ts";
-import { replyFacts, type Fact } from "../facts-reply.ts";
+} from "../../../security/encryption-at-rest/at-rest-view.ts";
+import { answerLater, okOrError, replyValue, type ReplyFields } from "../replies.ts";
+import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
 /** Replies OK when the change is done. After an error, the keys are unchanged. */
 function changeKeys(
@@ -22,10 +21,7 @@ function changeKeys(
   if (blocked !== null) return context.reply.error(blocked);
   const answer = answerLater(context);
   void change(server.atRest).then((refusal) => {
-    answer((reply) => {
-      if (refusal === null) reply.ok();
-      else reply.error(`ERR ${refusal}`);
-    });
+    answer(okOrError(refusal === null ? null : `ERR ${refusal}`));
   });
 }
 
@@ -35,7 +31,6 @@ const atRestStatus: EdgeCommand = edge("ferrite.atrest|status", "ferrite", {
   summary: "Returns information about encryption at rest on this node",
   complexity: "O(N) where N is the number of files of the data directory",
   since: "0.1.0",
-  arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["nondeterministic_output"],
   skipsAudit: true,
@@ -48,39 +43,31 @@ const atRestStatus: EdgeCommand = edge("ferrite.atrest|status", "ferrite", {
 });
 
 function writeStatus(reply: Reply, status: AtRestStatus): void {
-  const facts: readonly Fact[] = [
-    ["enabled", Number(status.enabled)],
-    ["source", status.source],
-    ["key_encryption_key", status.keyEncryptionKeyId],
-    ["rewriting", Number(status.isRewriting)],
-    ["failure", status.failure],
-    ["key_failure", status.keyFailure],
+  replyValue(reply, {
+    enabled: Number(status.enabled),
+    source: status.source,
+    key_encryption_key: status.keyEncryptionKeyId,
+    rewriting: Number(status.isRewriting),
+    failure: status.failure,
+    key_failure: status.keyFailure,
     ...countFacts("encrypted", status.encrypted),
     ...countFacts("outdated", status.outdated),
     ...countFacts("plain", status.plain),
-    ["rewraps", status.rewraps],
-    ["rewrap_failures", status.rewrapFailures],
-  ];
-  replyFacts(reply, facts, 1);
-  reply.bulkText("node_keys");
-  reply.array(status.nodeKeyIds.length);
-  for (const id of status.nodeKeyIds) reply.integer(id);
+    rewraps: status.rewraps,
+    rewrap_failures: status.rewrapFailures,
+    node_keys: status.nodeKeyIds,
+  });
 }
 
-function countFacts(name: string, { files, bytes }: FileCount): readonly Fact[] {
-  return [
-    [`${name}_files`, files],
-    [`${name}_bytes`, bytes],
-  ];
+function countFacts(name: string, { files, bytes }: FileCount): ReplyFields {
+  return { [`${name}_files`]: files, [`${name}_bytes`]: bytes };
 }
 
 /** FERRITE.ATREST ROTATE: replies once the new node key is durable. STATUS shows when the old key is no longer in use. */
 const atRestRotate: EdgeCommand = edge("ferrite.atrest|rotate", "ferrite", {
   answersLater: true,
   summary: "Generates a new node key and re-encrypts files in the background",
-  complexity: "O(1)",
   since: "0.1.0",
-  arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   skipsAudit: true,
@@ -91,41 +78,31 @@ const atRestRotate: EdgeCommand = edge("ferrite.atrest|rotate", "ferrite", {
 const atRestRewrap: EdgeCommand = edge("ferrite.atrest|rewrap", "ferrite", {
   answersLater: true,
   summary: "Rewraps this node's keys with the current key-encryption key",
-  complexity: "O(1)",
   since: "0.1.0",
-  arity: 2,
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   skipsAudit: true,
   run: (context) => changeKeys(context, (atRest) => atRest.rewrap(context.client)),
 });
 
-const LINES: readonly string[] = [
-  "REWRAP",
-  "    Rewrap this node's keys with the current key-encryption key. Only the keyring file " +
-    "changes.",
-  "ROTATE",
-  "    Generate a new node key. Files are re-encrypted in the background; see STATUS.",
-  "STATUS",
-  "    Return the keys in use and the number of files encrypted with each.",
-];
-
-/** FERRITE.ATREST HELP */
-const atRestHelp: EdgeCommand = edge("ferrite.atrest|help", "ferrite", {
-  summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
-  since: "0.1.0",
-  arity: 2,
-  flags: ["loading", "stale"],
-  run: (context) => replyHelp(context, "FERRITE.ATREST", LINES),
-});
+const atRestHelp: EdgeCommand = helpCommand(
+  "ferrite.atrest",
+  { group: "ferrite", since: "0.1.0" },
+  [
+    "REWRAP",
+    "    Rewrap this node's keys with the current key-encryption key. Only the keyring file " +
+      "changes.",
+    "ROTATE",
+    "    Generate a new node key. Files are re-encrypted in the background; see STATUS.",
+    "STATUS",
+    "    Return the keys in use and the number of files encrypted with each.",
+  ],
+);
 
 /** FERRITE.ATREST */
 export const ferriteAtRest: ContainerCommand = container("ferrite.atrest", "ferrite", {
   summary: "A container for commands about encryption at rest on this node",
-  complexity: "Depends on the subcommand",
   since: "0.1.0",
-  arity: -2,
   categories: ["admin", "dangerous"],
   subcommands: [atRestHelp, atRestRewrap, atRestRotate, atRestStatus],
 });

@@ -1,35 +1,25 @@
 /** FERRITE.STATE and its subcommands. */
-import type { Reply } from "../../../../engine/resp/reply.ts";
-import { answerLater } from "../../acl/answer-later.ts";
-import { edge, type EdgeContext } from "../../edge-command.ts";
+import type { Reply } from "../../../engine/resp/reply.ts";
+import { edge, type EdgeContext } from "../edge-command.ts";
 import type {
   CommandFacts,
   ContainerCommand,
   EdgeCommand,
-} from "../../../../engine/commands/command.ts";
-import { replyHelp } from "../../../../engine/commands/registry/help.ts";
-import type { MemberView } from "../../../../cluster/replica/replica-view.ts";
-import { replyFacts } from "../facts-reply.ts";
-import type { StateVerdict } from "../../../../cluster/replica/checks/state-verdict.ts";
+} from "../../../engine/commands/command.ts";
+import type { MemberView } from "../../../cluster/replica/replica-view.ts";
+import type { StateVerdict } from "../../../cluster/replica/checks/state-verdict.ts";
+import { answerLater, replyValue } from "../replies.ts";
+import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
 /** Writes the result of a state check. A member's `report` is its hash, "busy", or null if it did not respond. */
 function replyVerdict(reply: Reply, verdict: StateVerdict, members: readonly MemberView[]): void {
-  reply.map(3);
-  reply.bulkText("outcome");
-  reply.bulkText(verdict.outcome);
-  reply.bulkText("index");
-  reply.integer(verdict.index);
-  reply.bulkText("members");
-  reply.array(verdict.members.length);
-  for (const { id, state, report } of verdict.members) {
-    const name = members.find((member) => member.id === id)?.name ?? null;
-    replyFacts(reply, [
-      ["name", name],
-      ["id", id],
-      ["state", state],
-      ["report", report],
-    ]);
-  }
+  replyValue(reply, {
+    outcome: verdict.outcome,
+    index: verdict.index,
+    members: verdict.members.map(({ id, state, report }) => {
+      return { name: members.find((member) => member.id === id)?.name ?? null, id, state, report };
+    }),
+  });
 }
 
 /**
@@ -41,7 +31,6 @@ const stateCheck: EdgeCommand = edge("ferrite.state|check", "ferrite", {
   summary: "Compares the data of all members at the same log index",
   complexity: "O(N) where N is the size of the data on every node, in time slices",
   since: "0.1.0",
-  arity: 2,
   flags: ["admin", "noscript"],
   run(context) {
     const answer = answerLater(context);
@@ -55,23 +44,13 @@ const stateCheck: EdgeCommand = edge("ferrite.state|check", "ferrite", {
   },
 });
 
-const LINES: readonly string[] = [
+const stateHelp: EdgeCommand = helpCommand("ferrite.state", { group: "ferrite", since: "0.1.0" }, [
   "(no subcommand)",
   "    Return the result of the latest consistency check, or nil if none has run.",
   "CHECK",
   "    Compare the data of all members at one log index. A member that differs from the " +
     "majority stops.",
-];
-
-/** FERRITE.STATE HELP */
-const stateHelp: EdgeCommand = edge("ferrite.state|help", "ferrite", {
-  summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
-  since: "0.1.0",
-  arity: 2,
-  flags: ["loading", "stale"],
-  run: (context) => replyHelp(context, "FERRITE.STATE", LINES),
-});
+]);
 
 const FACTS: CommandFacts = {
   name: "ferrite.state",

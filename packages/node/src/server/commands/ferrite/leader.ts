@@ -1,16 +1,15 @@
 /** FERRITE.LEADER and its subcommands. */
-import type { Reply } from "../../../../engine/resp/reply.ts";
-import { answerLater } from "../../acl/answer-later.ts";
-import { arg, optional } from "../../../../engine/commands/builders.ts";
-import { edge, type EdgeContext, type LaterContext } from "../../edge-command.ts";
+import { arg, optional } from "../../../engine/commands/builders.ts";
+import { edge, type EdgeContext, type LaterContext } from "../edge-command.ts";
 import type {
   CommandFacts,
   ContainerCommand,
   EdgeCommand,
-} from "../../../../engine/commands/command.ts";
-import { replyHelp } from "../../../../engine/commands/registry/help.ts";
-import type { LeadershipOutcome } from "../../../../cluster/replica/transfer-requests.ts";
-import { replyFacts } from "../facts-reply.ts";
+} from "../../../engine/commands/command.ts";
+import type { LeadershipOutcome } from "../../../cluster/replica/transfer-requests.ts";
+import { answerLater, okOrError, replyValue } from "../replies.ts";
+import { helpCommand } from "../../../engine/commands/registry/help.ts";
+import type { LeadershipOperation } from "../../../cluster/replica/transport.ts";
 
 const ERRORS: Readonly<Record<Exclude<LeadershipOutcome, "accepted">, string>> = {
   notLeader: "CLUSTERDOWN no leader responded; leadership is unchanged",
@@ -22,11 +21,6 @@ const ERRORS: Readonly<Record<Exclude<LeadershipOutcome, "accepted">, string>> =
   stays: "REFUSED the target node did not take over in time; the leader is unchanged",
 };
 
-function replyOutcome(reply: Reply, outcome: LeadershipOutcome): void {
-  if (outcome === "accepted") reply.ok();
-  else reply.error(ERRORS[outcome]);
-}
-
 /** How long the leader keeps trying, and the client waits. */
 const TIMEOUT_MS = 10_000;
 
@@ -36,13 +30,15 @@ const leaderTransfer: EdgeCommand = edge("ferrite.leader|transfer", "ferrite", {
   summary: "Transfers leadership to a member, or to the most up-to-date voter",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
-  arity: -2,
   flags: ["admin", "noscript", "stale"],
   arguments: [optional(arg("name", "string"))],
   run(context) {
-    const { argv, reply } = context;
+    const { argv, reply, server } = context;
     if (argv.count > 3) return reply.error("ERR syntax error");
-    const target = argv.count === 3 ? memberNamed(context, argv.latin1(2)) : null;
+    const target =
+      argv.count === 3
+        ? server.replica.members().find(({ name }) => name === argv.latin1(2))
+        : null;
     if (target === undefined) return reply.error("ERR no member has this name");
     if (target?.isLeader === true) return reply.ok();
     runTransferTo(context, target?.id ?? null);
@@ -51,36 +47,27 @@ const leaderTransfer: EdgeCommand = edge("ferrite.leader|transfer", "ferrite", {
 
 /** `target` is a node ID, or null for the most up-to-date voter. */
 export function runTransferTo(context: LaterContext, target: string | null): void {
-  const answer = answerLater(context);
-  context.server.replica.leadership.ask(
-    { kind: "transfer", target },
-    { until: "moved", timeoutMs: TIMEOUT_MS },
-    (outcome) => answer((later) => replyOutcome(later, outcome)),
-  );
+  ask(context, { kind: "transfer", target }, "moved");
 }
 
-function memberNamed(
-  { server }: LaterContext,
-  name: string,
-): { readonly id: string; readonly isLeader: boolean } | undefined {
-  return server.replica.members().find((member) => member.name === name);
+function ask(
+  context: LaterContext,
+  operation: LeadershipOperation,
+  until: "accepted" | "moved",
+): void {
+  const answer = answerLater(context);
+  context.server.replica.leadership.ask(operation, { until, timeoutMs: TIMEOUT_MS }, (outcome) =>
+    answer(okOrError(outcome === "accepted" ? null : ERRORS[outcome])),
+  );
 }
 
 /** FERRITE.LEADER STEPDOWN: the leader steps down at once, for any successor. Writes wait for the election. */
 const leaderStepdown: EdgeCommand = edge("ferrite.leader|stepdown", "ferrite", {
   answersLater: true,
   summary: "Makes the leader step down without waiting for a successor",
-  complexity: "O(1)",
   since: "0.1.0",
-  arity: 2,
   flags: ["admin", "noscript", "stale"],
-  run(context) {
-    const answer = answerLater(context);
-    const options = { until: "accepted", timeoutMs: TIMEOUT_MS } as const;
-    context.server.replica.leadership.ask({ kind: "stepDown" }, options, (outcome) =>
-      answer((later) => replyOutcome(later, outcome)),
-    );
-  },
+  run: (context) => ask(context, { kind: "stepDown" }, "accepted"),
 });
 
 /**
@@ -90,40 +77,26 @@ const leaderStepdown: EdgeCommand = edge("ferrite.leader|stepdown", "ferrite", {
 const leaderCancel: EdgeCommand = edge("ferrite.leader|cancel", "ferrite", {
   answersLater: true,
   summary: "Cancels a leadership transfer",
-  complexity: "O(1)",
   since: "0.1.0",
-  arity: 2,
   flags: ["admin", "noscript", "stale"],
-  run(context) {
-    const answer = answerLater(context);
-    const options = { until: "accepted", timeoutMs: TIMEOUT_MS } as const;
-    context.server.replica.leadership.ask({ kind: "cancel" }, options, (outcome) =>
-      answer((later) => replyOutcome(later, outcome)),
-    );
-  },
+  run: (context) => ask(context, { kind: "cancel" }, "accepted"),
 });
 
-const LINES: readonly string[] = [
-  "(no subcommand)",
-  "    Return the current leader as known to this node.",
-  "CANCEL",
-  "    Cancel a leadership transfer.",
-  "STEPDOWN",
-  "    Make the leader step down without waiting for a successor.",
-  "TRANSFER [<name>]",
-  "    Transfer leadership to a member, or to the most up-to-date voter. Writes pause during " +
-    "the transfer.",
-];
-
-/** FERRITE.LEADER HELP */
-const leaderHelp: EdgeCommand = edge("ferrite.leader|help", "ferrite", {
-  summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
-  since: "0.1.0",
-  arity: 2,
-  flags: ["loading", "stale"],
-  run: (context) => replyHelp(context, "FERRITE.LEADER", LINES),
-});
+const leaderHelp: EdgeCommand = helpCommand(
+  "ferrite.leader",
+  { group: "ferrite", since: "0.1.0" },
+  [
+    "(no subcommand)",
+    "    Return the current leader as known to this node.",
+    "CANCEL",
+    "    Cancel a leadership transfer.",
+    "STEPDOWN",
+    "    Make the leader step down without waiting for a successor.",
+    "TRANSFER [<name>]",
+    "    Transfer leadership to a member, or to the most up-to-date voter. Writes pause during " +
+      "the transfer.",
+  ],
+);
 
 const FACTS: CommandFacts = {
   name: "ferrite.leader",
@@ -149,12 +122,12 @@ export const ferriteLeader: ContainerCommand = {
 /** Reports this node's view. The name, ID and address are null while it knows no leader. */
 function runLeader({ reply, server: { replica } }: EdgeContext): void {
   const leader = replica.members().find((member) => member.isLeader) ?? null;
-  replyFacts(reply, [
-    ["name", leader?.name ?? null],
-    ["id", replica.leaderId()],
-    ["client_address", leader?.clientAddress ?? null],
-    ["term", replica.term()],
-    ["self", leader?.isSelf ?? false],
-    ["handing_over", replica.leadership.isHandingOver()],
-  ]);
+  replyValue(reply, {
+    name: leader?.name ?? null,
+    id: replica.leaderId(),
+    client_address: leader?.clientAddress ?? null,
+    term: replica.term(),
+    self: leader?.isSelf ?? false,
+    handing_over: replica.leadership.isHandingOver(),
+  });
 }

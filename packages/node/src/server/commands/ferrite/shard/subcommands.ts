@@ -1,89 +1,140 @@
-/** The subcommands of FERRITE.SHARD that change the slot map. They reply once the first shard has accepted the change. */
+/** The subcommands of FERRITE.SHARD. Those that change the slot map reply once the first shard has accepted the change. */
 import { LEVEL_0_2, LEVEL_0_3 } from "../../../../engine/feature-level.ts";
 import { SHARD_NAMES_MAX, withChange } from "../../../../engine/shards/map-changes.ts";
-import { SHARDS_MAX, type ShardChange } from "../../../../engine/shards/slot-map.ts";
-import { answerLater } from "../../acl/answer-later.ts";
+import {
+  SHARDS_MAX,
+  lostSlots,
+  moveOf,
+  runningMoves,
+  type ShardChange,
+  type Shard,
+  type SlotMove,
+} from "../../../../engine/shards/slot-map.ts";
 import { arg, multiple, optional, word } from "../../../../engine/commands/builders.ts";
 import type { CommandArgument, EdgeCommand } from "../../../../engine/commands/command.ts";
-import type { LaterContext } from "../../edge-command.ts";
+import { edge, type LaterContext } from "../../edge-command.ts";
 import { readName, readOptions, USER_GONE } from "../member/member-change.ts";
-import { replyMoves } from "./shard-list.ts";
+import { answerLater, okOrError, replyValue, type ReplyValue } from "../../replies.ts";
+
+/** FERRITE.SHARD LIST: this node's copy of the slot map, and what its own shard owns. Null in an unsharded cluster. */
+export const shardList: EdgeCommand = edge("ferrite.shard|list", "ferrite", {
+  summary: "Lists the shards, their slots and the planned moves",
+  complexity: "O(N) where N is the number of nodes and slot ranges",
+  since: "0.2.0",
+  needsLevel: LEVEL_0_2,
+  flags: ["loading", "stale"],
+  tips: ["nondeterministic_output"],
+  run({ reply, server }) {
+    const { record } = server.shards.slots;
+    if (record === null) return reply.nullBulk();
+    const { map, outgoing } = record;
+    const isRunningHere = outgoing !== null && outgoing.moveId === moveOf(map, record.id)?.id;
+    replyValue(reply, {
+      shard_id: record.id,
+      cleaning: record.cleanupIndex !== 0,
+      hidden_keys: record.hiddenKeys,
+      move_phase: isRunningHere ? outgoing.phase : null,
+      lineage: map.lineage,
+      revision: map.revision,
+      next_move_id: map.nextMoveId,
+      planned_slots: map.plannedSlots,
+      cancelling: map.isCancelling,
+      failure: map.failure,
+      declared_count: map.declaredCount,
+      removed: map.removed,
+      running_moves: runningMoves(map).map(({ id }) => String(id)),
+      lost_slots: lostSlots(map),
+      owned_slots: record.owned,
+      shards: map.shards.map(shardFacts),
+      moves: map.moves.map(moveFacts),
+    });
+  },
+});
+
+export function moveFacts({ id, from, to, slots }: SlotMove): ReplyValue {
+  return { id, from, to, slots };
+}
+
+function shardFacts(shard: Shard): ReplyValue {
+  const { repair } = shard;
+  return {
+    id: shard.id,
+    cluster_id: shard.clusterId,
+    members_index: shard.membersIndex,
+    invited: shard.invited,
+    leaving: shard.isLeaving,
+    repair: repair === undefined ? null : repair.claims === null ? "awaited" : "reported",
+    slots: shard.slots,
+    members: shard.members.map((member) => ({
+      name: member.name,
+      id: member.id,
+      peer_address: member.peerAddress,
+      client_address: member.clientAddress,
+      tls_address: member.tlsAddress ?? null,
+    })),
+  };
+}
 
 const NOT_AN_ID = `ERR the shard ID must be a whole number from 0 to ${SHARDS_MAX - 1}`;
 const ID: CommandArgument = arg("id", "integer");
 const DRY_RUN: CommandArgument = optional(word("DRYRUN"));
 
 const CHANGE = {
-  kind: "edge",
-  answersLater: true,
   complexity: "O(N) where N is the number of shards and slot ranges",
   since: "0.2.0",
   group: "ferrite",
   needsLevel: LEVEL_0_2,
   flags: ["admin", "noscript", "stale"],
-  categories: ["admin", "slow", "dangerous"],
-  keySpecs: [],
 } as const;
 
 /** FERRITE.SHARD ADD [ENDSENTINEL] id name [name ...] */
-export const shardAdd: EdgeCommand = {
-  ...CHANGE,
-  name: "ferrite.shard|add",
+export const shardAdd: EdgeCommand = edge("ferrite.shard|add", CHANGE, {
+  answersLater: true,
   summary: "Invites a group of nodes to join as a shard",
-  arity: -4,
   arguments: [optional(word("ENDSENTINEL")), ID, multiple(arg("name", "string"))],
   run: runAdd,
-};
+});
 
 /** FERRITE.SHARD REBALANCE [DRYRUN] */
-export const shardRebalance: EdgeCommand = {
-  ...CHANGE,
-  name: "ferrite.shard|rebalance",
+export const shardRebalance: EdgeCommand = edge("ferrite.shard|rebalance", CHANGE, {
+  answersLater: true,
   summary: "Starts to divide the slots evenly among the shards",
-  arity: -2,
   arguments: [DRY_RUN],
   run: (context: LaterContext) => plan(context, { kind: "rebalance" }, 2),
-};
+});
 
 /** FERRITE.SHARD REMOVE id [DRYRUN] */
-export const shardRemove: EdgeCommand = {
-  ...CHANGE,
-  name: "ferrite.shard|remove",
+export const shardRemove: EdgeCommand = edge("ferrite.shard|remove", CHANGE, {
+  answersLater: true,
   summary: "Starts to move a shard's slots to the other shards, and then removes it",
-  arity: -3,
   arguments: [ID, DRY_RUN],
   run: (context: LaterContext) => {
     const id = readId(context);
     if (id !== null) plan(context, { kind: "remove", id }, 3);
   },
-};
+});
 
 /** FERRITE.SHARD CANCEL */
-export const shardCancel: EdgeCommand = {
-  ...CHANGE,
-  name: "ferrite.shard|cancel",
+export const shardCancel: EdgeCommand = edge("ferrite.shard|cancel", CHANGE, {
+  answersLater: true,
   summary: "Cancels the planned moves of slots",
-  arity: 2,
-  arguments: [],
   run: (context: LaterContext) => proposeShardChange(context, { kind: "cancel" }),
-};
+});
 
 /** FERRITE.SHARD REPAIR revision [DRYRUN] */
-export const shardRepair: EdgeCommand = {
-  ...CHANGE,
-  name: "ferrite.shard|repair",
+export const shardRepair: EdgeCommand = edge("ferrite.shard|repair", CHANGE, {
+  answersLater: true,
   summary:
     "Gives up shards that a repair waits for, and serves lost slots again without their keys",
   since: "0.3.0",
   needsLevel: LEVEL_0_3,
-  arity: -3,
   arguments: [arg("revision", "integer"), DRY_RUN],
   run: (context: LaterContext) => {
     const text = context.argv.latin1(2);
     if (/^\d{1,15}$/.test(text)) plan(context, { kind: "repair", revision: Number(text) }, 3);
     else context.reply.error("ERR the revision must be the one that FERRITE.SHARD LIST shows");
   },
-};
+});
 
 function runAdd(context: LaterContext): void {
   const { argv, reply, server } = context;
@@ -123,7 +174,7 @@ function plan(context: LaterContext, change: ShardChange, startAt: number): void
   const map = server.shards.slots.record?.map;
   const changed = map === undefined ? "ERR this cluster is not sharded" : withChange(map, change);
   if (typeof changed === "string") reply.error(changed);
-  else replyMoves(reply, changed.moves);
+  else replyValue(reply, changed.moves.map(moveFacts));
 }
 
 export function proposeShardChange(context: LaterContext, change: ShardChange): void {
@@ -135,6 +186,6 @@ export function proposeShardChange(context: LaterContext, change: ShardChange): 
   if (user === undefined) return reply.error(USER_GONE);
   const answer = answerLater(context);
   server.shards.change(change, { userId: user.id, aclRevision: users.revision }, (errorText) => {
-    answer((later) => (errorText === null ? later.ok() : later.error(errorText)));
+    answer(okOrError(errorText));
   });
 }

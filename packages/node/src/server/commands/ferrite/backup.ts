@@ -1,17 +1,16 @@
 /** FERRITE.BACKUP and its subcommands. */
 import type { SnapshotMeta } from "@ferrite/raft";
-import { LEVEL_0_2 } from "../../../../engine/feature-level.ts";
-import type { Reply } from "../../../../engine/resp/reply.ts";
-import { answerLater } from "../../acl/answer-later.ts";
-import { arg, container, optional, word } from "../../../../engine/commands/builders.ts";
-import { edge, type EdgeContext } from "../../edge-command.ts";
-import type { ContainerCommand, EdgeCommand } from "../../../../engine/commands/command.ts";
-import { SYNTAX_ERROR } from "../../../../engine/commands/error-texts.ts";
-import { replyHelp } from "../../../../engine/commands/registry/help.ts";
-import type { BackupReader } from "../../../../cluster/replica/snapshots/backups.ts";
-import type { ServerView } from "../../server-view.ts";
-import { readCount, SEQUENCE_RANGE } from "../audit/audit-page.ts";
-import { replyFacts } from "../facts-reply.ts";
+import { LEVEL_0_2 } from "../../../engine/feature-level.ts";
+import type { Reply } from "../../../engine/resp/reply.ts";
+import { arg, container, optional, word } from "../../../engine/commands/builders.ts";
+import { edge, type EdgeContext } from "../edge-command.ts";
+import type { ContainerCommand, EdgeCommand } from "../../../engine/commands/command.ts";
+import { SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
+import type { BackupReader } from "../../../cluster/replica/snapshots/backups.ts";
+import type { ServerView } from "../server-view.ts";
+import { readCount, SEQUENCE_RANGE } from "./audit/audit-page.ts";
+import { answerLater, replyValue, type ReplyFields } from "../replies.ts";
+import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
 const NAME_BYTES = 16;
 
@@ -21,7 +20,7 @@ function newBackupName(server: ServerView): string {
 }
 
 /** The client refuses to store the data of an encrypted node as plaintext. */
-function nodeFacts({ replica, atRest }: ServerView): Readonly<Record<string, string | number>> {
+function nodeFacts({ replica, atRest }: ServerView): ReplyFields {
   const { clusterId, nodeName } = replica;
   return {
     cluster_id: clusterId,
@@ -49,7 +48,6 @@ const backupBegin: EdgeCommand = edge("ferrite.backup|begin", "ferrite", {
   summary: "Writes a snapshot of all keys and users and retains it for reading",
   complexity: "O(N) where N is the size of the data, in time slices",
   since: "0.1.0",
-  arity: -2,
   flags: ["admin", "noscript", "stale"],
   readsAllKeys: true,
   arguments: [optional(word("STALE")), optional(word("SEGMENTS"))],
@@ -75,16 +73,10 @@ const backupBegin: EdgeCommand = edge("ferrite.backup|begin", "ferrite", {
 function writeHeld(
   reply: Reply,
   { index, term, sizeBytes, configuration }: SnapshotMeta,
-  names: Readonly<Record<string, string | number>>,
+  names: ReplyFields,
 ): void {
-  const facts = {
-    ...names,
-    index,
-    term,
-    size_bytes: sizeBytes,
-    configuration: JSON.stringify(configuration),
-  };
-  replyFacts(reply, Object.entries(facts));
+  const rest = { size_bytes: sizeBytes, configuration: JSON.stringify(configuration) };
+  replyValue(reply, { ...names, index, term, ...rest });
 }
 
 /** The limit for one READ reply. */
@@ -96,7 +88,6 @@ const backupRead: EdgeCommand = edge("ferrite.backup|read", "ferrite", {
   summary: "Returns a byte range of a retained snapshot",
   complexity: "O(N) where N is the number of bytes returned",
   since: "0.1.0",
-  arity: 5,
   flags: ["admin", "noscript", "stale"],
   readsAllKeys: true,
   arguments: [arg("backup", "string"), arg("offset", "integer"), arg("length", "integer")],
@@ -122,9 +113,7 @@ const backupRead: EdgeCommand = edge("ferrite.backup|read", "ferrite", {
 /** FERRITE.BACKUP END backup: without it, an unused backup is released after ten minutes. */
 const backupEnd: EdgeCommand = edge("ferrite.backup|end", "ferrite", {
   summary: "Releases a backup snapshot or stops following the log",
-  complexity: "O(1)",
   since: "0.1.0",
-  arity: 3,
   flags: ["admin", "noscript", "stale"],
   arguments: [arg("backup", "string")],
   skipsAudit: true,
@@ -143,7 +132,6 @@ const backupLog: EdgeCommand = edge("ferrite.backup|log", "ferrite", {
   summary: "Returns the Raft log entries after an index",
   complexity: "O(N) where N is the number of bytes returned",
   since: "0.1.0",
-  arity: 4,
   flags: ["admin", "noscript", "stale"],
   readsAllKeys: true,
   arguments: [arg("backup", "string"), arg("index", "integer")],
@@ -169,9 +157,7 @@ const CUT_OFF = "CLUSTERDOWN this node knows no leader; its log may be out of da
 /** FERRITE.BACKUP FOLLOW: returns the name for FERRITE.BACKUP LOG. This call is audited, and the LOG calls are not. */
 const backupFollow: EdgeCommand = edge("ferrite.backup|follow", "ferrite", {
   summary: "Starts following the Raft log",
-  complexity: "O(1)",
   since: "0.1.0",
-  arity: 2,
   flags: ["admin", "noscript", "stale"],
   readsAllKeys: true,
   tips: ["nondeterministic_output"],
@@ -183,8 +169,7 @@ const backupFollow: EdgeCommand = edge("ferrite.backup|follow", "ferrite", {
     const refusal = backups.follow(name, readerOf(context));
     if (refusal !== null) return reply.error(refusal);
     const index = server.replica.appliedIndex();
-    replyFacts(reply, Object.entries({ backup: name, ...nodeFacts(server), index }));
-    return undefined;
+    return replyValue(reply, { backup: name, ...nodeFacts(server), index });
   },
 });
 
@@ -196,9 +181,7 @@ const ARCHIVE_INTERVAL_MS = { min: 1, max: 2 ** 31 };
  */
 const backupStored: EdgeCommand = edge("ferrite.backup|stored", "ferrite", {
   summary: "Reports that a backup or the archived log was stored, for monitoring",
-  complexity: "O(1)",
   since: "0.2.0",
-  arity: -3,
   needsLevel: LEVEL_0_2,
   flags: ["admin", "noscript", "stale"],
   arguments: [arg("backup", "string"), optional(arg("interval", "integer"))],
@@ -217,40 +200,32 @@ const backupStored: EdgeCommand = edge("ferrite.backup|stored", "ferrite", {
   },
 });
 
-const LINES: readonly string[] = [
-  "BEGIN [STALE] [SEGMENTS]",
-  "    Retain a snapshot of all acknowledged writes. Return its name and size.",
-  "    STALE: use this node's local state, even if there is no leader.",
-  "    SEGMENTS: also retain the segments of cold values. Required if there are any.",
-  "READ <backup> <offset> <length>",
-  "    Return a byte range of the snapshot. Its segments follow it, in the order of their IDs.",
-  "STORED <backup> [<interval>]",
-  "    Report that the snapshot was stored. This updates the metric for the last backup.",
-  "    With a name from FOLLOW: the log is archived, and the next report is due in <interval> ms.",
-  "END <backup>",
-  "    Release the snapshot. It is released automatically after ten minutes without a read.",
-  "FOLLOW",
-  "    Start following the log. Return a name for LOG and this node's applied index.",
-  "LOG <backup> <index>",
-  "    Return the entries after the index, or nil if this node has compacted them.",
-];
-
-/** FERRITE.BACKUP HELP */
-const backupHelp: EdgeCommand = edge("ferrite.backup|help", "ferrite", {
-  summary: "Returns help text for the subcommands",
-  complexity: "O(1)",
-  since: "0.1.0",
-  arity: 2,
-  flags: ["loading", "stale"],
-  run: (context) => replyHelp(context, "FERRITE.BACKUP", LINES),
-});
+const backupHelp: EdgeCommand = helpCommand(
+  "ferrite.backup",
+  { group: "ferrite", since: "0.1.0" },
+  [
+    "BEGIN [STALE] [SEGMENTS]",
+    "    Retain a snapshot of all acknowledged writes. Return its name and size.",
+    "    STALE: use this node's local state, even if there is no leader.",
+    "    SEGMENTS: also retain the segments of cold values. Required if there are any.",
+    "READ <backup> <offset> <length>",
+    "    Return a byte range of the snapshot. Its segments follow it, in the order of their IDs.",
+    "STORED <backup> [<interval>]",
+    "    Report that the snapshot was stored. This updates the metric for the last backup.",
+    "    With a name from FOLLOW: the log is archived, and the next report is due in <interval> ms.",
+    "END <backup>",
+    "    Release the snapshot. It is released automatically after ten minutes without a read.",
+    "FOLLOW",
+    "    Start following the log. Return a name for LOG and this node's applied index.",
+    "LOG <backup> <index>",
+    "    Return the entries after the index, or nil if this node has compacted them.",
+  ],
+);
 
 /** FERRITE.BACKUP: the server side of `ferrite backup`. */
 export const ferriteBackup: ContainerCommand = container("ferrite.backup", "ferrite", {
   summary: "A container for backup commands",
-  complexity: "Depends on the subcommand",
   since: "0.1.0",
-  arity: -2,
   subcommands: [
     backupBegin,
     backupRead,
