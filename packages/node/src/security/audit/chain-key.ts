@@ -18,6 +18,8 @@ export interface ChainKey {
 const KEY_BYTES_MIN = 16;
 const KEY_BYTES_MAX = 4096;
 const OTHERS = 0o007;
+/** Printable text in which a null byte follows or precedes every character. */
+const UNMARKED_UTF_16 = /^(?:[\x20-\x7e\t\r\n]\0)+$|^(?:\0[\x20-\x7e\t\r\n])+$/;
 
 /**
  * Reads `audit-key-file`, ignoring whitespace around the key.
@@ -53,6 +55,12 @@ async function readKey(path: string, name: string): Promise<Buffer> {
  * Notepad does not change the key.
  */
 function withoutForm(bytes: Buffer, name: string): Buffer {
+  if (UNMARKED_UTF_16.test(bytes.toString("latin1"))) {
+    throw new AuditError(
+      "keyFile",
+      `${name} is UTF-16 without a byte order mark; save it as UTF-8`,
+    );
+  }
   const text = bytes.every((byte) => byte > 0 && byte < 0x80) ? null : textOf(bytes, name);
   const isPrintable = text !== null && /^[\x20-\x7e\s]+$/.test(text);
   return Buffer.from((isPrintable ? text : bytes.toString("latin1")).trim(), "latin1");

@@ -26,6 +26,13 @@ describe("The audit log's key", () => {
     expect(await keyOf(content)).toEqual(deriveChainKey(Buffer.from(KEY)));
   });
 
+  it("is refused in UTF-16 without a byte order mark, instead of counting as another key", async () => {
+    const littleEndian = Buffer.from(`${KEY}\r\n`, "utf16le");
+    for (const bytes of [littleEndian, Buffer.from(littleEndian).swap16()]) {
+      await expect(keyOf(bytes)).rejects.toThrow("is UTF-16 without a byte order mark");
+    }
+  });
+
   it("may be random bytes, even if they begin like a byte order mark", async () => {
     for (const start of ["", "fffe", "feff", "efbbbf"]) {
       const bytes = Buffer.concat([Buffer.from(start, "hex"), randomBytes(32), Buffer.from("k")]);
