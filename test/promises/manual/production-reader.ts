@@ -34,7 +34,11 @@ export const PRODUCTION: Reader = {
       false
     }`,
   scenes: {
-    "ferrite doctor --security --strict": { after: restorable("10.0.0.3", "main") },
+    "ferrite doctor --security --strict": {
+      after: `${restorable("10.0.0.3", "main")} &&
+        suggested=$(ferrite doctor --security --json | grep -oE 'ferrite backup verify /[^"]+' | sort -u) &&
+        ssh root@10.0.0.3 "$suggested" | grep intact`,
+    },
     "ferrite member add west1 west2 west3 --learner": {
       after: restorable("10.1.0.1", "west"),
     },
