@@ -1,3 +1,9 @@
+/** Returns an error that a reconnect may fix, and rethrows any other. */
+export function unreachable(error: unknown): CliError {
+  if (error instanceof CliError && error.code === "unreachable") return error;
+  throw error;
+}
+
 /** The errors of the CLI. The user sees only the message, so it must say what to do. */
 export type CliErrorCode =
   /** The arguments are invalid or contradictory. */
@@ -31,4 +37,24 @@ export class CliError extends Error {
     this.name = "CliError";
     this.code = code;
   }
+}
+
+/** For `catch`: returns a `CliError`, and rethrows any other error, which is a bug. */
+export function expected(error: unknown): CliError {
+  if (error instanceof CliError) return error;
+  throw error;
+}
+
+/** Returns a handler for `catch` that turns a `CliError` into null. With a code, it rethrows those that have another. */
+export function nullOnFailure(code?: CliErrorCode): (error: unknown) => null {
+  return (error) => {
+    if (error instanceof CliError && (code === undefined || error.code === code)) return null;
+    throw error;
+  };
+}
+
+/** For `catch`: returns null if a file does not exist, and rethrows any other error. */
+export function nullIfMissing(error: unknown): null {
+  if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
+  throw error;
 }

@@ -23,15 +23,15 @@ export async function untilStopped<T>(work: Promise<T>, stop: AbortSignal): Prom
   }
 }
 
-export function pause(delayMs: number, stop: AbortSignal): Promise<void> {
+export function pause(delayMs: number, stop?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
       clearTimeout(timer);
-      stop.removeEventListener("abort", done);
+      stop?.removeEventListener("abort", done);
       resolve();
     };
     const timer = setTimeout(done, delayMs);
-    stop.addEventListener("abort", done, { once: true });
-    if (stop.aborted) done();
+    stop?.addEventListener("abort", done, { once: true });
+    if (stop?.aborted === true) done();
   });
 }

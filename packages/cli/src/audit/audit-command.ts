@@ -20,17 +20,12 @@ Examples:
 
 /** `finish` receives the exit status. */
 export function auditCommand(world: World, finish: (code: number) => void): Command {
-  const command = new Command("audit")
+  return new Command("audit")
     .description("read the audit logs of all nodes and verify their files")
-    .addHelpText("after", EXAMPLES);
-  for (const subcommand of [
-    auditTail(world, finish),
-    auditSearch(world, finish),
-    auditVerify(world, finish),
-  ]) {
-    command.addCommand(subcommand);
-  }
-  return command;
+    .addHelpText("after", EXAMPLES)
+    .addCommand(auditTail(world, finish))
+    .addCommand(auditSearch(world, finish))
+    .addCommand(auditVerify(world, finish));
 }
 
 interface Flags extends NodeFlags {

@@ -8,20 +8,20 @@ import {
   readChainKey,
   verifyAuditLog,
   type Anchor,
-  type ChainKey,
   type VerificationReport,
 } from "@ferrite/node/audit";
 import { parseHostPort } from "@ferrite/node/config";
 import { Command, InvalidArgumentError } from "commander";
 import { CliError } from "../errors.ts";
 import { printable } from "../terminal/table.ts";
-import type { ConnectionFlags } from "../connection/connection-options.ts";
+import { withLogin, type ConnectionFlags } from "../connection/connection-options.ts";
 import { hasPassword, parseLocation } from "../connection/node-location.ts";
-import { tlsFlags, withTls, type TlsFlags } from "../connection/tls-options.ts";
+import { withTls, type TlsFlags } from "../connection/tls-options.ts";
 import { withSession } from "../connection/operator-login.ts";
 import type { World } from "../world.ts";
 import type { RespValue } from "../connection/resp-value.ts";
 import type { NodeSession } from "../connection/node-session.ts";
+import { readFields } from "../connection/reply-fields.ts";
 
 type NodeAddress = Pick<ConnectionFlags, "host" | "port">;
 
@@ -45,7 +45,7 @@ The exit status is 0 if the log is intact. Otherwise it is 1, and the first inva
 
 /** `finish` receives the exit status. */
 export function auditVerify(world: World, finish: (code: number) => void): Command {
-  return withTls(new Command("verify"))
+  const command = withTls(new Command("verify"))
     .description("verify the hash chain of audit files")
     .argument("<paths...>", "audit directories (one log each), or the files of one log")
     .option("--anchor <sequence:hash>", "the anchor that the cluster recorded for this log", anchor)
@@ -55,9 +55,8 @@ export function auditVerify(world: World, finish: (code: number) => void): Comma
       nodeAddress,
     )
     .option("--key-file <file>", "the key that the log was written with (audit-key-file)")
-    .option("--allow-restarts", "report a restarted hash chain as a notice, not an error", false)
-    .option("--login <name>", "log in to --node as this user")
-    .option("--login-password-file <file>", "file with the login password; - is standard input")
+    .option("--allow-restarts", "report a restarted hash chain as a notice, not an error", false);
+  return withLogin(command, "--login")
     .option("--json", "print JSON", false)
     .addHelpText("after", NOTES)
     .action(async (paths: readonly string[], flags: Flags) => {
@@ -94,30 +93,19 @@ async function verifyAll(
     );
   }
   const key = flags.keyFile === undefined ? null : await readChainKey(flags.keyFile);
-  const anchors = flags.node === undefined ? null : await askAnchors(world, flags, flags.node);
+  const login = { ...flags, user: flags.login, timeout: ANSWER_TIMEOUT_MS };
+  const anchors =
+    flags.node === undefined
+      ? null
+      : await withSession(world, { ...login, ...flags.node }, readAnchors);
   const reports: VerificationReport[] = [];
   for (const files of trails) {
     const witnessed = flags.anchor ?? (anchors === null ? null : await anchorOf(files, anchors));
-    reports.push(await verifyOne(files, { key, witnessed, flags }));
+    reports.push(
+      await verifyAuditLog({ files, key, anchor: witnessed, allowRestarts: flags.allowRestarts }),
+    );
   }
   return reports;
-}
-
-async function verifyOne(
-  files: readonly string[],
-  given: {
-    readonly key: ChainKey | null;
-    readonly witnessed: Anchor | null;
-    readonly flags: Flags;
-  },
-): Promise<VerificationReport> {
-  const { key, witnessed, flags } = given;
-  return await verifyAuditLog({
-    files,
-    key,
-    anchor: witnessed,
-    allowRestarts: flags.allowRestarts,
-  });
 }
 
 /** Each directory is one audit log. All individually named files together form one more. */
@@ -131,23 +119,6 @@ async function groupAuditLogs(paths: readonly string[]): Promise<string[][]> {
   }
   if (single.length > 0) trails.push(await findAuditFiles(single));
   return trails;
-}
-
-async function askAnchors(
-  world: World,
-  flags: Flags,
-  node: NodeAddress,
-): Promise<ReadonlyMap<string, Anchor>> {
-  const { login, loginPasswordFile } = flags;
-  const connection = {
-    ...node,
-    ...tlsFlags(flags),
-    timeout: ANSWER_TIMEOUT_MS,
-    json: false,
-    ...(login === undefined ? {} : { user: login }),
-    ...(loginPasswordFile === undefined ? {} : { loginPasswordFile }),
-  };
-  return await withSession(world, connection, readAnchors);
 }
 
 async function anchorOf(
@@ -198,30 +169,19 @@ function nodeAddress(text: string): NodeAddress {
 
 /** Fetches the anchors that the cluster has recorded, by node ID. @throws CliError */
 async function readAnchors(session: NodeSession): Promise<ReadonlyMap<string, Anchor>> {
-  const status = fields(await session.askOne("FERRITE.AUDIT", "STATUS"));
-  const list = status.get("anchors");
+  const list = readFields(await session.askOne("FERRITE.AUDIT", "STATUS"))?.get("anchors");
   if (!Array.isArray(list)) {
     throw new CliError("unreachable", `${session.where}: the node reports no audit anchors`);
   }
   const anchors = new Map<string, Anchor>();
   for (const entry of list as readonly RespValue[]) {
-    const facts = fields(entry);
-    const [nodeId, sequence, hash] = ["node_id", "sequence", "head"].map((name) => facts.get(name));
+    const facts = readFields(entry);
+    const [nodeId, sequence, hash] = ["node_id", "sequence", "head"].map((name) =>
+      facts?.get(name),
+    );
     if (typeof nodeId === "string" && typeof sequence === "number" && typeof hash === "string") {
       anchors.set(nodeId, { sequence, hash });
     }
   }
   return anchors;
-}
-
-/** Decodes a RESP2 map, which alternates names and values. */
-function fields(value: RespValue): ReadonlyMap<string, RespValue> {
-  const found = new Map<string, RespValue>();
-  if (!Array.isArray(value)) return found;
-  const list = value as readonly RespValue[];
-  for (let at = 0; at + 1 < list.length; at += 2) {
-    const name = list[at];
-    if (typeof name === "string") found.set(name, list[at + 1] ?? null);
-  }
-  return found;
 }

@@ -12,9 +12,7 @@ export async function readNewest(session: NodeSession, count: number): Promise<R
   // One reply may hold fewer than `count` records.
   const end = newest[0].sequence - 1;
   const earlier = readBetween(session, Math.max(0, end - (count - newest.length)), end);
-  const records: RecordView[] = [];
-  for await (const record of earlier) records.push(record);
-  return [...records, ...newest];
+  return [...(await Array.fromAsync(earlier)), ...newest];
 }
 
 /** The page of records after sequence number `after`; empty at the end of the log. */

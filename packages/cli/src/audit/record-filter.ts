@@ -18,16 +18,10 @@ export interface SearchFlags {
 
 /** A record must match all given filters. Names are compared exactly as recorded. */
 export function recordFilter(flags: SearchFlags): (record: RecordView) => boolean {
-  const exact: readonly (readonly [string | undefined, (record: RecordView) => string])[] = [
-    [flags.user, (record) => record.user],
-    [flags.category, (record) => record.category],
-    [flags.severity, (record) => record.severity],
-    [flags.outcome, (record) => record.outcome],
-    [flags.command, (record) => record.command],
-  ];
+  const exact = ["user", "category", "severity", "outcome", "command"] as const;
   const { action, client, text, since, until } = flags;
   return (record) =>
-    exact.every(([wanted, read]) => wanted === undefined || read(record) === wanted) &&
+    exact.every((name) => flags[name] === undefined || record[name] === flags[name]) &&
     (action === undefined || fits(record.action, action)) &&
     (client === undefined || record.address.startsWith(client)) &&
     (text === undefined || record.texts.includes(text.toLowerCase())) &&

@@ -2,13 +2,8 @@
  * `ferrite backup --archive`: stores the log of a running cluster next to its backups, for point-in-time recovery. It
  * follows one node and fails over to another, which is safe because the committed log is the same on all nodes.
  */
-import {
-  isEncryptedWith,
-  logPartFacts,
-  openBackup,
-  writeBackup,
-  type BackupFacts,
-} from "@ferrite/node/backup";
+import { Readable } from "node:stream";
+import { isEncryptedWith, logPartFacts, writeBackup, type BackupFacts } from "@ferrite/node/backup";
 import { unsupportedReply, type NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { CliError } from "../errors.ts";
@@ -22,6 +17,7 @@ import { releaseBackup, reportStored } from "./held-backup.ts";
 import { succeeds, type Pause } from "./backup-schedule.ts";
 import { partName, namedParts, type NamedPart } from "./log-names.ts";
 import { namedBackups } from "./backup-names.ts";
+import { openStored } from "./shard-parts.ts";
 
 /** A part is written at this size even before the interval has passed. */
 const PART_BYTES: number = 16 * 1024 * 1024;
@@ -117,11 +113,9 @@ async function follow(session: NodeSession, world: World, options: OpenArchive):
 async function beginToFollow(session: NodeSession): Promise<Followed> {
   const fields = readFields(await session.askOne("FERRITE.BACKUP", "FOLLOW"));
   const [name, clusterId, node] = ["backup", "cluster_id", "node"].map((field) =>
-    fields === null ? null : text(fields, field),
+    text(fields, field),
   );
-  if (fields === null || !name || !clusterId || !node) {
-    throw unsupportedReply(session);
-  }
+  if (!name || !clusterId || !node) throw unsupportedReply(session);
   const isEncryptedAtRest = number(fields, "encrypted_at_rest") === 1;
   return { session, name, clusterId, node, index: number(fields, "index"), isEncryptedAtRest };
 }
@@ -156,7 +150,7 @@ async function keyProblem(
   if (secret === null || newest === null || !backups.reliesOnOlder) return null;
   const path = store.pathOf(newest);
   try {
-    const backup = await openBackup(path, store.read(newest));
+    const backup = await openStored(store, newest);
     await backup.close();
     if (await isEncryptedWith(backup.header, secret)) return null;
     return `${path} is not encrypted with this key`;
@@ -270,12 +264,9 @@ async function storePart(
     sizeBytes,
     configuration: { voters: [], votersOutgoing: [], learners: [], learnersNext: [] },
   };
-  const body = async function* (): AsyncGenerator<Buffer> {
-    for (const piece of pieces) yield await Promise.resolve(piece);
-  };
   await store.write(
     partName(from.clusterId, first, next - 1),
-    writeBackup(facts, { pieces: body(), secret }),
+    writeBackup(facts, { pieces: Readable.from(pieces), secret }),
   );
 }
 

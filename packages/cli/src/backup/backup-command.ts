@@ -103,34 +103,15 @@ type Request = BackupFlags & {
 /** Runs until a stop signal. */
 async function keepLog(world: World, target: string, request: Request): Promise<void> {
   const openStore = (): Promise<BackupStore> => folderFor(world, target);
-  const { archive: intervalMs, every = null } = request;
+  const { archive, every = null } = request;
   const { keepArchive } = await import("./archive-log.ts");
   const take = async (): Promise<BackupFile["facts"]> =>
     (await backUp(world, target, request)).files[0].facts;
-  await untilStopped(world, async (pause) => {
-    const options = {
-      sources: request.sources,
-      openStore,
-      secret: request.secret,
-      allowPlaintext: request.allowPlaintext,
-      intervalMs: typeof intervalMs === "number" ? intervalMs : ARCHIVE_INTERVAL_MS,
-      stale: request.stale,
-      backups: new ArchiveBackups(world, { everyMs: every, take }),
-      pause,
-    };
-    await keepArchive(world, options);
-  });
-}
-
-/** @throws CliError badArgument if the options need a folder and the target is not one */
-async function locationFor(
-  world: World,
-  target: string,
-  request: Request,
-): Promise<BackupLocation> {
-  const wanted = [request.keep, request.every, request.archive];
-  if (wanted.every((value) => value === undefined)) return await backupLocation(world, target);
-  return { kind: "store", store: await folderFor(world, target), name: null };
+  const backups = new ArchiveBackups(world, { everyMs: every, take });
+  const intervalMs = typeof archive === "number" ? archive : ARCHIVE_INTERVAL_MS;
+  await untilStopped(world, (pause) =>
+    keepArchive(world, { ...request, openStore, intervalMs, backups, pause }),
+  );
 }
 
 /** @throws CliError badArgument if the target is not a folder */
@@ -145,8 +126,11 @@ async function folderFor(world: World, target: string): Promise<BackupStore> {
 }
 
 async function backUp(world: World, target: string, flags: Request): Promise<TakenBackup> {
-  const { secret, allowPlaintext, stale, checksumsOnly, keep, every, sources } = flags;
-  const place = await locationFor(world, target, flags);
+  const { keep, every, archive } = flags;
+  const place: BackupLocation =
+    (keep ?? every ?? archive) === undefined
+      ? await backupLocation(world, target)
+      : { kind: "store", store: await folderFor(world, target), name: null };
   if (place.kind === "stream" && world.isTerminal) {
     throw new CliError(
       "badArgument",
@@ -155,15 +139,7 @@ async function backUp(world: World, target: string, flags: Request): Promise<Tak
   }
   const { takeBackup } = await import("./take-backup.ts");
   const retention = keep === undefined ? null : { keep, everyMs: every ?? null };
-  const taken = await takeBackup(world, {
-    sources,
-    place,
-    secret,
-    allowPlaintext,
-    stale,
-    retention,
-    checksumsOnly,
-  });
+  const taken = await takeBackup(world, { ...flags, place, retention });
   for (const line of flags.json ? [reportJson(taken)] : reportLines(taken)) {
     if (place.kind === "stream") world.complain(line);
     else world.print(line);
@@ -216,12 +192,8 @@ function segmentsText({ facts: { cold }, added }: BackupFile): string {
   return `; needs ${all}, of which ${added.count} (${bytesText(added.sizeBytes)}) are new`;
 }
 
-function reportLines({
-  files,
-  isEncrypted,
-  removed,
-  removedSegments,
-}: TakenBackup): readonly string[] {
+function reportLines(taken: TakenBackup): readonly string[] {
+  const { files, isEncrypted, removed, removedSegments } = taken;
   const how = isEncrypted ? "encrypted" : "not encrypted";
   return [
     ...files.map((file) => {

@@ -1,7 +1,7 @@
 /** Resolves a backup location: a file, a folder, `s3://bucket/prefix/`, or `-`. */
 import { stat } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
-import { CliError } from "../errors.ts";
+import { CliError, nullIfMissing } from "../errors.ts";
 import type { World } from "../world.ts";
 import { namedBackups } from "./backup-names.ts";
 import type { BackupStore } from "./backup-store.ts";
@@ -23,7 +23,8 @@ export async function backupLocation(world: World, text: string): Promise<Backup
     return { kind: "store", ...(await s3Location(world, text)) };
   }
   const path = resolve(world.workingDirectory, text);
-  const isFolder = text.endsWith("/") || (await isDirectory(path));
+  const isFolder =
+    text.endsWith("/") || (await stat(path).catch(nullIfMissing))?.isDirectory() === true;
   return isFolder
     ? { kind: "store", store: new FolderStore(path), name: null }
     : { kind: "store", store: new FolderStore(dirname(path)), name: basename(path) };
@@ -48,25 +49,20 @@ export async function readPlace(
     const { name } = backupsOfCluster(namedBackups(await store.list()), { path, cluster }).at(-1)!;
     return { name: store.pathOf(name), pieces: store.read(name), file: { store, name } };
   }
-  if (cluster !== null) {
-    throw new CliError("badArgument", `--from-cluster needs a folder, and ${path} is not one`);
-  }
+  refuseClusterChoice(path, cluster);
   if (place.kind === "stream") {
-    return { name: "standard input", pieces: toBuffers(world.input.pieces()), file: null };
+    const pieces = async function* (): AsyncGenerator<Buffer> {
+      for await (const piece of world.input.pieces())
+        yield Buffer.from(piece.buffer, piece.byteOffset, piece.length);
+    };
+    return { name: "standard input", pieces: pieces(), file: null };
   }
   const file = { store: place.store, name: place.name! };
   return { name: path, pieces: file.store.read(file.name), file };
 }
 
-async function isDirectory(path: string): Promise<boolean> {
-  try {
-    return (await stat(path)).isDirectory();
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;
-    throw error;
-  }
-}
-
-async function* toBuffers(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
-  for await (const piece of pieces) yield Buffer.from(piece.buffer, piece.byteOffset, piece.length);
+/** For a path that is not a folder. @throws CliError badArgument if a cluster was chosen */
+export function refuseClusterChoice(path: string, cluster: string | null): void {
+  if (cluster === null) return;
+  throw new CliError("badArgument", `--from-cluster needs a folder, and ${path} is not one`);
 }

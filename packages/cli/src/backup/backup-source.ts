@@ -4,10 +4,10 @@ import {
   type ConnectionFlags,
   type ResolvedFlags,
 } from "../connection/connection-options.ts";
-import { memberAddress } from "../connection/member-address.ts";
+import { memberAddress, memberFlags } from "../connection/member-address.ts";
 import type { NodeSession } from "../connection/node-session.ts";
 import { isNotServing, withSession } from "../connection/operator-login.ts";
-import { CliError } from "../errors.ts";
+import { CliError, unreachable, nullOnFailure } from "../errors.ts";
 import {
   decodeStatus,
   ownAddress,
@@ -44,16 +44,12 @@ export class BackupSources {
    */
   async choose(only = false): Promise<ConnectionFlags> {
     if (only) return this.#given;
-    const [first, ...others] = [this.#given, ...this.#seen];
-    try {
-      return await this.#choose(first);
-    } catch (error) {
-      if (!(error instanceof CliError) || error.code !== "unreachable") throw error;
-      for (const other of others) {
-        if (await isReachable(this.#world, other)) return await this.#choose(other);
-      }
-      throw error;
-    }
+    const others = this.#seen;
+    const chosen = await this.#choose(this.#given).catch(unreachable);
+    if (!(chosen instanceof CliError)) return chosen;
+    for (const other of others)
+      if (await this.#isReachable(other)) return await this.#choose(other);
+    throw chosen;
   }
 
   /**
@@ -66,59 +62,39 @@ export class BackupSources {
       isServing: await serves(session),
     }));
     if (seen === null) return flags;
-    const followers = followersOf(seen).flatMap((member) => addressOf(member, seen, flags));
-    const others = seen.members
-      .filter(({ id }) => id !== seen.nodeId)
-      .flatMap((member) => addressOf(member, seen, flags));
+    const first = { ...flags, announced: ownAddress(seen) };
+    const flagsOf = (member: MemberReport): readonly ResolvedFlags[] =>
+      memberAddress(member.clientAddress, first) === null
+        ? []
+        : [resolveFlags(memberFlags(member, first))];
+    const followers = followersOf(seen).flatMap(flagsOf);
+    const others = seen.members.filter(({ id }) => id !== seen.nodeId).flatMap(flagsOf);
     // A lagging node may have an outdated member list.
     if (isServing || this.#seen.length === 0) this.#seen = others;
     if (seen.leaderId === null || !isServing) return (await this.#memberWithLeader()) ?? flags;
     if (seen.leaderId !== seen.nodeId) return flags;
-    for (const follower of followers) if (await isReachable(this.#world, follower)) return follower;
+    for (const follower of followers) if (await this.#isReachable(follower)) return follower;
     return flags;
   }
 
   async #memberWithLeader(): Promise<ResolvedFlags | null> {
     for (const other of this.#seen) {
-      if (!(await isReachable(this.#world, other))) continue;
+      if (!(await this.#isReachable(other))) continue;
       const seen = await withSession(this.#world, other, readStatus);
       if (seen !== null && seen.leaderId !== null) return other;
     }
     return null;
   }
-}
 
-/** Returns an empty list if the member announces no address. */
-function addressOf(
-  { name, clientAddress }: MemberReport,
-  seen: NodeReport,
-  flags: ResolvedFlags,
-): readonly ResolvedFlags[] {
-  const { port, tls } = flags;
-  const address = memberAddress(clientAddress, { port, tls, announced: ownAddress(seen) });
-  // `--sni` applies only to the node that was contacted first.
-  const { unixsocket: _socket, sni: _sni, ...rest } = flags;
-  return address === null ? [] : [{ ...rest, ...address, memberName: name }];
+  /** An announced address may be reachable only inside the cluster's network. */
+  async #isReachable(flags: ConnectionFlags): Promise<boolean> {
+    return (await withSession(this.#world, flags, serves).catch(nullOnFailure())) === true;
+  }
 }
 
 /** Returns null if the command is denied, because a backup user needs no permission for it. */
 async function readStatus(session: NodeSession): Promise<NodeReport | null> {
-  try {
-    return decodeStatus(await session.askOne("FERRITE.STATUS"));
-  } catch (error) {
-    if (error instanceof CliError && error.code === "refused") return null;
-    throw error;
-  }
-}
-
-/** An announced address may be reachable only inside the cluster's network. */
-async function isReachable(world: World, flags: ConnectionFlags): Promise<boolean> {
-  try {
-    return await withSession(world, flags, serves);
-  } catch (error) {
-    if (error instanceof CliError) return false;
-    throw error;
-  }
+  return await session.askOne("FERRITE.STATUS").then(decodeStatus, nullOnFailure("refused"));
 }
 
 async function serves(session: NodeSession): Promise<boolean> {

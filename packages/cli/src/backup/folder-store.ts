@@ -1,10 +1,11 @@
 /** Stores backups in a local folder. */
+import { syncDirectory } from "@ferrite/node/text-files";
 import { randomUUID } from "node:crypto";
 import { createReadStream, type Stats } from "node:fs";
 import { mkdir, open, readdir, readlink, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { isThere } from "@ferrite/node/text-files";
-import { CliError } from "../errors.ts";
+import { CliError, nullIfMissing } from "../errors.ts";
 import { pathProblem } from "../terminal/path-problem.ts";
 import { ABANDONED_MS, type BackupStore, type ReadBack, type StoredFile } from "./backup-store.ts";
 
@@ -57,11 +58,9 @@ export class FolderStore implements BackupStore {
     _expectedBytes?: number,
     readBack?: ReadBack,
   ): Promise<number> {
-    try {
-      return await this.#write(name, pieces, readBack);
-    } catch (error) {
+    return await this.#write(name, pieces, readBack).catch((error: unknown) => {
       throw writeProblem(error, this.pathOf(name));
-    }
+    });
   }
 
   async #write(name: string, pieces: AsyncIterable<Buffer>, readBack?: ReadBack): Promise<number> {
@@ -93,7 +92,6 @@ export class FolderStore implements BackupStore {
         for await (const piece of pieces) {
           await writing;
           writing = append(piece);
-          // This only keeps the rejection from counting as unhandled. The next await throws the error.
           // As above, the failure is thrown by the next `await writing`.
           writing.catch(() => undefined);
         }
@@ -111,7 +109,7 @@ export class FolderStore implements BackupStore {
       await rm(partial, { force: true });
       throw error;
     }
-    await this.#sync();
+    await syncDirectory(this.#directory);
     return sizeBytes;
   }
 
@@ -160,21 +158,7 @@ export class FolderStore implements BackupStore {
 
   /** Returns null if the file has vanished, which happens because log parts and backups are written concurrently. */
   async #factsOf(name: string): Promise<Stats | null> {
-    try {
-      return await stat(this.pathOf(name));
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
-      throw error;
-    }
-  }
-
-  async #sync(): Promise<void> {
-    const directory = await open(this.#directory, "r");
-    try {
-      await directory.sync();
-    } finally {
-      await directory.close();
-    }
+    return await stat(this.pathOf(name)).catch(nullIfMissing);
   }
 }
 

@@ -1,7 +1,7 @@
 /** The client side of `FERRITE.BACKUP`: makes a node hold a snapshot, and reads it in parts. */
 import { gather, type BackupFacts, type ReadSegment } from "@ferrite/node/backup";
 import { unsupportedReply, type NodeSession } from "../connection/node-session.ts";
-import { CliError } from "../errors.ts";
+import { CliError, expected } from "../errors.ts";
 import { number, readFields, text } from "../connection/reply-fields.ts";
 import type { World } from "../world.ts";
 
@@ -21,9 +21,7 @@ export interface HeldBackup {
 
 /** Releases the snapshot. A failure is ignored, because the node releases it by itself after a while. */
 export async function releaseBackup(session: NodeSession, name: string): Promise<void> {
-  await session.askOne("FERRITE.BACKUP", "END", name).catch((error: unknown) => {
-    if (!(error instanceof CliError)) throw error;
-  });
+  await session.askOne("FERRITE.BACKUP", "END", name).catch(expected);
 }
 
 /** Updates the node's backup metric, or with an interval that of the archive. The backup is good even if this fails, so a failure is only a warning. */
@@ -33,15 +31,12 @@ export async function reportStored(
   name: string,
   intervalMs?: number,
 ): Promise<void> {
-  try {
-    const interval = intervalMs === undefined ? [] : [String(intervalMs)];
-    await session.askOne("FERRITE.BACKUP", "STORED", name, ...interval);
-  } catch (error) {
-    if (!(error instanceof CliError)) throw error;
-    world.complain(
-      `warning: the backup is stored, but the node's metric does not show it: ${error.message}`,
-    );
-  }
+  const interval = intervalMs === undefined ? [] : [String(intervalMs)];
+  const reply = await session.askOne("FERRITE.BACKUP", "STORED", name, ...interval).catch(expected);
+  if (!(reply instanceof CliError)) return;
+  world.complain(
+    `warning: the backup is stored, but the node's metric does not show it: ${reply.message}`,
+  );
 }
 
 /** The caller releases the snapshot with `releaseBackup`. @throws CliError refused, with the node's message */
@@ -50,11 +45,9 @@ export async function holdBackup(session: NodeSession, isStale: boolean): Promis
   const reply = await session.askOne("FERRITE.BACKUP", "BEGIN", ...words, "SEGMENTS");
   const fields = readFields(reply);
   const [name, clusterId, configuration] = ["backup", "cluster_id", "configuration"].map((field) =>
-    fields === null ? null : text(fields, field),
+    text(fields, field),
   );
-  if (fields === null || !name || !clusterId || !configuration) {
-    throw unsupportedReply(session);
-  }
+  if (!name || !clusterId || !configuration) throw unsupportedReply(session);
   return {
     name,
     clusterId,
@@ -96,13 +89,7 @@ export function heldSegmentReader(session: NodeSession, held: HeldBackup): ReadS
 }
 
 async function readPart(session: NodeSession, name: string, at: number): Promise<Buffer> {
-  const reply = await session.askOne(
-    "FERRITE.BACKUP",
-    "READ",
-    name,
-    String(at),
-    String(PART_BYTES),
-  );
+  const reply = await session.askOne("FERRITE.BACKUP", "READ", name, `${at}`, `${PART_BYTES}`);
   if (typeof reply === "string") return Buffer.from(reply, "latin1");
   throw unsupportedReply(session);
 }

@@ -15,7 +15,7 @@ import { memberFlags } from "../connection/member-address.ts";
 import type { NodeSession } from "../connection/node-session.ts";
 import { openSession } from "../connection/operator-login.ts";
 import { readShardList } from "../connection/shard-list.ts";
-import { CliError } from "../errors.ts";
+import { CliError, nullOnFailure } from "../errors.ts";
 import type { World } from "../world.ts";
 import { BackupSources } from "./backup-source.ts";
 import {
@@ -162,18 +162,11 @@ class Holder {
 
   /** Waits until no slots are moving. If the user may not list the shards, it only pauses once. */
   async #movesEnded(source: ConnectionFlags): Promise<void> {
-    const session = await openSession(this.#world, source);
-    try {
-      for (const endMs = performance.now() + MOVES_WAIT_MS_MAX; performance.now() < endMs;) {
-        await sleep(POLL_MS);
-        const list = await readShardList(session).catch((error: unknown) => {
-          if (error instanceof CliError && error.code === "refused") return null;
-          throw error;
-        });
-        if (list === null || list.moves.length === 0) return;
-      }
-    } finally {
-      session.close();
+    using session = await openSession(this.#world, source);
+    for (const endMs = performance.now() + MOVES_WAIT_MS_MAX; performance.now() < endMs;) {
+      await sleep(POLL_MS);
+      const list = await readShardList(session).catch(nullOnFailure("refused"));
+      if (list === null || list.moves.length === 0) return;
     }
     throw new CliError("refused", "slots are still being moved; try again when that has ended");
   }

@@ -66,8 +66,7 @@ export function recoverCommand(world: World): Command {
       "--values-from <dir...>",
       "take corrupt cold values from these data directories of other stopped members",
     );
-  addSettingOptions(command);
-  return command
+  return addSettingOptions(command)
     .addHelpText("after", NOTES)
     .action((options: RecoverFlags) => recover(world, options));
 }
@@ -77,47 +76,43 @@ async function recover(world: World, options: RecoverFlags): Promise<void> {
   const { Recovery } = await import("@ferrite/node/backup");
   const { toStartupError, offlineLogger } = await import("./backup-problem.ts");
   try {
-    const recovery = new Recovery(config, offlineLogger(world, config));
-    try {
-      const { findSlowerThanMs, before = null } = options;
-      if (recovery.isHalfDone) {
-        if (findSlowerThanMs !== undefined) {
-          const how = "run the command without --find-slower-than-ms to finish it";
-          throw new CliError(
-            "dataDirectory",
-            `a recovery of this directory was interrupted: ${how}`,
-          );
-        }
-        const { previousFilesDirectory } = recovery.finish();
-        world.print(
-          `finished the recovery that was interrupted; the old files are in ${previousFilesDirectory}`,
-        );
-        return;
-      }
+    using cleanup = new DisposableStack();
+    const recovery = cleanup.adopt(new Recovery(config, offlineLogger(world, config)), (each) =>
+      each.close(),
+    );
+    const { findSlowerThanMs, before = null } = options;
+    if (recovery.isHalfDone) {
       if (findSlowerThanMs !== undefined) {
-        const rest = await recovery.findSlowCommand(findSlowerThanMs);
-        for (const line of slowLines(rest, findSlowerThanMs)) world.print(line);
-        return;
+        const how = "run the command without --find-slower-than-ms to finish it";
+        throw new CliError("dataDirectory", `a recovery of this directory was interrupted: ${how}`);
       }
-      const survivor = await recovery.read(before, options.valuesFrom);
-      for (const line of survivorLines(survivor)) world.print(line);
-      await confirmClusterId(world, survivor.genesis.clusterId, options.yesIGiveUpTheOtherMembers);
-      const { clusterId, previousFilesDirectory } = await recovery.run(survivor);
+      const { previousFilesDirectory } = recovery.finish();
       world.print(
-        `${survivor.identity.name} is the new cluster ${clusterId}; the old files are in ${previousFilesDirectory}`,
+        `finished the recovery that was interrupted; the old files are in ${previousFilesDirectory}`,
       );
-      world.print(
-        "start this node, then add the others with empty data directories: ferrite member add " +
-          "NAME",
+      return;
+    }
+    if (findSlowerThanMs !== undefined) {
+      const rest = await recovery.findSlowCommand(findSlowerThanMs);
+      for (const line of slowLines(rest, findSlowerThanMs)) world.print(line);
+      return;
+    }
+    const survivor = await recovery.read(before, options.valuesFrom);
+    for (const line of survivorLines(survivor)) world.print(line);
+    await confirmClusterId(world, survivor.genesis.clusterId, options.yesIGiveUpTheOtherMembers);
+    const { clusterId, previousFilesDirectory } = await recovery.run(survivor);
+    world.print(
+      `${survivor.identity.name} is the new cluster ${clusterId}; the old files are in ${previousFilesDirectory}`,
+    );
+    world.print(
+      "start this node, then add the others with empty data directories: ferrite member add " +
+        "NAME",
+    );
+    if (survivor.salvaged.lostKeys + survivor.omitted.length > 0) {
+      throw new CliError(
+        "damaged",
+        "the cluster was recovered, but without the lost keys and omitted commands that are listed above",
       );
-      if (survivor.salvaged.lostKeys + survivor.omitted.length > 0) {
-        throw new CliError(
-          "damaged",
-          "the cluster was recovered, but without the lost keys and omitted commands that are listed above",
-        );
-      }
-    } finally {
-      recovery.close();
     }
   } catch (error) {
     throw toStartupError(error, config);

@@ -46,8 +46,7 @@ export function restoreCommand(world: World, finish: (code: number) => void): Co
       "replay the archived log up to this index",
       wholeNumber(Number.MAX_SAFE_INTEGER),
     );
-  addSettingOptions(command);
-  return command
+  return addSettingOptions(command)
     .addHelpText("after", NOTES)
     .action(async (path: string, options: RestoreFlags) =>
       finish(await restore(world, path, options)),

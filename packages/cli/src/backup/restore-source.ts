@@ -13,12 +13,12 @@ import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { ArchiveSecrets } from "./archive-secrets.ts";
 import { namedBackups } from "./backup-names.ts";
-import { backupLocation, readPlace } from "./backup-location.ts";
+import { backupLocation, readPlace, refuseClusterChoice } from "./backup-location.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { backupsOfCluster } from "./cluster-choice.ts";
 import { namedParts, type NamedPart } from "./log-names.ts";
 import type { Losses } from "./losses.ts";
-import { openShardPart, segmentFolderOf, type KnownPart } from "./shard-parts.ts";
+import { openShardPart, segmentFolderOf, openStored, type KnownPart } from "./shard-parts.ts";
 import type { SourceFlags } from "./source-options.ts";
 
 type LoadedState = Awaited<ReturnType<typeof loadBackup>>;
@@ -71,13 +71,8 @@ export async function loadFile(
 ): Promise<LoadedState> {
   const { header } = backup;
   const { onLost, onInvalid, onProblem } = losses;
-  const loading = {
-    folder: segmentFolderOf({ header, file }),
-    segments,
-    onLost,
-    onInvalid,
-    onProblem,
-  };
+  const folder = segmentFolderOf({ header, file });
+  const loading = { folder, segments, onLost, onInvalid, onProblem };
   return await loadBackup(backup, await secrets.of(backup), loading);
 }
 
@@ -93,12 +88,7 @@ async function loadAndReplay(
     });
   const place = await backupLocation(world, source.path);
   const isFolder = place.kind === "store" && place.name === null;
-  if (!isFolder && source.flags.fromCluster !== undefined) {
-    throw new CliError(
-      "badArgument",
-      `--from-cluster needs a folder, and ${source.path} is not one`,
-    );
-  }
+  if (!isFolder) refuseClusterChoice(source.path, source.flags.fromCluster ?? null);
   if (place.kind === "stream" || (!isFolder && source.to === null)) {
     if (source.to !== null) {
       throw new CliError(
@@ -191,7 +181,7 @@ async function openEarlyEnough(
   name: string,
   to: RestorePoint,
 ): Promise<Chosen | null> {
-  const backup = await open(store, name);
+  const backup = await openStored(store, name);
   const { index, timeMs } = backup.header;
   if (index <= (to.index ?? Infinity) && timeMs <= (to.timeMs ?? Infinity))
     return { backup, file: { store, name } };
@@ -216,7 +206,7 @@ async function replayArchive(
   for (const { name, last } of parts) {
     if (machine.appliedIndex === to.index) break;
     if (last <= machine.appliedIndex) continue;
-    const part = await open(store, name);
+    const part = await openStored(store, name);
     if (await replayPart(machine, part, { ...how, secret: await secrets.of(part) })) {
       isReached = true;
       break;
@@ -231,8 +221,4 @@ async function replayArchive(
       `${new Date(machine.timeMs).toISOString()}; use --to-index ${machine.appliedIndex} to ` +
       "restore up to there",
   );
-}
-
-function open(store: BackupStore, name: string): Promise<OpenBackup> {
-  return openBackup(store.pathOf(name), store.read(name));
 }

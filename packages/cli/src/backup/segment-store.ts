@@ -26,7 +26,7 @@ import {
   type ReadSegment,
   type StoredSegment,
 } from "@ferrite/node/backup";
-import { CliError } from "../errors.ts";
+import { CliError, nullOnFailure } from "../errors.ts";
 import { namedBackups, siblingName } from "./backup-names.ts";
 import { ABANDONED_MS, type BackupStore, type StoredFile } from "./backup-store.ts";
 
@@ -95,7 +95,7 @@ export async function storeSegments(
     let startBytes = 0;
     for (const segment of cold.segments) {
       const stored = present.has(files.nameOf(segment))
-        ? await files.read(folder, segment).catch(noteArchived)
+        ? ((await files.read(folder, segment).catch(nullOnFailure("archived"))) ?? "archived")
         : null;
       const copy = await bestCopy(upload, { segment, startBytes, stored });
       if (copy === null) {
@@ -149,11 +149,6 @@ async function bestCopy(
   const bytes = stored === null ? fromNode : merged(stored, fromNode, stubs);
   const lost = stubs.filter((stub) => !holdsValue(bytes, stub));
   return { bytes, isStored: whole?.equals(bytes) === true, lost };
-}
-
-function noteArchived(error: unknown): "archived" {
-  if (error instanceof CliError && error.code === "archived") return "archived";
-  throw error;
 }
 
 /**

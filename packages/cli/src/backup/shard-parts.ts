@@ -11,6 +11,11 @@ export interface KnownPart {
   readonly file: FoundBackup["file"];
 }
 
+/** @throws CliError, BackupError */
+export function openStored(store: BackupStore, name: string): Promise<OpenBackup> {
+  return openBackup(store.pathOf(name), store.read(name));
+}
+
 /** Where the segment files of a backup are. Null for standard input. */
 export function segmentFolderOf({ header, file }: KnownPart): BackupStore | null {
   return file && segmentFolder(file.store, header.clusterId);
@@ -32,7 +37,7 @@ export async function openShardPart({ header, file }: KnownPart, id: number): Pr
       `this is only shard ${header.shard!.id} of a backup: name its folder, in which all parts have their original names`,
     );
   }
-  const part = await openBackup(file.store.pathOf(name), file.store.read(name));
+  const part = await openStored(file.store, name);
   if (part.header.shard?.set === set && part.header.shard.id === id) return part;
   await part.close();
   throw new CliError("refused", `${part.name} is not shard ${id} of the same backup`);

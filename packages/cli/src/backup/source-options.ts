@@ -1,6 +1,7 @@
 /** Options shared by all commands that read backups, so that `backup verify` predicts what the others will do. */
 import { Option, type Command } from "commander";
 import { readCluster } from "./cluster-choice.ts";
+import { collect } from "../connection/connection-options.ts";
 
 export interface ReadingKeyFlags {
   readonly keyFile?: readonly string[];
@@ -20,7 +21,7 @@ export function withSourceOptions(command: Command): Command {
     .option(
       "--key-file <file>",
       "file with the passphrase or key of an encrypted backup (repeatable)",
-      (file, before?: readonly string[]) => [...(before ?? []), file],
+      collect,
     )
     .option(
       "--allow-plaintext",

@@ -2,7 +2,6 @@
 import { randomUUID } from "node:crypto";
 import {
   BackupError,
-  openBackup,
   totalSegmentBytes,
   verificationBytesMax,
   type BackupFacts,
@@ -23,6 +22,7 @@ import { withHeldParts, type HeldPart } from "./held-parts.ts";
 import { namedParts } from "./log-names.ts";
 import { Losses } from "./losses.ts";
 import { pruneSegments } from "./segment-store.ts";
+import { openStored } from "./shard-parts.ts";
 
 export interface BackupRequest extends Protection {
   readonly sources: BackupSources;
@@ -188,7 +188,7 @@ async function removeOutdated(
 /** Returns null if the file has vanished or is corrupt, because nothing can then be restored from it. */
 async function headerOf(store: BackupStore, name: string): Promise<BackupHeader | null> {
   try {
-    const backup = await openBackup(store.pathOf(name), store.read(name));
+    const backup = await openStored(store, name);
     await backup.close();
     return backup.header;
   } catch (error) {

@@ -68,7 +68,7 @@ export async function createAuthority(options: AuthorityOptions = {}): Promise<C
     },
     webcrypto,
   );
-  return pairOf(certificate, keys.privateKey);
+  return { certificatePem: pemOf(certificate), privateKeyPem: pemOfKey(keys.privateKey) };
 }
 
 /** A CA that has been parsed and validated for signing. */
@@ -108,13 +108,6 @@ export async function openAuthority(pair: CertificatePair): Promise<SigningAutho
   }
   const signingKey = await importSigningKey(key);
   return { certificate, signingKey, signingAlgorithm: signingAlgorithmOf(signingKey) };
-}
-
-function pairOf(
-  certificate: x509.X509Certificate,
-  privateKey: webcrypto.CryptoKey,
-): CertificatePair {
-  return { certificatePem: pemOf(certificate), privateKeyPem: pemOfKey(privateKey) };
 }
 
 /** PEM text with a final newline. */

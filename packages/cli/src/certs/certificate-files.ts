@@ -2,14 +2,16 @@
  * Reads and writes certificate files. Keys get mode 0600 and directories 0700. Writes are atomic, and overwrite only on
  * request.
  */
+import { syncDirectory } from "@ferrite/node/text-files";
 import { randomBytes } from "node:crypto";
 import { chmod, link, lstat, mkdir, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { CertificateError as FileError, readPemFile } from "@ferrite/node/certificates";
 import { readFileBytes, TextFileError } from "@ferrite/node/text-files";
 import type { CertificatePair } from "./authority.ts";
-import { newLayout, type CertificatePaths } from "./directory-layout.ts";
+import { newLayout, type CertificatePaths, type DirectoryLayout } from "./directory-layout.ts";
 import { CertificateError } from "./errors.ts";
+import { nullIfMissing } from "../errors.ts";
 
 const DIRECTORY_MODE = 0o700;
 export const KEY_MODE = 0o600;
@@ -29,7 +31,7 @@ export async function refuseExisting(paths: CertificatePaths): Promise<void> {
 
 /** @throws CertificateError fileExists */
 export async function refuseExistingFile(path: string): Promise<void> {
-  if (await exists(path)) throw new CertificateError("fileExists", existsMessage(path));
+  if (await exists(path)) throw fileExists(path);
 }
 
 /**
@@ -41,9 +43,7 @@ export async function writePair(
   pair: CertificatePair,
   options: { readonly force: boolean },
 ): Promise<void> {
-  if (!options.force) {
-    await refuseExisting(paths);
-  }
+  if (!options.force) await refuseExisting(paths);
   await makeDirectory(dirname(paths.keyFile));
   const write = options.force ? replaceFile : createFile;
   await write(paths.keyFile, pair.privateKeyPem, KEY_MODE);
@@ -51,50 +51,34 @@ export async function writePair(
 }
 
 /**
- * Replaces a pair and keeps the old files as `.old`. Both new files are durable before either is renamed, so the pair
- * is mismatched only between two renames. A node that reads it at that moment waits for the second file.
+ * Replaces a certificate, and its key if one is given, and keeps the old files as `.old`. Both new files are durable before either is
+ * renamed, so the pair is mismatched only between two renames. A node that reads it at that moment waits for the second file.
  * @throws CertificateError fileSystem; the old pair is then still in place
  */
-export async function exchangePair(paths: CertificatePaths, pair: CertificatePair): Promise<void> {
-  const { keyFile, certFile } = paths;
-  const staged: string[] = [];
+export async function exchangePair(
+  certFile: string,
+  certificatePem: string,
+  key: { readonly file: string; readonly pem: string } | null,
+): Promise<void> {
+  await using stagedKey = key && (await stage(key.file, key.pem, KEY_MODE));
+  await using certificate = await stage(certFile, certificatePem, CERTIFICATE_MODE);
   try {
-    const key = await stage(keyFile, pair.privateKeyPem, KEY_MODE);
-    staged.push(key);
-    const certificate = await stage(certFile, pair.certificatePem, CERTIFICATE_MODE);
-    staged.push(certificate);
-    await keepOld(keyFile);
+    if (key !== null) await keepOld(key.file);
     await keepOld(certFile);
-    await rename(key, keyFile);
-    await rename(certificate, certFile).catch(async (cause: unknown) => {
-      await restoreOldKey(keyFile);
+    if (stagedKey !== null) await rename(stagedKey.temporary, stagedKey.path);
+    await rename(certificate.temporary, certFile).catch(async (cause: unknown) => {
+      if (key !== null) await restoreOld(key.file);
       throw cause;
     });
-    await syncDirectory(dirname(keyFile));
+    await syncDirectory(dirname(key?.file ?? certFile));
   } catch (cause) {
-    for (const temporary of staged) await rm(temporary, { force: true });
-    if (cause instanceof CertificateError) throw cause;
     throw fileSystemError(`${certFile} cannot be replaced`, cause);
   }
 }
 
-/** Restores the old key after the certificate could not be replaced. */
-async function restoreOldKey(keyFile: string): Promise<void> {
-  if (await exists(oldFile(keyFile))) await rename(oldFile(keyFile), keyFile);
-  else await rm(keyFile, { force: true });
-}
-
-/** Replaces a certificate but not its key, and keeps the old file as `.old`. */
-export async function exchangeCertificate(certFile: string, pem: string): Promise<void> {
-  const staged = await stage(certFile, pem, CERTIFICATE_MODE);
-  try {
-    await keepOld(certFile);
-    await rename(staged, certFile);
-    await syncDirectory(dirname(certFile));
-  } catch (cause) {
-    await rm(staged, { force: true });
-    throw fileSystemError(`${certFile} cannot be replaced`, cause);
-  }
+async function restoreOld(path: string): Promise<void> {
+  if (await exists(oldFile(path))) await rename(oldFile(path), path);
+  else await rm(path, { force: true });
 }
 
 export function oldFile(path: string): string {
@@ -104,22 +88,19 @@ export function oldFile(path: string): string {
 /** Uses a hard link, so that the original path exists at all times. */
 async function keepOld(path: string): Promise<void> {
   await rm(oldFile(path), { force: true });
-  try {
-    await link(path, oldFile(path));
-  } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code !== "ENOENT") throw cause;
-  }
+  await link(path, oldFile(path)).catch(nullIfMissing);
+}
+
+/** Sets aside the index and the revocation list of a previous CA, which do not apply to a new one. */
+export async function forgetPreviousAuthority(layout: DirectoryLayout): Promise<void> {
+  for (const file of [layout.indexFile, layout.crlFile]) await setAside(file);
 }
 
 /** Renames the file to `.old` if it exists. */
 export async function setAside(path: string): Promise<void> {
-  try {
-    await rename(path, oldFile(path));
-  } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code !== "ENOENT") {
-      throw fileSystemError(`${path} cannot be moved aside`, cause);
-    }
-  }
+  await rename(path, oldFile(path))
+    .catch(nullIfMissing)
+    .catch(failsAs(`${path} cannot be moved aside`));
 }
 
 /** Creates a directory for keys. An existing directory keeps its mode, because it may hold other files. */
@@ -169,84 +150,60 @@ export async function readPem(path: string): Promise<string> {
 
 /** Creates a file atomically. Fails if the path exists, even if another process has just created it. */
 async function createFile(path: string, text: string, mode: number): Promise<void> {
-  await throughTemporary(path, text, mode, async (temporary) => {
-    try {
-      await link(temporary, path);
-    } catch (cause) {
-      if ((cause as NodeJS.ErrnoException).code === "EEXIST") {
-        throw new CertificateError("fileExists", existsMessage(path), { cause });
-      }
-      throw cause;
-    }
-    await rm(temporary);
+  await using staged = await stage(path, text, mode);
+  await link(staged.temporary, path).catch((cause: NodeJS.ErrnoException) => {
+    throw cause.code === "EEXIST"
+      ? fileExists(path, { cause })
+      : fileSystemError(`${path} cannot be written`, cause);
   });
+  await rm(staged.temporary)
+    .then(() => syncDirectory(dirname(path)))
+    .catch(failsAs(`${path} cannot be written`));
 }
 
 /** Creates or replaces a file atomically. @throws CertificateError fileSystem */
 export async function replaceFile(path: string, text: string, mode: number): Promise<void> {
-  await throughTemporary(path, text, mode, (temporary) => rename(temporary, path));
+  await using staged = await stage(path, text, mode);
+  await rename(staged.temporary, path)
+    .then(() => syncDirectory(dirname(path)))
+    .catch(failsAs(`${path} cannot be written`));
 }
 
-async function throughTemporary(
-  path: string,
-  text: string,
-  mode: number,
-  place: (temporary: string) => Promise<void>,
-): Promise<void> {
-  const temporary = await stage(path, text, mode);
-  try {
-    await place(temporary);
-    await syncDirectory(dirname(path));
-  } catch (cause) {
-    await rm(temporary, { force: true });
-    if (cause instanceof CertificateError) throw cause;
-    throw fileSystemError(`${path} cannot be written`, cause);
-  }
-}
-
-/** Writes and syncs a temporary file next to `path`, and returns its name. */
-async function stage(path: string, text: string, mode: number): Promise<string> {
+/** Writes and syncs a temporary file next to `path`. Disposing of the result removes the file unless it has been renamed. */
+async function stage(path: string, text: string, mode: number) {
   const temporary = `${path}.${randomBytes(6).toString("hex")}.tmp`;
+  const remove = (): Promise<void> => rm(temporary, { force: true });
   try {
-    const file = await open(temporary, "wx", mode);
-    try {
-      await file.chmod(mode);
-      await file.writeFile(text, "utf8");
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    return temporary;
+    await using file = await open(temporary, "wx", mode);
+    await file.chmod(mode);
+    await file.writeFile(text, "utf8");
+    await file.sync();
   } catch (cause) {
-    await rm(temporary, { force: true });
+    await remove();
     throw fileSystemError(`${path} cannot be written`, cause);
   }
-}
-
-async function syncDirectory(directory: string): Promise<void> {
-  const handle = await open(directory, "r");
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  return { path, temporary, [Symbol.asyncDispose]: remove };
 }
 
 /** Also true for a dangling link: writing through it would put the key somewhere else. */
 export async function exists(path: string): Promise<boolean> {
-  try {
-    await lstat(path);
-    return true;
-  } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code === "ENOENT") {
-      return false;
-    }
-    throw fileSystemError(`${path} cannot be accessed`, cause);
-  }
+  return (
+    (await lstat(path)
+      .catch(nullIfMissing)
+      .catch(failsAs(`${path} cannot be accessed`))) !== null
+  );
 }
 
-function existsMessage(path: string): string {
-  return `${path} exists and was left as it is. To replace it, use --force.`;
+function fileExists(path: string, options?: ErrorOptions): CertificateError {
+  const text = `${path} exists and was left as it is. To replace it, use --force.`;
+  return new CertificateError("fileExists", text, options);
+}
+
+/** Returns a handler for `catch` that reports a system error as the reason for `what`. */
+export function failsAs(what: string): (cause: unknown) => never {
+  return (cause) => {
+    throw fileSystemError(what, cause);
+  };
 }
 
 function fileSystemError(what: string, cause: unknown): CertificateError {

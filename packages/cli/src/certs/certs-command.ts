@@ -24,20 +24,16 @@ Examples:
 
 /** `finish` receives the exit status. */
 export function certsCommand(world: World, finish: (code: number) => void): Command {
-  const command = new Command("certs")
+  return new Command("certs")
     .description("create, renew, revoke, inspect and check node and client certificates")
-    .addHelpText("after", EXAMPLES);
-  const subcommands = [
-    initCommand(world),
-    nodeCommand(world),
-    clientCommand(world),
-    genCommand(world),
-    renewCommand(world),
-    revokeCommand(world),
-    crlCommand(world),
-    showCommand(world, finish),
-    checkCommand(world, finish),
-  ];
-  for (const subcommand of subcommands) command.addCommand(subcommand);
-  return command;
+    .addHelpText("after", EXAMPLES)
+    .addCommand(initCommand(world))
+    .addCommand(nodeCommand(world))
+    .addCommand(clientCommand(world))
+    .addCommand(genCommand(world))
+    .addCommand(renewCommand(world))
+    .addCommand(revokeCommand(world))
+    .addCommand(crlCommand(world))
+    .addCommand(showCommand(world, finish))
+    .addCommand(checkCommand(world, finish));
 }

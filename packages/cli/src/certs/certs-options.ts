@@ -6,6 +6,8 @@ import { readNewPasswordFile } from "../connection/password-file.ts";
 import type { World } from "../world.ts";
 import { DAYS_MAX } from "./authority.ts";
 import { KEY_ALGORITHMS, KEY_ALGORITHM_DEFAULT, type KeyAlgorithm } from "./key-algorithm.ts";
+import { CRL_DAYS_MAX, CRL_DAYS_DEFAULT } from "./revocation-list.ts";
+import { openAuthorityIn, type OpenedAuthority } from "./open-authority.ts";
 
 export const CERTIFICATE_DIRECTORY_DEFAULT = "certs";
 
@@ -59,11 +61,6 @@ export function algorithmOption(): Option {
   return new Option("--algorithm <kind>", "the key algorithm").choices(KEY_ALGORITHMS);
 }
 
-/** The absolute path of the CA's directory. */
-export function authorityDirectory(world: World, flags: SigningFlags): string {
-  return resolve(world.workingDirectory, flags.caDir ?? flags.out);
-}
-
 /** The passphrase for a new key, or null to leave it unencrypted. */
 export async function newKeyPassphrase(
   world: World,
@@ -76,15 +73,30 @@ export function shown(world: World, path: string): string {
   return shortPath(world.workingDirectory, path);
 }
 
-/** @throws InvalidArgumentError */
-export function parseDays(text: string): number {
-  const days = Number(text);
-  if (!/^\d+$/.test(text) || days < 1 || days > DAYS_MAX) {
-    throw new InvalidArgumentError(`A whole number of days from 1 to ${DAYS_MAX} is needed.`);
-  }
-  return days;
+/** Returns the parser of a number of days. It throws InvalidArgumentError. */
+function daysUpTo(max: number): (text: string) => number {
+  return (text) => {
+    if (/^\d+$/.test(text) && Number(text) >= 1 && Number(text) <= max) return Number(text);
+    throw new InvalidArgumentError(`A whole number of days from 1 to ${max} is needed.`);
+  };
 }
 
-export function collect(value: string, previous: readonly string[]): string[] {
-  return [...previous, value];
+export const parseDays: (text: string) => number = daysUpTo(DAYS_MAX);
+
+/** Adds the options of commands that sign a revocation list, after their own. */
+export function withListDays(command: Command): Command {
+  const help = "days until the next revocation list is due";
+  return command.option("--days <days>", help, daysUpTo(CRL_DAYS_MAX), CRL_DAYS_DEFAULT);
+}
+
+export function outputOption(): Option {
+  return new Option("-o, --output <form>", "output format")
+    .choices(["text", "json"])
+    .default("text");
+}
+
+/** Opens the CA that the flags select. */
+export function signingAuthority(world: World, flags: SigningFlags): Promise<OpenedAuthority> {
+  const directory = resolve(world.workingDirectory, flags.caDir ?? flags.out);
+  return openAuthorityIn(world, directory, flags.caPassphraseFile);
 }

@@ -7,8 +7,9 @@ import { readContext } from "../connection/tls-context.ts";
 import type { Style, World } from "../world.ts";
 import { printable } from "../terminal/table.ts";
 import { readPem } from "./certificate-files.ts";
-import { collect, shown } from "./certs-options.ts";
-import { tryHandshake, type HandshakeReport } from "./check-handshake.ts";
+import { shown, outputOption } from "./certs-options.ts";
+import { collect } from "../connection/connection-options.ts";
+import { tryHandshake, failedHandshake, type HandshakeReport } from "./check-handshake.ts";
 import {
   ROLES,
   checkRole,
@@ -78,9 +79,7 @@ export function checkCommand(world: World, finish: (code: number) => void): Comm
       "--sni <name>",
       "the name that the server's certificate must cover, instead of the host",
     )
-    .addOption(
-      new Option("-o, --output <form>", "output format").choices(["text", "json"]).default("text"),
-    )
+    .addOption(outputOption())
     .addHelpText("after", NOTES)
     .action(async (flags: Flags) => {
       const files = filesOf(world, flags);
@@ -90,7 +89,8 @@ export function checkCommand(world: World, finish: (code: number) => void): Comm
       const reports: RoleReport[] = [];
       for (const role of roles) reports.push(await checkRole(role, files, options));
       const warnings = await keyWarnings(world, files.keyFile);
-      const handshake = flags.connect === undefined ? null : await handshakeOf(world, files, flags);
+      const handshake =
+        flags.connect === undefined ? null : await handshakeOf(world, flags, flags.connect);
       const found = { certificate, roles: reports, warnings, handshake };
       if (flags.output === "json") world.print(JSON.stringify(found, null, 2));
       else for (const line of lines(world, flags, found)) world.print(line);
@@ -145,27 +145,22 @@ async function keyWarnings(world: World, keyFile: string): Promise<string[]> {
 
 async function handshakeOf(
   world: World,
-  files: CheckedFiles,
   flags: Flags,
+  { host, port }: HostPort,
 ): Promise<HandshakeReport> {
-  const { host, port } = flags.connect ?? { host: "", port: 0 };
-  const { certFile, keyFile, caFile, keyPassphraseFile } = files;
+  const { certFile: cert, keyFile: key, caFile, keyPassphraseFile } = filesOf(world, flags);
+  const files = {
+    cert,
+    key,
+    cacert: caFile ?? undefined,
+    keyPassphraseFile: keyPassphraseFile ?? undefined,
+  };
   try {
-    const context = await readContext(
-      world,
-      {
-        cert: certFile,
-        key: keyFile,
-        cacert: caFile ?? undefined,
-        keyPassphraseFile: keyPassphraseFile ?? undefined,
-      },
-      "--ca",
-    );
+    const context = await readContext(world, files, "--ca");
     const serverName = flags.sni ?? null;
     return await tryHandshake({ host, port, serverName, context, ping: flags.as !== "peer" });
   } catch (error) {
-    const problem = `The handshake failed: ${(error as Error).message}.`;
-    return { protocol: null, cipher: null, shown: null, problems: [problem] };
+    return failedHandshake(`The handshake failed: ${(error as Error).message}.`);
   }
 }
 

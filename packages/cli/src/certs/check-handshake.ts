@@ -1,4 +1,5 @@
 /** Performs a TLS handshake with a server, and reports its certificate and whether it accepted the client's. */
+import { untilStopped } from "../stop-signal.ts";
 import { isIP } from "node:net";
 import { checkServerIdentity, connect, type TLSSocket } from "node:tls";
 import { presentedCertificate } from "@ferrite/node/certificates";
@@ -37,18 +38,29 @@ export async function tryHandshake(options: HandshakeOptions): Promise<Handshake
   try {
     socket = open(options);
   } catch (error) {
-    return failed(`The local files cannot be used: ${connectionProblem(error)}.`);
+    return failedHandshake(`The local files cannot be used: ${connectionProblem(error)}.`);
   }
-  const events = new SocketEvents(socket);
+  // An error or a close may also happen between the two waits.
+  const ended = new Promise<Error | "close">((resolve) => {
+    socket.on("error", resolve).on("close", () => resolve("close"));
+  });
+  const next = (event: string, timeoutMs: number): Promise<Error | "close" | "done" | null> => {
+    const happened = new Promise<"done">((resolve) => socket.once(event, () => resolve("done")));
+    return untilStopped(Promise.race([ended, happened]), AbortSignal.timeout(timeoutMs));
+  };
   try {
-    const begun = await events.next("secureConnect", options.timeoutMs ?? HANDSHAKE_TIMEOUT_MS);
-    if (begun !== "secureConnect") {
-      return failed(`The handshake failed: ${wordsOf(begun, "timed out")}.`);
+    const begun = await next("secureConnect", options.timeoutMs ?? HANDSHAKE_TIMEOUT_MS);
+    if (begun !== "done") {
+      const quietly = begun === null ? "timed out" : "the connection was closed";
+      return failedHandshake(
+        `The handshake failed: ${begun instanceof Error ? connectionProblem(begun, true) : quietly}.`,
+      );
     }
     const problems = problemsOf(socket, options);
-    const { protocol, cipher, shown } = facts(socket);
+    const [protocol, cipher] = [socket.getProtocol(), socket.getCipher().standardName];
+    const shown = presentedCertificate(socket)?.toString() ?? null;
     if (options.ping) socket.write("PING\r\n");
-    const after = await events.next("data", options.refusalWaitMs ?? REFUSAL_WAIT_MS);
+    const after = await next("data", options.refusalWaitMs ?? REFUSAL_WAIT_MS);
     if (after instanceof Error)
       problems.push(`The server rejected the connection: ${connectionProblem(after, true)}.`);
     if (after === "close")
@@ -73,19 +85,11 @@ function open(options: HandshakeOptions): TLSSocket {
   });
 }
 
-function facts(socket: TLSSocket): Omit<HandshakeReport, "problems"> {
-  const certificate = presentedCertificate(socket);
-  return {
-    protocol: socket.getProtocol(),
-    cipher: socket.getCipher().standardName,
-    shown: certificate?.toString() ?? null,
-  };
-}
-
 function problemsOf(socket: TLSSocket, { host, serverName, context }: HandshakeOptions): string[] {
   const problems: string[] = [];
-  const { authorizationError } = socket as { readonly authorizationError?: unknown };
-  const code = codeOf(authorizationError);
+  // Node.js provides either the code itself or an error with that code.
+  const reason = socket.authorizationError as NodeJS.ErrnoException | string | null | undefined;
+  const code = typeof reason === "string" ? reason : (reason?.code ?? null);
   if (code !== null && code !== "ERR_TLS_CERT_ALTNAME_INVALID" && context.ca !== undefined) {
     problems.push(
       `A client would reject the server: ${connectionProblem({ code, message: code })}.`,
@@ -99,54 +103,6 @@ function problemsOf(socket: TLSSocket, { host, serverName, context }: HandshakeO
   return problems;
 }
 
-/** Node.js provides either the code itself or an error with that code. */
-function codeOf(authorizationError: unknown): string | null {
-  if (typeof authorizationError === "string") return authorizationError;
-  const { code } = (authorizationError ?? {}) as { readonly code?: unknown };
-  return typeof code === "string" ? code : null;
-}
-
-type SocketEvent = "secureConnect" | "data" | "close" | "late" | Error;
-
-/** Waits for one socket event at a time, and remembers an error or close that happens in between. */
-class SocketEvents {
-  readonly #socket: TLSSocket;
-  #ended: "close" | Error | null = null;
-  #waiter: ((event: SocketEvent) => void) | null = null;
-
-  constructor(socket: TLSSocket) {
-    this.#socket = socket;
-    socket.on("error", (error) => this.#end(error));
-    socket.on("close", () => this.#end("close"));
-  }
-
-  async next(wanted: "secureConnect" | "data", timeoutMs: number): Promise<SocketEvent> {
-    if (this.#ended !== null) return this.#ended;
-    const { promise, resolve } = Promise.withResolvers<SocketEvent>();
-    this.#waiter = resolve;
-    const timer = setTimeout(() => resolve("late"), timeoutMs);
-    const onWanted = (): void => resolve(wanted);
-    this.#socket.once(wanted, onWanted);
-    try {
-      return await promise;
-    } finally {
-      clearTimeout(timer);
-      this.#waiter = null;
-      this.#socket.off(wanted, onWanted);
-    }
-  }
-
-  #end(how: "close" | Error): void {
-    this.#ended ??= how;
-    this.#waiter?.(this.#ended);
-  }
-}
-
-function wordsOf(event: SocketEvent, late: string): string {
-  if (event === "late") return late;
-  return event instanceof Error ? connectionProblem(event, true) : "the connection was closed";
-}
-
-function failed(problem: string): HandshakeReport {
+export function failedHandshake(problem: string): HandshakeReport {
   return { protocol: null, cipher: null, shown: null, problems: [problem] };
 }

@@ -1,18 +1,19 @@
 /** `ferrite certs client`: a certificate for a client program. */
 import { Command } from "commander";
 import type { World } from "../world.ts";
-import { collect, shown, withIssuing, type IssueFlags } from "./certs-options.ts";
+import { shown, withIssuing, type IssueFlags } from "./certs-options.ts";
+import { collect } from "../connection/connection-options.ts";
 import { withoutClientPrefix } from "./directory-layout.ts";
 import { CLIENT_DAYS_DEFAULT, issueClientCertificate } from "./issue.ts";
 import { issuePair } from "./issue-pair.ts";
 
-interface Flags extends IssueFlags {
+interface ClientFlags extends IssueFlags {
   readonly dns: readonly string[];
   readonly uri: readonly string[];
   readonly email: readonly string[];
 }
 
-const NOTES = `
+const CLIENT_NOTES = `
 The certificate is valid for client authentication only; the peer port rejects it. tls-auth-clients-user selects the
 field that names the user: CN is <name>; SAN-DNS, SAN-URI and SAN-EMAIL need exactly one name of that type. Without
 --dns, --uri or --email, <name> is also added as a DNS name.
@@ -32,24 +33,16 @@ export function clientCommand(world: World): Command {
     .option("--dns <name>", "a DNS name to include (repeatable)", collect, [])
     .option("--uri <uri>", "a URI to include (repeatable)", collect, [])
     .option("--email <address>", "an e-mail address to include (repeatable)", collect, [])
-    .addHelpText("after", NOTES);
-  return command.action(async (given: string, flags: Flags) => {
+    .addHelpText("after", CLIENT_NOTES);
+  return command.action(async (given: string, flags: ClientFlags) => {
     const name = withoutClientPrefix(given);
-    const { days, algorithm, dns, uri, email } = flags;
-    const { certFile, keyFile, caFile } = await issuePair(world, flags, {
-      use: "client",
-      name,
-      where: (layout) => layout.client(name),
-      issue: (authority) =>
-        issueClientCertificate(authority, {
-          name,
-          dnsNames: dns,
-          uris: uri,
-          emails: email,
-          days,
-          algorithm,
-        }),
-    });
+    const request = { ...flags, name, dnsNames: flags.dns, uris: flags.uri, emails: flags.email };
+    const { certFile, keyFile, caFile } = await issuePair(
+      world,
+      flags,
+      { use: "client", name },
+      (authority) => issueClientCertificate(authority, request),
+    );
     const [cert, key, ca] = [certFile, keyFile, caFile].map((path) => shown(world, path));
     world.print(`Client ${name}: ${cert}, key ${key}`);
     world.print(`Use it:   redis-cli --tls -p 6380 --cacert ${ca} --cert ${cert} --key ${key}`);

@@ -1,7 +1,7 @@
 /** Describes the certificates, keys and revocation lists in a file. A description never contains private key material. */
 import {
   X509Certificate as NodeCertificate,
-  createHash,
+  hash,
   createPrivateKey,
   createPublicKey,
 } from "node:crypto";
@@ -84,23 +84,12 @@ const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[^]*?-----END \1-----/g;
  * @throws CertificateError badCertificate, badKey if a block is corrupt
  */
 export function describeFile(pem: string, file: string, nowMs: number): FileDescription[] {
-  return [...pem.matchAll(PEM_BLOCK)].flatMap(([block, label = ""]) =>
-    describeBlock({ pem: block, label, file, nowMs }),
-  );
-}
-
-function describeBlock(block: {
-  pem: string;
-  label: string;
-  file: string;
-  nowMs: number;
-}): FileDescription[] {
-  const { pem, label, file, nowMs } = block;
-  if (label === "CERTIFICATE" || label === "TRUSTED CERTIFICATE" || label === "X509 CERTIFICATE") {
-    return [describeCertificate(pem, file, nowMs)];
-  }
-  if (label === "X509 CRL") return [describeList(pem, file, nowMs)];
-  return label.endsWith("PRIVATE KEY") ? [describeKey(pem, file)] : [];
+  return [...pem.matchAll(PEM_BLOCK)].flatMap(([block, label = ""]): FileDescription[] => {
+    if (/^(?:TRUSTED |X509 )?CERTIFICATE$/.test(label))
+      return [describeCertificate(block, file, nowMs)];
+    if (label === "X509 CRL") return [describeList(block, file, nowMs)];
+    return label.endsWith("PRIVATE KEY") ? [describeKey(block, file)] : [];
+  });
 }
 
 /** @throws CertificateError badCertificate */
@@ -123,7 +112,10 @@ export function describeCertificate(
   }
   const names = parsed.getExtension(x509.SubjectAlternativeNameExtension)?.names.items ?? [];
   const usages = parsed.getExtension(x509.ExtendedKeyUsageExtension)?.usages ?? [];
-  const { name, hash } = parsed.signatureAlgorithm as { name: string; hash?: { name: string } };
+  const { name, hash: digest } = parsed.signatureAlgorithm as {
+    name: string;
+    hash?: { name: string };
+  };
   return {
     kind: "certificate",
     file,
@@ -138,7 +130,7 @@ export function describeCertificate(
     validUntil: parsed.notAfter.toISOString(),
     daysLeft: daysLeft(parsed.notAfter.getTime(), nowMs),
     key: keyName(certificate.publicKey),
-    signature: hash === undefined ? name : `${name} ${hash.name}`,
+    signature: digest === undefined ? name : `${name} ${digest.name}`,
     fingerprint: certificate.fingerprint256.replaceAll(":", "").toLowerCase(),
   };
 }
@@ -149,22 +141,14 @@ function describeKey(pem: string, file: string): KeyDescription {
   }
   try {
     const key = createPrivateKey(pem);
-    return {
-      kind: "privateKey",
-      file,
-      encrypted: false,
-      key: keyName(key),
-      publicKeyFingerprint: publicKeyFingerprint(createPublicKey(key)),
-    };
+    const publicKeyFingerprint = hash(
+      "sha256",
+      createPublicKey(key).export({ type: "spki", format: "der" }),
+    );
+    return { kind: "privateKey", file, encrypted: false, key: keyName(key), publicKeyFingerprint };
   } catch (cause) {
     throw new CertificateError("badKey", `${file} contains a corrupt private key.`, { cause });
   }
-}
-
-function publicKeyFingerprint(key: ReturnType<typeof createPublicKey>): string {
-  return createHash("sha256")
-    .update(key.export({ type: "spki", format: "der" }))
-    .digest("hex");
 }
 
 function describeList(pem: string, file: string, nowMs: number): ListDescription {

@@ -4,11 +4,12 @@
  */
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { DAY_MS, createAuthority, type CertificatePair } from "./authority.ts";
-import { readIfThere, setAside, writePair } from "./certificate-files.ts";
+import { readIfThere, writePair, forgetPreviousAuthority } from "./certificate-files.ts";
 import { newLayout, type CertificatePaths, type DirectoryLayout } from "./directory-layout.ts";
-import { recordIssued } from "./issued.ts";
 import { NODE_DAYS_DEFAULT, issueClientCertificate, issueNodeCertificate } from "./issue.ts";
 import { fingerprintOf } from "./open-authority.ts";
+import { storeIssued } from "./issued.ts";
+import type { CertificateUse } from "./certificate-index.ts";
 
 /** A development certificate with fewer days left is reissued at the next start. */
 export const RENEW_BEFORE_DAYS = 7;
@@ -39,16 +40,7 @@ export async function ensureDevelopmentCertificates(
 ): Promise<ReadonlyMap<string, PeerCertificateFiles>> {
   const issuer = await openIssuer(options);
   const files = new Map<string, PeerCertificateFiles>();
-  for (const name of options.nodeNames) {
-    const paths = issuer.layout.node(name);
-    await ensure(issuer, paths, {
-      use: "node",
-      name,
-      isGood: (certificate) => coversNode(certificate, name),
-      issue: () => issueNodeCertificate(issuer.authority, { name, nowMs: issuer.nowMs }),
-    });
-    files.set(name, { ...paths, caFile: issuer.layout.authority.certFile });
-  }
+  for (const name of options.nodeNames) files.set(name, await ensure(issuer, "node", name));
   return files;
 }
 
@@ -56,16 +48,7 @@ export async function ensureDevelopmentCertificates(
 export async function ensureDevelopmentClient(
   options: Omit<DevelopmentOptions, "nodeNames"> & { readonly name: string },
 ): Promise<PeerCertificateFiles> {
-  const issuer = await openIssuer(options);
-  const { name } = options;
-  const paths = issuer.layout.client(name);
-  await ensure(issuer, paths, {
-    use: "client",
-    name,
-    isGood: (certificate) => certificate.subject === `CN=${name}`,
-    issue: () => issueClientCertificate(issuer.authority, { name, nowMs: issuer.nowMs }),
-  });
-  return { ...paths, caFile: issuer.layout.authority.certFile };
+  return await ensure(await openIssuer(options), "client", options.name);
 }
 
 interface Issuer {
@@ -80,33 +63,32 @@ async function openIssuer(options: Omit<DevelopmentOptions, "nodeNames">): Promi
   const kept = await goodPair(layout.authority, nowMs, NODE_DAYS_DEFAULT + RENEW_BEFORE_DAYS);
   if (kept !== null) return { layout, authority: kept, nowMs };
   const authority = await createAuthority({ nowMs });
-  for (const file of [layout.indexFile, layout.crlFile]) await setAside(file);
+  await forgetPreviousAuthority(layout);
   await writePair(layout.authority, authority, { force: true });
   return { layout, authority, nowMs };
 }
 
 async function ensure(
-  issuer: Issuer,
-  paths: CertificatePaths,
-  what: {
-    readonly use: "node" | "client";
-    readonly name: string;
-    readonly isGood: (certificate: X509Certificate) => boolean;
-    readonly issue: () => Promise<CertificatePair>;
-  },
-): Promise<void> {
-  const { layout, authority, nowMs } = issuer;
-  const kept = await goodPair(paths, nowMs, RENEW_BEFORE_DAYS);
+  { layout, authority, nowMs }: Issuer,
+  use: CertificateUse,
+  name: string,
+): Promise<PeerCertificateFiles> {
+  const files = { ...layout[use](name), caFile: layout.authority.certFile };
+  const kept = await goodPair(files, nowMs, RENEW_BEFORE_DAYS);
   if (kept !== null) {
     const certificate = new X509Certificate(kept.certificatePem);
-    const issuer = new X509Certificate(authority.certificatePem);
-    if (certificate.verify(issuer.publicKey) && what.isGood(certificate)) return;
+    const fits =
+      use === "node" ? coversNode(certificate, name) : certificate.subject === `CN=${name}`;
+    if (fits && certificate.verify(new X509Certificate(authority.certificatePem).publicKey))
+      return files;
   }
-  const pair = await what.issue();
-  const fingerprint = fingerprintOf(authority.certificatePem);
-  const { use, name } = what;
-  await recordIssued({ layout, fingerprint }, { certificatePem: pair.certificatePem, use, name });
-  await writePair(paths, pair, { force: true });
+  const issue = use === "node" ? issueNodeCertificate : issueClientCertificate;
+  const pair = await issue(authority, { name, nowMs });
+  await storeIssued(
+    { layout, fingerprint: fingerprintOf(authority.certificatePem) },
+    { use, name, pair },
+  );
+  return files;
 }
 
 /** Whether peers and local clients would accept the certificate for this node. */

@@ -1,7 +1,8 @@
 /** Serializes changes of a CA's index between processes. A lost update could drop a revocation. */
-import { open, readFile, rm } from "node:fs/promises";
+import { writeFile, readFile, rm } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { CertificateError } from "./errors.ts";
+import { nullIfMissing } from "../errors.ts";
 
 /** Signing takes milliseconds, and generating an RSA key a few seconds. */
 export const LOCK_TIMEOUT_MS = 20_000;
@@ -33,12 +34,7 @@ export async function withLock<T>(
 
 async function take(lockFile: string): Promise<boolean> {
   try {
-    const file = await open(lockFile, "wx", 0o600);
-    try {
-      await file.writeFile(`${process.pid}\n`);
-    } finally {
-      await file.close();
-    }
+    await writeFile(lockFile, `${process.pid}\n`, { flag: "wx", mode: 0o600 });
     return true;
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;
@@ -51,10 +47,7 @@ async function take(lockFile: string): Promise<boolean> {
 
 /** Returns null if the holder has not written its ID yet or has just released the lock. */
 async function holderOf(lockFile: string): Promise<number | null> {
-  const text = await readFile(lockFile, "utf8").catch((error: unknown) => {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return "";
-    throw error;
-  });
+  const text = (await readFile(lockFile, "utf8").catch(nullIfMissing)) ?? "";
   return /^\d+\n$/.test(text) ? Number(text) : null;
 }
 

@@ -2,12 +2,7 @@
 import { join, resolve } from "node:path";
 import { Command } from "commander";
 import type { World } from "../world.ts";
-import {
-  AUTHORITY_DAYS_DEFAULT,
-  createAuthority,
-  openAuthority,
-  type CertificatePair,
-} from "./authority.ts";
+import { AUTHORITY_DAYS_DEFAULT, createAuthority } from "./authority.ts";
 import {
   CERTIFICATE_MODE,
   exists,
@@ -17,22 +12,23 @@ import {
   replaceFile,
   setAside,
   writePair,
+  forgetPreviousAuthority,
 } from "./certificate-files.ts";
 import {
   CERTIFICATE_DIRECTORY_DEFAULT,
-  collect,
   newKeyPassphrase,
   parseDays,
   shown,
   withAlgorithm,
 } from "./certs-options.ts";
-import { newLayout, refuseReservedName, type DirectoryLayout } from "./directory-layout.ts";
+import { collect } from "../connection/connection-options.ts";
+import { newLayout, refuseReservedName } from "./directory-layout.ts";
 import { CertificateError } from "./errors.ts";
 import { NODE_DAYS_DEFAULT, issueClientCertificate, issueNodeCertificate } from "./issue.ts";
-import { recordIssued } from "./issued.ts";
 import type { KeyAlgorithm } from "./key-algorithm.ts";
 import { fingerprintOf } from "./open-authority.ts";
 import { encryptKey } from "./private-key.ts";
+import { storeIssued, type IssuedPair } from "./issued.ts";
 
 interface Flags {
   readonly out: string;
@@ -97,23 +93,62 @@ async function generate(world: World, words: readonly string[], flags: Flags): P
   }
   const layout = newLayout(resolve(world.workingDirectory, flags.out), "folders");
   const nodes = parseNodes(words);
-  if (flags.ifMissing && (await areAllThere(layout, nodes, flags))) {
+  const { days, algorithm, force } = flags;
+  const { certFile, keyFile } = layout.authority;
+  const pairs = [
+    ...nodes.map(({ name }) => layout.node(name)),
+    ...flags.client.map((name) => layout.client(name)),
+  ];
+  // The CA key is not required, because it may have been moved or discarded.
+  const required = [certFile, ...pairs.flatMap((pair) => [pair.certFile, pair.keyFile])];
+  if (flags.ifMissing && (await Promise.all(required.map(exists))).every(Boolean)) {
     world.print(`All certificates already exist: ${shown(world, layout.directory)}`);
     return;
   }
-  if (!flags.force) await refuseAnyExisting(layout, nodes, flags);
-  const passphrase = await newKeyPassphrase(world, flags.caPassphraseFile);
-  const authority = await createAuthority({ days: flags.caDays, algorithm: flags.algorithm });
-  // Sign everything before writing anything, so that an invalid name or validity leaves no files behind.
-  const issued = await issueAll(authority, nodes, flags);
-  await writeAuthority(layout, authority, { flags, passphrase });
-  const indexed = { layout, fingerprint: fingerprintOf(authority.certificatePem) };
-  for (const { pair, use, name } of issued) {
-    await recordIssued(indexed, { certificatePem: pair.certificatePem, use, name });
-    const paths = use === "node" ? layout.node(name) : layout.client(name);
-    await writePair(paths, pair, { force: flags.force });
+  if (!force) {
+    for (const paths of [layout.authority, ...pairs]) await refuseExisting(paths);
+    // These would belong to another CA and be mistaken for the new one's.
+    for (const file of [layout.indexFile, layout.crlFile]) await refuseExistingFile(file);
+    await refuseExisting(newLayout(layout.directory, "flat").authority);
   }
-  printSummary(world, layout, { issued, flags });
+  const passphrase = await newKeyPassphrase(world, flags.caPassphraseFile);
+  const authority = await createAuthority({ days: flags.caDays, algorithm });
+
+  // Sign everything before writing anything, so that an invalid name or validity leaves no files behind.
+  const issued: IssuedPair[] = [];
+  for (const { name, hosts } of nodes) {
+    const pair = await issueNodeCertificate(authority, { name, hosts, days, algorithm });
+    issued.push({ use: "node", name, pair });
+  }
+  for (const name of flags.client) {
+    const pair = await issueClientCertificate(authority, { name, days, algorithm });
+    issued.push({ use: "client", name, pair });
+  }
+
+  await forgetPreviousAuthority(layout);
+  if (flags.discardCaKey) {
+    // The key of a previous CA would not match the new certificate.
+    await setAside(keyFile);
+    await makeDirectory(layout.directory);
+    await replaceFile(certFile, authority.certificatePem, CERTIFICATE_MODE);
+  } else {
+    const privateKeyPem = encryptKey(authority.privateKeyPem, passphrase);
+    await writePair(layout.authority, { ...authority, privateKeyPem }, { force });
+  }
+  const indexed = { layout, fingerprint: fingerprintOf(authority.certificatePem) };
+  for (const each of issued) await storeIssued(indexed, each, force);
+
+  world.print(`CA:        ${shown(world, certFile)} (distribute it to every node and client)`);
+  if (flags.discardCaKey)
+    world.print("CA key:    discarded; no further certificates can be signed");
+  else world.print(`CA key:    ${shown(world, keyFile)} (keep it secret, and off the nodes)`);
+  for (const { use, name } of issued) {
+    const folder = shown(world, join(layout[use](name).certFile, ".."));
+    world.print(
+      `${use === "node" ? "Node" : "Client"} ${name}: ${folder}/cert.pem, ${folder}/key.pem`,
+    );
+  }
+  world.print("Give each node the CA certificate and only its own folder.");
 }
 
 interface NodeRequest {
@@ -123,17 +158,9 @@ interface NodeRequest {
 
 function parseNodes(words: readonly string[]): readonly NodeRequest[] {
   const nodes = words.map((word) => {
-    const at = word.indexOf("=");
-    const name = at < 0 ? word : word.slice(0, at);
-    const hosts =
-      at < 0
-        ? []
-        : word
-            .slice(at + 1)
-            .split(",")
-            .filter((host) => host !== "");
+    const [name, hosts = ""] = word.split(/=(.*)/s);
     refuseReservedName(name);
-    return { name, hosts };
+    return { name, hosts: hosts.split(",").filter((host) => host !== "") };
   });
   if (nodes.length > NODES_MAX) {
     throw new CertificateError(
@@ -147,99 +174,4 @@ function parseNodes(words: readonly string[]): readonly NodeRequest[] {
     throw new CertificateError("badArgument", `The node "${twice}" is named twice.`);
   }
   return nodes;
-}
-
-/** The CA key is not required, because it may have been moved or discarded. */
-async function areAllThere(
-  layout: DirectoryLayout,
-  nodes: readonly NodeRequest[],
-  flags: Flags,
-): Promise<boolean> {
-  const pairs = [
-    ...nodes.map(({ name }) => layout.node(name)),
-    ...flags.client.map((name) => layout.client(name)),
-  ];
-  const files = pairs.flatMap(({ certFile, keyFile }) => [certFile, keyFile]);
-  const found = await Promise.all([layout.authority.certFile, ...files].map(exists));
-  return found.every(Boolean);
-}
-
-/** Checks all files before anything is generated. */
-async function refuseAnyExisting(
-  layout: DirectoryLayout,
-  nodes: readonly NodeRequest[],
-  flags: Flags,
-): Promise<void> {
-  await refuseExisting(layout.authority);
-  for (const { name } of nodes) await refuseExisting(layout.node(name));
-  for (const name of flags.client) await refuseExisting(layout.client(name));
-  // These would belong to another CA and be mistaken for the new one's.
-  for (const file of [layout.indexFile, layout.crlFile]) await refuseExistingFile(file);
-  await refuseExisting(newLayout(layout.directory, "flat").authority);
-}
-
-interface IssuedPair {
-  readonly use: "node" | "client";
-  readonly name: string;
-  readonly pair: CertificatePair;
-}
-
-async function issueAll(
-  authority: CertificatePair,
-  nodes: readonly NodeRequest[],
-  flags: Flags,
-): Promise<readonly IssuedPair[]> {
-  const { days, algorithm } = flags;
-  await openAuthority(authority);
-  const issued: IssuedPair[] = [];
-  for (const { name, hosts } of nodes) {
-    const pair = await issueNodeCertificate(authority, { name, hosts, days, algorithm });
-    issued.push({ use: "node", name, pair });
-  }
-  for (const name of flags.client) {
-    const pair = await issueClientCertificate(authority, { name, days, algorithm });
-    issued.push({ use: "client", name, pair });
-  }
-  return issued;
-}
-
-async function writeAuthority(
-  layout: DirectoryLayout,
-  authority: CertificatePair,
-  how: { readonly flags: Flags; readonly passphrase: string | null },
-): Promise<void> {
-  const { flags, passphrase } = how;
-  await setAside(layout.indexFile);
-  await setAside(layout.crlFile);
-  if (flags.discardCaKey) {
-    // The key of a previous CA would not match the new certificate.
-    await setAside(layout.authority.keyFile);
-    await makeDirectory(layout.directory);
-    await replaceFile(layout.authority.certFile, authority.certificatePem, CERTIFICATE_MODE);
-    return;
-  }
-  const privateKeyPem = encryptKey(authority.privateKeyPem, passphrase);
-  await writePair(layout.authority, { ...authority, privateKeyPem }, { force: flags.force });
-}
-
-function printSummary(
-  world: World,
-  layout: DirectoryLayout,
-  made: { readonly issued: readonly IssuedPair[]; readonly flags: Flags },
-): void {
-  const { certFile, keyFile } = layout.authority;
-  world.print(`CA:        ${shown(world, certFile)} (distribute it to every node and client)`);
-  if (made.flags.discardCaKey) {
-    world.print("CA key:    discarded; no further certificates can be signed");
-  } else {
-    world.print(`CA key:    ${shown(world, keyFile)} (keep it secret, and off the nodes)`);
-  }
-  for (const { use, name } of made.issued) {
-    const paths = use === "node" ? layout.node(name) : layout.client(name);
-    const folder = shown(world, join(paths.certFile, ".."));
-    world.print(
-      `${use === "node" ? "Node" : "Client"} ${name}: ${folder}/cert.pem, ${folder}/key.pem`,
-    );
-  }
-  world.print("Give each node the CA certificate and only its own folder.");
 }

@@ -3,7 +3,12 @@ import { resolve } from "node:path";
 import { Command } from "commander";
 import type { World } from "../world.ts";
 import { AUTHORITY_DAYS_DEFAULT, createAuthority } from "./authority.ts";
-import { makeDirectory, refuseExisting, setAside, writePair } from "./certificate-files.ts";
+import {
+  makeDirectory,
+  refuseExisting,
+  writePair,
+  forgetPreviousAuthority,
+} from "./certificate-files.ts";
 import {
   newKeyPassphrase,
   parseDays,
@@ -12,7 +17,7 @@ import {
   withDirectory,
   type DirectoryFlags,
 } from "./certs-options.ts";
-import { layoutOf, type DirectoryLayout } from "./directory-layout.ts";
+import { layoutOf } from "./directory-layout.ts";
 import type { KeyAlgorithm } from "./key-algorithm.ts";
 import { encryptKey } from "./private-key.ts";
 
@@ -53,14 +58,9 @@ export function initCommand(world: World): Command {
     const layout = layoutOf(resolve(world.workingDirectory, flags.out));
     if (!flags.force) await refuseExisting(layout.authority);
     const passphrase = await newKeyPassphrase(world, flags.caPassphraseFile);
-    const { days, name, algorithm } = flags;
-    const pair = await createAuthority({
-      days,
-      algorithm,
-      ...(name === undefined ? {} : { name }),
-    });
+    const pair = await createAuthority(flags);
     await makeDirectory(layout.directory);
-    await forgetOld(layout);
+    await forgetPreviousAuthority(layout);
     const privateKeyPem = encryptKey(pair.privateKeyPem, passphrase);
     await writePair(layout.authority, { ...pair, privateKeyPem }, { force: flags.force });
     const { certFile, keyFile } = layout.authority;
@@ -70,10 +70,4 @@ export function initCommand(world: World): Command {
     world.print(`CA key:    ${shown(world, keyFile)} (${secrecy}, and keep it off the nodes)`);
     world.print(`Next:      ferrite certs node NAME --host ADDRESS --out ${flags.out}`);
   });
-}
-
-/** The index and revocation list of a previous CA do not apply to the new one. */
-async function forgetOld(layout: DirectoryLayout): Promise<void> {
-  await setAside(layout.indexFile);
-  await setAside(layout.crlFile);
 }

@@ -6,39 +6,26 @@ import { resolve } from "node:path";
 import type { World } from "../world.ts";
 import type { CertificatePair } from "./authority.ts";
 import { refuseExisting, writePair } from "./certificate-files.ts";
-import type { CertificateUse } from "./certificate-index.ts";
-import { authorityDirectory, newKeyPassphrase, type IssueFlags } from "./certs-options.ts";
-import { layoutOf, type CertificatePaths, type DirectoryLayout } from "./directory-layout.ts";
-import { recordIssued } from "./issued.ts";
-import { openAuthorityIn } from "./open-authority.ts";
+import { newKeyPassphrase, signingAuthority, type IssueFlags } from "./certs-options.ts";
+import { layoutOf } from "./directory-layout.ts";
+import { recordIssued, type IssuedPair } from "./issued.ts";
 import { encryptKey } from "./private-key.ts";
-
-export interface IssuedFiles extends CertificatePaths {
-  /** The CA certificate. */
-  readonly caFile: string;
-  readonly isEncrypted: boolean;
-}
+import type { PeerCertificateFiles } from "./development.ts";
 
 /** @throws CertificateError */
 export async function issuePair(
   world: World,
   flags: IssueFlags,
-  what: {
-    readonly use: CertificateUse;
-    readonly name: string;
-    readonly where: (layout: DirectoryLayout) => CertificatePaths;
-    readonly issue: (authority: CertificatePair) => Promise<CertificatePair>;
-  },
-): Promise<IssuedFiles> {
-  const paths = what.where(layoutOf(resolve(world.workingDirectory, flags.out)));
+  { use, name }: Pick<IssuedPair, "use" | "name">,
+  issue: (authority: CertificatePair) => Promise<CertificatePair>,
+): Promise<PeerCertificateFiles> {
+  const paths = layoutOf(resolve(world.workingDirectory, flags.out))[use](name);
   if (!flags.force) await refuseExisting(paths);
-  const directory = authorityDirectory(world, flags);
-  const authority = await openAuthorityIn(world, directory, flags.caPassphraseFile);
+  const authority = await signingAuthority(world, flags);
   const passphrase = await newKeyPassphrase(world, flags.keyPassphraseFile);
-  const { certificatePem, privateKeyPem } = await what.issue(authority.pair);
-  await recordIssued(authority, { certificatePem, use: what.use, name: what.name });
+  const { certificatePem, privateKeyPem } = await issue(authority.pair);
+  await recordIssued(authority, { certificatePem, use, name });
   const pair = { certificatePem, privateKeyPem: encryptKey(privateKeyPem, passphrase) };
   await writePair(paths, pair, { force: flags.force });
-  const caFile = authority.layout.authority.certFile;
-  return { ...paths, caFile, isEncrypted: passphrase !== null };
+  return { ...paths, caFile: authority.layout.authority.certFile };
 }

@@ -32,15 +32,10 @@ const LOOPBACK_NAMES: readonly AlternativeName[] = [
   { type: "ip", value: "::1" },
 ];
 
-export interface NodeCertificateOptions {
-  /** The node's name in the cluster (`node-name`); always covered. */
+interface LeafOptions {
   readonly name: string;
-  /** Further DNS names and IP addresses at which clients reach the node. */
-  readonly hosts?: readonly string[];
-  /** URIs that identify the node, such as `spiffe://example.org/ferrite/node-1`. */
+  /** URIs that identify the holder, such as `spiffe://example.org/ferrite/node-1`. */
   readonly uris?: readonly string[];
-  /** Also cover localhost, 127.0.0.1 and ::1, so that clients on the same machine can verify it. Default true. */
-  readonly loopback?: boolean;
   /** Default ECDSA P-256. */
   readonly algorithm?: KeyAlgorithm;
   /** Default 365. */
@@ -49,19 +44,21 @@ export interface NodeCertificateOptions {
   readonly nowMs?: number;
 }
 
-export interface ClientCertificateOptions {
+export interface NodeCertificateOptions extends LeafOptions {
+  /** The node's name in the cluster (`node-name`); always covered. */
+  readonly name: string;
+  /** Further DNS names and IP addresses at which clients reach the node. */
+  readonly hosts?: readonly string[];
+  /** Also cover localhost, 127.0.0.1 and ::1, so that clients on the same machine can verify it. Default true. */
+  readonly loopback?: boolean;
+}
+
+export interface ClientCertificateOptions extends LeafOptions {
   /** The common name. It also becomes a DNS entry if it is a valid host name and no other names are given. */
   readonly name: string;
   /** With `tls-auth-clients-user SAN-DNS`, there must be exactly one. */
   readonly dnsNames?: readonly string[];
-  readonly uris?: readonly string[];
   readonly emails?: readonly string[];
-  /** Default ECDSA P-256. */
-  readonly algorithm?: KeyAlgorithm;
-  /** Default 365. */
-  readonly days?: number;
-  /** Unix ms from which validity counts; default the current time. */
-  readonly nowMs?: number;
 }
 
 /**
@@ -82,14 +79,8 @@ export async function issueNodeCertificate(
     ...((options.loopback ?? true) ? LOOPBACK_NAMES : []),
     ...uris.map(uriNameOf),
   ];
-  return issue(authority, {
-    commonName: options.name,
-    algorithm: options.algorithm,
-    names: withoutRepeats(names),
-    usages: [x509.ExtendedKeyUsage.serverAuth, x509.ExtendedKeyUsage.clientAuth],
-    days: options.days ?? NODE_DAYS_DEFAULT,
-    nowMs: options.nowMs ?? Date.now(),
-  });
+  const usages = [x509.ExtendedKeyUsage.serverAuth, x509.ExtendedKeyUsage.clientAuth];
+  return issue(authority, { ...options, days: options.days ?? NODE_DAYS_DEFAULT }, names, usages);
 }
 
 /**
@@ -107,17 +98,10 @@ export async function issueClientCertificate(
     ...(options.emails ?? []).map(emailNameOf),
   ];
   checkCount(given.length, "names");
-  const implied: AlternativeName[] = isHostName(options.name)
-    ? [{ type: "dns", value: options.name }]
-    : [];
-  return issue(authority, {
-    commonName: options.name,
-    algorithm: options.algorithm,
-    names: withoutRepeats(given.length > 0 ? given : implied),
-    usages: [x509.ExtendedKeyUsage.clientAuth],
-    days: options.days ?? CLIENT_DAYS_DEFAULT,
-    nowMs: options.nowMs ?? Date.now(),
-  });
+  if (given.length === 0 && isHostName(options.name))
+    given.push({ type: "dns", value: options.name });
+  const usages = [x509.ExtendedKeyUsage.clientAuth];
+  return issue(authority, { ...options, days: options.days ?? CLIENT_DAYS_DEFAULT }, given, usages);
 }
 
 function checkCount(count: number, what: string): void {
@@ -128,30 +112,24 @@ function checkCount(count: number, what: string): void {
   );
 }
 
-interface IssueRequest {
-  readonly commonName: string;
-  readonly algorithm: KeyAlgorithm | undefined;
-  readonly names: readonly AlternativeName[];
-  readonly usages: readonly x509.ExtendedKeyUsage[];
-  readonly days: number;
-  readonly nowMs: number;
-}
-
-async function issue(authority: CertificatePair, request: IssueRequest): Promise<CertificatePair> {
+async function issue(
+  authority: CertificatePair,
+  { name, algorithm, days, nowMs = Date.now() }: LeafOptions & { readonly days: number },
+  names: readonly AlternativeName[],
+  usages: x509.ExtendedKeyUsage[],
+): Promise<CertificatePair> {
   const signer = await openAuthority(authority);
-  const keys = await generateKeys(request.algorithm);
-  const { names } = request;
-  const certificate = await signCertificate(signer, {
-    subject: [{ CN: [request.commonName] }],
-    publicKey: keys.publicKey,
-    days: request.days,
-    nowMs: request.nowMs,
-    extensions: [
-      new x509.ExtendedKeyUsageExtension([...request.usages], false),
-      ...(names.length === 0 ? [] : [new x509.SubjectAlternativeNameExtension([...names], false)]),
-    ],
-  });
-  return { certificatePem: pemOf(certificate), privateKeyPem: pemOfKey(keys.privateKey) };
+  const { publicKey, privateKey } = await generateKeys(algorithm);
+  const alike = Map.groupBy(names, ({ type, value }) => `${type}:${value.toLowerCase()}`);
+  const distinct = Array.from(alike.values(), ([first]) => first);
+  const extensions: x509.Extension[] = [new x509.ExtendedKeyUsageExtension(usages, false)];
+  if (distinct.length > 0)
+    extensions.push(new x509.SubjectAlternativeNameExtension(distinct, false));
+  const leaf = { subject: [{ CN: [name] }], publicKey, days, nowMs, extensions };
+  return {
+    certificatePem: pemOf(await signCertificate(signer, leaf)),
+    privateKeyPem: pemOfKey(privateKey),
+  };
 }
 
 /** The fields that differ between leaf certificates. */
@@ -226,14 +204,4 @@ function endOfValidity(
     `A validity of ${request.days} days would outlast the CA (valid until ` +
       `${authority.notAfter.toISOString()}): request ${daysLeft} days or less.`,
   );
-}
-
-function withoutRepeats(names: readonly AlternativeName[]): AlternativeName[] {
-  const seen = new Set<string>();
-  return names.filter(({ type, value }) => {
-    const key = `${type}:${value.toLowerCase()}`;
-    const isNew = !seen.has(key);
-    seen.add(key);
-    return isNew;
-  });
 }

@@ -12,6 +12,14 @@ import {
 } from "./certificate-index.ts";
 import { withLock } from "./directory-lock.ts";
 import type { OpenedAuthority } from "./open-authority.ts";
+import type { CertificatePair } from "./authority.ts";
+import { writePair } from "./certificate-files.ts";
+
+export interface IssuedPair {
+  readonly use: CertificateUse;
+  readonly name: string;
+  readonly pair: CertificatePair;
+}
 
 type IndexedAuthority = Pick<OpenedAuthority, "layout" | "fingerprint">;
 
@@ -29,7 +37,8 @@ export async function recordIssued(
     serial: normalSerial(certificate.serialNumber),
     use: issued.use,
     name: issued.name,
-    subject: oneLine(certificate.subject),
+    // Node.js separates the parts of a distinguished name with newlines.
+    subject: certificate.subject.replaceAll("\n", ", "),
     notAfter: certificate.validToDate.toISOString(),
     revokedAt: null,
     reason: null,
@@ -41,7 +50,12 @@ export async function recordIssued(
   });
 }
 
-/** Node.js separates the parts of a distinguished name with newlines. */
-export function oneLine(name: string): string {
-  return name.split("\n").join(", ");
+/** Records a certificate, and then writes it and its key to the directory of the CA. @throws CertificateError */
+export async function storeIssued(
+  authority: IndexedAuthority,
+  { use, name, pair }: IssuedPair,
+  force = true,
+): Promise<void> {
+  await recordIssued(authority, { certificatePem: pair.certificatePem, use, name });
+  await writePair(authority.layout[use](name), pair, { force });
 }

@@ -62,27 +62,16 @@ export function signingAlgorithmOf(key: webcrypto.CryptoKey): SigningAlgorithm {
  * @throws CertificateError badAuthority for an unsupported algorithm
  */
 export async function importSigningKey(key: KeyObject): Promise<webcrypto.CryptoKey> {
-  const { name, ...parameters } = importParameters(key);
   const bytes = key.export({ type: "pkcs8", format: "der" });
-  return webcrypto.subtle.importKey("pkcs8", bytes, { name, ...parameters }, false, ["sign"]);
+  return webcrypto.subtle.importKey("pkcs8", bytes, importParameters(key), false, ["sign"]);
 }
 
-function importParameters(key: KeyObject): { name: string; namedCurve?: string; hash?: string } {
-  const details = key.asymmetricKeyDetails;
-  switch (key.asymmetricKeyType) {
-    case "ed25519":
-      return { name: "Ed25519" };
-    case "ec":
-      if (details?.namedCurve === "prime256v1") return { name: "ECDSA", namedCurve: "P-256" };
-      if (details?.namedCurve === "secp384r1") return { name: "ECDSA", namedCurve: "P-384" };
-      break;
-    case "rsa": {
-      const bits = details?.modulusLength ?? 0;
-      if (bits >= RSA_BITS_MIN && bits <= RSA_BITS_MAX) return { name: RSA, hash: "SHA-256" };
-      break;
-    }
-    default:
-  }
+function importParameters(key: KeyObject): KeyParameters | webcrypto.RsaHashedImportParams {
+  const bits = key.asymmetricKeyDetails?.modulusLength ?? 0;
+  const isRsa = key.asymmetricKeyType === "rsa";
+  if (isRsa && bits >= RSA_BITS_MIN && bits <= RSA_BITS_MAX) return { name: RSA, hash: "SHA-256" };
+  const algorithm = algorithmOfKey(key);
+  if (algorithm !== null) return PARAMETERS[algorithm];
   throw new CertificateError(
     "badAuthority",
     `The CA key is ${keyName(key)}; it must be ECDSA P-256 or P-384, RSA of 2048 to 8192 bits, ` +
@@ -114,15 +103,7 @@ const CURVE_NAMES: Readonly<Record<string, string>> = {
 
 /** The `--algorithm` value for a key, or null if Ferrite cannot generate such keys. */
 export function algorithmOfKey(key: KeyObject): KeyAlgorithm | null {
-  const name = keyName(key);
-  return KEY_ALGORITHMS.find((algorithm) => ALGORITHM_NAMES[algorithm] === name) ?? null;
+  // The value for "ECDSA P-256" is ecdsa-p256.
+  const name = keyName(key).toLowerCase().replace("p-", "p").replace(" ", "-");
+  return KEY_ALGORITHMS.find((algorithm) => algorithm === name) ?? null;
 }
-
-const ALGORITHM_NAMES: Readonly<Record<KeyAlgorithm, string>> = {
-  "ecdsa-p256": "ECDSA P-256",
-  "ecdsa-p384": "ECDSA P-384",
-  "rsa-2048": "RSA 2048",
-  "rsa-3072": "RSA 3072",
-  "rsa-4096": "RSA 4096",
-  ed25519: "Ed25519",
-};

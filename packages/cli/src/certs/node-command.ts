@@ -2,18 +2,19 @@
 import { resolve } from "node:path";
 import { Command } from "commander";
 import type { World } from "../world.ts";
-import { collect, shown, withIssuing, type IssueFlags } from "./certs-options.ts";
+import { shown, withIssuing, type IssueFlags } from "./certs-options.ts";
+import { collect } from "../connection/connection-options.ts";
 import { refuseReservedName } from "./directory-layout.ts";
 import { NODE_DAYS_DEFAULT, issueNodeCertificate } from "./issue.ts";
 import { issuePair } from "./issue-pair.ts";
 
-interface Flags extends IssueFlags {
+interface NodeFlags extends IssueFlags {
   readonly host: readonly string[];
   readonly uri: readonly string[];
   readonly loopback: boolean;
 }
 
-const NOTES = `
+const NODE_NOTES = `
 The certificate is valid as a server (for clients, HTTP and other nodes) and as a client of other nodes. It covers the
 node name, which identifies the node to its peers, as well as every --host and localhost.
 
@@ -29,31 +30,22 @@ export function nodeCommand(world: World): Command {
     .option("--host <host>", "a DNS name or IP address of the node (repeatable)", collect, [])
     .option("--uri <uri>", "a URI of the node, such as a SPIFFE ID (repeatable)", collect, [])
     .option("--no-loopback", "omit localhost, 127.0.0.1 and ::1")
-    .addHelpText("after", NOTES);
-  return command.action(async (name: string, flags: Flags) => {
+    .addHelpText("after", NODE_NOTES);
+  return command.action(async (name: string, flags: NodeFlags) => {
     refuseReservedName(name);
-    const { days, algorithm, loopback } = flags;
-    const issued = await issuePair(world, flags, {
-      use: "node",
-      name,
-      where: (layout) => layout.node(name),
-      issue: (authority) =>
-        issueNodeCertificate(authority, {
-          name,
-          hosts: flags.host,
-          uris: flags.uri,
-          loopback,
-          days,
-          algorithm,
-        }),
-    });
-    const { certFile, keyFile, caFile } = issued;
+    const { certFile, keyFile, caFile } = await issuePair(
+      world,
+      flags,
+      { use: "node", name },
+      (authority) =>
+        issueNodeCertificate(authority, { ...flags, name, hosts: flags.host, uris: flags.uri }),
+    );
     world.print(`Node ${name}: ${shown(world, certFile)}, key ${shown(world, keyFile)}`);
     world.print("Settings for both client and peer connections:");
     world.print(`  tls-cert-file ${certFile}`);
     world.print(`  tls-key-file ${keyFile}`);
-    if (issued.isEncrypted) {
-      const file = resolve(world.workingDirectory, flags.keyPassphraseFile ?? "");
+    if (flags.keyPassphraseFile !== undefined) {
+      const file = resolve(world.workingDirectory, flags.keyPassphraseFile);
       world.print(`  tls-key-passphrase-file ${file}`);
     }
     world.print(`  tls-ca-cert-file ${caFile}`);

@@ -55,12 +55,7 @@ export async function publishRevocations(
     await writeIndex(layout.indexFile, { ...known, crlNumber: indexed(number), entries });
     const revocations = listed(entries, options.nowMs);
     const { days, nowMs } = options;
-    const pem = await signRevocationList(signer, {
-      number,
-      revocations,
-      days,
-      nowMs,
-    });
+    const pem = await signRevocationList(signer, { number, revocations, days, nowMs });
     await replaceFile(layout.crlFile, pem, CERTIFICATE_MODE);
     const nextUpdate = new Date(nowMs + days * DAY_MS);
     return { file: layout.crlFile, number, revoked: revocations.length, nextUpdate, added };

@@ -18,23 +18,14 @@ function getOwnMetadata(key: MetadataKey, target: object): unknown {
 }
 
 function getMetadata(key: MetadataKey, target: object): unknown {
-  for (let holder: object | null = target; holder !== null;) {
-    const values = metadataByTarget.get(holder);
-    if (values !== undefined && values.has(key)) {
-      return values.get(key);
-    }
-    holder = Object.getPrototypeOf(holder) as object | null;
-  }
-  return undefined;
+  const values = metadataByTarget.get(target);
+  if (values?.has(key) === true) return values.get(key);
+  const parent = Reflect.getPrototypeOf(target);
+  return parent === null ? undefined : getMetadata(key, parent);
 }
 
 function defineMetadata(key: MetadataKey, value: unknown, target: object): void {
-  let values = metadataByTarget.get(target);
-  if (values === undefined) {
-    values = new Map();
-    metadataByTarget.set(target, values);
-  }
-  values.set(key, value);
+  metadataByTarget.getOrInsert(target, new Map()).set(key, value);
 }
 
 const reflection = Reflect as MetadataReflection;

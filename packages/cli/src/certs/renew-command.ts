@@ -4,23 +4,23 @@ import type * as x509 from "./x509.ts";
 import { webcrypto } from "node:crypto";
 import { Command } from "commander";
 import type { World } from "../world.ts";
-import { exchangeCertificate, exchangePair, oldFile, readPemIfThere } from "./certificate-files.ts";
+import { exchangePair, oldFile, readPemIfThere } from "./certificate-files.ts";
 import { certificateFile, keyFileFor, readCertificate } from "./certificate-target.ts";
 import { normalSerial, readIndex, type IndexEntry } from "./certificate-index.ts";
 import {
   algorithmOption,
-  authorityDirectory,
   newKeyPassphrase,
   parseDays,
   shown,
   withSigning,
+  signingAuthority,
   type SigningFlags,
 } from "./certs-options.ts";
 import { layoutOf } from "./directory-layout.ts";
 import { CertificateError } from "./errors.ts";
 import { recordIssued } from "./issued.ts";
 import type { KeyAlgorithm } from "./key-algorithm.ts";
-import { openAuthorityIn, type OpenedAuthority } from "./open-authority.ts";
+import type { OpenedAuthority } from "./open-authority.ts";
 import { encryptKey, isEncrypted } from "./private-key.ts";
 import { renewCertificate } from "./renew.ts";
 
@@ -71,10 +71,10 @@ async function renew(world: World, target: string, flags: Flags): Promise<void> 
   const old = await readCertificate(world, certFile);
   const keyFile = flags.keepKey ? null : keyFileFor(world, certFile, flags.key);
   await checkEncryption(world, keyFile, flags);
-  const directory = authorityDirectory(world, flags);
-  const authority = await openAuthorityIn(world, directory, flags.caPassphraseFile);
+  const authority = await signingAuthority(world, flags);
   if (!flags.newAuthority) await requireSigned(old, authority, shown(world, certFile));
-  const known = await findEntry(old, authority);
+  const { entries } = await readIndex(authority.layout.indexFile, authority.fingerprint);
+  const known = entries.find(({ serial }) => serial === normalSerial(old.serialNumber));
   refuseRevoked(known, shown(world, certFile));
   const passphrase = await newKeyPassphrase(world, flags.keyPassphraseFile);
   const { certificatePem, privateKeyPem } = await renewCertificate(authority.signer, old, {
@@ -83,14 +83,14 @@ async function renew(world: World, target: string, flags: Flags): Promise<void> 
     keepKey: flags.keepKey,
     nowMs: Date.now(),
   });
-  const { use, name } = known ?? { use: "unknown" as const, name: commonNameOf(old) };
+  const { use, name } = known ?? {
+    use: "unknown" as const,
+    name: old.subjectName.getField("CN")[0] ?? "",
+  };
   await recordIssued(authority, { certificatePem, use, name });
-  if (keyFile === null || privateKeyPem === null) {
-    await exchangeCertificate(certFile, certificatePem);
-  } else {
-    const pair = { certificatePem, privateKeyPem: encryptKey(privateKeyPem, passphrase) };
-    await exchangePair({ certFile, keyFile }, pair);
-  }
+  const isKept = keyFile === null || privateKeyPem === null;
+  const key = isKept ? null : { file: keyFile, pem: encryptKey(privateKeyPem, passphrase) };
+  await exchangePair(certFile, certificatePem, key);
   const files = [certFile, ...(keyFile === null ? [] : [keyFile])];
   world.print(`Renewed: ${files.map((file) => shown(world, file)).join(", key ")}`);
   world.print(`Old:     ${files.map((file) => shown(world, oldFile(file))).join(", ")}`);
@@ -131,15 +131,6 @@ async function requireSigned(
   );
 }
 
-async function findEntry(
-  old: x509.X509Certificate,
-  authority: OpenedAuthority,
-): Promise<IndexEntry | undefined> {
-  const { entries } = await readIndex(authority.layout.indexFile, authority.fingerprint);
-  const serial = normalSerial(old.serialNumber);
-  return entries.find((entry) => entry.serial === serial);
-}
-
 function refuseRevoked(entry: IndexEntry | undefined, file: string): void {
   if (entry === undefined || entry.revokedAt === null) return;
   throw new CertificateError(
@@ -147,8 +138,4 @@ function refuseRevoked(entry: IndexEntry | undefined, file: string): void {
     `${file} was revoked on ${entry.revokedAt} (${entry.reason ?? "unspecified"}). To issue a ` +
       "new certificate, run `ferrite certs node` or `ferrite certs client` with --force.",
   );
-}
-
-function commonNameOf(certificate: x509.X509Certificate): string {
-  return certificate.subjectName.getField("CN")[0] ?? "";
 }

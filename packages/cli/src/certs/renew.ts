@@ -1,6 +1,6 @@
 /** Reissues a certificate with the same subject, names and usages, and with new dates and a new serial number. */
 import * as x509 from "./x509.ts";
-import { X509Certificate as NodeCertificate, type KeyObject } from "node:crypto";
+import { X509Certificate as NodeCertificate } from "node:crypto";
 import { DAY_MS, pemOf, pemOfKey, type SigningAuthority } from "./authority.ts";
 import { CertificateError } from "./errors.ts";
 import { signCertificate } from "./issue.ts";
@@ -68,17 +68,13 @@ function renewedExtensions(old: x509.X509Certificate): x509.Extension[] {
 }
 
 function likeKeyOf(old: x509.X509Certificate): KeyAlgorithm {
-  const algorithm = algorithmOfKey(publicKeyOf(old));
+  const algorithm = algorithmOfKey(new NodeCertificate(Buffer.from(old.rawData)).publicKey);
   if (algorithm !== null) return algorithm;
   throw new CertificateError(
     "badArgument",
     `"${old.subject}" uses a key algorithm that Ferrite cannot generate: choose one with ` +
       "--algorithm, or use --keep-key.",
   );
-}
-
-export function publicKeyOf(certificate: x509.X509Certificate): KeyObject {
-  return new NodeCertificate(Buffer.from(certificate.rawData)).publicKey;
 }
 
 /** Rounding removes the minutes by which certificates are backdated. */

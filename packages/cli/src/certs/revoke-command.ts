@@ -4,13 +4,19 @@ import { Command, Option } from "commander";
 import type { World } from "../world.ts";
 import { certificateFile, looksLikeFile, readCertificate } from "./certificate-target.ts";
 import { normalSerial, type CertificateIndex, type IndexEntry } from "./certificate-index.ts";
-import { authorityDirectory, shown, withSigning, type SigningFlags } from "./certs-options.ts";
-import { parseListDays, printList } from "./crl-command.ts";
+import {
+  shown,
+  withSigning,
+  withListDays,
+  signingAuthority,
+  type SigningFlags,
+} from "./certs-options.ts";
+import { printList } from "./crl-command.ts";
 import { withoutClientPrefix } from "./directory-layout.ts";
 import { CertificateError } from "./errors.ts";
-import { openAuthorityIn, type OpenedAuthority } from "./open-authority.ts";
+import type { OpenedAuthority } from "./open-authority.ts";
 import { publishRevocations } from "./publish-revocations.ts";
-import { CRL_DAYS_DEFAULT, REVOCATION_REASONS, type RevocationReason } from "./revocation-list.ts";
+import { REVOCATION_REASONS, type RevocationReason } from "./revocation-list.ts";
 
 interface Flags extends SigningFlags {
   readonly reason: RevocationReason;
@@ -33,7 +39,7 @@ Examples:
 const SERIAL = /^(0x)?[0-9a-f:]{16,64}$/i;
 
 export function revokeCommand(world: World): Command {
-  return withSigning(new Command("revoke"))
+  const command = withSigning(new Command("revoke"))
     .description("revoke certificates and sign a new revocation list")
     .argument(
       "<names|files|serials...>",
@@ -41,20 +47,14 @@ export function revokeCommand(world: World): Command {
     )
     .addOption(
       new Option("--reason <reason>", "why").choices(REVOCATION_REASONS).default("unspecified"),
-    )
-    .option(
-      "--days <days>",
-      "days until the next revocation list is due",
-      parseListDays,
-      CRL_DAYS_DEFAULT,
-    )
+    );
+  return withListDays(command)
     .addHelpText("after", NOTES)
     .action(async (targets: readonly string[], flags: Flags) => revoke(world, targets, flags));
 }
 
 async function revoke(world: World, targets: readonly string[], flags: Flags): Promise<void> {
-  const directory = authorityDirectory(world, flags);
-  const authority = await openAuthorityIn(world, directory, flags.caPassphraseFile);
+  const authority = await signingAuthority(world, flags);
   const choosers = await Promise.all(targets.map((target) => chooser(world, target, authority)));
   const nowMs = Date.now();
   const { reason, days } = flags;

@@ -1,17 +1,14 @@
 /** `ferrite certs show`: prints the contents of certificate files. */
 import { readdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { Command, Option } from "commander";
+import { Command } from "commander";
 import type { World } from "../world.ts";
-import { readPem } from "./certificate-files.ts";
-import { shown } from "./certs-options.ts";
+import { readPem, failsAs } from "./certificate-files.ts";
+import { shown, outputOption } from "./certs-options.ts";
 import { describeFile, type FileDescription } from "./describe-files.ts";
 import { CertificateError } from "./errors.ts";
 import { descriptionLines } from "./render-descriptions.ts";
-
-interface Flags {
-  readonly output: "text" | "json";
-}
+import { nullIfMissing } from "../errors.ts";
 
 const NOTES = `
 For a directory, this shows every file whose name indicates a certificate, key or revocation list. Private key material
@@ -29,11 +26,9 @@ export function showCommand(world: World, finish: (code: number) => void): Comma
   return new Command("show")
     .description("show the contents of certificates, keys and revocation lists")
     .argument("<files...>", "files or directories")
-    .addOption(
-      new Option("-o, --output <form>", "output format").choices(["text", "json"]).default("text"),
-    )
+    .addOption(outputOption())
     .addHelpText("after", NOTES)
-    .action(async (paths: readonly string[], flags: Flags) => {
+    .action(async (paths: readonly string[], flags: { readonly output: "text" | "json" }) => {
       const found: FileDescription[] = [];
       const problems: string[] = [];
       for (const path of paths) {
@@ -46,33 +41,21 @@ export function showCommand(world: World, finish: (code: number) => void): Comma
           }
         }
       }
-      print(world, found, flags);
+      const lines = found.flatMap((each) => ["", ...descriptionLines(each, world.style)]).slice(1);
+      if (flags.output === "json") world.print(JSON.stringify(found, null, 2));
+      else for (const line of lines) world.print(line);
       for (const problem of problems) world.complain(`ferrite: ${problem}`);
       finish(problems.length > 0 ? 1 : 0);
     });
 }
 
-function print(world: World, found: readonly FileDescription[], flags: Flags): void {
-  if (flags.output === "json") {
-    world.print(JSON.stringify(found, null, 2));
-    return;
-  }
-  for (const [at, description] of found.entries()) {
-    if (at > 0) world.print("");
-    for (const line of descriptionLines(description, world.style)) world.print(line);
-  }
-}
-
 /** Expands a directory to the files with a known extension in it and in its direct subdirectories. */
 async function expand(path: string): Promise<readonly string[]> {
-  const info = await stat(path).catch((error: unknown) => {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
-    throw fileSystemError(path, error);
-  });
+  const info = await stat(path)
+    .catch(nullIfMissing)
+    .catch(failsAs(`${path} cannot be read`));
   if (info?.isDirectory() !== true) return [path];
-  const names = await readdir(path, { recursive: true }).catch((error: unknown) => {
-    throw fileSystemError(path, error);
-  });
+  const names = await readdir(path, { recursive: true }).catch(failsAs(`${path} cannot be read`));
   const files = names.filter((name) => ENDINGS.test(name) && name.split(/[/\\]/).length <= 2);
   if (files.length === 0) {
     throw new CertificateError(
@@ -87,10 +70,4 @@ async function expand(path: string): Promise<readonly string[]> {
     );
   }
   return files.toSorted().map((name) => join(path, name));
-}
-
-function fileSystemError(path: string, cause: unknown): CertificateError {
-  return new CertificateError("fileSystem", `${path} cannot be read: ${(cause as Error).message}`, {
-    cause,
-  });
 }

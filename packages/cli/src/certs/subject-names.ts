@@ -29,13 +29,7 @@ export interface AlternativeName {
  * @throws CertificateError badArgument
  */
 export function checkNodeName(name: string): void {
-  if (name.length > SUBJECT_NAME_LENGTH_MAX) {
-    throw new CertificateError(
-      "badArgument",
-      `The node name "${name}" has ${name.length} characters; the maximum is ` +
-        `${SUBJECT_NAME_LENGTH_MAX}.`,
-    );
-  }
+  checkLength("node", name);
   if (isIP(name) !== 0) {
     throw new CertificateError(
       "badArgument",
@@ -55,19 +49,19 @@ export function checkNodeName(name: string): void {
  * @throws CertificateError badArgument
  */
 export function checkClientName(name: string): void {
-  if (name.length > SUBJECT_NAME_LENGTH_MAX) {
-    throw new CertificateError(
-      "badArgument",
-      `The client name "${name}" has ${name.length} characters; the maximum is ` +
-        `${SUBJECT_NAME_LENGTH_MAX}.`,
-    );
-  }
+  checkLength("client", name);
   if (!CLIENT_NAME.test(name)) {
     throw new CertificateError(
       "badArgument",
       `The client name "${name}" is invalid: use letters, digits, "-", "_", ".", "@" and "+".`,
     );
   }
+}
+
+function checkLength(use: string, name: string): void {
+  if (name.length <= SUBJECT_NAME_LENGTH_MAX) return;
+  const length = `has ${name.length} characters; the maximum is ${SUBJECT_NAME_LENGTH_MAX}`;
+  throw new CertificateError("badArgument", `The ${use} name "${name}" ${length}.`);
 }
 
 /** Whether the name is valid as a DNS entry of a certificate. */

@@ -9,8 +9,8 @@ export interface ConnectionFlags extends TlsFlags {
   readonly host: string;
   readonly port?: number;
   readonly unixsocket?: string;
-  readonly user?: string;
-  readonly loginPasswordFile?: string;
+  readonly user?: string | undefined;
+  readonly loginPasswordFile?: string | undefined;
   /** The name of a member that was discovered through another node. */
   readonly memberName?: string;
   /** In milliseconds. */
@@ -34,18 +34,41 @@ const WHICH_NODE =
   "in the current directory, if there is one.";
 
 /** Adds the connection options that most commands share. */
-export function withConnection(command: Command): Command {
-  return withTls(
-    withTimeout(
-      withAddress(command)
-        .option("--unixsocket <path>", "the node's Unix socket, instead of host and port")
-        .option("--user <name>", "log in as this user")
-        .option(
-          "--login-password-file <file>",
-          "file with the login password; - is standard input",
-        ),
-    ).option("--json", "print JSON", false),
-  ).addHelpText("after", LOGIN);
+export function withConnection(
+  command: Command,
+  userFlag = "--user",
+  jsonHelp = "print JSON",
+): Command {
+  withAddress(command).option(
+    "--unixsocket <path>",
+    "the node's Unix socket, instead of host and port",
+  );
+  withTimeout(withLogin(command, userFlag)).option("--json", jsonHelp, false);
+  return withTls(command).addHelpText("after", LOGIN.replace("--user", userFlag));
+}
+
+export function withLogin(command: Command, userFlag = "--user"): Command {
+  return command
+    .option(`${userFlag} <name>`, "log in as this user")
+    .option("--login-password-file <file>", "file with the login password; - is standard input");
+}
+
+export interface WaitFlags extends ConnectionFlags {
+  readonly wait: boolean;
+  /** In seconds. */
+  readonly waitTimeout: number;
+}
+
+/** Adds the options of a command that waits until a change of the cluster is complete. */
+export function withWaiting(command: Command, seconds: number, secondsMax: number): Command {
+  return withConnection(command)
+    .option("--no-wait", "return as soon as the cluster has accepted the change")
+    .option(
+      "--wait-timeout <seconds>",
+      "stop waiting after this time; the change continues",
+      wholeNumber(secondsMax),
+      seconds,
+    );
 }
 
 export function withAddress(command: Command): Command {
@@ -104,4 +127,9 @@ export function wholeNumber(max: number, min = 1): (text: string) => number {
     }
     return value;
   };
+}
+
+/** The parser of an option that can be repeated. */
+export function collect(value: string, earlier: readonly string[] = []): readonly string[] {
+  return [...earlier, value];
 }

@@ -154,6 +154,10 @@ export class NodeSession extends Requester {
     this.#socket.destroy();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   #send(requests: readonly (readonly Word[])[]): Promise<readonly RespValue[]> {
     return new Promise((resolve, reject) => {
       if (this.#ended !== null) return reject(this.#ended);

@@ -8,7 +8,7 @@ export type NodeAddress =
       readonly host: string;
       readonly port: number;
       /** The member's name, which its certificate may cover instead of the host. */
-      readonly memberName?: string;
+      readonly memberName?: string | undefined;
     }
   | { readonly path: string };
 
@@ -32,7 +32,7 @@ export function openSocket(address: NodeAddress, tls: TlsSettings | null): Openi
     port,
     minVersion: "TLSv1.2",
     rejectUnauthorized: tls.verify,
-    ...(asked === undefined ? {} : { servername: asked }),
+    servername: asked,
     checkServerIdentity: (_host, certificate) => anyNameCovered(accepted, certificate),
   });
   return { socket, ready: "secureConnect" };

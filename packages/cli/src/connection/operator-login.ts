@@ -40,12 +40,8 @@ export async function withSession<T>(
   work: (session: NodeSession) => Promise<T>,
   sessionOptions: OpenSessionOptions = {},
 ): Promise<T> {
-  const session = await openSession(world, given, sessionOptions);
-  try {
-    return await work(session);
-  } finally {
-    session.close();
-  }
+  using session = await openSession(world, given, sessionOptions);
+  return await work(session);
 }
 
 /** Opens an authenticated session, which the caller must close. @throws CliError */
@@ -59,10 +55,7 @@ export async function openSession(
   const { host, port, memberName, unixsocket } = flags;
   const password = await givenPassword(world, flags, credentials);
   const tls = await readTls(world, flags);
-  const address =
-    unixsocket === undefined
-      ? { host, port, ...(memberName === undefined ? {} : { memberName }) }
-      : { path: unixsocket };
+  const address = unixsocket === undefined ? { host, port, memberName } : { path: unixsocket };
   const session = new NodeSession(address, { tls, timeoutMs: flags.timeout, ...answers });
   try {
     await logIn(session, world, { user: flags.user, password, credentials });

@@ -25,11 +25,6 @@ export function readNewPasswordFile(world: World, file: string): Promise<string>
   return read(world, file, readNewSecret);
 }
 
-/** Reads a new password from standard input. @throws CliError badArgument */
-export function readNewPasswordInput(world: World): Promise<string> {
-  return readNewPasswordFile(world, STANDARD_INPUT);
-}
-
 /** Reads a password from the value of an environment variable. @throws CliError badArgument */
 export function readPasswordText(text: string, variable: string): Secret {
   try {

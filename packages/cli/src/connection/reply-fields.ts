@@ -4,7 +4,7 @@ import type { RespValue } from "./resp-value.ts";
 export type Fields = ReadonlyMap<string, RespValue>;
 
 /** Decodes a RESP2 map, which alternates names and values. Returns null for any other reply. */
-export function readFields(value: RespValue): Fields | null {
+export function readFields(value: RespValue | undefined): Fields | null {
   if (!Array.isArray(value) || value.length % 2 !== 0) return null;
   const fields = new Map<string, RespValue>();
   const list = value as readonly RespValue[];
@@ -16,26 +16,44 @@ export function readFields(value: RespValue): Fields | null {
   return fields;
 }
 
-export function text(fields: Fields, name: string): string | null {
-  const value = fields.get(name);
+/** The items of an array reply, or none for any other reply. */
+export function itemsOf(value: RespValue | undefined): readonly RespValue[] {
+  return Array.isArray(value) ? (value as readonly RespValue[]) : [];
+}
+
+/** Decodes the maps in an array reply. It skips those for which `decode` returns null, which may come from another version. */
+export function decodeEach<T>(
+  value: RespValue | undefined,
+  decode: (fields: Fields) => T | null,
+): T[] {
+  return itemsOf(value).flatMap((item) => decodeOne(item, decode) ?? []);
+}
+
+export function decodeOne<T>(
+  value: RespValue | undefined,
+  decode: (fields: Fields) => T | null,
+): T | null {
+  const fields = readFields(value);
+  return fields === null ? null : decode(fields);
+}
+
+export function text(fields: Fields | null, name: string): string | null {
+  const value = fields?.get(name);
   return typeof value === "string" && value !== "" ? value : null;
 }
 
-export function number(fields: Fields, name: string): number | null {
-  const value = fields.get(name);
+export function number(fields: Fields | null, name: string): number | null {
+  const value = fields?.get(name);
   if (typeof value === "number") return value;
   return typeof value === "string" && /^\d{1,16}$/.test(value) ? Number(value) : null;
 }
 
 export function truth(fields: Fields, name: string): boolean {
-  const value = fields.get(name);
   // RESP2 encodes booleans as 1 and 0.
-  return value === 1;
+  return fields.get(name) === 1;
 }
 
 /** Returns an empty list if the field is missing. */
 export function texts(fields: Fields, name: string): readonly string[] {
-  const value = fields.get(name);
-  if (!Array.isArray(value)) return [];
-  return (value as readonly RespValue[]).filter((each) => typeof each === "string");
+  return itemsOf(fields.get(name)).filter((each) => typeof each === "string");
 }

@@ -2,7 +2,8 @@
  * A session for idempotent requests. It reconnects and retries after temporary errors, so that a node restart or an
  * election does not abort a job of several hours.
  */
-import { CliError } from "../errors.ts";
+import { pause } from "../stop-signal.ts";
+import { CliError, unreachable } from "../errors.ts";
 import { Requester } from "./node-session.ts";
 import { RespError, type RespValue, type Word } from "./resp-value.ts";
 
@@ -44,7 +45,7 @@ export class RetryingSession extends Requester {
     const endMs = performance.now() + RETRY_TIMEOUT_MS;
     for (;;) {
       const session = this.#session;
-      const outcome = await this.#try(session, requests);
+      const outcome = await this.#try(session, requests).catch(unreachable);
       if (!(outcome instanceof CliError)) {
         this.#isInTrouble = false;
         return outcome;
@@ -53,7 +54,7 @@ export class RetryingSession extends Requester {
       if (!this.#isInTrouble) this.#options.onOutage(outcome.message);
       this.#isInTrouble = true;
       this.repeats++;
-      await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
+      await pause(RETRY_DELAY_MS);
       if (this.#isClosed) throw outcome;
       // Another request on the same connection may have reconnected already.
       if (this.#session === session && outcome.code === "unreachable") this.#reopen(session);
@@ -72,22 +73,18 @@ export class RetryingSession extends Requester {
     this.#session.catch(() => undefined);
   }
 
-  /** Returns an error instead of throwing it if a retry may succeed. */
+  /** Returns an error for a temporary refusal. */
   async #try(
     session: Promise<Connection>,
     requests: readonly (readonly Word[])[],
   ): Promise<readonly RespValue[] | CliError> {
-    try {
-      const replies = await (await session).ask(requests);
-      const refusal = replies.find(
-        (reply) => reply instanceof RespError && TEMPORARY.test(reply.text),
-      );
-      if (!(refusal instanceof RespError)) return replies;
-      return new CliError("refused", `${this.where}: ${refusal.text}`);
-    } catch (error) {
-      if (error instanceof CliError && error.code === "unreachable") return error;
-      throw error;
-    }
+    const replies = await (await session).ask(requests);
+    const refusal = replies
+      .filter((reply) => reply instanceof RespError)
+      .find(({ text }) => TEMPORARY.test(text));
+    return refusal === undefined
+      ? replies
+      : new CliError("refused", `${this.where}: ${refusal.text}`);
   }
 }
 

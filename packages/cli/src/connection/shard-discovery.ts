@@ -1,6 +1,6 @@
 /** Finds all shards from any node, and opens sessions to them with the same login and TLS options. */
 import type { SlotRanges } from "@ferrite/node/slots";
-import { CliError } from "../errors.ts";
+import { CliError, unreachable } from "../errors.ts";
 import type { World } from "../world.ts";
 import { resolveFlags, type ConnectionFlags } from "./connection-options.ts";
 import { memberFlags } from "./member-address.ts";
@@ -39,7 +39,7 @@ export function findShards(world: World, flags: ConnectionFlags): Promise<FoundS
       throw new CliError("refused", `${session.where}: cannot find the shards: ${status.text}`);
     }
     const list = await readShardList(session);
-    if (list !== null) return { list, shards: shardsOf(list, text(fields!, "id"), flags) };
+    if (list !== null) return { list, shards: shardsOf(list, text(fields, "id"), flags) };
     throw new CliError("refused", `${session.where}: this node's shard has not joined a cluster`);
   });
 }
@@ -82,12 +82,9 @@ export async function openShardSession(
 ): Promise<NodeSession> {
   const problems: string[] = [];
   for (const { flags } of shard.nodes) {
-    try {
-      return await openSession(world, flags, sessionOptions);
-    } catch (error) {
-      if (!(error instanceof CliError) || error.code !== "unreachable") throw error;
-      problems.push(error.message);
-    }
+    const session = await openSession(world, flags, sessionOptions).catch(unreachable);
+    if (!(session instanceof CliError)) return session;
+    problems.push(session.message);
   }
   const reason = problems.length === 0 ? "it has not joined again" : problems.join("; ");
   throw new CliError("unreachable", `shard ${shard.id} cannot be reached: ${reason}`);

@@ -19,17 +19,10 @@ export type TlsContext = Pick<
   "ca" | "cert" | "key" | "allowPartialTrustChain"
 >;
 
-export interface ContextFiles {
-  readonly cacert?: string | undefined;
-  readonly cert?: string | undefined;
-  readonly key?: string | undefined;
-  readonly keyPassphraseFile?: string | undefined;
-}
-
 /** `authorities` is the name of the CA option in errors. @throws CliError badArgument */
 export async function readContext(
   world: World,
-  files: ContextFiles,
+  files: Partial<Record<"cacert" | "cert" | "key" | "keyPassphraseFile", string | undefined>>,
   authorities = "--cacert",
 ): Promise<TlsContext> {
   const { cacert, cert, key, keyPassphraseFile } = files;
@@ -55,8 +48,9 @@ export async function readContext(
         readKeyFile(file, () => passphraseOf(world, key, keyPassphraseFile)),
       ),
     };
-    checkPair(own, cert, key);
-    return { ...own, ...trust };
+    if (new X509Certificate(own.cert).checkPrivateKey(createPrivateKey(own.key)))
+      return { ...own, ...trust };
+    throw new CliError("badArgument", `--key ${key} is not the key of --cert ${cert}`);
   } catch (error) {
     if (!(error instanceof CertificateError)) throw error;
     throw new CliError("badArgument", error.message.replace(/\.$/, ""), { cause: error });
@@ -85,13 +79,4 @@ async function passphraseOf(
     "badArgument",
     `--key ${key} is encrypted: supply its passphrase with --key-passphrase-file`,
   );
-}
-
-function checkPair(
-  own: { readonly cert: string; readonly key: string },
-  cert: string,
-  key: string,
-): void {
-  if (new X509Certificate(own.cert).checkPrivateKey(createPrivateKey(own.key))) return;
-  throw new CliError("badArgument", `--key ${key} is not the key of --cert ${cert}`);
 }

@@ -5,13 +5,13 @@ import type { World } from "../world.ts";
 import type { TlsContext } from "./tls-context.ts";
 
 export interface TlsFlags {
-  readonly tls?: boolean;
-  readonly cacert?: string;
-  readonly cert?: string;
-  readonly key?: string;
-  readonly keyPassphraseFile?: string;
-  readonly insecure?: boolean;
-  readonly sni?: string;
+  readonly tls?: boolean | undefined;
+  readonly cacert?: string | undefined;
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
+  readonly keyPassphraseFile?: string | undefined;
+  readonly insecure?: boolean | undefined;
+  readonly sni?: string | undefined;
 }
 
 /** The TLS flags with their files loaded. */
@@ -48,13 +48,6 @@ export function wantsTls(flags: TlsFlags): boolean {
   const { tls, cacert, cert, key, keyPassphraseFile, insecure, sni } = flags;
   const given = [cacert, cert, key, keyPassphraseFile, sni].some((value) => value !== undefined);
   return tls === true || insecure === true || given;
-}
-
-/** Extracts the TLS flags. */
-export function tlsFlags(flags: TlsFlags): TlsFlags {
-  const { tls, cacert, cert, key, keyPassphraseFile, insecure, sni } = flags;
-  const given = { tls, cacert, cert, key, keyPassphraseFile, insecure, sni };
-  return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
 }
 
 /** Returns null without TLS. @throws CliError badArgument for unreadable or mismatched files */

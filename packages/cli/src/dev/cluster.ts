@@ -148,15 +148,9 @@ export class DevCluster {
   }
 
   async #statuses(): Promise<Map<ChildNode, NodeStatus>> {
-    const statuses = new Map<ChildNode, NodeStatus>();
     const started = this.running.filter((node) => node.started);
-    await Promise.all(
-      started.map(async (node) => {
-        const status = await node.status();
-        if (status !== null) statuses.set(node, status);
-      }),
-    );
-    return statuses;
+    const all = await Promise.all(started.map((node) => node.status()));
+    return new Map(all.flatMap((status, at) => (status === null ? [] : [[started[at], status]])));
   }
 
   async #stopAll(nodes: readonly ChildNode[]): Promise<void> {

@@ -1,4 +1,5 @@
 /** The socket on which `ferrite dev` accepts drills, one at a time. */
+import { once } from "node:events";
 import { chmod, rm } from "node:fs/promises";
 import { createServer, type Server, type Socket } from "node:net";
 import { createInterface } from "node:readline";
@@ -24,10 +25,7 @@ export class ControlSocket {
     // A killed process may have left the socket. No other cluster uses the folder, which was checked at the start.
     await rm(path, { force: true });
     const server = createServer();
-    await new Promise<void>((resolve, reject) => {
-      server.once("error", reject);
-      server.listen(path, resolve);
-    });
+    await once(server.listen(path), "listening");
     await chmod(path, 0o600);
     return new ControlSocket(server, drills);
   }

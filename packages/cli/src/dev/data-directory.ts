@@ -2,13 +2,17 @@
 import { randomBytes } from "node:crypto";
 import { mkdir, readdir, readFile, rename, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { CliError } from "../errors.ts";
-import { configText, type CertificatePaths, type DevOptions, type PlannedNode } from "./plan.ts";
+import { CliError, nullIfMissing } from "../errors.ts";
+import {
+  configText,
+  JOIN_TOKEN_BYTES,
+  type CertificatePaths,
+  type DevOptions,
+  type PlannedNode,
+} from "./plan.ts";
 
 /** A larger log file is rotated at the next start. One older file is kept. */
 export const LOG_FILE_BYTES_MAX: number = 16 * 1024 * 1024;
-
-const JOIN_TOKEN_BYTES = 32;
 
 /** The name of the client certificate that is created with those of the nodes. */
 const DEVELOPMENT_CLIENT = "dev";
@@ -33,7 +37,8 @@ export async function prepareDataDirectory(
     });
     // Settings may hold a password.
     await writeFile(node.configFile, text, { mode: 0o600 });
-    await setAsideLargeLog(node.logFile);
+    const log = await stat(node.logFile).catch(nullIfMissing);
+    if ((log?.size ?? 0) > LOG_FILE_BYTES_MAX) await rename(node.logFile, `${node.logFile}.1`);
   }
 }
 
@@ -94,18 +99,4 @@ async function refuseOtherSize({ dataDirectory, nodes, shards }: DevOptions): Pr
       : `${dataDirectory} contains ${count} shards of ${group}. Start it with --nodes ${size} ` +
           `--shards ${count} or more shards, or give the new one another --data-dir.`,
   );
-}
-
-async function setAsideLargeLog(path: string): Promise<void> {
-  const size = await sizeOf(path);
-  if (size > LOG_FILE_BYTES_MAX) await rename(path, `${path}.1`);
-}
-
-async function sizeOf(path: string): Promise<number> {
-  try {
-    return (await stat(path)).size;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return 0;
-    throw error;
-  }
 }

@@ -68,18 +68,9 @@ export function devCommand(world: World, finish: (code: number) => void): Comman
     .option("--set <name=value>", "a setting for every node (repeatable)", collectSet, [])
     .addHelpText("after", EXAMPLES)
     .action(async (flags: DevFlags) => {
-      const code = await runCluster(
-        {
-          nodes: Number(flags.nodes),
-          shards: flags.shards,
-          basePort: flags.basePort,
-          dataDirectory: resolve(world.workingDirectory, flags.dataDir),
-          tls: flags.tls,
-          settings: flags.set,
-        },
-        world,
-      );
-      finish(code);
+      const dataDirectory = resolve(world.workingDirectory, flags.dataDir);
+      const options = { ...flags, nodes: Number(flags.nodes), dataDirectory, settings: flags.set };
+      finish(await runCluster(options, world));
     });
 }
 

@@ -51,22 +51,15 @@ function shownFields(line: LogLine): string {
 
 /** The last lines of a log file, shortened, or a note if the file cannot be opened. */
 export async function lastLogLines(path: string, count: number): Promise<string[]> {
-  let file;
-  try {
-    file = await open(path, "r");
-  } catch (error) {
-    return [`(${path} cannot be read: ${(error as Error).message})`];
-  }
-  try {
-    const { size } = await file.stat();
-    const length = Math.min(size, TAIL_BYTES);
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, size - length);
-    const lines = buffer.toString("utf8", 0, bytesRead).split("\n");
-    return lines
-      .filter((line) => line.trim() !== "")
-      .slice(-count)
-      .map(shortLogLine);
-  } finally {
-    await file.close();
-  }
+  const opened = await open(path, "r").catch((error: Error) => error);
+  if (opened instanceof Error) return [`(${path} cannot be read: ${opened.message})`];
+  await using file = opened;
+  const { size } = await file.stat();
+  const length = Math.min(size, TAIL_BYTES);
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, size - length);
+  const lines = buffer.toString("utf8", 0, bytesRead).split("\n");
+  return lines
+    .filter((line) => line.trim() !== "")
+    .slice(-count)
+    .map(shortLogLine);
 }

@@ -10,6 +10,7 @@ export const NODES_DEFAULT = 3;
 /** In all shards together. Beyond 17 nodes, a TLS port would be the HTTP port of the first node. */
 export const LOCAL_NODES_MAX = 15;
 
+export const JOIN_TOKEN_BYTES = 32;
 /** The port distance between consecutive nodes. */
 const PORT_STEP = 100;
 /** From the RESP port to the one with TLS: 6380 for 6379. */
@@ -56,6 +57,11 @@ export interface PlannedNode {
   readonly logFile: string;
 }
 
+/** The highest base port at which no port of this many nodes exceeds 65535. */
+export function basePortMax(nodes: number): number {
+  return PORT_MAX - PEER_OFFSET - (nodes - 1) * PORT_STEP;
+}
+
 /** Throws CliError for too many nodes, Sentinel with shards, or ports out of range. */
 export function planCluster(options: DevOptions): readonly PlannedNode[] {
   const { basePort, dataDirectory, tls } = options;
@@ -76,9 +82,8 @@ export function planCluster(options: DevOptions): readonly PlannedNode[] {
       `a sharded cluster serves no Sentinel clients: leave out ${sentinel.name} or --shards`,
     );
   }
-  const highest = basePort + (nodes - 1) * PORT_STEP + PEER_OFFSET;
-  if (basePort < 1 || highest > PORT_MAX) {
-    const max = PORT_MAX - PEER_OFFSET - (nodes - 1) * PORT_STEP;
+  const max = basePortMax(nodes);
+  if (basePort < 1 || basePort > max) {
     throw new CliError(
       "badArgument",
       `--base-port must be from 1 to ${max} for ${nodes} nodes, since the peers' ports are ${PEER_OFFSET} higher`,

@@ -218,26 +218,22 @@ class Reporter implements ChildNodeEvents {
 
   /** The last log lines of the running nodes usually show why the cluster did not come up. */
   async reportUnready(nodes: readonly ChildNode[]): Promise<void> {
-    for (const node of nodes) {
-      const lines = await lastLogLines(node.plan.logFile, LAST_LINES);
-      this.#world.complain(this.#prefixed(node, "is running; the last lines of its log:"));
-      for (const line of lines) this.#world.complain(this.#prefixed(node, `  ${line}`));
-    }
+    for (const node of nodes) await this.#showLog(node, "is running; the last lines of its log:");
   }
 
   async #reportExit(node: ChildNode): Promise<void> {
-    const { style } = this.#world;
-    const complain = (line: string): void => this.#world.complain(line);
-    const { logFile, configFile } = node.plan;
-    const lines = await lastLogLines(logFile, LAST_LINES);
-    complain(
-      this.#prefixed(node, style.bad(`exited with ${node.ending}; the last lines of its log:`)),
-    );
-    for (const line of lines) complain(this.#prefixed(node, `  ${line}`));
+    const ending = `exited with ${node.ending}; the last lines of its log:`;
+    await this.#showLog(node, this.#world.style.bad(ending));
     if (this.stopping || node.isRemoved) return;
-    const config = shortPath(this.#world.workingDirectory, configFile);
+    const config = shortPath(this.#world.workingDirectory, node.plan.configFile);
     const again = typedCommand(this.#world, ["start", "--config", config]);
-    complain(this.#prefixed(node, `restart it with: ${again}`));
+    this.#world.complain(this.#prefixed(node, `restart it with: ${again}`));
+  }
+
+  async #showLog(node: ChildNode, title: string): Promise<void> {
+    const lines = await lastLogLines(node.plan.logFile, LAST_LINES);
+    for (const line of [title, ...lines.map((each) => `  ${each}`)])
+      this.#world.complain(this.#prefixed(node, line));
   }
 
   #prefixed(node: ChildNode, text: string): string {

@@ -1,4 +1,5 @@
 /** The checks that compare the replies of all nodes. They do no I/O. */
+import type { MemberReport } from "../status/node-report.ts";
 import { error, good, warning, type CheckResult, timeText, unknown } from "@ferrite/node/checkup";
 import { isLoopbackAddress, SETTINGS, parseHostPort } from "@ferrite/node/config";
 import { linkProblemIn } from "../status/member-report.ts";
@@ -340,9 +341,6 @@ function linkChecks(answering: readonly AnsweringMember[]): readonly ClusterResu
   return results.length > 0 ? results : [good(check, "all responding nodes can reach each other")];
 }
 
-function seenFrom(
-  from: AnsweringMember,
-  to: AnsweringMember,
-): AnsweringMember["answer"]["status"]["members"][number] | undefined {
+function seenFrom(from: AnsweringMember, to: AnsweringMember): MemberReport | undefined {
   return from.answer.status.members.find(({ id }) => id === to.answer.status.nodeId);
 }

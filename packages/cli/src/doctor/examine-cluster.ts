@@ -12,7 +12,7 @@ import { shardsOf, type FoundShard } from "../connection/shard-discovery.ts";
 import { readShardList, type ShardList } from "../connection/shard-list.ts";
 import { readTls } from "../connection/tls-options.ts";
 import { DATA_DIRECTORY_DEFAULT } from "../dev/plan.ts";
-import { CliError } from "../errors.ts";
+import { CliError, nullOnFailure } from "../errors.ts";
 import { readPlan } from "../init/cluster-plan.ts";
 import { askNode } from "../status/ask-node.ts";
 import { askMembers, membersOf, readStatus, type Member } from "../status/members.ts";
@@ -97,13 +97,9 @@ async function askShardProblem(world: World, given: ConnectionFlags): Promise<st
   const { host, port, unixsocket, timeout: timeoutMs } = flags;
   const address = unixsocket === undefined ? { host, port } : { path: unixsocket };
   const tls = await readTls(world, flags);
-  try {
-    return (await askNode(address, { user: null, password: null, tls, timeoutMs })).shardProblem;
-  } catch (failure) {
-    // The caller reports the failure of the login instead.
-    if (failure instanceof CliError) return null;
-    throw failure;
-  }
+  const login = { user: null, password: null, tls, timeoutMs };
+  // If this fails too, the caller reports the failure of the login.
+  return (await askNode(address, login).catch(nullOnFailure()))?.shardProblem ?? null;
 }
 
 interface FoundGroup {
@@ -128,13 +124,9 @@ async function findGroup(world: World, shard: FoundShard, list: ShardList): Prom
 
 async function examineGroup(
   world: World,
-  {
-    members,
-    flags,
-    scope,
-    folder,
-  }: FoundGroup & { readonly scope: Scope; readonly folder: ClusterFolder | null },
+  group: FoundGroup & { readonly scope: Scope; readonly folder: ClusterFolder | null },
 ): Promise<{ readonly findings: readonly Finding[]; readonly reports: readonly NodeReport[] }> {
+  const { members, flags, scope, folder } = group;
   const examineAll = (): Promise<readonly ExaminedMember[]> =>
     Promise.all(members.map((member) => examine(world, member, scope)));
   let examined = await examineAll();

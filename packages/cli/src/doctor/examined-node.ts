@@ -4,7 +4,7 @@ import type { NodeSession } from "../connection/node-session.ts";
 import { RespError, type RespValue } from "../connection/resp-value.ts";
 import { decodeMembership, type MembershipReport } from "../status/member-report.ts";
 import type { NodeReport } from "../status/node-report.ts";
-import { readFields, text } from "../connection/reply-fields.ts";
+import { readFields, text, decodeEach } from "../connection/reply-fields.ts";
 import { readStatus } from "../status/members.ts";
 
 /** The offset of a node's clock from the local clock. */
@@ -102,7 +102,7 @@ export async function examineNode(
   ]);
   return {
     status,
-    membership: membership instanceof RespError ? null : decodeMembership(membership),
+    membership: decodeMembership(membership),
     clock,
     checkup: decodeCheckup(results),
     settings: decodeSettings(settings),
@@ -135,26 +135,22 @@ function decodeCheckup(value: RespValue): readonly CheckResult[] | string {
     return value.text;
   }
   if (!Array.isArray(value)) return "the reply has a format that this version does not support";
-  return (value as readonly RespValue[]).flatMap((entry) => {
-    const fields = readFields(entry);
-    const check = fields === null ? null : text(fields, "check");
-    const state = fields === null ? null : text(fields, "state");
-    if (fields === null || check === null || state === null) return [];
-    return [
-      {
-        check,
-        // A later version may add states.
-        state: (STATES.has(state) ? state : "unknown") as CheckResult["state"],
-        symptom: text(fields, "symptom") ?? "",
-        cause: text(fields, "cause"),
-        command: text(fields, "command"),
-      },
-    ];
+  return decodeEach(value, (fields) => {
+    const [check, state] = [text(fields, "check"), text(fields, "state")];
+    if (check === null || state === null) return null;
+    return {
+      check,
+      // A later version may add states.
+      state: (STATES.has(state) ? state : "unknown") as CheckResult["state"],
+      symptom: text(fields, "symptom") ?? "",
+      cause: text(fields, "cause"),
+      command: text(fields, "command"),
+    };
   });
 }
 
 function decodeSettings(value: RespValue): ReadonlyMap<string, string> | null {
-  const fields = value instanceof RespError ? null : readFields(value);
+  const fields = readFields(value);
   if (fields === null) return null;
   return new Map([...fields.keys()].map((name) => [name, text(fields, name) ?? ""]));
 }

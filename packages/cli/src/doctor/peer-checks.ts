@@ -6,9 +6,9 @@ import { error, good, warning, type CheckResult } from "@ferrite/node/checkup";
 import { formatHostPort, parseHostPort, peerTlsFiles, type NodeConfig } from "@ferrite/node/config";
 import { tryHandshake } from "../certs/check-handshake.ts";
 import { readContext, type TlsContext } from "../connection/tls-context.ts";
-import { CliError } from "../errors.ts";
 import { shellWord } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
+import { nullOnFailure } from "../errors.ts";
 
 const CHECK = "peers";
 const WRONG_NAME = /does not cover/;
@@ -21,19 +21,15 @@ export async function peerChecks(
   const files = peerTlsFiles(config);
   if (files === null) return [];
   const { certFile: cert, keyFile: key, caFile, keyPassphraseFile } = files;
-  let context: TlsContext;
-  try {
-    const named = { cert, key, cacert: caFile ?? undefined };
-    context = await readContext(
-      world,
-      { ...named, keyPassphraseFile: keyPassphraseFile ?? undefined },
-      "peer-tls-ca-cert-file",
-    );
-  } catch (failure) {
-    // The node's own checks have already reported the problem with the files.
-    if (failure instanceof CliError) return [];
-    throw failure;
-  }
+  const named = {
+    cert,
+    key,
+    cacert: caFile ?? undefined,
+    keyPassphraseFile: keyPassphraseFile ?? undefined,
+  };
+  const context = await readContext(world, named, "peer-tls-ca-cert-file").catch(nullOnFailure());
+  // The node's own checks have already reported the problem with the files.
+  if (context === null) return [];
   return await Promise.all(targetsOf(config).map((place) => checkPeer(place, context, config)));
 }
 
@@ -46,12 +42,8 @@ interface PeerTarget {
 }
 
 /** Seeds are addresses without names, and may include this node's own. */
-function targetsOf({
-  peers,
-  seeds,
-  peerAllowedSan,
-  peerAnnounce,
-}: NodeConfig): readonly PeerTarget[] {
+function targetsOf(config: NodeConfig): readonly PeerTarget[] {
+  const { peers, seeds, peerAllowedSan, peerAnnounce } = config;
   const named = peers.flatMap(({ name, address }) => {
     const place = parseHostPort(address);
     const covered = peerAllowedSan.length > 0 ? null : name;

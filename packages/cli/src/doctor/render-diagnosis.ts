@@ -4,13 +4,6 @@ import { typedLine } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
 import type { Diagnosis, Finding } from "./diagnosis.ts";
 
-const TITLES = {
-  error: "error",
-  warning: "warning",
-  manual: "manual",
-  unknown: "unknown",
-  good: "good",
-};
 const ORDER: readonly Finding["state"][] = ["error", "warning", "manual", "unknown", "good"];
 
 /** `isVerbose` also lists the passed and unknown checks in full. */
@@ -70,7 +63,7 @@ function findingLines(
 ): string[] {
   const { style } = world;
   const isWrong = state === "error" || state === "warning";
-  const title = isWrong ? style.bad(TITLES[state]) : style.dim(TITLES[state]);
+  const title = isWrong ? style.bad(state) : style.dim(state);
   const lines = [
     `${title} ${style.bold(printable(check))}  ${printable(`${who}${symptom}`)}`,
     ...(cause === null ? [] : [`  why:  ${printable(cause)}`]),

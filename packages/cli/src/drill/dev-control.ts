@@ -1,4 +1,5 @@
 /** The client of the control socket of `ferrite dev`. A drill can therefore reach only a development cluster. */
+import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { createInterface, type Interface } from "node:readline";
 import { isThere } from "@ferrite/node/text-files";
@@ -26,10 +27,10 @@ export class DevControl {
   /** @throws CliError refused, with the reason why the folder is not a running development cluster */
   static async connect(world: World, dataDirectory: string): Promise<DevControl> {
     const socket = connect(controlPath(world, dataDirectory));
-    const failure = await new Promise<Error | null>((resolve) => {
-      socket.once("connect", () => resolve(null));
-      socket.once("error", resolve);
-    });
+    const failure = await once(socket, "connect").then(
+      () => null,
+      (error: unknown) => error,
+    );
     if (failure === null) return new DevControl(socket);
     const folder = shortPath(world.workingDirectory, dataDirectory);
     const what = await whatItIs(folder, dataDirectory);

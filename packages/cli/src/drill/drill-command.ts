@@ -1,7 +1,7 @@
 /** `ferrite drill`: injects a failure into a development cluster and reports its effect on clients. */
 import { resolve } from "node:path";
 import { Command } from "commander";
-import { wholeNumber, type ConnectionFlags } from "../connection/connection-options.ts";
+import { wholeNumber, withLogin } from "../connection/connection-options.ts";
 import { DATA_DIRECTORY_DEFAULT, LOCAL_NODES_MAX } from "../dev/plan.ts";
 import type { World } from "../world.ts";
 import { DRILLS, type Drill } from "./drills.ts";
@@ -43,7 +43,7 @@ export function drillCommand(world: World, finish: (code: number) => void): Comm
 }
 
 function oneDrill(world: World, drill: Drill, finish: (code: number) => void): Command {
-  return new Command(drill.name)
+  const command = new Command(drill.name)
     .description(drill.about)
     .option("--data-dir <path>", "the folder of the development cluster", DATA_DIRECTORY_DEFAULT)
     .option(
@@ -57,18 +57,17 @@ function oneDrill(world: World, drill: Drill, finish: (code: number) => void): C
       "in a sharded cluster, the shard to drill",
       wholeNumber(LOCAL_NODES_MAX - 1, 0),
       0,
-    )
-    .option("--user <name>", "log in as this user")
-    .option("--login-password-file <file>", "file with the login password; - is standard input")
+    );
+  return withLogin(command)
     .option("--json", "print JSON", false)
     .action(async (given: DrillFlags) => {
       const { dataDir, seconds, user, loginPasswordFile, json } = given;
-      const flags: ConnectionFlags = {
+      const flags = {
         host: "127.0.0.1",
         timeout: ANSWER_TIMEOUT_MS,
         json,
-        ...(user === undefined ? {} : { user }),
-        ...(loginPasswordFile === undefined ? {} : { loginPasswordFile }),
+        user,
+        loginPasswordFile,
       };
       const { runDrill } = await import("./run-drill.ts");
       const report = await runDrill(world, drill, {

@@ -2,13 +2,12 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { hasSlot, slotOf } from "@ferrite/node/slots";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
-import { withSession } from "../connection/operator-login.ts";
+import { withSession, openSession } from "../connection/operator-login.ts";
 import { readShardList } from "../connection/shard-list.ts";
 import { CliError } from "../errors.ts";
 import { readStatus } from "../status/members.ts";
 import type { World } from "../world.ts";
-import { refused } from "../connection/node-session.ts";
-import { RespError, type RespValue } from "../connection/resp-value.ts";
+import type { RespValue } from "../connection/resp-value.ts";
 import { readFields, text } from "../connection/reply-fields.ts";
 import { DevControl } from "./dev-control.ts";
 import { DrillClient, valueOf } from "./drill-client.ts";
@@ -59,37 +58,21 @@ export async function runDrill(
   options: DrillOptions,
 ): Promise<DrillReport> {
   const control = await DevControl.connect(world, options.dataDirectory);
-  try {
-    const all = await control.describe();
-    const nodes = all.filter(({ shardId }) => shardId === options.shardId);
-    if (nodes.length === 0) throw new CliError("refused", `there is no shard ${options.shardId}`);
-    const down = all.find(({ isRunning }) => !isRunning);
-    if (down !== undefined) {
-      throw new CliError("refused", `${down.name} is down: a drill needs all nodes to be up`);
-    }
-    if (nodes.length < drill.nodesMin) {
-      const text =
-        `${drill.name} needs a cluster of ${drill.nodesMin} nodes, but this one has ` +
-        `${nodes.length}`;
-      throw new CliError("refused", text);
-    }
-    const cluster = new WatchedCluster(world, options.flags, { control, nodes });
-    await cluster.untilHealthy();
-    return await practise(world, { drill, cluster, options });
-  } finally {
-    control.close();
+  using cleanup = new DisposableStack();
+  cleanup.defer(() => control.close());
+  const all = await control.describe();
+  const nodes = all.filter(({ shardId }) => shardId === options.shardId);
+  if (nodes.length === 0) throw new CliError("refused", `there is no shard ${options.shardId}`);
+  const down = all.find(({ isRunning }) => !isRunning);
+  if (down !== undefined) {
+    throw new CliError("refused", `${down.name} is down: a drill needs all nodes to be up`);
   }
-}
-
-async function practise(
-  world: World,
-  practice: {
-    readonly drill: Drill;
-    readonly cluster: WatchedCluster;
-    readonly options: DrillOptions;
-  },
-): Promise<DrillReport> {
-  const { drill, cluster, options } = practice;
+  if (nodes.length < drill.nodesMin) {
+    const needs = `${drill.name} needs a cluster of ${drill.nodesMin} nodes`;
+    throw new CliError("refused", `${needs}, but this one has ${nodes.length}`);
+  }
+  const cluster = new WatchedCluster(world, options.flags, { control, nodes });
+  await cluster.untilHealthy();
   const prefix = `ferrite-drill:${Date.now().toString(36)}${await hashTag(world, cluster)}`;
   const clients = cluster.nodes.map(
     ({ name }) => new DrillClient(world, cluster.flagsOf(name), { node: name, prefix }),
@@ -114,9 +97,15 @@ async function practise(
       return keys.map((key) => ({ node, key }));
     }),
   );
-  const first = cluster.flagsOf(cluster.nodes[0]?.name ?? "");
-  const data = cluster.nodes.length === 1 ? "equal" : await compareStates(world, first);
-  await removeKeys(world, first, [...acknowledged, ...clients.flatMap(({ open }) => open)]);
+  using session = await openSession(world, cluster.flagsOf(nodes[0].name));
+  const data =
+    nodes.length === 1
+      ? "equal"
+      : (text(readFields(await session.askOne("FERRITE.STATE", "CHECK")), "outcome") ?? "unknown");
+  const keys = [...acknowledged, ...clients.flatMap(({ open }) => open)];
+  for (let at = 0; at < keys.length; at += KEYS_AT_ONCE) {
+    await session.askOne("UNLINK", ...keys.slice(at, at + KEYS_AT_ONCE));
+  }
   return {
     drill: drill.name,
     passed: lost.flat().length === 0 && data === "equal",
@@ -172,36 +161,13 @@ async function lostKeys(
   flags: ConnectionFlags,
   keys: readonly string[],
 ): Promise<readonly string[]> {
+  using session = await openSession(world, flags);
+  await session.askOne("FERRITE.CONSISTENCY", "linearizable");
   const lost: string[] = [];
-  await withSession(world, flags, async (session) => {
-    await session.askOne("FERRITE.CONSISTENCY", "linearizable");
-    for (let at = 0; at < keys.length; at += KEYS_AT_ONCE) {
-      const some = keys.slice(at, at + KEYS_AT_ONCE);
-      const values = (await session.askOne("MGET", ...some)) as readonly RespValue[];
-      lost.push(...some.filter((key, index) => values[index] !== valueOf(key)));
-    }
-  });
+  for (let at = 0; at < keys.length; at += KEYS_AT_ONCE) {
+    const some = keys.slice(at, at + KEYS_AT_ONCE);
+    const values = (await session.askOne("MGET", ...some)) as readonly RespValue[];
+    lost.push(...some.filter((key, index) => values[index] !== valueOf(key)));
+  }
   return lost;
-}
-
-/** Makes the nodes compare their state. The expected outcome is `equal`. */
-async function compareStates(world: World, flags: ConnectionFlags): Promise<string> {
-  return await withSession(world, flags, async (session) => {
-    const [reply = null] = await session.ask([["FERRITE.STATE", "CHECK"]]);
-    if (reply instanceof RespError) throw refused(reply);
-    const fields = readFields(reply);
-    return (fields === null ? null : text(fields, "outcome")) ?? "unknown";
-  });
-}
-
-async function removeKeys(
-  world: World,
-  flags: ConnectionFlags,
-  keys: readonly string[],
-): Promise<void> {
-  await withSession(world, flags, async (session) => {
-    for (let at = 0; at < keys.length; at += KEYS_AT_ONCE) {
-      await session.askOne("UNLINK", ...keys.slice(at, at + KEYS_AT_ONCE));
-    }
-  });
 }

@@ -3,7 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { withSession } from "../connection/operator-login.ts";
 import type { DescribedNode } from "../dev/control-messages.ts";
-import { CliError } from "../errors.ts";
+import { CliError, nullOnFailure } from "../errors.ts";
 import type { NodeReport } from "../status/node-report.ts";
 import type { World } from "../world.ts";
 import type { DevControl } from "./dev-control.ts";
@@ -40,12 +40,7 @@ export class WatchedCluster {
   /** Returns null if the node does not reply with its status, for any reason. */
   async statusOf(name: string): Promise<NodeReport | null> {
     const flags = { ...this.flagsOf(name), timeout: STATUS_TIMEOUT_MS };
-    try {
-      return await withSession(this.#world, flags, readStatus);
-    } catch (error) {
-      if (error instanceof CliError) return null;
-      throw error;
-    }
+    return await withSession(this.#world, flags, readStatus).catch(nullOnFailure());
   }
 
   /** Waits for a leader that is not `except`. */

@@ -1,4 +1,5 @@
 /** One node of an embedded cluster. It can be stopped and started again, and keeps its name, address and data. */
+import { pause } from "../stop-signal.ts";
 import { startNode, type NodeHandle } from "@ferrite/node";
 import type { NodeConfig } from "@ferrite/node/config";
 import type { Logger } from "pino";
@@ -93,7 +94,7 @@ export class EmbeddedClusterNode implements ClusterNode {
       if (performance.now() > deadline) {
         throw new EmbeddingError("notServing", `${this.name} does not serve clients: ${problem}`);
       }
-      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
+      await pause(POLL_INTERVAL_MS);
     }
   }
 

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import type { NodeConfig } from "@ferrite/node/config";
 import type { PeerCertificateFiles } from "../certs/index.ts";
-import { groupSettings } from "../dev/plan.ts";
+import { groupSettings, JOIN_TOKEN_BYTES } from "../dev/plan.ts";
 import { embeddedConfig, type EmbeddedSettings } from "./embedded-settings.ts";
 import { EmbeddingError } from "./errors.ts";
 
@@ -23,7 +23,6 @@ const CHOSEN_SETTINGS: readonly string[] = [
   "first-shard",
   "first-shard-file",
 ];
-const JOIN_TOKEN_BYTES = 32;
 
 export interface PlannedNode {
   readonly config: NodeConfig;

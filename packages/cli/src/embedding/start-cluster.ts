@@ -4,7 +4,7 @@ import type { Logger } from "pino";
 import { LOCAL_NODES_MAX, NODE_COUNTS } from "../dev/plan.ts";
 import { checkCall, EmbeddingError } from "./errors.ts";
 import { checkClusterSettings, planCluster } from "./cluster-plan.ts";
-import { openDataDirectory, type DataDirectory } from "./data-directory.ts";
+import { openDataDirectory } from "./data-directory.ts";
 import { EmbeddedCluster, type Cluster } from "./embedded-cluster.ts";
 import type { EmbeddedSettings } from "./embedded-settings.ts";
 import { releasePorts, reservePorts } from "./port-reservations.ts";
@@ -52,44 +52,29 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     const directory = join(data.path, "certs");
     const certificates = await ensureDevelopmentCertificates({ directory, nodeNames });
     for (let attempt = 1; ; attempt += 1) {
+      const ports = await reservePorts(2 * certificates.size);
       try {
-        return await startOnce({ ...options, settings, shards, data, certificates });
+        const cluster = {
+          settings: { ...data.settings, ...settings },
+          shards,
+          certificates,
+          ports,
+        };
+        const plan = planCluster({ ...cluster, directory: data.path });
+        const started = new EmbeddedCluster(plan, options.logger, async () => {
+          releasePorts(ports);
+          await data.discard();
+        });
+        await started.start();
+        return started;
       } catch (error) {
+        releasePorts(ports);
         const isTaken = (error as NodeJS.ErrnoException).code === "EADDRINUSE";
         if (!isTaken || attempt === ATTEMPTS_MAX) throw error;
       }
     }
   } catch (error) {
     await data.discard();
-    throw error;
-  }
-}
-
-async function startOnce(starting: {
-  readonly settings: EmbeddedSettings;
-  readonly shards: number;
-  readonly logger?: Logger;
-  readonly data: DataDirectory;
-  readonly certificates: Parameters<typeof planCluster>[0]["certificates"];
-}): Promise<Cluster> {
-  const { settings, logger, data, certificates } = starting;
-  const ports = await reservePorts(2 * certificates.size);
-  try {
-    const plan = planCluster({
-      settings: { ...data.settings, ...settings },
-      shards: starting.shards,
-      directory: data.path,
-      certificates,
-      ports,
-    });
-    const cluster = new EmbeddedCluster(plan, logger, async () => {
-      releasePorts(ports);
-      await data.discard();
-    });
-    await cluster.start();
-    return cluster;
-  } catch (error) {
-    releasePorts(ports);
     throw error;
   }
 }

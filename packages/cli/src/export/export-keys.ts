@@ -164,16 +164,8 @@ async function exportState(
   });
   try {
     const sizeBytes = await write(pieces);
-    return {
-      keys: written.key,
-      libraries: written.library,
-      index,
-      sizeBytes,
-      since,
-      hasJson,
-      omissions,
-      users: users!,
-    };
+    const { key: keys, library: libraries } = written;
+    return { keys, libraries, index, sizeBytes, since, hasJson, omissions, users: users! };
   } finally {
     line.clear();
   }

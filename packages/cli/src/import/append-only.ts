@@ -3,7 +3,6 @@ import { readdir, readFile, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { CliError } from "../errors.ts";
 import { ByteSource } from "../rdb/byte-source.ts";
-import { RdbError } from "../rdb/errors.ts";
 import { keyText } from "../terminal/key-text.ts";
 import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";
@@ -11,6 +10,7 @@ import {
   checkFile,
   copyFile,
   snapshotOptions,
+  damaged,
   type CopyOptions,
   type Sessions,
 } from "./copy-file.ts";
@@ -171,10 +171,7 @@ async function readParts(
         while (!(await source.isAtEnd()))
           await take(reader.read(await source.takeSome(PIECE_BYTES)));
       } catch (error) {
-        if (!(error instanceof RdbError)) throw error;
-        throw new CliError("damaged", `${file.name}, byte ${error.offset}: ${error.message}`, {
-          cause: error,
-        });
+        throw damaged(file, error);
       }
       if (reader.unfinishedBytes === 0) return;
       const where = `${file.name}, byte ${reader.offset}`;

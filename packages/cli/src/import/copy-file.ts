@@ -58,13 +58,8 @@ export async function checkFile(
       return Promise.resolve();
     },
   };
-  const libraries = await readFile(world, file, {
-    source,
-    options,
-    report,
-    sink: count,
-    verb: "read",
-  });
+  const reading = { source, options, report, sink: count, verb: "read" };
+  const libraries = await readFile(world, file, reading);
   report.libraries = libraries.length;
   await options.readRest?.(source);
   return report;
@@ -82,13 +77,8 @@ export async function copyFile(
   const source = new ByteSource(file.open());
   const writer = new KeyWriters(cluster, report, onConflict);
   try {
-    const libraries = await readFile(world, file, {
-      source,
-      options,
-      report,
-      sink: writer,
-      verb: dryRun ? "checked" : "written",
-    });
+    const verb = dryRun ? "checked" : "written";
+    const libraries = await readFile(world, file, { source, options, report, sink: writer, verb });
     await writer.finish();
     await writeLibraries(cluster.first, libraries, { report, onConflict: onLibraryConflict });
     await options.readRest?.(source);
@@ -141,9 +131,7 @@ async function readFile(world: World, file: RdbFile, reading: Reading): Promise<
     options.onFacts?.(reader.facts);
     return reader.libraries;
   } catch (error) {
-    if (!(error instanceof RdbError)) throw error;
-    const text = `${file.name}, byte ${error.offset}: ${error.message}`;
-    throw new CliError("damaged", text, { cause: error });
+    throw damaged(file, error);
   } finally {
     line.clear();
   }
@@ -198,4 +186,12 @@ class KeyWriters {
   async settle(): Promise<void> {
     for (const writer of this.#byDatabase.values()) await writer.settle();
   }
+}
+
+/** Converts an `RdbError` to a `CliError` that names the file and the position. It returns other errors unchanged. */
+export function damaged({ name }: RdbFile, error: unknown): unknown {
+  if (!(error instanceof RdbError)) return error;
+  return new CliError("damaged", `${name}, byte ${error.offset}: ${error.message}`, {
+    cause: error,
+  });
 }

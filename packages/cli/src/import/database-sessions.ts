@@ -70,11 +70,7 @@ export class DatabaseSessions {
   of(database: number): Promise<Requester> {
     this.requireDatabase(database);
     if (this.router !== null) return Promise.resolve(this.router);
-    const there = this.#sessions.get(database);
-    if (there !== undefined) return there;
-    const opened = this.#open(database);
-    this.#sessions.set(database, opened);
-    return opened;
+    return this.#sessions.getOrInsertComputed(database, this.#open);
   }
 
   /** The number of keys in each non-empty database. @throws CliError */

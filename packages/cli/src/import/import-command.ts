@@ -4,6 +4,7 @@ import { Command, Option } from "commander";
 import {
   wholeNumber,
   withConnection,
+  collect,
   type ConnectionFlags,
 } from "../connection/connection-options.ts";
 import { CliError } from "../errors.ts";
@@ -18,7 +19,7 @@ import type { OnConflict } from "./key-request.ts";
 import { compareRedis, copyRedis } from "./live/copy-redis.ts";
 import type { CutoverReport } from "./live/cutover.ts";
 import type { Ending } from "./live/replication.ts";
-import { appended, sourceLocation, withSource, type SourceFlags } from "./source/source-options.ts";
+import { sourceLocation, withSource, type SourceFlags } from "./source/source-options.ts";
 
 interface ImportFlags extends ConnectionFlags, SourceFlags {
   readonly onConflict: OnConflict;
@@ -107,7 +108,7 @@ export function importCommand(world: World, finish: (code: number) => void): Com
     .option(
       "--index-alias <name>",
       "with --from: an alias of a search index to copy; can be repeated",
-      appended,
+      collect,
     )
     .option(
       "--names <count>",

@@ -84,8 +84,12 @@ export class ImportReport {
 
   leaveOutUnnamed(reason: LeftOutReason, count: number, detail: string | null): Group {
     const id = `${reason} ${detail}`;
-    const group = this.#groups.get(id) ?? { reason, detail, count: 0, names: [] };
-    this.#groups.set(id, group);
+    const group = this.#groups.getOrInsertComputed(id, () => ({
+      reason,
+      detail,
+      count: 0,
+      names: [],
+    }));
     group.count += count;
     return group;
   }

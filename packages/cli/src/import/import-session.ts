@@ -4,6 +4,7 @@ import { openSession, type OpenSessionOptions } from "../connection/operator-log
 import { RetryingSession } from "../connection/retrying-session.ts";
 import type { World } from "../world.ts";
 import { VALUE_BYTES_MAX } from "./limits.ts";
+import type { NodeSession } from "../connection/node-session.ts";
 
 /** latin1 keeps every byte, and a reply may hold a value of the maximum size. */
 export const BYTES: OpenSessionOptions = {
@@ -21,12 +22,15 @@ export function openImportSession(
   sessionOptions: OpenSessionOptions = {},
   database = 0,
 ): Promise<RetryingSession> {
-  return RetryingSession.open({
-    open: async () => {
-      const session = await openSession(world, flags, { ...BYTES, ...sessionOptions });
-      if (database !== 0) await session.askOne("SELECT", String(database));
-      return session;
-    },
-    onOutage: (problem) => world.complain(`ferrite: ${problem}; trying again`),
+  return retrying(world, async () => {
+    const session = await openSession(world, flags, { ...BYTES, ...sessionOptions });
+    if (database !== 0) await session.askOne("SELECT", String(database));
+    return session;
   });
+}
+
+/** A session that calls `open` again after each outage, and reports the outage. @throws CliError */
+export function retrying(world: World, open: () => Promise<NodeSession>): Promise<RetryingSession> {
+  const onOutage = (problem: string): void => world.complain(`ferrite: ${problem}; trying again`);
+  return RetryingSession.open({ open, onOutage });
 }

@@ -3,6 +3,7 @@ import type { Requester } from "../connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../connection/resp-value.ts";
 import type { ImportReport } from "./import-report.ts";
 import type { OnConflict } from "./key-request.ts";
+import { itemsOf } from "../connection/reply-fields.ts";
 
 const ENDS_ALL =
   "the source deleted all of its libraries; the imported ones are kept, because a flush would " +
@@ -82,9 +83,8 @@ async function isThere(cluster: Requester, code: string): Promise<boolean> {
 
 /** The code of each library, as latin1. */
 function codesOf(reply: RespValue): readonly string[] {
-  if (!Array.isArray(reply)) return [];
-  return (reply as readonly RespValue[]).flatMap((library) => {
-    const fields = Array.isArray(library) ? (library as readonly RespValue[]) : [];
+  return itemsOf(reply).flatMap((library) => {
+    const fields = itemsOf(library);
     const code = fields[fields.indexOf("library_code") + 1];
     return typeof code === "string" ? [code] : [];
   });

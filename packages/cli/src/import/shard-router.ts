@@ -14,7 +14,7 @@ import {
 import { readShardList } from "../connection/shard-list.ts";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
-import { BYTES } from "./import-session.ts";
+import { BYTES, retrying } from "./import-session.ts";
 import { keyOfRequest } from "./key-request.ts";
 
 /** A node redirects as soon as it has given slots away, and its map names their new owner a little later. */
@@ -100,20 +100,11 @@ export class ShardRouter extends Requester {
   }
 
   sessionOf(id: number): Promise<RetryingSession> {
-    let session = this.#sessions.get(id);
-    if (session !== undefined) return session;
-    const known = this.#shards.find((shard) => shard.id === id)!;
-    session = RetryingSession.open({
-      open: () =>
-        openShardSession(
-          this.#world,
-          this.#shards.find((shard) => shard.id === id) ?? known,
-          BYTES,
-        ),
-      onOutage: (problem) => this.#world.complain(`ferrite: ${problem}; trying again`),
+    const find = (): FoundShard | undefined => this.#shards.find((shard) => shard.id === id);
+    return this.#sessions.getOrInsertComputed(id, () => {
+      const known = find()!;
+      return retrying(this.#world, () => openShardSession(this.#world, find() ?? known, BYTES));
     });
-    this.#sessions.set(id, session);
-    return session;
   }
 }
 

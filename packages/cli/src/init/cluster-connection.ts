@@ -6,10 +6,10 @@ import { newLayout } from "../certs/directory-layout.ts";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { parseLocation } from "../connection/node-location.ts";
 import { openSession } from "../connection/operator-login.ts";
-import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { readPlan, type Machine } from "./cluster-plan.ts";
 import { CLIENT_AUTHORITY, passwordFile } from "./folder-layout.ts";
+import { expected } from "../errors.ts";
 
 /** How long a machine may take to accept the login before the next one is tried. */
 const ATTEMPT_TIMEOUT_MS = 3000;
@@ -52,14 +52,10 @@ async function servingMachine(
   machines: readonly Machine[],
 ): Promise<Machine | undefined> {
   for (const machine of machines) {
-    try {
-      const attempt = { ...flags, host: machine.address, timeout: ATTEMPT_TIMEOUT_MS };
-      (await openSession(world, attempt)).close();
-      return machine;
-    } catch (error) {
-      if (!(error instanceof CliError) || error.code === "interrupted") throw error;
-      if (error.code !== "unreachable") return machine;
-    }
+    const attempt = { ...flags, host: machine.address, timeout: ATTEMPT_TIMEOUT_MS };
+    const failure = await openSession(world, attempt).then((session) => session.close(), expected);
+    if (failure?.code === "interrupted") throw failure;
+    if (failure?.code !== "unreachable") return machine;
   }
   return undefined;
 }

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { DEFAULT_ITERATIONS, hashPassword } from "@ferrite/acl";
 import { parseConfig } from "@ferrite/node/config";
 import { isThere } from "@ferrite/node/text-files";
-import { createAuthority, type CertificatePair } from "../certs/authority.ts";
+import { createAuthority } from "../certs/authority.ts";
 import {
   KEY_MODE,
   makeDirectory,
@@ -19,8 +19,7 @@ import {
 import { newKeyPassphrase } from "../certs/certs-options.ts";
 import { newLayout, refuseReservedName } from "../certs/directory-layout.ts";
 import { NODE_DAYS_DEFAULT, issueClientCertificate, issueNodeCertificate } from "../certs/issue.ts";
-import { recordIssued } from "../certs/issued.ts";
-import { openAuthorityIn, type OpenedAuthority } from "../certs/open-authority.ts";
+import { openAuthorityIn } from "../certs/open-authority.ts";
 import { encryptKey } from "../certs/private-key.ts";
 import { publishRevocations } from "../certs/publish-revocations.ts";
 import { CliError } from "../errors.ts";
@@ -49,6 +48,7 @@ import {
   nodeUnit,
   seedsOf,
 } from "./machine-files.ts";
+import { storeIssued } from "../certs/issued.ts";
 
 export interface InitFlags {
   readonly backups?: string;
@@ -97,7 +97,8 @@ export async function initialize(
     const peers = await openAuthorityIn(world, join(folder, PEER_AUTHORITY), passphraseFile);
     if (before === null) {
       for (const name of CLIENTS) {
-        await store(clients, "client", name, await issueClientCertificate(clients.pair, { name }));
+        const pair = await issueClientCertificate(clients.pair, { name });
+        await storeIssued(clients, { use: "client", name, pair });
       }
       for (const authority of [clients, peers]) {
         // The lists are due together with the certificates.
@@ -110,18 +111,13 @@ export async function initialize(
       plan = { ...plan, users: await createSecrets(folder) };
     }
     for (const { name, address, hosts } of added) {
-      await store(
-        clients,
-        "node",
-        name,
-        await issueNodeCertificate(clients.pair, { name, hosts: [address, ...hosts] }),
-      );
-      await store(
-        peers,
-        "node",
-        name,
-        await issueNodeCertificate(peers.pair, { name, hosts: [address] }),
-      );
+      for (const [authority, names] of [
+        [clients, [address, ...hosts]],
+        [peers, [address]],
+      ] as const) {
+        const pair = await issueNodeCertificate(authority.pair, { name, hosts: names });
+        await storeIssued(authority, { use: "node", name, pair });
+      }
     }
   }
   await replaceFile(join(folder, PLAN_FILE), `${JSON.stringify(plan, null, 2)}\n`, KEY_MODE);
@@ -176,16 +172,6 @@ async function createAuthorities(world: World, passphraseFile: string | undefine
       { force: false },
     );
   }
-}
-
-async function store(
-  authority: OpenedAuthority,
-  use: "node" | "client",
-  name: string,
-  pair: CertificatePair,
-): Promise<void> {
-  await recordIssued(authority, { certificatePem: pair.certificatePem, use, name });
-  await writePair(authority.layout[use](name), pair, { force: true });
 }
 
 /** Returns the `user` lines. */

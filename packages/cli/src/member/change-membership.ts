@@ -1,11 +1,6 @@
 /** Requests a membership change and waits for its outcome. */
 import { setTimeout as pause } from "node:timers/promises";
 import type { Command } from "commander";
-import {
-  withConnection,
-  type ConnectionFlags,
-  wholeNumber,
-} from "../connection/connection-options.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { CliError } from "../errors.ts";
 import { findMembers, type Member } from "../status/members.ts";
@@ -19,12 +14,7 @@ import {
 } from "../status/member-report.ts";
 import { NewcomerWatch, NO_CONTACT, PROBLEM_MS_MAX } from "./newcomer-watch.ts";
 import { describeChange, isOver, progressLine } from "../status/change-progress.ts";
-
-export interface ChangeFlags extends ConnectionFlags {
-  readonly wait: boolean;
-  /** In seconds. */
-  readonly waitTimeout: number;
-}
+import { withWaiting, type WaitFlags } from "../connection/connection-options.ts";
 
 /** A joining node may have to be started first, and must receive all data. */
 const WAIT_SECONDS_DEFAULT = 600;
@@ -44,15 +34,7 @@ The command shows progress and waits until the change is complete. Interrupting 
 
 /** Adds the options that all changes share. */
 export function withChange(command: Command): Command {
-  return withConnection(command)
-    .option("--no-wait", "return as soon as the cluster has accepted the change")
-    .option(
-      "--wait-timeout <seconds>",
-      "stop waiting after this time; the change continues",
-      wholeNumber(WAIT_SECONDS_MAX),
-      WAIT_SECONDS_DEFAULT,
-    )
-    .addHelpText("after", WAITING);
+  return withWaiting(command, WAIT_SECONDS_DEFAULT, WAIT_SECONDS_MAX).addHelpText("after", WAITING);
 }
 
 /**
@@ -61,7 +43,7 @@ export function withChange(command: Command): Command {
  */
 export async function changeMembership(
   world: World,
-  flags: ChangeFlags,
+  flags: WaitFlags,
   words: readonly string[],
 ): Promise<void> {
   const members = flags.wait ? await findMembers(world, flags) : [];
@@ -85,7 +67,7 @@ export async function changeMembership(
  */
 export async function addMember(
   world: World,
-  flags: ChangeFlags & { readonly learner: boolean; readonly address?: string },
+  flags: WaitFlags & { readonly learner: boolean; readonly address?: string },
   name: string,
 ): Promise<void> {
   const { learner, address } = flags;
@@ -133,7 +115,7 @@ async function finishChange(following: Following, taken: ChangeReport): Promise<
 
 interface Following {
   readonly world: World;
-  readonly flags: ChangeFlags;
+  readonly flags: WaitFlags;
   /** The members before the change. */
   readonly members: readonly Member[];
 }

@@ -4,12 +4,13 @@ import {
   withConnection,
   wholeNumber,
   type ConnectionFlags,
+  type WaitFlags,
 } from "../connection/connection-options.ts";
 import { withSession } from "../connection/operator-login.ts";
 import type { World } from "../world.ts";
 import { CliError } from "../errors.ts";
 import { readStatus } from "../status/members.ts";
-import { addMember, changeMembership, withChange, type ChangeFlags } from "./change-membership.ts";
+import { addMember, changeMembership, withChange } from "./change-membership.ts";
 import { readMembership } from "../status/member-report.ts";
 import { membershipLines } from "./render-members.ts";
 
@@ -31,27 +32,25 @@ const PRIORITY_MAX = 100;
 const COUNT_MAX = 100;
 
 export function memberCommand(world: World): Command {
-  const command = new Command("member")
+  return new Command("member")
     .description("show and change the cluster's membership")
     .enablePositionalOptions()
-    .addHelpText("after", EXAMPLES);
-  const subcommands = [
-    memberList(world),
-    memberAdd(world),
-    memberRemove(world),
-    memberShrink(world),
-    memberReplace(world),
-    simpleChange(world, "promote", "promote a learner to a voter"),
-    simpleChange(
-      world,
-      "demote",
-      "demote a voter to a learner, which keeps its data but does not vote",
-    ),
-    memberCancel(world),
-    memberPriority(world),
-  ];
-  for (const subcommand of subcommands) command.addCommand(subcommand);
-  return command;
+    .addHelpText("after", EXAMPLES)
+    .addCommand(memberList(world))
+    .addCommand(memberAdd(world))
+    .addCommand(memberRemove(world))
+    .addCommand(memberShrink(world))
+    .addCommand(memberReplace(world))
+    .addCommand(simpleChange(world, "promote", "promote a learner to a voter"))
+    .addCommand(
+      simpleChange(
+        world,
+        "demote",
+        "demote a voter to a learner, which keeps its data but does not vote",
+      ),
+    )
+    .addCommand(memberCancel(world))
+    .addCommand(memberPriority(world));
 }
 
 function memberList(world: World): Command {
@@ -64,7 +63,7 @@ function memberList(world: World): Command {
     });
 }
 
-interface AddFlags extends ChangeFlags {
+interface AddFlags extends WaitFlags {
   readonly address?: string;
   readonly learner: boolean;
 }
@@ -94,7 +93,7 @@ function memberAdd(world: World): Command {
 function memberRemove(world: World): Command {
   return withChange(new Command("remove").alias("rm").argument("<name>", "the member's name"))
     .description("remove a member from the cluster; its node shuts down")
-    .action((name: string, flags: ChangeFlags) => changeMembership(world, flags, ["REMOVE", name]));
+    .action((name: string, flags: WaitFlags) => changeMembership(world, flags, ["REMOVE", name]));
 }
 
 function memberShrink(world: World): Command {
@@ -106,11 +105,7 @@ function memberShrink(world: World): Command {
     ),
   )
     .description("remove the surplus members before scaling down a StatefulSet")
-    .action((count: number, flags: ChangeFlags) => shrinkMembers(world, flags, count));
-}
-
-interface ReplaceFlags extends ChangeFlags {
-  readonly by?: string;
+    .action((count: number, flags: WaitFlags) => shrinkMembers(world, flags, count));
 }
 
 function memberReplace(world: World): Command {
@@ -120,7 +115,7 @@ function memberReplace(world: World): Command {
       .option("--by <name>", "the name of the new node (default: the same name, with a new disk)"),
   )
     .description("replace a member with a new node in one step")
-    .action((name: string, flags: ReplaceFlags) => {
+    .action((name: string, flags: WaitFlags & { readonly by?: string }) => {
       const by = flags.by === undefined ? [] : ["BY", flags.by];
       return changeMembership(world, flags, ["REPLACE", name, ...by]);
     });
@@ -129,7 +124,7 @@ function memberReplace(world: World): Command {
 function simpleChange(world: World, kind: "promote" | "demote", description: string): Command {
   return withChange(new Command(kind).argument("<name>", "the member's name"))
     .description(description)
-    .action((name: string, flags: ChangeFlags) =>
+    .action((name: string, flags: WaitFlags) =>
       changeMembership(world, flags, [kind.toUpperCase(), name]),
     );
 }
@@ -170,7 +165,7 @@ function memberPriority(world: World): Command {
  * idempotent.
  * @throws CliError "badArgument" if members are not named like pods, and the errors of `changeMembership`
  */
-async function shrinkMembers(world: World, flags: ChangeFlags, count: number): Promise<void> {
+async function shrinkMembers(world: World, flags: WaitFlags, count: number): Promise<void> {
   const { members, nodeId } = await withSession(world, flags, readStatus);
   const asked = members.find(({ id }) => id === nodeId)?.name;
   const names = surplus(

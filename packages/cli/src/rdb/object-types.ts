@@ -33,103 +33,107 @@ const MODULE_STRING = 5;
 const ARRAY_INTEGER = 1;
 const ARRAY_FLOAT = 2;
 
-const packed = (kind: ValueKind): ObjectType => ({ kind, skip: (input) => input.skipString() });
+const ID_BYTES = 16;
+/** The first version of the stream layout that has each part. */
+const WITH_FIRST_ID = 2;
+const WITH_ACTIVE_TIME = 3;
+const WITH_PRODUCERS = 4;
+const WITH_RELEASED_ENTRIES = 5;
 
-/** A count, followed by `strings` strings per element. */
-const counted = (kind: ValueKind, strings: number): ObjectType => ({
-  kind,
-  skip: (input) => input.skipStrings(input.length() * strings),
-});
+/** Advances the input past one part of a value. */
+type Layout = (input: RdbInput) => void;
 
-const stream = (version: number): ObjectType => ({
-  kind: "stream",
-  skip: (input) => skipStream(input, version),
-});
+const string: Layout = (input) => input.skipString();
+const lengths =
+  (count: number): Layout =>
+  (input) =>
+    input.skipLengths(count);
+const bytes =
+  (count: number): Layout =>
+  (input) =>
+    input.source.skip(count);
 
-/** Indexed by the type byte before the key. */
+function sequence(...parts: readonly Layout[]): Layout {
+  return (input) => {
+    for (const part of parts) part(input);
+  };
+}
+
+/** A count, followed by these parts for each element. */
+function counted(...parts: readonly Layout[]): Layout {
+  const element = sequence(...parts);
+  return (input) => {
+    for (let left = input.length(); left > 0; left--) element(input);
+  };
+}
+
+const strings =
+  (each: number): Layout =>
+  (input) =>
+    input.skipStrings(input.length() * each);
+const streamIds: Layout = (input) => input.source.skip(input.length() * ID_BYTES);
+
+const textScore: Layout = (input) => {
+  const length = input.source.takeByte();
+  if (length < SCORE_WITHOUT_TEXT) input.source.skip(length);
+};
+
+/** A stream has its entries, and then its groups with their pending entries and consumers. */
+function stream(version: number): ObjectType {
+  // The length and the last ID; in later versions also the first ID, the highest deleted ID and the entries-added counter.
+  const facts = lengths(version >= WITH_FIRST_ID ? 8 : 3);
+  // The last delivered ID, and in later versions the entries-read counter.
+  const position = lengths(version >= WITH_FIRST_ID ? 3 : 2);
+  const pending = counted(bytes(ID_BYTES + TIME_BYTES), lengths(1));
+  const times = bytes(version >= WITH_ACTIVE_TIME ? 2 * TIME_BYTES : TIME_BYTES);
+  const released = version >= WITH_RELEASED_ENTRIES ? [streamIds] : [];
+  const groups = counted(string, position, pending, counted(string, times, streamIds), ...released);
+  // Redis detects duplicate entries by the records of idempotent producers.
+  const producers = [lengths(2), counted(string, counted(string, lengths(2))), lengths(2)];
+  return type("stream", strings(2), facts, groups, ...(version >= WITH_PRODUCERS ? producers : []));
+}
+
+function type(kind: ValueKind, ...parts: readonly Layout[]): ObjectType {
+  return { kind, skip: sequence(...parts) };
+}
+
+/** Indexed by the type byte before the key. A packed value is a single string. */
 export const OBJECT_TYPES: Readonly<Record<number, ObjectType>> = {
-  [STRING_TYPE]: packed("string"),
-  1: counted("list", 1),
-  2: counted("set", 1),
-  3: { kind: "zset", skip: skipTextScores },
-  4: counted("hash", 2),
-  5: { kind: "zset", skip: skipScores },
-  [MODULE_TYPE]: { kind: "module", skip: skipModuleValue },
-  9: packed("hash"),
-  10: packed("list"),
-  11: packed("set"),
-  12: packed("zset"),
-  13: packed("hash"),
-  14: counted("list", 1),
+  [STRING_TYPE]: type("string", string),
+  1: type("list", strings(1)),
+  2: type("set", strings(1)),
+  3: type("zset", counted(string, textScore)),
+  4: type("hash", strings(2)),
+  5: type("zset", counted(string, bytes(SCORE_BYTES))),
+  [MODULE_TYPE]: type("module", skipModuleValue),
+  9: type("hash", string),
+  10: type("list", string),
+  11: type("set", string),
+  12: type("zset", string),
+  13: type("hash", string),
+  14: type("list", strings(1)),
   15: stream(1),
-  16: packed("hash"),
-  17: packed("zset"),
-  18: { kind: "list", skip: skipNodes },
+  16: type("hash", string),
+  17: type("zset", string),
+  // Each quicklist node is its container format and a string.
+  18: type("list", counted(lengths(1), string)),
   19: stream(2),
-  20: packed("set"),
+  20: type("set", string),
   21: stream(3),
-  24: { kind: "hash", skip: skipExpiringFields },
-  25: { kind: "hash", skip: skipExpiringPacked },
+  24: type("hash", bytes(TIME_BYTES), counted(lengths(1), string, string)),
+  25: type("hash", bytes(TIME_BYTES), string),
   26: stream(4),
   27: stream(5),
-  29: { kind: "hash", skip: skipPackedTemplateHash },
-  31: { kind: "hash", skip: (input) => input.skipStrings(skipTemplateNames(input)) },
+  29: type("hash", skipTemplateNames, string),
+  31: type("hash", (input) => input.skipStrings(skipTemplateNames(input))),
 };
 
 /** Valkey shares the types up to Redis 7.2, from which it was forked. */
 export const VALKEY_TYPES: Readonly<Record<number, ObjectType>> = {
-  ...Object.fromEntries(Object.entries(OBJECT_TYPES).filter(([type]) => Number(type) <= 21)),
-  22: { kind: "hash", skip: skipTimedFields },
+  ...Object.fromEntries(Object.entries(OBJECT_TYPES).filter(([byte]) => Number(byte) <= 21)),
+  // Each field has its value and its expiry time.
+  22: type("hash", counted(string, string, bytes(TIME_BYTES))),
 };
-
-function skipTextScores(input: RdbInput): void {
-  const count = input.length();
-  for (let each = 0; each < count; each++) {
-    input.skipString();
-    const length = input.source.takeByte();
-    if (length < SCORE_WITHOUT_TEXT) input.source.skip(length);
-  }
-}
-
-function skipScores(input: RdbInput): void {
-  const count = input.length();
-  for (let each = 0; each < count; each++) {
-    input.skipString();
-    input.source.skip(SCORE_BYTES);
-  }
-}
-
-/** Each quicklist node is its container format and a string. */
-function skipNodes(input: RdbInput): void {
-  const count = input.length();
-  for (let each = 0; each < count; each++) {
-    input.skipLengths(1);
-    input.skipString();
-  }
-}
-
-function skipExpiringFields(input: RdbInput): void {
-  input.source.skip(TIME_BYTES);
-  const count = input.length();
-  for (let each = 0; each < count; each++) {
-    input.skipLengths(1);
-    input.skipStrings(2);
-  }
-}
-
-/** Each field has its value and its expiry time. */
-function skipTimedFields(input: RdbInput): void {
-  const count = input.length();
-  for (let each = 0; each < count; each++) {
-    input.skipStrings(2);
-    input.source.skip(TIME_BYTES);
-  }
-}
-
-function skipExpiringPacked(input: RdbInput): void {
-  input.source.skip(TIME_BYTES);
-  input.skipString();
-}
 
 /** Returns the number of field names, which are in a listpack (form 0) or counted strings. */
 function skipTemplateNames(input: RdbInput): number {
@@ -137,11 +141,6 @@ function skipTemplateNames(input: RdbInput): number {
   const count = input.length();
   input.skipStrings(count);
   return count;
-}
-
-function skipPackedTemplateHash(input: RdbInput): void {
-  skipTemplateNames(input);
-  input.skipString();
 }
 
 /** Reads past an array without holding it in memory. */
@@ -188,57 +187,4 @@ function modulePart(input: RdbInput): { integer?: number; restBytes: number } | 
   if (mark === MODULE_DOUBLE) return { restBytes: 8 };
   if (mark === MODULE_STRING) return { restBytes: input.storedBytes() };
   throw new RdbError(offset, `module data contains the unknown opcode ${mark}`);
-}
-
-const ID_BYTES = 16;
-
-/** The first version of the stream layout that has each part. */
-const WITH_FIRST_ID = 2;
-const WITH_ACTIVE_TIME = 3;
-const WITH_PRODUCERS = 4;
-const WITH_RELEASED_ENTRIES = 5;
-
-/** Skips a stream: its entries, then its groups with their consumers and pending entries. */
-function skipStream(input: RdbInput, version: number): void {
-  const packs = input.length();
-  input.skipStrings(packs * 2);
-  // The length and the last ID; in later versions also the first ID, the highest deleted ID and the entries-added
-  // counter.
-  input.skipLengths(version >= WITH_FIRST_ID ? 8 : 3);
-  const groups = input.length();
-  for (let each = 0; each < groups; each++) skipGroup(input, version);
-  if (version >= WITH_PRODUCERS) skipProducers(input);
-}
-
-function skipGroup(input: RdbInput, version: number): void {
-  input.skipString();
-  // The last delivered ID, and in later versions the entries-read counter.
-  input.skipLengths(version >= WITH_FIRST_ID ? 3 : 2);
-  const pending = input.length();
-  for (let each = 0; each < pending; each++) {
-    input.source.skip(ID_BYTES + TIME_BYTES);
-    input.skipLengths(1);
-  }
-  const consumers = input.length();
-  for (let each = 0; each < consumers; each++) {
-    input.skipString();
-    input.source.skip(version >= WITH_ACTIVE_TIME ? 2 * TIME_BYTES : TIME_BYTES);
-    input.source.skip(input.length() * ID_BYTES);
-  }
-  if (version >= WITH_RELEASED_ENTRIES) input.source.skip(input.length() * ID_BYTES);
-}
-
-/** Skips the records of idempotent producers, by which Redis detects duplicate entries. */
-function skipProducers(input: RdbInput): void {
-  input.skipLengths(2);
-  const producers = input.length();
-  for (let each = 0; each < producers; each++) {
-    input.skipString();
-    const entries = input.length();
-    for (let entry = 0; entry < entries; entry++) {
-      input.skipString();
-      input.skipLengths(2);
-    }
-  }
-  input.skipLengths(2);
 }

@@ -14,11 +14,12 @@ import { listpack, RdbValueError, undoLzf } from "@ferrite/node/rdb";
 const LENGTH_32 = 0x80;
 const LENGTH_64 = 0x81;
 const IN_PLACE_OF_STRING = 3;
+const LZF_FORM = 3;
 
 /** The header of a string. */
 type StringHead =
   | { readonly kind: "plain"; readonly length: number }
-  | { readonly kind: "integer"; readonly bytes: 1 | 2 | 4 }
+  | { readonly kind: "integer"; readonly bytes: number }
   | { readonly kind: "compressed"; readonly packedLength: number; readonly length: number };
 
 export class RdbInput {
@@ -99,22 +100,11 @@ export class RdbInput {
     if (first >>> 6 !== IN_PLACE_OF_STRING) {
       return { kind: "plain", length: this.#lengthAfter(first, offset) };
     }
-    switch (first & 0x3f) {
-      case 0:
-        return { kind: "integer", bytes: 1 };
-      case 1:
-        return { kind: "integer", bytes: 2 };
-      case 2:
-        return { kind: "integer", bytes: 4 };
-      case 3:
-        return {
-          kind: "compressed",
-          packedLength: this.length(),
-          length: this.length(),
-        };
-      default:
-        throw new RdbError(offset, `a string begins with the unknown byte 0x${first.toString(16)}`);
-    }
+    const form = first & 0x3f;
+    if (form < LZF_FORM) return { kind: "integer", bytes: 1 << form };
+    if (form === LZF_FORM)
+      return { kind: "compressed", packedLength: this.length(), length: this.length() };
+    throw new RdbError(offset, `a string begins with the unknown byte 0x${first.toString(16)}`);
   }
 
   #lengthAfter(first: number, offset: number): number {

@@ -4,14 +4,15 @@ import type { NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { openShardSession, shardsOf } from "../connection/shard-discovery.ts";
 import { readShardList, type ShardList } from "../connection/shard-list.ts";
-import { CliError } from "../errors.ts";
+import { CliError, nullOnFailure } from "../errors.ts";
 import { linkProblemIn } from "../status/member-report.ts";
 import { surveyMembers } from "../member/newcomer-watch.ts";
 import { findMembers, readStatus } from "../status/members.ts";
 import { printable } from "../terminal/table.ts";
 import { withTypedCommands } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
-import { readAccepted, watchMap, type WaitFlags } from "./watch-map.ts";
+import { readAccepted, watchMap } from "./watch-map.ts";
+import type { WaitFlags } from "../connection/connection-options.ts";
 
 const WHAT_CHANGES = [
   "This cluster is now shard 0 of a sharded cluster. For its clients this means:",
@@ -121,14 +122,12 @@ async function isServing(
   const shard = shardsOf(asked.before, nodeId, asked.flags).find((each) => each.id === id);
   const named = shard?.nodes.filter(({ name }) => names.includes(name)) ?? [];
   if (shard === undefined || id === 0 || named.length === 0) return false;
-  try {
-    const session = await openShardSession(world, { ...shard, nodes: named });
-    const { clusterId } = await readStatus(session).finally(() => session.close());
-    return clusterId === shard.clusterId;
-  } catch (error) {
-    if (error instanceof CliError) return false;
-    throw error;
-  }
+  const clusterIdThere = async (): Promise<string> => {
+    using session = await openShardSession(world, { ...shard, nodes: named });
+    return (await readStatus(session)).clusterId;
+  };
+  const clusterId = await clusterIdThere().catch(nullOnFailure());
+  return clusterId !== null && clusterId === shard.clusterId;
 }
 
 function startLines({ shards: [first] }: ShardList, { id, names }: Invitation): string[] {

@@ -12,7 +12,8 @@ import { barText, ProgressLine } from "../terminal/progress-line.ts";
 import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";
 import { planLines, progressText } from "./render-shards.ts";
-import { readAccepted, watchMap, type Accepted, type WaitFlags } from "./watch-map.ts";
+import { readAccepted, watchMap, type Accepted } from "./watch-map.ts";
+import type { WaitFlags } from "../connection/connection-options.ts";
 
 export interface MoveFlags extends WaitFlags {
   readonly dryRun: boolean;

@@ -13,7 +13,8 @@ import {
 import { CliError } from "../errors.ts";
 import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";
-import { readAccepted, watchMap, type WaitFlags } from "./watch-map.ts";
+import { readAccepted, watchMap } from "./watch-map.ts";
+import type { WaitFlags } from "../connection/connection-options.ts";
 
 export interface RepairFlags extends WaitFlags {
   /** The revision of the slot map whose losses the operator accepts. */

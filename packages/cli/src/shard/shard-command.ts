@@ -3,6 +3,7 @@ import { Command } from "commander";
 import {
   wholeNumber,
   withConnection,
+  withWaiting,
   type ConnectionFlags,
 } from "../connection/connection-options.ts";
 import { withSession } from "../connection/operator-login.ts";
@@ -65,7 +66,7 @@ function list(world: World): Command {
 }
 
 function add(world: World): Command {
-  return withWaiting(new Command("add"), JOIN_SECONDS_DEFAULT)
+  return withWaiting(new Command("add"), JOIN_SECONDS_DEFAULT, WAIT_SECONDS_MAX)
     .argument("<id>", "the shard-id of the new shard; 0 is the first shard", shardId)
     .argument("<names...>", "the node-name of each of its nodes; their certificates must cover it")
     .description("invite a group of nodes as a shard, and wait until it has joined")
@@ -105,7 +106,7 @@ function cancel(world: World): Command {
 }
 
 function repair(world: World): Command {
-  return withWaiting(new Command("repair"), JOIN_SECONDS_DEFAULT)
+  return withWaiting(new Command("repair"), JOIN_SECONDS_DEFAULT, WAIT_SECONDS_MAX)
     .description("after a restore, show which keys are lost and serve their slots again")
     .option(
       "--yes-i-give-up-the-keys <revision>",
@@ -116,18 +117,7 @@ function repair(world: World): Command {
 }
 
 function withMoves(command: Command): Command {
-  return withWaiting(command, MOVE_SECONDS_DEFAULT)
+  return withWaiting(command, MOVE_SECONDS_DEFAULT, WAIT_SECONDS_MAX)
     .option("--dry-run", "show the moves and change nothing", false)
     .addHelpText("after", WAITING);
-}
-
-function withWaiting(command: Command, seconds: number): Command {
-  return withConnection(command)
-    .option("--no-wait", "return as soon as the cluster has accepted the change")
-    .option(
-      "--wait-timeout <seconds>",
-      "stop waiting after this time; the change continues",
-      wholeNumber(WAIT_SECONDS_MAX),
-      seconds,
-    );
 }

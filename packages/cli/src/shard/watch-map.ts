@@ -1,6 +1,5 @@
 /** Watches the slot map until a change is complete, through whichever node responds. */
 import { setTimeout as pause } from "node:timers/promises";
-import type { ConnectionFlags } from "../connection/connection-options.ts";
 import type { NodeSession } from "../connection/node-session.ts";
 import { openSession } from "../connection/operator-login.ts";
 import { shardsOf } from "../connection/shard-discovery.ts";
@@ -8,12 +7,7 @@ import { readShardList, type ShardList } from "../connection/shard-list.ts";
 import { CliError } from "../errors.ts";
 import { readStatus } from "../status/members.ts";
 import type { World } from "../world.ts";
-
-export interface WaitFlags extends ConnectionFlags {
-  readonly wait: boolean;
-  /** In seconds. */
-  readonly waitTimeout: number;
-}
+import type { WaitFlags } from "../connection/connection-options.ts";
 
 /** The map as of a change that was just accepted, and the node that has it. */
 export interface Accepted {

@@ -12,7 +12,13 @@ import { confirmClusterId } from "../backup/recover-command.ts";
 import { CliError } from "../errors.ts";
 import { readSettings } from "../start/given-settings.ts";
 import type { World } from "../world.ts";
-import { isVoter, planLines, planPromotion, shardsWithoutStandby } from "./promotion-plan.ts";
+import {
+  isVoter,
+  planLines,
+  planPromotion,
+  shardsWithoutStandby,
+  refusal,
+} from "./promotion-plan.ts";
 
 /** The promotion continues after this time. Large data may take longer, because every node loads all of it. */
 export const PROMOTION_WAIT_MS = 3_600_000;
@@ -51,10 +57,7 @@ export async function promoteStandby(world: World, flags: PromoteFlags): Promise
   await confirmClusterId(world, plan.shards[0].clusterId, given);
   // The primary region may have returned while the operator was reading.
   if (given === undefined && JSON.stringify((await prepare()).plan) !== JSON.stringify(plan)) {
-    throw new CliError(
-      "refused",
-      "nothing was changed: the standby has changed meanwhile; run the command again",
-    );
+    throw refusal("the standby has changed meanwhile; run the command again");
   }
   const ordered = await ask(plan);
   if (typeof ordered === "string") throw new CliError("unreachable", `${ordered}; ${RESUME}`);

@@ -176,6 +176,6 @@ export function isVoter({ name, voters }: NodeState): boolean {
   return voters.includes(name);
 }
 
-function refusal(reason: string): CliError {
+export function refusal(reason: string): CliError {
   return new CliError("refused", `nothing was changed: ${reason}`);
 }

@@ -1,6 +1,7 @@
 /** `ferrite standby`: makes the standby region the primary one. */
 import { Command } from "commander";
-import { withChange, type ChangeFlags } from "../member/change-membership.ts";
+import { withChange } from "../member/change-membership.ts";
+import type { WaitFlags } from "../connection/connection-options.ts";
 import { addSettingOptions } from "../start/setting-options.ts";
 import type { World } from "../world.ts";
 import type { PromoteFlags } from "./promote-standby.ts";
@@ -38,7 +39,7 @@ export function standbyCommand(world: World): Command {
     new Command("switch").argument("<region>", "the future primary region"),
   )
     .description("make a region's members the voters, and all others their standby")
-    .action((region: string, flags: ChangeFlags) => switchRegion(world, flags, region));
+    .action((region: string, flags: WaitFlags) => switchRegion(world, flags, region));
   return new Command("standby")
     .description("switch to the standby region, or promote it after a disaster")
     .enablePositionalOptions()

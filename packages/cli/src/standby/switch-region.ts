@@ -1,13 +1,14 @@
 /** `ferrite standby switch`: exchanges the voters of each shard for the members in another region, one membership change at a time. */
 import { setTimeout as pause } from "node:timers/promises";
-import type { ConnectionFlags } from "../connection/connection-options.ts";
+import type { ConnectionFlags, WaitFlags } from "../connection/connection-options.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { findShards, type FoundShard } from "../connection/shard-discovery.ts";
-import { CliError } from "../errors.ts";
-import { changeMembership, type ChangeFlags } from "../member/change-membership.ts";
+import { CliError, unreachable } from "../errors.ts";
+import { changeMembership } from "../member/change-membership.ts";
 import { readStatus } from "../status/members.ts";
 import type { NodeReport } from "../status/node-report.ts";
 import type { World } from "../world.ts";
+import { refusal } from "./promotion-plan.ts";
 
 /** A switch must not leave fewer voters than this, unless the cluster already has fewer. */
 const VOTERS_MIN = 3;
@@ -17,11 +18,7 @@ type Step = readonly [action: "PROMOTE" | "DEMOTE", name: string];
 type Group = Pick<NodeReport, "members" | "leaderId">;
 
 /** Each step follows from the current members, so running it again continues an interrupted switch. @throws CliError */
-export async function switchRegion(
-  world: World,
-  flags: ChangeFlags,
-  region: string,
-): Promise<void> {
+export async function switchRegion(world: World, flags: WaitFlags, region: string): Promise<void> {
   if (!flags.wait)
     throw new CliError(
       "badArgument",
@@ -84,7 +81,7 @@ export function switchSteps({ members, leaderId }: Group, region: string): reado
   return steps;
 }
 
-async function takeStep(world: World, flags: ChangeFlags, step: Step): Promise<void> {
+async function takeStep(world: World, flags: WaitFlags, step: Step): Promise<void> {
   const endMs = Date.now() + flags.waitTimeout * 1000;
   for (let isFirst = true; ; isFirst = false) {
     try {
@@ -108,16 +105,9 @@ async function reach(
 ): Promise<{ readonly flags: ConnectionFlags; readonly report: NodeReport }> {
   let failure = refusal("a shard has not joined the cluster");
   for (const { flags } of nodes) {
-    try {
-      return { flags, report: await withSession(world, flags, readStatus) };
-    } catch (error) {
-      if (!(error instanceof CliError) || error.code !== "unreachable") throw error;
-      failure = error;
-    }
+    const report = await withSession(world, flags, readStatus).catch(unreachable);
+    if (!(report instanceof CliError)) return { flags, report };
+    failure = report;
   }
   throw failure;
-}
-
-function refusal(reason: string): CliError {
-  return new CliError("refused", `nothing was changed: ${reason}`);
 }

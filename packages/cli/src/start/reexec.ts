@@ -25,7 +25,7 @@ export interface Machine {
 /** Returns only if the process needs no further options or cannot be replaced. */
 export function reexecWithRuntimeOptions(
   process: Replaceable,
-  machine: Machine = thisMachine(),
+  machine: Machine = { cores: availableParallelism(), asksForHugePages: hasToAskForHugePages() },
 ): void {
   if (process.connected === true || !canExecve(process)) return;
   const { env, execPath, execArgv, argv } = process;
@@ -45,15 +45,20 @@ export function runtimeOptions(
   execArgv: readonly string[],
   environment: Environment,
 ): readonly string[] {
-  return [
-    ...threadPoolOptions(cores, execArgv, environment),
-    ...youngGenerationOptions(execArgv, environment),
-    ...startupSnapshotOptions(execArgv, environment),
-  ];
-}
-
-function thisMachine(): Machine {
-  return { cores: availableParallelism(), asksForHugePages: hasToAskForHugePages() };
+  const given = [...execArgv, environment["NODE_OPTIONS"] ?? ""];
+  const lacks = (option: RegExp): boolean => !given.some((word) => option.test(word));
+  const options: string[] = [];
+  // Leave one core to the main thread. Node.js starts four V8 threads on any machine, and all run during a garbage
+  // collection: on two cores the main thread then waits 16 ms or more.
+  if (cores <= THREADS_BY_DEFAULT && lacks(POOL_SIZE_OPTION))
+    options.push(`--v8-pool-size=${Math.max(1, cores - 1)}`);
+  // Limit the young generation of the main thread. V8 sizes it by the machine's memory, at up to two semi-spaces of 64 MiB, and a
+  // node cycles through all of it although few of its objects outlive a request. The limit can only be set when the process starts.
+  if (lacks(SEMI_SPACE_OPTION)) options.push(`--max-semi-space-size=${SEMI_SPACE_MIB}`);
+  // Every worker thread would get its own copy of the startup snapshot of Node.js, about 2 MiB that it does not use.
+  // Disabling it costs about 60 ms of CPU time at each start.
+  if (lacks(SNAPSHOT_OPTION)) options.push("--no-node-snapshot");
+  return options;
 }
 
 /** Node.js accepts hyphens and underscores in the names of options. */
@@ -61,50 +66,9 @@ const POOL_SIZE_OPTION = /--v8[-_]pool[-_]size/;
 const SNAPSHOT_OPTION = /--(no[-_])?node[-_]snapshot/;
 const THREADS_BY_DEFAULT = 4;
 
-/**
- * Leaves one core to the main thread. Node.js starts four V8 threads on any machine, and all run during a garbage
- * collection: on two cores the main thread then waits 16 ms or more.
- */
-function threadPoolOptions(
-  cores: number,
-  words: readonly string[],
-  environment: Environment,
-): readonly string[] {
-  if (cores > THREADS_BY_DEFAULT || isGiven(POOL_SIZE_OPTION, words, environment)) return [];
-  return [`--v8-pool-size=${Math.max(1, cores - 1)}`];
-}
-
-/**
- * Disables the startup snapshot of Node.js. Every worker thread would get its own copy of that snapshot, about 2 MiB
- * that it does not use. The price is about 60 ms of CPU time at each start.
- */
-function startupSnapshotOptions(
-  execArgv: readonly string[],
-  environment: Environment,
-): readonly string[] {
-  return isGiven(SNAPSHOT_OPTION, execArgv, environment) ? [] : ["--no-node-snapshot"];
-}
-
-function isGiven(option: RegExp, execArgv: readonly string[], environment: Environment): boolean {
-  return [...execArgv, environment["NODE_OPTIONS"] ?? ""].some((word) => option.test(word));
-}
-
 const SEMI_SPACE_OPTION = /--max[-_]semi[-_]space[-_]size/;
 /** With half of this, pipelined writes took about 4% more CPU time. */
 const SEMI_SPACE_MIB = 16;
-
-/**
- * Limits the young generation of the main thread. V8 sizes it by the machine's memory, at up to two semi-spaces of 64 MiB, and a
- * node cycles through all of it although few of its objects outlive a request. The limit can only be set when the process starts.
- */
-function youngGenerationOptions(
-  execArgv: readonly string[],
-  environment: Environment,
-): readonly string[] {
-  return isGiven(SEMI_SPACE_OPTION, execArgv, environment)
-    ? []
-    : [`--max-semi-space-size=${SEMI_SPACE_MIB}`];
-}
 
 /**
  * The main thread keeps its limit. Left in place, the option would override the smaller limits of worker threads, and V8 would reject

@@ -22,7 +22,7 @@ const REDIS_VALUES: Readonly<Record<string, string>> = {
 };
 
 /** Adds a flag for every setting. Uncommon ones are hidden from the help. */
-export function addSettingOptions(command: Command): void {
+export function addSettingOptions(command: Command): Command {
   for (const field of SETTING_FIELDS) {
     const setting = SETTINGS[field];
     const flag = `--${setting.name}`;
@@ -38,7 +38,7 @@ export function addSettingOptions(command: Command): void {
   for (const name of REDIS_DIRECTIVES) {
     command.addOption(new Option(`--${name} ${REDIS_VALUES[name] ?? "<value>"}`).hideHelp());
   }
-  command.option(
+  return command.option(
     "--set <name=value>",
     "any setting, also those not listed here (repeatable)",
     collectSet,

@@ -36,10 +36,13 @@ export function describeStartFailure(error: unknown, config: NodeConfig): string
 }
 
 function portSetting(config: NodeConfig, port: number | undefined): string {
-  if (port === config.httpPort) return "http-port";
-  if (port === config.answersPort) return "answers-port";
-  if (port === config.tlsPort) return "tls-port";
-  if (port === config.sentinelPort) return "sentinel-port";
-  if (port === config.sentinelTlsPort) return "sentinel-tls-port";
-  return port === config.peerPort ? "peer-port" : "port";
+  const settings = {
+    "http-port": config.httpPort,
+    "answers-port": config.answersPort,
+    "tls-port": config.tlsPort,
+    "sentinel-port": config.sentinelPort,
+    "sentinel-tls-port": config.sentinelTlsPort,
+    "peer-port": config.peerPort,
+  };
+  return Object.entries(settings).find(([, value]) => value === port)?.[0] ?? "port";
 }

@@ -1,4 +1,5 @@
 /** Runs one node until it is asked to stop, stops by itself, or loses its parent process. */
+import { pause } from "../stop-signal.ts";
 import type { NodeHandle, StartErrorCode } from "@ferrite/node";
 import { changedSettings, type NodeConfig } from "@ferrite/node/config";
 import { type Logger, multistream } from "pino";
@@ -149,7 +150,10 @@ async function serve(node: NodeHandle, serving: Serving): Promise<number | "rest
 }
 
 async function stop(node: NodeHandle, timeoutMs: number, logger: Logger): Promise<number> {
-  const isClosed = await within(node.stop(), timeoutMs);
+  const timeout = new AbortController();
+  const late = pause(timeoutMs, timeout.signal).then(() => false);
+  const isClosed = await Promise.race([node.stop().then(() => true), late]);
+  timeout.abort();
   const error = isClosed ? await node.stopped : null;
   if (isClosed && error === null) {
     logger.info("stopped");
@@ -171,19 +175,6 @@ function reportEnd(error: Error | null, logger: Logger): number {
 
 function onceDisconnected(world: World): Promise<"parentGone"> {
   return new Promise((resolve) => world.process.on("disconnect", () => resolve("parentGone")));
-}
-
-/** Returns true if the work finished in time. */
-async function within(work: Promise<void>, timeoutMs: number): Promise<boolean> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<boolean>((resolve) => {
-    timer = setTimeout(() => resolve(false), timeoutMs);
-  });
-  try {
-    return await Promise.race([work.then(() => true), late]);
-  } finally {
-    clearTimeout(timer);
-  }
 }
 
 /** The summary that is printed when a node starts on a terminal. */

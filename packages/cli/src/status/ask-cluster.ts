@@ -1,13 +1,12 @@
 /** Queries the status of one node, and then of every member that it names, in every shard. */
 import { type HostPort, formatHostPort } from "@ferrite/node/config";
 import { memberAddress } from "../connection/member-address.ts";
-import type { NodeAddress } from "../connection/node-socket.ts";
 import type { ShardList } from "../connection/shard-list.ts";
-import { CliError } from "../errors.ts";
-import { linkProblemIn } from "./member-report.ts";
+import { CliError, nullOnFailure, expected } from "../errors.ts";
+import { linkProblemIn, type MembershipReport } from "./member-report.ts";
 import { isOver, progressLine } from "./change-progress.ts";
 import type { World } from "../world.ts";
-import { askMembership, askNode, askShardList, type AskOptions } from "./ask-node.ts";
+import { askNode, askShardList, type AskOptions } from "./ask-node.ts";
 import { clusterReport, type MemberAnswer } from "./cluster-report.ts";
 import {
   groupOfShard,
@@ -35,7 +34,7 @@ export interface ClusterAnswer {
 /** @throws CliError if the node does not reply */
 export async function askCluster(world: World, asked: AskedNode): Promise<ClusterAnswer> {
   const { address, memberName } = asked;
-  const named = memberName === undefined ? address : { ...address, memberName };
+  const named = { ...address, memberName };
   const { report: seen, options } = await askFirstNode(world, named, asked.login);
   const isTls = options.tls !== null;
   const first = { port: address.port, tls: isTls, announced: ownAddress(seen) };
@@ -44,14 +43,10 @@ export async function askCluster(world: World, asked: AskedNode): Promise<Cluste
   const login = { ...options, tls };
   const nodes: AskedNode[] = [{ ...asked, login: options }];
   const answers = new Map<string, MemberAnswer>([[seen.nodeId, { kind: "report", report: seen }]]);
-  const contacts = new Map<string, [NodeAddress, AskOptions]>([[seen.nodeId, [named, options]]]);
   const ask = async (member: MemberReport): Promise<void> => {
     if (answers.has(member.id)) return;
     const place = memberAddress(member.clientAddress, first);
-    if (place !== null) {
-      nodes.push({ address: place, memberName: member.name, login });
-      contacts.set(member.id, [{ ...place, memberName: member.name }, login]);
-    }
+    if (place !== null) nodes.push({ address: place, memberName: member.name, login });
     answers.set(member.id, await askMember(member, place, login));
   };
   const responsesOf = ({ members, clusterId }: Group) =>
@@ -66,9 +61,7 @@ export async function askCluster(world: World, asked: AskedNode): Promise<Cluste
     const group = listed === seen ? seen : (responsesOf(listed).at(0) ?? listed);
     await Promise.all(group.members.map(ask));
     const [report, responses] = [clusterReport(group, answers), responsesOf(group)];
-    const leaderId = leaderOf(responses)?.nodeId;
-    const leader = leaderId === undefined ? undefined : contacts.get(leaderId);
-    const changes = leader === undefined ? [] : await changeWarnings(...leader);
+    const changes = changeWarnings(leaderOf(responses)?.unfinishedChange);
     return { report: { ...report, warnings: [...report.warnings, ...changes] }, responses };
   };
   const list = seen.shardId === null ? null : await askShardList(named, options);
@@ -80,18 +73,11 @@ export async function askCluster(world: World, asked: AskedNode): Promise<Cluste
 }
 
 /** Reports an unfinished membership change, which blocks all others. A node that waits to be added is not a member yet. */
-async function changeWarnings(leader: NodeAddress, options: AskOptions): Promise<string[]> {
-  try {
-    const report = await askMembership(leader, options);
-    if (!report?.change || isOver(report.change)) return [];
-    const problem = linkProblemIn([report], report.change.newcomer ?? report.change.name);
-    const because = problem === null ? "" : ` (${problem})`;
-    const progress = progressLine(report, report.change) + because;
-    return [`${progress}; \`ferrite member cancel\` cancels this change`];
-  } catch (error) {
-    if (!(error instanceof CliError)) throw error;
-    return [`a membership change in progress would not be shown: ${error.message}`];
-  }
+function changeWarnings(report: MembershipReport | null | undefined): string[] {
+  if (!report?.change || isOver(report.change)) return [];
+  const problem = linkProblemIn([report], report.change.newcomer ?? report.change.name);
+  const progress = progressLine(report, report.change) + (problem === null ? "" : ` (${problem})`);
+  return [`${progress}; \`ferrite member cancel\` cancels this change`];
 }
 
 function groupsOf(list: ShardList, own: Group): Map<number, Group> {
@@ -105,13 +91,9 @@ async function askMember(
   options: AskOptions,
 ): Promise<MemberAnswer> {
   if (address === null) return { kind: "silent", reason: "its address is not known" };
-  const named = { ...address, memberName: member.name };
-  try {
-    return { kind: "report", report: await askNode(named, options) };
-  } catch (error) {
-    if (!(error instanceof CliError)) throw error;
-    return { kind: "silent", reason: error.message.slice(error.message.indexOf(": ") + 2) };
-  }
+  const report = await askNode({ ...address, memberName: member.name }, options).catch(expected);
+  if (!(report instanceof CliError)) return { kind: "report", report };
+  return { kind: "silent", reason: report.message.slice(report.message.indexOf(": ") + 2) };
 }
 
 /**
@@ -124,25 +106,14 @@ async function askFirstNode(
   options: AskOptions,
 ): Promise<{ readonly report: NodeReport; readonly options: AskOptions }> {
   const isPasswordMissing = options.user !== null && options.password === null;
-  const seen = isPasswordMissing ? null : await askUnlessNeeded(world, address, options);
+  const ask = (): Promise<NodeReport | null> =>
+    world.input.isTerminal
+      ? askNode(address, options).catch(nullOnFailure("passwordNeeded"))
+      : askNode(address, options);
+  const seen = isPasswordMissing ? null : await ask();
   if (seen !== null) return { report: seen, options };
   const who = options.user ?? "default";
   const prompt = `Password of ${who} on ${formatHostPort(address)}: `;
   const complete = { ...options, password: await world.input.readHidden(prompt) };
   return { report: await askNode(address, complete), options: complete };
-}
-
-/** Returns null if a password is needed and there is a terminal to prompt on. */
-async function askUnlessNeeded(
-  world: World,
-  address: HostPort,
-  options: AskOptions,
-): Promise<NodeReport | null> {
-  try {
-    return await askNode(address, options);
-  } catch (error) {
-    const isNeeded = error instanceof CliError && error.code === "passwordNeeded";
-    if (isNeeded && world.input.isTerminal) return null;
-    throw error;
-  }
 }

@@ -5,7 +5,6 @@ import type { NodeAddress } from "../connection/node-socket.ts";
 import { RespError, type RespValue } from "../connection/resp-value.ts";
 import { decodeShardList, type ShardList } from "../connection/shard-list.ts";
 import type { TlsSettings } from "../connection/tls-options.ts";
-import { decodeMembership, type MembershipReport } from "./member-report.ts";
 import { decodeStatus, type NodeReport } from "./node-report.ts";
 
 export interface AskOptions {
@@ -35,14 +34,6 @@ export async function askShardList(
   options: AskOptions,
 ): Promise<ShardList | null> {
   return decodeShardList((await askOnce(address, options, ["FERRITE.SHARD", "LIST"])).reply);
-}
-
-/** @throws CliError */
-export async function askMembership(
-  address: NodeAddress,
-  options: AskOptions,
-): Promise<MembershipReport | null> {
-  return decodeMembership((await askOnce(address, options, ["FERRITE.MEMBER", "LIST"])).reply);
 }
 
 async function askOnce(

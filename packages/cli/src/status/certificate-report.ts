@@ -1,6 +1,5 @@
 /** Decodes a node's report on its certificates, and derives problems and warnings from it. */
-import type { RespValue } from "../connection/resp-value.ts";
-import { number, readFields, text } from "../connection/reply-fields.ts";
+import { number, text, texts, type Fields } from "../connection/reply-fields.ts";
 
 export interface CertificateReport {
   /** clients, peers or syslog. */
@@ -24,31 +23,22 @@ const DAY_MS = 24 * 60 * 60 * 1000;
 /** `ferrite status` warns when fewer days are left. */
 export const WARNING_DAYS = 30;
 
-/** Skips entries that it cannot decode, which may come from another version. */
-export function decodeCertificates(value: RespValue): readonly CertificateReport[] {
-  if (!Array.isArray(value)) return [];
-  return (value as readonly RespValue[]).flatMap((entry) => {
-    const fields = readFields(entry);
-    const use = fields === null ? null : text(fields, "use");
-    if (fields === null || use === null) return [];
-    const warnings = fields.get("warnings");
-    const daysLeft = number(fields, "days_left");
-    const endsSoon = number(fields, "ends_soon") ?? Number(isSoon(daysLeft));
-    return [
-      {
-        use,
-        subject: text(fields, "subject") ?? "",
-        serial: text(fields, "serial") ?? "",
-        daysLeft,
-        endsSoon: endsSoon === 1,
-        validUntilMs: number(fields, "valid_until_ms"),
-        authorityValidUntilMs: number(fields, "authority_valid_until_ms"),
-        listNextUpdateMs: number(fields, "revocation_list_next_update_ms"),
-        refused: text(fields, "refused"),
-        warnings: Array.isArray(warnings) ? warnings.map(String) : [],
-      },
-    ];
-  });
+export function decodeCertificate(fields: Fields): CertificateReport | null {
+  const use = text(fields, "use");
+  if (use === null) return null;
+  const daysLeft = number(fields, "days_left");
+  return {
+    use,
+    subject: text(fields, "subject") ?? "",
+    serial: text(fields, "serial") ?? "",
+    daysLeft,
+    endsSoon: (number(fields, "ends_soon") ?? Number(isSoon(daysLeft))) === 1,
+    validUntilMs: number(fields, "valid_until_ms"),
+    authorityValidUntilMs: number(fields, "authority_valid_until_ms"),
+    listNextUpdateMs: number(fields, "revocation_list_next_update_ms"),
+    refused: text(fields, "refused"),
+    warnings: texts(fields, "warnings"),
+  };
 }
 
 /** The certificate problem that makes the node unhealthy, or null. */

@@ -2,7 +2,15 @@
 import { CliError } from "../errors.ts";
 import { unsupportedReply, type NodeSession } from "../connection/node-session.ts";
 import type { RespValue } from "../connection/resp-value.ts";
-import { number, readFields, text, truth, type Fields } from "../connection/reply-fields.ts";
+import {
+  number,
+  readFields,
+  text,
+  truth,
+  decodeOne,
+  decodeEach,
+  type Fields,
+} from "../connection/reply-fields.ts";
 
 export interface MemberReport {
   readonly name: string;
@@ -58,7 +66,9 @@ export interface MembershipReport {
 /** @throws CliError */
 export async function readMembership(session: NodeSession): Promise<MembershipReport> {
   const reply = await session.askOne("FERRITE.MEMBER", "LIST");
-  return understood(session, decodeMembership(reply));
+  const report = decodeMembership(reply);
+  if (report === null) throw unsupportedReply(session);
+  return report;
 }
 
 /** Why the node has no working link, according to the first of these reports that knows. */
@@ -78,12 +88,9 @@ export async function askChange(
       "unreachable",
       `${session.where}: the node accepted the change but does not report it`,
     );
-  return understood(session, decodeOne(reply, decodeChange));
-}
-
-function understood<Report>(session: NodeSession, report: Report | null): Report {
-  if (report !== null) return report;
-  throw unsupportedReply(session);
+  const change = decodeOne(reply, decodeChange);
+  if (change === null) throw unsupportedReply(session);
+  return change;
 }
 
 /** Returns null if a field that every version sends is missing. */
@@ -91,33 +98,17 @@ export function decodeMembership(value: RespValue): MembershipReport | null {
   const fields = readFields(value);
   const members = fields?.get("members");
   if (fields === null || !Array.isArray(members)) return null;
-  const alarms = fields.get("alarms");
   const problems: Fields = readFields(fields.get("link_problems") ?? null) ?? new Map();
   return {
     featureLevel: number(fields, "feature_level"),
     goalIndex: number(fields, "goal_index"),
-    members: known(members as readonly RespValue[], decodeMember),
-    change: decodeOne(fields.get("change") ?? null, decodeChange),
-    alarms: Array.isArray(alarms) ? known(alarms as readonly RespValue[], decodeAlarm) : [],
+    members: decodeEach(members, decodeMember),
+    change: decodeOne(fields.get("change"), decodeChange),
+    alarms: decodeEach(fields.get("alarms"), decodeAlarm),
     linkProblems: Object.fromEntries(
       [...problems.keys()].map((name) => [name, text(problems, name) ?? ""]),
     ),
   };
-}
-
-function known<Report>(
-  values: readonly RespValue[],
-  decode: (fields: Fields) => Report | null,
-): Report[] {
-  return values.map((value) => decodeOne(value, decode)).filter((report) => report !== null);
-}
-
-function decodeOne<Report>(
-  value: RespValue,
-  decode: (fields: Fields) => Report | null,
-): Report | null {
-  const fields = readFields(value);
-  return fields === null ? null : decode(fields);
 }
 
 function decodeMember(fields: Fields): MemberReport | null {

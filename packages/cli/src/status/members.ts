@@ -1,5 +1,5 @@
 /** Sends the same request to all members of a cluster in parallel. */
-import { CliError } from "../errors.ts";
+import { CliError, expected } from "../errors.ts";
 import { decodeStatus, ownAddress, type NodeReport } from "./node-report.ts";
 import { resolveFlags, type ConnectionFlags } from "../connection/connection-options.ts";
 import { memberFlags } from "../connection/member-address.ts";
@@ -66,12 +66,9 @@ export async function askMembers<T>(
   const silent: string[] = [];
   await Promise.all(
     members.map(async (member) => {
-      try {
-        results.push({ member, result: await withSession(world, member.flags, work) });
-      } catch (error) {
-        if (!(error instanceof CliError)) throw error;
-        silent.push(`${member.name}: ${error.message}`);
-      }
+      const result = await withSession(world, member.flags, work).catch(expected);
+      if (result instanceof CliError) silent.push(`${member.name}: ${result.message}`);
+      else results.push({ member, result });
     }),
   );
   return { results, silent: silent.toSorted() };

@@ -1,8 +1,17 @@
 /** Decodes the reply of FERRITE.STATUS defensively, because the node may run another version. */
 import type { RespValue } from "../connection/resp-value.ts";
 import type { ListedShard } from "../connection/shard-list.ts";
-import { decodeCertificates, type CertificateReport } from "./certificate-report.ts";
-import { number, readFields, text, texts, truth } from "../connection/reply-fields.ts";
+import { decodeCertificate, type CertificateReport } from "./certificate-report.ts";
+import {
+  number,
+  readFields,
+  text,
+  texts,
+  truth,
+  decodeEach,
+  type Fields,
+} from "../connection/reply-fields.ts";
+import { decodeMembership, type MembershipReport } from "./member-report.ts";
 
 export interface MemberReport {
   readonly id: string;
@@ -43,6 +52,8 @@ export interface NodeReport {
   readonly certificates: readonly CertificateReport[];
   /** "plain", "encrypted", or the progress of a conversion. Null if the node does not report it. */
   readonly atRest: string | null;
+  /** The membership change in progress with its newcomer. Null if there is none, or if the node does not report it. */
+  readonly unfinishedChange?: MembershipReport | null;
   /** Why gossip is not running, or null. */
   readonly gossipProblem: string | null;
   readonly keys: number | null;
@@ -99,10 +110,9 @@ export function decodeStatus(value: RespValue): NodeReport | null {
     writeRefusal: text(fields, "write_refusal"),
     commitIndex: number(fields, "commit_index") ?? 0,
     appliedIndex: number(fields, "applied_index") ?? 0,
-    members: (members as readonly RespValue[])
-      .map(decodeMember)
-      .filter((member) => member !== null),
-    certificates: decodeCertificates(fields.get("certificates") ?? null),
+    members: decodeEach(members, decodeMember),
+    certificates: decodeEach(fields.get("certificates"), decodeCertificate),
+    unfinishedChange: decodeMembership(fields.get("unfinished_change") ?? null),
     atRest: text(fields, "at_rest"),
     gossipProblem: text(fields, "gossip_problem"),
     keys: number(fields, "keys"),
@@ -119,10 +129,9 @@ export function ownAddress(report: NodeReport): string {
   return report.members.find((member) => member.id === report.nodeId)?.clientAddress ?? "";
 }
 
-function decodeMember(value: RespValue): MemberReport | null {
-  const fields = readFields(value);
-  const id = fields === null ? null : text(fields, "id");
-  if (fields === null || id === null) return null;
+function decodeMember(fields: Fields): MemberReport | null {
+  const id = text(fields, "id");
+  if (id === null) return null;
   const [entries, ms] = [number(fields, "standby_lag_entries"), number(fields, "standby_lag_ms")];
   return {
     id,

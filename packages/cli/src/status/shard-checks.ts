@@ -65,15 +65,10 @@ function ownerChecks(shard: ListedShard, reports: ShardReports): CheckResult[] {
     id === 0
       ? "; users cannot be changed, and the other shards serve only if they are a majority"
       : "";
-  return [
-    {
-      check: "shards",
-      state: "error",
-      symptom: `shard ${id} ${outage}${lost}`,
-      cause: `a quorum of its nodes is down or unreachable${consequence}`,
-      command: `ferrite status   # start the nodes of shard ${id} that do not respond`,
-    },
-  ];
+  const symptom = `shard ${id} ${outage}${lost}`;
+  const cause = `a quorum of its nodes is down or unreachable${consequence}`;
+  const command = `ferrite status   # start the nodes of shard ${id} that do not respond`;
+  return [{ check: "shards", state: "error", symptom, cause, command }];
 }
 
 function behindChecks(reports: ShardReports): CheckResult[] {
@@ -108,15 +103,10 @@ function repairChecks(list: ShardList): CheckResult[] {
 function moveChecks({ runningMoves, failure }: ShardList, reports: ShardReports): CheckResult[] {
   if (runningMoves.length === 0) {
     if (failure === null) return [];
-    return [
-      {
-        check: "moves",
-        state: "warning",
-        symptom: `the latest plan of moves stopped early: ${failure}`,
-        cause: "every slot has an owner, but the remaining slots did not move",
-        command: "ferrite shard rebalance   # after fixing the cause",
-      },
-    ];
+    const symptom = `the latest plan of moves stopped early: ${failure}`;
+    const cause = "every slot has an owner, but the remaining slots did not move";
+    const command = "ferrite shard rebalance   # after fixing the cause";
+    return [{ check: "moves", state: "warning", symptom, cause, command }];
   }
   return runningMoves.flatMap((move) => stuckMoveChecks(move, reports));
 }
@@ -147,15 +137,10 @@ function balanceChecks(shards: readonly ListedShard[], reports: ShardReports): C
     (count) => count > share * UNEVEN_RATIO || count < share / UNEVEN_RATIO,
   );
   if (isUneven) {
-    return [
-      {
-        check: "balance",
-        state: "warning",
-        symptom: `the shards own between ${Math.min(...counts)} and ${Math.max(...counts)} slots`,
-        cause: "a shard was added without rebalancing, or a plan of moves stopped early",
-        command: "ferrite shard rebalance",
-      },
-    ];
+    const symptom = `the shards own between ${Math.min(...counts)} and ${Math.max(...counts)} slots`;
+    const cause = "a shard was added without rebalancing, or a plan of moves stopped early";
+    const command = "ferrite shard rebalance";
+    return [{ check: "balance", state: "warning", symptom, cause, command }];
   }
   const used = shards.flatMap(({ id }) => {
     const { dataBytes: bytes = null, nodeName = "" } = leaderOf(reports.get(id)) ?? {};

@@ -5,6 +5,7 @@ import {
   wholeNumber,
   withAddress,
   withTimeout,
+  withLogin,
   type ConnectionFlags,
 } from "../connection/connection-options.ts";
 import { givenPassword } from "../connection/operator-login.ts";
@@ -41,10 +42,8 @@ interface StatusFlags extends ConnectionFlags {
 
 /** `finish` receives the exit status. */
 export function statusCommand(world: World, finish: (code: number) => void): Command {
-  const command = withAddress(new Command("status"))
+  const command = withLogin(withAddress(new Command("status")))
     .description("show the members of a cluster and their health")
-    .option("--user <name>", "log in as this user")
-    .option("--login-password-file <file>", "file with the login password; - is standard input")
     .option("--password <password>", "the login password; visible to other users of this machine")
     .option(
       "-w, --watch [seconds]",

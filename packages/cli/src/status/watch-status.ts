@@ -1,8 +1,8 @@
 /** `ferrite status --watch`: refreshes the status, and fails over between nodes. */
-import { CliError } from "../errors.ts";
+import { CliError, expected } from "../errors.ts";
 import { pause, stopSignal, untilStopped } from "../stop-signal.ts";
 import type { Style, World, Screen } from "../world.ts";
-import { askCluster, type AskedNode } from "./ask-cluster.ts";
+import { askCluster, type AskedNode, type ClusterAnswer } from "./ask-cluster.ts";
 import type { ClusterReport } from "./cluster-report.ts";
 import { statusLines } from "./render-status.ts";
 
@@ -63,22 +63,18 @@ export async function watchStatus(
 }
 
 /** Returns the result from the first node that replies, or the first error if none does. */
-async function askAny(
-  world: World,
-  nodes: readonly AskedNode[],
-): Promise<Awaited<ReturnType<typeof askCluster>> | string> {
+async function askAny(world: World, nodes: readonly AskedNode[]): Promise<ClusterAnswer | string> {
   let problem = "";
   for (const node of nodes) {
-    try {
-      const answer = await askCluster(world, node);
-      // Remember nodes that are no longer listed, because they may return when the others fail.
-      const known = new Set(answer.nodes.map(addressKey));
-      const others = nodes.filter((each) => !known.has(addressKey(each)));
-      return { ...answer, nodes: [...answer.nodes, ...others] };
-    } catch (error) {
-      if (!(error instanceof CliError)) throw error;
-      problem ||= error.message;
+    const answer = await askCluster(world, node).catch(expected);
+    if (answer instanceof CliError) {
+      problem ||= answer.message;
+      continue;
     }
+    // Remember nodes that are no longer listed, because they may return when the others fail.
+    const known = new Set(answer.nodes.map(addressKey));
+    const others = nodes.filter((each) => !known.has(addressKey(each)));
+    return { ...answer, nodes: [...answer.nodes, ...others] };
   }
   return problem;
 }

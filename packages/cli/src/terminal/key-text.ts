@@ -1,4 +1,5 @@
 /** Formats key names, which are arbitrary bytes, so that they are safe to print and can be pasted into `redis-cli`. */
+import { escapeBytes } from "@ferrite/acl";
 
 /** Longer names are truncated. */
 const CHARACTERS_MAX = 80;
@@ -31,6 +32,5 @@ function escaped(character: string, isText: boolean): string {
   if (character === '"' || character === "\\") return `\\${character}`;
   const isPlain = isText ? !/[\p{C}\p{Zl}\p{Zp}]/u.test(character) : /[ -~]/.test(character);
   if (isPlain) return character;
-  const bytes = Buffer.from(character, isText ? "utf8" : "latin1");
-  return Array.from(bytes, (byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
+  return escapeBytes(isText ? Buffer.from(character).toString("latin1") : character);
 }

@@ -1,18 +1,14 @@
 /** Reads standard input, including secrets that are typed without echo. */
+import { buffer } from "node:stream/consumers";
+import type { Readable } from "node:stream";
 import { CliError } from "../errors.ts";
 import type { InputPort } from "../world.ts";
 
 /** The part of `process.stdin` that is used. */
-export interface InputStream extends AsyncIterable<Buffer | string> {
+export type InputStream = Readable & {
   readonly isTTY?: boolean;
   setRawMode?(isRaw: boolean): unknown;
-  on(event: "data", listener: (bytes: Buffer) => void): unknown;
-  on(event: "end", listener: () => void): unknown;
-  off(event: "data", listener: (bytes: Buffer) => void): unknown;
-  off(event: "end", listener: () => void): unknown;
-  resume(): unknown;
-  pause(): unknown;
-}
+};
 
 const CONTROL_C = 0x03;
 const CONTROL_D = 0x04;
@@ -30,11 +26,7 @@ export function standardInput(
 ): InputPort {
   return {
     isTerminal: input.isTTY === true,
-    async readAll() {
-      const pieces: Buffer[] = [];
-      for await (const piece of input) pieces.push(Buffer.from(piece as Buffer));
-      return Buffer.concat(pieces);
-    },
+    readAll: () => buffer(input),
     async *pieces() {
       for await (const piece of input) yield Buffer.from(piece as Buffer);
     },

@@ -1,4 +1,5 @@
 /** Terminal colors, and the decision whether to use them. */
+import { styleText } from "node:util";
 import type { Style } from "../world.ts";
 
 const plain = (text: string): string => text;
@@ -12,12 +13,17 @@ export const PLAIN_STYLE: Style = {
   columns: Infinity,
 };
 
+/** `chooseStyle` has decided on color already, so `styleText` need not check the stream. */
+function painter(format: Parameters<typeof styleText>[0]): (text: string) => string {
+  return (text) => styleText(format, text, { validateStream: false });
+}
+
 const COLOUR_STYLE: Omit<Style, "columns"> = {
-  bold: (text) => `\u001b[1m${text}\u001b[22m`,
-  dim: (text) => `\u001b[2m${text}\u001b[22m`,
-  good: (text) => `\u001b[32m${text}\u001b[39m`,
-  bad: (text) => `\u001b[31m${text}\u001b[39m`,
-  changed: (text) => `\u001b[7m${text}\u001b[27m`,
+  bold: painter("bold"),
+  dim: painter("dim"),
+  good: painter("green"),
+  bad: painter("red"),
+  changed: painter("inverse"),
 };
 
 /** Uses color only on a terminal that is not dumb, and only if NO_COLOR is empty (no-color.org). */

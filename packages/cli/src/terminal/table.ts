@@ -21,33 +21,27 @@ export function renderTable<Row>(
   style: Style,
 ): string[] {
   const columns = fitting(wanted, rows, style.columns);
-  const cells = rows.map((row) => columns.map((column) => printable(column.cell(row))));
-  const widths = columns.map((column, at) =>
-    Math.max(column.title.length, ...cells.map((line) => line[at]?.length ?? 0)),
-  );
-  const line = (texts: readonly string[], paint: (text: string, at: number) => string): string =>
-    texts
-      .map((text, at) => {
-        const width = widths[at] ?? 0;
-        const isLast = at === columns.length - 1;
-        const padded =
-          columns[at]?.align === "right"
-            ? text.padStart(width)
-            : isLast
-              ? text
-              : text.padEnd(width);
-        return paint(padded, at);
-      })
+  const widths = widthsOf(columns, rows);
+  const line = (cell: (column: Column<Row>, pad: (text: string) => string) => string): string =>
+    columns
+      .map((column, at) =>
+        cell(column, (text) => {
+          if (column.align === "right") return text.padStart(widths[at]);
+          return at === columns.length - 1 ? text : text.padEnd(widths[at]);
+        }),
+      )
       .join(" ".repeat(GAP))
       .trimEnd();
-  const head = line(
-    columns.map((column) => column.title),
-    (text) => style.dim(text),
+  const body = rows.map((row) =>
+    line(({ cell, paint = (text) => text }, pad) => paint(pad(printable(cell(row))), row)),
   );
-  const body = rows.map((row, index) =>
-    line(cells[index] ?? [], (text, at) => columns[at]?.paint?.(text, row) ?? text),
+  return [line(({ title }, pad) => style.dim(pad(title))), ...body];
+}
+
+function widthsOf<Row>(columns: readonly Column<Row>[], rows: readonly Row[]): number[] {
+  return columns.map(({ title, cell }) =>
+    Math.max(title.length, ...rows.map((row) => cell(row).length)),
   );
-  return [head, ...body];
 }
 
 function fitting<Row>(
@@ -55,10 +49,7 @@ function fitting<Row>(
   rows: readonly Row[],
   columnsMax: number,
 ): readonly Column<Row>[] {
-  const widths = columns.map(({ title, cell }) =>
-    Math.max(title.length, ...rows.map((row) => cell(row).length)),
-  );
-  const width = widths.reduce((sum, each) => sum + each + GAP, -GAP);
+  const width = widthsOf(columns, rows).reduce((sum, each) => sum + each + GAP, -GAP);
   const extra = columns.findLastIndex(({ isExtra }) => isExtra === true);
   return width <= columnsMax || extra < 0
     ? columns

@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
-import { readNewPasswordFile, readNewPasswordInput } from "../connection/password-file.ts";
+import { readNewPasswordFile, STANDARD_INPUT } from "../connection/password-file.ts";
 
 /** 256 bits, like ACL GENPASS. */
 const GENERATED_BYTES = 32;
@@ -15,16 +15,12 @@ export interface PasswordSource {
   readonly passwordFile?: string;
   readonly stdin: boolean;
   readonly generate: boolean;
-  readonly loginPasswordFile?: string;
+  readonly loginPasswordFile?: string | undefined;
 }
 
 /** Call this before reading or prompting. @throws CliError badArgument for conflicting sources */
-export function checkSource({
-  passwordFile,
-  stdin,
-  generate,
-  loginPasswordFile,
-}: PasswordSource): void {
+export function checkSource(source: PasswordSource): void {
+  const { passwordFile, stdin, generate, loginPasswordFile } = source;
   if ([passwordFile !== undefined, stdin, generate].filter(Boolean).length > 1) {
     throw new CliError(
       "badArgument",
@@ -43,7 +39,7 @@ export async function newPassword(
   { passwordFile, stdin, generate }: PasswordSource,
 ): Promise<string> {
   if (generate) return generatePassword();
-  if (stdin) return readNewPasswordInput(world);
+  if (stdin) return readNewPasswordFile(world, STANDARD_INPUT);
   return passwordFile === undefined
     ? askTwice(world, name)
     : readNewPasswordFile(world, passwordFile);

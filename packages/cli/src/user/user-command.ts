@@ -24,21 +24,17 @@ Once a change is reported as done, it is in effect on every reachable node.`;
 
 /** `finish` receives the exit status. */
 export function userCommand(world: World, finish: (code: number) => void): Command {
-  const command = new Command("user")
+  return new Command("user")
     .description("show and change users and their permissions")
     .enablePositionalOptions()
-    .addHelpText("after", EXAMPLES);
-  const subcommands = [
-    userList(world),
-    userShow(world),
-    userSet(world),
-    userPasswd(world),
-    userExplain(world, finish),
-    userDelete(world, finish),
-    userRecover(world),
-  ];
-  for (const subcommand of subcommands) command.addCommand(subcommand);
-  return command;
+    .addHelpText("after", EXAMPLES)
+    .addCommand(userList(world))
+    .addCommand(userShow(world))
+    .addCommand(userSet(world))
+    .addCommand(userPasswd(world))
+    .addCommand(userExplain(world, finish))
+    .addCommand(userDelete(world, finish))
+    .addCommand(userRecover(world));
 }
 
 function userList(world: World): Command {

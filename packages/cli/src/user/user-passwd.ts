@@ -1,6 +1,6 @@
 /** `ferrite user passwd` */
 import { Command } from "commander";
-import { CliError } from "../errors.ts";
+import { CliError, expected } from "../errors.ts";
 import type { World } from "../world.ts";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
 import { checkSource, newPassword, type PasswordSource } from "./new-password.ts";
@@ -9,7 +9,6 @@ import { existingUser } from "./read-users.ts";
 
 interface PasswdFlags extends ConnectionFlags, PasswordSource {
   readonly add: boolean;
-  readonly loginPasswordFile?: string;
 }
 
 const EXAMPLES = `
@@ -42,16 +41,8 @@ export function userPasswd(world: World): Command {
           await session.askOne("ACL", "SETUSER", name, ...rules);
         } catch (error) {
           // Print a generated password if it may have been set, or the user could be locked out.
-          if (flags.generate && mayHaveRun(error)) {
-            printResult(world, { name, password: fresh, flags, outcome: "unknown" });
-          }
-          if (
-            flags.generate &&
-            error instanceof CliError &&
-            error.message.startsWith("INCOMPLETE ")
-          ) {
-            printResult(world, { name, password: fresh, flags, outcome: "changed" });
-          }
+          const outcome = flags.generate ? outcomeOf(expected(error)) : null;
+          if (outcome !== null) printResult(world, { name, password: fresh, flags, outcome });
           throw error;
         }
         return fresh;
@@ -60,9 +51,10 @@ export function userPasswd(world: World): Command {
     });
 }
 
-function mayHaveRun(error: unknown): boolean {
-  if (!(error instanceof CliError)) return false;
-  return error.code === "unreachable" || error.message.startsWith("UNKNOWNOUTCOME");
+/** Null if the change has certainly not happened. */
+function outcomeOf({ code, message }: CliError): PasswordResult["outcome"] | null {
+  if (code === "unreachable" || message.startsWith("UNKNOWNOUTCOME")) return "unknown";
+  return message.startsWith("INCOMPLETE ") ? "changed" : null;
 }
 
 interface PasswordResult {

@@ -22,8 +22,7 @@ export function userRecover(world: World): Command {
     .description("create or reset an administrator without logging in")
     .argument("<name>", "the user name")
     .option("--config <file>", "the node's configuration file, in redis.conf syntax");
-  addSettingOptions(command);
-  return command
+  return addSettingOptions(command)
     .addHelpText("after", NOTES)
     .action((name: string, options: Record<string, unknown>) => recover(world, name, options));
 }

@@ -1,5 +1,5 @@
 /** Decodes the reply of ACL GETUSER. Password hashes are counted and discarded. */
-import { readFields } from "../connection/reply-fields.ts";
+import { number, readFields, decodeOne, itemsOf, type Fields } from "../connection/reply-fields.ts";
 import type { RespValue } from "../connection/resp-value.ts";
 
 export interface SelectorReport {
@@ -32,7 +32,7 @@ export function decodeUser(name: string, reply: RespValue): UserReport | null {
   const own = decodeSelector(fields);
   const selectors = decodeSelectors(fields.get("selectors"));
   if (flags === null || passwords === null || own === null || selectors === null) return null;
-  const expireAt = numberOf(fields.get("expire-at"));
+  const expireAt = number(fields, "expire-at");
   return {
     name,
     enabled: flags.includes("on"),
@@ -41,38 +41,24 @@ export function decodeUser(name: string, reply: RespValue): UserReport | null {
     ...own,
     selectors,
     expiresAt: expireAt === null ? null : new Date(expireAt * 1000).toISOString(),
-    maxClients: numberOf(fields.get("max-clients")),
-    opsPerSec: numberOf(fields.get("ops-per-sec")),
+    maxClients: number(fields, "max-clients"),
+    opsPerSec: number(fields, "ops-per-sec"),
   };
 }
 
 function decodeSelectors(reply: RespValue | undefined): readonly SelectorReport[] | null {
-  if (!isList(reply)) return null;
-  const selectors = reply.map((selector) => {
-    const fields = readFields(selector);
-    return fields === null ? null : decodeSelector(fields);
-  });
+  if (!Array.isArray(reply)) return null;
+  const selectors = itemsOf(reply).map((selector) => decodeOne(selector, decodeSelector));
   return selectors.includes(null) ? null : (selectors as SelectorReport[]);
 }
 
-function decodeSelector(fields: ReadonlyMap<string, RespValue>): SelectorReport | null {
-  const commands = fields.get("commands");
-  const keys = fields.get("keys");
-  const channels = fields.get("channels");
-  if (typeof commands !== "string") return null;
-  if (typeof keys !== "string" || typeof channels !== "string") return null;
+function decodeSelector(fields: Fields): SelectorReport | null {
+  const own = ["commands", "keys", "channels"].map((name) => fields.get(name));
+  if (!own.every((value) => typeof value === "string")) return null;
+  const [commands, keys, channels] = own;
   return { commands, keys, channels };
 }
 
 function textsOf(reply: RespValue | undefined): readonly string[] | null {
-  if (!isList(reply) || !reply.every((item) => typeof item === "string")) return null;
-  return reply;
-}
-
-function numberOf(reply: RespValue | undefined): number | null {
-  return typeof reply === "number" ? reply : null;
-}
-
-function isList(reply: RespValue | undefined): reply is readonly RespValue[] {
-  return Array.isArray(reply);
+  return Array.isArray(reply) && reply.every((item) => typeof item === "string") ? reply : null;
 }

@@ -34,8 +34,10 @@ interface FakeState {
 /** Members that reply to FERRITE.STATUS, each on its own port. */
 export class FakeCluster {
   readonly states = new Map<string, FakeState>();
-  /** The reply of the leader to FERRITE.MEMBER LIST. */
-  membership: RespValue = map({ members: [] });
+  /** The `unfinished_change` field of FERRITE.STATUS. Undefined leaves it out, as older nodes do. */
+  membership: RespValue | undefined;
+  /** Whether any node has received a FERRITE.MEMBER command. */
+  wasAskedForMembers = false;
   readonly servers = new Map<string, Server>();
 
   static async start(names: readonly string[]): Promise<FakeCluster> {
@@ -88,7 +90,7 @@ export class FakeCluster {
           authenticated = received.includes(`\r\n${password}\r\n`);
           socket.write(authenticated ? "+OK\r\n" : encode(new RespError("WRONGPASS no")));
         }
-        if (received.includes("FERRITE.MEMBER")) socket.write(encode(this.membership));
+        this.wasAskedForMembers ||= received.includes("FERRITE.MEMBER");
         if (!received.includes("FERRITE.STATUS")) return;
         const allowed = password === null || authenticated;
         const reply = encode(
@@ -137,6 +139,7 @@ export class FakeCluster {
       applied_index: applied,
       at_rest: atRest,
       gossip_problem: gossipProblem,
+      ...(this.membership === undefined ? {} : { unfinished_change: this.membership }),
       members,
       certificates,
     });

@@ -4,12 +4,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { run } from "../../src/program.ts";
 import { LAG_ENTRIES_MAX } from "../../src/status/cluster-report.ts";
 import { decodeStatus } from "../../src/status/node-report.ts";
-import {
-  encodeCommands,
-  RespError,
-  respReader,
-  type RespValue,
-} from "../../src/connection/resp-value.ts";
+import { encodeCommands, respReader, type RespValue } from "../../src/connection/resp-value.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { encode, FakeCluster, map, PATIENTLY } from "./fake-cluster.ts";
 
@@ -57,9 +52,9 @@ describe("ferrite status", () => {
     expect(rows[1]?.slice(-4)).toEqual(["7", "100", "0", "ok"]);
   });
 
-  it("warns of a membership change until it is over, and says if it may not ask", async () => {
+  it("warns of a membership change until it is over, and needs no permission for FERRITE.MEMBER", async () => {
     const cluster = await FakeCluster.start(["n1", "n2"]);
-    const warnings = async (membership: RespValue): Promise<string[]> => {
+    const warnings = async (membership: RespValue | undefined): Promise<string[]> => {
       cluster.membership = membership;
       const { code, world } = await status(cluster, "n2");
       expect(code).toBe(0);
@@ -75,9 +70,9 @@ describe("ferrite status", () => {
       "Warning: add n3: waiting for n3 to connect (wrong CA); `ferrite member cancel` cancels this change",
     ]);
     expect(await warnings(adding("done"))).toEqual([]);
-    expect(await warnings(new RespError("NOPERM no"))).toEqual([
-      expect.stringMatching(/would not be shown: .*NOPERM/),
-    ]);
+    expect(await warnings(null)).toEqual([]);
+    expect(await warnings(undefined)).toEqual([]);
+    expect(cluster.wasAskedForMembers).toBe(false);
   });
 
   it("reports the cluster as unhealthy and names a member that does not respond", async () => {

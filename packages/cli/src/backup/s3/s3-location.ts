@@ -38,11 +38,7 @@ export async function s3Location(
     throw new CliError(code, `no credentials for S3: ${advice} (${describeSdkError(error)})`);
   }
   hadCredentials.add(world);
-  const store = new S3Store(client, {
-    bucket,
-    prefix: path.slice(0, end),
-    hasFixedKeys,
-    maxAttempts,
-  });
+  const prefix = path.slice(0, end);
+  const store = new S3Store(client, { bucket, prefix, hasFixedKeys, maxAttempts });
   return { store, name: path.slice(end) || null };
 }

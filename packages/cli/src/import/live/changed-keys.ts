@@ -4,6 +4,7 @@ import { RespError, type RespValue } from "../../connection/resp-value.ts";
 import { CliError } from "../../errors.ts";
 import { keyText } from "../../terminal/key-text.ts";
 import { printable } from "../../terminal/table.ts";
+import { itemsOf } from "../../connection/reply-fields.ts";
 
 /** The errors of COMMAND GETKEYS for a command without keys. Redis before 7 gives the second for a script without keys. */
 const NO_KEYS = /no key arguments|^ERR Invalid arguments/;
@@ -30,8 +31,7 @@ export class CommandKeys {
 
   /** The result keeps using `session`, which must decode strings as latin1. @throws CliError */
   static async read(session: Requester): Promise<CommandKeys> {
-    const reply = await session.askOne("COMMAND");
-    const commands = Array.isArray(reply) ? (reply as readonly RespValue[]) : [];
+    const commands = itemsOf(await session.askOne("COMMAND"));
     return new CommandKeys(session, new Map(commands.flatMap(positionsOf)));
   }
 
@@ -44,9 +44,7 @@ export class CommandKeys {
     if (this.has(name)) return name;
     if (!this.#originalNames.has(name)) {
       const [reply] = await this.#session.ask([["COMMAND", "INFO", Buffer.from(name, "latin1")]]);
-      const entries = Array.isArray(reply)
-        ? (reply as readonly RespValue[]).flatMap(positionsOf)
-        : [];
+      const entries = itemsOf(reply).flatMap(positionsOf);
       this.#originalNames.set(name, entries.at(0)?.[0] ?? null);
     }
     return this.#originalNames.get(name) ?? null;
@@ -92,12 +90,9 @@ function lowerCase(word: Buffer): string {
  * same form.
  */
 function positionsOf(command: RespValue): readonly (readonly [string, KeyPositions])[] {
-  if (!Array.isArray(command)) return [];
-  const [name, , flags, first, last, step, , , , below] = command as readonly RespValue[];
+  const [name, , flags, first, last, step, , , , below] = itemsOf(command);
   if (typeof name !== "string" || typeof first !== "number") return [];
-  const subcommands = Array.isArray(below)
-    ? (below as readonly RespValue[]).flatMap(positionsOf)
-    : [];
+  const subcommands = itemsOf(below).flatMap(positionsOf);
   const places = {
     first,
     last: typeof last === "number" ? last : first,

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { hasSlot, joinSlots, slotOf, type SlotRanges } from "@ferrite/node/slots";
 import { RespError } from "../../connection/resp-value.ts";
-import { CliError } from "../../errors.ts";
+import { CliError, unreachable } from "../../errors.ts";
 import { keyText } from "../../terminal/key-text.ts";
 import { bytesText } from "../../terminal/progress-line.ts";
 import type { World } from "../../world.ts";
@@ -29,7 +29,6 @@ import {
 } from "../replay/replayer.ts";
 import type { StreamCommand, Unit } from "../replay/stream-reader.ts";
 import type { IndexCopier } from "../search/index-copier.ts";
-import { unreachable } from "../source/source-topology.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 import type { CommandKeys } from "./changed-keys.ts";
 import { isRedirect } from "./key-copier.ts";

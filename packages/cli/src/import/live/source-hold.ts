@@ -132,14 +132,8 @@ export class SourceHold {
   #add(address: Address, feed: ChangeFeed | null, pausedUntilMs: number): void {
     const name = formatHostPort(address);
     if (this.#servers.has(name)) return;
-    this.#servers.set(name, {
-      address,
-      feed,
-      pausedUntilMs,
-      offset: 0,
-      clients: [],
-      isReported: false,
-    });
+    const unseen = { offset: 0, clients: [], isReported: false };
+    this.#servers.set(name, { address, feed, pausedUntilMs, ...unseen });
   }
 
   async #renew(held: HeldServer): Promise<void> {

@@ -2,10 +2,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { formatHostPort } from "@ferrite/node/config";
 import { commonSlots, joinSlots, withoutSlots, type SlotRanges } from "@ferrite/node/slots";
-import { CliError } from "../../errors.ts";
+import { CliError, unreachable } from "../../errors.ts";
 import { pause, untilStopped } from "../../stop-signal.ts";
 import type { SourceSessions } from "../source/source-sessions.ts";
-import { readInfo, reconnecting, unreachable, type Primary } from "../source/source-topology.ts";
+import { readInfo, reconnecting, type Primary } from "../source/source-topology.ts";
 import { ChangeFeed } from "./change-feed.ts";
 import type { ProgressSignal } from "./progress-signal.ts";
 import { ReplicaLink } from "./replica-link.ts";

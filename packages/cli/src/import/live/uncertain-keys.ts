@@ -10,7 +10,7 @@ import { KEYS_AT_ONCE } from "../limits.ts";
 import { ChannelWriter } from "../replay/channel-writer.ts";
 import type { ImportChannel } from "../replay/import-channel.ts";
 import type { CopyState, Replayer } from "../replay/replayer.ts";
-import { unreachable } from "../source/source-topology.ts";
+import { unreachable } from "../../errors.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 import { KeyCopier, type CopyObserver } from "./key-copier.ts";
 

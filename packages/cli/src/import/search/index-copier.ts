@@ -151,7 +151,7 @@ function readDefinition(info: RespValue): readonly string[] | string {
 }
 
 function indexNameOf(info: RespValue): string | null {
-  return text(readFields(info) ?? new Map(), "index_name");
+  return text(readFields(info), "index_name");
 }
 
 function nameText(name: string): string {

@@ -1,6 +1,6 @@
 /** The options that select the source Redis. They are the cluster's options with the prefix `from-`. */
 import type { Command } from "commander";
-import type { ConnectionFlags } from "../../connection/connection-options.ts";
+import { collect, type ConnectionFlags } from "../../connection/connection-options.ts";
 import { hasPassword, parseLocation, type NodeLocation } from "../../connection/node-location.ts";
 import type { Credentials } from "../../connection/operator-login.ts";
 import { CliError } from "../../errors.ts";
@@ -52,17 +52,12 @@ export function withSource(command: Command): Command {
     .option(
       "--from-sentinel <url>",
       "a Sentinel to ask for the primary, whose name is the host in --from; can be repeated",
-      appended,
+      collect,
     )
     .option(
       "--from-sentinel-password-file <file>",
       "file with the Sentinels' password (default: FERRITE_FROM_SENTINEL_PASSWORD, or a prompt)",
     );
-}
-
-/** The parser of an option that can be repeated. */
-export function appended(value: string, earlier: readonly string[] = []): readonly string[] {
-  return [...earlier, value];
 }
 
 /** @throws CliError badArgument */
@@ -75,11 +70,7 @@ export function sourceLocation(
   const sentinels = (flags.fromSentinel ?? []).map((each) =>
     readLocation("--from-sentinel", each, SENTINEL_CREDENTIALS),
   );
-  const files = {
-    ...(fromCacert === undefined ? {} : { cacert: fromCacert }),
-    ...(fromCert === undefined ? {} : { cert: fromCert }),
-    ...(fromKey === undefined ? {} : { key: fromKey }),
-  };
+  const files = { cacert: fromCacert, cert: fromCert, key: fromKey };
   // The files imply TLS, unless the URLs say which of the servers use it.
   const hasTlsUrl = [server, ...sentinels].some(({ tls }) => tls);
   const flagsOf = (
@@ -92,8 +83,8 @@ export function sourceLocation(
     tls,
     timeout,
     json: false,
-    ...(user === null || user === "" ? {} : { user }),
-    ...(passwordFile === undefined ? {} : { loginPasswordFile: passwordFile }),
+    user: user === null || user === "" ? undefined : user,
+    loginPasswordFile: passwordFile,
     ...(tls || !hasTlsUrl ? files : {}),
   });
   return {

@@ -108,8 +108,7 @@ export class SourceRouter extends Requester {
 
   async #askServer(address: Address, requests: readonly Request[]): Promise<readonly RespValue[]> {
     const name = formatHostPort(address);
-    const session = this.#sessions.get(name) ?? this.#open(address);
-    this.#sessions.set(name, session);
+    const session = this.#sessions.getOrInsertComputed(name, () => this.#open(address));
     try {
       return await (await session).ask(requests);
     } catch (error) {

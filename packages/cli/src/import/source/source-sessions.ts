@@ -28,9 +28,9 @@ export class SourceSessions {
 
   /** Routes requests by their keys, and retries them during an outage or a failover. */
   of(database: number): Promise<Requester> {
-    const session = this.#byDatabase.get(database) ?? this.#retrying(() => ({ database }));
-    this.#byDatabase.set(database, session);
-    return session;
+    return this.#byDatabase.getOrInsertComputed(database, () =>
+      this.#retrying(() => ({ database })),
+    );
   }
 
   /** The first primary, with replies that are decoded as UTF-8. Requests are retried. */
@@ -40,13 +40,11 @@ export class SourceSessions {
 
   /** One server. A failed request is not retried. */
   at(address: Address, database = 0): Requester {
-    const name = `${formatHostPort(address)} ${database}`;
-    const known = this.#byServer.get(name);
-    if (known !== undefined) return known;
-    const router = new SourceRouter(this.topology, { only: address, database });
-    this.#byServer.set(name, router);
-    this.#opened.add(router);
-    return router;
+    return this.#byServer.getOrInsertComputed(`${formatHostPort(address)} ${database}`, () => {
+      const router = new SourceRouter(this.topology, { only: address, database });
+      this.#opened.add(router);
+      return router;
+    });
   }
 
   /** The number of keys in each non-empty database. @throws CliError */
@@ -66,16 +64,12 @@ export class SourceSessions {
   async #countKeys(): Promise<ReadonlyMap<number, number>> {
     const sizes = new Map<number, number>();
     for (const primary of this.topology.primaries) {
-      const server = await this.topology.connect(primary);
-      try {
-        for (let database = 0; database < DATABASES_COUNTED_MAX; database++) {
-          const keys = Number(await server.askOne("DBSIZE"));
-          if (keys > 0) sizes.set(database, (sizes.get(database) ?? 0) + keys);
-          const [selected] = await server.ask([["SELECT", String(database + 1)]]);
-          if (selected instanceof RespError) break;
-        }
-      } finally {
-        server.close();
+      using server = await this.topology.connect(primary);
+      for (let database = 0; database < DATABASES_COUNTED_MAX; database++) {
+        const keys = Number(await server.askOne("DBSIZE"));
+        if (keys > 0) sizes.set(database, (sizes.get(database) ?? 0) + keys);
+        const [selected] = await server.ask([["SELECT", String(database + 1)]]);
+        if (selected instanceof RespError) break;
       }
     }
     return sizes;

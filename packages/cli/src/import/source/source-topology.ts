@@ -6,7 +6,7 @@ import type { NodeSession, Requester } from "../../connection/node-session.ts";
 import { openSession } from "../../connection/operator-login.ts";
 import { number, readFields } from "../../connection/reply-fields.ts";
 import { RespError, type BulkEncoding, type RespValue } from "../../connection/resp-value.ts";
-import { CliError } from "../../errors.ts";
+import { CliError, unreachable } from "../../errors.ts";
 import { printable } from "../../terminal/table.ts";
 import type { World } from "../../world.ts";
 import { BYTES } from "../import-session.ts";
@@ -111,16 +111,12 @@ export class SourceTopology {
   }
 
   async #readMode(): Promise<string | undefined> {
-    const session = await this.connect(this.primaries[0]);
-    try {
-      const facts = await readInfo(session, "server");
-      const mode = facts.get("redis_mode") ?? facts.get("server_mode");
-      if (mode !== "sentinel") return mode;
-      const fix = "pass it with --from-sentinel, and the name of its primary with --from";
-      throw new CliError("badArgument", `${session.where} is a Sentinel: ${fix}`);
-    } finally {
-      session.close();
-    }
+    using session = await this.connect(this.primaries[0]);
+    const facts = await readInfo(session, "server");
+    const mode = facts.get("redis_mode") ?? facts.get("server_mode");
+    if (mode !== "sentinel") return mode;
+    const fix = "pass it with --from-sentinel, and the name of its primary with --from";
+    throw new CliError("badArgument", `${session.where} is a Sentinel: ${fix}`);
   }
 
   async #askInformants(): Promise<void> {
@@ -137,8 +133,7 @@ export class SourceTopology {
         if (isSentinel) return await this.#askSentinel(this.#session);
         return await this.#askCluster(this.#session, flags);
       } catch (error) {
-        this.#session?.close();
-        this.#session = null;
+        this.disconnect();
         this.#informants = [...others, flags];
         unreachable(error);
         if (left <= 1) throw error;
@@ -156,7 +151,7 @@ export class SourceTopology {
       throw new CliError("badArgument", `${session.where} monitors no primary named ${name}`);
     }
     const [host, port] = accepted(session, "SENTINEL", address) as readonly string[];
-    const fields = readFields(accepted(session, "SENTINEL MASTER", facts)) ?? new Map();
+    const fields = readFields(accepted(session, "SENTINEL MASTER", facts));
     this.primaries = [{ host, port: Number(port), slots: ALL_SLOTS }];
     this.downAfterMs = number(fields, "down-after-milliseconds") ?? Infinity;
   }
@@ -205,12 +200,6 @@ export function accepted({ where }: Requester, command: string, reply: RespValue
     ? "unreachable"
     : "refused";
   throw new CliError(code, `${where} refuses ${command}: ${printable(reply.text)}`);
-}
-
-/** Returns an error that a reconnect may fix, and rethrows any other. */
-export function unreachable(error: unknown): CliError {
-  if (error instanceof CliError && error.code === "unreachable") return error;
-  throw error;
 }
 
 /** Repeats a request once on a new connection, in case the server has merely closed the old one. @throws CliError */

@@ -1,3 +1,4 @@
+import { changeFacts } from "./member/member-change.ts";
 import type { AtRestStatus } from "../../../security/encryption-at-rest/at-rest-view.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
@@ -5,7 +6,7 @@ import type { CredentialHealth } from "../../../platform/tls/live-credentials.ts
 import type { GossipRow } from "../../../cluster/replica/members/gossip-view.ts";
 import type { MemberView, ReplicaView } from "../../../cluster/replica/replica-view.ts";
 import { certificateDaysLeft } from "../../../engine/commands/certificate-days.ts";
-import { replyValue, type ReplyFields, type ReplyValue } from "../replies.ts";
+import { mapOf, replyValue, type ReplyFields, type ReplyValue } from "../replies.ts";
 
 /** FERRITE.STATUS */
 export const ferriteStatus: EdgeCommand = edge("ferrite.status", "ferrite", {
@@ -57,7 +58,22 @@ function runStatus({ reply, server }: EdgeContext): void {
     ...shardFacts(server),
     members: members.map((member) => memberFacts(member, heard.get(member.id), replica)),
     certificates: server.certificates.health().map((one) => certificateFacts(one, server.nowMs())),
+    unfinished_change: unfinishedChange(server),
   });
+}
+
+/** The fields of FERRITE.MEMBER LIST that describe the progress of the running change, or null if none is running. */
+function unfinishedChange({ replica: { membership }, checkup }: EdgeContext["server"]) {
+  const change = membership.change();
+  if (change === null || ["done", "refused", "cancelled"].includes(change.phase)) return null;
+  const target = membership.all().filter(({ id }) => id === change.target);
+  const name = change.newcomer ?? change.name;
+  return {
+    goal_index: membership.goalIndex(),
+    members: target.map(({ id, matchIndex }) => ({ id, match_index: matchIndex })),
+    change: changeFacts(change),
+    link_problems: mapOf([[name, checkup.linkProblemOf(name) ?? undefined]]),
+  };
 }
 
 /** Returns no fields in an unsharded cluster. The shard ID is null until the node's group has joined. */
