@@ -10,7 +10,7 @@ import { CliError } from "./errors.ts";
 import { PLAN_FILE } from "./init/folder-layout.ts";
 import { startCommand } from "./start/start-command.ts";
 import { configureOutput } from "./terminal/command-output.ts";
-import { pathProblem } from "./terminal/path-problem.ts";
+import { pathProblem } from "./terminal/paths.ts";
 import { printable } from "./terminal/table.ts";
 import { SIGNAL_EXIT_CODES, type World } from "./world.ts";
 

@@ -3,7 +3,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { NodeSession } from "../../../packages/cli/src/connection/node-session.ts";
-import { readShardList, type ShardList } from "../../../packages/cli/src/connection/shard-list.ts";
+import {
+  readShardList,
+  type ShardList,
+} from "../../../packages/cli/src/connection/shard-discovery.ts";
 import { hasSlot, slotOf } from "../../../packages/node/src/engine/shards/slots.ts";
 import { TestCluster, until, type TestClusterOptions, type TestNode } from "./cluster.ts";
 import { RespError, type RespValue } from "./resp-client.ts";

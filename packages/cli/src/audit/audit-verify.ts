@@ -14,14 +14,17 @@ import { parseHostPort } from "@ferrite/node/config";
 import { Command, InvalidArgumentError } from "commander";
 import { CliError } from "../errors.ts";
 import { printable } from "../terminal/table.ts";
-import { withLogin, type ConnectionFlags } from "../connection/connection-options.ts";
-import { hasPassword, parseLocation } from "../connection/node-location.ts";
+import {
+  withLogin,
+  hasPassword,
+  parseLocation,
+  type ConnectionFlags,
+} from "../connection/connection-options.ts";
 import { withTls, type TlsFlags } from "../connection/tls-options.ts";
 import { withSession } from "../connection/operator-login.ts";
 import type { World } from "../world.ts";
-import type { RespValue } from "../connection/resp-value.ts";
+import { readFields, type RespValue } from "../connection/resp-value.ts";
 import type { NodeSession } from "../connection/node-session.ts";
-import { readFields } from "../connection/reply-fields.ts";
 
 type NodeAddress = Pick<ConnectionFlags, "host" | "port">;
 

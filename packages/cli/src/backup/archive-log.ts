@@ -7,16 +7,14 @@ import { isEncryptedWith, logPartFacts, writeBackup, type BackupFacts } from "@f
 import { unsupportedReply, type NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { CliError } from "../errors.ts";
-import { number, readFields, text } from "../connection/reply-fields.ts";
+import { number, readFields, text } from "../connection/resp-value.ts";
 import type { World } from "../world.ts";
-import type { ArchiveBackups } from "./archive-backups.ts";
+import { succeeds, type ArchiveBackups, type Pause } from "./backup-schedule.ts";
 import { refusePlaintext, type Protection } from "./backup-secret.ts";
 import type { BackupSources } from "./backup-source.ts";
 import type { BackupStore, StoredFile } from "./backup-store.ts";
 import { releaseBackup, reportStored } from "./held-backup.ts";
-import { succeeds, type Pause } from "./backup-schedule.ts";
-import { partName, namedParts, type NamedPart } from "./log-names.ts";
-import { namedBackups } from "./backup-names.ts";
+import { partName, namedParts, namedBackups, type NamedPart } from "./backup-names.ts";
 import { openStored } from "./shard-parts.ts";
 
 /** A part is written at this size even before the interval has passed. */

@@ -8,10 +8,9 @@ import {
 import { CliError } from "../errors.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
-import { ArchiveBackups } from "./archive-backups.ts";
+import { ArchiveBackups, readInterval, repeat, untilStopped } from "./backup-schedule.ts";
 import { backupLocation, type BackupLocation } from "./backup-location.ts";
 import { BackupSources } from "./backup-source.ts";
-import { readInterval, repeat, untilStopped } from "./backup-schedule.ts";
 import { KEY_VARIABLE, secretForWriting, type KeyFlags } from "./backup-secret.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { backupVerify } from "./backup-verify.ts";

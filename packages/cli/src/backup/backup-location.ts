@@ -3,9 +3,8 @@ import { stat } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
 import { CliError, nullIfMissing } from "../errors.ts";
 import type { World } from "../world.ts";
-import { namedBackups } from "./backup-names.ts";
+import { namedBackups, backupsOfCluster } from "./backup-names.ts";
 import type { BackupStore } from "./backup-store.ts";
-import { backupsOfCluster } from "./cluster-choice.ts";
 import { FolderStore } from "./folder-store.ts";
 
 const STANDARD_STREAM = "-";
@@ -19,7 +18,7 @@ export type BackupLocation =
 export async function backupLocation(world: World, text: string): Promise<BackupLocation> {
   if (text === STANDARD_STREAM) return { kind: "stream" };
   if (text.startsWith("s3://")) {
-    const { s3Location } = await import("./s3/s3-location.ts");
+    const { s3Location } = await import("./s3/s3-store.ts");
     return { kind: "store", ...(await s3Location(world, text)) };
   }
   const path = resolve(world.workingDirectory, text);

@@ -4,6 +4,71 @@
  * complete set.
  */
 import type { StoredFile } from "./backup-store.ts";
+import { InvalidArgumentError } from "commander";
+import { CliError } from "../errors.ts";
+
+/** The names of the parts of an archived log contain the cluster ID and the index range, and sort by index. */
+const PART_NAME = /^ferrite-([0-9a-f]{8})-log-(\d{16})-(\d{16})\.part$/;
+const DIGITS = 16;
+
+export interface NamedPart extends StoredFile {
+  readonly first: number;
+  readonly last: number;
+}
+
+export function partName(clusterId: string, first: number, last: number): string {
+  const [from, to] = [first, last].map((index) => String(index).padStart(DIGITS, "0"));
+  return `ferrite-${clusterId.slice(0, 8)}-log-${from}-${to}.part`;
+}
+
+/** The parts of one cluster, oldest first. `cluster` is the first eight characters of its ID. */
+export function namedParts(files: readonly StoredFile[], cluster: string): readonly NamedPart[] {
+  return files
+    .flatMap((file) => {
+      const match = PART_NAME.exec(file.name);
+      return match?.[1] === cluster
+        ? [{ ...file, first: Number(match[2]), last: Number(match[3]) }]
+        : [];
+    })
+    .toSorted((left, right) => left.first - right.first || left.last - right.last);
+}
+
+/*
+ * Selects one cluster's backups in a folder. Each restore or recovery creates a new cluster ID, often with the same
+ * backup folder.
+ */
+
+/** Returns the eight characters of a cluster ID that backup names contain. @throws InvalidArgumentError */
+export function readCluster(text: string): string {
+  if (/^[0-9a-f]{8}(-[0-9a-f-]{27})?$/i.test(text)) return text.slice(0, 8).toLowerCase();
+  throw new InvalidArgumentError("It must be the id of a cluster, or its first eight characters.");
+}
+
+/**
+ * Never guesses among clusters: the newest backup may belong to another cluster that shares the folder, or to an empty
+ * one that formed after disks were lost.
+ * @param backups in the order of `namedBackups`
+ * @throws CliError
+ */
+export function backupsOfCluster(
+  backups: readonly NamedBackup[],
+  { path, cluster }: { readonly path: string; readonly cluster: string | null },
+): readonly NamedBackup[] {
+  const newest = new Map(backups.map((backup) => [backup.cluster, backup.timeMs]));
+  if (newest.size === 0) throw new CliError("notFound", `${path} contains no backup`);
+  if (cluster === null && newest.size === 1) return backups;
+  const meant = backups.filter((backup) => backup.cluster === cluster);
+  if (meant.length > 0) return meant;
+  const choices = [...newest]
+    .toSorted(([, left], [, right]) => right - left)
+    .map(([id, timeMs]) => `${id} (last backup ${new Date(timeMs).toJSON()})`);
+  const what =
+    cluster === null ? `backups of ${newest.size} clusters` : `no backup of cluster ${cluster}`;
+  throw new CliError(
+    "badArgument",
+    `${path} contains ${what}: choose one with --from-cluster ${choices.join(" or ")}`,
+  );
+}
 
 const NAME = /^ferrite-([0-9a-f]{8})-(\d{8}T\d{6}Z)-(\d+)(?:\.shard-0)?\.backup$/;
 const SHARD_ENDING = /\.shard-\d+\.backup$/;

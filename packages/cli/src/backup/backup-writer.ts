@@ -21,8 +21,7 @@ import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import type { BackupLocation } from "./backup-location.ts";
 import type { BackupStore } from "./backup-store.ts";
-import { readHeldBackup } from "./held-backup.ts";
-import type { HeldPart } from "./held-parts.ts";
+import { readHeldBackup, type HeldPart } from "./held-backup.ts";
 import { storeSegments, type AddedSegments } from "./segment-store.ts";
 
 export interface BackupFile {

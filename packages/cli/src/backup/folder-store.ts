@@ -1,12 +1,11 @@
 /** Stores backups in a local folder. */
-import { syncDirectory } from "@ferrite/node/text-files";
+import { syncDirectory, isThere } from "@ferrite/node/text-files";
 import { randomUUID } from "node:crypto";
 import { createReadStream, type Stats } from "node:fs";
 import { mkdir, open, readdir, readlink, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { isThere } from "@ferrite/node/text-files";
 import { CliError, nullIfMissing } from "../errors.ts";
-import { pathProblem } from "../terminal/path-problem.ts";
+import { pathProblem } from "../terminal/paths.ts";
 import { ABANDONED_MS, type BackupStore, type ReadBack, type StoredFile } from "./backup-store.ts";
 
 const PARTIAL = ".partial";

@@ -1,9 +1,194 @@
-/** The client side of `FERRITE.BACKUP`: makes a node hold a snapshot, and reads it in parts. */
-import { gather, type BackupFacts, type ReadSegment } from "@ferrite/node/backup";
+/** The client side of `FERRITE.BACKUP`: holds a snapshot of an unsharded cluster, or of each shard that owns slots, and reads it in parts. */
+import {
+  gather,
+  readColdFacts,
+  readShardFacts,
+  readStateFacts,
+  shardSetProblem,
+  type BackupFacts,
+  type ReadSegment,
+  type ColdFacts,
+  type ShardFacts,
+  type StateFacts,
+} from "@ferrite/node/backup";
 import { unsupportedReply, type NodeSession } from "../connection/node-session.ts";
-import { CliError, expected } from "../errors.ts";
-import { number, readFields, text } from "../connection/reply-fields.ts";
+import { CliError, expected, nullOnFailure } from "../errors.ts";
+import { number, readFields, text } from "../connection/resp-value.ts";
 import type { World } from "../world.ts";
+import { setTimeout as sleep } from "node:timers/promises";
+import { resolveFlags, type ConnectionFlags } from "../connection/connection-options.ts";
+import { memberFlags } from "../connection/member-address.ts";
+import { openSession } from "../connection/operator-login.ts";
+import { readShardList } from "../connection/shard-discovery.ts";
+import { BackupSources } from "./backup-source.ts";
+
+/** The node replies only after it has written a snapshot of all data. */
+const HOLD_TIMEOUT_MS = 3_600_000;
+/** Each attempt costs every shard a snapshot. */
+const SET_ATTEMPTS_MAX = 4;
+/** How long a backup waits for a rebalancing to end. */
+const MOVES_WAIT_MS_MAX = 600_000;
+const POLL_MS = 500;
+/** A node releases a snapshot that has not been read for ten minutes. */
+const KEEP_ALIVE_MS = 60_000;
+
+type SlotMap = ShardFacts["record"]["map"];
+type Shard = SlotMap["shards"][number];
+
+export interface HeldPart {
+  readonly session: NodeSession;
+  readonly held: HeldBackup;
+  readonly state: StateFacts;
+  /** Null in an unsharded cluster. */
+  readonly shard: ShardFacts | null;
+  /** The whole snapshot. It can be read once. */
+  readonly pieces: AsyncIterable<Buffer>;
+  /** Null if the shard has never used tiering. */
+  readonly cold: ColdFacts | null;
+  readonly readSegment: ReadSegment;
+}
+
+/** Runs `work` with the parts in the order of their shards, and releases them afterwards. @throws CliError */
+export async function withHeldParts<T>(
+  world: World,
+  { sources, stale }: { readonly sources: BackupSources; readonly stale: boolean },
+  work: (parts: readonly HeldPart[]) => Promise<T>,
+): Promise<T> {
+  const holder = new Holder(world, stale);
+  try {
+    const source = await sources.choose(stale);
+    const part = await holder.hold(source);
+    return await work(part.shard === null ? [part] : await holder.holdSet(part, source));
+  } finally {
+    await holder.releaseAll();
+  }
+}
+
+class Holder {
+  readonly #world: World;
+  readonly #isStale: boolean;
+  readonly #releases: (() => Promise<void>)[] = [];
+
+  constructor(world: World, isStale: boolean) {
+    this.#world = world;
+    this.#isStale = isStale;
+  }
+
+  async hold(flags: ConnectionFlags): Promise<HeldPart> {
+    const patient = { ...flags, timeout: HOLD_TIMEOUT_MS };
+    const session = await openSession(this.#world, patient, { encoding: "latin1" });
+    this.#releases.push(() => Promise.resolve(session.close()));
+    const held = await holdBackup(session, this.#isStale);
+    this.#releases.push(() => releaseBackup(session, held.name));
+    const rest = readHeldBackup(session, held);
+    let head: Buffer = Buffer.alloc(0);
+    let state: StateFacts | null = null;
+    while (state === null) {
+      const next = await rest.next();
+      if (next.done === true)
+        throw new CliError("unreachable", "the node sent an incomplete backup");
+      head = Buffer.concat([head, next.value]);
+      state = readStateFacts(head);
+    }
+    const shard = readShardFacts(head);
+    const cold = readColdFacts(head);
+    if (shard !== null || cold !== null) this.#keepAlive(session, held);
+    const readSegment = heldSegmentReader(session, held);
+    return { session, held, state, shard, cold, readSegment, pieces: startingWith(head, rest) };
+  }
+
+  /** The snapshot of the contacted node has the slot map, so the user needs no permission besides that for backups. */
+  async holdSet(contacted: HeldPart, source: ConnectionFlags): Promise<readonly HeldPart[]> {
+    let { map } = contacted.shard!.record;
+    const own = map.shards
+      .flatMap(({ members }) => members)
+      .find(({ name }) => name === contacted.held.node);
+    const first = { ...resolveFlags(source), announced: own?.clientAddress ?? "" };
+    const flagsOf = (member: Shard["members"][number]): ConnectionFlags =>
+      member.name === own?.name ? source : memberFlags(member, first);
+    let given: HeldPart | null = contacted;
+    for (let attempt = 1; ; attempt++) {
+      const part = (shard: Shard): Promise<HeldPart> =>
+        given?.shard?.record.id === shard.id
+          ? Promise.resolve(given)
+          : this.#holdShard(shard, shard.members.map(flagsOf));
+      let problem: string | null = "slots are being moved";
+      if (given === null || map.moves.length === 0) {
+        const [firstShard, ...others] = map.shards;
+        const parts = await allSettled(others.filter(({ slots }) => slots.length > 0).map(part));
+        // The first shard comes last, so that it has every change of the map and the users that the other shards have
+        // copied.
+        parts.unshift(await part(firstShard));
+        problem = shardSetProblem(parts.map(({ shard }) => shard!));
+        if (problem === null) return parts;
+        map = parts[0].shard!.record.map;
+      }
+      if (attempt === SET_ATTEMPTS_MAX) {
+        throw new CliError("refused", `the shards' snapshots do not fit together: ${problem}`);
+      }
+      this.#world.complain(`ferrite: ${problem}; waiting to try again`);
+      given = null;
+      await this.releaseAll();
+      await this.#movesEnded(source);
+    }
+  }
+
+  async releaseAll(): Promise<void> {
+    for (const release of this.#releases.splice(0).toReversed()) await release();
+  }
+
+  async #holdShard(shard: Shard, members: readonly ConnectionFlags[]): Promise<HeldPart> {
+    const problems: string[] = [];
+    for (const flags of members) {
+      try {
+        const part = await this.hold(
+          await new BackupSources(this.#world, flags).choose(this.#isStale),
+        );
+        if (part.shard?.record.id === shard.id && part.held.clusterId === shard.clusterId)
+          return part;
+        problems.push(`${part.session.where} belongs to another group`);
+      } catch (error) {
+        if (!(error instanceof CliError) || error.code === "badArgument") throw error;
+        problems.push(error.message);
+      }
+    }
+    const reason = problems.length === 0 ? "it has not joined again" : problems.join("; ");
+    throw new CliError("unreachable", `shard ${shard.id} cannot be read: ${reason}`);
+  }
+
+  /** Waits until no slots are moving. If the user may not list the shards, it only pauses once. */
+  async #movesEnded(source: ConnectionFlags): Promise<void> {
+    using session = await openSession(this.#world, source);
+    for (const endMs = performance.now() + MOVES_WAIT_MS_MAX; performance.now() < endMs;) {
+      await sleep(POLL_MS);
+      const list = await readShardList(session).catch(nullOnFailure("refused"));
+      if (list === null || list.moves.length === 0) return;
+    }
+    throw new CliError("refused", "slots are still being moved; try again when that has ended");
+  }
+
+  /**
+   * The parts are read one after the other, and a large segment takes long to store, so a waiting part must be kept
+   * from expiring. A failure here surfaces when the part is read.
+   */
+  #keepAlive(session: NodeSession, { name }: HeldBackup): void {
+    const touch = (): void =>
+      void session.ask([["FERRITE.BACKUP", "READ", name, "0", "1"]]).catch(() => undefined);
+    const timer = setInterval(touch, KEEP_ALIVE_MS);
+    this.#releases.push(() => Promise.resolve(clearInterval(timer)));
+  }
+}
+
+/** Like `Promise.all`, but no snapshot is still being taken when it rejects. */
+async function allSettled<T>(work: readonly Promise<T>[]): Promise<T[]> {
+  await Promise.allSettled(work);
+  return await Promise.all(work);
+}
+
+async function* startingWith(head: Buffer, rest: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  yield head;
+  yield* rest;
+}
 
 const PART_BYTES: number = 1024 * 1024;
 

@@ -6,8 +6,7 @@ import type { CommandPosition, Survivor } from "@ferrite/node/backup";
 import { Command, Option } from "commander";
 import { wholeNumber } from "../connection/connection-options.ts";
 import { CliError } from "../errors.ts";
-import { readSettings } from "../start/given-settings.ts";
-import { addSettingOptions } from "../start/setting-options.ts";
+import { readSettings, addSettingOptions } from "../start/given-settings.ts";
 import type { World } from "../world.ts";
 import { readPlace, restLines, slowLines } from "./log-rest-text.ts";
 

@@ -12,11 +12,9 @@ import {
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { ArchiveSecrets } from "./archive-secrets.ts";
-import { namedBackups } from "./backup-names.ts";
+import { namedBackups, backupsOfCluster, namedParts, type NamedPart } from "./backup-names.ts";
 import { backupLocation, readPlace, refuseClusterChoice } from "./backup-location.ts";
 import type { BackupStore } from "./backup-store.ts";
-import { backupsOfCluster } from "./cluster-choice.ts";
-import { namedParts, type NamedPart } from "./log-names.ts";
 import type { Losses } from "./losses.ts";
 import { openShardPart, segmentFolderOf, openStored, type KnownPart } from "./shard-parts.ts";
 import type { SourceFlags } from "./source-options.ts";

@@ -1,6 +1,6 @@
 /** Options shared by all commands that read backups, so that `backup verify` predicts what the others will do. */
 import { Option, type Command } from "commander";
-import { readCluster } from "./cluster-choice.ts";
+import { readCluster } from "./backup-names.ts";
 import { collect } from "../connection/connection-options.ts";
 
 export interface ReadingKeyFlags {

@@ -10,16 +10,21 @@ import {
 import { CliError } from "../errors.ts";
 import { bytesText, ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
-import { backupName, byAge, namedBackups, siblingName, type NamedBackup } from "./backup-names.ts";
+import {
+  backupName,
+  byAge,
+  namedBackups,
+  siblingName,
+  namedParts,
+  type NamedBackup,
+} from "./backup-names.ts";
 import { withCliErrors } from "./backup-problem.ts";
 import type { BackupLocation } from "./backup-location.ts";
 import { refusePlaintext, type Protection } from "./backup-secret.ts";
 import type { BackupSources } from "./backup-source.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { writePart, type BackupFile } from "./backup-writer.ts";
-import { reportStored } from "./held-backup.ts";
-import { withHeldParts, type HeldPart } from "./held-parts.ts";
-import { namedParts } from "./log-names.ts";
+import { reportStored, withHeldParts, type HeldPart } from "./held-backup.ts";
 import { Losses } from "./losses.ts";
 import { pruneSegments } from "./segment-store.ts";
 import { openStored } from "./shard-parts.ts";

@@ -3,8 +3,130 @@
  * certs revoke NAME` needs it; revoking by file or serial number does not.
  */
 import { decodeText, TextFileError } from "@ferrite/node/text-files";
-import { KEY_MODE, readIfThere, replaceFile } from "./certificate-files.ts";
+import { KEY_MODE, readIfThere, replaceFile, writePair } from "./certificate-files.ts";
 import { CertificateError } from "./errors.ts";
+import { writeFile, readFile, rm } from "node:fs/promises";
+import { setTimeout as pause } from "node:timers/promises";
+import { nullIfMissing } from "../errors.ts";
+import { X509Certificate } from "node:crypto";
+import type { OpenedAuthority } from "./open-authority.ts";
+import type { CertificatePair } from "./authority.ts";
+
+/** Signing takes milliseconds, and generating an RSA key a few seconds. */
+export const LOCK_TIMEOUT_MS = 20_000;
+const POLL_INTERVAL_MS = 20;
+
+/**
+ * Runs `work` while holding the lock, which serializes changes of the index between processes. A lost update could drop a
+ * revocation. The lock file contains the process ID, so a stale lock is recognized, but an
+ * operator must remove it.
+ * @throws CertificateError busy, fileSystem
+ */
+export async function withLock<T>(
+  lockFile: string,
+  work: () => Promise<T>,
+  timeoutMs: number = LOCK_TIMEOUT_MS,
+): Promise<T> {
+  const deadline = performance.now() + timeoutMs;
+  while (!(await take(lockFile))) {
+    const holder = await holderOf(lockFile);
+    const isGone = holder !== null && !isAlive(holder);
+    if (isGone || performance.now() >= deadline) throw busy(lockFile, holder, isGone);
+    await pause(POLL_INTERVAL_MS);
+  }
+  try {
+    return await work();
+  } finally {
+    await rm(lockFile, { force: true });
+  }
+}
+
+async function take(lockFile: string): Promise<boolean> {
+  try {
+    await writeFile(lockFile, `${process.pid}\n`, { flag: "wx", mode: 0o600 });
+    return true;
+  } catch (cause) {
+    const { code, message } = cause as NodeJS.ErrnoException;
+    if (code === "EEXIST") return false;
+    throw new CertificateError("fileSystem", `${lockFile} cannot be written: ${message}`, {
+      cause,
+    });
+  }
+}
+
+/** Returns null if the holder has not written its ID yet or has just released the lock. */
+async function holderOf(lockFile: string): Promise<number | null> {
+  const text = (await readFile(lockFile, "utf8").catch(nullIfMissing)) ?? "";
+  return /^\d+\n$/.test(text) ? Number(text) : null;
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+    return true;
+  } catch (error) {
+    // EPERM means that the process exists and belongs to another user.
+    return (error as NodeJS.ErrnoException).code === "EPERM";
+  }
+}
+
+function busy(lockFile: string, holder: number | null, isGone: boolean): CertificateError {
+  const who = holder === null ? "Another program" : `Process ${holder}`;
+  const state = isGone ? "left a stale lock and is no longer running" : "is using this directory";
+  const cure = isGone
+    ? "Remove"
+    : "Wait for it to finish or, if it is not running on any machine, remove";
+  return new CertificateError("busy", `${who} ${state}. ${cure} ${lockFile}.`);
+}
+
+export interface IssuedPair {
+  readonly use: CertificateUse;
+  readonly name: string;
+  readonly pair: CertificatePair;
+}
+
+type IndexedAuthority = Pick<OpenedAuthority, "layout" | "fingerprint">;
+
+/**
+ * Records issued certificates in the CA's index. Callers do this before writing the files, because an unrecorded
+ * certificate cannot be revoked by name.
+ * @throws CertificateError busy, badIndex, fileSystem
+ */
+export async function recordIssued(
+  authority: IndexedAuthority,
+  issued: {
+    readonly certificatePem: string;
+    readonly use: CertificateUse | "unknown";
+    readonly name: string;
+  },
+): Promise<void> {
+  const certificate = new X509Certificate(issued.certificatePem);
+  const entry: IndexEntry = {
+    serial: normalSerial(certificate.serialNumber),
+    use: issued.use,
+    name: issued.name,
+    // Node.js separates the parts of a distinguished name with newlines.
+    subject: certificate.subject.replaceAll("\n", ", "),
+    notAfter: certificate.validToDate.toISOString(),
+    revokedAt: null,
+    reason: null,
+  };
+  const { indexFile } = authority.layout;
+  await withLock(`${indexFile}.lock`, async () => {
+    const index = await readIndex(indexFile, authority.fingerprint);
+    await writeIndex(indexFile, { ...index, entries: [...index.entries, entry] });
+  });
+}
+
+/** Records a certificate, and then writes it and its key to the directory of the CA. @throws CertificateError */
+export async function storeIssued(
+  authority: IndexedAuthority,
+  { use, name, pair }: IssuedPair,
+  force = true,
+): Promise<void> {
+  await recordIssued(authority, { certificatePem: pair.certificatePem, use, name });
+  await writePair(authority.layout[use](name), pair, { force });
+}
 
 const VERSION = 1;
 

@@ -2,13 +2,11 @@
 import { Command } from "commander";
 import type { World } from "../world.ts";
 import { checkCommand } from "./check-command.ts";
-import { clientCommand } from "./client-command.ts";
-import { crlCommand } from "./crl-command.ts";
+import { clientCommand, nodeCommand } from "./issue-commands.ts";
+import { crlCommand, revokeCommand } from "./revoke-command.ts";
 import { genCommand } from "./gen-command.ts";
 import { initCommand } from "./init-command.ts";
-import { nodeCommand } from "./node-command.ts";
 import { renewCommand } from "./renew-command.ts";
-import { revokeCommand } from "./revoke-command.ts";
 import { showCommand } from "./show-command.ts";
 
 const EXAMPLES = `

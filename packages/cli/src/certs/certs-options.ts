@@ -1,7 +1,7 @@
 /** Options that several of the `certs` sub-commands share. */
 import { resolve } from "node:path";
 import { InvalidArgumentError, Option, type Command } from "commander";
-import { shortPath } from "../terminal/short-path.ts";
+import { shortPath } from "../terminal/paths.ts";
 import { readNewPasswordFile } from "../connection/password-file.ts";
 import type { World } from "../world.ts";
 import { DAYS_MAX } from "./authority.ts";

@@ -8,8 +8,7 @@ import { readIfThere, writePair, forgetPreviousAuthority } from "./certificate-f
 import { newLayout, type CertificatePaths, type DirectoryLayout } from "./directory-layout.ts";
 import { NODE_DAYS_DEFAULT, issueClientCertificate, issueNodeCertificate } from "./issue.ts";
 import { fingerprintOf } from "./open-authority.ts";
-import { storeIssued } from "./issued.ts";
-import type { CertificateUse } from "./certificate-index.ts";
+import { storeIssued, type CertificateUse } from "./certificate-index.ts";
 
 /** A development certificate with fewer days left is reissued at the next start. */
 export const RENEW_BEFORE_DAYS = 7;

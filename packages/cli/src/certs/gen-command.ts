@@ -28,7 +28,7 @@ import { NODE_DAYS_DEFAULT, issueClientCertificate, issueNodeCertificate } from 
 import type { KeyAlgorithm } from "./key-algorithm.ts";
 import { fingerprintOf } from "./open-authority.ts";
 import { encryptKey } from "./private-key.ts";
-import { storeIssued, type IssuedPair } from "./issued.ts";
+import { storeIssued, type IssuedPair } from "./certificate-index.ts";
 
 interface Flags {
   readonly out: string;

@@ -1,6 +1,6 @@
 /** Opens the CA of a directory for signing, and obtains the passphrase of an encrypted key. */
 import { X509Certificate } from "node:crypto";
-import { shortPath } from "../terminal/short-path.ts";
+import { shortPath } from "../terminal/paths.ts";
 import { readPasswordFile } from "../connection/password-file.ts";
 import type { World } from "../world.ts";
 import { openAuthority, type CertificatePair, type SigningAuthority } from "./authority.ts";

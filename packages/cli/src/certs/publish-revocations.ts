@@ -4,15 +4,14 @@ import { CERTIFICATE_MODE, readPemIfThere, replaceFile } from "./certificate-fil
 import {
   readIndex,
   writeIndex,
+  normalSerial,
+  withLock,
   type CertificateIndex,
   type IndexEntry,
 } from "./certificate-index.ts";
-import { normalSerial } from "./certificate-index.ts";
-import { DER_INTEGER_MAX } from "./der-integer.ts";
-import { withLock } from "./directory-lock.ts";
+import { DER_INTEGER_MAX, type Revocation } from "./revocation-entries.ts";
 import { CertificateError } from "./errors.ts";
 import type { OpenedAuthority } from "./open-authority.ts";
-import type { Revocation } from "./revocation-entries.ts";
 import {
   isSignedBy,
   readRevocationList,

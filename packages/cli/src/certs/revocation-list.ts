@@ -4,8 +4,14 @@ import * as x509 from "./x509.ts";
 import { DAY_MS, type SigningAuthority } from "./authority.ts";
 import { CertificateError } from "./errors.ts";
 import { authorityKeyIdentifier } from "./issue.ts";
-import { decodeDerInteger, encodeDerInteger } from "./der-integer.ts";
-import { joinList, splitList, withEntries, type Revocation } from "./revocation-entries.ts";
+import {
+  decodeDerInteger,
+  encodeDerInteger,
+  joinList,
+  splitList,
+  withEntries,
+  type Revocation,
+} from "./revocation-entries.ts";
 
 const PEM_LABEL = "X509 CRL";
 const CRL_NUMBER = "2.5.29.20";

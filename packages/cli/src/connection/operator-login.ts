@@ -3,9 +3,15 @@ import type { Secret } from "@ferrite/node/text-files";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { resolveFlags, type ConnectionFlags } from "./connection-options.ts";
-import { forgetGiven, givenOnce, readOrRemember, wasGiven } from "./given-once.ts";
+import {
+  forgetGiven,
+  givenOnce,
+  readOrRemember,
+  wasGiven,
+  readPasswordFile,
+  readPasswordText,
+} from "./password-file.ts";
 import { NodeSession, type SessionOptions } from "./node-session.ts";
-import { readPasswordFile, readPasswordText } from "./password-file.ts";
 import { RespError, type RespValue } from "./resp-value.ts";
 import { readTls } from "./tls-options.ts";
 

@@ -11,8 +11,7 @@ import {
 } from "@ferrite/node/certificates";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
-import { givenOnce, readOrRemember } from "./given-once.ts";
-import { readPasswordFile } from "./password-file.ts";
+import { givenOnce, readOrRemember, readPasswordFile } from "./password-file.ts";
 
 export type TlsContext = Pick<
   SecureContextOptions,

@@ -1,5 +1,5 @@
 /** What `ferrite dev` prints once the cluster is up. */
-import { shortPath } from "../terminal/short-path.ts";
+import { shortPath } from "../terminal/paths.ts";
 import { renderTable, type Column } from "../terminal/table.ts";
 import { shellWord, typedCommand } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";

@@ -2,8 +2,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { runtimeOptions } from "../start/reexec.ts";
-import { withHugePages } from "../start/huge-pages.ts";
+import { runtimeOptions, withHugePages } from "../start/reexec.ts";
 import type { FromNode, NodeStatus, ToNode } from "../start/supervision.ts";
 import type { World } from "../world.ts";
 import type { PlannedNode } from "./plan.ts";

@@ -3,7 +3,7 @@
  * the cluster's folder. File permissions restrict access.
  */
 import { join } from "node:path";
-import { shortPath } from "../terminal/short-path.ts";
+import { shortPath } from "../terminal/paths.ts";
 import type { World } from "../world.ts";
 
 /**

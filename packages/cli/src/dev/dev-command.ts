@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import type { FlagValue } from "@ferrite/node/config";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { wholeNumber } from "../connection/connection-options.ts";
-import { collectSet } from "../start/setting-options.ts";
+import { collectSet } from "../start/given-settings.ts";
 import type { World } from "../world.ts";
 import {
   BASE_PORT_DEFAULT,

@@ -7,17 +7,16 @@ import {
   type FlagValue,
 } from "@ferrite/node/config";
 import { CliError } from "../errors.ts";
-import { listenForStop, type StopSignals } from "../start/stop-signals.ts";
-import { shortPath } from "../terminal/short-path.ts";
+import { listenForStop, type StopSignals } from "../stop-signal.ts";
+import { shortPath } from "../terminal/paths.ts";
 import { typedCommand } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
 import { announcementLines } from "./announcement.ts";
 import type { ChildNode, ChildNodeEvents, Launch } from "./child-node.ts";
 import { DevCluster, type Leadership } from "./cluster.ts";
 import { controlPath } from "./control-messages.ts";
-import { ControlSocket } from "./control-socket.ts";
+import { ControlSocket, DrillHandler } from "./control-socket.ts";
 import { prepareDataDirectory } from "./data-directory.ts";
-import { DrillHandler } from "./drill-handler.ts";
 import { lastLogLines, shortLogLine } from "./log-lines.ts";
 import {
   configText,

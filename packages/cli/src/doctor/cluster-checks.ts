@@ -1,13 +1,24 @@
 /** The checks that compare the replies of all nodes. They do no I/O. */
 import type { MemberReport } from "../status/node-report.ts";
-import { error, good, warning, type CheckResult, timeText, unknown } from "@ferrite/node/checkup";
+import { error, good, warning, timeText, unknown, type CheckResult } from "@ferrite/node/checkup";
 import { isLoopbackAddress, SETTINGS, parseHostPort } from "@ferrite/node/config";
 import { linkProblemIn } from "../status/member-report.ts";
 import { shellWord } from "../terminal/typed-command.ts";
 import { LAG_ENTRIES_MAX } from "../status/cluster-report.ts";
 import type { ClusterResult } from "./diagnosis.ts";
 import { isReachedByOthers, type AnsweringMember, type ExaminedMember } from "./examined-node.ts";
-import { safeModeCheck } from "./safe-mode-check.ts";
+
+/** Null if the text is about something else. */
+export function safeModeCheck(text: string, configFile = "FILE"): CheckResult | null {
+  const [, position] = /\bsafe mode at (\d+\.\d+):/.exec(text) ?? [];
+  if (position === undefined) return null;
+  return error("safe-mode", {
+    symptom: text,
+    cause:
+      "the command crashes or hangs the node, which serves nothing until it is skipped or retried",
+    command: `ferrite safe-mode skip ${position} --config ${configFile}   # on the node's host; or retry instead of skip`,
+  });
+}
 
 export function clusterChecks(members: readonly ExaminedMember[]): readonly ClusterResult[] {
   const answering = members.filter(

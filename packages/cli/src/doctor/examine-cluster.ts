@@ -8,19 +8,23 @@ import { resolveFlags, type ConnectionFlags } from "../connection/connection-opt
 import { isTlsProblem } from "../connection/connection-problem.ts";
 import { ReplyTimeout } from "../connection/node-session.ts";
 import { NotServing, withSession } from "../connection/operator-login.ts";
-import { shardsOf, type FoundShard } from "../connection/shard-discovery.ts";
-import { readShardList, type ShardList } from "../connection/shard-list.ts";
+import {
+  shardsOf,
+  readShardList,
+  type FoundShard,
+  type ShardList,
+} from "../connection/shard-discovery.ts";
 import { readTls } from "../connection/tls-options.ts";
 import { DATA_DIRECTORY_DEFAULT } from "../dev/plan.ts";
 import { CliError, nullOnFailure } from "../errors.ts";
 import { readPlan } from "../init/cluster-plan.ts";
-import { askNode } from "../status/ask-node.ts";
+import { askNode } from "../status/ask-cluster.ts";
 import { askMembers, membersOf, readStatus, type Member } from "../status/members.ts";
 import type { NodeReport } from "../status/node-report.ts";
 import { shardChecks } from "../status/shard-checks.ts";
 import { shellWord } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
-import { clusterChecks, joinCheck } from "./cluster-checks.ts";
+import { clusterChecks, joinCheck, safeModeCheck } from "./cluster-checks.ts";
 import { of, type Finding } from "./diagnosis.ts";
 import { answerOf, examineNode, type ExaminedMember } from "./examined-node.ts";
 import {
@@ -28,7 +32,6 @@ import {
   type ClusterFolder,
   type ExaminedGroup,
 } from "./suggested-commands.ts";
-import { safeModeCheck } from "./safe-mode-check.ts";
 
 /** Longer than an election takes. */
 const RECHECK_DELAY_MS = 1500;

@@ -1,10 +1,15 @@
 /** Collects everything that a diagnosis needs from one node, over one connection. */
 import type { CheckResult } from "@ferrite/node/checkup";
 import type { NodeSession } from "../connection/node-session.ts";
-import { RespError, type RespValue } from "../connection/resp-value.ts";
+import {
+  RespError,
+  readFields,
+  text,
+  decodeEach,
+  type RespValue,
+} from "../connection/resp-value.ts";
 import { decodeMembership, type MembershipReport } from "../status/member-report.ts";
 import type { NodeReport } from "../status/node-report.ts";
-import { readFields, text, decodeEach } from "../connection/reply-fields.ts";
 import { readStatus } from "../status/members.ts";
 
 /** The offset of a node's clock from the local clock. */

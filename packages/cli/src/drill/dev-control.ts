@@ -10,9 +10,9 @@ import {
   type DescribedNode,
   type DrillAct,
 } from "../dev/control-messages.ts";
-import { runningNodes } from "../dev/running-nodes.ts";
+import { runningNodes } from "../dev/local-cluster.ts";
 import { CliError } from "../errors.ts";
-import { shortPath } from "../terminal/short-path.ts";
+import { shortPath } from "../terminal/paths.ts";
 import type { World } from "../world.ts";
 
 const WHY =

@@ -79,7 +79,7 @@ function oneDrill(world: World, drill: Drill, finish: (code: number) => void): C
       });
       if (json) world.print(JSON.stringify(report, null, 2));
       else {
-        const { drillLines } = await import("./render-drill.ts");
+        const { drillLines } = await import("./run-drill.ts");
         for (const line of drillLines(report, world.style)) world.print(line);
       }
       finish(report.passed ? 0 : 1);

@@ -1,18 +1,63 @@
-/** Runs one drill, from its first write to the final comparison of the data. */
+/** Runs one drill, from its first write to the final comparison of the data, and formats its report. */
 import { setTimeout as pause } from "node:timers/promises";
 import { hasSlot, slotOf } from "@ferrite/node/slots";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { withSession, openSession } from "../connection/operator-login.ts";
-import { readShardList } from "../connection/shard-list.ts";
+import { readShardList } from "../connection/shard-discovery.ts";
 import { CliError } from "../errors.ts";
 import { readStatus } from "../status/members.ts";
-import type { World } from "../world.ts";
-import type { RespValue } from "../connection/resp-value.ts";
-import { readFields, text } from "../connection/reply-fields.ts";
+import type { World, Style } from "../world.ts";
+import { readFields, text, type RespValue } from "../connection/resp-value.ts";
 import { DevControl } from "./dev-control.ts";
 import { DrillClient, valueOf } from "./drill-client.ts";
 import type { Drill } from "./drills.ts";
 import { WatchedCluster } from "./watched-cluster.ts";
+import { renderTable } from "../terminal/table.ts";
+
+/** The number of lost keys that are listed. */
+const NAMED_MAX = 5;
+
+export function drillLines(report: DrillReport, style: Style): string[] {
+  const table = renderTable(
+    [
+      { title: "CLIENTS OF", cell: ({ node, isHit }) => (isHit ? `${node} (hit)` : node) },
+      { title: "WRITES", align: "right", cell: ({ writes }) => String(writes) },
+      {
+        title: "LONGEST WAIT",
+        align: "right",
+        cell: ({ longestWaitMs }) => seconds(longestWaitMs),
+      },
+      { title: "REFUSED", align: "right", cell: ({ refused }) => String(refused) },
+      { title: "UNKNOWN", align: "right", cell: ({ unknown }) => String(unknown) },
+      { title: "RECONNECTS", align: "right", cell: ({ reconnects }) => String(reconnects) },
+    ],
+    report.clients,
+    style,
+  );
+  const { acknowledged, lost, data } = report;
+  const found =
+    lost.length === 0
+      ? style.good(`All ${acknowledged} acknowledged writes were read back through every node.`)
+      : style.bad(`LOST: ${lost.length} reads did not find an acknowledged write.`);
+  const named = lost.slice(0, NAMED_MAX).map(({ node, key }) => `  ${key}, through ${node}`);
+  const same =
+    data === "equal"
+      ? style.good("All nodes have the same data.")
+      : style.bad(`Data comparison between nodes: ${data}.`);
+  return [
+    "",
+    ...table,
+    "",
+    `All nodes were healthy ${seconds(report.wholeAfterMs)} after the failure ended.`,
+    found,
+    ...named,
+    same,
+  ];
+}
+
+function seconds(durationMs: number): string {
+  return `${(durationMs / 1000).toFixed(2)} s`;
+}
 
 /** The undisturbed period before and after the failure, which serves as a baseline. */
 const BASELINE_MS = 1000;

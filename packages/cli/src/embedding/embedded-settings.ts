@@ -1,6 +1,37 @@
-/** The settings of an embedded node, by their names in a configuration file. */
+/** The settings of an embedded node, by their names in a configuration file, and its data directory. */
 import { parseConfig, type NodeConfig } from "@ferrite/node/config";
 import { EmbeddingError } from "./errors.ts";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+export interface DataDirectory {
+  readonly path: string;
+  /** Default settings for this kind of directory. */
+  readonly settings: EmbeddedSettings;
+  /** Removes the directory if it is temporary. */
+  discard(): Promise<void>;
+}
+
+/** A node preallocates each log segment, which for a short-lived node with little data is mostly wasted time. */
+const THROWAWAY: EmbeddedSettings = { "log-segment-bytes": "4mb" };
+
+/** Uses the `dir` setting, which is never removed, or else creates a temporary directory. */
+export async function openDataDirectory(settings: EmbeddedSettings): Promise<DataDirectory> {
+  if (settings["dir"] !== undefined) {
+    return {
+      path: settingText("dir", settings["dir"]),
+      settings: {},
+      discard: () => Promise.resolve(),
+    };
+  }
+  const path = await mkdtemp(join(tmpdir(), "ferrite-"));
+  return {
+    path,
+    settings: THROWAWAY,
+    discard: () => rm(path, { recursive: true, force: true }),
+  };
+}
 
 /** For example `{ "requirepass": "secret", "maxmemory": "100mb", "lease-reads": true }`. */
 export type EmbeddedSettings = Readonly<Record<string, string | number | boolean>>;

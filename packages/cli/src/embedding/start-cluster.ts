@@ -3,11 +3,9 @@ import { join } from "node:path";
 import type { Logger } from "pino";
 import { LOCAL_NODES_MAX, NODE_COUNTS } from "../dev/plan.ts";
 import { checkCall, EmbeddingError } from "./errors.ts";
-import { checkClusterSettings, planCluster } from "./cluster-plan.ts";
-import { openDataDirectory } from "./data-directory.ts";
+import { checkClusterSettings, planCluster, releasePorts, reservePorts } from "./cluster-plan.ts";
+import { openDataDirectory, type EmbeddedSettings } from "./embedded-settings.ts";
 import { EmbeddedCluster, type Cluster } from "./embedded-cluster.ts";
-import type { EmbeddedSettings } from "./embedded-settings.ts";
-import { releasePorts, reservePorts } from "./port-reservations.ts";
 
 export interface ClusterOptions {
   /** In each shard: one, three or five; default three. */

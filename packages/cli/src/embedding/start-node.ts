@@ -1,11 +1,13 @@
 /** Starts one node inside another program. */
-import { startNode as startConfiguredNode } from "@ferrite/node";
-import type { NodeHandle, StartNodeOptions } from "@ferrite/node";
+import {
+  startNode as startConfiguredNode,
+  type NodeHandle,
+  type StartNodeOptions,
+} from "@ferrite/node";
 import type { Logger } from "pino";
 import { checkCall } from "./errors.ts";
 import { clientUrl } from "./client-url.ts";
-import { openDataDirectory } from "./data-directory.ts";
-import { embeddedConfig, type EmbeddedSettings } from "./embedded-settings.ts";
+import { openDataDirectory, embeddedConfig, type EmbeddedSettings } from "./embedded-settings.ts";
 
 export interface EmbeddedNodeOptions {
   /**

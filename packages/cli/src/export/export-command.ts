@@ -1,8 +1,8 @@
 /** `ferrite export`: writes the cluster's keys to an RDB file that Redis can load. */
 import { Readable } from "node:stream";
 import type { Omission } from "@ferrite/node/backup";
-import { ANY_REDIS, type RdbTarget } from "@ferrite/node/rdb";
-import { Command } from "commander";
+import { ANY_REDIS, OLDEST_SERVERS, type RdbTarget } from "@ferrite/node/rdb";
+import { Command, InvalidArgumentError } from "commander";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
 import { backupLocation } from "../backup/backup-location.ts";
 import { Losses } from "../backup/losses.ts";
@@ -12,7 +12,22 @@ import { keyText } from "../terminal/key-text.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
 import type { Exported } from "./export-keys.ts";
-import { exportTarget, versionText } from "./export-target.ts";
+
+/** Parses the value of `--for`. */
+export function exportTarget(text: string): RdbTarget {
+  const [, name, major, minor = "0"] =
+    /^(?:(redis|valkey)-)?(\d{1,2})(?:\.(\d{1,2}))?(?:\.\d+)?$/u.exec(text.toLowerCase()) ?? [];
+  const server = name === "valkey" ? name : "redis";
+  const version = Number(major) * 100 + Number(minor);
+  if (version >= OLDEST_SERVERS[server]) return { server, version };
+  throw new InvalidArgumentError(
+    "It must be a Redis version of 5.0 or later, such as 7.2, or a Valkey version, such as valkey-9.0.",
+  );
+}
+
+export function versionText(version: number): string {
+  return `${Math.floor(version / 100)}.${version % 100}`;
+}
 
 const FILE_DEFAULT = "dump.rdb";
 /** The exit status if the file was written, but lacks something. */

@@ -18,7 +18,7 @@ import { readPlace } from "../backup/backup-location.ts";
 import { ArchiveSecrets } from "../backup/archive-secrets.ts";
 import type { SourceFlags } from "../backup/source-options.ts";
 import { BackupSources } from "../backup/backup-source.ts";
-import { withHeldParts } from "../backup/held-parts.ts";
+import { withHeldParts } from "../backup/held-backup.ts";
 import type { Losses } from "../backup/losses.ts";
 import { openShardPart, segmentFolderOf } from "../backup/shard-parts.ts";
 import type { ConnectionFlags } from "../connection/connection-options.ts";

@@ -11,15 +11,16 @@ import {
   copyFile,
   snapshotOptions,
   damaged,
+  findRdbFile,
   type CopyOptions,
   type Sessions,
+  type RdbFile,
 } from "./copy-file.ts";
 import { requireNoConflicts, type DatabaseSessions } from "./database-sessions.ts";
 import { ImportReport } from "./import-report.ts";
 import { firstKeys, toBytes } from "./key-scan.ts";
 import { runLibraryCommand } from "./library-writer.ts";
 import { DATABASES } from "./limits.ts";
-import { findRdbFile, type RdbFile } from "./rdb-file.ts";
 import { channelSessions } from "./replay/channel-writer.ts";
 import { ImportChannel } from "./replay/import-channel.ts";
 import {
@@ -29,9 +30,9 @@ import {
   loadFactsOf,
   Replayer,
   SWEEPING,
+  plainWrites,
   type FactsOf,
 } from "./replay/replayer.ts";
-import { plainWrites } from "./replay/plain-writes.ts";
 import { StreamReader, type StreamCommand, type Unit } from "./replay/stream-reader.ts";
 
 const PIECE_BYTES = 256 * 1024;

@@ -5,7 +5,7 @@
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import type { Requester } from "../connection/node-session.ts";
 import { endSession, type RetryingSession } from "../connection/retrying-session.ts";
-import { readFields } from "../connection/reply-fields.ts";
+import { readFields } from "../connection/resp-value.ts";
 import { findShards } from "../connection/shard-discovery.ts";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";

@@ -1,6 +1,11 @@
 /** Counts the written and skipped keys of an import, and formats them as text or JSON. */
 import { keyText } from "../terminal/key-text.ts";
-import { searchIndexesText } from "../terminal/search-indexes-text.ts";
+
+export function searchIndexesText(count: number): string {
+  return count === 1
+    ? "the definition of 1 search index (create it again with FT.CREATE)"
+    : `the definitions of ${count} search indexes (create them again with FT.CREATE)`;
+}
 
 /** In the order of the report. The detail is the type or the database. */
 const REASONS = {

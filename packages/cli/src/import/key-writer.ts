@@ -8,11 +8,11 @@ import {
   isWrittenWhole,
   keyRequest,
   refusedKey,
+  writeInParts,
   type OnConflict,
   type Writable,
 } from "./key-request.ts";
 import { ChannelWriter } from "./replay/channel-writer.ts";
-import { writeInParts } from "./write-in-parts.ts";
 
 const BATCH_KEYS = 2048;
 const BATCH_BYTES = 1024 * 1024;

@@ -1,9 +1,8 @@
 /** Imports function libraries with the ordinary FUNCTION commands. */
 import type { Requester } from "../connection/node-session.ts";
-import { RespError, type RespValue, type Word } from "../connection/resp-value.ts";
+import { RespError, itemsOf, type RespValue, type Word } from "../connection/resp-value.ts";
 import type { ImportReport } from "./import-report.ts";
 import type { OnConflict } from "./key-request.ts";
-import { itemsOf } from "../connection/reply-fields.ts";
 
 const ENDS_ALL =
   "the source deleted all of its libraries; the imported ones are kept, because a flush would " +

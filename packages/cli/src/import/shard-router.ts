@@ -3,15 +3,15 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { hasSlot, slotOf } from "@ferrite/node/slots";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { Requester } from "../connection/node-session.ts";
-import { endSession, RetryingSession } from "../connection/retrying-session.ts";
+import { endSession, type RetryingSession } from "../connection/retrying-session.ts";
 import { RespError, type RespValue, type Word } from "../connection/resp-value.ts";
 import {
   openShardSession,
   shardsOf,
+  readShardList,
   type FoundShard,
   type FoundShards,
 } from "../connection/shard-discovery.ts";
-import { readShardList } from "../connection/shard-list.ts";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { BYTES, retrying } from "./import-session.ts";

@@ -48,7 +48,7 @@ import {
   nodeUnit,
   seedsOf,
 } from "./machine-files.ts";
-import { storeIssued } from "../certs/issued.ts";
+import { storeIssued } from "../certs/certificate-index.ts";
 
 export interface InitFlags {
   readonly backups?: string;

@@ -9,11 +9,13 @@ import type { World } from "../world.ts";
 import {
   askChange,
   readMembership,
+  describeChange,
+  isOver,
+  progressLine,
   type ChangeReport,
   type MemberReport,
 } from "../status/member-report.ts";
 import { NewcomerWatch, NO_CONTACT, PROBLEM_MS_MAX } from "./newcomer-watch.ts";
-import { describeChange, isOver, progressLine } from "../status/change-progress.ts";
 import { withWaiting, type WaitFlags } from "../connection/connection-options.ts";
 
 /** A joining node may have to be started first, and must receive all data. */

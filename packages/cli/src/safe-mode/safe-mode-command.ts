@@ -4,8 +4,7 @@ import { dataDirectoryOwner } from "@ferrite/node/machine";
 import { Command } from "commander";
 import { positionText, readPlace } from "../backup/log-rest-text.ts";
 import { CliError } from "../errors.ts";
-import { readSettings } from "../start/given-settings.ts";
-import { addSettingOptions } from "../start/setting-options.ts";
+import { readSettings, addSettingOptions } from "../start/given-settings.ts";
 import type { World } from "../world.ts";
 
 const OUTCOME_TIMEOUT_MS = 30_000;

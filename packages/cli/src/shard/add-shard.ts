@@ -2,8 +2,12 @@
 import { isLoopbackAddress } from "@ferrite/node/config";
 import type { NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
-import { openShardSession, shardsOf } from "../connection/shard-discovery.ts";
-import { readShardList, type ShardList } from "../connection/shard-list.ts";
+import {
+  openShardSession,
+  shardsOf,
+  readShardList,
+  type ShardList,
+} from "../connection/shard-discovery.ts";
 import { CliError, nullOnFailure } from "../errors.ts";
 import { linkProblemIn } from "../status/member-report.ts";
 import { surveyMembers } from "../member/newcomer-watch.ts";

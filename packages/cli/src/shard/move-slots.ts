@@ -6,7 +6,7 @@ import {
   movingSlots,
   readShardList,
   type ShardList,
-} from "../connection/shard-list.ts";
+} from "../connection/shard-discovery.ts";
 import { CliError } from "../errors.ts";
 import { barText, ProgressLine } from "../terminal/progress-line.ts";
 import { printable } from "../terminal/table.ts";

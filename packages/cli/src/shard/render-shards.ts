@@ -6,7 +6,7 @@ import {
   type ListedMove,
   type ListedShard,
   type ShardList,
-} from "../connection/shard-list.ts";
+} from "../connection/shard-discovery.ts";
 import { printable, renderTable } from "../terminal/table.ts";
 import type { Style } from "../world.ts";
 

@@ -9,7 +9,7 @@ import {
   decodeMoves,
   type ListedMove,
   type ShardList,
-} from "../connection/shard-list.ts";
+} from "../connection/shard-discovery.ts";
 import { CliError } from "../errors.ts";
 import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";

@@ -7,7 +7,7 @@ import {
   type ConnectionFlags,
 } from "../connection/connection-options.ts";
 import { withSession } from "../connection/operator-login.ts";
-import { readShardList } from "../connection/shard-list.ts";
+import { readShardList } from "../connection/shard-discovery.ts";
 import type { World } from "../world.ts";
 import { addShard, type AddFlags } from "./add-shard.ts";
 import { moveSlots, type MoveFlags } from "./move-slots.ts";

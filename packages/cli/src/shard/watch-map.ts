@@ -2,8 +2,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { NodeSession } from "../connection/node-session.ts";
 import { openSession } from "../connection/operator-login.ts";
-import { shardsOf } from "../connection/shard-discovery.ts";
-import { readShardList, type ShardList } from "../connection/shard-list.ts";
+import { shardsOf, readShardList, type ShardList } from "../connection/shard-discovery.ts";
 import { CliError } from "../errors.ts";
 import { readStatus } from "../status/members.ts";
 import type { World } from "../world.ts";

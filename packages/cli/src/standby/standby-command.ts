@@ -2,7 +2,7 @@
 import { Command } from "commander";
 import { withChange } from "../member/change-membership.ts";
 import type { WaitFlags } from "../connection/connection-options.ts";
-import { addSettingOptions } from "../start/setting-options.ts";
+import { addSettingOptions } from "../start/given-settings.ts";
 import type { World } from "../world.ts";
 import type { PromoteFlags } from "./promote-standby.ts";
 import { switchRegion } from "./switch-region.ts";

@@ -1,8 +1,7 @@
 /** `ferrite start`: one node, from flags, environment and a file. */
 import { Command } from "commander";
 import type { World } from "../world.ts";
-import { readSettings } from "./given-settings.ts";
-import { addSettingOptions } from "./setting-options.ts";
+import { readSettings, addSettingOptions } from "./given-settings.ts";
 
 const EXAMPLES = `
 Settings come from flags, then FERRITE_* variables (peer-port is FERRITE_PEER_PORT), then the file, then defaults.

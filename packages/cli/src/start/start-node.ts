@@ -1,15 +1,13 @@
 /** Runs one node until it is asked to stop, stops by itself, or loses its parent process. */
-import { pause } from "../stop-signal.ts";
+import { pause, listenForStop } from "../stop-signal.ts";
 import type { NodeHandle, StartErrorCode } from "@ferrite/node";
 import { changedSettings, type NodeConfig } from "@ferrite/node/config";
 import { type Logger, multistream } from "pino";
 import { createLogger, standardDestination } from "@ferrite/node/logging";
 import { CliError } from "../errors.ts";
 import { SIGNAL_EXIT_CODES, type StopSignal, type World, type ProcessPort } from "../world.ts";
-import { lineWithFreePorts, type GivenStart } from "./other-ports.ts";
+import { lineWithFreePorts, describeStartFailure, type GivenStart } from "./start-failure.ts";
 import { ServiceManager } from "./service-manager.ts";
-import { describeStartFailure } from "./start-failure.ts";
-import { listenForStop } from "./stop-signals.ts";
 import { superviseNode, notifyIfRemoved, sendToParent } from "./supervision.ts";
 
 /** The time allowed for a stop, in addition to `shutdown-delay-ms`. Committed writes are on disk even if it expires. */

@@ -2,9 +2,8 @@
 import type { Style } from "../world.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import { printable, renderTable, type Column } from "../terminal/table.ts";
-import { soonestDaysLeft } from "./certificate-report.ts";
-import type { ClusterReport, MemberLine } from "./cluster-report.ts";
-import type { ShardLine, StatusReport } from "./sharded-report.ts";
+import { soonestDaysLeft } from "./node-report.ts";
+import type { ClusterReport, MemberLine, ShardLine, StatusReport } from "./cluster-report.ts";
 
 /** Highlights what differs from `previous`. */
 export function statusLines(

@@ -6,7 +6,7 @@ import {
   type ListedMove,
   type ListedShard,
   type ShardList,
-} from "../connection/shard-list.ts";
+} from "../connection/shard-discovery.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import type { NodeReport } from "./node-report.ts";
 

@@ -12,9 +12,8 @@ import { givenPassword } from "../connection/operator-login.ts";
 import { readTls, withTls } from "../connection/tls-options.ts";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
-import { askCluster } from "./ask-cluster.ts";
-import type { AskOptions } from "./ask-node.ts";
-import { WARNING_DAYS } from "./certificate-report.ts";
+import { askCluster, type AskOptions } from "./ask-cluster.ts";
+import { WARNING_DAYS } from "./node-report.ts";
 import { statusLines } from "./render-status.ts";
 import { watchStatus } from "./watch-status.ts";
 

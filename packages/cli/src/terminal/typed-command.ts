@@ -4,7 +4,7 @@
  */
 import { basename } from "node:path";
 import type { World } from "../world.ts";
-import { shortPath } from "./short-path.ts";
+import { shortPath } from "./paths.ts";
 
 /** The complete command line for `ferrite <words>`. */
 export function typedCommand(world: World, words: readonly string[]): string {

@@ -1,13 +1,12 @@
 /** `ferrite user explain`: runs ACL EXPLAIN and formats the result. */
 import type { Command } from "commander";
-import type { RespValue } from "../connection/resp-value.ts";
+import { readFields, type RespValue } from "../connection/resp-value.ts";
 import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { RedisWordsCommand } from "./redis-words-command.ts";
 import { unsupportedReply } from "../connection/node-session.ts";
-import { readFields } from "../connection/reply-fields.ts";
 
 interface Finding {
   /** 0 means the user's root rules. */

@@ -1,8 +1,7 @@
 /** `ferrite user recover`: creates or resets an administrator without a login. */
 import { Command } from "commander";
 import { CliError } from "../errors.ts";
-import { readSettings } from "../start/given-settings.ts";
-import { addSettingOptions } from "../start/setting-options.ts";
+import { readSettings, addSettingOptions } from "../start/given-settings.ts";
 import type { World } from "../world.ts";
 import { generatePassword } from "./new-password.ts";
 

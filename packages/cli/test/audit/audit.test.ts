@@ -2,8 +2,13 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { moment, recordFilter } from "../../src/audit/record-filter.ts";
-import { mergeByTime, readRecord, recordText } from "../../src/audit/record-view.ts";
+import {
+  moment,
+  recordFilter,
+  mergeByTime,
+  readRecord,
+  recordText,
+} from "../../src/audit/record-view.ts";
 import { run } from "../../src/program.ts";
 import { PLAIN_STYLE } from "../../src/terminal/style.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";

@@ -1,8 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { ArchiveBackups } from "../../src/backup/archive-backups.ts";
+import { ArchiveBackups } from "../../src/backup/backup-schedule.ts";
 import { ArchiveContents } from "../../src/backup/archive-log.ts";
-import { backupName } from "../../src/backup/backup-names.ts";
-import { partName } from "../../src/backup/log-names.ts";
+import { backupName, partName } from "../../src/backup/backup-names.ts";
 import { CliError } from "../../src/errors.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 

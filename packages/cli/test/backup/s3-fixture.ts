@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished, vi } from "vitest";
 import type { BackupStore } from "../../src/backup/backup-store.ts";
-import { s3Location } from "../../src/backup/s3/s3-location.ts";
+import { s3Location } from "../../src/backup/s3/s3-store.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { ACCESS_KEY, BUCKET, S3StandIn, SECRET_KEY } from "./s3-stand-in.ts";
 

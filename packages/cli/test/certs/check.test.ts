@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { createAuthority, issueNodeCertificate } from "../../src/certs/index.ts";
 import { DAY_MS, openAuthority } from "../../src/certs/authority.ts";
 import { tryHandshake, type HandshakeReport } from "../../src/certs/check-handshake.ts";
-import { rolesOf } from "../../src/certs/check-roles.ts";
+import { rolesOf } from "../../src/certs/check-command.ts";
 import { signRevocationList } from "../../src/certs/revocation-list.ts";
 import { run } from "../../src/program.ts";
 import { makeAuthority, makeNode } from "../../../node/test/platform/tls/certificate-maker.ts";

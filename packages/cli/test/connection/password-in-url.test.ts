@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { parseLocation } from "../../src/connection/node-location.ts";
+import { parseLocation } from "../../src/connection/connection-options.ts";
 import { run } from "../../src/program.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 

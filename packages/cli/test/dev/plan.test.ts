@@ -17,7 +17,7 @@ import {
   clientCertificateFlags,
   prepareDataDirectory,
 } from "../../src/dev/data-directory.ts";
-import { freeBasePort, takenPorts } from "../../src/dev/free-ports.ts";
+import { freeBasePort, takenPorts } from "../../src/dev/conflict-check.ts";
 import { lastLogLines, shortLogLine } from "../../src/dev/log-lines.ts";
 import { configText, planCluster, type DevOptions } from "../../src/dev/plan.ts";
 

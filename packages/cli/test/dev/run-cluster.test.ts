@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { SIGNAL_ECHO_MS } from "../../src/start/stop-signals.ts";
+import { SIGNAL_ECHO_MS } from "../../src/stop-signal.ts";
 import { freeBasePort, gone, isAlive, nodePids, startDev } from "./started-dev.ts";
 
 describe("ferrite dev", () => {

@@ -6,15 +6,16 @@ import { parseConfig } from "@ferrite/node";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { ensureDevelopmentCertificates } from "../../src/certs/index.ts";
 import { clientUrl } from "../../src/embedding/client-url.ts";
-import { checkClusterSettings, planCluster } from "../../src/embedding/cluster-plan.ts";
-import { EmbeddedCluster } from "../../src/embedding/embedded-cluster.ts";
-import { embeddedConfig } from "../../src/embedding/embedded-settings.ts";
 import {
+  checkClusterSettings,
+  planCluster,
   PORT_MAX,
   PORT_MIN,
   releasePorts,
   reservePorts,
-} from "../../src/embedding/port-reservations.ts";
+} from "../../src/embedding/cluster-plan.ts";
+import { EmbeddedCluster } from "../../src/embedding/embedded-cluster.ts";
+import { embeddedConfig } from "../../src/embedding/embedded-settings.ts";
 import { startNode } from "../../src/embedding/start-node.ts";
 
 describe("the URL of a node", () => {

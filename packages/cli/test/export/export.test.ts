@@ -5,7 +5,7 @@ import { FolderStore } from "../../src/backup/folder-store.ts";
 import { NodeSession } from "../../src/connection/node-session.ts";
 import { ByteSource } from "../../src/rdb/byte-source.ts";
 import { RdbReader, type RdbKey } from "../../src/rdb/rdb-reader.ts";
-import { pathProblem } from "../../src/terminal/path-problem.ts";
+import { pathProblem } from "../../src/terminal/paths.ts";
 import { OneNode } from "../user/one-node.ts";
 
 const LONG: Buffer = Buffer.alloc(2_500_000, "abc");

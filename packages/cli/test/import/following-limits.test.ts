@@ -4,14 +4,14 @@ import { createServer, Socket, type AddressInfo } from "node:net";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { NodeSession } from "../../src/connection/node-session.ts";
 import { CliError } from "../../src/errors.ts";
-import { ProgressSignal } from "../../src/import/live/progress-signal.ts";
-import { Spool, SPOOL_MEMORY_BYTES_MAX } from "../../src/import/live/temporary-files.ts";
-import { ReplicaLink, SNAPSHOT_SILENCE_MS } from "../../src/import/live/replica-link.ts";
 import {
+  ProgressSignal,
   OUTAGE_TIMEOUT_MS,
   SourceLinks,
   type SourceLinksOptions,
 } from "../../src/import/live/source-links.ts";
+import { Spool, SPOOL_MEMORY_BYTES_MAX } from "../../src/import/live/temporary-files.ts";
+import { ReplicaLink, SNAPSHOT_SILENCE_MS } from "../../src/import/live/replica-link.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 

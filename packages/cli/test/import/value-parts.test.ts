@@ -1,8 +1,7 @@
 import { payloadContent } from "@ferrite/node/rdb";
 import { expect, it } from "vitest";
 import { Asked } from "../../../node/test/engine/commands/asked.ts";
-import { isWrittenWhole } from "../../src/import/key-request.ts";
-import { valueParts } from "../../src/import/value-parts.ts";
+import { isWrittenWhole, valueParts } from "../../src/import/key-request.ts";
 
 const DIMENSIONS = 300;
 

@@ -6,8 +6,7 @@ import { ListpackOutput } from "../../../node/src/engine/rdb/listpack-output.ts"
 import { Asked } from "../../../node/test/engine/commands/asked.ts";
 import { Requester } from "../../src/connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../../src/connection/resp-value.ts";
-import type { Writable } from "../../src/import/key-request.ts";
-import { ATTEMPTS_MAX, writeInParts } from "../../src/import/write-in-parts.ts";
+import { ATTEMPTS_MAX, writeInParts, type Writable } from "../../src/import/key-request.ts";
 import type { ValueKind } from "../../src/rdb/object-types.ts";
 
 const NEW = { mayBeThere: false };

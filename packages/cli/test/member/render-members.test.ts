@@ -1,8 +1,7 @@
 /** The human-readable output of FERRITE.MEMBER LIST. */
 import { describe, expect, it } from "vitest";
-import { decodeMembership } from "../../src/status/member-report.ts";
-import { membershipLines } from "../../src/member/render-members.ts";
-import { describeChange } from "../../src/status/change-progress.ts";
+import { decodeMembership, describeChange } from "../../src/status/member-report.ts";
+import { membershipLines } from "../../src/member/member-command.ts";
 import { PLAIN_STYLE } from "../../src/terminal/style.ts";
 import type { RespValue } from "../../src/connection/resp-value.ts";
 

@@ -1,10 +1,11 @@
 import { expect, it, vi } from "vitest";
 import {
   reexecWithRuntimeOptions,
-  type Replaceable,
   resetYoungGenerationOption,
+  hasToAskForHugePages,
+  withHugePages,
+  type Replaceable,
 } from "../../src/start/reexec.ts";
-import { hasToAskForHugePages, withHugePages } from "../../src/start/huge-pages.ts";
 
 const MADVISE = { cores: 8, asksForHugePages: hasToAskForHugePages("always [madvise] never\n") };
 const YOUNG = "--max-semi-space-size=16";

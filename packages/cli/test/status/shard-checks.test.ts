@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { ListedShard, ShardList } from "../../src/connection/shard-list.ts";
+import type { ListedShard, ShardList } from "../../src/connection/shard-discovery.ts";
 import type { NodeReport } from "../../src/status/node-report.ts";
 import { shardChecks, UNEVEN_BYTES_MIN } from "../../src/status/shard-checks.ts";
 

@@ -1,8 +1,7 @@
 /** Compares one large value page by page, with ordinary commands, so that neither side sends it as a whole. */
 import { isDeepStrictEqual } from "node:util";
 import type { Requester } from "../../connection/node-session.ts";
-import { readFields } from "../../connection/reply-fields.ts";
-import { RespError, type RespValue, type Word } from "../../connection/resp-value.ts";
+import { readFields, RespError, type RespValue, type Word } from "../../connection/resp-value.ts";
 import { toBytes } from "../key-scan.ts";
 import { accepted } from "../source/source-topology.ts";
 

@@ -1,10 +1,9 @@
 /** Asks the source about the commands that Ferrite does not know: which keys they change, and whether they are renamed. */
 import type { Requester } from "../../connection/node-session.ts";
-import { RespError, type RespValue } from "../../connection/resp-value.ts";
+import { RespError, itemsOf, type RespValue } from "../../connection/resp-value.ts";
 import { CliError } from "../../errors.ts";
 import { keyText } from "../../terminal/key-text.ts";
 import { printable } from "../../terminal/table.ts";
-import { itemsOf } from "../../connection/reply-fields.ts";
 
 /** The errors of COMMAND GETKEYS for a command without keys. Redis before 7 gives the second for a script without keys. */
 const NO_KEYS = /no key arguments|^ERR Invalid arguments/;

@@ -6,7 +6,7 @@ import type { World } from "../../world.ts";
 import { compareAll, type Sides } from "../compare/comparison.ts";
 import { ComparisonReport } from "../compare/comparison-report.ts";
 import type { CopyOptions } from "../copy-file.ts";
-import { DatabaseSessions, requireNoConflicts } from "../database-sessions.ts";
+import { DatabaseSessions, requireNoConflicts, keyCount } from "../database-sessions.ts";
 import { counted, ImportReport } from "../import-report.ts";
 import { openImportSession } from "../import-session.ts";
 import { ImportChannel } from "../replay/import-channel.ts";
@@ -14,14 +14,91 @@ import { loadFactsOf, Replayer } from "../replay/replayer.ts";
 import { IndexCopier } from "../search/index-copier.ts";
 import type { SourceLocation } from "../source/source-options.ts";
 import { SourceSessions } from "../source/source-sessions.ts";
-import { SourceTopology } from "../source/source-topology.ts";
+import { SourceTopology, readInfo } from "../source/source-topology.ts";
 import { CommandKeys } from "./changed-keys.ts";
 import type { CutoverReport } from "./cutover.ts";
 import { Replication, type Ending } from "./replication.ts";
-import { scanRedis } from "./scan-redis.ts";
-import { settingDifferences } from "./setting-differences.ts";
 import type { HoldOutcome } from "./source-hold.ts";
 import { StatusLine } from "./status-line.ts";
+import { ProgressLine } from "../../terminal/progress-line.ts";
+import type { OnConflict } from "../key-request.ts";
+import { DATABASES } from "../limits.ts";
+import { readLibraries, writeLibraries } from "../library-writer.ts";
+import { KeyCopier } from "./key-copier.ts";
+import type { Requester } from "../../connection/node-session.ts";
+import { printable } from "../../terminal/table.ts";
+
+/** Copies with SCAN, for managed services that accept no replicas. Concurrent writes may be missed. @throws CliError */
+async function scanRedis(
+  world: World,
+  { source, cluster, hasExpireTime }: Sides,
+  report: ImportReport,
+  onConflict: OnConflict,
+): Promise<void> {
+  const line = new ProgressLine(world.screens.notices);
+  const sizes = await source.sizes();
+  for (const database of sizes.keys()) cluster.requireDatabase(database);
+  const total = keyCount(sizes);
+  let copiedBytes = 0;
+  try {
+    for (const [database, count] of sizes) {
+      if (database >= DATABASES) {
+        report.leaveOutUnnamed("database", count, String(database));
+        continue;
+      }
+      const sides = { source: await source.of(database), cluster: await cluster.of(database) };
+      const copier = new KeyCopier({ ...sides, report, hasExpireTime });
+      for await (const keys of source.scan(database)) {
+        await copier.copy(keys);
+        line.show(() => ({
+          doneBytes: copiedBytes + copier.copiedBytes,
+          totalBytes: null,
+          note: `${report.written} of ${total} keys written`,
+        }));
+      }
+      copiedBytes += copier.copiedBytes;
+    }
+  } finally {
+    line.clear();
+  }
+  const libraries = await readLibraries(await source.of(0), report);
+  await writeLibraries(cluster.first, libraries, { report, onConflict });
+}
+
+const EVENTS = "notify-keyspace-events";
+
+/** Applications depend on some settings that an import does not copy. Returns one notice for each such setting that differs or cannot be read. @throws CliError */
+export async function settingDifferences(
+  source: Requester,
+  cluster: Requester,
+): Promise<readonly string[]> {
+  const [theirs, ours] = await Promise.all([source, cluster].map(readSettings));
+  return [...theirs].flatMap(([name, value]) => {
+    const own = ours.get(name);
+    if (value === undefined)
+      return [`the source does not show its ${name}; check that Ferrite has the same`];
+    // Keyspace events are off by default.
+    if (sorted(value) === sorted(own ?? "")) return [];
+    const here = own === undefined ? "Ferrite does not show its own" : `Ferrite has "${own}"`;
+    const quoted = `"${printable(value)}"`;
+    return [
+      `the source has ${name} ${quoted}, but ${here}; to match it, run CONFIG SET ${name} ${quoted}`,
+    ];
+  });
+}
+
+async function readSettings(server: Requester): Promise<ReadonlyMap<string, string | undefined>> {
+  const [events] = await server.ask([["CONFIG", "GET", EVENTS]]);
+  return new Map([
+    ["maxmemory-policy", (await readInfo(server, "memory")).get("maxmemory_policy")],
+    [EVENTS, Array.isArray(events) ? (events[1] as string | undefined) : undefined],
+  ]);
+}
+
+/** Servers print the flags of keyspace events in different orders. */
+function sorted(value: string): string {
+  return Array.from(value).toSorted().join("");
+}
 
 interface Locations {
   readonly source: SourceLocation;

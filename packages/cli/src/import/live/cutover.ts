@@ -4,9 +4,8 @@
  */
 import { CliError } from "../../errors.ts";
 import { untilStopped } from "../../stop-signal.ts";
-import { compareAll, compareSome, type Sides } from "../compare/comparison.ts";
+import { compareAll, compareSome, findSuspects, type Sides } from "../compare/comparison.ts";
 import { ComparisonReport, type Difference } from "../compare/comparison-report.ts";
-import { findSuspects } from "../compare/quick-comparison.ts";
 import { counted } from "../import-report.ts";
 import { keyId, takeKeys, type DatabaseKey } from "../key-scan.ts";
 import { KEYS_AT_ONCE } from "../limits.ts";

@@ -18,8 +18,8 @@ import { DATABASES, KEYS_AT_ONCE } from "../limits.ts";
 import { channelSessions } from "../replay/channel-writer.ts";
 import type { ImportChannel } from "../replay/import-channel.ts";
 import { KeySet } from "../replay/key-set.ts";
-import { optionOf } from "../replay/plain-writes.ts";
 import {
+  optionOf,
   INDEX_COMMAND,
   isWrite,
   Replayer,
@@ -32,8 +32,7 @@ import type { IndexCopier } from "../search/index-copier.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 import type { CommandKeys } from "./changed-keys.ts";
 import { isRedirect } from "./key-copier.ts";
-import type { ProgressSignal } from "./progress-signal.ts";
-import type { PrimaryState, SourceLinks } from "./source-links.ts";
+import type { ProgressSignal, PrimaryState, SourceLinks } from "./source-links.ts";
 import { UncertainKeys } from "./uncertain-keys.ts";
 
 export interface FollowerOptions extends CopyOptions {

@@ -5,12 +5,17 @@ import { RespError, type RespValue, type Word } from "../../connection/resp-valu
 import type { ValueKind } from "../../rdb/object-types.ts";
 import { keyText } from "../../terminal/key-text.ts";
 import type { ImportReport } from "../import-report.ts";
-import { isWrittenWhole, keyRequest, refusedKey, type Writable } from "../key-request.ts";
+import {
+  isWrittenWhole,
+  keyRequest,
+  refusedKey,
+  writeInParts,
+  type Writable,
+} from "../key-request.ts";
 import { toBytes } from "../key-scan.ts";
 import { FOOTER_BYTES } from "../limits.ts";
 import { ChannelWriter } from "../replay/channel-writer.ts";
 import { accepted } from "../source/source-topology.ts";
-import { writeInParts } from "../write-in-parts.ts";
 
 /** The limit on values held in memory at a time, except for a single larger value. */
 const VALUES_BYTES_MAX = 4 * 1024 * 1024;

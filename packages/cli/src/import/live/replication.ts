@@ -7,9 +7,8 @@ import { keyCount } from "../database-sessions.ts";
 import { counted } from "../import-report.ts";
 import { Cutover, noCutover, type CutoverReport } from "./cutover.ts";
 import { Follower, type FollowerOptions } from "./follower.ts";
-import { ProgressSignal } from "./progress-signal.ts";
+import { ProgressSignal, SourceLinks } from "./source-links.ts";
 import { SourceHold, type HoldOutcome } from "./source-hold.ts";
-import { SourceLinks } from "./source-links.ts";
 import type { StatusLine } from "./status-line.ts";
 
 const FILE_CHECK_INTERVAL_MS = 200;

@@ -7,9 +7,28 @@ import { pause, untilStopped } from "../../stop-signal.ts";
 import type { SourceSessions } from "../source/source-sessions.ts";
 import { readInfo, reconnecting, type Primary } from "../source/source-topology.ts";
 import { ChangeFeed } from "./change-feed.ts";
-import type { ProgressSignal } from "./progress-signal.ts";
 import { ReplicaLink } from "./replica-link.ts";
 import { receiveSnapshot } from "./temporary-files.ts";
+
+/** Lets the parts of an import wait for one another: for received bytes, for applied writes and for checked links. */
+export class ProgressSignal {
+  #step = Promise.withResolvers<void>();
+
+  /** Resolves at the next `signal`. */
+  get next(): Promise<void> {
+    return this.#step.promise;
+  }
+
+  signal(): void {
+    const step = this.#step;
+    this.#step = Promise.withResolvers();
+    step.resolve();
+  }
+
+  async until(isDone: () => boolean): Promise<void> {
+    while (!isDone()) await this.next;
+  }
+}
 
 /** A longer outage needs an operator. */
 export const OUTAGE_TIMEOUT_MS = 600_000;

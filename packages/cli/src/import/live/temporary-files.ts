@@ -7,7 +7,7 @@ import { open, unlink, type FileHandle } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CliError } from "../../errors.ts";
-import type { RdbFile } from "../rdb-file.ts";
+import type { RdbFile } from "../copy-file.ts";
 import type { ReplicaLink } from "./replica-link.ts";
 
 const PIECE_BYTES = 256 * 1024;

@@ -4,8 +4,7 @@ import { slotOf } from "@ferrite/node/slots";
 import { Requester } from "../../connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../../connection/resp-value.ts";
 import type { DatabaseSessions } from "../database-sessions.ts";
-import { keyOfRequest, refusedKey, type Writable } from "../key-request.ts";
-import { writeInParts } from "../write-in-parts.ts";
+import { keyOfRequest, refusedKey, writeInParts, type Writable } from "../key-request.ts";
 import type { ImportChannel, Write } from "./import-channel.ts";
 
 type Request = readonly Word[];

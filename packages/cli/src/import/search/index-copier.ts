@@ -1,8 +1,7 @@
 /** Makes the cluster's search indexes and aliases match those of the source. */
 import { isDeepStrictEqual } from "node:util";
 import type { Requester } from "../../connection/node-session.ts";
-import { readFields, text } from "../../connection/reply-fields.ts";
-import { RespError, type RespValue } from "../../connection/resp-value.ts";
+import { readFields, text, RespError, type RespValue } from "../../connection/resp-value.ts";
 import { keyText } from "../../terminal/key-text.ts";
 import { printable } from "../../terminal/table.ts";
 import type { ImportReport } from "../import-report.ts";

@@ -1,6 +1,5 @@
 /** Turns an FT.INFO reply of RediSearch 2, Redis 8, valkey-search or Ferrite into the arguments of FT.CREATE. */
-import { readFields, texts, type Fields } from "../../connection/reply-fields.ts";
-import type { RespValue } from "../../connection/resp-value.ts";
+import { readFields, texts, type Fields, type RespValue } from "../../connection/resp-value.ts";
 
 /** The reply has something that FT.CREATE cannot express. The message names it. */
 export class UnknownDefinition extends Error {}

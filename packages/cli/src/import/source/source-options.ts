@@ -1,7 +1,12 @@
 /** The options that select the source Redis. They are the cluster's options with the prefix `from-`. */
 import type { Command } from "commander";
-import { collect, type ConnectionFlags } from "../../connection/connection-options.ts";
-import { hasPassword, parseLocation, type NodeLocation } from "../../connection/node-location.ts";
+import {
+  collect,
+  hasPassword,
+  parseLocation,
+  type ConnectionFlags,
+  type NodeLocation,
+} from "../../connection/connection-options.ts";
 import type { Credentials } from "../../connection/operator-login.ts";
 import { CliError } from "../../errors.ts";
 

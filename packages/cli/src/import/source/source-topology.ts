@@ -4,8 +4,13 @@ import { ALL_SLOTS, formatSlots, joinSlots, type SlotRanges } from "@ferrite/nod
 import type { ConnectionFlags } from "../../connection/connection-options.ts";
 import type { NodeSession, Requester } from "../../connection/node-session.ts";
 import { openSession } from "../../connection/operator-login.ts";
-import { number, readFields } from "../../connection/reply-fields.ts";
-import { RespError, type BulkEncoding, type RespValue } from "../../connection/resp-value.ts";
+import {
+  number,
+  readFields,
+  RespError,
+  type BulkEncoding,
+  type RespValue,
+} from "../../connection/resp-value.ts";
 import { CliError, unreachable } from "../../errors.ts";
 import { printable } from "../../terminal/table.ts";
 import type { World } from "../../world.ts";

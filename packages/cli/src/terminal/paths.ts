@@ -1,4 +1,6 @@
-/** Describes a file system error with its path. Returns null if it has no path or is of another kind. */
+/** Describes paths and file system errors in messages. */
+import { isAbsolute, relative } from "node:path";
+
 export function pathProblem(error: unknown): string | null {
   const { code, path } = error as NodeJS.ErrnoException;
   if (path === undefined) return null;
@@ -17,4 +19,11 @@ export function pathProblem(error: unknown): string | null {
     default:
       return null;
   }
+}
+
+/** Makes a path relative if it is inside the working directory. */
+export function shortPath(workingDirectory: string, path: string): string {
+  const short = relative(workingDirectory, path);
+  if (short === "") return ".";
+  return short.startsWith("..") || isAbsolute(short) ? path : short;
 }

@@ -1,0 +1,204 @@
+/** `ferrite user set`, `passwd` and `delete`: the commands that change users through a login. */
+import { Command } from "commander";
+import { CliError, expected } from "../errors.ts";
+import type { World } from "../world.ts";
+import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
+import { withSession } from "../connection/operator-login.ts";
+import {
+  readUser,
+  existingUser,
+  AS_BYTES,
+  noSuchUser,
+  readUserNames,
+  type UserName,
+} from "./read-users.ts";
+import { RedisWordsCommand } from "./redis-words-command.ts";
+import { checkSource, newPassword, type PasswordSource } from "./new-password.ts";
+import type { NodeSession } from "../connection/node-session.ts";
+
+interface PasswdFlags extends ConnectionFlags, PasswordSource {
+  readonly add: boolean;
+}
+
+const PASSWD_NOTES = `
+By default, the command prompts for the new password. A generated password is printed once, as the only text on
+standard output, and cannot be shown again.
+
+Examples:
+  $ ferrite user passwd reader
+  $ ferrite user passwd reader --generate > reader.secret
+  $ ferrite user passwd reader --password-file new.secret --add    the old password remains valid`;
+
+export function userPasswd(world: World): Command {
+  return withConnection(
+    new Command("passwd")
+      .argument("<name>", "the user name")
+      .option("--password-file <file>", "file with the new password; - is standard input")
+      .option("--stdin", "read the new password from standard input", false)
+      .option("--generate", "generate a random 256-bit password and print it", false)
+      .option("--add", "keep the user's existing passwords", false),
+  )
+    .description("set a user's password, replacing the existing ones")
+    .addHelpText("after", PASSWD_NOTES)
+    .action(async (name: string, flags: PasswdFlags) => {
+      checkSource(flags);
+      const password = await withSession(world, flags, async (session) => {
+        await existingUser(session, name);
+        const fresh = await newPassword(world, name, flags);
+        const rules = flags.add ? [`>${fresh}`] : ["resetpass", `>${fresh}`];
+        try {
+          await session.askOne("ACL", "SETUSER", name, ...rules);
+        } catch (error) {
+          // Print a generated password if it may have been set, or the user could be locked out.
+          const outcome = flags.generate ? outcomeOf(expected(error)) : null;
+          if (outcome !== null) printResult(world, { name, password: fresh, flags, outcome });
+          throw error;
+        }
+        return fresh;
+      });
+      printResult(world, { name, password, flags, outcome: "changed" });
+    });
+}
+
+/** Null if the change has certainly not happened. */
+function outcomeOf({ code, message }: CliError): PasswordResult["outcome"] | null {
+  if (code === "unreachable" || message.startsWith("UNKNOWNOUTCOME")) return "unknown";
+  return message.startsWith("INCOMPLETE ") ? "changed" : null;
+}
+
+interface PasswordResult {
+  readonly name: string;
+  readonly password: string;
+  readonly flags: PasswdFlags;
+  readonly outcome: "changed" | "unknown";
+}
+
+function printResult(world: World, { name, password, flags, outcome }: PasswordResult): void {
+  const shown = flags.generate ? { password } : {};
+  if (flags.json) {
+    world.print(JSON.stringify({ name, outcome, ...shown }));
+    return;
+  }
+  if (flags.generate) {
+    const doubt = outcome === "unknown" ? ", if the cluster accepted it" : "";
+    world.complain(`The new password of "${name}"${doubt}, shown only once:`);
+    world.print(password);
+  } else {
+    world.print(`password of "${name}" changed`);
+  }
+}
+
+interface DeleteFlags extends ConnectionFlags {
+  readonly ignoreNotFound: boolean;
+}
+
+const DELETE_NOTES = `
+The users' connections are closed on all nodes. If one of the users does not exist, the others are still deleted and
+the exit status is 1.`;
+
+export function userDelete(world: World, finish: (code: number) => void): Command {
+  return withConnection(
+    new Command("delete")
+      .alias("rm")
+      .argument("<names...>", "the user names")
+      .option("--ignore-not-found", "do not fail if a user does not exist", false),
+  )
+    .description("delete users")
+    .addHelpText("after", DELETE_NOTES)
+    .action(async (names: readonly string[], flags: DeleteFlags) => {
+      const { deleted, missing } = await withSession(
+        world,
+        flags,
+        (session) => deleteUsers(session, names),
+        AS_BYTES,
+      );
+      if (flags.json) world.print(JSON.stringify({ deleted, notFound: missing }));
+      else for (const name of deleted) world.print(`user "${name}" deleted`);
+      if (flags.ignoreNotFound || missing.length === 0) return;
+      for (const name of missing) world.complain(`ferrite: ${noSuchUser(name).message}`);
+      finish(1);
+    });
+}
+
+async function deleteUsers(
+  session: NodeSession,
+  names: readonly string[],
+): Promise<{ readonly deleted: readonly string[]; readonly missing: readonly string[] }> {
+  const wanted = new Set(names);
+  const found = (await readUserNames(session)).filter(({ text }) => wanted.has(text));
+  refuseAlike(found);
+  if (found.length > 0) await session.askOne("ACL", "DELUSER", ...found.map(({ bytes }) => bytes));
+  const existing = new Set(found.map(({ text }) => text));
+  const [deleted, missing] = [true, false].map((isThere) =>
+    [...wanted].filter((name) => existing.has(name) === isThere),
+  );
+  return { deleted, missing };
+}
+
+/** A byte that is not UTF-8 is displayed as `\xHH`, which another name may contain literally. @throws CliError */
+function refuseAlike(found: readonly UserName[]): void {
+  for (const [text, users] of Map.groupBy(found, (user) => user.text)) {
+    if (users.length === 1) continue;
+    throw new CliError(
+      "badArgument",
+      `${users.length} users are displayed as "${text}", so none was deleted; in redis-cli, use ` +
+        "ACL USERS to distinguish them and ACL DELUSER to delete one",
+    );
+  }
+}
+
+interface SetFlags extends ConnectionFlags {
+  readonly allowPasswordArguments: boolean;
+}
+
+const SET_NOTES = `
+Rules are Redis' ACL rules, applied from left to right on top of those the user has; a new user has no permissions.
+
+Examples:
+  $ ferrite user set shop on '~shop:*' '&shop:*' +@all -@dangerous +info
+  $ ferrite user set reader on '~app:*' +@read
+  $ ferrite user set reader reset            remove all permissions
+  $ ferrite user set batch on '%R~in:*' '%W~out:*' +get +set expire-in=86400 --port 6479`;
+
+export function userSet(world: World): Command {
+  return withConnection(
+    new RedisWordsCommand("set")
+      .argument("<name>", "the user name; the user is created if it does not exist")
+      .argument("[rules...]", "on, off, +get, -@dangerous, ~pattern and so on")
+      .option(
+        "--allow-password-arguments",
+        "allow passwords (>secret) as rules, although other users of this machine can see them",
+        false,
+      ),
+  )
+    .description("create a user or change its permissions")
+    .addHelpText("after", SET_NOTES)
+    .action(async (name: string, rules: readonly string[], flags: SetFlags) => {
+      checkRules(rules, flags);
+      const outcome = await withSession(world, flags, async (session) => {
+        const before = await readUser(session, name);
+        await session.askOne("ACL", "SETUSER", name, ...rules);
+        return before === null ? "created" : "configured";
+      });
+      if (flags.json) world.print(JSON.stringify({ name, outcome }));
+      else world.print(`user "${name}" ${outcome}`);
+    });
+}
+
+/** @throws CliError badArgument */
+function checkRules(rules: readonly string[], flags: SetFlags): void {
+  const option = rules.find((rule) => rule.startsWith("--"));
+  if (option !== undefined) {
+    throw new CliError(
+      "badArgument",
+      `${option} is neither an option nor a rule; \`ferrite user set --help\` shows both`,
+    );
+  }
+  if (flags.allowPasswordArguments || !rules.some((rule) => /^[<>]/.test(rule))) return;
+  throw new CliError(
+    "badArgument",
+    "a password on the command line is visible to all users of this machine and stays in the " +
+      "shell's history; use `ferrite user passwd`, or override this with " +
+      "--allow-password-arguments",
+  );
+}
