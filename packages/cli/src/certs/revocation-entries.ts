@@ -19,13 +19,6 @@ import * as x509 from "./x509.ts";
  *   | 0x02 | length | big-endian, first bit 0                      |
  *   +------+--------+----------------------------------------------+
  */
-/*
- * The certificate library also lacks the CRL number, a DER integer (RFC 5280, 5.2.3: non-negative, at most 20 bytes).
- *
- *   +------+--------+----------------------------------------------+
- *   | 0x02 | length | big-endian, first bit 0                      |
- *   +------+--------+----------------------------------------------+
- */
 const INTEGER_TAG = 0x02;
 const BYTES_MAX = 20;
 export const DER_INTEGER_MAX: bigint = (1n << 159n) - 1n;

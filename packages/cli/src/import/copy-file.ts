@@ -105,12 +105,9 @@ export async function checkFile(
   report: ImportReport = new ImportReport(options.names),
 ): Promise<ImportReport> {
   const source = new ByteSource(file.open());
-  const count: KeySink = {
-    write(keys) {
-      for (const { database } of keys) cluster?.requireDatabase(database);
-      report.written += keys.length;
-      return Promise.resolve();
-    },
+  const count = (keys: readonly RdbKey[]): void => {
+    for (const { database } of keys) cluster?.requireDatabase(database);
+    report.written += keys.length;
   };
   const reading = { source, options, report, sink: count, verb: "read" };
   const libraries = await readFile(world, file, reading);
@@ -129,16 +126,24 @@ export async function copyFile(
 ): Promise<ImportReport> {
   const { onConflict, onLibraryConflict = onConflict, dryRun = false } = options;
   const source = new ByteSource(file.open());
-  const writer = new KeyWriters(cluster, report, onConflict);
+  const writers = new Map<number, KeyWriter>();
+  const write = async (keys: readonly RdbKey[]): Promise<void> => {
+    for (const [database, own] of Map.groupBy(keys, (key) => key.database)) {
+      const writer =
+        writers.get(database) ?? new KeyWriter(await cluster.of(database), report, onConflict);
+      writers.set(database, writer);
+      await writer.write(own);
+    }
+  };
   try {
     const verb = dryRun ? "checked" : "written";
-    const libraries = await readFile(world, file, { source, options, report, sink: writer, verb });
-    await writer.finish();
+    const libraries = await readFile(world, file, { source, options, report, sink: write, verb });
+    for (const writer of writers.values()) await writer.finish();
     await writeLibraries(cluster.first, libraries, { report, onConflict: onLibraryConflict });
     await options.readRest?.(source);
     return report;
   } catch (error) {
-    await writer.settle();
+    for (const writer of writers.values()) await writer.settle();
     throw dryRun ? error : withWrittenCount(error, report);
   }
 }
@@ -156,7 +161,7 @@ interface Reading {
   readonly source: ByteSource;
   readonly options: CopyOptions;
   readonly report: ImportReport;
-  readonly sink: KeySink;
+  readonly sink: (keys: readonly RdbKey[]) => Promise<void> | void;
   readonly verb: string;
 }
 
@@ -179,7 +184,7 @@ async function readFile(world: World, file: RdbFile, reading: Reading): Promise<
       }));
       for (const { database, name } of keys)
         options.onKey?.({ database, name: name.toString("latin1") });
-      await sink.write(keys);
+      await sink(keys);
     }
     report.leftOutSearchIndexes = reader.searchIndexes;
     options.onFacts?.(reader.facts);
@@ -191,10 +196,6 @@ async function readFile(world: World, file: RdbFile, reading: Reading): Promise<
   }
 }
 
-interface KeySink {
-  write(keys: readonly RdbKey[]): Promise<void>;
-}
-
 /** Reports a key that is left out. */
 function isImported(key: RdbKey, reader: RdbReader, report: ImportReport, nowMs: number): boolean {
   if (key.expireAtMs !== null && key.expireAtMs <= nowMs) report.leaveOut("expired", key.name);
@@ -204,42 +205,6 @@ function isImported(key: RdbKey, reader: RdbReader, report: ImportReport, nowMs:
   else if (key.kind === "string") report.leaveOut("tooLong", key.name);
   else report.leaveOut("type", key.name, key.kind);
   return false;
-}
-
-/** Routes each key to the writer of its database. */
-class KeyWriters {
-  readonly #cluster: Sessions;
-  readonly #report: ImportReport;
-  readonly #onConflict: OnConflict;
-  readonly #byDatabase = new Map<number, KeyWriter>();
-
-  constructor(cluster: Sessions, report: ImportReport, onConflict: OnConflict) {
-    this.#cluster = cluster;
-    this.#report = report;
-    this.#onConflict = onConflict;
-  }
-
-  /** See KeyWriter.write. */
-  async write(keys: readonly RdbKey[]): Promise<void> {
-    for (const [database, own] of Map.groupBy(keys, (key) => key.database)) {
-      let writer = this.#byDatabase.get(database);
-      if (writer === undefined) {
-        writer = new KeyWriter(await this.#cluster.of(database), this.#report, this.#onConflict);
-        this.#byDatabase.set(database, writer);
-      }
-      await writer.write(own);
-    }
-  }
-
-  /** @throws CliError if the cluster refused a write */
-  async finish(): Promise<void> {
-    for (const writer of this.#byDatabase.values()) await writer.finish();
-  }
-
-  /** After a failure, waits for the pending batches, so that the report is accurate. */
-  async settle(): Promise<void> {
-    for (const writer of this.#byDatabase.values()) await writer.settle();
-  }
 }
 
 /** Converts an `RdbError` to a `CliError` that names the file and the position. It returns other errors unchanged. */

@@ -37,12 +37,7 @@ export function firstKeys(
   ids: { keys(): Iterable<string> },
   countMax: number,
 ): readonly DatabaseKey[] {
-  const keys: DatabaseKey[] = [];
-  for (const id of ids.keys()) {
-    if (keys.length >= countMax) break;
-    keys.push(keyOfId(id));
-  }
-  return keys;
+  return Iterator.from(ids.keys()).take(countMax).map(keyOfId).toArray();
 }
 
 /** Like `firstKeys`, and removes them. */

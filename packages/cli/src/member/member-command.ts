@@ -6,7 +6,7 @@ import {
   type ConnectionFlags,
   type WaitFlags,
 } from "../connection/connection-options.ts";
-import { withSession } from "../connection/operator-login.ts";
+import { withSession, openSession } from "../connection/operator-login.ts";
 import type { World, Style } from "../world.ts";
 import { CliError } from "../errors.ts";
 import { readStatus } from "../status/members.ts";
@@ -207,14 +207,13 @@ function memberPriority(world: World): Command {
       .argument(
         "<priority>",
         "a higher priority is preferred as leader; 0 leads only if no other member can",
-        (text: string) => wholeNumber(PRIORITY_MAX, 0)(text),
+        wholeNumber(PRIORITY_MAX, 0),
       ),
   )
     .description("set a member's leader priority")
     .action(async (name: string, priority: number, flags: ConnectionFlags) => {
-      await withSession(world, flags, (session) =>
-        session.askOne("FERRITE.MEMBER", "PRIORITY", name, String(priority)),
-      );
+      using session = await openSession(world, flags);
+      await session.askOne("FERRITE.MEMBER", "PRIORITY", name, String(priority));
       world.print(
         flags.json ? JSON.stringify({ name, priority }) : `priority of ${name} set to ${priority}`,
       );

@@ -1,6 +1,6 @@
 /** `ferrite shard rebalance` and `remove`: starts a plan of moves, or finds it running, and follows it to its end. */
 import { withoutSlots } from "@ferrite/node/slots";
-import { withSession } from "../connection/operator-login.ts";
+import { withSession, openSession } from "../connection/operator-login.ts";
 import {
   decodeMoves,
   movingSlots,
@@ -73,13 +73,10 @@ function warnOfAbsent(world: World, ids: readonly number[]): void {
 }
 
 async function showPlan(world: World, flags: MoveFlags, words: readonly string[]): Promise<void> {
-  const moves = decodeMoves(
-    await withSession(world, flags, async (session) => {
-      const list = words[0] === "REBALANCE" ? await readShardList(session) : null;
-      if (list !== null) warnOfAbsent(world, absentShards(list));
-      return await session.askOne("FERRITE.SHARD", ...words, "DRYRUN");
-    }),
-  );
+  using session = await openSession(world, flags);
+  const list = words[0] === "REBALANCE" ? await readShardList(session) : null;
+  if (list !== null) warnOfAbsent(world, absentShards(list));
+  const moves = decodeMoves(await session.askOne("FERRITE.SHARD", ...words, "DRYRUN"));
   if (flags.json) world.print(JSON.stringify({ state: "planned", moves }, null, 2));
   else for (const line of planLines(moves, world.style)) world.print(line);
 }

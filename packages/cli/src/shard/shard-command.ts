@@ -6,7 +6,7 @@ import {
   withWaiting,
   type ConnectionFlags,
 } from "../connection/connection-options.ts";
-import { withSession } from "../connection/operator-login.ts";
+import { withSession, openSession } from "../connection/operator-login.ts";
 import { readShardList } from "../connection/shard-discovery.ts";
 import type { World } from "../world.ts";
 import { addShard, type AddFlags } from "./add-shard.ts";
@@ -94,11 +94,10 @@ function cancel(world: World): Command {
   return withConnection(new Command("cancel"))
     .description("cancel the planned moves; slots that have moved stay where they are")
     .action(async (flags: ConnectionFlags) => {
-      const running = await withSession(world, flags, async (session) => {
-        const before = await readShardList(session);
-        await session.askOne("FERRITE.SHARD", "CANCEL");
-        return (await readShardList(session))?.moves.at(0) ?? before?.moves.at(0);
-      });
+      using session = await openSession(world, flags);
+      const before = await readShardList(session);
+      await session.askOne("FERRITE.SHARD", "CANCEL");
+      const running = (await readShardList(session))?.moves.at(0) ?? before?.moves.at(0);
       if (flags.json) world.print(JSON.stringify({ cancelled: running !== undefined }));
       else if (running === undefined) world.print("no moves are planned");
       else world.print("cancelled; the running move stops unless it is already decided");

@@ -99,10 +99,7 @@ export class ServiceManager {
     if (this.#readyTimers.length > 0) return;
     this.#status = "waiting to serve clients";
     this.#readyTimers.push(setInterval(() => this.#ready(this.#status), OTHERS_WAIT_MS));
-    this.#notify({
-      STATUS: this.#status,
-      EXTEND_TIMEOUT_USEC: `${START_EXTENSION_MS * 1000}`,
-    });
+    this.#notify({ STATUS: this.#status, EXTEND_TIMEOUT_USEC: `${START_EXTENSION_MS * 1000}` });
   }
 
   #ready(status: string): void {

@@ -40,7 +40,7 @@ function readHidden(
   prompt: string,
 ): Promise<string> {
   return new Promise((resolve, reject) => {
-    const typed = new TypedLine();
+    const line: number[] = [];
     const finish = (act: () => void): void => {
       input.off("data", take);
       input.off("end", interrupted);
@@ -53,9 +53,9 @@ function readHidden(
       finish(() => reject(new CliError("interrupted", "interrupted")));
     };
     const take = (bytes: Buffer): void => {
-      const end = typed.type(bytes);
+      const end = edit(line, bytes);
       if (end === "interrupted") interrupted();
-      else if (end === "line") finish(() => resolve(typed.text));
+      else if (end === "line") finish(() => resolve(Buffer.from(line).toString()));
     };
     output.write(prompt);
     input.setRawMode?.(true);
@@ -65,30 +65,20 @@ function readHidden(
   });
 }
 
-/** Minimal line editing for a terminal in raw mode. */
-class TypedLine {
-  #bytes: number[] = [];
-
-  get text(): string {
-    return Buffer.from(this.#bytes).toString("utf8");
+/** Minimal line editing for a terminal in raw mode. Applies key presses to `line`, and drops those after its end. */
+function edit(line: number[], keys: Uint8Array): "more" | "line" | "interrupted" {
+  for (const key of keys) {
+    if (key === CONTROL_C) return "interrupted";
+    if (key === CARRIAGE_RETURN || key === LINE_FEED) return "line";
+    if (key === CONTROL_D) return line.length === 0 ? "interrupted" : "line";
+    if (key === BACKSPACE || key === DELETE) {
+      // A UTF-8 character is deleted with its continuation bytes.
+      line.length = Math.max(
+        0,
+        line.findLastIndex((byte) => (byte & 0xc0) !== 0x80),
+      );
+    } else if (key === CONTROL_U) line.length = 0;
+    else line.push(key);
   }
-
-  /** Processes key presses and returns the state of the line. Keys after its end are dropped. */
-  type(keys: Uint8Array): "more" | "line" | "interrupted" {
-    for (const key of keys) {
-      if (key === CONTROL_C) return "interrupted";
-      if (key === CARRIAGE_RETURN || key === LINE_FEED) return "line";
-      if (key === CONTROL_D) return this.#bytes.length === 0 ? "interrupted" : "line";
-      if (key === BACKSPACE || key === DELETE) this.#deleteLastCharacter();
-      else if (key === CONTROL_U) this.#bytes = [];
-      else this.#bytes.push(key);
-    }
-    return "more";
-  }
-
-  /** Deletes the last UTF-8 character with its continuation bytes. */
-  #deleteLastCharacter(): void {
-    let last = this.#bytes.pop();
-    while (last !== undefined && (last & 0xc0) === 0x80) last = this.#bytes.pop();
-  }
+  return "more";
 }

@@ -3,7 +3,6 @@ import { Command } from "commander";
 import { CliError, expected } from "../errors.ts";
 import type { World } from "../world.ts";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
-import { withSession } from "../connection/operator-login.ts";
 import {
   readUser,
   existingUser,
@@ -15,6 +14,7 @@ import {
 import { RedisWordsCommand } from "./redis-words-command.ts";
 import { checkSource, newPassword, type PasswordSource } from "./new-password.ts";
 import type { NodeSession } from "../connection/node-session.ts";
+import { openSession } from "../connection/operator-login.ts";
 
 interface PasswdFlags extends ConnectionFlags, PasswordSource {
   readonly add: boolean;
@@ -42,21 +42,19 @@ export function userPasswd(world: World): Command {
     .addHelpText("after", PASSWD_NOTES)
     .action(async (name: string, flags: PasswdFlags) => {
       checkSource(flags);
-      const password = await withSession(world, flags, async (session) => {
-        await existingUser(session, name);
-        const fresh = await newPassword(world, name, flags);
-        const rules = flags.add ? [`>${fresh}`] : ["resetpass", `>${fresh}`];
-        try {
-          await session.askOne("ACL", "SETUSER", name, ...rules);
-        } catch (error) {
-          // Print a generated password if it may have been set, or the user could be locked out.
-          const outcome = flags.generate ? outcomeOf(expected(error)) : null;
-          if (outcome !== null) printResult(world, { name, password: fresh, flags, outcome });
-          throw error;
-        }
-        return fresh;
-      });
-      printResult(world, { name, password, flags, outcome: "changed" });
+      using session = await openSession(world, flags);
+      await existingUser(session, name);
+      const fresh = await newPassword(world, name, flags);
+      const rules = flags.add ? [`>${fresh}`] : ["resetpass", `>${fresh}`];
+      try {
+        await session.askOne("ACL", "SETUSER", name, ...rules);
+      } catch (error) {
+        // Print a generated password if it may have been set, or the user could be locked out.
+        const outcome = flags.generate ? outcomeOf(expected(error)) : null;
+        if (outcome !== null) printResult(world, { name, password: fresh, flags, outcome });
+        throw error;
+      }
+      printResult(world, { name, password: fresh, flags, outcome: "changed" });
     });
 }
 
@@ -106,12 +104,8 @@ export function userDelete(world: World, finish: (code: number) => void): Comman
     .description("delete users")
     .addHelpText("after", DELETE_NOTES)
     .action(async (names: readonly string[], flags: DeleteFlags) => {
-      const { deleted, missing } = await withSession(
-        world,
-        flags,
-        (session) => deleteUsers(session, names),
-        AS_BYTES,
-      );
+      using session = await openSession(world, flags, AS_BYTES);
+      const { deleted, missing } = await deleteUsers(session, names);
       if (flags.json) world.print(JSON.stringify({ deleted, notFound: missing }));
       else for (const name of deleted) world.print(`user "${name}" deleted`);
       if (flags.ignoreNotFound || missing.length === 0) return;
@@ -175,11 +169,9 @@ export function userSet(world: World): Command {
     .addHelpText("after", SET_NOTES)
     .action(async (name: string, rules: readonly string[], flags: SetFlags) => {
       checkRules(rules, flags);
-      const outcome = await withSession(world, flags, async (session) => {
-        const before = await readUser(session, name);
-        await session.askOne("ACL", "SETUSER", name, ...rules);
-        return before === null ? "created" : "configured";
-      });
+      using session = await openSession(world, flags);
+      const outcome = (await readUser(session, name)) === null ? "created" : "configured";
+      await session.askOne("ACL", "SETUSER", name, ...rules);
       if (flags.json) world.print(JSON.stringify({ name, outcome }));
       else world.print(`user "${name}" ${outcome}`);
     });

@@ -4,9 +4,9 @@ import { readFields, type RespValue } from "../connection/resp-value.ts";
 import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
-import { withSession } from "../connection/operator-login.ts";
 import { RedisWordsCommand } from "./redis-words-command.ts";
 import { unsupportedReply } from "../connection/node-session.ts";
+import { openSession } from "../connection/operator-login.ts";
 
 interface Finding {
   /** 0 means the user's root rules. */
@@ -41,12 +41,9 @@ export function userExplain(world: World, finish: (code: number) => void): Comma
     .description("explain whether a user may run a command, and which rules apply")
     .addHelpText("after", EXAMPLES)
     .action(async (name: string, words: readonly string[], flags: ConnectionFlags) => {
-      const explanation = await withSession(world, flags, async (session) => {
-        const reply = await session.askOne("ACL", "EXPLAIN", name, ...words);
-        const decoded = decodeExplanation(reply);
-        if (decoded !== null) return decoded;
-        throw unsupportedReply(session);
-      });
+      using session = await openSession(world, flags);
+      const explanation = decodeExplanation(await session.askOne("ACL", "EXPLAIN", name, ...words));
+      if (explanation === null) throw unsupportedReply(session);
       if (flags.json) world.print(JSON.stringify(explanation, null, 2));
       else for (const line of explanationLines(explanation, world)) world.print(line);
       finish(explanation.allowed ? 0 : 1);

@@ -12,10 +12,6 @@ import type { S3Settings } from "./s3-settings.ts";
  * Recognizes failures in replies with status 200. S3 sends that status before it knows the outcome, and proxies send it with
  * their own pages. The SDK ignores a document's root element, so it would take an error for an empty listing or a confirmation.
  */
-/*
- * A reply with status 200 may report a failure. S3 sends that status before it knows the outcome, and proxies send it with their
- * own pages. The SDK ignores a document's root element, so it would take an error for an empty listing or a confirmation.
- */
 const ROOT_ELEMENT = /^\s*(?:<[?!][^>]*>\s*)*<([\w:.-]+)/;
 const ERROR_CODE = /<Code>([\w.]{1,64})<\/Code>/;
 

@@ -46,8 +46,8 @@ export class ComparisonReport {
     const { kind, database, name } = difference;
     if (this.#seen.has(keyId(difference))) return;
     if (this.#seen.size < DISTINCT_KEYS_MAX) this.#seen.add(keyId(difference));
-    const group = this.#groups.get(`${kind} ${database}`) ?? { kind, database, count: 0, keys: [] };
-    this.#groups.set(`${kind} ${database}`, group);
+    const empty = { kind, database, count: 0, keys: [] };
+    const group = this.#groups.getOrInsert(`${kind} ${database}`, empty);
     this.different++;
     group.count++;
     if (group.keys.length < this.#namesMax) group.keys.push(keyText(toBytes(name)));

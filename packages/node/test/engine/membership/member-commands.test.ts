@@ -42,6 +42,16 @@ async function ask(end: MemberChange | null, ...words: string[]): Promise<string
   return await reply;
 }
 
+it("reports a membership change in FERRITE.STATUS until it is over", async () => {
+  const field = async (change: MemberChange | null): Promise<string> => {
+    membership.lastChange = change;
+    return (await client.ask("FERRITE.STATUS")).split("unfinished_change\r\n")[1];
+  };
+  expect(await field(CHANGE)).toContain(CHANGE_REPLY);
+  expect(await field({ ...CHANGE, phase: "done" })).toBe("$-1\r\n");
+  expect(await field(null)).toBe("$-1\r\n");
+});
+
 describe("FERRITE.MEMBER", () => {
   it.each([
     [["ADD", "n4"], { kind: "add", name: "n4", asLearner: false, address: null }],
