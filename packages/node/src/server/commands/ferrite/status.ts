@@ -1,4 +1,3 @@
-import { changeFacts } from "./member/member-change.ts";
 import type { AtRestStatus } from "../../../security/encryption-at-rest/at-rest-view.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
@@ -7,6 +6,7 @@ import type { GossipRow } from "../../../cluster/replica/members/gossip-view.ts"
 import type { MemberView, ReplicaView } from "../../../cluster/replica/replica-view.ts";
 import { certificateDaysLeft } from "../../../engine/commands/certificate-days.ts";
 import { mapOf, replyValue, type ReplyFields, type ReplyValue } from "../replies.ts";
+import { changeFacts } from "./member/member-change.ts";
 
 /** FERRITE.STATUS */
 export const ferriteStatus: EdgeCommand = edge("ferrite.status", "ferrite", {
