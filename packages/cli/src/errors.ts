@@ -39,6 +39,11 @@ export class CliError extends Error {
   }
 }
 
+/** The error of a command that has stopped before its first change. */
+export function refusal(reason: string): CliError {
+  return new CliError("refused", `nothing was changed: ${reason}`);
+}
+
 /** For `catch`: returns a `CliError`, and rethrows any other error, which is a bug. */
 export function expected(error: unknown): CliError {
   if (error instanceof CliError) return error;

@@ -9,16 +9,10 @@ import {
   type Survey,
 } from "@ferrite/node";
 import { confirmClusterId } from "../backup/recover-command.ts";
-import { CliError } from "../errors.ts";
+import { CliError, refusal } from "../errors.ts";
 import { readSettings } from "../start/given-settings.ts";
 import type { World } from "../world.ts";
-import {
-  isVoter,
-  planLines,
-  planPromotion,
-  shardsWithoutStandby,
-  refusal,
-} from "./promotion-plan.ts";
+import { isVoter, planLines, planPromotion, shardsWithoutStandby } from "./promotion-plan.ts";
 
 /** The promotion continues after this time. Large data may take longer, because every node loads all of it. */
 export const PROMOTION_WAIT_MS = 3_600_000;

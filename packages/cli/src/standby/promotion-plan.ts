@@ -7,7 +7,7 @@ import {
   type PromotionPlan,
   type Survey,
 } from "@ferrite/node";
-import { CliError } from "../errors.ts";
+import { refusal } from "../errors.ts";
 
 const FIRST_SHARD = 0;
 
@@ -174,8 +174,4 @@ function stateText(state: NodeState, formerClusterId: string): string {
 
 export function isVoter({ name, voters }: NodeState): boolean {
   return voters.includes(name);
-}
-
-export function refusal(reason: string): CliError {
-  return new CliError("refused", `nothing was changed: ${reason}`);
 }

@@ -3,12 +3,11 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { ConnectionFlags, WaitFlags } from "../connection/connection-options.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { findShards, type FoundShard } from "../connection/shard-discovery.ts";
-import { CliError, unreachable } from "../errors.ts";
+import { CliError, refusal, unreachable } from "../errors.ts";
 import { changeMembership } from "../member/change-membership.ts";
 import { readStatus } from "../status/members.ts";
 import type { NodeReport } from "../status/node-report.ts";
 import type { World } from "../world.ts";
-import { refusal } from "./promotion-plan.ts";
 
 /** A switch must not leave fewer voters than this, unless the cluster already has fewer. */
 const VOTERS_MIN = 3;

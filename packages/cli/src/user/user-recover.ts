@@ -1,6 +1,6 @@
 /** `ferrite user recover`: creates or resets an administrator without a login. */
 import { Command } from "commander";
-import { CliError } from "../errors.ts";
+import { CliError, refusal } from "../errors.ts";
 import { readSettings, addSettingOptions } from "../start/given-settings.ts";
 import type { World } from "../world.ts";
 import { generatePassword } from "./new-password.ts";
@@ -40,7 +40,7 @@ async function recover(
     throw new CliError("dataDirectory", error.message, { cause: error });
   });
   if (reply.outcome === "refused") {
-    throw new CliError("refused", `nothing was changed: ${reply.reason}`);
+    throw refusal(reply.reason);
   }
   if (reply.outcome === "unknown") {
     throw new CliError(
