@@ -24,15 +24,8 @@ export async function certificateChecks(
       ...addressChecks(config, live.clientCertificate),
     ];
   }
-  const uses: readonly (readonly [CredentialUse, TlsFiles | null])[] = [
-    ["clients", clientTlsFiles(config)],
-    ["peers", peerTlsFiles(config)],
-  ];
-  const results: CheckResult[] = [];
-  for (const [use, files] of uses) {
-    if (files !== null) results.push(...(await fileChecks(use, files, { config, nowMs })));
-  }
-  return results;
+  const clients = await fileChecks("clients", clientTlsFiles(config), config, nowMs);
+  return [...clients, ...(await fileChecks("peers", peerTlsFiles(config), config, nowMs))];
 }
 
 /** Cluster and Sentinel clients connect to the address that a node announces, and verify its certificate against that. */
@@ -83,25 +76,14 @@ function healthChecks(health: CredentialHealth, nowMs: number): readonly CheckRe
   const { use, subject, certFile, validFromMs, validUntilMs, refused, warnings } = health;
   const check = nameOf(use);
   const results: CheckResult[] = [];
-  if (refused !== null) {
-    results.push(
-      error(check, {
-        symptom: `new files for ${use} are not used: ${refused.text}`,
-        cause: "the node keeps using the previous certificate until it expires",
-        command: `ferrite certs show ${shellWord(certFile)}`,
-      }),
-    );
-  }
   const command = `ferrite certs show ${shellWord(certFile)}`;
-  for (const text of warnings) {
-    results.push(
-      warning(check, {
-        symptom: text,
-        cause: `this affects the certificate presented to ${use}`,
-        command,
-      }),
-    );
+  if (refused !== null) {
+    const symptom = `new files for ${use} are not used: ${refused.text}`;
+    const cause = "the node keeps using the previous certificate until it expires";
+    results.push(error(check, { symptom, cause, command }));
   }
+  const cause = `this affects the certificate presented to ${use}`;
+  for (const symptom of warnings) results.push(warning(check, { symptom, cause, command }));
   results.push(ageCheck(check, { subject, certFile, validFromMs, validUntilMs, nowMs }));
   const [authorityUntilMs] = health.authoritiesUntilMs;
   if (
@@ -146,9 +128,11 @@ function ageCheck(
 /** Validates the files as startup would, and as other nodes would in a handshake. */
 async function fileChecks(
   use: CredentialUse,
-  files: TlsFiles,
-  { config, nowMs }: { readonly config: NodeConfig; readonly nowMs: number },
+  files: TlsFiles | null,
+  config: NodeConfig,
+  nowMs: number,
 ): Promise<readonly CheckResult[]> {
+  if (files === null) return [];
   const check = nameOf(use);
   const { certFile, keyFile } = files;
   const found = await inspectCredentials(files, use, {

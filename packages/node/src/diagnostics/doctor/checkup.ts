@@ -1,4 +1,5 @@
 /** Runs all checks of one node. Results are reported in the order of the groups. */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { CheckResult, CheckupScope, CheckupView } from "../../server/commands/checkup-view.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { certificateChecks } from "./certificate-checks.ts";
@@ -34,20 +35,14 @@ export async function checkNode(
 ): Promise<readonly CheckResult[]> {
   const groups = Object.entries(scope === "security" ? SECURITY : HEALTH);
   const results = groups.map(async ([name, check]) => {
+    const late = [unknown(name, `the check timed out after ${GROUP_TIMEOUT_MS / 1000} s`)];
     try {
-      return await Promise.race([check(node), tooLate(name)]);
+      return await Promise.race([check(node), sleep(GROUP_TIMEOUT_MS, late, { ref: false })]);
     } catch (error) {
       return [unknown(name, `could not be checked: ${(error as Error).message}`)];
     }
   });
   return (await Promise.all(results)).flat();
-}
-
-function tooLate(name: string): Promise<readonly CheckResult[]> {
-  const text = `the check timed out after ${GROUP_TIMEOUT_MS / 1000} s`;
-  return new Promise((resolve) => {
-    setTimeout(() => resolve([unknown(name, text)]), GROUP_TIMEOUT_MS).unref();
-  });
 }
 
 /** Implements FERRITE.DOCTOR. */
@@ -69,11 +64,9 @@ export class NodeCheckup implements CheckupView {
   }
 
   look(scope: CheckupScope): Promise<readonly CheckResult[]> {
-    const before = this.#underWay.get(scope);
-    if (before !== undefined) return before;
-    const node = { config: this.#config(), live: this.#live() };
-    const results = checkNode(node, scope).finally(() => this.#underWay.delete(scope));
-    this.#underWay.set(scope, results);
-    return results;
+    return this.#underWay.getOrInsertComputed(scope, () => {
+      const node = { config: this.#config(), live: this.#live() };
+      return checkNode(node, scope).finally(() => this.#underWay.delete(scope));
+    });
   }
 }

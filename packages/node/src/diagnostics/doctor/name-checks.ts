@@ -1,4 +1,5 @@
 /** Checks that the host names in the settings resolve, with the resolvers that the node uses. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { isIP } from "node:net";
 import type { CheckResult } from "../../server/commands/checkup-view.ts";
 import { parseHostPort } from "../../config/host-port.ts";
@@ -34,32 +35,27 @@ export async function nameChecks({ config }: CheckedNode): Promise<readonly Chec
 }
 
 function namesIn(config: NodeConfig): readonly ConfiguredName[] {
-  const addresses: readonly (readonly [string, string | null])[] = [
-    ...config.peers.map(({ address }) => ["peers", address] as const),
-    ["peer-announce", config.peerAnnounce],
-    ["client-announce", config.clientAnnounce],
-    ["audit-syslog", withoutScheme(config.auditSyslog)],
-  ];
-  const urls: readonly (readonly [string, string | null])[] = [
-    ["audit-otlp-url", config.auditOtlpUrl],
-    ["audit-webhook-url", config.auditWebhookUrl],
-    ["at-rest-vault-address", config.atRestVaultAddress],
-  ];
+  const hostIn = (address: string | null): string => parseHostPort(address ?? "")?.host ?? "";
+  const hostAt = (url: string | null): string => (url === null ? "" : new URL(url).hostname);
   const hosts = [
-    ...addresses.map(([setting, text]) => [setting, parseHostPort(text ?? "")?.host] as const),
-    ...urls.map(([setting, url]) => [setting, url === null ? "" : new URL(url).hostname] as const),
-    ...config.seeds.flatMap((seed) =>
-      seed.kind === "host" ? [["seeds", seed.host] as const] : [],
-    ),
+    ...config.peers.map(({ address }) => ["peers", hostIn(address)]),
+    ["peer-announce", hostIn(config.peerAnnounce)],
+    ["client-announce", hostIn(config.clientAnnounce)],
+    ["audit-syslog", hostIn(config.auditSyslog?.replace(/^[a-z]+:\/\//, "") ?? null)],
+    ["audit-otlp-url", hostAt(config.auditOtlpUrl)],
+    ["audit-webhook-url", hostAt(config.auditWebhookUrl)],
+    ["at-rest-vault-address", hostAt(config.atRestVaultAddress)],
+    ...config.seeds.map((seed) => ["seeds", seed.kind === "host" ? seed.host : ""]),
   ];
-  const services = config.seeds.flatMap((seed) => (seed.kind === "service" ? [seed.name] : []));
-  const places = [
-    ...hosts.flatMap(([setting, name = ""]): ConfiguredName[] => {
-      const host = name.replace(/^\[|\]$/g, "");
-      return host === "" || isIP(host) !== 0 ? [] : [{ setting, name: host, kind: "host" }];
-    }),
-    ...services.map((name): ConfiguredName => ({ setting: "seeds", name, kind: "service" })),
-  ];
+  const places: ConfiguredName[] = [];
+  for (const [setting, host] of hosts) {
+    const name = host.replace(/^\[|\]$/g, "");
+    if (name !== "" && isIP(name) === 0) places.push({ setting, name, kind: "host" });
+  }
+  for (const seed of config.seeds) {
+    if (seed.kind === "service")
+      places.push({ setting: "seeds", name: seed.name, kind: "service" });
+  }
   return places.filter((place, at) => places.findIndex(({ name }) => name === place.name) === at);
 }
 
@@ -71,9 +67,7 @@ async function lookUp(
   const asked = kind === "host" ? resolver.addresses(name) : resolver.services(name);
   const problem = await Promise.race([
     asked.then(() => null, wordsOf),
-    new Promise<string>((resolve) => {
-      setTimeout(() => resolve("no DNS server responds"), ANSWER_TIMEOUT_MS).unref();
-    }),
+    sleep(ANSWER_TIMEOUT_MS, "no DNS server responds", { ref: false }),
   ]);
   if (problem === null) return null;
   const word = shellWord(name);
@@ -89,8 +83,4 @@ function wordsOf(error: unknown): string {
   const { code = "" } = error as NodeJS.ErrnoException;
   if (code === "ENOTFOUND" || code === "ENODATA") return "there is no such name";
   return `the DNS servers do not respond (${code})`;
-}
-
-function withoutScheme(address: string | null): string | null {
-  return address?.replace(/^[a-z]+:\/\//, "") ?? null;
 }

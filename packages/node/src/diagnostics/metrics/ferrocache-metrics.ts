@@ -4,7 +4,7 @@
  */
 import { Registry } from "prom-client";
 import type { SemanticCacheCounts } from "../../server/http/semantic-cache/cache-counts.ts";
-import { counter, gauge, histogram, registerMetrics } from "./metric.ts";
+import { counter, counters, gauge, histogram, registerMetrics } from "./metric.ts";
 
 export interface FerrocacheMetricsSource {
   readonly counts: SemanticCacheCounts;
@@ -31,24 +31,14 @@ export function createFerrocacheRegistry(source: FerrocacheMetricsSource): Regis
   const silent = (): number => source.members().filter(({ connected }) => !connected).length;
   registerMetrics(registry, [
     counter("ferrocache_queries_total", "Queries.", queries),
-    counter("ferrocache_queries_hit_total", "Semantic cache hits.", () => counts.hits),
-    counter("ferrocache_queries_miss_total", "Semantic cache misses.", () => counts.misses),
-    counter(
-      "ferrocache_exact_match_hits_total",
-      "Semantic cache hits by exact match of the question text.",
-      () => counts.exactHits,
-    ),
-    counter("ferrocache_inserts_total", "Semantic cache entries inserted.", () => counts.inserts),
-    counter(
-      "ferrocache_deletions_total",
-      "Semantic cache entries deleted by ID.",
-      () => counts.deletions,
-    ),
-    counter(
-      "ferrocache_invalidations_total",
-      "Semantic cache entries invalidated by similarity.",
-      () => counts.invalidations,
-    ),
+    ...counters("ferrocache", () => counts, {
+      hits: ["queries_hit", "Semantic cache hits."],
+      misses: ["queries_miss", "Semantic cache misses."],
+      exactHits: ["exact_match_hits", "Semantic cache hits by exact match of the question text."],
+      inserts: ["inserts", "Semantic cache entries inserted."],
+      deletions: ["deletions", "Semantic cache entries deleted by ID."],
+      invalidations: ["invalidations", "Semantic cache entries invalidated by similarity."],
+    }),
     counter(
       "ferrocache_compactions_total",
       "Snapshots after which the log was compacted.",

@@ -16,73 +16,78 @@ export interface MetricText {
   readonly help: string;
 }
 
-/** Label values must come from the node, never from clients, so that their number is bounded. */
-type LabelledValues = Iterable<readonly [labelValue: string, value: number]>;
+/** The label values of a series, followed by its value. Labels must come from the node, never from clients, so that their number is bounded. */
+type Series = readonly [...labelValues: string[], value: number | boolean];
+
+type Labels = string | readonly string[];
+type Read = () => Iterable<Series>;
+type Fields<Field extends string> = Record<Field, readonly [name: string, help: string]>;
 
 /** The scrape lists the metrics in this order. */
 export function registerMetrics(registry: Registry, metrics: readonly Metric[]): void {
   for (const metric of metrics) registry.registerMetric(metric);
 }
 
-/** The value may drop to zero (CONFIG RESETSTAT), which Prometheus treats as a counter reset. */
 export function counter(name: string, help: string, read: () => number): Metric {
-  return new Counter({
-    name,
-    help,
-    registers: [],
-    collect() {
-      this.reset();
-      this.inc(Math.max(0, read()));
-    },
-  });
+  return counterBy([], name, help, () => [[read()]]);
 }
 
 export function gauge(name: string, help: string, read: () => number | boolean): Metric {
-  return new Gauge({
-    name,
-    help,
-    registers: [],
-    collect() {
-      this.set(Number(read()));
-    },
-  });
+  return gaugeBy([], name, help, () => [[read()]]);
 }
 
-export function counterBy(
-  label: string,
-  name: string,
-  help: string,
-  read: () => LabelledValues,
-): Metric {
+/** The value may drop to zero (CONFIG RESETSTAT), which Prometheus treats as a counter reset. */
+export function counterBy(labels: Labels, name: string, help: string, read: Read): Metric {
   return new Counter({
     name,
     help,
-    labelNames: [label],
+    labelNames: [labels].flat(),
     registers: [],
     collect() {
       this.reset();
-      for (const [labelValue, value] of read())
-        this.inc({ [label]: labelValue }, Math.max(0, value));
+      for (const series of read())
+        this.inc(labelsOf(labels, series), Math.max(0, Number(series.at(-1))));
     },
   });
 }
 
-export function gaugeBy(
-  label: string,
-  name: string,
-  help: string,
-  read: () => LabelledValues,
-): Metric {
+export function gaugeBy(labels: Labels, name: string, help: string, read: Read): Metric {
   return new Gauge({
     name,
     help,
-    labelNames: [label],
+    labelNames: [labels].flat(),
     registers: [],
     collect() {
       this.reset();
-      for (const [labelValue, value] of read()) this.set({ [label]: labelValue }, value);
+      for (const series of read()) this.set(labelsOf(labels, series), Number(series.at(-1)));
     },
   });
+}
+
+function labelsOf(labels: Labels, series: Series): Record<string, string> {
+  return Object.fromEntries([labels].flat().map((label, at) => [label, String(series[at])]));
+}
+
+/** A counter named `<prefix>_<name>_total` for each listed field. */
+export function counters<Field extends string>(
+  prefix: string,
+  read: () => Record<NoInfer<Field>, number>,
+  fields: Fields<Field>,
+): Metric[] {
+  return (Object.keys(fields) as Field[]).map((field) =>
+    counter(`${prefix}_${fields[field][0]}_total`, fields[field][1], () => read()[field]),
+  );
+}
+
+/** A gauge named `<prefix>_<name>` for each listed field. */
+export function gauges<Field extends string>(
+  prefix: string,
+  read: () => Record<NoInfer<Field>, number | boolean>,
+  fields: Fields<Field>,
+): Metric[] {
+  return (Object.keys(fields) as Field[]).map((field) =>
+    gauge(`${prefix}_${fields[field][0]}`, fields[field][1], () => read()[field]),
+  );
 }
 
 export function histogram(name: string, help: string, read: () => DurationCounts): Metric {

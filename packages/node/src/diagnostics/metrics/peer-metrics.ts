@@ -1,7 +1,6 @@
 /** Metrics of the traffic between nodes: peer connections, gossip and the failure detector. */
 import type { Metric } from "prom-client";
-import { counter, counterBy, gaugeBy, gauge } from "./metric.ts";
-import type { PeerCounters } from "../../cluster/transport/counters.ts";
+import { counter, counterBy, counters, gauge, gaugeBy } from "./metric.ts";
 import type { PeerNetwork } from "../../cluster/transport/network.ts";
 import type { GossipService } from "../../cluster/gossip/gossip-service.ts";
 import { isMissing } from "../../cluster/replica/members/liveness-view.ts";
@@ -9,63 +8,56 @@ import type { ProbeService } from "../../cluster/failure-detector/probe-service.
 
 export type PeerMetricsSource = Pick<PeerNetwork, "counters" | "refusals" | "certificateExpiries">;
 
-type PeerCounter = Exclude<keyof PeerCounters, "refusalsSent" | "refusalsReceived">;
-
-const PEER_COUNTERS: readonly (readonly [PeerCounter, string, string])[] = [
-  ["bytesSent", "sent_bytes", "Bytes of frames sent to other nodes."],
-  ["bytesReceived", "received_bytes", "Bytes of frames received from other nodes."],
-  ["framesSent", "sent_frames", "Frames sent to other nodes."],
-  ["framesReceived", "received_frames", "Frames received from other nodes."],
-  ["fragmentsSent", "sent_fragments", "Fragments of large frames sent to other nodes."],
-  [
-    "fragmentsReceived",
-    "received_fragments",
-    "Fragments of large frames received from other nodes.",
-  ],
-  ["dials", "dials", "Attempts to connect to another node."],
-  ["linksOpened", "links_opened", "Outgoing peer connections established."],
-  ["linksRenewed", "links_renewed", "Peer connections replaced because a certificate was renewed."],
-  ["linksLost", "links_lost", "Outgoing peer connections lost."],
-  ["linksAccepted", "links_accepted", "Incoming peer connections established."],
-  [
-    "linksStalled",
-    "links_stalled",
-    "Peer connections closed because the other node stopped reading.",
-  ],
-  [
-    "handshakesFailed",
-    "failed_handshakes",
-    "Peer connections that failed before the handshake completed.",
-  ],
-  [
-    "handshakesRefused",
-    "rejected_connections",
-    "Peer connections closed before the handshake because too many were pending.",
-  ],
-  ["protocolErrors", "protocol_errors", "Peer connections closed because of a framing error."],
-  ["droppedNoLink", "unlinked_messages", "Peer messages dropped because there was no connection."],
-  [
-    "droppedQueueFull",
-    "overflowed_messages",
-    "Peer messages dropped because the connection's queue was full.",
-  ],
-  [
-    "droppedRepeated",
-    "repeated_messages",
-    "Peer messages dropped because an identical message was already queued.",
-  ],
-  [
-    "droppedTooLarge",
-    "oversized_messages",
-    "Peer messages dropped because they exceeded the maximum frame size.",
-  ],
-];
-
 export function peerMetrics(source: PeerMetricsSource): Metric[] {
   return [
-    ...PEER_COUNTERS.map(([field, name, help]) =>
-      counter(`ferrite_peer_${name}_total`, help, () => source.counters[field]),
-    ),
+    ...counters("ferrite_peer", () => source.counters, {
+      bytesSent: ["sent_bytes", "Bytes of frames sent to other nodes."],
+      bytesReceived: ["received_bytes", "Bytes of frames received from other nodes."],
+      framesSent: ["sent_frames", "Frames sent to other nodes."],
+      framesReceived: ["received_frames", "Frames received from other nodes."],
+      fragmentsSent: ["sent_fragments", "Fragments of large frames sent to other nodes."],
+      fragmentsReceived: [
+        "received_fragments",
+        "Fragments of large frames received from other nodes.",
+      ],
+      dials: ["dials", "Attempts to connect to another node."],
+      linksOpened: ["links_opened", "Outgoing peer connections established."],
+      linksRenewed: [
+        "links_renewed",
+        "Peer connections replaced because a certificate was renewed.",
+      ],
+      linksLost: ["links_lost", "Outgoing peer connections lost."],
+      linksAccepted: ["links_accepted", "Incoming peer connections established."],
+      linksStalled: [
+        "links_stalled",
+        "Peer connections closed because the other node stopped reading.",
+      ],
+      handshakesFailed: [
+        "failed_handshakes",
+        "Peer connections that failed before the handshake completed.",
+      ],
+      handshakesRefused: [
+        "rejected_connections",
+        "Peer connections closed before the handshake because too many were pending.",
+      ],
+      protocolErrors: ["protocol_errors", "Peer connections closed because of a framing error."],
+      droppedNoLink: [
+        "unlinked_messages",
+        "Peer messages dropped because there was no connection.",
+      ],
+      droppedQueueFull: [
+        "overflowed_messages",
+        "Peer messages dropped because the connection's queue was full.",
+      ],
+      droppedRepeated: [
+        "repeated_messages",
+        "Peer messages dropped because an identical message was already queued.",
+      ],
+      droppedTooLarge: [
+        "oversized_messages",
+        "Peer messages dropped because they exceeded the maximum frame size.",
+      ],
+    }),
     counterBy(
       "reason",
       "ferrite_peer_refusals_total",
@@ -95,7 +87,23 @@ export type GossipMetricsSource = Pick<
 
 export function gossipMetrics(source: GossipMetricsSource): Metric[] {
   return [
-    ...gossipStateMetrics(source),
+    gauge(
+      "ferrite_gossip_up",
+      "1 while gossip is working; 0 while its port is closed or no member receives this " +
+        "node's messages.",
+      () => source.address !== null && source.problem === null,
+    ),
+    gauge(
+      "ferrite_gossip_neighbours",
+      "Members that receive gossip directly from this node.",
+      () => source.neighbours,
+    ),
+    gaugeBy(
+      "member",
+      "ferrite_gossip_member_suspicions",
+      "Number of members that report a member as unresponsive.",
+      () => source.rows().map(({ name, suspectedBy }) => [name, suspectedBy.length]),
+    ),
     counter(
       "ferrite_gossip_received_messages_total",
       "Gossip messages received, including duplicates. Resets when the gossip thread " +
@@ -130,58 +138,27 @@ export function gossipMetrics(source: GossipMetricsSource): Metric[] {
   ];
 }
 
-function gossipStateMetrics(source: GossipMetricsSource): Metric[] {
-  return [
-    gauge(
-      "ferrite_gossip_up",
-      "1 while gossip is working; 0 while its port is closed or no member receives this " +
-        "node's messages.",
-      () => source.address !== null && source.problem === null,
-    ),
-    gauge(
-      "ferrite_gossip_neighbours",
-      "Members that receive gossip directly from this node.",
-      () => source.neighbours,
-    ),
-    gaugeBy(
-      "member",
-      "ferrite_gossip_member_suspicions",
-      "Number of members that report a member as unresponsive.",
-      () => source.rows().map(({ name, suspectedBy }) => [name, suspectedBy.length]),
-    ),
-  ];
-}
-
 export type ProbeMetricsSource = Pick<ProbeService, "counters" | "watched">;
-
-type ProbeCounter = Exclude<keyof ProbeMetricsSource["counters"], "dropped">;
-
-const PROBE_COUNTERS: readonly (readonly [ProbeCounter, string, string])[] = [
-  ["sent", "sent_datagrams", "Failure detector datagrams sent to other members."],
-  ["received", "received_datagrams", "Failure detector datagrams received from any source."],
-  [
-    "sendFailures",
-    "failed_sends",
-    "Failure detector datagrams that the operating system failed to send.",
-  ],
-  [
-    "floods",
-    "floods",
-    "Times the UDP port was closed for the rest of a second because of excessive traffic.",
-  ],
-  ["suspicions", "suspicions", "Times a member stopped responding to pings."],
-  [
-    "leaderSuspicions",
-    "leader_suspicions",
-    "Elections started early, before the election timeout.",
-  ],
-];
 
 export function probeMetrics(source: ProbeMetricsSource): Metric[] {
   return [
-    ...PROBE_COUNTERS.map(([field, name, help]) =>
-      counter(`ferrite_probe_${name}_total`, help, () => source.counters[field]),
-    ),
+    ...counters("ferrite_probe", () => source.counters, {
+      sent: ["sent_datagrams", "Failure detector datagrams sent to other members."],
+      received: ["received_datagrams", "Failure detector datagrams received from any source."],
+      sendFailures: [
+        "failed_sends",
+        "Failure detector datagrams that the operating system failed to send.",
+      ],
+      floods: [
+        "floods",
+        "Times the UDP port was closed for the rest of a second because of excessive traffic.",
+      ],
+      suspicions: ["suspicions", "Times a member stopped responding to pings."],
+      leaderSuspicions: [
+        "leader_suspicions",
+        "Elections started early, before the election timeout.",
+      ],
+    }),
     counterBy(
       "reason",
       "ferrite_probe_dropped_datagrams_total",

@@ -1,8 +1,8 @@
 /** Metrics of the process and its version. */
-import { collectDefaultMetrics, Gauge, Registry, type Metric } from "prom-client";
+import { collectDefaultMetrics, Registry, type Metric } from "prom-client";
 import { lostLogLines } from "../../platform/logging/line-output.ts";
 import { registerEventLoopMetrics } from "./event-loop-metrics.ts";
-import { counter, registerMetrics } from "./metric.ts";
+import { counter, registerMetrics, gaugeBy } from "./metric.ts";
 
 /** prom-client's event loop monitor cannot be disabled, so it samples once a day. event-loop-metrics.ts replaces it. */
 const NEVER_MS = 86_400_000;
@@ -18,12 +18,10 @@ export function registerProcessMetrics(
   build: { readonly version: string },
 ): void {
   registerMetrics(registry, processMetrics());
-  new Gauge({
-    name: "ferrite_build_info",
-    help: "Always 1. The label gives the running version.",
-    labelNames: ["version"],
-    registers: [registry],
-  }).set({ version: build.version }, 1);
+  const help = "Always 1. The label gives the running version.";
+  registry.registerMetric(
+    gaugeBy("version", "ferrite_build_info", help, () => [[build.version, 1]]),
+  );
 }
 
 function processMetrics(): readonly Metric[] {

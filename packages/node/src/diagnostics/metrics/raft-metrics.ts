@@ -32,32 +32,19 @@ const ROLES = ["follower", "preCandidate", "candidate", "leader", "learner"] as 
 const MEMBER_STATES = ["equal", "different", "unknown"] as const;
 
 export function raftMetrics(replica: RaftMetricsSource): Metric[] {
-  return [
-    ...leadershipMetrics(replica),
-    ...logMetrics(replica),
-    ...memberMetrics(replica),
-    ...logDiskMetrics(replica),
-    ...stateCheckMetrics(replica),
-    ...leaseMetrics(replica),
-    gauge(
-      "ferrite_clock_offset_seconds",
-      "Cluster time, which determines key expiry, minus this node's clock.",
-      () => replica.clockOffsetMs() / 1000,
-    ),
-  ];
-}
-
-function leadershipMetrics(replica: RaftMetricsSource): Metric[] {
+  const lags = (valueOf: (lag: StandbyLag) => number): [string, number][] =>
+    replica
+      .members()
+      .flatMap(({ name, standbyLag }): [string, number][] =>
+        standbyLag ? [[name, valueOf(standbyLag)]] : [],
+      );
   return [
     gauge("ferrite_raft_term", "Current Raft term.", () => replica.term()),
     gaugeBy(
       "role",
       "ferrite_raft_role",
       "1 for this node's current Raft role, 0 for the other roles.",
-      () => {
-        const current = replica.role();
-        return ROLES.map((role) => [role, Number(role === current)]);
-      },
+      () => ROLES.map((role) => [role, role === replica.role()]),
     ),
     gauge(
       "ferrite_raft_has_leader",
@@ -75,47 +62,21 @@ function leadershipMetrics(replica: RaftMetricsSource): Metric[] {
         "none.",
       () => replica.leaderSilenceMs() / 1000,
     ),
-  ];
-}
-
-function leaseMetrics(replica: RaftMetricsSource): Metric[] {
-  return [
+    gauge("ferrite_raft_commit_index", "Highest log index known to be committed.", () =>
+      replica.commitIndex(),
+    ),
+    gauge("ferrite_raft_applied_index", "Highest log index applied on this node.", () =>
+      replica.appliedIndex(),
+    ),
+    gauge("ferrite_raft_last_index", "Last log index on this node.", () => replica.lastIndex()),
     gauge(
-      "ferrite_raft_lease_holders",
-      "On the leader, followers that hold a read lease.",
-      () => replica.leases().holders.length,
-    ),
-    gaugeBy(
-      "member",
-      "ferrite_raft_lease_suspended",
-      "On the leader, 1 for a member whose read lease is suspended because it kept delaying commits.",
-      () => {
-        const { suspended } = replica.leases();
-        return replica.members().map(({ name }) => [name, Number(suspended.includes(name))]);
-      },
-    ),
-    counter(
-      "ferrite_raft_lease_suspensions_total",
-      "Read leases that this node has suspended as the leader.",
-      () => replica.leases().suspensionCount,
-    ),
-  ];
-}
-
-function logMetrics(replica: RaftMetricsSource): Metric[] {
-  const indexes: readonly (readonly [string, string, () => number])[] = [
-    ["commit", "Highest log index known to be committed.", () => replica.commitIndex()],
-    ["applied", "Highest log index applied on this node.", () => replica.appliedIndex()],
-    ["last", "Last log index on this node.", () => replica.lastIndex()],
-    [
-      "first",
+      "ferrite_raft_first_index",
       "First log index that has not been compacted into a snapshot.",
       () => replica.firstIndex(),
-    ],
-    ["snapshot", "Log index of the newest snapshot.", () => replica.snapshotIndex()],
-  ];
-  return [
-    ...indexes.map(([name, help, read]) => gauge(`ferrite_raft_${name}_index`, help, read)),
+    ),
+    gauge("ferrite_raft_snapshot_index", "Log index of the newest snapshot.", () =>
+      replica.snapshotIndex(),
+    ),
     gauge(
       "ferrite_raft_apply_lag_entries",
       "Entries committed but not yet applied on this node.",
@@ -135,72 +96,6 @@ function logMetrics(replica: RaftMetricsSource): Metric[] {
       "Bytes of log entries read from disk for lagging followers.",
       () => replica.logBytesRead(),
     ),
-  ];
-}
-
-function logDiskMetrics(replica: RaftMetricsSource): Metric[] {
-  return [
-    gauge(
-      "ferrite_disk_stalled_seconds",
-      "Duration of the current stall of the log's disk; 0 if it is not stalled.",
-      () => (replica.disk().stalledMs ?? 0) / 1000,
-    ),
-    counter(
-      "ferrite_disk_stalls_total",
-      "Times the log's disk stalled.",
-      () => replica.disk().stalls,
-    ),
-    gauge(
-      "ferrite_damage_places",
-      "Corrupt regions of the log and snapshots that were found at the last start or are not " +
-        "yet repaired.",
-      () => replica.disk().damages,
-    ),
-    gauge(
-      "ferrite_damage_open",
-      "1 while log entries lost to corruption are still missing. The node cannot be the " +
-        "leader during that time.",
-      () => replica.disk().missingUpTo !== null,
-    ),
-  ];
-}
-
-function stateCheckMetrics(replica: RaftMetricsSource): Metric[] {
-  return [
-    gaugeBy(
-      "state",
-      "ferrite_state_check_members",
-      "Members by result of the latest data comparison; unknown means no response or no " +
-        "majority.",
-      () => {
-        const members = replica.checks.verdict?.members ?? [];
-        return MEMBER_STATES.map((state) => [
-          state,
-          members.filter((member) => member.state === state).length,
-        ]);
-      },
-    ),
-    gauge(
-      "ferrite_state_check_undecided",
-      "1 if the members' data differed in the latest comparison and no version had a majority.",
-      () => Number(replica.checks.verdict?.outcome === "undecided"),
-    ),
-    gauge(
-      "ferrite_state_check_index",
-      "Log index of the latest data comparison between members; 0 before the first.",
-      () => replica.checks.verdict?.index ?? 0,
-    ),
-  ];
-}
-
-function memberMetrics(replica: RaftMetricsSource): Metric[] {
-  const lags = (valueOf: (lag: StandbyLag) => number): [string, number][] =>
-    replica
-      .members()
-      .flatMap(({ name, standbyLag }): [string, number][] =>
-        standbyLag ? [[name, valueOf(standbyLag)]] : [],
-      );
-  return [
     gauge(
       "ferrite_raft_members",
       "Members of the cluster, learners included.",
@@ -230,8 +125,7 @@ function memberMetrics(replica: RaftMetricsSource): Metric[] {
       () =>
         replica
           .members()
-          .filter((member) => member.matchIndex !== null)
-          .map((member) => [member.name, member.matchIndex ?? 0]),
+          .flatMap(({ name, matchIndex }) => (matchIndex === null ? [] : [[name, matchIndex]])),
     ),
     gaugeBy(
       "member",
@@ -244,6 +138,75 @@ function memberMetrics(replica: RaftMetricsSource): Metric[] {
       "ferrite_raft_standby_lag_seconds",
       "Time since the standby node last had all committed entries. Reported only by the leader.",
       () => lags(({ ms }) => ms / 1000),
+    ),
+    gauge(
+      "ferrite_disk_stalled_seconds",
+      "Duration of the current stall of the log's disk; 0 if it is not stalled.",
+      () => (replica.disk().stalledMs ?? 0) / 1000,
+    ),
+    counter(
+      "ferrite_disk_stalls_total",
+      "Times the log's disk stalled.",
+      () => replica.disk().stalls,
+    ),
+    gauge(
+      "ferrite_damage_places",
+      "Corrupt regions of the log and snapshots that were found at the last start or are not " +
+        "yet repaired.",
+      () => replica.disk().damages,
+    ),
+    gauge(
+      "ferrite_damage_open",
+      "1 while log entries lost to corruption are still missing. The node cannot be the " +
+        "leader during that time.",
+      () => replica.disk().missingUpTo !== null,
+    ),
+    gaugeBy(
+      "state",
+      "ferrite_state_check_members",
+      "Members by result of the latest data comparison; unknown means no response or no " +
+        "majority.",
+      () => {
+        const members = replica.checks.verdict?.members ?? [];
+        return MEMBER_STATES.map((state) => [
+          state,
+          members.filter((member) => member.state === state).length,
+        ]);
+      },
+    ),
+    gauge(
+      "ferrite_state_check_undecided",
+      "1 if the members' data differed in the latest comparison and no version had a majority.",
+      () => Number(replica.checks.verdict?.outcome === "undecided"),
+    ),
+    gauge(
+      "ferrite_state_check_index",
+      "Log index of the latest data comparison between members; 0 before the first.",
+      () => replica.checks.verdict?.index ?? 0,
+    ),
+    gauge(
+      "ferrite_raft_lease_holders",
+      "On the leader, followers that hold a read lease.",
+      () => replica.leases().holders.length,
+    ),
+    gaugeBy(
+      "member",
+      "ferrite_raft_lease_suspended",
+      "On the leader, 1 for a member whose read lease is suspended because it kept delaying commits.",
+      () => {
+        const { suspended } = replica.leases();
+        return replica.members().map(({ name }) => [name, Number(suspended.includes(name))]);
+      },
+    ),
+    counter(
+      "ferrite_raft_lease_suspensions_total",
+      "Read leases that this node has suspended as the leader.",
+      () => replica.leases().suspensionCount,
+    ),
+    gauge(
+      "ferrite_clock_offset_seconds",
+      "Cluster time, which determines key expiry, minus this node's clock.",
+      () => replica.clockOffsetMs() / 1000,
     ),
   ];
 }

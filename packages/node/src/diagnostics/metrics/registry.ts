@@ -14,9 +14,6 @@ import {
   answersMetrics,
   searchMetrics,
   elementIndexMetrics,
-  type AnswersMetricsSource,
-  type SearchMetricsSource,
-  type ElementIndexMetricsSource,
 } from "./search-metrics.ts";
 import type { SemanticCacheCounts } from "../../server/http/semantic-cache/cache-counts.ts";
 import {
@@ -24,10 +21,12 @@ import {
   backupMetrics,
   diskMetrics,
   keyspaceMetrics,
+  tieringMetrics,
   type AtRestMetricsSource,
   type BackupMetricsSource,
   type DiskMetricsSource,
   type KeyspaceMetricsSource,
+  type TieringMetricsSource,
 } from "./storage-metrics.ts";
 import type { CertificatesView } from "../../server/commands/server-view.ts";
 import { certificateMetrics } from "./certificate-metrics.ts";
@@ -53,7 +52,9 @@ import { registerMetrics } from "./metric.ts";
 import { registerProcessMetrics } from "./process-metrics.ts";
 import { raftMetrics, type RaftMetricsSource } from "./raft-metrics.ts";
 import { shardMetrics, type ShardMetricsSource } from "./shard-metrics.ts";
-import { tieringMetrics, type TieringMetricsSource } from "./tiering-metrics.ts";
+import type { ElementIndex } from "../../search/vector-set-index/element-index.ts";
+import type { DocumentIndexes } from "../../search/document-index/document-indexes.ts";
+import type { SemanticCacheFacts } from "../../search/semantic-cache/cache-view.ts";
 
 export interface MetricsSources {
   readonly replica: RaftMetricsSource & TieringMetricsSource;
@@ -67,22 +68,22 @@ export interface MetricsSources {
   readonly latency: LatencyMetricsSource;
   readonly disk: DiskMetricsSource;
   readonly backups: BackupMetricsSource;
-  readonly answers: AnswersMetricsSource;
+  readonly answers: SemanticCacheFacts;
   readonly answerCounts: SemanticCacheCounts;
   /** Absent if there is no vector set index. */
-  readonly elements?: ElementIndexMetricsSource;
+  readonly elements?: ElementIndex | null;
   /** Absent where there are no search indexes. */
-  readonly search?: SearchMetricsSource;
+  readonly search?: DocumentIndexes | null;
   /** Absent without encryption at rest. */
-  readonly atRest?: AtRestMetricsSource;
+  readonly atRest?: AtRestMetricsSource | null;
   /** Absent where there are no links to other nodes. */
-  readonly peers?: PeerMetricsSource;
+  readonly peers?: PeerMetricsSource | null;
   /** Absent where there is no gossip. */
-  readonly gossip?: GossipMetricsSource;
+  readonly gossip?: GossipMetricsSource | null;
   /** Absent if the failure detector is off. */
-  readonly probes?: ProbeMetricsSource;
+  readonly probes?: ProbeMetricsSource | null;
   /** Absent for a server that cannot be part of a sharded cluster. */
-  readonly shards?: ShardMetricsSource;
+  readonly shards?: ShardMetricsSource | null;
 }
 
 export function createMetricsRegistry(sources: MetricsSources): Registry {

@@ -1,30 +1,21 @@
 /** Metrics of the search indexes, the semantic cache and the vector set index. */
 import type { Metric } from "prom-client";
-import { gauge, histogram, counter, counterBy } from "./metric.ts";
-import type { DurationCounts } from "../../platform/os/duration-counts.ts";
+import { counter, counterBy, gauge, gauges, histogram } from "./metric.ts";
 import type { SemanticCacheFacts } from "../../search/semantic-cache/cache-view.ts";
 import type { SemanticCacheCounts } from "../../server/http/semantic-cache/cache-counts.ts";
+import type { ElementIndex } from "../../search/vector-set-index/element-index.ts";
+import type { DocumentIndexes } from "../../search/document-index/document-indexes.ts";
 
-export interface SearchMetricsSource {
-  readonly indexCount: number;
-  readonly documentCount: number;
-  readonly usedBytes: number;
-  readonly searchDurations: DurationCounts;
-}
-
-export function searchMetrics(source: SearchMetricsSource): Metric[] {
+export function searchMetrics(source: DocumentIndexes): Metric[] {
   return [
-    gauge("ferrite_search_indexes", "Search indexes on this node.", () => source.indexCount),
-    gauge(
-      "ferrite_search_documents",
-      "Documents in the search indexes. A key counts once for each index that covers it.",
-      () => source.documentCount,
-    ),
-    gauge(
-      "ferrite_search_index_bytes",
-      "Memory used by search indexes. It counts towards maxmemory.",
-      () => source.usedBytes,
-    ),
+    ...gauges("ferrite_search", () => source, {
+      indexCount: ["indexes", "Search indexes on this node."],
+      documentCount: [
+        "documents",
+        "Documents in the search indexes. A key counts once for each index that covers it.",
+      ],
+      usedBytes: ["index_bytes", "Memory used by search indexes. It counts towards maxmemory."],
+    }),
     histogram(
       "ferrite_search_duration_seconds",
       "Latency of FT.SEARCH.",
@@ -33,9 +24,7 @@ export function searchMetrics(source: SearchMetricsSource): Metric[] {
   ];
 }
 
-export type AnswersMetricsSource = SemanticCacheFacts;
-
-export function answersMetrics(source: AnswersMetricsSource): Metric[] {
+export function answersMetrics(source: SemanticCacheFacts): Metric[] {
   return [
     gauge(
       "ferrite_answers_search_refused",
@@ -48,28 +37,26 @@ export function answersMetrics(source: AnswersMetricsSource): Metric[] {
       "Failures of the vector thread. Its replacement reloads all vectors.",
       () => source.vectorLosses,
     ),
-    gauge(
-      "ferrite_answers_indexed",
-      "Semantic cache entries indexed on this node. 0 until the first query, unless the node " +
-        "started with many entries.",
-      () => source.knownCacheEntries,
-    ),
-    gauge(
-      "ferrite_answers_places",
-      "Semantic cache namespaces: combinations of model, scope and conversation.",
-      () => source.knownNamespaces,
-    ),
-    gauge(
-      "ferrite_answers_vector_bytes",
-      "Memory used by the semantic cache's vectors, in addition to the keyspace.",
-      () => source.vectorBytes,
-    ),
-    gauge(
-      "ferrite_answers_table_bytes",
-      "Memory used by the semantic cache's ID and question lookup tables, in addition to the " +
-        "keyspace.",
-      () => source.tableBytes,
-    ),
+    ...gauges("ferrite_answers", () => source, {
+      knownCacheEntries: [
+        "indexed",
+        "Semantic cache entries indexed on this node. 0 until the first query, unless the node " +
+          "started with many entries.",
+      ],
+      knownNamespaces: [
+        "places",
+        "Semantic cache namespaces: combinations of model, scope and conversation.",
+      ],
+      vectorBytes: [
+        "vector_bytes",
+        "Memory used by the semantic cache's vectors, in addition to the keyspace.",
+      ],
+      tableBytes: [
+        "table_bytes",
+        "Memory used by the semantic cache's ID and question lookup tables, in addition to the " +
+          "keyspace.",
+      ],
+    }),
     histogram(
       "ferrite_answers_search_duration_seconds",
       "Latency of similarity searches in the semantic cache.",
@@ -102,24 +89,15 @@ export function answerQueriesMetrics(counts: SemanticCacheCounts): Metric[] {
   ];
 }
 
-export interface ElementIndexMetricsSource {
-  readonly setCount: number;
-  readonly vectorBytes: number;
-  readonly searchDurations: DurationCounts;
-}
-
-export function elementIndexMetrics(source: ElementIndexMetricsSource): Metric[] {
+export function elementIndexMetrics(source: ElementIndex): Metric[] {
   return [
-    gauge(
-      "ferrite_vector_index_sets",
-      "Large vector sets that are indexed on this node. The index is built at the first search.",
-      () => source.setCount,
-    ),
-    gauge(
-      "ferrite_vector_index_bytes",
-      "Memory used by vector set indexes, in addition to the keyspace.",
-      () => source.vectorBytes,
-    ),
+    ...gauges("ferrite_vector_index", () => source, {
+      setCount: [
+        "sets",
+        "Large vector sets that are indexed on this node. The index is built at the first search.",
+      ],
+      vectorBytes: ["bytes", "Memory used by vector set indexes, in addition to the keyspace."],
+    }),
     histogram(
       "ferrite_vector_index_search_duration_seconds",
       "Latency of searches in large vector sets that had to wait for the index to return " +

@@ -1,27 +1,12 @@
 /** Metrics of client traffic: connections, commands, pub/sub, latency and rejected HTTP requests. */
 import type { Metric } from "prom-client";
-import { counter, counterBy, gauge, histogram } from "./metric.ts";
+import { counter, counterBy, counters, gauge, gauges, histogram } from "./metric.ts";
 import type { ServerView } from "../../server/commands/server-view.ts";
-import type { TlsStatistics } from "../../server/monitoring/tls-statistics.ts";
-import type { ServerCounters, Statistics } from "../../server/monitoring/statistics.ts";
+import type { Statistics } from "../../server/monitoring/statistics.ts";
 import type { SubscriptionKind } from "../../engine/commands/views/pubsub-view.ts";
 import type { PubSubCounters } from "../../server/pubsub/pubsub.ts";
 import type { DurationCounts } from "../../platform/os/duration-counts.ts";
 import type { HttpRefusals } from "../../server/http/counters.ts";
-
-const TLS_COUNTERS: readonly (readonly [
-  "handshakes" | "plaintextRefusals" | "certificatesClosed",
-  string,
-  string,
-])[] = [
-  ["handshakes", "tls_handshakes", "Completed TLS handshakes with clients."],
-  ["plaintextRefusals", "tls_required_refusals", "Requests rejected because TLS is required."],
-  [
-    "certificatesClosed",
-    "tls_certificates_closed",
-    "Connections closed because their certificate was no longer valid.",
-  ],
-];
 
 export type ServerMetricsSource = Pick<
   ServerView,
@@ -31,31 +16,29 @@ export type ServerMetricsSource = Pick<
   readonly watch: { readonly slowLog: { readonly total: number } };
 };
 
-const COUNTERS: readonly (readonly [keyof ServerCounters, string, string])[] = [
-  ["connectionsReceived", "connections_received", "Connections accepted from clients."],
-  ["rejectedConnections", "connections_rejected", "Connections rejected because of maxclients."],
-  ["commandsProcessed", "commands_processed", "Commands processed."],
-  ["netInputBytes", "network_input_bytes", "Bytes received from clients."],
-  ["netOutputBytes", "network_output_bytes", "Bytes sent to clients."],
-  ["keyspaceHits", "keyspace_hits", "Reads that found their key."],
-  ["keyspaceMisses", "keyspace_misses", "Reads that did not find their key."],
-  ["expiredKeys", "keyspace_expired_keys", "Keys removed because they expired."],
-  ["evictedKeys", "keyspace_evicted_keys", "Keys evicted because of maxmemory."],
-  ["errorReplies", "error_replies", "Error replies sent."],
-  ["protocolErrors", "protocol_errors", "Connections closed because of malformed input."],
-];
-
 export function serverMetrics(server: ServerMetricsSource): Metric[] {
+  const { tls } = server;
   return [
-    ...COUNTERS.map(([field, name, help]) =>
-      counter(`ferrite_${name}_total`, help, () => server.counters[field]),
-    ),
-    gauge("ferrite_connected_clients", "Currently connected clients.", () => server.clientCount),
-    gauge(
-      "ferrite_reserved_clients",
-      "Clients connected beyond maxclients, in slots reserved for administrators.",
-      () => server.reservedClientCount,
-    ),
+    ...counters("ferrite", () => server.counters, {
+      connectionsReceived: ["connections_received", "Connections accepted from clients."],
+      rejectedConnections: ["connections_rejected", "Connections rejected because of maxclients."],
+      commandsProcessed: ["commands_processed", "Commands processed."],
+      netInputBytes: ["network_input_bytes", "Bytes received from clients."],
+      netOutputBytes: ["network_output_bytes", "Bytes sent to clients."],
+      keyspaceHits: ["keyspace_hits", "Reads that found their key."],
+      keyspaceMisses: ["keyspace_misses", "Reads that did not find their key."],
+      expiredKeys: ["keyspace_expired_keys", "Keys removed because they expired."],
+      evictedKeys: ["keyspace_evicted_keys", "Keys evicted because of maxmemory."],
+      errorReplies: ["error_replies", "Error replies sent."],
+      protocolErrors: ["protocol_errors", "Connections closed because of malformed input."],
+    }),
+    ...gauges("ferrite", () => server, {
+      clientCount: ["connected_clients", "Currently connected clients."],
+      reservedClientCount: [
+        "reserved_clients",
+        "Clients connected beyond maxclients, in slots reserved for administrators.",
+      ],
+    }),
     gauge(
       "ferrite_start_time_seconds",
       "Unix time at which the server started.",
@@ -89,18 +72,14 @@ export function serverMetrics(server: ServerMetricsSource): Metric[] {
       "Commands that took at least slowlog-log-slower-than.",
       () => server.watch.slowLog.total,
     ),
-    ...tlsMetrics(server.tls),
-    counterBy("code", "ferrite_errors_total", "Error replies by error code.", () =>
-      server.statistics.errors(),
-    ),
-  ];
-}
-
-function tlsMetrics(tls: TlsStatistics): Metric[] {
-  return [
-    ...TLS_COUNTERS.map(([field, name, help]) =>
-      counter(`ferrite_${name}_total`, help, () => tls[field]),
-    ),
+    ...counters("ferrite", () => tls, {
+      handshakes: ["tls_handshakes", "Completed TLS handshakes with clients."],
+      plaintextRefusals: ["tls_required_refusals", "Requests rejected because TLS is required."],
+      certificatesClosed: [
+        "tls_certificates_closed",
+        "Connections closed because their certificate was no longer valid.",
+      ],
+    }),
     gauge(
       "ferrite_tls_connected_clients",
       "Clients currently connected over TLS.",
@@ -112,6 +91,9 @@ function tlsMetrics(tls: TlsStatistics): Metric[] {
       "Failed TLS handshakes with clients, by reason.",
       () => tls.failuresByReason(),
     ),
+    counterBy("code", "ferrite_errors_total", "Error replies by error code.", () =>
+      server.statistics.errors(),
+    ),
   ];
 }
 
@@ -119,38 +101,6 @@ export interface PubSubMetricsSource {
   readonly counters: PubSubCounters;
   size(kind: SubscriptionKind): number;
 }
-
-const PUBSUB_COUNTERS: readonly (readonly [keyof PubSubCounters, string, string])[] = [
-  ["published", "published_messages", "Messages published by clients of this node."],
-  [
-    "delivered",
-    "delivered_messages",
-    "Messages delivered to clients of this node, counted per receiver. Includes keyspace " +
-      "notifications.",
-  ],
-  [
-    "unconfirmed",
-    "unconfirmed_messages",
-    "Messages published on this node that subscribers elsewhere may have missed, counted per " +
-      "unreachable or stalled member.",
-  ],
-  [
-    "withheld",
-    "withheld_messages",
-    "Messages that subscribers on this node missed while it was starting or partitioned, " +
-      "counted per receiver.",
-  ],
-  [
-    "interruptedClients",
-    "interrupted_clients",
-    "Subscribers disconnected because they may have missed a message or keyspace notification.",
-  ],
-  [
-    "droppedClients",
-    "dropped_clients",
-    "Subscribers disconnected for exceeding client-output-buffer-limit.",
-  ],
-];
 
 const KINDS: readonly (readonly [SubscriptionKind, string, string])[] = [
   ["channel", "channels", "Channels with subscribers on this node."],
@@ -160,9 +110,32 @@ const KINDS: readonly (readonly [SubscriptionKind, string, string])[] = [
 
 export function pubsubMetrics(pubsub: PubSubMetricsSource): Metric[] {
   return [
-    ...PUBSUB_COUNTERS.map(([field, name, help]) =>
-      counter(`ferrite_pubsub_${name}_total`, help, () => pubsub.counters[field]),
-    ),
+    ...counters("ferrite_pubsub", () => pubsub.counters, {
+      published: ["published_messages", "Messages published by clients of this node."],
+      delivered: [
+        "delivered_messages",
+        "Messages delivered to clients of this node, counted per receiver. Includes keyspace " +
+          "notifications.",
+      ],
+      unconfirmed: [
+        "unconfirmed_messages",
+        "Messages published on this node that subscribers elsewhere may have missed, counted per " +
+          "unreachable or stalled member.",
+      ],
+      withheld: [
+        "withheld_messages",
+        "Messages that subscribers on this node missed while it was starting or partitioned, " +
+          "counted per receiver.",
+      ],
+      interruptedClients: [
+        "interrupted_clients",
+        "Subscribers disconnected because they may have missed a message or keyspace notification.",
+      ],
+      droppedClients: [
+        "dropped_clients",
+        "Subscribers disconnected for exceeding client-output-buffer-limit.",
+      ],
+    }),
     ...KINDS.map(([kind, name, help]) =>
       gauge(`ferrite_pubsub_${name}`, help, () => pubsub.size(kind)),
     ),
@@ -199,16 +172,6 @@ export interface HttpMetricsSource {
   tokenFileRefusal(): string | null;
 }
 
-const REASONS: Readonly<Record<keyof HttpRefusals, string>> = {
-  foreignPage: "foreign_page",
-  token: "token",
-  throttled: "throttled",
-  rights: "rights",
-  rate: "rate",
-  unavailable: "unavailable",
-  connections: "connections",
-};
-
 export function httpMetrics(source: HttpMetricsSource): Metric[] {
   return [
     counterBy(
@@ -216,9 +179,9 @@ export function httpMetrics(source: HttpMetricsSource): Metric[] {
       "ferrite_http_refused_requests_total",
       "HTTP requests rejected before they reached a route, by reason. Excludes health probes.",
       () =>
-        Object.entries(REASONS).map(([field, reason]) => [
-          reason,
-          source.refusals[field as keyof HttpRefusals],
+        Object.entries(source.refusals).map(([field, count]) => [
+          field.replaceAll(/[A-Z]/g, "_$&").toLowerCase(),
+          count,
         ]),
     ),
     gauge(

@@ -1,8 +1,42 @@
-/** Metrics of the keyspace, the data volume, backups and encryption at rest. */
+/** Metrics of the keyspace, the values on disk, the data volume, backups and encryption at rest. */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { KeyspaceApi } from "@ferrite/storage";
 import { Gauge, type Metric } from "prom-client";
-import { gauge, counter, gaugeBy } from "./metric.ts";
+import { counters, gauge, gaugeBy, gauges } from "./metric.ts";
 import type { AtRestStatus, AtRestView } from "../../security/encryption-at-rest/at-rest-view.ts";
+import type { ReplicaView } from "../../cluster/replica/replica-view.ts";
+
+export type TieringMetricsSource = Pick<ReplicaView, "tiering">;
+
+export function tieringMetrics(source: TieringMetricsSource): Metric[] {
+  return [
+    ...gauges("ferrite_tiering", () => source.tiering(), {
+      maxDiskBytes: ["limit_bytes", "The maxdisk setting; 0 means that no values move to disk."],
+      hotBytes: ["hot_bytes", "Memory used by keys, their index and the values that are not cold."],
+      coldBytes: ["cold_bytes", "Total length of the cold values, which maxdisk limits."],
+      coldKeys: ["cold_keys", "The number of cold values and pages."],
+      diskBytes: ["disk_bytes", "Size of this node's segment files."],
+      reclaimableBytes: [
+        "reclaimable_bytes",
+        "Space in segment files that no key refers to. Compaction and snapshots free it.",
+      ],
+      segments: ["segments", "Segment files on this node."],
+      missingSegments: ["missing_segments", "Segments that are corrupt or missing on this node."],
+      cacheBytes: ["cache_bytes", "Memory used by cached cold values and unwritten segments."],
+      isExhausted: [
+        "exhausted",
+        "1 while tiering is on but can free no memory, because maxdisk is reached or no value is eligible, and no key can be evicted.",
+      ],
+    }),
+    ...counters("ferrite_tiering", () => source.tiering(), {
+      cacheHits: ["cache_hits", "Cold values that requests found in memory."],
+      cacheMisses: ["cache_misses", "Cold values that were read from disk."],
+      blockingReads: ["blocking_reads", "Reads of cold values that blocked the event loop."],
+      writtenBytes: ["written_bytes", "Bytes written to segment files, including compaction."],
+      fetchedSegments: ["fetched_segments", "Segments fetched from peers to repair or catch up."],
+    }),
+  ];
+}
 
 /** The keyspace is fetched at each scrape, because installing a snapshot replaces it. */
 export interface KeyspaceMetricsSource {
@@ -18,24 +52,21 @@ export interface KeyspaceMetricsSource {
 
 export function keyspaceMetrics(source: KeyspaceMetricsSource): Metric[] {
   return [
-    gauge("ferrite_keyspace_keys", "Keys in the keyspace.", () => source.keyspace().size),
-    gauge(
-      "ferrite_keyspace_volatile_keys",
-      "Keys with an expiry.",
-      () => source.keyspace().volatileSize,
-    ),
-    gauge(
-      "ferrite_keyspace_used_bytes",
-      "Memory used for keys, values and their index. It counts towards maxmemory.",
-      () => source.keyspace().dataBytes,
-    ),
+    ...gauges("ferrite_keyspace", () => source.keyspace(), {
+      size: ["keys", "Keys in the keyspace."],
+      volatileSize: ["volatile_keys", "Keys with an expiry."],
+      dataBytes: [
+        "used_bytes",
+        "Memory used for keys, values and their index. It counts towards maxmemory.",
+      ],
+    }),
     gauge("ferrite_keyspace_limit_bytes", "The maxmemory setting; 0 means no limit.", () =>
       source.memoryLimitBytes(),
     ),
     gauge(
       "ferrite_keyspace_evicts",
       "1 if keys can be evicted at the memory limit; 0 if writes fail with OOM instead.",
-      () => (source.hasEvictable() ? 1 : 0),
+      () => source.hasEvictable(),
     ),
     gauge(
       "ferrite_keyspace_filled_ratio",
@@ -65,14 +96,22 @@ export interface DiskMetricsSource {
 const DISK_QUERY_MS_MAX = 250;
 
 export function diskMetrics(disk: DiskMetricsSource): Metric[] {
-  const look = new DiskSpaceQuery(() => disk.space());
+  // Concurrent callers share one query. An error or a timeout gives null, so that a failing disk does not fail the whole scrape.
+  let query: Promise<DiskSpace | null> | null = null;
+  const spaceInTime = (): Promise<DiskSpace | null> => {
+    query ??= disk
+      .space()
+      .catch(() => null)
+      .finally(() => (query = null));
+    return Promise.race([query, sleep(DISK_QUERY_MS_MAX, null, { ref: false })]);
+  };
   const spaceGauge = (name: string, help: string, field: keyof DiskSpace): Metric =>
     new Gauge({
       name,
       help,
       registers: [],
       async collect() {
-        const space = await look.get();
+        const space = await spaceInTime();
         // An unknown value is omitted from the scrape.
         this.remove();
         if (space !== null) this.set(space[field]);
@@ -92,34 +131,6 @@ export function diskMetrics(disk: DiskMetricsSource): Metric[] {
       () => disk.isShort(),
     ),
   ];
-}
-
-/** Concurrent callers share one query of the free space. */
-class DiskSpaceQuery {
-  readonly #space: () => Promise<DiskSpace>;
-  #looking: Promise<DiskSpace | null> | null = null;
-
-  constructor(space: () => Promise<DiskSpace>) {
-    this.#space = space;
-  }
-
-  /** Returns null on an error or a timeout, so that a failing disk does not fail the whole scrape. */
-  async get(): Promise<DiskSpace | null> {
-    this.#looking ??= this.#space()
-      .catch(() => null)
-      .finally(() => {
-        this.#looking = null;
-      });
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<null>((resolve) => {
-      timer = setTimeout(() => resolve(null), DISK_QUERY_MS_MAX);
-    });
-    try {
-      return await Promise.race([this.#looking, late]);
-    } finally {
-      clearTimeout(timer);
-    }
-  }
 }
 
 export interface BackupMetricsSource {
@@ -184,15 +195,9 @@ export function atRestMetrics(source: AtRestMetricsSource): Metric[] {
     ),
     byState("files", "Files"),
     byState("bytes", "Bytes of files"),
-    counter(
-      "ferrite_at_rest_rewraps_total",
-      "Times the keyring was wrapped with a key-encryption key.",
-      () => status().rewraps,
-    ),
-    counter(
-      "ferrite_at_rest_rewrap_failures_total",
-      "Failed attempts to wrap the keyring.",
-      () => status().rewrapFailures,
-    ),
+    ...counters("ferrite_at_rest", () => status(), {
+      rewraps: ["rewraps", "Times the keyring was wrapped with a key-encryption key."],
+      rewrapFailures: ["rewrap_failures", "Failed attempts to wrap the keyring."],
+    }),
   ];
 }

@@ -3,6 +3,12 @@ import { numberOf } from "./argument-reader.ts";
 import { quoted, SearchError } from "./errors.ts";
 import { TYPOGRAPHIC } from "./terms.ts";
 
+export function parameterIn(parameters: ReadonlyMap<string, string>, name: string): string {
+  const value = parameters.get(name);
+  if (value === undefined) throw new SearchError(`ERR No such parameter ${quoted(name)}`);
+  return value;
+}
+
 /** Limits the query together with each use of a parameter. */
 export const QUERY_BYTES_MAX: number = 1024 * 1024;
 
@@ -98,8 +104,7 @@ export class QueryScanner {
   }
 
   parameterNamed(name: string): string {
-    const value = this.#parameters.get(name);
-    if (value === undefined) throw new SearchError(`ERR No such parameter ${quoted(name)}`);
+    const value = parameterIn(this.#parameters, name);
     this.#count(value);
     return value;
   }

@@ -5,8 +5,8 @@
 import { Buffer } from "node:buffer";
 import { keywordOf } from "./argument-reader.ts";
 import { quoted, SearchError } from "./errors.ts";
-import type { IndexDefinition, IndexField, TagField } from "./index-definition.ts";
-import type { Query, TermMatch, TextFields, VectorQuery } from "./query.ts";
+import type { IndexDefinition, IndexField, TagField, VectorField } from "./index-definition.ts";
+import type { Query, TermMatch, TextFields, VectorQuery, Vector } from "./query.ts";
 import { unescaped, WORD, type QueryScanner } from "./query-scanner.ts";
 import { foldCase, foldTag, normalTag, vectorOfBlob, wordsOf } from "./terms.ts";
 
@@ -130,12 +130,7 @@ export class QueryTerms {
     this.#scanner.peek();
     const blob = this.#scanner.parameter();
     if (blob === null) throw this.#scanner.error("expected a parameter that holds the vector");
-    const vector = vectorOfBlob(Buffer.from(blob, "latin1"), definition);
-    if (vector !== null) return { field, vector, distanceName: null };
-    const { name, dimensions, dataType } = definition;
-    throw new SearchError(
-      `ERR the query vector for ${quoted(name)} must be ${dimensions} finite ${dataType} numbers; it has ${blob.length} bytes`,
-    );
+    return { field, vector: queryVector(blob, definition), distanceName: null };
   }
 
   #word(fields: TextFields, term: string, match: TermMatch, isStemmed = false): Query {
@@ -227,6 +222,16 @@ export function fieldOfType<Type extends IndexField["type"]>(
   if (field.type === type) return field as Extract<IndexField, { type: Type }>;
   throw new SearchError(
     `ERR Expected a ${type} field, but ${quoted(field.name)} is a ${field.type} field`,
+  );
+}
+
+/** @throws SearchError unless the blob is a valid vector of the field */
+export function queryVector(blob: string, field: VectorField): Vector {
+  const vector = vectorOfBlob(Buffer.from(blob, "latin1"), field);
+  if (vector !== null) return vector;
+  const { name, dimensions, dataType } = field;
+  throw new SearchError(
+    `ERR the query vector for ${quoted(name)} must be ${dimensions} finite ${dataType} numbers; it has ${blob.length} bytes`,
   );
 }
 

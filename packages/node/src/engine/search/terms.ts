@@ -3,6 +3,20 @@ import { Buffer, isUtf8 } from "node:buffer";
 import type { IndexDefinition, TagField, VectorField } from "./index-definition.ts";
 import type { Vector } from "./query.ts";
 
+/** Returns 0 if the key starts with the prefix, and otherwise a negative number if the prefix sorts first. */
+export function comparePrefix(
+  prefix: string,
+  buffer: Uint8Array,
+  start: number,
+  end: number,
+): number {
+  for (let at = 0; at < prefix.length; at++) {
+    const difference = start + at === end ? 1 : prefix.charCodeAt(at) - buffer[start + at];
+    if (difference !== 0) return difference;
+  }
+  return 0;
+}
+
 /** Redis leaves these out of TEXT fields and queries unless the index has its own list. */
 export const DEFAULT_STOP_WORDS: ReadonlySet<string> = new Set(
   (

@@ -1,9 +1,9 @@
 /** Aliases of search indexes. A change needs the permission of FT.CREATE for the alias's old index and for its new one. */
+import { write, arg, type SharedFacts } from "../../engine/commands/builders.ts";
 import { KeyAccess } from "@ferrite/acl";
 import { LEVEL_0_3 } from "../../engine/feature-level.ts";
 import { SearchError } from "../../engine/search/errors.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
-import { arg } from "../../engine/commands/builders.ts";
 import type { WriteCommand, WriteContext } from "../../engine/commands/command.ts";
 import { READ_NS } from "../../engine/commands/costs.ts";
 import {
@@ -13,49 +13,37 @@ import {
   refusing,
   requireAccess,
   requireUpgraded,
-  SEARCH_FACTS,
+  SEARCH_WRITE,
 } from "./search-command.ts";
 
 const ALIAS_ARGUMENT = arg("alias", "string");
 
-const FACTS: Omit<WriteCommand, "name" | "summary" | "run"> = {
-  ...SEARCH_FACTS,
+const FACTS = {
+  ...SEARCH_WRITE,
   needsLevel: LEVEL_0_3,
-  kind: "write",
-  complexity: "O(1)",
-  arity: 3,
-  flags: ["write", "denyoom", "noscript"],
-  categories: ["write", "slow", "search"],
   arguments: [ALIAS_ARGUMENT, INDEX_ARGUMENT],
   cost: (estimate) => {
     const bytes = argumentBytes(estimate.argv);
     estimate.work(30_000 + bytes * 4 * READ_NS);
     estimate.temporary(2 * bytes);
   },
-};
+} satisfies SharedFacts;
 
 export const aliasCommands: readonly WriteCommand[] = [
-  {
-    ...FACTS,
-    name: "ft.aliasadd",
+  write("ft.aliasadd", FACTS, {
     summary: "Adds an alias to a search index",
     run: refusing(runAdd),
-  },
-  {
-    ...FACTS,
-    name: "ft.aliasdel",
+  }),
+  write("ft.aliasdel", FACTS, {
     summary: "Deletes an alias of a search index",
-    arity: 2,
     flags: ["write", "noscript"],
     arguments: [ALIAS_ARGUMENT],
     run: refusing(runDelete),
-  },
-  {
-    ...FACTS,
-    name: "ft.aliasupdate",
+  }),
+  write("ft.aliasupdate", FACTS, {
     summary: "Adds an alias to a search index, or moves it there",
     run: refusing(runUpdate),
-  },
+  }),
 ];
 
 /** FT.ALIASADD alias index */

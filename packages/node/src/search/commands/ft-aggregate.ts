@@ -1,22 +1,16 @@
+import { read, arg, optional, word } from "../../engine/commands/builders.ts";
 import {
   parseAggregate,
   type ParsedAggregate,
 } from "../../engine/search/aggregate/aggregate-parser.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import type { MatchRequest } from "../../engine/search/query.ts";
-import { arg, optional, word } from "../../engine/commands/builders.ts";
 import type { KeyContext, ReadCommand } from "../../engine/commands/command.ts";
 import type { ScannedDocument } from "../../engine/commands/views/document-search-view.ts";
 import { Page } from "./aggregate/collectors.ts";
 import { Pipeline } from "./aggregate/pipeline.ts";
 import { sentList, sentNumber, type Row, type Value } from "./aggregate/values.ts";
-import {
-  PIPELINE_ARGUMENTS,
-  PIPELINE_FACTS,
-  statePart,
-  statesOf,
-  withPipeline,
-} from "./pipeline-command.ts";
+import { PIPELINE_ARGUMENTS, statePart, withPipeline, pipelineRuns } from "./pipeline-command.ts";
 import {
   argumentsFrom,
   chargeQuery,
@@ -24,21 +18,18 @@ import {
   INDEX_ARGUMENT,
   readableIndex,
   queryCost,
-  refusing,
-  requireUnsharded,
   resultOf,
+  writeResultMap,
+  SEARCH_READ,
 } from "./search-command.ts";
-import { scoredPart, summedStatistics } from "./shard-statistics.ts";
+import { scoredPart } from "./shard-statistics.ts";
 
 /** FT.AGGREGATE index query [ADDSCORES] [LOAD ...] [GROUPBY ... | APPLY ... | FILTER ... | SORTBY ... | LIMIT ...] ... */
-export const ftAggregate: ReadCommand = {
-  ...PIPELINE_FACTS,
-  name: "ft.aggregate",
+export const ftAggregate: ReadCommand = read("ft.aggregate", SEARCH_READ, {
   summary: "Groups, transforms and sorts the documents of a search index that match a query",
   differs:
     "a cursor returns all rows in its first batch; see [aggregation](../using/aggregation.md)",
   complexity: "O(N) where N is the number of matches",
-  arity: -3,
   arguments: [
     INDEX_ARGUMENT,
     arg("query", "string"),
@@ -50,18 +41,8 @@ export const ftAggregate: ReadCommand = {
     optional(arg("dialect", "integer", "DIALECT")),
   ],
   cost: withPipeline(queryCost),
-  run: refusing((context: KeyContext) => {
-    requireUnsharded(context);
-    new Aggregation(context).run();
-  }),
-  acrossShards: {
-    part: refusing((context: KeyContext, given?: unknown) => new Aggregation(context).part(given)),
-    merge: refusing((context: KeyContext, parts: readonly unknown[]) => {
-      const aggregation = new Aggregation(context);
-      return summedStatistics(context, parts) ?? aggregation.merge(statesOf(context, parts));
-    }),
-  },
-};
+  ...pipelineRuns((context) => new Aggregation(context)),
+});
 
 class Aggregation {
   readonly #context: KeyContext;
@@ -173,24 +154,10 @@ class Aggregation {
       reply.integer(total);
       for (const row of rows) pipeline.write(row);
     } else {
-      reply.map(5);
-      reply.simple("attributes");
-      reply.array(0);
-      reply.simple("format");
-      reply.simple("STRING");
-      reply.simple("results");
-      reply.array(rows.length);
-      for (const row of rows) {
-        reply.map(2);
+      writeResultMap(reply, total, rows, 1, (row) => {
         reply.simple("extra_attributes");
         pipeline.write(row);
-        reply.simple("values");
-        reply.array(0);
-      }
-      reply.simple("total_results");
-      reply.integer(total);
-      reply.simple("warning");
-      reply.array(0);
+      });
     }
     if (hasCursor) reply.integer(0);
   }

@@ -1,3 +1,4 @@
+import { read, arg, oneOf, optional, word } from "../../engine/commands/builders.ts";
 import {
   HYBRID_DISTANCE,
   parseHybrid,
@@ -6,21 +7,12 @@ import {
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import type { SearchRequest } from "../../engine/search/query.ts";
 import { QUERY_BYTES_MAX } from "../../engine/search/query-scanner.ts";
-import { arg, oneOf, optional, word } from "../../engine/commands/builders.ts";
 import type { KeyContext, ReadCommand } from "../../engine/commands/command.ts";
 import { Page } from "./aggregate/collectors.ts";
 import { Identities, type Identity } from "./aggregate/identities.ts";
 import { Pipeline } from "./aggregate/pipeline.ts";
 import { sentList, sentNumber, type Row, type Value } from "./aggregate/values.ts";
-import {
-  clause,
-  listOf,
-  PIPELINE_ARGUMENTS,
-  PIPELINE_FACTS,
-  statePart,
-  statesOf,
-  withPipeline,
-} from "./pipeline-command.ts";
+import { PIPELINE_ARGUMENTS, statePart, withPipeline, pipelineRuns } from "./pipeline-command.ts";
 import {
   argumentsFrom,
   chargeQuery,
@@ -28,11 +20,12 @@ import {
   documentsOf,
   INDEX_ARGUMENT,
   readableIndex,
-  refusing,
-  requireUnsharded,
   resultOf,
+  SEARCH_READ,
+  clause,
+  listOf,
 } from "./search-command.ts";
-import { scoredPart, summedStatistics } from "./shard-statistics.ts";
+import { scoredPart } from "./shard-statistics.ts";
 
 /** Indexes into `requests` and `Rankings`, and also of the scores in a row's `values`. */
 const TEXT = 0;
@@ -42,14 +35,11 @@ const COMBINED = 2;
 const ELAPSED = 2;
 
 /** FT.HYBRID index SEARCH query ... VSIM @field vector [KNN ... | RANGE ...] [FILTER query] [COMBINE RRF ... | LINEAR ...] [step ...] */
-export const ftHybrid: ReadCommand = {
-  ...PIPELINE_FACTS,
+export const ftHybrid: ReadCommand = read("ft.hybrid", SEARCH_READ, {
   since: "8.4.0",
-  name: "ft.hybrid",
   summary: "Combines the rankings of a text search and a vector search",
   differs: "there is no cursor; see [aggregation](../using/aggregation.md)",
   complexity: "O(N) where N is the number of matches, or of vectors that are compared",
-  arity: -7,
   arguments: [
     INDEX_ARGUMENT,
     arg("query", "string", "SEARCH"),
@@ -75,18 +65,8 @@ export const ftHybrid: ReadCommand = {
       return Math.min(bytes, 2 * QUERY_BYTES_MAX);
     }),
   ),
-  run: refusing((context: KeyContext) => {
-    requireUnsharded(context);
-    new HybridSearch(context).run();
-  }),
-  acrossShards: {
-    part: refusing((context: KeyContext, given?: unknown) => new HybridSearch(context).part(given)),
-    merge: refusing((context: KeyContext, parts: readonly unknown[]) => {
-      const search = new HybridSearch(context);
-      return summedStatistics(context, parts) ?? search.merge(statesOf(context, parts));
-    }),
-  },
-};
+  ...pipelineRuns((context) => new HybridSearch(context)),
+});
 
 /**
  * The best matches of each search. A row's `position` is its key, and `values[TEXT]` or `values[VECTOR]` holds its

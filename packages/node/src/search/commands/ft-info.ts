@@ -1,4 +1,5 @@
 /** The commands that describe indexes. redisvl and node-redis read FT.INFO by position, so it has every field of RediSearch 2.10. */
+import { read } from "../../engine/commands/builders.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
 import { DEFINITION_BYTES_MAX } from "../../engine/search/definition-parser.ts";
 import type { IndexDefinition, IndexField } from "../../engine/search/index-definition.ts";
@@ -15,7 +16,7 @@ import {
   requireUnsharded,
   resultOf,
   isVisible,
-  SEARCH_FACTS,
+  SEARCH_READ,
 } from "./search-command.ts";
 import { LEGACY_INDEXES_MAX } from "../../engine/commands/search-indexes.ts";
 
@@ -23,36 +24,23 @@ const NAME_NS = 300;
 const FIELD_NS = 10_000;
 
 /** FT.INFO index */
-export const ftInfo: ReadCommand = {
-  ...SEARCH_FACTS,
-  kind: "read",
-  name: "ft.info",
+export const ftInfo: ReadCommand = read("ft.info", SEARCH_READ, {
   summary: "Returns the definition and the state of a search index",
   differs:
     "statistics of mechanisms that Ferrite lacks are 0, and the others describe the node that replies, or one node of each shard",
   complexity: "O(N) where N is the length of the definition",
-  arity: 2,
-  flags: ["readonly", "noscript"],
-  categories: ["read", "slow", "search"],
   arguments: [INDEX_ARGUMENT],
   tips: ["nondeterministic_output"],
   cost: (estimate) => estimate.work(DEFINITION_BYTES_MAX * 20),
   run: refusing(runInfo),
   searches: true,
   acrossShards: { part: refusing(infoPart), merge: refusing(mergeInfo) },
-};
+});
 
 /** FT._LIST */
-export const ftList: ReadCommand = {
-  ...SEARCH_FACTS,
-  kind: "read",
-  name: "ft._list",
+export const ftList: ReadCommand = read("ft._list", SEARCH_READ, {
   summary: "Lists the search indexes",
   complexity: "O(N) where N is the number of indexes",
-  arity: 1,
-  flags: ["readonly", "noscript"],
-  categories: ["read", "slow", "search"],
-  arguments: [],
   cost: (estimate) => estimate.work(LEGACY_INDEXES_MAX * NAME_NS),
   run: (context) => {
     const { budget, keyspace, reply, searchIndexes } = context;
@@ -64,7 +52,7 @@ export const ftList: ReadCommand = {
     reply.set(visible.length);
     for (const { name } of visible) replyBytes(reply, name);
   },
-};
+});
 
 /** A string is a byte string, and a number is an integer. */
 type Part = string | number | { readonly double: number } | readonly Part[] | Pairs;
@@ -115,7 +103,7 @@ function writeInfo({ budget, reply }: KeyContext, index: IndexDefinition, facts:
   const { fields, stopWords } = index;
   const { documentCount, postingCount, failureCount, builtShare } = facts;
   budget?.require(fields.length * FIELD_NS, 0);
-  write(reply, {
+  writePart(reply, {
     index_name: index.name,
     index_options: optionsOf(index),
     index_definition: definitionOf(index),
@@ -231,19 +219,19 @@ function flagsOf(field: IndexField): readonly string[] {
   ];
 }
 
-function write(reply: Reply, part: Part): void {
+function writePart(reply: Reply, part: Part): void {
   if (typeof part === "string") return replyBytes(reply, part);
   if (typeof part === "number") return reply.integer(part);
   if (isList(part)) {
     reply.array(part.length);
-    for (const element of part) write(reply, element);
+    for (const element of part) writePart(reply, element);
   } else if (typeof part.double === "number") reply.decimal(String(part.double));
   else {
     const pairs = Object.entries<Part>(part);
     reply.map(pairs.length);
     for (const [name, value] of pairs) {
       reply.bulkText(name);
-      write(reply, value);
+      writePart(reply, value);
     }
   }
 }

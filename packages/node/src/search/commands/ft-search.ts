@@ -1,7 +1,7 @@
+import { read, arg, oneOf, optional, word, LIMIT_OPTION } from "../../engine/commands/builders.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import { parseSearch, type ParsedSearch } from "../../engine/search/search-parser.ts";
-import { arg, block, multiple, oneOf, optional, word } from "../../engine/commands/builders.ts";
-import type { CommandArgument, KeyContext, ReadCommand } from "../../engine/commands/command.ts";
+import type { KeyContext, ReadCommand } from "../../engine/commands/command.ts";
 import { ResultWriter } from "./result-writer.ts";
 import {
   argumentsFrom,
@@ -13,29 +13,18 @@ import {
   refusing,
   requireUnsharded,
   resultOf,
-  SEARCH_FACTS,
+  clause,
+  SEARCH_READ,
+  listOf,
 } from "./search-command.ts";
 import { partOf, partRequest, writeMerged } from "./search-parts.ts";
 import { scoredPart, summedStatistics } from "./shard-statistics.ts";
 
-function counted(token: string, name: string): CommandArgument {
-  return {
-    ...optional(block(token.toLowerCase(), arg("count", "integer"), multiple(arg(name, "string")))),
-    token,
-  };
-}
-
 /** FT.SEARCH index query [NOCONTENT] [RETURN count field ...] [SORTBY field [ASC | DESC]] [LIMIT offset count] [PARAMS count ...] */
-export const ftSearch: ReadCommand = {
-  ...SEARCH_FACTS,
-  kind: "read",
-  name: "ft.search",
+export const ftSearch: ReadCommand = read("ft.search", SEARCH_READ, {
   summary: "Finds the documents of a search index that match a query",
   differs: "there is no highlighting; see [search](../using/search.md)",
   complexity: "O(N) where N is the number of matches, or of vectors that are compared",
-  arity: -3,
-  flags: ["readonly", "noscript"],
-  categories: ["read", "slow", "search"],
   arguments: [
     INDEX_ARGUMENT,
     arg("query", "string"),
@@ -44,35 +33,23 @@ export const ftSearch: ReadCommand = {
     optional(word("NOSTOPWORDS")),
     optional(word("WITHSCORES")),
     optional(word("WITHSORTKEYS")),
-    counted("INKEYS", "key"),
-    counted("INFIELDS", "field"),
+    clause("INKEYS", ...listOf("key")),
+    clause("INFIELDS", ...listOf("field")),
     optional(arg("slop", "integer", "SLOP")),
     optional(word("INORDER")),
     optional(arg("language", "string", "LANGUAGE")),
     optional(arg("scorer", "string", "SCORER")),
-    counted("RETURN", "field"),
-    {
-      ...optional(
-        block(
-          "sortby",
-          arg("field", "string"),
-          optional(oneOf("order", word("ASC"), word("DESC"))),
-        ),
-      ),
-      token: "SORTBY",
-    },
-    {
-      ...optional(block("limit", arg("offset", "integer"), arg("count", "integer"))),
-      token: "LIMIT",
-    },
-    counted("PARAMS", "name_or_value"),
+    clause("RETURN", ...listOf("field")),
+    clause("SORTBY", arg("field", "string"), optional(oneOf("order", word("ASC"), word("DESC")))),
+    LIMIT_OPTION,
+    clause("PARAMS", ...listOf("name_or_value")),
     optional(arg("dialect", "integer", "DIALECT")),
   ],
   cost: queryCost,
   run: refusing(runSearch),
   searches: true,
   acrossShards: { part: refusing(searchPart), merge: refusing(mergeParts) },
-};
+});
 
 function runSearch(context: KeyContext): void {
   requireUnsharded(context);

@@ -1,9 +1,7 @@
 import type { CommandSpec } from "../../engine/commands/command.ts";
 import { ftAggregate } from "./ft-aggregate.ts";
 import { aliasCommands } from "./alias-commands.ts";
-import { ftAlter } from "./ft-alter.ts";
-import { ftCreate } from "./ft-create.ts";
-import { ftDropindex } from "./ft-dropindex.ts";
+import { ftAlter, ftCreate, ftDropindex } from "./definition-commands.ts";
 import { ftHybrid } from "./ft-hybrid.ts";
 import { ftInfo, ftList } from "./ft-info.ts";
 import { ftSearch } from "./ft-search.ts";

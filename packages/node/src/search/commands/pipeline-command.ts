@@ -1,32 +1,22 @@
 /** Declarations that FT.AGGREGATE and FT.HYBRID share. */
 import { LEVEL_0_3 } from "../../engine/feature-level.ts";
-import { arg, block, multiple, optional } from "../../engine/commands/builders.ts";
+import { arg, optional, LIMIT_OPTION } from "../../engine/commands/builders.ts";
 import type { CommandArgument, KeyContext, ReadCommand } from "../../engine/commands/command.ts";
 import type { Cost } from "../../engine/commands/views/budget-view.ts";
 import { isValue, type Value } from "./aggregate/values.ts";
-import { checkedParts, definitionDigest, SEARCH_FACTS } from "./search-command.ts";
+import {
+  checkedParts,
+  definitionDigest,
+  clause,
+  requireUnsharded,
+  refusing,
+  listOf,
+} from "./search-command.ts";
+import { summedStatistics } from "./shard-statistics.ts";
 
 /** The cost of looking up one name in the largest schema. */
 const NAME_NS = 3000;
 const NAME_BYTES = 256;
-
-export const PIPELINE_FACTS: typeof SEARCH_FACTS &
-  Pick<ReadCommand, "kind" | "flags" | "categories" | "searches"> = {
-  ...SEARCH_FACTS,
-  needsLevel: LEVEL_0_3,
-  kind: "read",
-  flags: ["readonly", "noscript"],
-  categories: ["read", "slow", "search"],
-  searches: true,
-};
-
-export function clause(token: string, ...parts: CommandArgument[]): CommandArgument {
-  return { ...optional(block(token.toLowerCase(), ...parts)), token };
-}
-
-export function listOf(name: string): CommandArgument[] {
-  return [arg("count", "integer"), multiple(arg(name, "string"))];
-}
 
 export const PIPELINE_ARGUMENTS: readonly CommandArgument[] = [
   clause("LOAD", ...listOf("field")),
@@ -43,7 +33,7 @@ export const PIPELINE_ARGUMENTS: readonly CommandArgument[] = [
   clause("APPLY", arg("expression", "string"), arg("name", "string", "AS")),
   optional(arg("condition", "string", "FILTER")),
   clause("SORTBY", ...listOf("property_or_order"), optional(arg("max", "integer", "MAX"))),
-  clause("LIMIT", arg("offset", "integer"), arg("count", "integer")),
+  LIMIT_OPTION,
   clause("PARAMS", ...listOf("name_or_value")),
 ];
 
@@ -56,6 +46,36 @@ export function withPipeline(cost: Cost): Cost {
   };
 }
 
+interface PipelineRun {
+  run(): void;
+  part(given: unknown): unknown;
+  merge(states: readonly Value[]): undefined;
+}
+
+/** Declares how a command runs on one node and across shards. `start` parses the request. */
+export function pipelineRuns(
+  start: (context: KeyContext) => PipelineRun,
+): Required<Pick<ReadCommand, "needsLevel" | "searches" | "run" | "acrossShards">> {
+  return {
+    needsLevel: LEVEL_0_3,
+    searches: true,
+    run: refusing((context: KeyContext) => {
+      requireUnsharded(context);
+      start(context).run();
+    }),
+    acrossShards: {
+      part: refusing((context: KeyContext, given?: unknown) => start(context).part(given)),
+      merge: refusing((context: KeyContext, parts: readonly unknown[]) => {
+        const run = start(context);
+        const statistics = summedStatistics(context, parts);
+        if (statistics !== undefined) return statistics;
+        const checked = checkedParts<StatePart>(context, parts, ({ state }) => isValue(state));
+        return run.merge(checked.map(({ state }) => state));
+      }),
+    },
+  };
+}
+
 interface StatePart {
   readonly digest: string | undefined;
   readonly state: Value;
@@ -64,11 +84,4 @@ interface StatePart {
 /** Wraps what a shard has computed. Undefined means that the index is not ready yet. */
 export function statePart(context: KeyContext, state: Value | undefined): StatePart | undefined {
   return state === undefined ? undefined : { digest: definitionDigest(context), state };
-}
-
-/** @throws SearchError */
-export function statesOf(context: KeyContext, parts: readonly unknown[]): Value[] {
-  return checkedParts<StatePart>(context, parts, ({ state }) => isValue(state)).map(
-    ({ state }) => state,
-  );
 }

@@ -20,7 +20,7 @@ import type { KeyContext } from "../../engine/commands/command.ts";
 import { COPY_NS, SEEK_NS, WALK_NS } from "../../engine/commands/costs.ts";
 import type { SearchHit, SearchResult } from "../../engine/commands/views/document-search-view.ts";
 import { numberText as shortNumberText } from "./aggregate/values.ts";
-import { replyBytes } from "./search-command.ts";
+import { replyBytes, writeResultMap } from "./search-command.ts";
 
 /** Significant digits of a distance, as in Redis. */
 const DISTANCE_DIGITS = 12;
@@ -220,26 +220,12 @@ export function writeResult(
     for (const [at, hit] of hits.entries()) for (const { write } of parts) write(hit, at);
     return;
   }
-  reply.map(5);
-  reply.simple("attributes");
-  reply.array(0);
-  reply.simple("format");
-  reply.simple("STRING");
-  reply.simple("results");
-  reply.array(hits.length);
-  for (const [at, hit] of hits.entries()) {
-    reply.map(parts.length + 1);
+  writeResultMap(reply, total, hits, parts.length, (hit, at) => {
     for (const { name, write } of parts) {
       reply.simple(name);
       write(hit, at);
     }
-    reply.simple("values");
-    reply.array(0);
-  }
-  reply.simple("total_results");
-  reply.integer(total);
-  reply.simple("warning");
-  reply.array(0);
+  });
 }
 
 export function writePairs({ budget, reply }: KeyContext, fields: readonly Field[]): void {

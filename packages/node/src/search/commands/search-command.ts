@@ -5,11 +5,17 @@ import { LEVEL_0_2, LEVEL_0_3 } from "../../engine/feature-level.ts";
 import { JsonError } from "../../engine/json/index.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
-import { DEFINITION_BYTES_MAX } from "../../engine/search/definition-parser.ts";
 import { SearchError } from "../../engine/search/errors.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import { sharedLevel, SHARDS_NOT_UPGRADED } from "../../engine/commands/shared-level.ts";
-import { arg, block, multiple, optional } from "../../engine/commands/builders.ts";
+import {
+  arg,
+  block,
+  multiple,
+  optional,
+  after,
+  type SharedFacts,
+} from "../../engine/commands/builders.ts";
 import type {
   CommandArgument,
   CommandFacts,
@@ -30,29 +36,32 @@ const QUERY_BYTE_NS = 600;
 const TERM_NS = 100;
 const TERM_BYTES = 96;
 
-export const SEARCH_FACTS: Pick<
-  CommandFacts,
-  "since" | "group" | "needsLevel" | "keySpecs" | "databasesOf"
-> = {
+type SearchFacts = SharedFacts & Pick<CommandFacts, "since">;
+
+const SEARCH_FACTS: SearchFacts = {
   since: "8.0.0",
   group: "search",
   needsLevel: LEVEL_0_2,
-  keySpecs: [],
   // Indexes cover only database 0.
   databasesOf: () => 1,
 };
 
-export const INDEX_ARGUMENT: CommandArgument = arg("index", "string");
+export const SEARCH_READ: SearchFacts = { ...SEARCH_FACTS, flags: ["readonly", "noscript"] };
+export const SEARCH_WRITE: SearchFacts = {
+  ...SEARCH_FACTS,
+  flags: ["write", "denyoom", "noscript"],
+};
 
-export const FIELDS_ARGUMENT: CommandArgument = multiple(
-  block(
-    "field",
-    arg("identifier", "string"),
-    optional(arg("alias", "string", "AS")),
-    arg("type", "string"),
-    optional(multiple(arg("option", "string"))),
-  ),
-);
+/** An optional keyword and the arguments that follow it. */
+export function clause(token: string, ...parts: CommandArgument[]): CommandArgument {
+  return optional(after(token, block(token.toLowerCase(), ...parts)));
+}
+
+export function listOf(name: string): CommandArgument[] {
+  return [arg("count", "integer"), multiple(arg(name, "string"))];
+}
+
+export const INDEX_ARGUMENT: CommandArgument = arg("index", "string");
 
 /** Turns a SearchError or JsonError into an error reply. `run` must throw before it replies or changes anything. */
 export function refusing<Context extends KeyContext, More extends unknown[], Result>(
@@ -172,14 +181,6 @@ export const queryCost: Cost = costOfQueries((argv) =>
   argv.count > 2 ? Math.min(argv.length(2), QUERY_BYTES_MAX) : 0,
 );
 
-/** The cost of a command whose arguments are a definition, or a part of one. */
-export const definitionCost: Cost = (estimate) => {
-  const bytes = argumentBytes(estimate.argv);
-  const parsedBytes = Math.min(bytes, DEFINITION_BYTES_MAX);
-  estimate.work(30_000 + estimate.argv.count * 300 + parsedBytes * 200);
-  estimate.temporary(bytes + estimate.argv.count * 32 + parsedBytes * 64);
-};
-
 export function requireAccess(
   { unnamedKeys }: WriteContext,
   { prefixes }: IndexDefinition,
@@ -203,4 +204,31 @@ export function argumentBytes({ starts, ends, count }: Argv): number {
 
 export function replyBytes(reply: Reply, text: string): void {
   reply.bulk(Buffer.from(text, "latin1"));
+}
+
+/** Writes the RESP3 reply of FT.SEARCH and FT.AGGREGATE. `writeRow` writes `partCount` names, each with its value. */
+export function writeResultMap<Row>(
+  reply: Reply,
+  total: number,
+  rows: readonly Row[],
+  partCount: number,
+  writeRow: (row: Row, at: number) => void,
+): void {
+  reply.map(5);
+  reply.simple("attributes");
+  reply.array(0);
+  reply.simple("format");
+  reply.simple("STRING");
+  reply.simple("results");
+  reply.array(rows.length);
+  for (const [at, row] of rows.entries()) {
+    reply.map(partCount + 1);
+    writeRow(row, at);
+    reply.simple("values");
+    reply.array(0);
+  }
+  reply.simple("total_results");
+  reply.integer(total);
+  reply.simple("warning");
+  reply.array(0);
 }

@@ -27,6 +27,7 @@ import { DEFAULT_DOCUMENT_INDEX_LIMITS, type DocumentIndexLimits } from "./limit
 import { PrefixRouter } from "./prefix-router.ts";
 import { runScan, runSearch, statisticsOf } from "./run-search.ts";
 import { AwaitedReply, SearchScope, type ThreadReply } from "./search-scope.ts";
+import { VectorFeed } from "../worker/vector-feed.ts";
 
 /** The cost of each step when a search brings its index up to date itself. */
 const CATCH_UP_STEP_NS = 50_000;
@@ -76,6 +77,7 @@ export class DocumentIndexes implements DocumentSearchView {
   readonly #limits: DocumentIndexLimits;
   readonly #loop: EventLoop;
   readonly #thread: VectorsThread;
+  readonly #feed: VectorFeed;
   readonly #router: PrefixRouter;
   readonly #indexes = new Map<IndexDefinition, FollowedIndex>();
   /** When each index was given up for lack of memory. */
@@ -90,7 +92,6 @@ export class DocumentIndexes implements DocumentSearchView {
   /** Memory that all small indexes share. */
   #host: OrderedMaps | null = null;
   #lastSpace = 0;
-  #isSendPlanned = false;
   #isClosed = false;
 
   constructor(options: DocumentIndexesOptions) {
@@ -107,8 +108,12 @@ export class DocumentIndexes implements DocumentSearchView {
       lost: () => {
         for (const vectors of this.#vectorFields()) vectors.sendAllAgain();
       },
-      roomMade: () => this.#sendVectors(),
+      roomMade: () => this.#feed.work(),
     });
+    const ports = { thread: this.#thread, loop: this.#loop, limits: this.#limits };
+    this.#feed = new VectorFeed(ports, (mayContinue) =>
+      this.#vectorFields().some((vectors) => vectors.send(mayContinue)),
+    );
   }
 
   monotonicMs(): number {
@@ -340,7 +345,7 @@ export class DocumentIndexes implements DocumentSearchView {
       reading: () => state.mayBlock(),
       paused: () => {
         this.#checkMemory();
-        this.#sendVectors();
+        this.#feed.work();
         this.refresh();
       },
     });
@@ -376,19 +381,6 @@ export class DocumentIndexes implements DocumentSearchView {
       { usedBytes, roomBytes },
       "a search index does not fit into memory, so its searches fail: raise maxmemory, delete keys or drop an index",
     );
-  }
-
-  #sendVectors(): void {
-    const endMs = this.#loop.nowMs() + this.#limits.sliceMs;
-    const mayContinue = (): boolean => this.#thread.hasRoom && this.#loop.nowMs() < endMs;
-    const hasMore = this.#vectorFields().some((vectors) => vectors.send(mayContinue));
-    this.#thread.send();
-    if (!hasMore || !this.#thread.hasRoom || this.#isSendPlanned) return;
-    this.#isSendPlanned = true;
-    this.#loop.soon(() => {
-      this.#isSendPlanned = false;
-      this.#sendVectors();
-    });
   }
 
   #vectorFields(): FieldVectors[] {

@@ -11,7 +11,8 @@ import type { IndexFacts } from "../../engine/commands/views/document-search-vie
 import type { IndexAccess } from "./index-access.ts";
 import { IndexContents } from "./index-contents.ts";
 import type { DocumentIndexLimits } from "./limits.ts";
-import { comparePrefix, type PrefixRouter } from "./prefix-router.ts";
+import type { PrefixRouter } from "./prefix-router.ts";
+import { comparePrefix } from "../../engine/search/terms.ts";
 
 /**
  * Reading at time 0 includes expired keys and fields. The index keeps them until they are deleted, because only

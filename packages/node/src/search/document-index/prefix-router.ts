@@ -4,6 +4,7 @@
  */
 import type { KeyEvent } from "../../engine/commands/key-event.ts";
 import type { KeyEvents, KeyListener } from "../follower/key-follower.ts";
+import { comparePrefix } from "../../engine/search/terms.ts";
 
 interface Route {
   readonly prefix: string;
@@ -90,18 +91,4 @@ export class PrefixRouter implements KeyListener {
     }
     return routes;
   }
-}
-
-/** Returns 0 if the key starts with the prefix, and otherwise a negative number if the prefix sorts first. */
-export function comparePrefix(
-  prefix: string,
-  buffer: Uint8Array,
-  start: number,
-  end: number,
-): number {
-  for (let at = 0; at < prefix.length; at++) {
-    const difference = start + at === end ? 1 : prefix.charCodeAt(at) - buffer[start + at];
-    if (difference !== 0) return difference;
-  }
-  return 0;
 }

@@ -87,12 +87,9 @@ export class Scoring {
   }
 
   #standardIdf(total: number, count: number): number {
-    let idf = this.#standardIdfs.get(count);
-    if (idf === undefined) {
+    return this.#standardIdfs.getOrInsertComputed(count, () => {
       this.#charge(IDF_NS);
-      idf = log(fround(1 + fround(fround(total - count + 0.5) / fround(count + 0.5))));
-      this.#standardIdfs.set(count, idf);
-    }
-    return idf;
+      return log(fround(1 + fround(fround(total - count + 0.5) / fround(count + 0.5))));
+    });
   }
 }

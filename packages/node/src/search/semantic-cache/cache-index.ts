@@ -28,7 +28,7 @@ import { DEFAULT_SEMANTIC_CACHE_LIMITS, type SemanticCacheLimits } from "./limit
 import { NearestOthers } from "./nearest-others.ts";
 import { plainQuestion, plainQuestionIn } from "./question.ts";
 import { NO_ROW } from "./word-rows.ts";
-import { hasDirection } from "./similarity.ts";
+import { hasDirection } from "../vectors/cosine.ts";
 import { changedCacheEntryKey, StoredCacheEntries, type StoredState } from "./stored-entries.ts";
 import { VectorFeeder } from "./vector-feeder.ts";
 import { VectorsThread } from "../worker/vectors-thread.ts";
@@ -81,7 +81,7 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
       loop,
       startWorker: options.startWorker,
       lost: () => this.#feeder.lost(),
-      roomMade: () => this.#feeder.goOn(),
+      roomMade: () => this.#feeder.feed.plan(),
     });
     const parts = { table: () => this.#table, thread: this.#thread, stored: this.#stored };
     this.#feeder = new VectorFeeder({ ...parts, limits, loop });
@@ -101,7 +101,7 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
         ),
       look: (key) => this.#look(key),
       forget: () => this.#forget(),
-      paused: (hasMore) => this.#feeder.work(hasMore ? READING_SHARE : 1),
+      paused: (hasMore) => this.#feeder.feed.work(hasMore ? READING_SHARE : 1),
     });
     this.#search = new CacheSearch({
       ...parts,
@@ -124,7 +124,7 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
 
   async close(): Promise<void> {
     this.#follower.close();
-    this.#feeder.close();
+    this.#feeder.forget();
     await this.#thread.close();
   }
 

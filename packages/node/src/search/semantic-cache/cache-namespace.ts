@@ -70,12 +70,8 @@ export function splitCacheEntryKey(
   return id === null ? null : { prefix: key.slice(0, idAt), id };
 }
 
-/** The ID as it appears in a key, after `namespacePrefix`. */
-export function escapedId(id: string): string {
-  return escaped(id);
-}
-
-function escaped(name: string): string {
+/** A name or ID as it appears in a key. */
+export function escaped(name: string): string {
   if (PLAIN.test(name)) return name;
   return encodeURIComponent(name)
     .replaceAll("%2F", "/")

@@ -6,7 +6,7 @@
 import type { DurationCounts } from "../../platform/os/duration-counts.ts";
 import type { EventLoop } from "../../platform/os/event-loop.ts";
 import { Turns } from "../../platform/os/turns.ts";
-import { escapedId, namespacePrefix, type CacheNamespace } from "./cache-namespace.ts";
+import { escaped, namespacePrefix, type CacheNamespace } from "./cache-namespace.ts";
 import { copyEmbedding, DIMENSIONS_MAX } from "./entry-record.ts";
 import type { CacheSpace } from "./cache-spaces.ts";
 import type { CacheEntryTable } from "./entry-table.ts";
@@ -14,7 +14,7 @@ import type { FoundCacheEntry } from "./cache-view.ts";
 import { SemanticCacheError } from "./errors.ts";
 import type { KeyFollower } from "../follower/key-follower.ts";
 import type { SemanticCacheLimits } from "./limits.ts";
-import { cosine, hasDirection } from "./similarity.ts";
+import { cosine, hasDirection } from "../vectors/cosine.ts";
 import type { StoredCacheEntries } from "./stored-entries.ts";
 import type { VectorFeeder } from "./vector-feeder.ts";
 import type { VectorSearch } from "../worker/vector-messages.ts";
@@ -240,7 +240,7 @@ export class CacheSearch {
 
   /** Returns null if the entry is gone. The similarity is NaN if the key now holds a zero or non-finite embedding. */
   #compare(space: CacheSpace, id: string, query: Float32Array): FoundCacheEntry | null {
-    const key = space.prefix + escapedId(id);
+    const key = space.prefix + escaped(id);
     const value = this.#ports.stored.living(key);
     if (value === null || copyEmbedding(value, this.#embedding) !== query.length) return null;
     return { key, id, similarity: cosine(query, this.#embedding) };

@@ -7,7 +7,7 @@
  * in two hash indexes (`RowTrees`) and in its space's list. The row number also identifies the entry's vector. Rows of
  * deleted entries are reused.
  */
-import { escapedId, namespacePrefix, type CacheNamespace } from "./cache-namespace.ts";
+import { escaped, namespacePrefix, type CacheNamespace } from "./cache-namespace.ts";
 import { CacheSpaces, type CacheSpace } from "./cache-spaces.ts";
 import { textHash } from "./question.ts";
 import { compareTexts, ID_WORDS, idHash, RowIds } from "./row-ids.ts";
@@ -113,7 +113,7 @@ export class CacheEntryTable {
   }
 
   keyOf(row: number): string {
-    return this.spaceOf(row).prefix + escapedId(this.idOf(row));
+    return this.spaceOf(row).prefix + escaped(this.idOf(row));
   }
 
   /** The rows with this ID, in any namespace. */

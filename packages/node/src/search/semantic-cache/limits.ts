@@ -1,15 +1,12 @@
+import type { ThreadLimits } from "../worker/limits.ts";
 /** Limits of the semantic cache index. */
-export interface SemanticCacheLimits {
+export interface SemanticCacheLimits extends ThreadLimits {
   /** Time per event loop tick for reading or comparing entries. */
   readonly sliceMs: number;
   /** Entries that one node indexes; further entries are stored but not found. Also limits the queue of changed keys. */
   readonly answersMax: number;
   /** Maximum number of spaces (pairs of namespace and dimensions). */
   readonly spacesMax: number;
-  /** Entries times dimensions, up to which a space is searched on the main thread. */
-  readonly nearNumbersMax: number;
-  /** Bytes sent to the vector thread and not yet acknowledged. Further vectors wait in the keyspace. */
-  readonly sentBytesMax: number;
   /** Longer questions match only by similarity. */
   readonly questionBytesMax: number;
   /** Entries checked for one question, newest first. An entry behind this many expired ones matches only by similarity. */
@@ -25,9 +22,6 @@ export interface SemanticCacheLimits {
   /** Sample size and time limit of `nearestOthers`, which returns a partial result on timeout. */
   readonly comparedMax: number;
   readonly comparingMsMax: number;
-  /** Delay before a crashed vector thread is restarted. It quadruples with each crash, up to `restartDelayMsMax`. */
-  readonly restartDelayMs: number;
-  readonly restartDelayMsMax: number;
 }
 
 export const DEFAULT_SEMANTIC_CACHE_LIMITS: SemanticCacheLimits = {

@@ -3,25 +3,20 @@
  * table. Unsent vectors stay in the keyspace. A space holds the entries of one namespace that have the same dimensions;
  * spaces that are being searched go first, smallest first.
  */
-import type { EventLoop } from "../../platform/os/event-loop.ts";
 import { copyEmbedding, DIMENSIONS_MAX } from "./entry-record.ts";
 import type { CacheSpace } from "./cache-spaces.ts";
 import type { CacheEntryTable } from "./entry-table.ts";
 import { SemanticCacheError } from "./errors.ts";
-import type { SemanticCacheLimits } from "./limits.ts";
 import { NO_ROW } from "./word-rows.ts";
-import { hasDirection } from "./similarity.ts";
+import { hasDirection } from "../vectors/cosine.ts";
 import type { StoredCacheEntries } from "./stored-entries.ts";
-import type { VectorsThread } from "../worker/vectors-thread.ts";
 import { ColdBacklog, GROUP_KEYS_MAX } from "../follower/cold-backlog.ts";
+import { VectorFeed, type FeedPorts } from "../worker/vector-feed.ts";
 
-export interface FeederPorts {
+export interface FeederPorts extends FeedPorts {
   /** The table is replaced when the index is rebuilt. */
   table(): CacheEntryTable;
-  readonly thread: VectorsThread;
   readonly stored: StoredCacheEntries;
-  readonly limits: SemanticCacheLimits;
-  readonly loop: EventLoop;
 }
 
 interface Search {
@@ -33,6 +28,7 @@ interface Search {
 }
 
 export class VectorFeeder {
+  readonly feed: VectorFeed;
   readonly #ports: FeederPorts;
   readonly #embedding = new Float32Array(DIMENSIONS_MAX);
   #searches: Search[] = [];
@@ -43,13 +39,13 @@ export class VectorFeeder {
   #thread = 1;
   /** The number of the next space to send again after the thread crashed; 0 if none is left. */
   #lostFrom = 0;
-  #isPlanned = false;
   /** The next unsent entries of a space, if they are on disk. */
   readonly #backlog: ColdBacklog;
 
   constructor(ports: FeederPorts) {
     this.#ports = ports;
-    this.#backlog = new ColdBacklog(ports.stored.cold, ports.loop, () => this.#plan());
+    this.feed = new VectorFeed(ports, (mayContinue) => this.#sendSome(mayContinue));
+    this.#backlog = new ColdBacklog(ports.stored.cold, ports.loop, () => this.feed.plan());
   }
 
   get isBehind(): boolean {
@@ -76,13 +72,8 @@ export class VectorFeeder {
     if (this.#isSent(space, time)) return Promise.resolve();
     return new Promise((resolve, reject) => {
       this.#searches.push({ space, time, resolve, reject });
-      this.#plan();
+      this.feed.plan();
     });
-  }
-
-  /** Call when the thread's queue has room again. */
-  goOn(): void {
-    this.#plan();
   }
 
   /** Call when the thread has crashed and lost all its vectors. */
@@ -103,10 +94,6 @@ export class VectorFeeder {
     );
   }
 
-  close(): void {
-    this.forget();
-  }
-
   /** Call when the table was replaced. Waiting searches resolve and must retry with the new table. */
   forget(): void {
     this.#backlog.clear();
@@ -119,19 +106,9 @@ export class VectorFeeder {
 
   // ---- slices ---------------------------------------------------------------------------------------------------
 
-  #plan(): void {
-    if (this.#isPlanned) return;
-    this.#isPlanned = true;
-    this.#ports.loop.soon(() => {
-      this.#isPlanned = false;
-      this.work(1);
-    });
-  }
-
-  /** Sends for this share of a time slice, and at least one vector. Schedules the rest. */
-  work(share: number): void {
-    const { thread, limits, loop } = this.#ports;
-    const endsAtMs = loop.nowMs() + limits.sliceMs * share;
+  /** Sends at least one vector if the thread has room. */
+  #sendSome(mayContinue: () => boolean): boolean {
+    const { thread } = this.#ports;
     let space = this.#next();
     let isLoading = false;
     while (space !== null && thread.hasRoom) {
@@ -139,12 +116,11 @@ export class VectorFeeder {
       if (isLoading) break;
       this.#send(space);
       if (space.unsent === NO_ROW) space = this.#next();
-      if (loop.nowMs() >= endsAtMs) break;
+      if (!mayContinue()) break;
     }
-    thread.send();
     this.#resolveSearches();
     if (space === null) this.#backlog.clear();
-    else if (thread.hasRoom && !isLoading) this.#plan();
+    return space !== null && !isLoading;
   }
 
   /** Whether the oldest unsent vector is on disk. If so, it is loaded together with the next ones. */

@@ -20,7 +20,8 @@ import { DIMENSIONS_MAX } from "../vectors/memory-map.ts";
 import { ElementSearch, type AskedQuestion, type FoundElements } from "./element-search.ts";
 import { IndexedSets, type IndexedSet } from "./indexed-sets.ts";
 import { DEFAULT_ELEMENT_INDEX_LIMITS, type ElementIndexLimits } from "./limits.ts";
-import { hasDirection, StoredSets, type StoredState } from "./stored-sets.ts";
+import { StoredSets, type StoredState } from "./stored-sets.ts";
+import { hasDirection } from "../vectors/cosine.ts";
 import { Turns } from "../../platform/os/turns.ts";
 
 export type { FoundElements } from "./element-search.ts";

@@ -23,7 +23,11 @@ export interface FoundElements {
   readonly ids: Iterable<number>;
 }
 
-export interface SearchPorts extends ScanPorts {
+export interface SearchPorts {
+  readonly stored: StoredSets;
+  readonly loop: EventLoop;
+  readonly turns: Turns;
+  readonly sliceMs: number;
   readonly thread: VectorsThread;
   /** Returns null if no index can serve the query. */
   indexed(question: AskedQuestion): IndexedSet | null;
@@ -133,20 +137,13 @@ function reopen(stored: StoredSets, question: AskedQuestion): VectorSets | null 
 /** Elements scanned between checks of the clock. */
 const ELEMENTS_AT_ONCE = 16;
 
-interface ScanPorts {
-  readonly stored: StoredSets;
-  readonly loop: EventLoop;
-  readonly turns: Turns;
-  readonly sliceMs: number;
-}
-
 /**
  * Returns the IDs of the `count` nearest matching elements from `fromId` on, or null if the key no longer holds the
  * set. It scans in time slices; elements added meanwhile have higher IDs, so they are scanned too.
  */
 async function scanSet(
-  { stored, loop, turns, sliceMs }: ScanPorts,
-  question: ElementQuery & { readonly uid: number; readonly database: number },
+  { stored, loop, turns, sliceMs }: SearchPorts,
+  question: AskedQuestion,
   { fromId, count }: { readonly fromId: number; readonly count: number },
 ): Promise<Iterable<number> | null> {
   const best = new BestElements(count);

@@ -10,6 +10,7 @@ import { KeyFollower, type KeyEvents } from "../follower/key-follower.ts";
 import type { VectorsThread } from "../worker/vectors-thread.ts";
 import type { ElementIndexLimits } from "./limits.ts";
 import { readDirection, type StoredSets } from "./stored-sets.ts";
+import { VectorFeed } from "../worker/vector-feed.ts";
 
 /** The thread identifies vectors by 32-bit numbers. */
 const NUMBERS = 2 ** 32;
@@ -22,7 +23,7 @@ export class IndexedSet {
   /** The oldest element's ID when the set was first searched. */
   readonly firstId: number;
   /** The key and database where the set was last found. */
-  key: Buffer;
+  key: Buffer = Buffer.alloc(0);
   database = 0;
   /** All existing elements up to this ID have been sent. */
   sentId: number;
@@ -37,7 +38,6 @@ export class IndexedSet {
     this.space = parts.space;
     this.firstId = parts.firstId;
     this.sentId = parts.firstId - 1;
-    this.key = Buffer.alloc(0);
   }
 
   get hasSent(): boolean {
@@ -87,10 +87,11 @@ export class IndexedSets {
   /** The vector sets of the state that is being indexed. */
   #sets: VectorSets | null = null;
   #lastSpace = 0;
-  #isPlanned = false;
+  readonly #feed: VectorFeed;
 
   constructor(ports: IndexedSetsPorts) {
     this.#ports = ports;
+    this.#feed = new VectorFeed(ports, (mayContinue) => this.#sendSome(mayContinue));
   }
 
   get count(): number {
@@ -118,7 +119,7 @@ export class IndexedSets {
     set.askedAtMs = this.#ports.loop.nowMs();
     if (known === undefined) this.#planExpiry(set);
     this.#behind.add(set);
-    this.#send();
+    this.#feed.work();
     return set;
   }
 
@@ -133,12 +134,7 @@ export class IndexedSets {
 
   /** Schedules sending. */
   plan(): void {
-    if (this.#isPlanned || this.#byUid.size === 0) return;
-    this.#isPlanned = true;
-    this.#ports.loop.soon(() => {
-      this.#isPlanned = false;
-      this.#send();
-    });
+    if (this.#byUid.size > 0) this.#feed.plan();
   }
 
   close(): void {
@@ -188,22 +184,17 @@ export class IndexedSets {
 
   // ---- sending new elements ----
 
-  #send(): void {
-    const { thread, loop, limits } = this.#ports;
-    const endsAtMs = loop.nowMs() + limits.sliceMs;
-    let hasMore = false;
+  #sendSome(mayContinue: () => boolean): boolean {
     for (const set of this.#behind) {
-      hasMore = this.#sendNew(set, endsAtMs);
-      if (hasMore) break;
+      if (this.#sendNew(set, mayContinue)) return true;
       this.#behind.delete(set);
     }
-    thread.send();
-    if (hasMore && thread.hasRoom) this.plan();
+    return false;
   }
 
   /** Returns true if it ran out of time or queue space before the end. */
-  #sendNew(set: IndexedSet, endsAtMs: number): boolean {
-    const { stored, thread, loop } = this.#ports;
+  #sendNew(set: IndexedSet, mayContinue: () => boolean): boolean {
+    const { stored, thread } = this.#ports;
     const sets = stored.open(set);
     if (sets === null || sets.newestId === set.sentId) return false;
     if (!thread.hasRoom) return true;
@@ -219,7 +210,7 @@ export class IndexedSets {
         if (readDirection(sets, numbers)) thread.add(set.space, set.numberOf(sets.id), numbers);
         set.sentId = sets.id;
       }
-    } while (thread.hasRoom && loop.nowMs() < endsAtMs);
+    } while (mayContinue());
     return true;
   }
 

@@ -1,6 +1,7 @@
 /** Reads vector sets from the keyspace. */
 import { ValueType, Quantization, type KeyspaceApi, type VectorSets } from "@ferrite/storage";
 import { withDatabase } from "../../engine/commands/arguments/database.ts";
+import { hasDirection } from "../vectors/cosine.ts";
 
 export interface StoredState {
   /** The keyspace of the current state. */
@@ -68,11 +69,4 @@ export function readDirection(sets: VectorSets, numbers: Float32Array): boolean 
     buffer.copy(bytes, 0, vectorStart, vectorStart + numbers.length * FLOAT_BYTES);
   }
   return hasDirection(numbers);
-}
-
-/** False for a zero or non-finite vector. */
-export function hasDirection(numbers: Float32Array): boolean {
-  let squares = 0;
-  for (let at = 0; at < numbers.length; at++) squares += numbers[at] * numbers[at];
-  return squares > 0 && squares < Infinity;
 }

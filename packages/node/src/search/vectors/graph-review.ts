@@ -4,8 +4,7 @@
  * vectors.
  */
 import { CompactVector } from "./compact-vector.ts";
-import { type GraphLinks, LINKS_MAX } from "./graph-links.ts";
-import { type GraphRows, LIVING } from "./graph-rows.ts";
+import { LINKS_MAX, LIVING, type GraphLinks, type GraphRows } from "./graph-rows.ts";
 import type { GraphSearch } from "./graph-search.ts";
 
 /**

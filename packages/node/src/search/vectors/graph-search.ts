@@ -2,10 +2,8 @@
  * Searches a graph: landmarks locate the region, and a walk follows the links from there. One vector in 128 is a
  * landmark. Landmarks have their own collection, which becomes a graph with landmarks when it is large.
  */
-import { CompactQuery } from "./compact-query.ts";
-import type { CompactVector } from "./compact-vector.ts";
-import type { GraphLinks } from "./graph-links.ts";
-import { type GraphRows, LIVING } from "./graph-rows.ts";
+import { CompactQuery, type CompactVector } from "./compact-vector.ts";
+import { LIVING, type GraphLinks, type GraphRows } from "./graph-rows.ts";
 import { GraphWalk } from "./graph-walk.ts";
 import { NOWHERE } from "./id-table.ts";
 import { mixedNumber } from "../../engine/vectors/mixed-number.ts";

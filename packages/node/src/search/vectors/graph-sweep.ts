@@ -2,8 +2,14 @@
  * Removes vectors from a graph. They stay as tombstones until there are many. Then an incremental sweep over all rows
  * redirects links from them to their neighbours, and frees their slots.
  */
-import { type GraphLinks, LINKS_MAX } from "./graph-links.ts";
-import { type GraphRows, LEAVING, LIVING, REMOVED } from "./graph-rows.ts";
+import {
+  LINKS_MAX,
+  LEAVING,
+  LIVING,
+  REMOVED,
+  type GraphLinks,
+  type GraphRows,
+} from "./graph-rows.ts";
 import type { LinkChoice } from "./link-choice.ts";
 
 /**

@@ -1,6 +1,5 @@
 /** Chooses which vectors of a graph are linked. */
-import { type GraphLinks, LINKS_MAX } from "./graph-links.ts";
-import type { GraphRows } from "./graph-rows.ts";
+import { LINKS_MAX, type GraphLinks, type GraphRows } from "./graph-rows.ts";
 import { NearestFew } from "../../engine/vectors/nearest-few.ts";
 
 /** The most links that a new vector makes, which leaves room for links back. */

@@ -3,7 +3,7 @@
  * to the query is at least that of its codes minus the angle between vector and codes. `slack` is the tangent of the
  * latter angle, and the computed similarity is the cosine between query and codes divided by its cosine.
  */
-import type { CompactQuery } from "./compact-query.ts";
+import type { CompactQuery } from "./compact-vector.ts";
 
 /** A margin for float32 rounding. */
 const ROUNDING = 1e-6;

@@ -1,6 +1,5 @@
 /** A flat array of vectors, all of which every search scores. */
-import type { CompactQuery } from "./compact-query.ts";
-import type { CompactVector } from "./compact-vector.ts";
+import type { CompactQuery, CompactVector } from "./compact-vector.ts";
 import { IdTable, NOWHERE } from "./id-table.ts";
 import { LISTED_MAX, ROWS_AT } from "./memory-map.ts";
 import type { NearestFew, Neighbour } from "../../engine/vectors/nearest-few.ts";

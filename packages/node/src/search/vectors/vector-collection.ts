@@ -2,8 +2,7 @@
  * A collection of compact vectors. New ones go into a buffer that every search scans. Once it is large, they move into
  * a graph one by one, so no call builds much at once and a small collection needs no graph.
  */
-import type { CompactQuery } from "./compact-query.ts";
-import { CompactVector } from "./compact-vector.ts";
+import { CompactVector, type CompactQuery } from "./compact-vector.ts";
 import type { Landmarks } from "./graph-search.ts";
 import type { NearestFew, Neighbour } from "../../engine/vectors/nearest-few.ts";
 import type { Reach } from "./reach.ts";

@@ -1,9 +1,7 @@
 /** A proximity graph: each vector links to near ones in all directions, and a search visits only a small part. */
-import type { CompactQuery } from "./compact-query.ts";
-import { CompactVector } from "./compact-vector.ts";
-import { GraphLinks, LINKS_MAX } from "./graph-links.ts";
+import { CompactVector, type CompactQuery } from "./compact-vector.ts";
+import { GraphLinks, LINKS_MAX, GraphRows, LIVING, REMOVED } from "./graph-rows.ts";
 import { GraphReview } from "./graph-review.ts";
-import { GraphRows, LIVING, REMOVED } from "./graph-rows.ts";
 import { GraphSearch, type Landmarks } from "./graph-search.ts";
 import { GraphSweep } from "./graph-sweep.ts";
 import { NOWHERE, IdTable } from "./id-table.ts";
@@ -187,9 +185,7 @@ class GraphIds {
 
   join(id: number, slot: number): void {
     this.#slots.set(id, slot);
-    const others = this.#others.get(slot);
-    if (others === undefined) this.#others.set(slot, new Set([id]));
-    else others.add(id);
+    this.#others.getOrInsertComputed(slot, () => new Set()).add(id);
   }
 
   /** Returns `NOWHERE` for an unknown ID. */

@@ -1,5 +1,5 @@
 /** Typed views of the memory in which rows are scored. */
-import type { CompactQuery } from "./compact-query.ts";
+import type { CompactQuery } from "./compact-vector.ts";
 import {
   BLOCKS_AT,
   DIMENSIONS_MAX,

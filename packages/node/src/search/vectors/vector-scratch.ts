@@ -2,11 +2,11 @@
  * Scratch state for converting vectors of one size to their compact form. It keeps nothing between calls, so all spaces
  * share it.
  */
-import { CompactQuery } from "./compact-query.ts";
-import { CompactVector } from "./compact-vector.ts";
+import { CompactQuery, CompactVector } from "./compact-vector.ts";
 import { NearestFew } from "../../engine/vectors/nearest-few.ts";
 import { Rotation } from "./rotation.ts";
 import { RowForm } from "./row-form.ts";
+import { squaredLength } from "./cosine.ts";
 
 export class VectorScratch {
   readonly form: RowForm;
@@ -39,9 +39,7 @@ export class VectorScratch {
 
   /** Writes the normalized, rotated vector to `#numbers`. */
   #turn(vector: Float32Array): void {
-    let squares = 0;
-    for (let place = 0; place < vector.length; place++) squares += vector[place] * vector[place];
-    const length = Math.sqrt(squares);
+    const length = Math.sqrt(squaredLength(vector));
     if (!(length > 0 && length < Infinity)) {
       throw new RangeError("A vector without a direction is near nothing.");
     }
@@ -56,9 +54,5 @@ export class VectorScratch {
 const benches = new Map<number, VectorScratch>();
 
 export function vectorScratchFor(dimensions: number): VectorScratch {
-  const there = benches.get(dimensions);
-  if (there !== undefined) return there;
-  const made = new VectorScratch(dimensions);
-  benches.set(dimensions, made);
-  return made;
+  return benches.getOrInsertComputed(dimensions, () => new VectorScratch(dimensions));
 }

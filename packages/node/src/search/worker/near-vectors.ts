@@ -64,7 +64,7 @@ export class NearVectors {
   }
 
   clear(): void {
-    this.#spaces.handle({ kind: "clear" });
+    this.#spaces.clear();
     this.#gone.clear();
   }
 }

@@ -18,28 +18,17 @@ export interface VectorRows {
   readonly words: Uint32Array;
 }
 
+interface Probe {
+  readonly space: number;
+  readonly query: Float32Array;
+}
+
 export type VectorSearch =
-  | {
-      readonly kind: "nearest";
-      readonly space: number;
-      readonly query: Float32Array;
-      readonly count: number;
-      /** Vectors far below this similarity are omitted. */
-      readonly similarityMin?: number;
-    }
+  /** Vectors far below `similarityMin` are omitted. */
+  | (Probe & { readonly kind: "nearest"; readonly count: number; readonly similarityMin?: number })
   /** Returns only the vectors among the `count` nearest that may be the nearest of all. */
-  | {
-      readonly kind: "rivals";
-      readonly space: number;
-      readonly query: Float32Array;
-      readonly count: number;
-    }
-  | {
-      readonly kind: "within";
-      readonly space: number;
-      readonly query: Float32Array;
-      readonly similarityMin: number;
-    }
+  | (Probe & { readonly kind: "rivals"; readonly count: number })
+  | (Probe & { readonly kind: "within"; readonly similarityMin: number })
   /** A sample of the space. */
   | { readonly kind: "some"; readonly space: number; readonly count: number };
 

@@ -42,28 +42,21 @@ export class VectorSpaces {
   }
 
   handle(request: VectorRequest): VectorReport {
-    switch (request.kind) {
-      case "change":
-        return { kind: "taken", bytes: this.#take(request.changes), usedBytes: this.#usedBytes };
-      case "clear":
-        this.#spaces.clear();
-        this.#untidy.clear();
-        this.#unreviewed.clear();
-        this.#usedBytes = 0;
-        return { kind: "taken", bytes: 0, usedBytes: 0 };
-      case "drop":
-        this.drop(request.space);
-        return { kind: "taken", bytes: 0, usedBytes: this.#usedBytes };
-      case "rows":
-        this.#takeRows(request.rows);
-        return {
-          kind: "taken",
-          bytes: request.rows.words.byteLength,
-          usedBytes: this.#usedBytes,
-        };
-      default:
-        return { kind: "found", id: request.id, numbers: this.find(request.search) };
-    }
+    if (request.kind === "search")
+      return { kind: "found", id: request.id, numbers: this.find(request.search) };
+    let bytes = 0;
+    if (request.kind === "change") bytes = this.#take(request.changes);
+    else if (request.kind === "rows") bytes = this.#takeRows(request.rows);
+    else if (request.kind === "drop") this.drop(request.space);
+    else this.clear();
+    return { kind: "taken", bytes, usedBytes: this.#usedBytes };
+  }
+
+  clear(): void {
+    this.#spaces.clear();
+    this.#untidy.clear();
+    this.#unreviewed.clear();
+    this.#usedBytes = 0;
   }
 
   /** Does a small step of indexing work. Returns true if there may be more. */
@@ -108,12 +101,13 @@ export class VectorSpaces {
     return { space: name, dimensions: space.dimensions, words: space.takeAll() };
   }
 
-  #takeRows({ space: name, dimensions, words }: VectorRows): void {
+  #takeRows({ space: name, dimensions, words }: VectorRows): number {
     const space = this.#spaces.get(name) ?? this.#newSpace(name, dimensions);
     const before = space.usedBytes;
     space.addRows(words);
     this.#usedBytes += space.usedBytes - before;
     this.#untidy.add(space);
+    return words.byteLength;
   }
 
   /** An empty vector removes the number. */

@@ -173,8 +173,10 @@ export class VectorsThread {
   }
 
   #start(): Worker {
-    const { owners, loop, startWorker = () => startVectorsWorker(owners) } = this.#options;
-    const worker = startWorker();
+    const { owners, loop } = this.#options;
+    const worker =
+      this.#options.startWorker?.() ??
+      startWorker(import.meta.url, "./vectors-worker", { name: `ferrite-${owners}` });
     this.#startedAtMs = loop.nowMs();
     // An idle thread must not keep the process alive.
     worker.unref();
@@ -240,12 +242,6 @@ export class VectorsThread {
     this.#searches.clear();
     for (const found of searches) found(null);
   }
-}
-
-function startVectorsWorker(owners: string): Worker {
-  return startWorker(import.meta.url, "./vectors-worker", {
-    name: `ferrite-${owners}`,
-  });
 }
 
 /** Room for 16 vectors of the maximum size. */

@@ -1,29 +1,17 @@
 /** Requests refused since the start, by reason. */
-export interface HttpRefusals {
+export class HttpRefusals {
   /** Cross-origin requests. */
-  foreignPage: number;
+  foreignPage = 0;
   /** A missing or unknown token. */
-  token: number;
+  token = 0;
   /** After too many wrong tokens. */
-  throttled: number;
+  throttled = 0;
   /** Insufficient permissions. */
-  rights: number;
+  rights = 0;
   /** Over the rate limit. */
-  rate: number;
+  rate = 0;
   /** The node cannot currently determine the user's permissions. */
-  unavailable: number;
+  unavailable = 0;
   /** Over the connection limit. */
-  connections: number;
-}
-
-export function noRefusals(): HttpRefusals {
-  return {
-    foreignPage: 0,
-    token: 0,
-    throttled: 0,
-    rights: 0,
-    rate: 0,
-    unavailable: 0,
-    connections: 0,
-  };
+  connections = 0;
 }

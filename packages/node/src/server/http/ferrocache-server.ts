@@ -4,10 +4,10 @@
  */
 import type { Registry } from "prom-client";
 import type { HandleRequest } from "./api/api-server.ts";
-import { FERROCACHE_STATS_PATH } from "./semantic-cache/stats-path.ts";
 import { handOver } from "./late-api.ts";
 import { createListener, listen, type HttpServerHandle, type ListenOptions } from "./listener.ts";
-import { metricsText, SharedScrape } from "./metrics-text.ts";
+import { addMetrics } from "./http-server.ts";
+import { FERROCACHE_STATS_PATH } from "./semantic-cache/semantic-cache-backend.ts";
 
 export interface FerrocacheServerOptions extends ListenOptions {
   readonly nodeId: string;
@@ -31,11 +31,7 @@ export async function startFerrocacheServer(
   server.get("/health", (_request, reply) =>
     reply.send({ status: "ok", node_id: nodeId, entry_count: entryCount() }),
   );
-  const scrape = new SharedScrape(() => metricsText(registry));
-  server.get("/metrics", async (_request, reply) => {
-    const text = await scrape.text();
-    return reply.header("content-type", registry.contentType).send(text);
-  });
+  addMetrics(server, registry);
   handOver(server, {
     load: options.loadApi,
     onError: options.onError,

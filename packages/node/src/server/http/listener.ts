@@ -5,12 +5,21 @@ import type { Socket } from "node:net";
 import type { SecureContextOptions } from "node:tls";
 import { fastify, type FastifyInstance, type FastifyReply } from "fastify";
 import type { HostPort } from "../../config/host-port.ts";
-import { sendText } from "./send-text.ts";
 import { ConnectionSlots, endsOf, type ConnectionSlotsOptions } from "./connection-slots.ts";
 import { HTTP_LIMITS } from "./limits.ts";
 import { LOG_WORKER_REPLY_MS_MAX } from "./liveness.ts";
 import { RequestThrottle } from "./request-throttle.ts";
 import { HandshakeThrottle } from "../../security/authentication/handshake-throttle.ts";
+
+/** Sends plain text, with headers that prevent caching and content sniffing. */
+export function sendText(reply: FastifyReply, status: number, text: string): FastifyReply {
+  return reply
+    .code(status)
+    .header("content-type", "text/plain; charset=utf-8")
+    .header("cache-control", "no-store")
+    .header("x-content-type-options", "nosniff")
+    .send(text);
+}
 
 /** The certificate for `http-tls`, and notification of its changes. */
 export interface HttpTls {
@@ -129,21 +138,11 @@ function limitRequests(server: Server, places: ConnectionSlots): void {
   server.on(server instanceof HttpsServer ? "secureConnection" : "connection", (socket: Socket) =>
     throttle.connected(socket),
   );
-  takeFirst(server, (request, response) => {
-    throttle.begun(request, response);
-    return !places.lets(request, response);
-  });
-}
-
-/** Puts `take` in front of the server's request handler, which then gets only the requests that `take` declines. */
-export function takeFirst(
-  server: Server,
-  take: (...exchange: Parameters<RequestListener>) => boolean,
-): void {
-  const [answer] = server.listeners("request") as RequestListener[];
-  server.off("request", answer);
+  const [respond] = server.listeners("request") as RequestListener[];
+  server.off("request", respond);
   server.on("request", (request, response) => {
-    if (!take(request, response)) answer(request, response);
+    throttle.begun(request, response);
+    if (places.lets(request, response)) respond(request, response);
   });
 }
 

@@ -5,19 +5,17 @@ import type { createApi } from "./api/api-server.ts";
 /** Modules that take a millisecond or more to load, in dependency order. */
 const STEPS = [
   () => import("./api/gate.ts"),
-  () => import("./semantic-cache/entry-events.ts"),
-  () => import("./semantic-cache/parse-body.ts"),
-  () => import("./semantic-cache/used-entries.ts"),
+  () => import("./api/request-problem.ts"),
   () => import("./api/semantic-cache.ts"),
+  () => import("./api/stats.ts"),
   () => import("./api/semantic-cache-stats.ts"),
-  () => import("./semantic-cache/threshold-report.ts"),
+  () => import("./api/threshold-report.ts"),
   () => import("./api/threshold-report.ts"),
   () => import("./api/audit.ts"),
   () => import("./api/clients.ts"),
   () => import("./api/cluster-status.ts"),
   () => import("./api/console.ts"),
   () => import("./api/log-level.ts"),
-  () => import("./api/stats.ts"),
   () => import("./api/openapi.ts"),
   () => import("./api/routes.ts"),
 ];

@@ -9,7 +9,7 @@ import {
 } from "../../../src/search/semantic-cache/cache-namespace.ts";
 import { readAnswer } from "../../../src/search/semantic-cache/entry-record.ts";
 import { plainQuestion } from "../../../src/search/semantic-cache/question.ts";
-import { cosine, hasDirection } from "../../../src/search/semantic-cache/similarity.ts";
+import { cosine, hasDirection } from "../../../src/search/vectors/cosine.ts";
 import { byteString } from "../../../src/engine/resp/byte-strings.ts";
 import { until } from "../../server/redis/support/until.ts";
 import { replyBytes, IndexedCache } from "./indexed-cache.ts";

@@ -2,8 +2,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { scaled } from "../../../../../test/depth.ts";
-import { CompactQuery } from "../../../src/search/vectors/compact-query.ts";
-import { CompactVector } from "../../../src/search/vectors/compact-vector.ts";
+import { CompactQuery, CompactVector } from "../../../src/search/vectors/compact-vector.ts";
 import { RowForm } from "../../../src/search/vectors/row-form.ts";
 import {
   compiledKernel,

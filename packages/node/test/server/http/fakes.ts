@@ -11,7 +11,7 @@ import { AuditOff } from "../../../src/security/audit/audit-service.ts";
 import { SemanticCacheCounts } from "../../../src/server/http/semantic-cache/cache-counts.ts";
 import { Readiness } from "../../../src/cluster/replica/readiness.ts";
 import { TIERING_OFF } from "../../../src/cluster/replica/tiering/tiering-facts.ts";
-import { noRefusals } from "../../../src/server/http/counters.ts";
+import { HttpRefusals } from "../../../src/server/http/counters.ts";
 import {
   createMetricsRegistry,
   type MetricsSources,
@@ -180,7 +180,7 @@ export class FakeNode {
       },
       audit: new AuditOff(),
       certificates: { health: () => this.certificates },
-      http: { refusals: noRefusals(), tokenFileRefusal: () => null },
+      http: { refusals: new HttpRefusals(), tokenFileRefusal: () => null },
       latency: { writes: this.writes, commands: new DurationCounts() },
       disk: { space: this.space, isShort: () => this.diskFull },
       backups: { lastStoredMs: () => 0, archiveDueMs: () => 0 },

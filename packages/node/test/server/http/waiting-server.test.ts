@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from "vitest";
 import type { HttpServerHandle } from "../../../src/server/http/listener.ts";
-import { startWaitingServer } from "../../../src/server/http/waiting-server.ts";
+import { startWaitingServer } from "../../../src/server/http/http-server.ts";
 
 let server: HttpServerHandle | null = null;
 afterEach(async () => {

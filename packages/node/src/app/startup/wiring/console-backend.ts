@@ -2,7 +2,7 @@
 import { Verdict } from "@ferrite/acl";
 import { denialText } from "../../../engine/commands/denial.ts";
 import type { ClientView } from "../../../security/client/client-view.ts";
-import { CONSOLE_DATA_CALL } from "../../../cluster/shards/shards-view.ts";
+import { CONSOLE_DATA_CALL, type CallOutcome } from "../../../cluster/shards/shards-view.ts";
 import { auditClient, auditEnds } from "../../../security/audit/audit-client.ts";
 import { authenticationAccepted, dangerousCommand } from "../../../security/audit/events.ts";
 import type { ConsoleBackend, DataBackend } from "../../../server/http/console/console-backend.ts";
@@ -24,22 +24,30 @@ const dataServices = new WeakMap<RespServer, Promise<DataService>>();
 
 /** The first request of a data view loads the service. */
 export function consoleData(server: RespServer): Promise<DataService> {
-  const service =
-    dataServices.get(server) ??
-    import("../../../server/http/console/data-service.ts").then(
-      (module) => new module.DataService(dataBackend(server)),
-    );
-  dataServices.set(server, service);
-  return service;
+  return dataServices.getOrInsertComputed(server, async () => {
+    const module = await import("../../../server/http/console/data-service.ts");
+    return new module.DataService(dataBackend(server));
+  });
 }
 
 /** Every node serves the data views of other shards, also without an HTTP port. */
 export function serveConsoleData(server: RespServer): void {
-  server.shards.calls.serve(CONSOLE_DATA_CALL, (body, reply) => {
-    consoleData(server)
-      .then((service) => service.handle(body))
+  const failure = "a request of the console's data views failed";
+  serveShardCalls(server, CONSOLE_DATA_CALL, failure, () => consoleData(server));
+}
+
+/** Serves one kind of call from other shards. A bug in the handler is logged as `failure`. */
+export function serveShardCalls(
+  server: RespServer,
+  kind: string,
+  failure: string,
+  load: () => Promise<{ handle(body: unknown): Promise<CallOutcome> }>,
+): void {
+  server.shards.calls.serve(kind, (body, reply) => {
+    load()
+      .then((handler) => handler.handle(body))
       .then(reply, (error: unknown) => {
-        server.logger.error({ err: error }, "a request of the console's data views failed");
+        server.logger.error({ err: error }, failure);
         const errorText = "ERR the request failed on a shard; see its log";
         reply({ ok: false, errorText, isSent: true });
       });

@@ -5,17 +5,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "pino";
 import { hasEvictable } from "../../../engine/commands/memory-refusals.ts";
-import type {
-  SemanticCacheFacts,
-  SemanticCacheView,
-} from "../../../search/semantic-cache/cache-view.ts";
 import type { AtRestService } from "../../../security/encryption-at-rest/at-rest-service.ts";
 import type { AuditService } from "../../../security/audit/audit-service.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import type { Settings } from "../../../config/settings.ts";
 import type { HandleRequest } from "../../../server/http/api/api-server.ts";
 import { SemanticCacheCounts } from "../../../server/http/semantic-cache/cache-counts.ts";
-import { noRefusals } from "../../../server/http/counters.ts";
+import { HttpRefusals } from "../../../server/http/counters.ts";
 import type { HttpServerHandle } from "../../../server/http/listener.ts";
 import type * as HttpServer from "../../../server/http/http-server.ts";
 import type * as Metrics from "../../../diagnostics/metrics/registry.ts";
@@ -40,7 +36,7 @@ import type { NodeAccess } from "./node-access.ts";
 import type { NodeCertificates } from "./node-certificates.ts";
 import type { RunningReplica } from "../boot/open-replica.ts";
 import type { StartProgress } from "../boot/start-progress.ts";
-import type { ConnectionSlotsOptions } from "../../../server/http/connection-slots.ts";
+import type { SemanticCacheIndex } from "../../../search/semantic-cache/cache-index.ts";
 
 /** Serves health probes on `http-port` during startup. Does nothing unless the port is fixed. */
 export async function waitingServer(parts: {
@@ -53,7 +49,7 @@ export async function waitingServer(parts: {
 }): Promise<{ close(): Promise<void> }> {
   const { config, settings, certificates, logger } = parts;
   if (config.httpPort === null || config.httpPort === 0) return { close: () => Promise.resolve() };
-  const { startWaitingServer } = await import("../../../server/http/waiting-server.ts");
+  const { startWaitingServer } = await import("../../../server/http/http-server.ts");
   return await startWaitingServer({
     host: config.httpBind,
     port: config.httpPort,
@@ -116,7 +112,7 @@ export async function startHttp(parts: {
   readonly draining: Draining;
   readonly progress: StartProgress;
   readonly openFilesMax: number | null;
-  readonly answers: SemanticCacheView & SemanticCacheFacts;
+  readonly answers: SemanticCacheIndex;
   readonly logger: Logger;
 }): Promise<HttpServerHandle | null> {
   const { config, settings, view, running, server, access, audit, logger } = parts;
@@ -135,7 +131,7 @@ export async function startHttp(parts: {
   settings.onChange((_config, changed) => {
     if (changed.has("authTokenFile")) void tokens.look();
   });
-  const refusals = noRefusals();
+  const refusals = new HttpRefusals();
   const places = {
     countMax: () => httpConnectionLimit(settings.current(), parts.openFilesMax),
     isLeaving: () =>
@@ -173,8 +169,10 @@ export async function startHttp(parts: {
     });
     return handler;
   };
+  const tls = httpTls(settings, certificates);
+  const listening = { host: config.httpBind, tls, places, loadApi, onError };
   const http = await startHttpServer({
-    host: config.httpBind,
+    ...listening,
     port: config.httpPort,
     registry: createMetricsRegistry({
       replica: view,
@@ -198,24 +196,36 @@ export async function startHttp(parts: {
       answers: parts.answers,
       answerCounts,
       shards: parts.shards,
-      ...(server.elements === null ? {} : { elements: server.elements }),
-      ...(server.documents === null ? {} : { search: server.documents }),
-      ...(parts.atRest === null ? {} : { atRest: parts.atRest }),
+      elements: server.elements,
+      search: server.documents,
+      atRest: parts.atRest,
       peers: parts.peers,
-      ...(parts.gossip === null ? {} : { gossip: parts.gossip }),
-      ...(parts.probes === null ? {} : { probes: parts.probes }),
+      gossip: parts.gossip,
+      probes: parts.probes,
     }),
     readiness: parts.readiness,
     startupProblem: () => parts.progress.problem,
     liveness: { pingLogWorker: (onAnswer) => running.pingLog(onAnswer) },
-    tls: httpTls(settings, certificates),
-    places,
-    loadApi,
-    onError,
   });
   if (config.answersPort === null) return http;
   try {
-    const ferrocache = await startFerrocache({ ...parts, answerCounts, places, loadApi, onError });
+    const [{ startFerrocacheServer }, { createFerrocacheRegistry }] = await Promise.all([
+      import("../../../server/http/ferrocache-server.ts"),
+      import("../../../diagnostics/metrics/ferrocache-metrics.ts"),
+    ]);
+    const entryCount = (): number => parts.answers.count;
+    const ferrocache = await startFerrocacheServer({
+      ...listening,
+      port: config.answersPort,
+      nodeId: view.nodeId,
+      entryCount,
+      registry: createFerrocacheRegistry({
+        counts: answerCounts,
+        entryCount,
+        compactions: () => running.replica.snapshots.takenCount,
+        members: () => view.members(),
+      }),
+    });
     return {
       address: http.address,
       close: async () => void (await Promise.all([ferrocache.close(), http.close()])),
@@ -224,43 +234,4 @@ export async function startHttp(parts: {
     await http.close();
     throw error;
   }
-}
-
-export interface FerrocachePortParts {
-  readonly config: NodeConfig;
-  readonly settings: Settings;
-  readonly view: LiveReplicaView;
-  readonly running: RunningReplica;
-  readonly certificates: NodeCertificates;
-  readonly answers: SemanticCacheView;
-  readonly answerCounts: SemanticCacheCounts;
-  readonly places: ConnectionSlotsOptions;
-  readonly loadApi: () => Promise<HandleRequest>;
-  readonly onError: (error: Error) => void;
-}
-
-/** Serves `answers-port` for programs written for ferrocache. */
-async function startFerrocache(parts: FerrocachePortParts): Promise<HttpServerHandle> {
-  const { config, settings, view, running, answers, answerCounts } = parts;
-  const [{ startFerrocacheServer }, { createFerrocacheRegistry }] = await Promise.all([
-    import("../../../server/http/ferrocache-server.ts"),
-    import("../../../diagnostics/metrics/ferrocache-metrics.ts"),
-  ]);
-  const entryCount = (): number => answers.count;
-  return await startFerrocacheServer({
-    host: config.httpBind,
-    port: config.answersPort ?? 0,
-    tls: httpTls(settings, parts.certificates),
-    nodeId: view.nodeId,
-    entryCount,
-    registry: createFerrocacheRegistry({
-      counts: answerCounts,
-      entryCount,
-      compactions: () => running.replica.snapshots.takenCount,
-      members: () => view.members(),
-    }),
-    places: parts.places,
-    loadApi: parts.loadApi,
-    onError: parts.onError,
-  });
 }

@@ -12,7 +12,7 @@ import {
 import { HttpError } from "../../../server/http/http-error.ts";
 import type { TokenScope } from "../../../server/http/tokens/token.ts";
 import type { RespServer } from "../../../server/redis/server.ts";
-import { consoleBackend } from "./console-backend.ts";
+import { consoleBackend, serveShardCalls } from "./console-backend.ts";
 
 const READS = [`%R~${CACHE_KEY_PREFIX}*`, "+get"];
 /**
@@ -83,20 +83,11 @@ export function semanticCacheBackend(server: RespServer): SemanticCacheBackend {
 
 /** Every node serves the semantic cache requests of other shards, also without an HTTP port. The first request loads the handler. */
 export function serveAnswerParts(server: RespServer, index: SemanticCacheIndex): void {
-  let parts: Promise<CacheShardHandler> | null = null;
-  server.shards.calls.serve(SEMANTIC_CACHE_CALL, (body, reply) => {
-    parts ??= import("../../../server/http/semantic-cache/shard-handler.ts").then(
-      (module) => new module.CacheShardHandler(index, semanticCacheBackend(server), server.shards),
-    );
-    parts
-      .then((handler) => handler.handle(body))
-      .then(reply, (error: unknown) => {
-        server.logger.error({ err: error }, "a semantic cache request of another shard failed");
-        reply({
-          ok: false,
-          errorText: "ERR the request failed on a shard; see its log",
-          isSent: true,
-        });
-      });
-  });
+  let handler: Promise<CacheShardHandler> | null = null;
+  const load = async (): Promise<CacheShardHandler> => {
+    const module = await import("../../../server/http/semantic-cache/shard-handler.ts");
+    return new module.CacheShardHandler(index, semanticCacheBackend(server), server.shards);
+  };
+  const failure = "a semantic cache request of another shard failed";
+  serveShardCalls(server, SEMANTIC_CACHE_CALL, failure, () => (handler ??= load()));
 }

@@ -1,14 +1,13 @@
 /** Parses the arguments of FT.HYBRID that follow the index name. */
-import { Buffer } from "node:buffer";
 import { ArgumentReader, numberOf, wholeNumberOf } from "../argument-reader.ts";
 import { quoted, SearchError, unsupported } from "../errors.ts";
 import type { DistanceMetric, IndexDefinition } from "../index-definition.ts";
 import { MatchOptions } from "../match-options.ts";
 import type { Query, SearchRequest } from "../query.ts";
 import { RESULTS_MAX, type ParsedQuery } from "../query-parser.ts";
-import { fieldNamed, fieldOfType } from "../query-terms.ts";
-import { vectorOfBlob } from "../terms.ts";
-import { boundedName, parameterIn, PipelineParser } from "./pipeline-parser.ts";
+import { fieldNamed, fieldOfType, queryVector } from "../query-terms.ts";
+import { boundedName, PipelineParser } from "./pipeline-parser.ts";
+import { parameterIn } from "../query-scanner.ts";
 import type { Plan } from "./plan.ts";
 import { KEY_PROPERTY, Properties, SCORE_PROPERTY } from "./properties.ts";
 
@@ -164,18 +163,13 @@ function vectorSearch(
 ): { request: SearchRequest; metric: DistanceMetric } {
   const field = fieldNamed(index, clause.field);
   const definition = fieldOfType(index, field, "VECTOR");
-  const { name, dimensions, dataType, metric } = definition;
+  const { dimensions, dataType, metric } = definition;
   // Redis 8.4 also takes the vector itself, which may start with a dollar sign by chance.
   const isBlob = clause.vector.length === dimensions * (dataType === "FLOAT32" ? 4 : 8);
   const parameter = clause.vector.slice(1);
   const isNamed = clause.vector.startsWith("$") && (parameters.has(parameter) || !isBlob);
   const blob = isNamed ? parameterIn(parameters, parameter) : clause.vector;
-  const vector = vectorOfBlob(Buffer.from(blob, "latin1"), definition);
-  if (vector === null) {
-    throw new SearchError(
-      `ERR the query vector for ${quoted(name)} must be ${dimensions} finite ${dataType} numbers; it has ${blob.length} bytes`,
-    );
-  }
+  const vector = queryVector(blob, definition);
   const query = { field, vector, distanceName: HYBRID_DISTANCE };
   if (isRange) {
     const radius = numberOf(settings.get("RADIUS") ?? "");

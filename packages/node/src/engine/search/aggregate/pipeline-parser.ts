@@ -12,6 +12,7 @@ import {
   type Step,
 } from "./plan.ts";
 import { PROPERTIES_MAX, type Properties } from "./properties.ts";
+import { parameterIn } from "../query-scanner.ts";
 
 /** Each REDUCE counts as a step. */
 export const STEPS_MAX = 1024;
@@ -179,12 +180,6 @@ function expressionIn({ properties, parameters }: Scope, text: string): Expressi
     slotOf: (name) => properties.read(boundedName(name)),
     parameter: (name) => parameterIn(parameters, name),
   });
-}
-
-export function parameterIn(parameters: ReadonlyMap<string, string>, name: string): string {
-  const value = parameters.get(name);
-  if (value === undefined) throw new SearchError(`ERR No such parameter ${quoted(name)}`);
-  return value;
 }
 
 function parseReduction(name: string, words: readonly string[], properties: Properties): Reduction {

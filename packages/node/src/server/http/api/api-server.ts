@@ -10,18 +10,20 @@ import { dangerousCommand } from "../../../security/audit/events.ts";
 import { HTTP_LIMITS } from "../limits.ts";
 import { NO_COMPILERS } from "../listener.ts";
 import { addConsolePage } from "../console/page-files.ts";
-import type { Caller } from "./caller.ts";
+import { Encoded, type Caller, type HttpRoute } from "./route.ts";
 import { Gate, type GateOptions } from "./gate.ts";
-import { DirectRoutes } from "./direct-routes.ts";
-import { spellingProblem } from "./field-spelling.ts";
+import {
+  spellingProblem,
+  checkedJson,
+  jsonProblem,
+  parsedBody,
+  requestProblem,
+} from "./request-problem.ts";
 import { HttpError } from "../http-error.ts";
 import type { HttpNode } from "./http-node.ts";
 import { PROBES } from "./openapi.ts";
 import { readBody } from "./read-body.ts";
-import { checkShape, inputProblem, jsonProblem, parsedBody, utf8Body } from "./request-problem.ts";
-import type { HttpRoute } from "./route.ts";
 import { ROUTES } from "./routes.ts";
-import { resultResponse, errorResponse, type EncodedResponse } from "./response.ts";
 
 declare module "fastify" {
   interface FastifyContextConfig {
@@ -47,6 +49,12 @@ export type HandleRequest = (request: IncomingMessage, response: ServerResponse)
 
 const BODY_HEADERS = ["content-type", "content-length", "transfer-encoding"] as const;
 
+const HEADERS = {
+  "content-type": "application/json; charset=utf-8",
+  "cache-control": "no-store",
+  "x-content-type-options": "nosniff",
+} as const;
+
 /** Fastify answers HEAD wherever it answers GET. */
 const WITH_HEAD = { GET: ["GET", "HEAD"], POST: ["POST"], DELETE: ["DELETE"] } as const;
 
@@ -55,8 +63,14 @@ const callers = new WeakMap<FastifyRequest, Caller>();
 
 export async function createApi(options: ApiOptions): Promise<HandleRequest> {
   const { node, onError } = options;
-  const fail = (error: Error, reply: FastifyReply): void =>
-    send(reply, errorResponse(error, onError));
+  const fail = (error: Error, reply: FastifyReply): void => {
+    const problem = requestProblem(error);
+    if (problem === null) onError(error);
+    const { statusCode, message, headers } = problem ?? new HttpError(500, "internal error");
+    // Closes the connection instead of reading the rest of a rejected body.
+    if (statusCode === 401 || statusCode === 413) reply.header("connection", "close");
+    void reply.code(statusCode).headers(HEADERS).headers(headers).send({ error: message });
+  };
   const gate = new Gate(options.gate);
   const server = fastify({
     logger: false,
@@ -70,15 +84,16 @@ export async function createApi(options: ApiOptions): Promise<HandleRequest> {
     const { bodyLimit, config } = request.routeOptions;
     const bytes = await readBody(request.raw, bodyLimit);
     if (bytes === null) throw new HttpError(400, "the request body is incomplete");
+    const json = checkedJson(bytes);
     const byHand = config.route?.bodyByHand;
-    if (byHand !== undefined) return parsedBody(byHand, bytes);
-    checkShape(bytes);
-    const json = utf8Body(bytes).toString();
+    if (byHand !== undefined) return parsedBody(byHand.schema, json);
+    const text = json.toString();
     return await new Promise((resolve, reject) => {
-      void parseJson(request, json, (error, parsed) => {
-        const problem = error === null ? nullProblem(parsed) : jsonProblem(json);
-        if (problem === null) resolve(parsed);
-        else reject(problem);
+      void parseJson(request, text, (error, parsed) => {
+        if (error !== null) reject(jsonProblem(text));
+        // Fastify uses null for a missing body, so a literal `null` must be rejected here.
+        else if (parsed === null) reject(new HttpError(400, "the body is null"));
+        else resolve(parsed);
       });
     });
   });
@@ -102,9 +117,7 @@ export async function createApi(options: ApiOptions): Promise<HandleRequest> {
   }
   await addConsolePage(server);
   await server.ready();
-  const direct = new DirectRoutes(ROUTES, { gate, node, onError });
   return (request, response) => {
-    if (direct.take(request, response)) return;
     // The session cookie is sent only under /console, so the page reaches the API through this prefix.
     if (request.url?.startsWith(ROUTES_OF_CONSOLE) === true) {
       request.url = request.url.slice(ROUTES_OF_CONSOLE.length - 1);
@@ -114,19 +127,22 @@ export async function createApi(options: ApiOptions): Promise<HandleRequest> {
 }
 
 function addRoute(server: FastifyInstance, route: HttpRoute, node: HttpNode): void {
-  const { method, path, query, body, bodyBytesMax } = route;
+  const { method, path, query, body, bodyBytesMax = HTTP_LIMITS.bodyBytesMax } = route;
   server.route({
     method,
     url: path,
-    ...(bodyBytesMax === undefined ? {} : { bodyLimit: bodyBytesMax }),
+    bodyLimit: bodyBytesMax,
     config: { route },
     schema: {
       ...(query === undefined ? {} : { querystring: query }),
       ...(body === undefined ? {} : { body }),
     },
     handler: async (request, reply) => {
-      const { headers, body } = resultResponse(await run(route, { request, reply, node }));
-      return reply.headers(headers).send(body);
+      const result = await run(route, request, reply, node);
+      reply.headers(HEADERS);
+      if (!(result instanceof Encoded)) return JSON.stringify(result);
+      reply.type(`${result.type}; charset=utf-8`);
+      return result.bytes;
     },
   });
 }
@@ -137,13 +153,10 @@ function addRoute(server: FastifyInstance, route: HttpRoute, node: HttpNode): vo
  */
 async function run(
   route: HttpRoute,
-  around: {
-    readonly request: FastifyRequest;
-    readonly reply: FastifyReply;
-    readonly node: HttpNode;
-  },
+  request: FastifyRequest,
+  reply: FastifyReply,
+  node: HttpNode,
 ): Promise<unknown> {
-  const { request, reply, node } = around;
   const caller = callers.get(request)!;
   if (route.responseTimeoutMs !== undefined) request.raw.socket.setTimeout(route.responseTimeoutMs);
   const call = {
@@ -176,10 +189,8 @@ function refuseOtherMethods(server: FastifyInstance, path: string): void {
   const methods = new Set<string>(used.flatMap(({ method }) => WITH_HEAD[method]));
   const others = server.supportedMethods.filter((method) => !methods.has(method));
   const config = { allowed: [...methods].join(", ") };
-  const handler = (): never => {
-    throw nothingThere(config.allowed);
-  };
-  server.route({ method: others, url: path, config, handler });
+  // The `onRequest` hook refuses these requests before the handler is reached.
+  server.route({ method: others, url: path, config, handler: () => nothingThere(config.allowed) });
 }
 
 function nothingThere(allowed: string | undefined): HttpError {
@@ -195,20 +206,15 @@ function ignoreBody({ raw: { headers } }: FastifyRequest, route: HttpRoute): voi
   for (const name of BODY_HEADERS) delete headers[name];
 }
 
-/** Fastify uses null for a missing body, so a literal `null` must be rejected here. */
-function nullProblem(body: unknown): HttpError | null {
-  return body === null ? new HttpError(400, "the body is null") : null;
-}
-
 function checkWith(schema: ZodType) {
   return (input: unknown): { readonly value: unknown } | { readonly error: Error } => {
     const error = spellingProblem(schema, input, 400);
     if (error !== null) return { error };
     const parsed = schema.safeParse(input ?? undefined);
-    return parsed.success ? { value: parsed.data } : { error: inputProblem(parsed.error) };
+    if (parsed.success) return { value: parsed.data };
+    const [{ path, message }] = parsed.error.issues;
+    return {
+      error: new HttpError(400, path.length === 0 ? message : `${path.join(".")}: ${message}`),
+    };
   };
-}
-
-function send(reply: FastifyReply, { status, headers, body }: EncodedResponse): void {
-  void reply.code(status).headers(headers).send(body);
 }

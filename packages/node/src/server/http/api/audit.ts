@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { AuditPage } from "../../../security/audit/audit-log-view.ts";
 import { HttpError } from "../http-error.ts";
-import { JsonBytes, route, wholeNumber, type Call, type HttpRoute } from "./route.ts";
+import { Encoded, route, wholeNumber, type Call, type HttpRoute } from "./route.ts";
 
 const COUNT_DEFAULT = 100;
 const COUNT_MAX = 1000;
@@ -78,7 +78,7 @@ export const auditRoute: HttpRoute = route({
     node.audit.readAs(caller.client);
     const page = await new Promise<AuditPage>((resolve) => ask(call, resolve));
     if (!page.ok) throw new HttpError(503, page.errorText.replace(/^ERR /, ""));
-    return new JsonBytes(recordsJson(page.lines));
+    return new Encoded(recordsJson(page.lines));
   },
 });
 

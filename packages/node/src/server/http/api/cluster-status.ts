@@ -1,10 +1,82 @@
+/** The route that describes this node, its shard's members and the other shards. */
 import { z } from "zod";
 import type { GossipRow } from "../../../cluster/replica/members/gossip-view.ts";
 import type { LivenessView } from "../../../cluster/replica/members/liveness-view.ts";
 import type { MemberView } from "../../../cluster/replica/replica-view.ts";
 import type { HttpNode } from "./http-node.ts";
 import { route, type HttpRoute } from "./route.ts";
-import { SHARDS_STATUS, shardsStatus } from "./shards-status.ts";
+import type { ShardsView } from "../../../cluster/shards/shards-view.ts";
+import { countSlots, formatSlots } from "../../../engine/shards/slots.ts";
+
+const SLOTS = z.string().describe("Slot ranges, such as `0-99 120`.");
+
+const SHARDS_STATUS = z.object({
+  shard_id: z.int().describe("This node's shard, which the rest of the status describes."),
+  shards: z.array(
+    z.object({
+      id: z.int(),
+      slots: SLOTS,
+      slot_count: z.int(),
+      leader_name: z.string().nullable().describe("Null if this node knows of no leader."),
+      members: z.array(
+        z.object({
+          name: z.string(),
+          is_up: z.boolean(),
+          client_address: z.string(),
+          http_address: z.string().nullable(),
+        }),
+      ),
+    }),
+  ),
+  move: z
+    .object({
+      from: z.int(),
+      to: z.int(),
+      slots: SLOTS,
+      slots_left: z.int().describe("Slots of this move and of those that wait for it."),
+      slots_planned: z.int(),
+    })
+    .nullable()
+    .describe("The running move."),
+  move_failure: z.string().nullable().describe("Why the latest moves stopped early."),
+});
+
+/** Null in an unsharded cluster. */
+function shardsStatus(view: ShardsView): z.infer<typeof SHARDS_STATUS> | null {
+  const { record } = view.slots;
+  if (record === null) return null;
+  const { shards, moves, plannedSlots, failure } = record.map;
+  const running = moves.at(0);
+  return {
+    shard_id: record.id,
+    shards: shards.map(({ id, slots }) => {
+      const { isInContact, nodes } = view.statusOf(id);
+      return {
+        id,
+        slots: formatSlots(slots),
+        slot_count: countSlots(slots),
+        leader_name: isInContact ? (nodes.at(0)?.name ?? null) : null,
+        members: nodes.map(({ name, isUp, clientAddress, httpAddress }) => ({
+          name,
+          is_up: isUp,
+          client_address: clientAddress,
+          http_address: httpAddress,
+        })),
+      };
+    }),
+    move:
+      running === undefined
+        ? null
+        : {
+            from: running.from,
+            to: running.to,
+            slots: formatSlots(running.slots),
+            slots_left: countSlots(moves.flatMap(({ slots }) => slots)),
+            slots_planned: plannedSlots,
+          },
+    move_failure: failure,
+  };
+}
 
 const HEALTH = z.object({
   status: z.enum(["alive", "suspected", "dead"]),

@@ -3,11 +3,17 @@ import { hash } from "node:crypto";
 import { z } from "zod";
 import { Argv } from "../../../engine/resp/argv.ts";
 import { splitInline } from "../../../engine/resp/inline.ts";
-import { DATA_LIMITS, DATA_REPLIES, EDIT, INSPECTION } from "../console/data-messages.ts";
-import type { DataMessage, DataReplies } from "../console/data-messages.ts";
+import {
+  DATA_LIMITS,
+  DATA_REPLIES,
+  EDIT,
+  INSPECTION,
+  type DataMessage,
+  type DataReplies,
+} from "../console/data-messages.ts";
 import { logIn } from "../console/login.ts";
 import { replyText } from "../console/reply-text.ts";
-import type { ConsoleSession } from "../console/session.ts";
+import type { ConsoleSession } from "../console/sessions.ts";
 import type { TokenRights } from "../tokens/token.ts";
 import { auditRoute } from "./audit.ts";
 import { clientsRoute } from "./clients.ts";

@@ -31,10 +31,9 @@ import type { HttpRefusals } from "../counters.ts";
 import { digestOf, type Token, type TokenRights } from "../tokens/token.ts";
 import { passwordProof, type Proof } from "../console/login.ts";
 import type { ConsoleSessions } from "../console/sessions.ts";
-import type { Caller } from "./caller.ts";
+import type { Caller, RouteRights } from "./route.ts";
 import { HttpError } from "../http-error.ts";
 import { FixedWindowCounter } from "../../../platform/os/fixed-window-counter.ts";
-import type { RouteRights } from "./route.ts";
 import { TokenGuesses, type GuessesOptions } from "./token-guesses.ts";
 
 export interface GateOptions extends GuessesOptions {
@@ -101,15 +100,10 @@ export class Gate {
     if (caller.rights !== null) keepConnection(response);
     if (route !== null && caller.rights !== null) this.#checkRights(caller.rights, route, caller);
     if (route?.runsCommands === true) return caller;
-    if (
-      !this.#rate.take(
-        this.#options.requestsPerSecondMax,
-        this.#options.monotonicNowMs(),
-        rateKey(caller),
-      )
-    ) {
+    const { requestsPerSecondMax, monotonicNowMs } = this.#options;
+    if (!this.#rate.take(requestsPerSecondMax, monotonicNowMs(), rateKey(caller))) {
       this.#options.refusals.rate++;
-      const text = `more than ${this.#options.requestsPerSecondMax} requests in this second`;
+      const text = `more than ${requestsPerSecondMax} requests in this second`;
       throw new HttpError(429, text, { "retry-after": "1" });
     }
     return caller;

@@ -3,7 +3,7 @@ import { z, type ZodType } from "zod";
 import { HTTP_LIMITS } from "../limits.ts";
 import { route, type HttpRoute } from "./route.ts";
 
-/** The documentation of a probe, which the listener serves itself (probes.ts). */
+/** The documentation of a probe, which the listener serves itself (http-server.ts). */
 interface ProbeDocument {
   readonly method: "GET";
   readonly path: string;

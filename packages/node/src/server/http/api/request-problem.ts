@@ -1,23 +1,45 @@
 /** Checks request bodies and turns problems into error messages for the client. */
 import { isUtf8 } from "node:buffer";
-import type { ZodError } from "zod";
+import { ZodObject, type ZodType } from "zod";
 import { SemanticCacheError } from "../../../search/semantic-cache/errors.ts";
 import { HttpError } from "../http-error.ts";
-import { spellingProblem } from "./field-spelling.ts";
 import { jsonErrorPosition } from "./json-error.ts";
-import type { BodyByHand } from "./route.ts";
 import { HTTP_LIMITS } from "../limits.ts";
+import { parseBody } from "../semantic-cache/parse-body.ts";
+
+const SEPARATORS = /[^\p{L}\p{N}]+/gu;
+
+/**
+ * The error for the first field of a body or query string that differs from a known one only in letter case or separators, or null. Other
+ * unknown fields are ignored on some routes, but an ignored `cacheScope` would let all tenants share their cached responses.
+ */
+export function spellingProblem(schema: ZodType, input: unknown, status: number): HttpError | null {
+  if (typeof input !== "object" || input === null || Array.isArray(input)) return null;
+  const known = fieldsOf(schema);
+  const unknown = Object.keys(input).filter((name) => !Object.hasOwn(known, name));
+  if (unknown.length === 0) return null;
+  const spellings = new Map(Object.keys(known).map((name) => [lettersOf(name), name]));
+  for (const name of unknown) {
+    const meant = spellings.get(lettersOf(name));
+    if (meant !== undefined) return new HttpError(status, `${name}: has to be spelled ${meant}`);
+  }
+  return null;
+}
+
+/** Looks through wrappers such as `optional` and `default`. */
+function fieldsOf(schema: ZodType & { unwrap?: () => ZodType }): object {
+  if (schema instanceof ZodObject) return schema.shape;
+  return schema.unwrap === undefined ? {} : fieldsOf(schema.unwrap());
+}
+
+function lettersOf(name: string): string {
+  return name.replaceAll(SEPARATORS, "").toLowerCase();
+}
 
 const NOT_UTF8 = "the body has to be JSON in UTF-8, not compressed";
 const BYTE_ORDER_MARK = Buffer.from("\u{feff}");
 /** Non-finite numbers as Python and JavaScript write them, which JSON does not allow. */
 const NO_NUMBER = /[[,:]\s*-?(NaN|Infinity)\s*[\],}]/;
-
-/** The error for the first schema violation. */
-export function inputProblem({ issues }: ZodError): HttpError {
-  const [{ path, message }] = issues;
-  return new HttpError(400, path.length === 0 ? message : `${path.join(".")}: ${message}`);
-}
 
 /** Returns null if the error is a bug in the server. */
 export function requestProblem(error: Error): HttpError | null {
@@ -36,22 +58,15 @@ export function requestProblem(error: Error): HttpError | null {
   return statusCode < 500 ? new HttpError(statusCode, "bad request") : null;
 }
 
-/** The body as the route parses it. @throws HttpError for invalid JSON or a misspelt field */
-export function parsedBody({ parse, schema }: BodyByHand, bytes: Buffer): unknown {
-  const body = parsedJson(parse, bytes);
-  const problem = spellingProblem(schema, body, 422);
-  if (problem !== null) throw problem;
-  return body;
-}
-
-function parsedJson(parse: BodyByHand["parse"], bytes: Buffer): unknown {
-  const json = utf8Body(bytes);
-  checkShape(json);
+/** Parses a body that is mostly an embedding. @throws HttpError for invalid JSON or a misspelt field */
+export function parsedBody(schema: ZodType, json: Buffer): unknown {
   try {
-    return parse(json);
+    const body = parseBody(json);
+    const problem = spellingProblem(schema, body, 422);
+    if (problem === null) return body;
+    throw problem;
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
-    throw jsonProblem(json.toString());
+    throw error instanceof SyntaxError ? jsonProblem(json.toString()) : error;
   }
 }
 
@@ -68,26 +83,20 @@ export function jsonProblem(json: string): HttpError {
  * Validates UTF-8 and strips a byte order mark. Decoding invalid bytes could make two semantic cache queries equal, so
  * that one gets the other's cached response. @throws HttpError
  */
-export function utf8Body(bytes: Buffer): Buffer {
+export function checkedJson(bytes: Buffer): Buffer {
   // A zero among the first two bytes indicates UTF-16 or UTF-32.
   if (!isUtf8(bytes) || bytes[0] === 0 || bytes[1] === 0) {
     throw new HttpError(400, NOT_UTF8, { connection: "close" });
   }
   const hasMark = bytes.subarray(0, BYTE_ORDER_MARK.length).equals(BYTE_ORDER_MARK);
-  return hasMark ? bytes.subarray(BYTE_ORDER_MARK.length) : bytes;
+  const json = hasMark ? bytes.subarray(BYTE_ORDER_MARK.length) : bytes;
+  // JSON.parse cannot be interrupted, and takes over half a second for a body full of brackets.
+  const { uncountedBodyBytesMax, bodyStructuresMax } = HTTP_LIMITS;
+  if (json.length <= uncountedBodyBytesMax || structuresIn(json) <= bodyStructuresMax) return json;
+  throw new HttpError(400, `the body has more than ${bodyStructuresMax} lists, objects and fields`);
 }
 
 const [QUOTE, BACKSLASH, COLON, LIST_BEGINS, OBJECT_BEGINS] = Buffer.from('"\\:[{');
-
-/**
- * JSON.parse cannot be interrupted, and takes over half a second for a body full of brackets.
- * @throws HttpError for a large body with too many arrays, objects and fields
- */
-export function checkShape(json: Buffer): void {
-  const { uncountedBodyBytesMax, bodyStructuresMax } = HTTP_LIMITS;
-  if (json.length <= uncountedBodyBytesMax || structuresIn(json) <= bodyStructuresMax) return;
-  throw new HttpError(400, `the body has more than ${bodyStructuresMax} lists, objects and fields`);
-}
 
 function structuresIn(json: Buffer): number {
   let count = 0;

@@ -4,9 +4,27 @@
  */
 import type { IncomingHttpHeaders } from "node:http";
 import { z } from "zod";
-import type { TokenScope } from "../tokens/token.ts";
+import type { TokenScope, TokenRights } from "../tokens/token.ts";
 import type { HttpNode } from "./http-node.ts";
-import type { Caller } from "./caller.ts";
+import type { AuditClient } from "../../../security/audit/audit-trail.ts";
+import type { Visitor } from "../console/console-backend.ts";
+import type { Proof } from "../console/login.ts";
+import type { ConsoleSession } from "../console/sessions.ts";
+
+/** The sender of a request, as identified by authentication (gate.ts). */
+export interface Caller {
+  /** The client for the audit log: its name is the token's, and it has a user if the token acts as one. */
+  readonly client: AuditClient;
+  /** For example "POST /admin/drain". */
+  readonly request: string;
+  readonly from: Pick<Visitor, "ends" | "isTls">;
+  /** Null for a console login whose password has not been checked yet. */
+  readonly rights: TokenRights | null;
+  /** The credentials presented; null for a session. */
+  readonly proof: Proof | null;
+  /** The console session, if any. */
+  readonly session: ConsoleSession | null;
+}
 
 export interface Call<Query, Body> {
   readonly node: HttpNode;
@@ -22,21 +40,14 @@ export interface Call<Query, Body> {
   onGone(listener: () => void): void;
 }
 
-/** A response that is already encoded as JSON. */
-export class JsonBytes {
+/** A response that is already encoded. */
+export class Encoded {
   readonly bytes: Buffer;
+  readonly type: string;
 
-  constructor(bytes: Buffer) {
+  constructor(bytes: Buffer, type = "application/json") {
     this.bytes = bytes;
-  }
-}
-
-/** A response encoded as server-sent events. */
-export class EventBytes {
-  readonly bytes: Buffer;
-
-  constructor(bytes: Buffer) {
-    this.bytes = bytes;
+    this.type = type;
   }
 }
 
@@ -56,8 +67,6 @@ export interface RouteRights {
   readonly runsCommands?: true;
 }
 
-type Given<Answer> = Answer | JsonBytes | EventBytes;
-
 export interface RouteDefinition<Query, Body, Answer> extends RouteRights {
   readonly method: "GET" | "POST" | "DELETE";
   readonly path: string;
@@ -72,8 +81,6 @@ export interface RouteDefinition<Query, Body, Answer> extends RouteRights {
    */
   readonly bodyByHand?: {
     readonly schema: z.ZodType;
-    /** Throws a SyntaxError for invalid JSON. */
-    readonly parse: (bytes: Buffer) => unknown;
     readonly read: (body: unknown) => Body;
   };
   /** Default: HTTP_LIMITS.bodyBytesMax. */
@@ -87,15 +94,13 @@ export interface RouteDefinition<Query, Body, Answer> extends RouteRights {
   readonly refusals?: Readonly<Record<number, string>>;
   /** The connection is closed if the response takes longer. Default: the idle timeout. */
   readonly responseTimeoutMs?: number;
-  run(call: Call<Query, Body>): Given<Answer> | Promise<Given<Answer>>;
+  run(call: Call<Query, Body>): Answer | Encoded | Promise<Answer | Encoded>;
 }
 
 /** A route definition after type checking, with its type parameters erased. */
 export type HttpRoute = Omit<RouteDefinition<unknown, unknown, unknown>, "run"> & {
   run(call: Call<never, never>): unknown;
 };
-
-export type BodyByHand = NonNullable<HttpRoute["bodyByHand"]>;
 
 export function route<Query = undefined, Body = undefined, Answer = never>(
   definition: RouteDefinition<Query, Body, Answer>,

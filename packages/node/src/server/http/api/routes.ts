@@ -1,12 +1,11 @@
 /** The list of all routes, from which the server, the OpenAPI document and the tests work. */
 import {
   deleteCacheEntryRoute,
-  entryStatsRoute,
   insertCacheEntryRoute,
   invalidateRoute,
   queryRoute,
 } from "./semantic-cache.ts";
-import { cacheStatsRoute } from "./semantic-cache-stats.ts";
+import { entryStatsRoute, cacheStatsRoute } from "./semantic-cache-stats.ts";
 import { auditRoute } from "./audit.ts";
 import { clusterStatusRoute } from "./cluster-status.ts";
 import { clientsRoute } from "./clients.ts";

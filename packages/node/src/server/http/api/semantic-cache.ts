@@ -1,21 +1,18 @@
 /** The semantic cache routes, with ferrocache's requests and responses. */
 import { z } from "zod";
-import { cacheEntryEvents } from "../semantic-cache/entry-events.ts";
 import {
   readNeighbourhood,
   readNewCacheEntry,
   readQuestion,
   RESPONSE_BYTES_MAX,
+  NAME_BYTES_MAX,
 } from "../semantic-cache/cache-requests.ts";
 import type { Hit } from "../semantic-cache/cache-service.ts";
 import type { CacheCaller } from "../semantic-cache/semantic-cache-backend.ts";
-import { NAME_BYTES_MAX } from "../semantic-cache/request-fields.ts";
-import { parseBody } from "../semantic-cache/parse-body.ts";
-import { usedCacheEntries } from "../semantic-cache/used-entries.ts";
 import { HttpError } from "../http-error.ts";
 import { HTTP_LIMITS } from "../limits.ts";
-import type { Caller } from "./caller.ts";
-import { EventBytes, JsonBytes, route, type HttpRoute } from "./route.ts";
+import { Encoded, route, type Caller, type HttpRoute } from "./route.ts";
+import type { CacheEntry } from "../../../search/semantic-cache/entry-record.ts";
 
 const EMBEDDING = z.array(z.number()).describe("1 to 4096 numbers, not all of them 0.");
 const THRESHOLD = z.number().describe("Minimum cosine similarity, from 0 to 1.");
@@ -25,6 +22,7 @@ const SCOPE = z
   .nullish()
   .describe("An isolation scope, such as a tenant. Entries are visible only within their scope.");
 const CONVERSATION = z.string().nullish();
+const NAMESPACE = { model_id: MODEL, cache_scope: SCOPE, conversation_id: CONVERSATION };
 const COUNT = z.int().min(0).nullish();
 
 /** ferrocache's replication parameters, which have no effect here. */
@@ -32,7 +30,7 @@ const IGNORED = z
   .enum(["true", "false"])
   .optional()
   .describe("Accepted for compatibility with ferrocache; has no effect.");
-const QUERY = z.object({ local: IGNORED, repair: IGNORED });
+export const IGNORED_QUERY: z.ZodType = z.object({ local: IGNORED, repair: IGNORED });
 
 /** Invalidating millions of entries takes minutes. */
 const INVALIDATION_TIMEOUT_MS = 3_600_000;
@@ -40,7 +38,7 @@ const UNPROCESSABLE = "A field is missing, is misspelt or has the wrong type.";
 const SHARED = {
   runsCommands: true,
   bodyBytesMax: HTTP_LIMITS.cacheBodyBytesMax,
-  query: QUERY,
+  query: IGNORED_QUERY,
 } as const;
 
 export const queryRoute: HttpRoute = route({
@@ -64,7 +62,6 @@ export const queryRoute: HttpRoute = route({
       conversation_id: CONVERSATION,
       stream: z.boolean().nullish(),
     }),
-    parse: parseBody,
     read: readQuestion,
   },
   answer: z.object({
@@ -84,13 +81,13 @@ export const queryRoute: HttpRoute = route({
     const hit = await node.answers.find(cacheCallerOf(caller), body);
     const scope = body.places.length > 1 && hit !== null ? { scope: scopeOf(hit) } : {};
     if (!body.isStreamed) return hit === null ? MISS : { ...described(hit), ...scope };
-    if (hit === null) return new EventBytes(cacheEntryEvents({ hit: false }, null));
+    if (hit === null) return cacheEntryEvents({ hit: false }, null);
     const { response: _, ...facts } = described(hit);
-    return new EventBytes(cacheEntryEvents({ ...facts, ...scope }, hit.answer));
+    return cacheEntryEvents({ ...facts, ...scope }, hit.answer);
   },
 });
 
-const MISS = new JsonBytes(Buffer.from('{"hit":false}'));
+const MISS = new Encoded(Buffer.from('{"hit":false}'));
 
 export const insertCacheEntryRoute: HttpRoute = route({
   ...SHARED,
@@ -106,9 +103,7 @@ export const insertCacheEntryRoute: HttpRoute = route({
       embedding: EMBEDDING,
       response: z.string().describe(`Up to ${RESPONSE_BYTES_MAX} bytes.`),
       query_text: z.string(),
-      model_id: MODEL,
-      cache_scope: SCOPE,
-      conversation_id: CONVERSATION,
+      ...NAMESPACE,
       ttl_seconds: COUNT,
       tokens: COUNT.describe("Tokens that the model used to generate the response."),
       latency_ms: COUNT.describe("Time that the model took to generate the response."),
@@ -117,7 +112,6 @@ export const insertCacheEntryRoute: HttpRoute = route({
         .nullish()
         .describe("The chunks in which the response was streamed."),
     }),
-    parse: parseBody,
     read: readNewCacheEntry,
   },
   answer: z.object({ id: z.string(), status: z.literal("ok") }),
@@ -169,11 +163,8 @@ export const invalidateRoute: HttpRoute = route({
     schema: z.object({
       embedding: EMBEDDING,
       threshold: THRESHOLD,
-      model_id: MODEL,
-      cache_scope: SCOPE,
-      conversation_id: CONVERSATION,
+      ...NAMESPACE,
     }),
-    parse: parseBody,
     read: readNeighbourhood,
   },
   answer: z.object({ invalidated_count: z.int(), uuids: z.array(z.string()).readonly() }),
@@ -184,37 +175,8 @@ export const invalidateRoute: HttpRoute = route({
   responseTimeoutMs: INVALIDATION_TIMEOUT_MS,
   run: async ({ node, caller, body }) => {
     const uuids = await node.answers.invalidate(cacheCallerOf(caller), body);
-    return new JsonBytes(await invalidatedJson(uuids));
+    return new Encoded(await invalidatedJson(uuids));
   },
-});
-
-/** Rate-limited like the admin routes, because it reads up to thousands of entries. */
-export const entryStatsRoute: HttpRoute = route({
-  query: QUERY,
-  method: "GET",
-  path: "/admin/entry-stats",
-  summary: "List the most frequently used entries",
-  description: "Counts the hits on this node since it started.",
-  scopes: ["admin"],
-  command: "get",
-  answer: z.object({
-    namespaces: z.record(
-      z.string(),
-      z.object({
-        top_entries: z.array(
-          z.object({
-            uuid: z.string(),
-            access_count: z.int(),
-            last_accessed_at: z.int().describe("Unix time in seconds."),
-            query_text_preview: z.string(),
-          }),
-        ),
-      }),
-    ),
-  }),
-  run: async ({ node, caller }) => ({
-    namespaces: await usedCacheEntries(node.answers, cacheCallerOf(caller)),
-  }),
 });
 
 export function cacheCallerOf({ client, session, rights, from }: Caller): CacheCaller {
@@ -242,4 +204,30 @@ async function invalidatedJson(ids: readonly string[]): Promise<Buffer> {
   }
   parts.push(Buffer.from("]}"));
   return Buffer.concat(parts);
+}
+
+/**
+ * Encodes a cached response as server-sent events, in its original chunks:
+ *
+ *     data: {"hit":true,"id":"...","similarity":0.97,"exact_match":false}
+ *
+ *     data: {"part":"Within "}
+ *
+ *     data: {"part":"30 days."}
+ *
+ *     data: [DONE]
+ *
+ * `facts` is the first event: all fields but the text. `answer` is null for a miss.
+ */
+function cacheEntryEvents(facts: object, answer: CacheEntry | null): Encoded {
+  const parts = answer === null ? [] : partsOf(answer);
+  const events = [facts, ...parts.map((part) => ({ part }))].map((event) => JSON.stringify(event));
+  const text = [...events, "[DONE]"].map((event) => `data: ${event}\n\n`).join("");
+  return new Encoded(Buffer.from(text), "text/event-stream");
+}
+
+function partsOf({ answer, partEnds }: CacheEntry): readonly string[] {
+  if (partEnds.length === 0) return [answer];
+  const bytes = Buffer.from(answer);
+  return partEnds.map((end, at) => bytes.toString("utf8", at === 0 ? 0 : partEnds[at - 1], end));
 }

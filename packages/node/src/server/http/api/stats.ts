@@ -6,19 +6,21 @@ import { route, type HttpRoute } from "./route.ts";
 const INSERTS = new Set(["getset", "mset", "msetnx", "psetex", "set", "setex", "setnx"]);
 const DELETIONS = new Set(["del", "getdel", "unlink"]);
 
-/** Counters of ferrocache's format that do not apply to the keyspace statistics, and are always 0. */
-const NEVER = {
+/** Clients of the ferrocache API expect these counters. Ferrite does not count such events, so they are always 0. */
+export const NEVER = {
   replication_forwards: 0,
   replication_failures: 0,
   replication_retries: 0,
   read_repairs: 0,
   read_repair_failures: 0,
   index_rebuilds: 0,
-  invalidations_total: 0,
 } as const;
 const NO_INDEX = { max_nb_connection: 0, ef_construction: 0, ef_search: 0, dimension: null };
 
 const COUNT = z.int().min(0);
+export const NEVER_SCHEMA: z.ZodRawShape = Object.fromEntries(
+  Object.keys(NEVER).map((name) => [name, COUNT]),
+);
 
 const STATS = z.object({
   entry_count: COUNT.describe("Number of keys."),
@@ -44,7 +46,8 @@ const STATS = z.object({
       evictions_total: COUNT,
       exact_match_hits_total: COUNT.describe("Keyspace hits, all of which are exact matches."),
       compactions: COUNT.describe("Snapshots after which the log was compacted."),
-      ...Object.fromEntries(Object.keys(NEVER).map((name) => [name, COUNT])),
+      ...NEVER_SCHEMA,
+      invalidations_total: COUNT,
     })
     .describe("Counters since the node started, or since CONFIG RESETSTAT."),
   keys_with_expiry: COUNT,
@@ -89,6 +92,7 @@ function stats(node: HttpNode): z.infer<typeof STATS> {
       exact_match_hits_total: hits,
       compactions: node.snapshotsTaken(),
       ...NEVER,
+      invalidations_total: 0,
     },
     keys_with_expiry: keyspace.volatileSize,
     keyspace_bytes: keyspace.dataBytes,

@@ -1,14 +1,81 @@
 /** The route that suggests a similarity threshold from an application's own queries and entries. */
 import { z } from "zod";
 import type { CacheNamespace } from "../../../search/semantic-cache/cache-namespace.ts";
-import { placeOf } from "../semantic-cache/cache-requests.ts";
-import { NAME_BYTES_MAX } from "../semantic-cache/request-fields.ts";
-import { thresholdReport } from "../semantic-cache/threshold-report.ts";
-import { SUGGESTED_FROM } from "../semantic-cache/threshold-suggestion.ts";
+import { placeOf, NAME_BYTES_MAX } from "../semantic-cache/cache-requests.ts";
+import { SUGGESTED_FROM, suggestion, THRESHOLDS } from "../semantic-cache/threshold-suggestion.ts";
 import { HttpError } from "../http-error.ts";
 import { HTTP_LIMITS } from "../limits.ts";
 import { cacheCallerOf } from "./semantic-cache.ts";
 import { route, type HttpRoute } from "./route.ts";
+import type { SemanticCacheService } from "../semantic-cache/cache-service.ts";
+import type { CacheCaller } from "../semantic-cache/semantic-cache-backend.ts";
+import { NamespaceStats, SimilarityCounts } from "../semantic-cache/queried-namespaces.ts";
+
+/** A null `place` selects all namespaces that the caller may read. @throws HttpError if the caller may not read `place` */
+async function thresholdReport(
+  service: SemanticCacheService,
+  asker: CacheCaller,
+  place: CacheNamespace | null,
+) {
+  if (place !== null) await service.checkRead(asker, place);
+  const places =
+    place === null
+      ? service.asked.all().filter((one) => service.mayRead(asker, one.place))
+      : [service.asked.of(place)];
+  const stored =
+    place === null
+      ? (await service.census(asker, HTTP_LIMITS.comparedNamespacesMax)).places.map(
+          (facts) => facts.place,
+        )
+      : [place];
+  const near = new SimilarityCounts();
+  for (const similarity of await service.nearestOthers(stored)) near.add(similarity);
+  const asked = place === null ? sumOf(places) : places[0];
+  return {
+    suggestion: suggestion(asked, near),
+    queries: asked.queries,
+    hits: distribution(asked.hits),
+    misses: distribution(asked.misses),
+    same_text: distribution(asked.sameText),
+    stored_answers: distribution(near),
+    thresholds: THRESHOLDS.map((threshold) => ({
+      threshold,
+      hits: asked.sameText.total + asked.hits.atLeast(threshold) + asked.misses.atLeast(threshold),
+      near_answers: near.atLeast(threshold),
+    })),
+    places: mostAsked(places),
+  };
+}
+
+function sumOf(places: readonly NamespaceStats[]): NamespaceStats {
+  const sum = new NamespaceStats({ model: "", scope: "", conversation: "" });
+  for (const { place, hits, misses, sameText, leastThreshold } of places) {
+    sum.hits.addAll(hits);
+    sum.sameText.addAll(sameText);
+    // A miss in a conversation is retried in its scope, and counted there.
+    if (place.conversation === "") sum.misses.addAll(misses);
+    sum.leastThreshold = Math.min(sum.leastThreshold, leastThreshold);
+  }
+  return sum;
+}
+
+function distribution(counts: SimilarityCounts) {
+  return { count: counts.total, by_similarity: counts.list() };
+}
+
+function mostAsked(places: readonly NamespaceStats[]) {
+  return places
+    .filter(({ queries }) => queries > 0)
+    .toSorted((one, other) => other.queries - one.queries)
+    .slice(0, HTTP_LIMITS.reportedNamespacesMax)
+    .map(({ place, queries, hits, sameText }) => ({
+      model_id: place.model,
+      cache_scope: place.scope,
+      conversation_id: place.conversation,
+      queries,
+      hits: hits.total + sameText.total,
+    }));
+}
 
 const COUNT = z.int().min(0);
 const SIMILARITY = z.number().min(0).max(1);

@@ -8,6 +8,7 @@
  *
  * Any other token ends the connection's login, so a guess through a shared proxy connection is always throttled.
  */
+import { LRUCache } from "lru-cache";
 import type { Socket } from "node:net";
 import type { AuthThrottle } from "../../../security/authentication/auth-throttle.ts";
 import { HTTP_LIMITS } from "../limits.ts";
@@ -30,8 +31,8 @@ export class TokenGuesses {
   readonly #options: GuessesOptions;
   /** The digest of each connection's last valid token. */
   readonly #loggedIn = new WeakMap<Socket, Buffer>();
-  /** Base64 digests of wrong tokens, least recently used first. */
-  readonly #wrong = new Set<string>();
+  /** Base64 digests of wrong tokens. */
+  readonly #wrong = new LRUCache<string, true>({ max: HTTP_LIMITS.wrongTokensMax });
 
   constructor(options: GuessesOptions) {
     this.#options = options;
@@ -61,15 +62,8 @@ export class TokenGuesses {
       throttle.settle(admitted.ticket, token === null ? "failure" : "success", monotonicNowMs());
     }
     this.#wrong.delete(name);
-    if (token === null) this.#rememberWrong(name);
+    if (token === null) this.#wrong.set(name, true);
     else this.#loggedIn.set(socket, digest);
     return { kind: "judged", token };
-  }
-
-  #rememberWrong(name: string): void {
-    this.#wrong.add(name);
-    if (this.#wrong.size <= HTTP_LIMITS.wrongTokensMax) return;
-    const [oldest] = this.#wrong;
-    this.#wrong.delete(oldest);
   }
 }

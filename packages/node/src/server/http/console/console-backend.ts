@@ -1,6 +1,6 @@
 /** How console sessions and HTTP requests become RESP clients. The wiring layer implements it. */
 import type { ClientView } from "../../../security/client/client-view.ts";
-import type { ShardsView } from "../../../cluster/shards/shards-view.ts";
+import type { ShardsView, CallOutcome } from "../../../cluster/shards/shards-view.ts";
 import type { ShardMember } from "../../../engine/shards/slot-map.ts";
 import type { WriteConditions } from "../../../engine/state-machine/conditional-write.ts";
 import type { HttpError } from "../http-error.ts";
@@ -62,4 +62,9 @@ export interface DataBackend extends PoolBackend {
     editor: { readonly user: string; readonly from: PoolCaller["from"] },
     edit: { readonly command: string; readonly keys: readonly string[]; readonly failure?: string },
   ): void;
+}
+
+/** The outcome of a call between shards that has changed nothing. */
+export function notRun(errorText: string): CallOutcome {
+  return { ok: false, errorText, isSent: false };
 }

@@ -3,6 +3,7 @@ import { z } from "zod";
 import { DATABASES } from "@ferrite/storage";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import type { Visitor } from "./console-backend.ts";
+import { SENDER } from "./sender-schema.ts";
 
 export const DATA_LIMITS = {
   commandsMax: 1000,
@@ -172,14 +173,7 @@ export const EDIT: z.ZodType<Edit> = z
 export const DATA_MESSAGE: z.ZodType<DataMessage> = z.object({
   user: z.string(),
   aclRevision: z.number(),
-  from: z.object({
-    isTls: z.boolean(),
-    ends: z.object({
-      address: z.string(),
-      localAddress: z.string(),
-      origin: z.enum(["loopback", "unix", "remote"]),
-    }),
-  }),
+  from: SENDER,
   request: z.union([
     z.object({ inspect: INSPECTION }),
     z.object({ edit: EDIT }),

@@ -5,8 +5,7 @@
 import { hash } from "node:crypto";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { HttpError } from "../http-error.ts";
-import type { CommandClient } from "./command-client.ts";
-import { CommandClients } from "./command-clients.ts";
+import { CommandClients, type CommandClient } from "./command-clients.ts";
 import type { DataBackend, PoolCaller } from "./console-backend.ts";
 import {
   DATA_LIMITS,

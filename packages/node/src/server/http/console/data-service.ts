@@ -5,7 +5,7 @@ import { QUERY_RETRY_MS, UNAVAILABLE } from "../../../cluster/shards/all-shards-
 import { CONSOLE_DATA_CALL, type CallOutcome } from "../../../cluster/shards/shards-view.ts";
 import { slotOf } from "../../../engine/shards/slots.ts";
 import { HttpError } from "../http-error.ts";
-import type { DataBackend } from "./console-backend.ts";
+import { notRun, type DataBackend } from "./console-backend.ts";
 import {
   DATA_MESSAGE,
   DATA_REPLIES,
@@ -112,8 +112,4 @@ function repliesIn(body: unknown): DataReplies {
 
 function errorOf(reply: DataReply): string {
   return typeof reply === "object" && reply !== null && "error" in reply ? reply.error : "";
-}
-
-function notRun(errorText: string): CallOutcome {
-  return { ok: false, errorText, isSent: false };
 }

@@ -2,7 +2,7 @@
 import type { ConsoleBackend, Visitor } from "./console-backend.ts";
 import { HttpError } from "../http-error.ts";
 import { ConsoleClient } from "./inner-client.ts";
-import { ConsoleSession, type SessionClient } from "./session.ts";
+import { ConsoleSession, type SessionClient } from "./sessions.ts";
 import type { Token } from "../tokens/token.ts";
 
 /**

@@ -1,4 +1,5 @@
 /** Formats replies like redis-cli. Control and invisible characters in stored data are escaped. */
+import { escapeBytes } from "@ferrite/acl";
 import { Buffer, isUtf8 } from "node:buffer";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 
@@ -67,14 +68,10 @@ function cutNote(count: number, what: string): string {
 function readable(bytes: string): string {
   const buffer = Buffer.from(bytes, "latin1");
   if (isUtf8(buffer)) return buffer.toString("utf8");
-  return bytes.replaceAll(/[\x80-\xff]/g, hex);
+  return bytes.replaceAll(/[\x80-\xff]/g, escapeBytes);
 }
 
 function escape(character: string): string {
   const code = character.codePointAt(0) ?? 0;
-  return ESCAPES[character] ?? (code < 0x80 ? hex(character) : `\\u{${code.toString(16)}}`);
-}
-
-function hex(character: string): string {
-  return `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`;
+  return ESCAPES[character] ?? (code < 0x80 ? escapeBytes(character) : `\\u{${code.toString(16)}}`);
 }

@@ -1,23 +1,93 @@
 /**
  * Validates the bodies of semantic cache requests. The order, limits and messages of the checks are ferrocache's:
- * presence and types of all fields first (422), then the embedding, the model and the rest (400).
+ * presence and types of all fields first (422), then the embedding, the model and the rest (400). They are written by hand, because a
+ * schema would take longer than the search on an embedding of up to 4,096 numbers.
  */
 import type { CacheNamespace } from "../../../search/semantic-cache/cache-namespace.ts";
 import { DIMENSIONS_MAX, type CacheEntry } from "../../../search/semantic-cache/entry-record.ts";
-import { squaredLength } from "../../../search/semantic-cache/similarity.ts";
+import { squaredLength } from "../../../search/vectors/cosine.ts";
 import { HttpError } from "../http-error.ts";
-import {
-  countField,
-  fieldsOf,
-  flagField,
-  nameField,
-  numberField,
-  numbersField,
-  optionalText,
-  textField,
-  textsField,
-  type Fields,
-} from "./request-fields.ts";
+
+/** Limits each name in a namespace. */
+export const NAME_BYTES_MAX = 1024;
+const COUNT_MAX = 0xffffffff;
+
+export type Fields = Readonly<Record<string, unknown>>;
+
+/** 422 is ferrocache's status for valid JSON with missing or mistyped fields. */
+function wrong(name: string, what: string): HttpError {
+  return new HttpError(422, `${name}: ${what}`);
+}
+
+function fieldsOf(body: unknown): Fields {
+  if (typeof body === "object" && body !== null && !Array.isArray(body)) return body as Fields;
+  throw new HttpError(422, "the body has to be a JSON object");
+}
+
+function textField(fields: Fields, name: string): string {
+  return textOf(required(fields, name), name);
+}
+
+function required(fields: Fields, name: string): unknown {
+  const value = fields[name];
+  if (value === undefined) throw wrong(name, "is required");
+  return value;
+}
+
+function textOf(value: unknown, name: string): string {
+  if (typeof value !== "string") throw wrong(name, "has to be a string");
+  // A lone surrogate could not be stored and returned unchanged.
+  if (!value.isWellFormed()) throw new HttpError(400, `${name}: contains an unpaired surrogate`);
+  return value;
+}
+
+/** A null or missing field gives the empty string. */
+function optionalText(fields: Fields, name: string): string {
+  return (fields[name] ?? null) === null ? "" : textField(fields, name);
+}
+
+/** A name in a namespace. White space alone counts as empty. */
+function nameField(fields: Fields, name: string): string {
+  const value = optionalText(fields, name);
+  if (value.trim() === "") return "";
+  if (Buffer.byteLength(value) <= NAME_BYTES_MAX) return value;
+  throw new HttpError(400, `${name} has more than ${NAME_BYTES_MAX} bytes`);
+}
+
+/** A non-negative integer; 0 if missing. */
+function countField(fields: Fields, name: string): number {
+  const value = fields[name] ?? 0;
+  if (Number.isInteger(value) && (value as number) >= 0 && (value as number) <= COUNT_MAX) {
+    return value as number;
+  }
+  throw wrong(name, `has to be a whole number from 0 to ${COUNT_MAX}`);
+}
+
+function numberField(fields: Fields, name: string): number {
+  const value = fields[name];
+  if (typeof value !== "number") throw wrong(name, "has to be a number");
+  return value;
+}
+
+function numbersField(fields: Fields, name: string): readonly number[] | Float32Array {
+  const value = required(fields, name);
+  if (value instanceof Float32Array) return value;
+  if (Array.isArray(value) && value.every((number) => typeof number === "number")) return value;
+  throw wrong(name, "has to be an array of numbers");
+}
+
+function textsField(fields: Fields, name: string): readonly string[] {
+  const value = fields[name] ?? [];
+  if (!Array.isArray(value)) throw wrong(name, "has to be an array of strings");
+  const each = `an element of ${name}`;
+  return value.map((text) => textOf(text, each));
+}
+
+function flagField(fields: Fields, name: string): boolean {
+  const value = fields[name] ?? false;
+  if (typeof value !== "boolean") throw wrong(name, "has to be true or false");
+  return value;
+}
 
 export const RESPONSE_BYTES_MAX = 102_400;
 
@@ -39,11 +109,9 @@ export interface NewCacheEntry {
   readonly ttlSeconds: number | null;
 }
 
-export interface Neighbourhood {
+export type Neighbourhood = Pick<Question, "embedding" | "similarityMin"> & {
   readonly place: CacheNamespace;
-  readonly embedding: Float32Array;
-  readonly similarityMin: number;
-}
+};
 
 export function readQuestion(body: unknown): Question {
   const fields = fieldsOf(body);

@@ -10,6 +10,7 @@
  * In a sharded cluster, the indexes of all shards are searched, and each command runs on the shard that owns its key
  * (sharded-cache.ts).
  */
+import type { Words } from "./shard-messages.ts";
 import {
   cacheEntryKey,
   NIL_ENTRY_ID,
@@ -24,11 +25,10 @@ import {
 import {
   SCANNED_NAMESPACES_MAX,
   type SemanticCacheView,
-  type FoundCacheEntry,
   type NamespaceFacts,
 } from "../../../search/semantic-cache/cache-view.ts";
 import { SemanticCacheError } from "../../../search/semantic-cache/errors.ts";
-import { cosine, rounded, SIMILARITY_STEPS } from "../../../search/semantic-cache/similarity.ts";
+import { cosine, rounded, SIMILARITY_STEPS } from "../../../search/vectors/cosine.ts";
 import { eventLoop, type EventLoop } from "../../../platform/os/event-loop.ts";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import type { WriteCondition } from "../../../engine/state-machine/conditional-write.ts";
@@ -93,14 +93,8 @@ export class SemanticCacheService {
   readonly #dimensions: DimensionAgreement;
   #shardedCache: Promise<ShardedCache> | null = null;
 
-  constructor({
-    view,
-    backend,
-    nowMs,
-    counts,
-    loop = eventLoop,
-    newUuid,
-  }: SemanticCacheServiceParts) {
+  constructor(parts: SemanticCacheServiceParts) {
+    const { view, backend, nowMs, counts, loop = eventLoop, newUuid } = parts;
     this.counts = counts;
     this.#view = view;
     this.#backend = backend;
@@ -159,8 +153,8 @@ export class SemanticCacheService {
 
   /** Resolves to false if no entry has this ID. */
   async remove(asker: CacheCaller, id: string): Promise<boolean> {
-    const sharded = this.#sharded;
-    let key = sharded === null ? this.#view.byId(id) : await (await sharded).byId(id);
+    const sharded = await this.#sharded;
+    let key = sharded === null ? this.#view.byId(id) : await sharded.byId(id);
     if (key === null && sharded === null) {
       // The entry may just have been inserted through another node.
       await this.#confirm();
@@ -174,51 +168,44 @@ export class SemanticCacheService {
 
   /** Deletes all entries within the threshold, in the whole cluster. Resolves to their IDs. */
   async invalidate(asker: CacheCaller, wanted: Neighbourhood): Promise<readonly string[]> {
-    if (this.#sharded !== null)
-      return await this.#invalidateInShards(await this.#sharded, asker, wanted);
-    const { place, embedding, similarityMin } = wanted;
-    await this.#confirm();
-    const problem = this.#dimensions.problem(place, embedding.length);
-    const near =
-      problem === null
-        ? await this.#view.within(place, embedding, similarityMin - 1 / SIMILARITY_STEPS)
-        : [];
+    const { place, embedding } = wanted;
+    const shards = await this.#sharded;
     const ids: string[] = [];
-    for (let at = 0; at < near.length; at += DELETED_AT_ONCE_MAX) {
-      const part = near.slice(at, at + DELETED_AT_ONCE_MAX);
-      const found = part.filter(({ similarity }) => rounded(similarity) >= similarityMin);
-      await this.#invalidatePart(asker, found, ids.length);
-      for (const { id } of found) ids.push(id);
+    let problem: HttpError | null = null;
+    // Each shard names a limited number of entries at a time, so the search is repeated until all have named their last.
+    for (let hasMore = true; hasMore;) {
+      const near = await (shards?.within(wanted) ?? this.#within(wanted));
+      if (ids.length === 0) problem = dimensionProblem(near.dimensions, embedding.length);
+      for (const part of "parts" in near ? near.parts : partsOf(near.ids)) {
+        if (part.length === 0) continue;
+        await this.#invalidatePart(
+          asker,
+          part.map((id) => cacheEntryKey(place, id)),
+          ids.length,
+        );
+        ids.push(...part);
+      }
+      hasMore = near.hasMore;
     }
     // A caller without delete permission gets an error even if nothing matches.
     if (ids.length === 0) await this.#delete(asker, [cacheEntryKey(place, NIL_ENTRY_ID)]);
-    else await this.#backend.spread();
+    else if (shards === null) await this.#backend.spread();
     if (problem !== null) throw problem;
     return ids;
   }
 
-  /** Each shard names a limited number of entries at a time, so the search is repeated until all have named their last. */
-  async #invalidateInShards(
-    shards: ShardedCache,
-    asker: CacheCaller,
-    wanted: Neighbourhood,
-  ): Promise<readonly string[]> {
-    const ids: string[] = [];
-    let problem: HttpError | null = null;
-    for (let hasMore = true; hasMore;) {
-      const near = await shards.within(wanted);
-      if (ids.length === 0) problem = dimensionProblem(near.dimensions, wanted.embedding.length);
-      const found = near.ids.map((id) => ({ id, key: cacheEntryKey(wanted.place, id) }));
-      for (let at = 0; at < found.length; at += DELETED_AT_ONCE_MAX) {
-        const part = found.slice(at, at + DELETED_AT_ONCE_MAX);
-        await this.#invalidatePart(asker, part, ids.length);
-        for (const { id } of part) ids.push(id);
-      }
-      hasMore = near.hasMore;
-    }
-    if (ids.length === 0) await this.#delete(asker, [cacheEntryKey(wanted.place, NIL_ENTRY_ID)]);
-    if (problem !== null) throw problem;
-    return ids;
+  async #within(wanted: Neighbourhood) {
+    const { place, embedding, similarityMin } = wanted;
+    await this.#confirm();
+    const dimensions = this.#view.dimensionsOf(place);
+    const isComparable = (dimensions ?? embedding.length) === embedding.length;
+    const least = similarityMin - 1 / SIMILARITY_STEPS;
+    const near = isComparable ? await this.#view.within(place, embedding, least) : [];
+    // There can be millions, so each part is filtered only when its turn comes.
+    const parts = partsOf(near).map((part) =>
+      part.filter(({ similarity }) => rounded(similarity) >= similarityMin).map(({ id }) => id),
+    );
+    return { parts, hasMore: false, dimensions };
   }
 
   /**
@@ -241,12 +228,10 @@ export class SemanticCacheService {
   /** `before` is the number already deleted, for the error message. */
   async #invalidatePart(
     asker: CacheCaller,
-    found: readonly Pick<FoundCacheEntry, "key">[],
+    keys: readonly string[],
     before: number,
   ): Promise<void> {
-    if (found.length === 0) return;
     try {
-      const keys = found.map(({ key }) => key);
       this.counts.invalidations += await this.#delete(asker, keys);
     } catch (error) {
       if (before === 0 || !(error instanceof HttpError)) throw error;
@@ -355,17 +340,12 @@ export class SemanticCacheService {
     const { embedding, similarityMin } = question;
     for (let left = CANDIDATES; left > 0; left--) {
       const { sameText, nearest, dimensions } = await shards.look(place, question);
-      if (sameText !== null) {
-        const same = await this.#take(asker, sameText);
-        if (same === null) continue;
-        const hit = { ...same, similarity: 1, isExact: true, place };
-        return { hit, outcome: "sameText", similarity: nearness(embedding, same.answer.embedding) };
-      }
-      if (nearest !== null && nearest.similarity >= similarityMin) {
-        const { key, similarity } = nearest;
-        const found = await this.#take(asker, key);
-        if (found === null) continue;
-        return { hit: { ...found, similarity, isExact: false, place }, outcome: "hit", similarity };
+      const near = nearest !== null && nearest.similarity >= similarityMin ? nearest : null;
+      const found = sameText === null ? near : { key: sameText, similarity: null };
+      if (found !== null) {
+        const look = await this.#take(asker, place, question, found.key, found.similarity);
+        if (look === null) continue;
+        return look;
       }
       await this.checkRead(asker, place);
       const problem = dimensionProblem(dimensions, embedding.length);
@@ -384,10 +364,8 @@ export class SemanticCacheService {
       await this.#view.loadQuestion?.(place, text);
       const key = this.#view.toQuestion(place, text);
       if (key === null) break;
-      const same = await this.#take(asker, key);
-      if (same === null) continue;
-      const hit = { ...same, similarity: 1, isExact: true, place };
-      return { hit, outcome: "sameText", similarity: nearness(embedding, same.answer.embedding) };
+      const look = await this.#take(asker, place, question, key, null);
+      if (look !== null) return look;
     }
     if (lateness !== null) throw lateness;
     // Searching for the single nearest is faster, and that entry nearly always still exists.
@@ -396,11 +374,8 @@ export class SemanticCacheService {
       for (const near of nearest) {
         const similarity = rounded(near.similarity);
         if (similarity < similarityMin) return { hit: null, outcome: "miss", similarity };
-        const found = await this.#take(asker, near.key);
-        if (found !== null) {
-          const hit = { id: found.id, answer: found.answer, similarity, isExact: false, place };
-          return { hit, outcome: "hit", similarity };
-        }
+        const look = await this.#take(asker, place, question, near.key, similarity);
+        if (look !== null) return look;
       }
       if (nearest.length < count) break;
     }
@@ -421,23 +396,35 @@ export class SemanticCacheService {
     }
   }
 
-  async #take(asker: CacheCaller, key: string): Promise<Pick<Hit, "id" | "answer"> | null> {
+  /** Reads a found entry, or resolves to null if it is gone. `similarity` is null for a match by text. */
+  async #take(
+    asker: CacheCaller,
+    place: CacheNamespace,
+    { embedding }: Question,
+    key: string,
+    similarity: number | null,
+  ): Promise<Look | null> {
     const answer = await this.read(asker, key);
     const id = splitCacheEntryKey(key)?.id;
     if (answer === null || id === undefined) return null;
     this.uses.add(key, this.#nowMs());
-    return { id, answer };
+    const hit = { id, answer, similarity: similarity ?? 1, isExact: similarity === null, place };
+    if (similarity !== null) return { hit, outcome: "hit", similarity };
+    return { hit, outcome: "sameText", similarity: nearness(embedding, answer.embedding) };
   }
 
   async #delete(asker: CacheCaller, keys: readonly string[]): Promise<number> {
     const [first, ...others] = keys;
     // One DEL cannot name keys of several slots.
-    const replies = await (this.#sharded?.then((shards) =>
-      shards.run(
-        asker,
-        keys.map((key) => ["DEL", key]),
-      ),
-    ) ?? this.#write(asker, ["DEL", first, ...others]).then((reply) => [reply]));
+    const replies =
+      this.#sharded === null
+        ? [await this.#write(asker, ["DEL", first, ...others])]
+        : await (
+            await this.#sharded
+          ).run(
+            asker,
+            keys.map((key) => ["DEL", key]),
+          );
     for (const key of keys) this.uses.forget(key);
     return replies
       .map(withoutError)
@@ -447,7 +434,7 @@ export class SemanticCacheService {
   /** The reply is "nil" if the condition no longer holds. */
   async #write(
     asker: CacheCaller,
-    words: readonly [command: string, key: string, ...(string | Uint8Array)[]],
+    words: Words,
     condition: WriteCondition | null = null,
   ): Promise<ReplyValue> {
     if (this.#sharded !== null && condition === null) {
@@ -477,6 +464,11 @@ export class SemanticCacheService {
     if (this.#backend.isCatchingUp())
       throw new HttpError(503, "LOADING this node is loading a snapshot");
   }
+}
+
+function* partsOf<Item>(items: readonly Item[]): Generator<Item[]> {
+  for (let at = 0; at < items.length; at += DELETED_AT_ONCE_MAX)
+    yield items.slice(at, at + DELETED_AT_ONCE_MAX);
 }
 
 function hitOf(looks: readonly Look[]): Hit | null {

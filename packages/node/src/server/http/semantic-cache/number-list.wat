@@ -1,5 +1,5 @@
 ;; Parses JSON numbers in the usual form of an embedding: `-?0\.\d+`, separated by a comma and an optional space.
-;; number-list.ts has the memory layout.
+;; parse-body.ts has the memory layout.
 (module
   (import "list" "memory" (memory 4 4))
 

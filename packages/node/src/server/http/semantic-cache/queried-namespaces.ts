@@ -2,11 +2,11 @@
  * Per-namespace histograms of how near queries came to stored entries since the node started. Nothing else of a query
  * is kept.
  */
+import { LRUCache } from "lru-cache";
 import {
   namespacePrefix,
   type CacheNamespace,
 } from "../../../search/semantic-cache/cache-namespace.ts";
-import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
 import { HTTP_LIMITS } from "../limits.ts";
 
 const STEPS = 100;
@@ -79,27 +79,25 @@ export class NamespaceStats {
 }
 
 export class QueriedNamespaces {
-  /** By key prefix, least recently queried first. */
-  readonly #places = new ReleasingMap<string, NamespaceStats>();
+  /** By key prefix. */
+  readonly #places = new LRUCache<string, NamespaceStats>({
+    max: HTTP_LIMITS.queriedNamespacesMax,
+  });
 
   add(place: CacheNamespace, threshold: number, { outcome, similarity }: Nearness): void {
     const prefix = namespacePrefix(place);
     const asked = this.#places.get(prefix) ?? new NamespaceStats(place);
-    this.#places.delete(prefix);
     this.#places.set(prefix, asked);
     const counts = { hit: asked.hits, miss: asked.misses, sameText: asked.sameText }[outcome];
     counts.add(similarity);
     asked.leastThreshold = Math.min(asked.leastThreshold, threshold);
-    if (this.#places.size <= HTTP_LIMITS.queriedNamespacesMax) return;
-    const [oldest] = this.#places.keys();
-    this.#places.delete(oldest);
   }
 
   of(place: CacheNamespace): NamespaceStats {
-    return this.#places.get(namespacePrefix(place)) ?? new NamespaceStats(place);
+    return this.#places.peek(namespacePrefix(place)) ?? new NamespaceStats(place);
   }
 
   all(): readonly NamespaceStats[] {
-    return [...this.#places.values()];
+    return [...this.#places.values()].toReversed();
   }
 }

@@ -2,6 +2,9 @@
 import type { PoolBackend, PoolCaller } from "../console/console-backend.ts";
 import type { ShardsView } from "../../../cluster/shards/shards-view.ts";
 
+/** The path of ferrocache's /stats on the main HTTP port, where /stats has other contents. */
+export const FERROCACHE_STATS_PATH = "/answers/stats";
+
 /** The kind of the requests between shards. */
 export const SEMANTIC_CACHE_CALL = "semantic-cache";
 

@@ -10,12 +10,9 @@ import {
   NIL_ENTRY_ID,
   type CacheNamespace,
 } from "../../../search/semantic-cache/cache-namespace.ts";
-import {
-  SCANNED_NAMESPACES_MAX,
-  type NamespaceFacts,
-} from "../../../search/semantic-cache/cache-view.ts";
+import { SCANNED_NAMESPACES_MAX } from "../../../search/semantic-cache/cache-view.ts";
 import { SemanticCacheError } from "../../../search/semantic-cache/errors.ts";
-import { rounded, SIMILARITY_STEPS } from "../../../search/semantic-cache/similarity.ts";
+import { rounded, SIMILARITY_STEPS } from "../../../search/vectors/cosine.ts";
 import { HttpError } from "../http-error.ts";
 import { CommandClients } from "../console/command-clients.ts";
 import type { CacheCaller, SemanticCacheBackend } from "./semantic-cache-backend.ts";
@@ -27,6 +24,7 @@ import {
   type IndexQuery,
   type Replies,
 } from "./shard-messages.ts";
+import { notRun } from "../console/console-backend.ts";
 
 /** How many entries a shard names in one reply to an invalidation: about 2 MB. */
 export const NAMED_IDS_MAX = 50_000;
@@ -50,10 +48,10 @@ export class CacheShardHandler {
 
   async handle(body: unknown): Promise<CallOutcome> {
     const message = SHARD_MESSAGE.safeParse(body);
-    if (!message.success) return refusal("ERR a shard received a malformed request");
+    if (!message.success) return notRun("ERR a shard received a malformed request");
     const { request, isLocal } = message.data;
     const problem = isLocal || !readsData(request) ? null : await this.#backend.confirm();
-    if (problem !== null) return refusal(problem);
+    if (problem !== null) return notRun(problem);
     try {
       return await (request.op === "commands" ? this.#run(request) : this.#part(request));
     } catch (error) {
@@ -61,7 +59,7 @@ export class CacheShardHandler {
         return { ok: true, body: { status: error.statusCode, text: error.message } };
       }
       if (!(error instanceof SemanticCacheError)) throw error;
-      return refusal(`${error.code === "CLOSED" ? "CLUSTERDOWN" : "TRYAGAIN"} ${error.message}`);
+      return notRun(`${error.code === "CLOSED" ? "CLUSTERDOWN" : "TRYAGAIN"} ${error.message}`);
     }
   }
 
@@ -70,10 +68,10 @@ export class CacheShardHandler {
     const owned = this.#shards.slots.record?.owned;
     await this.#index.ready();
     const body = await this.#query(query);
-    if (this.#backend.isCatchingUp()) return refusal("LOADING it is loading a snapshot");
+    if (this.#backend.isCatchingUp()) return notRun("LOADING it is loading a snapshot");
     const { slots } = this.#shards;
     if (slots.record?.owned === owned) return shardPart(slots, body);
-    return refusal("CLUSTERDOWN its slots changed during the search");
+    return notRun("CLUSTERDOWN its slots changed during the search");
   }
 
   async #query(query: IndexQuery): Promise<Replies[IndexQuery["op"]]> {
@@ -105,12 +103,11 @@ export class CacheShardHandler {
         return this.#dimensions(query.place, query.dimensions);
       case "byId":
         return index.byId(query.id);
-      case "census": {
-        const places: NamespaceFacts[] = [];
-        for (const facts of index.places())
-          if (places.push(facts) === SCANNED_NAMESPACES_MAX) break;
-        return { count: index.count, places };
-      }
+      case "census":
+        return {
+          count: index.count,
+          places: Iterator.from(index.places()).take(SCANNED_NAMESPACES_MAX).toArray(),
+        };
       case "samples":
         return (await index.others.samples(query.places, query.shardCount)).map((sample) => ({
           ...sample,
@@ -142,7 +139,7 @@ export class CacheShardHandler {
     const replies = await Promise.all(commands.map((words) => client.ask(words)));
     // Nothing ran. Failing the call makes the caller try another member.
     const errors = replies.map((reply) => (reply.kind === "error" ? reply.text : ""));
-    if (errors.every((text) => UNAVAILABLE.test(text))) return refusal(errors[0]);
+    if (errors.every((text) => UNAVAILABLE.test(text))) return notRun(errors[0]);
     const hasDeleted = replies.some((reply) => reply.kind === "integer" && reply.text !== "0");
     // With `read-consistency local`, wait until the other nodes have applied the delete. Other levels search behind a
     // read index.
@@ -155,8 +152,4 @@ export class CacheShardHandler {
 function readsData(request: IndexQuery | Commands): boolean {
   if (request.op !== "commands") return true;
   return request.commands.some(([name, key]) => name === "GET" && !key.endsWith(NIL_ENTRY_ID));
-}
-
-function refusal(errorText: string): CallOutcome {
-  return { ok: false, errorText, isSent: false };
 }

@@ -6,6 +6,7 @@ import type { NamespaceFacts } from "../../../search/semantic-cache/cache-view.t
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { TOKEN_SCOPES, type TokenScope } from "../tokens/token.ts";
 import type { CacheCaller } from "./semantic-cache-backend.ts";
+import { SENDER } from "../console/sender-schema.ts";
 
 export type Words = readonly [command: string, key: string, ...(string | Uint8Array)[]];
 
@@ -89,14 +90,7 @@ export const SHARD_MESSAGE: z.ZodType<ShardMessage> = z.object({
       asker: z.object({
         name: z.string(),
         rights: z.union([z.string(), z.array(z.enum(TOKEN_SCOPES))]),
-        from: z.object({
-          isTls: z.boolean(),
-          ends: z.object({
-            address: z.string(),
-            localAddress: z.string(),
-            origin: z.enum(["loopback", "unix", "remote"]),
-          }),
-        }),
+        from: SENDER,
       }),
       commands: z
         .array(z.tuple([z.enum(["GET", "SET", "DEL"]), z.string()], z.union([z.string(), BYTES])))

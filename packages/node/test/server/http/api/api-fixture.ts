@@ -7,7 +7,7 @@ import type { AuditEvent } from "../../../../src/security/audit/audit-trail.ts";
 import { createApi, type HandleRequest } from "../../../../src/server/http/api/api-server.ts";
 import { SemanticCacheCounts } from "../../../../src/server/http/semantic-cache/cache-counts.ts";
 import { SemanticCacheService } from "../../../../src/server/http/semantic-cache/cache-service.ts";
-import { noRefusals, type HttpRefusals } from "../../../../src/server/http/counters.ts";
+import { HttpRefusals } from "../../../../src/server/http/counters.ts";
 import { ConsoleSessions } from "../../../../src/server/http/console/sessions.ts";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
 import {
@@ -53,7 +53,7 @@ export class ApiFixture {
   readonly waits: number[] = [];
   readonly settings: { -readonly [Name in keyof TokenSettings]: TokenSettings[Name] };
   readonly audit: CollectingAudit = new CollectingAudit();
-  readonly refusals: HttpRefusals = noRefusals();
+  readonly refusals: HttpRefusals = new HttpRefusals();
   readonly warnings: string[] = [];
   /** The error that a read confirmation returns, or null. */
   confirmation: string | null = null;

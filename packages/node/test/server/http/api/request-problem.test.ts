@@ -1,7 +1,7 @@
 /** Requests as people write them: misspelt fields, invalid JSON and decomposed accents. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { z } from "zod";
-import { spellingProblem } from "../../../../src/server/http/api/field-spelling.ts";
+import { spellingProblem } from "../../../../src/server/http/api/request-problem.ts";
 import { jsonErrorPosition } from "../../../../src/server/http/api/json-error.ts";
 import { ROUTES } from "../../../../src/server/http/api/routes.ts";
 import { SemanticCacheClient } from "../semantic-cache/cache-client.ts";

@@ -1,6 +1,6 @@
 /** The routes of the console's data views: who may use them, what they refuse, and their limits. */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { CommandClient } from "../../../../src/server/http/console/command-client.ts";
+import { CommandClient } from "../../../../src/server/http/console/command-clients.ts";
 import { DATA_LIMITS } from "../../../../src/server/http/console/data-messages.ts";
 import { ApiFixture } from "../api/api-fixture.ts";
 

@@ -4,8 +4,11 @@ import {
   COMMAND_TIMEOUT_MS,
   ConsoleClient,
 } from "../../../../src/server/http/console/inner-client.ts";
-import { ConsoleSession } from "../../../../src/server/http/console/session.ts";
-import { SESSION_LIMITS, ConsoleSessions } from "../../../../src/server/http/console/sessions.ts";
+import {
+  ConsoleSession,
+  SESSION_LIMITS,
+  ConsoleSessions,
+} from "../../../../src/server/http/console/sessions.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -4,8 +4,10 @@ import { gzipSync } from "node:zlib";
 import { once } from "node:events";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { cacheEntryKey } from "../../../../src/search/semantic-cache/cache-namespace.ts";
-import { RESPONSE_BYTES_MAX } from "../../../../src/server/http/semantic-cache/cache-requests.ts";
-import { NAME_BYTES_MAX } from "../../../../src/server/http/semantic-cache/request-fields.ts";
+import {
+  RESPONSE_BYTES_MAX,
+  NAME_BYTES_MAX,
+} from "../../../../src/server/http/semantic-cache/cache-requests.ts";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
 import { ApiFixture } from "../api/api-fixture.ts";
 import { SemanticCacheClient, newAnswer, question, type Fields } from "./cache-client.ts";

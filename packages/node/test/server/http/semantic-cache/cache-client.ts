@@ -63,3 +63,20 @@ export function newAnswer(fields: Fields = {}): Fields {
 export function question(fields: Fields = {}): Fields {
   return { embedding: [1, 0], threshold: 0.9, model_id: "m", ...fields };
 }
+
+/** The response of /admin/threshold-report. */
+export interface ThresholdReport {
+  readonly suggestion: { readonly threshold: number | null; readonly reason: string };
+  readonly queries: number;
+  readonly hits: Distribution;
+  readonly misses: Distribution;
+  readonly same_text: Distribution;
+  readonly stored_answers: Distribution;
+  readonly thresholds: readonly { threshold: number; hits: number; near_answers: number }[];
+  readonly places: readonly Fields[];
+}
+
+interface Distribution {
+  readonly count: number;
+  readonly by_similarity: readonly { readonly from: number; readonly count: number }[];
+}

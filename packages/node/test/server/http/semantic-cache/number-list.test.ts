@@ -1,9 +1,9 @@
-/** Parsing the numbers of an embedding in any notation, with and without WebAssembly. */
+/** Parsing the numbers of an embedding in any notation. */
 import { array, assert, constantFrom, double, integer, property, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../../test/depth.ts";
 import { DIMENSIONS_MAX } from "../../../../src/search/semantic-cache/entry-record.ts";
-import { NumberList } from "../../../../src/server/http/semantic-cache/number-list.ts";
+import { parseBody } from "../../../../src/server/http/semantic-cache/parse-body.ts";
 
 const FORMS: readonly ((number: number, digits: number) => string)[] = [
   (number) => String(number),
@@ -13,14 +13,16 @@ const FORMS: readonly ((number: number, digits: number) => string)[] = [
   (number) => String(Math.fround(number)),
 ];
 
-describe.each([
-  ["by WebAssembly", new NumberList()],
-  ["without WebAssembly", new NumberList(true)],
-])("a list that is read %s", (_, list) => {
+describe("a list of numbers", () => {
+  /** Returns null if the body is not JSON. */
   function read(text: string): readonly number[] | null {
-    const bytes = Buffer.from(`[${text}`);
-    list.read(bytes, 1);
-    return list.end < 0 ? null : [...list.take(), list.end];
+    try {
+      const body = parseBody(Buffer.from(`{"embedding":[${text}}`, "latin1"));
+      return [...Float32Array.from((body as { embedding: number[] }).embedding)];
+    } catch (error) {
+      if (error instanceof SyntaxError) return null;
+      throw error;
+    }
   }
 
   it("has the same numbers as JSON.parse gives", async () => {
@@ -33,10 +35,10 @@ describe.each([
     await assert(
       property(array(number, { minLength: 1, maxLength: 40 }), separator, (texts, between) => {
         const text = `${texts.join(between)}]`;
-        const found = read(`${text},"more":0.5]`);
+        const found = read(`${text},"more":[0.5]`);
         expect(found, text).not.toBeNull();
         const exact = (JSON.parse(`[${text}`) as number[]).map(Math.fround);
-        expect(found!.slice(exact.length)).toEqual([text.length + 1]);
+        expect(found).toHaveLength(exact.length);
         for (const [at, wanted] of exact.entries()) {
           // Near the midpoint of two floats, the dropped digits decide the rounding.
           const allowed = Math.max(Math.abs(wanted) * 2 ** -23, 2 ** -149);
@@ -47,23 +49,20 @@ describe.each([
     );
   });
 
-  it("is refused if it is malformed, unterminated, empty or too long", () => {
-    for (const text of ["", "]", "0.5", "0.5,]", "0.5 0.5]", "0.5;0.5]", "0.]", "0.5x]", "00.5]"]) {
+  it("is refused if it is malformed or unterminated, and is never truncated", () => {
+    for (const text of ["", "0.5", "0.5,]", "0.5 0.5]", "0.5;0.5]", "0.]", "0.5x]", "00.5]"]) {
       expect(read(text), text).toBeNull();
     }
     const most = Array(DIMENSIONS_MAX).fill("0.25").join(",");
-    expect(read(`${most}]`)).toHaveLength(DIMENSIONS_MAX + 1);
-    expect(read(`${most},0.25]`)).toBeNull();
+    expect(read(`${most}]`)).toHaveLength(DIMENSIONS_MAX);
+    expect(read(`${most},0.25]`)).toHaveLength(DIMENSIONS_MAX + 1);
+    expect(read("]")).toEqual([]);
   });
 
   it("may have any number of digits and leading zeros", () => {
     for (let count = 1; count <= 70; count++) {
       for (const text of [`0.75${"0".repeat(count)}`, `-0.${"0".repeat(count)}375`]) {
-        expect(read(`${text},0.5]`), text).toEqual([
-          Math.fround(Number(text)),
-          0.5,
-          text.length + 6,
-        ]);
+        expect(read(`${text},0.5]`), text).toEqual([Math.fround(Number(text)), 0.5]);
       }
     }
   });
@@ -72,15 +71,20 @@ describe.each([
     for (let byte = 0; byte < 256; byte++) {
       for (const before of [1, 15, 16, 31]) {
         const sign = String.fromCharCode(byte);
-        const bytes = Buffer.from(`[0.${"1".repeat(before)}${sign}1]`, "latin1");
-        list.read(bytes, 1);
-        expect(list.end === bytes.length, `${byte} behind ${before}`).toBe(/[\d,eE]/.test(sign));
+        const found = read(`0.${"1".repeat(before)}${sign}1]`);
+        expect(found !== null, `${byte} behind ${before}`).toBe(/[\d,eE]/.test(sign));
       }
+    }
+  });
+
+  it("may have any number of elements with an exponent", () => {
+    for (const count of [1, 64, 65, 66, 500]) {
+      expect(read(`${Array(count).fill("25e-2").join(",")}]`)).toEqual(Array(count).fill(0.25));
     }
   });
 
   it("may be longer than the parser's buffer", () => {
     const text = `0.5${"0".repeat(300_000)},-0.25]`;
-    expect(read(text)).toEqual([0.5, -0.25, text.length + 1]);
+    expect(read(text)).toEqual([0.5, -0.25]);
   });
 });

@@ -1,6 +1,6 @@
 /** The threshold report, which is based on earlier queries. */
+import type { ThresholdReport } from "./cache-client.ts";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import type { ThresholdReport } from "../../../../src/server/http/semantic-cache/threshold-report.ts";
 import { SUGGESTED_FROM } from "../../../../src/server/http/semantic-cache/threshold-suggestion.ts";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
 import { ApiFixture } from "../api/api-fixture.ts";

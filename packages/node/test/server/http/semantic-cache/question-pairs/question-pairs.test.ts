@@ -2,12 +2,12 @@
  * Measures thresholds with a real embedding model, for the table in docs/using/semantic-cache.md. A language model wrote and labelled
  * the questions in pairs.tsv. The second question of a line is the first one `reworded` or `retold`, or is similar but `different`.
  */
+import type { ThresholdReport } from "../cache-client.ts";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { parseConfig } from "../../../../../src/config/index.ts";
-import type { ThresholdReport } from "../../../../../src/server/http/semantic-cache/threshold-report.ts";
 import type { NodeHandle } from "../../../../../src/app/startup/node-handle.ts";
 import { startNode } from "../../../../../src/app/startup/start-node.ts";
 

@@ -1,4 +1,4 @@
-/** The fast path without Fastify responds exactly as Fastify does. A query string sends a request through Fastify. */
+/** The responses to queries and inserts, which ferrocache's `local` parameter does not change. */
 import { once } from "node:events";
 import { connect } from "node:net";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -33,7 +33,7 @@ async function post(
   return { status: answer.status, headers: others, body: await answer.text() };
 }
 
-/** Sends the request on both paths, and checks that the responses are equal except for IDs. */
+/** Sends the request with and without the parameter, and checks that the responses are equal except for IDs. */
 async function both(
   path: string,
   fields: Fields | string,
@@ -41,17 +41,17 @@ async function both(
   token = TOKEN,
 ): Promise<Received> {
   const body = typeof fields === "string" ? fields : JSON.stringify(fields);
-  const direct = await post(path, body, headers, token);
+  const plain = await post(path, body, headers, token);
   const usual = await post(`${path}?local=false`, body, headers, token);
   const id = /"id":"[\da-f-]{36}"/;
-  expect(direct).toEqual({
+  expect(plain).toEqual({
     ...usual,
-    body: usual.body.replace(id, id.exec(direct.body)?.[0] ?? ""),
+    body: usual.body.replace(id, id.exec(plain.body)?.[0] ?? ""),
   });
-  return direct;
+  return plain;
 }
 
-it("responses and their headers are the same on both paths", async () => {
+it("responses and their headers are the same with and without a query string", async () => {
   expect((await both("/query", question())).body).toBe('{"hit":false}');
   expect((await both("/insert", newAnswer({ response: "Müller 🙂" }))).status).toBe(200);
   expect((await both("/query", question())).body).toContain("Müller 🙂");
@@ -61,7 +61,7 @@ it("responses and their headers are the same on both paths", async () => {
   expect((await both("/query", question(), named)).status).toBe(200);
 });
 
-it("errors are the same on both paths", async () => {
+it("errors are the same with and without a query string", async () => {
   expect((await both("/query", question({ threshold: 2 }))).status).toBe(400);
   expect((await both("/query", {})).status).toBe(422);
   expect((await both("/query", "null")).status).toBe(422);
@@ -91,7 +91,7 @@ it("an internal error is logged, and its details are not sent to the client", as
   expect(api.warnings.splice(0)).toEqual(["Error: broken", "Error: broken"]);
 });
 
-it("one connection serves requests on both paths, however they are fragmented", async () => {
+it("one connection serves requests with and without a query string, however they are fragmented", async () => {
   const socket = connect(api.port, "127.0.0.1");
   await once(socket, "connect");
   let received = "";

@@ -1,16 +1,26 @@
+/** The commands that create, extend and delete an index. */
+import {
+  write,
+  optional,
+  word,
+  arg,
+  block,
+  multiple,
+  oneOf,
+  after,
+} from "../../engine/commands/builders.ts";
 import { Buffer } from "node:buffer";
 import { KeyAccess } from "@ferrite/acl";
 import { ValueType } from "@ferrite/storage";
 import { byteString } from "../../engine/resp/byte-strings.ts";
-import { SearchError } from "../../engine/search/errors.ts";
+import { SearchError, unsupported } from "../../engine/search/errors.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
-import { optional, word } from "../../engine/commands/builders.ts";
-import type { WriteCommand, WriteContext } from "../../engine/commands/command.ts";
+import type { WriteCommand, WriteContext, CommandArgument } from "../../engine/commands/command.ts";
 import { coldReadNs, READ_NS, SEEK_NS } from "../../engine/commands/costs.ts";
 import { SYNTAX_ERROR } from "../../engine/commands/error-texts.ts";
 import { DECLARED_BYTE_NS } from "../../engine/commands/json/request.ts";
 import { STEP_NS } from "../../engine/json/limits.ts";
-import { LEVEL_0_4 } from "../../engine/feature-level.ts";
+import { LEVEL_0_4, LEVEL_0_3 } from "../../engine/feature-level.ts";
 import { DOCUMENT_LIMITS, DocumentReader, InvalidDocument } from "./document-reader.ts";
 import { KeyEvent } from "../../engine/commands/key-event.ts";
 import {
@@ -18,8 +28,94 @@ import {
   namedIndex,
   refusing,
   requireAccess,
-  SEARCH_FACTS,
+  argumentsFrom,
+  isLegacyCluster,
+  requireUpgraded,
+  clause,
+  argumentBytes,
+  SEARCH_WRITE,
+  listOf,
 } from "./search-command.ts";
+import { DEFINITION_BYTES_MAX } from "../../engine/search/definition-parser.ts";
+import type { Cost } from "../../engine/commands/views/budget-view.ts";
+import { comparePrefix } from "../../engine/search/terms.ts";
+
+const FIELDS_ARGUMENT: CommandArgument = multiple(
+  block(
+    "field",
+    arg("identifier", "string"),
+    optional(arg("alias", "string", "AS")),
+    arg("type", "string"),
+    optional(multiple(arg("option", "string"))),
+  ),
+);
+
+/** The cost of a command whose arguments are a definition, or a part of one. */
+const definitionCost: Cost = (estimate) => {
+  const bytes = argumentBytes(estimate.argv);
+  const parsedBytes = Math.min(bytes, DEFINITION_BYTES_MAX);
+  estimate.work(30_000 + estimate.argv.count * 300 + parsedBytes * 200);
+  estimate.temporary(bytes + estimate.argv.count * 32 + parsedBytes * 64);
+};
+
+/** FT.CREATE index [ON HASH | JSON] [PREFIX count prefix ...] [SCORE score] [STOPWORDS count word ...] SCHEMA field ... */
+export const ftCreate: WriteCommand = write("ft.create", SEARCH_WRITE, {
+  summary: "Creates a search index over hashes or JSON documents",
+  differs:
+    "only `TAG`, `TEXT`, `NUMERIC`, `GEO` and `VECTOR` fields exist; see [search](../using/search.md) for the options",
+  complexity: "O(N) where N is the length of the definition; each node then builds the index",
+  arguments: [
+    INDEX_ARGUMENT,
+    optional(after("ON", oneOf("data_type", word("HASH"), word("JSON")))),
+    optional(after("PREFIX", block("prefixes", ...listOf("prefix")))),
+    optional(arg("default_language", "string", "LANGUAGE")),
+    optional(arg("default_score", "double", "SCORE")),
+    optional(arg("score_field", "string", "SCORE_FIELD")),
+    clause("STOPWORDS", arg("count", "integer"), optional(multiple(arg("stopword", "string")))),
+    word("SCHEMA"),
+    FIELDS_ARGUMENT,
+  ],
+  cost: definitionCost,
+  run: refusing(runCreate),
+});
+
+function runCreate(context: WriteContext): void {
+  const { argv, keyspace, reply, searchIndexes } = context;
+  if (keyspace.database !== 0) throw new SearchError("ERR Cannot create index on db != 0");
+  searchIndexes.create(argumentsFrom(argv, 1), isLegacyCluster(context), (index) =>
+    requireAccess(context, index, KeyAccess.Read),
+  );
+  reply.ok();
+}
+
+/** FT.ALTER index SCHEMA ADD field ... */
+export const ftAlter: WriteCommand = write("ft.alter", SEARCH_WRITE, {
+  needsLevel: LEVEL_0_3,
+  summary: "Adds fields to a search index",
+  differs: "searches wait until the index has been built again, and `SKIPINITIALSCAN` is refused",
+  complexity: "O(N) where N is the length of the definition; each node then builds the index",
+  arity: -5,
+  arguments: [INDEX_ARGUMENT, word("SCHEMA"), word("ADD"), FIELDS_ARGUMENT],
+  cost: (estimate) => {
+    definitionCost(estimate);
+    // The whole definition is hashed again.
+    estimate.work(DEFINITION_BYTES_MAX * 20);
+    estimate.temporary(DEFINITION_BYTES_MAX * 12);
+  },
+  run: refusing(runAlter),
+});
+
+function runAlter(context: WriteContext): void {
+  const { argv, reply, searchIndexes } = context;
+  requireUpgraded(context);
+  const index = namedIndex(context);
+  requireAccess(context, index, KeyAccess.Read);
+  if (argv.isWord(2, "SKIPINITIALSCAN")) throw unsupported("FT.ALTER SKIPINITIALSCAN");
+  if (!argv.isWord(2, "SCHEMA")) throw new SearchError("ALTER must be followed by SCHEMA");
+  if (!argv.isWord(3, "ADD")) throw new SearchError("Unknown action passed to ALTER SCHEMA");
+  searchIndexes.addFields(index.name, argumentsFrom(argv, 4));
+  reply.ok();
+}
 
 /** The cost per key of a keyspace scan. */
 const KEY_NS = 100;
@@ -28,15 +124,11 @@ const PREFIX_NS = 20;
 const LISTED_BYTES = 64;
 
 /** FT.DROPINDEX index [DD] */
-export const ftDropindex: WriteCommand = {
-  ...SEARCH_FACTS,
-  kind: "write",
-  name: "ft.dropindex",
+export const ftDropindex: WriteCommand = write("ft.dropindex", SEARCH_WRITE, {
   summary: "Deletes a search index, and with DD its documents",
   complexity: "O(1), or with DD O(N) where N is the number of keys",
-  arity: -2,
   flags: ["write", "noscript"],
-  categories: ["write", "slow", "dangerous", "search"],
+  categories: ["dangerous"],
   arguments: [INDEX_ARGUMENT, optional(word("DD", "delete_documents"))],
   cost: (estimate) => {
     const { argv, keyspace } = estimate;
@@ -44,7 +136,7 @@ export const ftDropindex: WriteCommand = {
     if (argv.count === 3 && argv.isWord(2, "DD")) estimate.work(2 * keyspace.size * KEY_NS);
   },
   run: refusing(runDropindex),
-};
+});
 
 function runDropindex(context: WriteContext): void {
   const { argv, keyspace, nowMs, reply, searchIndexes } = context;
@@ -123,14 +215,7 @@ function visitDocuments(
     const buffer = keyspace.keyBuffer(ref);
     const start = keyspace.keyStart(ref);
     const end = start + keyspace.keyLength(ref);
-    if (prefixes.some((prefix) => hasPrefix(buffer, start, end, prefix))) visit(buffer, start, end);
+    if (prefixes.some((prefix) => comparePrefix(prefix, buffer, start, end) === 0))
+      visit(buffer, start, end);
   });
-}
-
-function hasPrefix(buffer: Uint8Array, start: number, end: number, prefix: string): boolean {
-  if (prefix.length > end - start) return false;
-  for (let at = 0; at < prefix.length; at++) {
-    if (buffer[start + at] !== prefix.charCodeAt(at)) return false;
-  }
-  return true;
 }
