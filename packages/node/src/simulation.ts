@@ -68,7 +68,7 @@ export {
 } from "./cluster/replica/options.ts";
 export { BlockedWrite } from "./cluster/replica/blocking/blocked-write.ts";
 export { Replica } from "./cluster/replica/replica.ts";
-export { Ticker, tickingOf } from "./cluster/replica/ticker.ts";
+export { Ticker, tickingOf } from "./cluster/replica/rounds/ticker.ts";
 export { inDatabase, readCommandRecord } from "./engine/state-machine/command-record.ts";
 export {
   afterFinishing,

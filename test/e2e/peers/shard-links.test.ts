@@ -10,7 +10,7 @@ import { SHARD_PROTOCOL } from "../../../packages/node/src/cluster/transport/han
 import {
   encodeMessage,
   HELLO_BYTES_MAX,
-} from "../../../packages/node/src/cluster/transport/shards/shard-socket.ts";
+} from "../../../packages/node/src/cluster/shards/links/shard-socket.ts";
 import type { CallOutcome } from "../../../packages/node/src/cluster/shards/shards-view.ts";
 import type { TlsFiles } from "../../../packages/node/src/platform/tls/source.ts";
 import { withList, writeList, writeOwn } from "./changing-files.ts";

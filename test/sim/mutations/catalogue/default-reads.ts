@@ -57,7 +57,7 @@ export const defaultReads: readonly Mutation[] = [
     title: "The leader's lease read does not wait for its commit index",
     patches: [
       {
-        file: "packages/node/src/cluster/replica/replica-parts.ts",
+        file: "packages/node/src/cluster/replica/components.ts",
         find: "> 0 ? this.core.commitIndex() : Infinity",
         replace: "> 0 ? this.machine.appliedIndex : Infinity",
       },

@@ -7,7 +7,7 @@ const LOG = "packages/raft/src/log.ts";
 const ROLES = "packages/raft/src/role-manager.ts";
 const QUORUM = "packages/raft/src/quorum.ts";
 const STATE = "packages/raft/src/state.ts";
-const TICKER = "packages/node/src/cluster/replica/ticker.ts";
+const TICKER = "packages/node/src/cluster/replica/rounds/ticker.ts";
 const VOTING = "packages/raft/src/voting.ts";
 
 export const elections: readonly Mutation[] = [

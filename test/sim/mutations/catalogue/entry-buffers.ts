@@ -12,7 +12,7 @@ export const entryBuffers: readonly Mutation[] = [
     source: POOL,
     patches: [
       {
-        file: "packages/node/src/cluster/replica/round-work.ts",
+        file: "packages/node/src/cluster/replica/rounds/rounds.ts",
         find: "    applied.push(ready.committed);\n",
         replace:
           "    applied.push(ready.committed);\n    for (const { data } of ready.committed) this.#parts.pool.release(data);\n",

@@ -3,8 +3,8 @@ import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 
 const LEADER = "packages/raft/src/leader.ts";
 const READS = "packages/node/src/cluster/replica/reads/reads.ts";
-const PARTS = "packages/node/src/cluster/replica/replica-parts.ts";
-const SERVICE = "packages/node/src/cluster/replica/service-state.ts";
+const PARTS = "packages/node/src/cluster/replica/components.ts";
+const SERVICE = "packages/node/src/cluster/replica/context/service-state.ts";
 
 export const reads: readonly Mutation[] = [
   {

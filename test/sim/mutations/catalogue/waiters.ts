@@ -4,7 +4,7 @@ import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 const SERVICE = "packages/node/src/engine/state-machine/waiting-service.ts";
 const BLOCKED = "packages/node/src/cluster/replica/blocking/blocked-writes.ts";
 const WRITE = "packages/node/src/cluster/replica/blocking/blocked-write.ts";
-const GIVE_BACKS = "packages/node/src/cluster/replica/blocking/give-backs.ts";
+const GIVE_BACKS = "packages/node/src/cluster/replica/blocking/element-requeue.ts";
 const HEADER = "packages/node/src/engine/state-machine/state-header.ts";
 
 const SOURCE = "An element goes to one client, and none is lost with a connection or a node";

@@ -1,6 +1,6 @@
 /** Serves SYNC and PSYNC: an RDB file, and then the replication stream. engine/state-machine/feed/DESIGN.md has the design. */
 import { randomBytes } from "node:crypto";
-import { InternalClient } from "../../cluster/replica/internal-client.ts";
+import { InternalClient } from "../../cluster/replica/context/internal-client.ts";
 import type { Replica } from "../../cluster/replica/replica.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import { splitAddress } from "../../engine/commands/arguments/host-and-port.ts";

@@ -14,7 +14,7 @@ import {
 import type {
   AgreedChange,
   ReplicatedSettings,
-} from "../../cluster/replica/settings/replicated-settings.ts";
+} from "../../cluster/replica/metadata/replicated-settings.ts";
 import { isIncomplete } from "../../cluster/shards/shards-view.ts";
 import { LEVEL_0_4, RELEASED_LEVEL } from "../../engine/feature-level.ts";
 import type { NodeConfig } from "../../config/node-config.ts";

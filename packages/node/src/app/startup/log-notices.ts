@@ -1,6 +1,6 @@
 /** Log messages about the node's state: that it is ready, and that its clock differs from cluster time. */
 import type { Logger } from "pino";
-import { CLOCK_OFFSET_MS_MAX } from "../../cluster/replica/majority-clock.ts";
+import { CLOCK_OFFSET_MS_MAX } from "../../cluster/replica/clocks/majority-clock.ts";
 
 /**
  * The wording of Redis, which scripts and test containers wait for. The ports open earlier, because clients handle

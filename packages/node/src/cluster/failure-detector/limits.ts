@@ -10,7 +10,7 @@ export const ACQUAINTED_ANSWERS = 4;
 export const NEWCOMERS_PER_TURN = 4;
 /**
  * A member whose link was active is pinged out of turn after this many idle heartbeat intervals of silence. A leader is probed sooner
- * (cluster/replica/idle-schedule.ts).
+ * (cluster/replica/rounds/ticks.ts).
  */
 export const LINK_QUIET_HEARTBEATS = 2.5;
 /** An unanswered ping is repeated after the usual response time, but no sooner than this. */

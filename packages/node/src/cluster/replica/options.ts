@@ -21,7 +21,7 @@ import type {
 } from "@ferrite/storage";
 import type { Genesis } from "../../engine/membership/member.ts";
 import type { StateVerdict } from "./checks/state-verdict.ts";
-import type { WatchedClock } from "./logical-clock.ts";
+import type { WatchedClock } from "./clocks/logical-clock.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { Transport } from "./transport.ts";
 import type { WriteLookup } from "../../engine/state-machine/write-client.ts";

@@ -6,7 +6,7 @@ import type { WriteClient } from "../../engine/state-machine/write-client.ts";
 import { StateChecks } from "./checks/state-checks.ts";
 import type { StateVoters } from "./checks/state-verdict.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
-import type { ServiceState } from "./service-state.ts";
+import type { ServiceState } from "./context/service-state.ts";
 import type { ReplicatedMembers } from "./members/replicated-members.ts";
 
 export interface CheckedReplica {

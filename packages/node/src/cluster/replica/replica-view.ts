@@ -3,7 +3,7 @@ import type { Index, NodeId, Role, Term } from "@ferrite/raft";
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { LocatedMember } from "../../engine/membership/regions.ts";
 import type { ScriptsView } from "../../engine/commands/views/scripts-view.ts";
-import type { ReplicatedSettings } from "./settings/replicated-settings.ts";
+import type { ReplicatedSettings } from "./metadata/replicated-settings.ts";
 import type { ReplicatedMembers } from "./members/replicated-members.ts";
 import type { Backups } from "./snapshots/backups.ts";
 import type { ReplicaSourceView } from "./source-view.ts";
@@ -12,10 +12,10 @@ import type { StateChecks } from "./checks/state-checks.ts";
 import type { AccessState, AuditAnchors } from "../../security/access-state.ts";
 import type { DiskFacts } from "./disk/disk-watch.ts";
 import type { GossipView } from "./members/gossip-view.ts";
-import type { TransferRequests } from "./transfer-requests.ts";
+import type { TransferRequests } from "./members/transfer-requests.ts";
 import type { LivenessView } from "./members/liveness-view.ts";
 import type { TieringFacts } from "./tiering/tiering-facts.ts";
-import type { CopiesRequest } from "./copy-counts.ts";
+import type { CopiesRequest } from "./writes/copy-counts.ts";
 
 /** How far a standby node is behind the leader's commit index. */
 export interface StandbyLag {

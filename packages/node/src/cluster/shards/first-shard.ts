@@ -6,7 +6,7 @@ import type { UsersOutcome } from "../../security/access-state.ts";
 import type { UsersProposal } from "../../engine/state-machine/users-writes.ts";
 import { isIncomplete, type CallOutcome, type SharedCommand } from "./shards-view.ts";
 import type { ShardActor } from "../../engine/shards/shard-state.ts";
-import type { AgreedChange } from "../replica/settings/replicated-settings.ts";
+import type { AgreedChange } from "../replica/metadata/replicated-settings.ts";
 import { LEVEL_0_4 } from "../../engine/feature-level.ts";
 import { encodeRequest } from "../../engine/resp/multibulk.ts";
 import {
@@ -19,7 +19,7 @@ import { sharedLevel } from "../../engine/commands/shared-level.ts";
 import { FIRST_SHARD, joinedShards, shardOf, type SlotMap } from "../../engine/shards/slot-map.ts";
 import { commonSlots } from "../../engine/shards/slots.ts";
 import { coversRule } from "../../engine/state-machine/shards/isolation-in-apply.ts";
-import type { InternalOutcome } from "../replica/internal-client.ts";
+import type { InternalOutcome } from "../replica/context/internal-client.ts";
 import { SETTLE_TIMEOUT_MS, spreadChange, type SpreadingParts } from "./change-spreading.ts";
 import { FormerGroups } from "./former-groups.ts";
 import { refused, unsent, type LinkedCalls } from "./linked-calls.ts";

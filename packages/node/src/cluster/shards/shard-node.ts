@@ -8,7 +8,7 @@ import {
   type ShardWrite,
 } from "../../engine/state-machine/shards/shard-writes.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
-import type { InternalOutcome } from "../replica/internal-client.ts";
+import type { InternalOutcome } from "../replica/context/internal-client.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { HintPorts, SharedRevisions } from "./leader-hints.ts";
 import type { ShardLinks } from "./shard-links.ts";

@@ -6,7 +6,7 @@ import type { UsersOutcome } from "../../security/access-state.ts";
 import type { UsersProposal } from "../../engine/state-machine/users-writes.ts";
 import type { SharedCommand, ShardStatus, ShardsView } from "./shards-view.ts";
 import { isPaused, type ShardActor, type SlotOwnership } from "../../engine/shards/shard-state.ts";
-import type { AgreedChange } from "../replica/settings/replicated-settings.ts";
+import type { AgreedChange } from "../replica/metadata/replicated-settings.ts";
 import { copyHolders } from "../../engine/commands/shared-level.ts";
 import { FIRST_SHARD, type ShardChange } from "../../engine/shards/slot-map.ts";
 import type { Replica } from "../replica/replica.ts";

@@ -2,7 +2,7 @@
  * What commands, HTTP routes and metrics see of the other shards. The first shard (shard 0) owns the slot map, users,
  * function libraries, index definitions and shared settings; the other shards copy them.
  */
-import type { AgreedChange } from "../replica/settings/replicated-settings.ts";
+import type { AgreedChange } from "../replica/metadata/replicated-settings.ts";
 import type { LocatedMember } from "../../engine/membership/regions.ts";
 import {
   ShardState,

@@ -40,7 +40,7 @@ import { PeerGate } from "./handshake/peer-gate.ts";
 import { PeerLinks } from "./peers/peer-links.ts";
 import { systemPeerClock, type PeerPorts } from "./ports.ts";
 import { EntryPool } from "../../engine/state-machine/entry-pool.ts";
-import { NO_SHARD_LINKS, TlsShardLinks } from "./shards/tls-shard-links.ts";
+import { NO_SHARD_LINKS, TlsShardLinks } from "../shards/links/tls-shard-links.ts";
 
 export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions, ProbeLinks {
   readonly counters: PeerCounters = createPeerCounters();

@@ -3,7 +3,7 @@ import { getHeapStatistics } from "node:v8";
 import type { CheckResult } from "../../server/commands/checkup-view.ts";
 import { memoryLimit, type MemoryLimit } from "../../platform/os/memory-limit.ts";
 import { OPEN_FILES_RESERVED, openFilesCount, openFilesMax } from "../../platform/os/open-files.ts";
-import { CLOCK_OFFSET_MS_MAX } from "../../cluster/replica/majority-clock.ts";
+import { CLOCK_OFFSET_MS_MAX } from "../../cluster/replica/clocks/majority-clock.ts";
 import { toSet, type CheckedNode } from "./checked-node.ts";
 import { error, good, sizeText, timeText, unknown, warning } from "./results.ts";
 

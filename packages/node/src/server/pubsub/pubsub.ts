@@ -5,7 +5,7 @@ import type { SubscriptionKind, Publication } from "../../engine/commands/views/
 import type { ShardsView } from "../../cluster/shards/shards-view.ts";
 import { encodeReply } from "../../engine/resp/encoded-reply.ts";
 import { hasSlot, slotOf, type SlotRanges } from "../../engine/shards/slots.ts";
-import type { MessageReceiver } from "../../cluster/replica/pubsub-relay.ts";
+import type { MessageReceiver } from "../../cluster/replica/peers/pubsub-relay.ts";
 import type { MessageWord } from "../../cluster/replica/transport.ts";
 import { Deliveries } from "./deliveries.ts";
 import { DueBatches } from "./due-batches.ts";

@@ -1,5 +1,5 @@
 /** The transport of messages to other nodes. */
-import type { PubSubRelay } from "../../cluster/replica/pubsub-relay.ts";
+import type { PubSubRelay } from "../../cluster/replica/peers/pubsub-relay.ts";
 
 export type PubSubTransport = Pick<
   PubSubRelay,

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { CLOCK_OFFSET_MS_MAX } from "../../../src/cluster/replica/majority-clock.ts";
+import { CLOCK_OFFSET_MS_MAX } from "../../../src/cluster/replica/clocks/majority-clock.ts";
 import { ClockNotice } from "../../../src/app/startup/log-notices.ts";
 
 it("logs once per direction that the clocks differ, and once that they agree again", () => {

@@ -7,7 +7,7 @@ import {
   BUSY_MS_MIN,
   BusyTime,
   SLOW_APPLY_MS,
-} from "../../../src/cluster/replica/busy-time.ts";
+} from "../../../src/cluster/replica/clocks/busy-time.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
 function busyTime() {

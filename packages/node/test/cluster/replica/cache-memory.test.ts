@@ -4,7 +4,7 @@ import {
   CacheMemory,
   EXTRA_CHUNKS,
   SPARE_SHARE,
-} from "../../../src/cluster/replica/cache-memory.ts";
+} from "../../../src/cluster/replica/context/cache-memory.ts";
 import { EntryPool } from "../../../src/engine/state-machine/entry-pool.ts";
 
 const CACHE_CHUNKS = 3;

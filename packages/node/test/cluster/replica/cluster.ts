@@ -12,7 +12,7 @@ import { Replica } from "../../../src/cluster/replica/replica.ts";
 import { restoreSnapshot } from "../../../src/cluster/replica/snapshots/snapshot-installer.ts";
 import { inDatabase } from "../../../src/engine/state-machine/command-record.ts";
 import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
-import { Ticker, tickingOf } from "../../../src/cluster/replica/ticker.ts";
+import { Ticker, tickingOf } from "../../../src/cluster/replica/rounds/ticker.ts";
 import type { PeerPayload, TransportEvents } from "../../../src/cluster/replica/transport.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { RaftCoreApi, RaftStatus } from "@ferrite/raft";
-import { CopyCounts } from "../../../src/cluster/replica/copy-counts.ts";
+import { CopyCounts } from "../../../src/cluster/replica/writes/copy-counts.ts";
 import type { PeerPayload } from "../../../src/cluster/replica/transport.ts";
 
 /** A follower in a cluster of three with the leader "l". Only the parts that CopyCounts uses are faked. */

@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from "vitest";
 import type { RaftCoreApi } from "@ferrite/raft";
 import { BatchReader, uuidBytes } from "../../../src/engine/state-machine/batch.ts";
 import { EntryWriter } from "../../../src/cluster/replica/writes/entry-writer.ts";
-import { LogicalClock } from "../../../src/cluster/replica/logical-clock.ts";
+import { LogicalClock } from "../../../src/cluster/replica/clocks/logical-clock.ts";
 import { NO_POOL } from "../../../src/engine/state-machine/entry-pool.ts";
 import { DEFAULT_REPLICA_LIMITS } from "../../../src/cluster/replica/options.ts";
 import { Proposals } from "../../../src/cluster/replica/writes/proposals.ts";

@@ -1,7 +1,7 @@
 /** Elements that were popped for disconnected clients are pushed back. */
 import { beforeEach, expect, it } from "vitest";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
-import { GIVE_BACK_GATHER_MS } from "../../../src/cluster/replica/blocking/give-backs.ts";
+import { GIVE_BACK_GATHER_MS } from "../../../src/cluster/replica/blocking/element-requeue.ts";
 import { PORTION_BYTES_MAX } from "../../../src/cluster/replica/blocking/taken-elements.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";

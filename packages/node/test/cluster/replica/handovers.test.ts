@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import {
   QUESTIONS_MAX,
   type LeadershipOutcome,
-} from "../../../src/cluster/replica/transfer-requests.ts";
+} from "../../../src/cluster/replica/members/transfer-requests.ts";
 import type { LeadershipOperation } from "../../../src/cluster/replica/transport.ts";
 import { TestCluster, type Pending, type TestNode } from "./cluster.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { AHEAD_MS_MAX, LogicalClock } from "../../../src/cluster/replica/logical-clock.ts";
+import { AHEAD_MS_MAX, LogicalClock } from "../../../src/cluster/replica/clocks/logical-clock.ts";
 
 function machine(): { wallMs: number; monotonicMs: number; clock: LogicalClock } {
   const time = { wallMs: 1_000_000, monotonicMs: 50 };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { CopiesWaiters } from "../../../src/cluster/replica/copy-counts.ts";
+import { CopiesWaiters } from "../../../src/cluster/replica/writes/copy-counts.ts";
 import { LinearizableReads } from "../../../src/cluster/replica/reads/reads.ts";
 
 function harness(): {

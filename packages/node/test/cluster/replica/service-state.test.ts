@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { ServiceState } from "../../../src/cluster/replica/service-state.ts";
+import { ServiceState } from "../../../src/cluster/replica/context/service-state.ts";
 
 const TIMEOUT_MS = 10_000;
 const TICK_MS = 10;

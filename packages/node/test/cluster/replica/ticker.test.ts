@@ -1,6 +1,6 @@
 /** Ticks reach a replica before any other event, and never cover more time than has passed. */
 import { describe, expect, it } from "vitest";
-import { Ticker } from "../../../src/cluster/replica/ticker.ts";
+import { Ticker } from "../../../src/cluster/replica/rounds/ticker.ts";
 
 const TICK_MS = 10;
 

@@ -1,7 +1,7 @@
 /** The cluster's time when wall clocks are wrong. */
 import { expect, it } from "vitest";
-import { CATCH_UP_RATE } from "../../../src/cluster/replica/logical-clock.ts";
-import { CLOCK_OFFSET_MS_MAX } from "../../../src/cluster/replica/majority-clock.ts";
+import { CATCH_UP_RATE } from "../../../src/cluster/replica/clocks/logical-clock.ts";
+import { CLOCK_OFFSET_MS_MAX } from "../../../src/cluster/replica/clocks/majority-clock.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
 const EPOCH_MS = 1_700_000_000_000;

@@ -16,7 +16,7 @@ import {
 import {
   InternalClient,
   type InternalOutcome,
-} from "../../../src/cluster/replica/internal-client.ts";
+} from "../../../src/cluster/replica/context/internal-client.ts";
 import {
   encodeInternalWrite,
   InternalWrite,

@@ -1,6 +1,6 @@
 /** FAILOVER and FERRITE.LEADER: the operations that they request, and the replies for each outcome. */
 import { describe, expect, it } from "vitest";
-import type { LeadershipOutcome } from "../../../src/cluster/replica/transfer-requests.ts";
+import type { LeadershipOutcome } from "../../../src/cluster/replica/members/transfer-requests.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 

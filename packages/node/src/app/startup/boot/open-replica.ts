@@ -32,7 +32,7 @@ import {
   type ReplicaEvents,
 } from "../../../cluster/replica/options.ts";
 import { Replica } from "../../../cluster/replica/replica.ts";
-import { Ticker, tickingOf } from "../../../cluster/replica/ticker.ts";
+import { Ticker, tickingOf } from "../../../cluster/replica/rounds/ticker.ts";
 import { touchMemory } from "../../../platform/os/touch-memory.ts";
 import { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { AccessPorts } from "../../../engine/state-machine/write-check.ts";

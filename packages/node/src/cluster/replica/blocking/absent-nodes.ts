@@ -8,7 +8,7 @@ import { NODE_ACTOR_ID, uuidText } from "../../../engine/state-machine/batch.ts"
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import { encodeDrop } from "../../../engine/state-machine/waiting-writes.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
-import { InternalClient } from "../internal-client.ts";
+import { InternalClient } from "../context/internal-client.ts";
 
 export interface AbsentNodesPorts {
   readonly nodeId: NodeId;

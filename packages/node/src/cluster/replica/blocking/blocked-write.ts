@@ -6,7 +6,7 @@ import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 import type { BlockedWriteRequest } from "../write-path.ts";
-import type { GiveBacks } from "./give-backs.ts";
+import type { GiveBacks } from "./element-requeue.ts";
 import { TakenElements } from "./taken-elements.ts";
 
 /** The reason why a client stops waiting without being served. */

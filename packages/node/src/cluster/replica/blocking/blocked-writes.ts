@@ -25,11 +25,11 @@ import { encodeCancel, encodeClaim } from "../../../engine/state-machine/waiting
 import type { WaitingQueue } from "../../../engine/state-machine/waiting-queue.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
-import { InternalClient, type InternalOutcome } from "../internal-client.ts";
+import { InternalClient, type InternalOutcome } from "../context/internal-client.ts";
 import type { BlockedWriteRequest } from "../write-path.ts";
 import { nameIn } from "../../../engine/commands/arguments/database.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
-import { GiveBacks, type GiveBackPorts } from "./give-backs.ts";
+import { GiveBacks, type GiveBackPorts } from "./element-requeue.ts";
 import { BlockedWrite, type BlockedWriteOwner } from "./blocked-write.ts";
 
 export interface BlockedWritesPorts extends GiveBackPorts {

@@ -12,7 +12,7 @@ import type { Index, NodeId } from "@ferrite/raft";
 import { createHash } from "node:crypto";
 import { beginStateHash, type KeyspaceHashWalk } from "@ferrite/storage";
 import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
-import { InternalClient } from "../internal-client.ts";
+import { InternalClient } from "../context/internal-client.ts";
 import {
   encodeInternalWrite,
   InternalWrite,

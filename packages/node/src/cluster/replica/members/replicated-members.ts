@@ -4,7 +4,7 @@
  */
 import type { Configuration, Index, NodeId } from "@ferrite/raft";
 import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
-import { InternalClient } from "../internal-client.ts";
+import { InternalClient } from "../context/internal-client.ts";
 import {
   encodeInternalWrite,
   InternalWrite,

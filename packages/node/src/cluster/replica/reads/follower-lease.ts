@@ -1,6 +1,6 @@
 /** A follower's read lease: it requests, renews and releases it. DESIGN.md in this folder explains why that is safe. */
 import type { Index, NodeId, RaftCoreApi } from "@ferrite/raft";
-import type { Clock } from "../logical-clock.ts";
+import type { Clock } from "../clocks/logical-clock.ts";
 import type { LeaseGrant, LeaseRequest } from "../transport.ts";
 
 /** Writes wait for every holder, so a follower stops renewing this long after its last lease read. */

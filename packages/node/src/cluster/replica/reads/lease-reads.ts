@@ -13,7 +13,7 @@
  * which covers that tolerance and clock drift.
  */
 import { leaseLengthTicks, type Index, type RaftCoreApi } from "@ferrite/raft";
-import type { Clock } from "../logical-clock.ts";
+import type { Clock } from "../clocks/logical-clock.ts";
 import { promiseTicks, type ReplicaEvents, type ReplicaLimits } from "../options.ts";
 
 /**

@@ -11,7 +11,7 @@ import {
   type UsersProposal,
 } from "../../../engine/state-machine/users-writes.ts";
 import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
-import { InternalClient, type InternalOutcome } from "../internal-client.ts";
+import { InternalClient, type InternalOutcome } from "../context/internal-client.ts";
 import { LOADING } from "../../../engine/commands/error-texts.ts";
 import type { PeerPayload } from "../transport.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";

@@ -19,7 +19,7 @@ import { CapacityCheck } from "./capacity-check.ts";
 import { BEFORE_EXPIRY_MS } from "../../../engine/commands/import.ts";
 import { ExpiryCycle, UserExpiryCycle } from "./expiry-cycle.ts";
 import { ForwardedWrites } from "./forwarding.ts";
-import type { LogicalClock } from "../logical-clock.ts";
+import type { LogicalClock } from "../clocks/logical-clock.ts";
 import type { OwnBatch } from "./proposals.ts";
 import { WaitingWrites } from "./waiting-writes.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";

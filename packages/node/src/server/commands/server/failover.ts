@@ -2,7 +2,7 @@
  * FAILOVER with the syntax of Redis, as a Raft leadership transfer. Any node accepts it. FORCE is rejected, because
  * a node that lacks acknowledged writes cannot become leader.
  */
-import type { LeadershipOutcome } from "../../../cluster/replica/transfer-requests.ts";
+import type { LeadershipOutcome } from "../../../cluster/replica/members/transfer-requests.ts";
 import { arg, block, optional, word } from "../../../engine/commands/builders.ts";
 import { edge, type LaterContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";

@@ -1,7 +1,7 @@
 import { arg } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
-import type { CopiesRequest } from "../../../cluster/replica/copy-counts.ts";
+import type { CopiesRequest } from "../../../cluster/replica/writes/copy-counts.ts";
 import type { ServerView } from "../server-view.ts";
 import { NOT_AN_INTEGER, UNBLOCKED } from "../../../engine/commands/error-texts.ts";
 import { parseInt64 } from "../../../engine/commands/arguments/integer.ts";

@@ -7,7 +7,7 @@ import type { TakenSnapshot } from "../../../cluster/replica/snapshots/snapshot-
 import { HttpError } from "../http-error.ts";
 import type { HttpNode } from "./http-node.ts";
 import { route, type HttpRoute } from "./route.ts";
-import type { LeadershipOutcome } from "../../../cluster/replica/transfer-requests.ts";
+import type { LeadershipOutcome } from "../../../cluster/replica/members/transfer-requests.ts";
 
 /** A snapshot of several gigabytes takes minutes. */
 const SNAPSHOT_TIMEOUT_MS = 3_600_000;

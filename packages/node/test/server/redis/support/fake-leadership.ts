@@ -1,5 +1,5 @@
 /** A fake leadership control whose outcomes a test sets. */
-import type { LeadershipOutcome } from "../../../../src/cluster/replica/transfer-requests.ts";
+import type { LeadershipOutcome } from "../../../../src/cluster/replica/members/transfer-requests.ts";
 import type { LeadershipOperation } from "../../../../src/cluster/replica/transport.ts";
 
 interface AskedLeadership {

@@ -8,7 +8,7 @@ import {
   KEYSPACE_EVENTS,
   SHARED_FIELDS,
 } from "../../../../engine/commands/agreed-settings.ts";
-import type { AgreedChange } from "../../../../cluster/replica/settings/replicated-settings.ts";
+import type { AgreedChange } from "../../../../cluster/replica/metadata/replicated-settings.ts";
 import { SYNTAX_ERROR } from "../../../../engine/commands/error-texts.ts";
 import { secretSettings } from "../../../../engine/commands/secret-arguments.ts";
 import { readEventClasses } from "../../../../engine/commands/key-event.ts";

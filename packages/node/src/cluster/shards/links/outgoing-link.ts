@@ -1,10 +1,10 @@
 /** The link that this node dials to a node of another shard, with the requests that wait for their replies. */
 import type { TLSSocket } from "node:tls";
-import type { CallOutcome } from "../../shards/shards-view.ts";
-import { UNREACHABLE, type ShardRequest } from "../../shards/shard-links.ts";
-import { DialAttempt } from "../dialing/dial-attempt.ts";
-import type { LinkCertificates } from "../handshake/peer-gate.ts";
-import { SHARD_PROTOCOL } from "../handshake/tls-settings.ts";
+import type { CallOutcome } from "../shards-view.ts";
+import { UNREACHABLE, type ShardRequest } from "../shard-links.ts";
+import { DialAttempt } from "../../transport/dialing/dial-attempt.ts";
+import type { LinkCertificates } from "../../transport/handshake/peer-gate.ts";
+import { SHARD_PROTOCOL } from "../../transport/handshake/tls-settings.ts";
 import { encodeMessage, Message, ShardSocket, unexpectedMessage } from "./shard-socket.ts";
 import type { ShardLinkContext } from "./shard-socket.ts";
 

@@ -3,10 +3,10 @@
  * previous one.
  */
 import type { Ready, RoleChange } from "@ferrite/raft";
-import type { ReplicaPorts } from "./options.ts";
-import type { ReplicaParts } from "./replica-parts.ts";
-import type { PeerPayload } from "./transport.ts";
-import type { ApplyBudget } from "./writes/apply-queue.ts";
+import type { ReplicaPorts } from "../options.ts";
+import type { ReplicaParts } from "../components.ts";
+import type { PeerPayload } from "../transport.ts";
+import type { ApplyBudget } from "../writes/apply-queue.ts";
 
 /** How long a round may apply entries before it yields to the event loop. */
 const APPLY_MS_MAX = 2;

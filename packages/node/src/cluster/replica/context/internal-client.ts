@@ -1,8 +1,8 @@
 /** The client of an internal write, which captures the reply as a value instead of RESP bytes. */
 import type { Index } from "@ferrite/raft";
-import { SilentReply } from "../../engine/resp/silent-reply.ts";
-import type { Reply } from "../../engine/resp/reply.ts";
-import type { WriteClient } from "../../engine/state-machine/write-client.ts";
+import { SilentReply } from "../../../engine/resp/silent-reply.ts";
+import type { Reply } from "../../../engine/resp/reply.ts";
+import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 
 export type InternalOutcome =
   | {

@@ -2,16 +2,16 @@
  * Replicates audit log anchors. An anchor is the sequence number and hash of a node's newest audit record, and reveals
  * later tampering.
  */
-import type { AuditAnchors } from "../../security/access-state.ts";
+import type { AuditAnchors } from "../../../security/access-state.ts";
 import {
   encodeAnchor,
   isAnchor,
   type Anchor,
   type Anchors,
-} from "../../engine/state-machine/anchors.ts";
-import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
-import { InternalClient } from "./internal-client.ts";
-import type { WriteClient } from "../../engine/state-machine/write-client.ts";
+} from "../../../engine/state-machine/anchors.ts";
+import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
+import { InternalClient } from "../context/internal-client.ts";
+import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 
 export interface ReplicatedAnchorsPorts {
   anchors(): Anchors;

@@ -3,7 +3,7 @@
  * the leader. The result is one less than that count, because Redis counts replicas but not the master.
  */
 import type { Index, NodeId, RaftCoreApi } from "@ferrite/raft";
-import type { PeerPayload } from "./transport.ts";
+import type { PeerPayload } from "../transport.ts";
 
 /** A request to wait until `wanted` nodes have the log up to `index`. A `timeoutMs` of 0 means no timeout. */
 export interface CopiesRequest {

@@ -6,7 +6,7 @@ import { Argv } from "../../../engine/resp/argv.ts";
 import { readCommandRecord } from "../../../engine/state-machine/command-record.ts";
 import { encodeGiveBack } from "../../../engine/state-machine/waiting-writes.ts";
 import type { WriteLookup } from "../../../engine/state-machine/write-client.ts";
-import type { InternalOutcome } from "../internal-client.ts";
+import type { InternalOutcome } from "../context/internal-client.ts";
 import { PORTION_BYTES_MAX, type TakenElements } from "./taken-elements.ts";
 
 /** How long elements wait for the pops of other disconnected clients. All connections of one process tend to close together. */

@@ -3,9 +3,9 @@
  * ticks, such as requests to the leader and snapshots, tolerates the delay of an idle period (ticker.ts).
  */
 import { idleHeartbeatInterval } from "@ferrite/raft";
-import type { ReplicaLimits } from "./options.ts";
-import type { ReplicaParts } from "./replica-parts.ts";
-import { hasWork } from "./writes/expiry-cycle.ts";
+import type { ReplicaLimits } from "../options.ts";
+import type { ReplicaParts } from "../components.ts";
+import { hasWork } from "../writes/expiry-cycle.ts";
 
 /** The leader counts as silent after this many heartbeat intervals. */
 const QUIET_HEARTBEATS = 1.25;

@@ -1,9 +1,9 @@
 /** Connects cluster/shards/ to this group's log. It proposes shard writes and reports changes of the group's shard state. */
-import type { ShardActor, ShardRecord } from "../../engine/shards/shard-state.ts";
-import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
-import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
-import type { WriteClient } from "../../engine/state-machine/write-client.ts";
-import { InternalClient, type InternalOutcome } from "./internal-client.ts";
+import type { ShardActor, ShardRecord } from "../../../engine/shards/shard-state.ts";
+import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
+import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
+import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
+import { InternalClient, type InternalOutcome } from "../context/internal-client.ts";
 
 export interface ReplicatedShardsPorts {
   machine(): StateMachine;

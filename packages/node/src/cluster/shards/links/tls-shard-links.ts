@@ -3,8 +3,8 @@
  * is idle. Without links there is no timer.
  */
 import type { TLSSocket } from "node:tls";
-import type { RequestHandler, ShardLinks } from "../../shards/shard-links.ts";
-import type { LinkCertificates } from "../handshake/peer-gate.ts";
+import type { RequestHandler, ShardLinks } from "../shard-links.ts";
+import type { LinkCertificates } from "../../transport/handshake/peer-gate.ts";
 import { IncomingLink } from "./incoming-link.ts";
 import { linkFailure, OutgoingLink } from "./outgoing-link.ts";
 import type { ShardLinkContext, ShardSocket } from "./shard-socket.ts";

@@ -11,32 +11,32 @@ import { departing } from "../../engine/membership/member-record.ts";
 import { AbsentNodes } from "./blocking/absent-nodes.ts";
 import { BlockedReads } from "./blocking/blocked-reads.ts";
 import { BlockedWrites } from "./blocking/blocked-writes.ts";
-import { ReplicatedAnchors } from "./audit-anchors.ts";
+import { ReplicatedAnchors } from "./metadata/replicated-anchors.ts";
 import { AppendBackpressure } from "./backlog/append-backpressure.ts";
 import { LogRetention } from "./backlog/log-retention.ts";
 import { StoredEntries } from "./backlog/stored-entries.ts";
-import { BusyTime } from "./busy-time.ts";
-import { CacheMemory } from "./cache-memory.ts";
-import { CopyCounts } from "./copy-counts.ts";
+import { BusyTime } from "./clocks/busy-time.ts";
+import { CacheMemory } from "./context/cache-memory.ts";
+import { CopyCounts } from "./writes/copy-counts.ts";
 import { DiskStepDowns } from "./disk/disk-step-downs.ts";
 import { DiskWatch, diskWatchOptions } from "./disk/disk-watch.ts";
 import { EntryWriter } from "./writes/entry-writer.ts";
-import { TransferRequests } from "./transfer-requests.ts";
+import { TransferRequests } from "./members/transfer-requests.ts";
 import { FollowerLease } from "./reads/follower-lease.ts";
 import { LeaseGrants } from "./reads/lease-grants.ts";
 import { LeaseReads } from "./reads/lease-reads.ts";
 import { SlowHolders } from "./reads/slow-holders.ts";
-import { LogicalClock } from "./logical-clock.ts";
-import { MajorityClock } from "./majority-clock.ts";
-import { PubSubRelay } from "./pubsub-relay.ts";
+import { LogicalClock } from "./clocks/logical-clock.ts";
+import { MajorityClock } from "./clocks/majority-clock.ts";
+import { PubSubRelay } from "./peers/pubsub-relay.ts";
 import {
   raftOptions,
   REQUEST_ID_START_MAX,
   type ReplicaOptions,
   type ReplicaPorts,
 } from "./options.ts";
-import { Outgoing } from "./outgoing.ts";
-import { PeerMessageRouter } from "./peer-message-router.ts";
+import { Outgoing } from "./peers/outgoing.ts";
+import { PeerMessageRouter } from "./peers/message-router.ts";
 import { DurationCounts } from "../../platform/os/duration-counts.ts";
 import { Proposals } from "./writes/proposals.ts";
 import { LinearizableReads } from "./reads/reads.ts";
@@ -44,17 +44,17 @@ import { ReadRunner } from "./reads/read-runner.ts";
 import { ReadyWrites } from "./writes/ready-writes.ts";
 import { newStateChecks } from "./replica-checks.ts";
 import { Evictor } from "./eviction/evictor.ts";
-import { ReplicatedSettings } from "./settings/replicated-settings.ts";
+import { ReplicatedSettings } from "./metadata/replicated-settings.ts";
 import { ReplicatedMembers } from "./members/replicated-members.ts";
 import { Rounds } from "./rounds.ts";
-import { ServiceState } from "./service-state.ts";
+import { ServiceState } from "./context/service-state.ts";
 import { SnapshotManager } from "./snapshots/snapshot-manager.ts";
 import type { StateChecks } from "./checks/state-checks.ts";
 import { tieringOf, type Tiering } from "./tiering/tiering.ts";
 import type { PeerPayload } from "./transport.ts";
 import { UsersAccess } from "./users/users-access.ts";
 import { readCeiling, writeCeiling } from "../../engine/state-machine/budget/memory-ceiling.ts";
-import { ReplicatedShards } from "./replicated-shards.ts";
+import { ReplicatedShards } from "./metadata/replicated-shards.ts";
 
 /** Callbacks from the components to the replica. */
 export interface ReplicaCalls {

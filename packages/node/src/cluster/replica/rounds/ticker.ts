@@ -8,8 +8,8 @@
  * Elapsed ticks are delivered before any other input, or they would count against timers that this input starts. For example, a promise not
  * to vote, made after 100 idle ms, would expire 100 ms early.
  */
-import type { Replica } from "./replica.ts";
-import type { TransportEvents } from "./transport.ts";
+import type { Replica } from "../replica.ts";
+import type { TransportEvents } from "../transport.ts";
 
 /**
  * The longest idle period, which bounds the delay of work scheduled by the clock. Client requests do not extend it: only a timer tick

@@ -12,13 +12,13 @@
  */
 import type { TLSSocket } from "node:tls";
 import { Packr } from "msgpackr/pack";
-import { LENGTH_FIELD_BYTES } from "../codec/frame.ts";
-import type { PeerRefusal } from "../connection-refusal.ts";
-import { PeerError } from "../errors.ts";
-import { isJoinProof, joinProof } from "../handshake/join-proof.ts";
-import type { LinkCertificates, PeerGate } from "../handshake/peer-gate.ts";
-import type { LinkServices } from "../link/link.ts";
-import type { RefusalHandler } from "../peers/refusal-handler.ts";
+import { LENGTH_FIELD_BYTES } from "../../transport/codec/frame.ts";
+import type { PeerRefusal } from "../../transport/connection-refusal.ts";
+import { PeerError } from "../../transport/errors.ts";
+import { isJoinProof, joinProof } from "../../transport/handshake/join-proof.ts";
+import type { LinkCertificates, PeerGate } from "../../transport/handshake/peer-gate.ts";
+import type { LinkServices } from "../../transport/link/link.ts";
+import type { RefusalHandler } from "../../transport/peers/refusal-handler.ts";
 
 export const Message = {
   Hello: 0,

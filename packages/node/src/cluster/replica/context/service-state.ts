@@ -1,6 +1,6 @@
 /** Tracks whether this node can serve writes and reads, and supplies the error replies when it cannot. */
 import type { Shortage } from "@ferrite/storage";
-import { LOADING } from "../../engine/commands/error-texts.ts";
+import { LOADING } from "../../../engine/commands/error-texts.ts";
 
 /**
  * The most time that one tick can add to the wait for a leader. After a process pause (SIGSTOP, a frozen VM), the leader's messages have

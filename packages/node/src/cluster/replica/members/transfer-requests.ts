@@ -8,7 +8,7 @@
  * request by its ID.
  */
 import type { NodeId, RaftCoreApi } from "@ferrite/raft";
-import type { LeadershipResponse, LeadershipOperation, PeerPayload } from "./transport.ts";
+import type { LeadershipResponse, LeadershipOperation, PeerPayload } from "../transport.ts";
 
 /** "timeout": no leader responded in time. "stays": the request was accepted, but the leader has not changed. */
 export type LeadershipOutcome = LeadershipResponse | "timeout" | "stays";

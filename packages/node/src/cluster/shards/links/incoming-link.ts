@@ -1,8 +1,8 @@
 /** A link that a node of another shard has dialed: authenticates that node, hands its requests over and sends the replies. */
 import type { TLSSocket } from "node:tls";
-import type { CallOutcome } from "../../shards/shards-view.ts";
-import type { LinkedNode, RequestHandler } from "../../shards/shard-links.ts";
-import type { LinkCertificates } from "../handshake/peer-gate.ts";
+import type { CallOutcome } from "../shards-view.ts";
+import type { LinkedNode, RequestHandler } from "../shard-links.ts";
+import type { LinkCertificates } from "../../transport/handshake/peer-gate.ts";
 import { encodeMessage, Message, ShardSocket, unexpectedMessage } from "./shard-socket.ts";
 import type { ShardLinkContext } from "./shard-socket.ts";
 

@@ -1,9 +1,9 @@
 /** Sends a replica's messages: plain payloads, snapshot chunks, and Raft messages that had to wait for the disk. */
 import type { Message, NodeId, RaftCoreApi } from "@ferrite/raft";
-import type { AppendBackpressure } from "./backlog/append-backpressure.ts";
-import type { SnapshotManager } from "./snapshots/snapshot-manager.ts";
-import type { PeerPayload, Transport } from "./transport.ts";
-import type { SafeMode } from "./safe-mode/safe-mode.ts";
+import type { AppendBackpressure } from "../backlog/append-backpressure.ts";
+import type { SnapshotManager } from "../snapshots/snapshot-manager.ts";
+import type { PeerPayload, Transport } from "../transport.ts";
+import type { SafeMode } from "../safe-mode/safe-mode.ts";
 
 export interface OutgoingPorts {
   readonly nodeId: NodeId;

@@ -15,7 +15,7 @@ import {
   InternalWrite,
 } from "../../../engine/state-machine/internal-writes.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
-import { InternalClient } from "../internal-client.ts";
+import { InternalClient } from "../context/internal-client.ts";
 
 export type AgreedChange = readonly [field: keyof AgreedSettings, text: string];
 

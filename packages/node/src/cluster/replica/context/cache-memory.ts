@@ -4,7 +4,7 @@
  */
 import type { LogMemory } from "@ferrite/raft";
 import { CHUNK_BYTES, ChunkSupply, REGION_CHUNKS, type TouchMemory } from "@ferrite/storage";
-import { NO_POOL, type EntryPool } from "../../engine/state-machine/entry-pool.ts";
+import { NO_POOL, type EntryPool } from "../../../engine/state-machine/entry-pool.ts";
 
 /** The cache is trimmed only after it exceeds its limit, so it needs space for the entries that arrive until then. */
 export const EXTRA_CHUNKS = 4;

@@ -1,13 +1,16 @@
 /** Carries Pub/Sub messages and subscription queries between nodes. They bypass the Raft log, which holds only the subscriber counts. */
 import type { Index, NodeId } from "@ferrite/raft";
-import { LEVEL_0_4 } from "../../engine/feature-level.ts";
-import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
-import { encodeInternalWrite, InternalWrite } from "../../engine/state-machine/internal-writes.ts";
-import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
-import type { SubscriberTable } from "../../engine/state-machine/subscriber-table.ts";
-import type { WriteClient } from "../../engine/state-machine/write-client.ts";
-import { InternalClient } from "./internal-client.ts";
-import type { MessageWord, PeerPayload, Transport } from "./transport.ts";
+import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
+import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
+import {
+  encodeInternalWrite,
+  InternalWrite,
+} from "../../../engine/state-machine/internal-writes.ts";
+import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
+import type { SubscriberTable } from "../../../engine/state-machine/subscriber-table.ts";
+import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
+import { InternalClient } from "../context/internal-client.ts";
+import type { MessageWord, PeerPayload, Transport } from "../transport.ts";
 
 export interface MessageReceiver {
   received(from: NodeId, word: MessageWord): void;

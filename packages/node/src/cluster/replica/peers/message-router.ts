@@ -1,18 +1,18 @@
 /** Routes peer messages, other than those of Raft and Pub/Sub, to their handlers. */
 import type { NodeId } from "@ferrite/raft";
-import type { CopyCounts } from "./copy-counts.ts";
-import type { Evictor } from "./eviction/evictor.ts";
-import type { EntryWriter } from "./writes/entry-writer.ts";
-import type { FollowerLease } from "./reads/follower-lease.ts";
-import type { LeaseGrants } from "./reads/lease-grants.ts";
-import type { TransferRequests } from "./transfer-requests.ts";
-import type { MajorityClock } from "./majority-clock.ts";
-import type { Proposals } from "./writes/proposals.ts";
-import type { SnapshotManager } from "./snapshots/snapshot-manager.ts";
-import type { ColdTier } from "./tiering/cold-tier.ts";
-import type { MessageWord, PeerPayload } from "./transport.ts";
-import type { UsersAccess } from "./users/users-access.ts";
-import type { SafeMode } from "./safe-mode/safe-mode.ts";
+import type { CopyCounts } from "../writes/copy-counts.ts";
+import type { Evictor } from "../eviction/evictor.ts";
+import type { EntryWriter } from "../writes/entry-writer.ts";
+import type { FollowerLease } from "../reads/follower-lease.ts";
+import type { LeaseGrants } from "../reads/lease-grants.ts";
+import type { TransferRequests } from "../members/transfer-requests.ts";
+import type { MajorityClock } from "../clocks/majority-clock.ts";
+import type { Proposals } from "../writes/proposals.ts";
+import type { SnapshotManager } from "../snapshots/snapshot-manager.ts";
+import type { ColdTier } from "../tiering/cold-tier.ts";
+import type { MessageWord, PeerPayload } from "../transport.ts";
+import type { UsersAccess } from "../users/users-access.ts";
+import type { SafeMode } from "../safe-mode/safe-mode.ts";
 
 /** The delay before a batch that the leader refused is forwarded again. */
 const REFUSED_PAUSE_MS = 20;
