@@ -70,8 +70,8 @@ export const modules: Readonly<Record<string, Layers>> = {
   server: [["redis"], ["http"], ["commands"], ["monitoring"], ["pubsub", "tracking"]],
   cluster: [
     ["disk-repair", "standby"],
-    ["discovery", "transport", "failure-detector", "gossip"],
     ["shards"],
+    ["discovery", "transport", "failure-detector", "gossip"],
     ["replica"],
   ],
   search: [

@@ -114,7 +114,7 @@ export { semanticCacheBackend } from "./app/startup/wiring/semantic-cache-backen
 export { accessPorts } from "./app/startup/boot/access-ports.ts";
 export type { VectorReport, VectorRequest } from "./search/worker/vector-messages.ts";
 export { VectorSpaces } from "./search/worker/vector-spaces.ts";
-export { LiveReplicaView } from "./app/startup/wiring/live-replica-view.ts";
+export { liveReplicaView, type LiveReplicaView } from "./app/startup/wiring/live-replica-view.ts";
 export { Settings } from "./config/settings.ts";
 export { AuthThrottle } from "./security/authentication/auth-throttle.ts";
 export { Authenticator } from "./security/authentication/authenticator.ts";

@@ -4,7 +4,7 @@ import { adoptEntries } from "../../../packages/node/src/cluster/transport/codec
 import { FrameDecoder } from "../../../packages/node/src/cluster/transport/codec/frame-decoder.ts";
 import { FrameReader } from "../../../packages/node/src/cluster/transport/codec/frame-reader.ts";
 import { readPayload } from "../../../packages/node/src/cluster/transport/codec/payload-codec.ts";
-import { createPeerCounters } from "../../../packages/node/src/cluster/transport/counters.ts";
+import { PeerCounters } from "../../../packages/node/src/cluster/transport/counters.ts";
 import { DEFAULT_PEER_LIMITS } from "../../../packages/node/src/cluster/transport/limits.ts";
 import { OutboundQueue } from "../../../packages/node/src/cluster/transport/link/outbound-queue.ts";
 import type { VirtualLoop } from "./virtual-loop.ts";
@@ -33,7 +33,7 @@ export class MemoryLink {
     this.#loop = loop;
     this.queue = new OutboundQueue(this, {
       limits,
-      counters: createPeerCounters(),
+      counters: new PeerCounters(),
       pool: from.pool,
       clock: { nowMs: () => Date.now(), after: (delayMs, run) => loop.after(delayMs, run) },
       logicalNowMs: () => from.replica.logicalNowMs(),

@@ -35,6 +35,8 @@ import type {
 } from "../../../packages/node/src/cluster/replica/transport.ts";
 import { freePorts } from "../harness/free-ports.ts";
 import { FEATURE_LEVEL_MAX } from "../../../packages/node/src/engine/feature-level.ts";
+import { attachShardLinks } from "../../../packages/node/src/cluster/shards/links/tls-shard-links.ts";
+import type { ShardLinks } from "../../../packages/node/src/cluster/shards/shard-links.ts";
 
 export interface Received {
   readonly from: string;
@@ -69,6 +71,7 @@ export class EventWaiter {
 /** One node's peer network, with a record of its events and log lines. */
 export class TestNode {
   readonly network: PeerNetwork;
+  readonly shards: ShardLinks;
   readonly identity: NodeIdentity;
   readonly received: Received[] = [];
   readonly changes: string[] = [];
@@ -121,6 +124,7 @@ export class TestNode {
       eventWaiter.happened();
     };
     this.network = new PeerNetwork({ ...options, persistGenesis }, events, { logger, onRefused });
+    this.shards = attachShardLinks(this.network);
   }
 
   /** Reads the certificate files again, as a signal would. */

@@ -35,7 +35,7 @@ afterEach(() => {
 async function start(name: string, changes: NodeChanges = {}, files?: TlsFiles): Promise<TestNode> {
   const node = await fixture.node(name, files ?? (await fixture.nodeFiles(name)), {}, changes);
   await node.network.start();
-  node.network.shards.listen(({ body }, from, reply) => {
+  node.shards.listen(({ body }, from, reply) => {
     received.push({ body, from });
     fixture.eventWaiter.happened();
     if (body === "ignore") return;
@@ -52,7 +52,7 @@ function ask(
 ): Promise<CallOutcome> {
   const request = { kind: "test", shardId: 1, clusterId: "one", to: null, body };
   return new Promise((done) => {
-    from.network.shards.send({ name, peerAddress }, request, timeoutMs, done);
+    from.shards.send({ name, peerAddress }, request, timeoutMs, done);
   });
 }
 

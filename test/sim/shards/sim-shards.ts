@@ -6,7 +6,7 @@ import {
   commonSlots,
   createCommandTable,
   decodeShardWrite,
-  LiveReplicaView,
+  liveReplicaView,
   readCommandRecord,
   sha1,
   ShardService,
@@ -266,7 +266,7 @@ export class SimShards {
           isAlive: () => node.life === life,
         }),
         logger: QUIET,
-        view: new LiveReplicaView({
+        view: liveReplicaView({
           replica,
           genesis,
           self: node.member,

@@ -53,8 +53,8 @@ export const crashLoops: readonly Mutation[] = [
     source: "A skip is not a log entry",
     patches: [
       {
-        file: `${REPLICA}/outgoing.ts`,
-        find: "this.#ports.safeMode?.admitAll(message.entries) ?? ",
+        file: `${REPLICA}/peers/outgoing.ts`,
+        find: "this.#replica.ports.safeMode?.admitAll(message.entries) ?? ",
         replace: "",
       },
     ],

@@ -107,8 +107,8 @@ export const followerLeases: readonly Mutation[] = [
     patches: [
       {
         file: GRANTS,
-        find: "this.#ports.leaderLeaseMs(),",
-        replace: "this.#ports.leaderLeaseMs() * 1000,",
+        find: "this.#replica.leases.remainingMs(),",
+        replace: "this.#replica.leases.remainingMs() * 1000,",
       },
     ],
     hunts: [inScenario("holder-in-minority")],

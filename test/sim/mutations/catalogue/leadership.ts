@@ -4,7 +4,7 @@ import { inScenario, type Mutation } from "../mutation.ts";
 const CLOCK = "packages/node/src/platform/os/continuous-clock.ts";
 const DISK_WATCH = "packages/node/src/cluster/replica/disk/disk-watch.ts";
 const LEASES = "packages/node/src/cluster/replica/reads/lease-reads.ts";
-const DISK_STALL = "packages/node/src/cluster/replica/disk/disk-stall-step-down.ts";
+const DISK_STALL = "packages/node/src/cluster/replica/disk/disk-step-downs.ts";
 const STATE = "packages/raft/src/state.ts";
 
 export const leadership: readonly Mutation[] = [

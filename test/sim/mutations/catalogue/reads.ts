@@ -3,7 +3,7 @@ import { inFaults, inScenario, type Mutation } from "../mutation.ts";
 
 const LEADER = "packages/raft/src/leader.ts";
 const READS = "packages/node/src/cluster/replica/reads/reads.ts";
-const PARTS = "packages/node/src/cluster/replica/components.ts";
+const CONTEXT = "packages/node/src/cluster/replica/context/context.ts";
 const SERVICE = "packages/node/src/cluster/replica/context/service-state.ts";
 
 export const reads: readonly Mutation[] = [
@@ -108,10 +108,10 @@ export const reads: readonly Mutation[] = [
     source: "Thesis, 6.4; found here by review",
     patches: [
       {
-        file: PARTS,
-        find: "    const firstRequestId = 1 + Math.floor(ports.random() * REQUEST_ID_START_MAX);",
+        file: CONTEXT,
+        find: "    this.firstRequestId = 1 + Math.floor(ports.random() * REQUEST_ID_START_MAX);",
         replace:
-          "    const firstRequestId = 1 + Math.floor(ports.random() * REQUEST_ID_START_MAX) * 0;",
+          "    this.firstRequestId = 1 + Math.floor(ports.random() * REQUEST_ID_START_MAX) * 0;",
       },
     ],
     hunts: [inScenario("answer-to-the-dead")],

@@ -2,7 +2,7 @@
 import { inScenario, type Mutation } from "../mutation.ts";
 
 const CHECKS = "packages/node/src/cluster/replica/checks/state-checks.ts";
-const PORTS = "packages/node/src/cluster/replica/replica-checks.ts";
+const PORTS = "packages/node/src/cluster/replica/checks/state-checks.ts";
 const VERDICT = "packages/node/src/cluster/replica/checks/state-verdict.ts";
 const HEADER = "packages/node/src/engine/state-machine/state-header.ts";
 
@@ -76,8 +76,8 @@ export const states: readonly Mutation[] = [
     patches: [
       {
         file: PORTS,
-        find: "function votersOf({ machine }: CheckedReplica): StateVoters {",
-        replace: "function votersOf({ machine, core }: CheckedReplica): StateVoters {",
+        find: "function votersOf({ machine }: ReplicaContext): StateVoters {",
+        replace: "function votersOf({ machine, core }: ReplicaContext): StateVoters {",
       },
       {
         file: PORTS,
@@ -111,8 +111,8 @@ export const states: readonly Mutation[] = [
     patches: [
       {
         file: CHECKS,
-        find: "    if (!this.#ports.isCaughtUp()) {",
-        replace: '    if (!this.#ports.isCaughtUp() && id === "") {',
+        find: "    if (!this.#replica.service.isCaughtUp) {",
+        replace: '    if (!this.#replica.service.isCaughtUp && id === "") {',
       },
     ],
     hunts: [inScenario("a-follower-differs")],
@@ -125,8 +125,8 @@ export const states: readonly Mutation[] = [
     patches: [
       {
         file: CHECKS,
-        find: "    if (this.#alarms.size === 0 || !this.#ports.leads()) return;",
-        replace: "    if (!this.#ports.leads()) return this.#alarms.clear();",
+        find: "    if (this.#alarms.size === 0 || !this.#replica.leads()) return;",
+        replace: "    if (!this.#replica.leads()) return this.#alarms.clear();",
       },
     ],
     hunts: [inScenario("the-leader-differs")],
@@ -141,7 +141,7 @@ export const states: readonly Mutation[] = [
         file: CHECKS,
         find: "        this.#report(digestOf(walk.hash.hex(), walk.rest));",
         replace:
-          "        this.#report(digestOf(walk.hash.hex(), this.#ports.machine().metadataHash()));",
+          "        this.#report(digestOf(walk.hash.hex(), this.#replica.machine.metadataHash()));",
       },
     ],
     hunts: [inScenario("compared-under-load")],

@@ -8,7 +8,8 @@ import {
   AuditOff,
   AuthThrottle,
   Authenticator,
-  LiveReplicaView,
+  liveReplicaView,
+  type LiveReplicaView,
   PasswordHasher,
   Readiness,
   RespServer,
@@ -92,7 +93,7 @@ export class NodeEdge {
   constructor({ table, catalogue, config }: EdgeParts, life: EdgeLife) {
     const { replica, wallClockMs, prng } = life;
     const undamaged = { ...life, damage: () => ({ damages: [], floor: null }) };
-    const view = new LiveReplicaView({
+    const view = liveReplicaView({
       locationOf: () => undefined,
       ...undamaged,
       config: () => config,

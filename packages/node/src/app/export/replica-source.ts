@@ -9,7 +9,7 @@ import type {
   FeedFacts,
   ReplicaSourceView,
   SyncRequest,
-} from "../../cluster/replica/source-view.ts";
+} from "../../cluster/replica/replica-view.ts";
 import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
 import type { FeedListener } from "../../engine/state-machine/feed/change-feed.ts";
 import { encodeInternalWrite, InternalWrite } from "../../engine/state-machine/internal-writes.ts";

@@ -177,25 +177,20 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     clock: systemClock,
     logger,
     messages: running.replica.messages,
-    sentinelPortOf: (id, isTls) => links.sentinelPortsOf(id)?.[isTls ? "tls" : "plain"] ?? null,
+    sentinelPortOf: (id, isTls) =>
+      links.network.sentinelPortsOf(id)?.[isTls ? "tls" : "plain"] ?? null,
     firstClientId: randomInt(1, FIRST_CLIENT_ID_END),
     ...clientTls(certificates, access),
   });
-  running.onRoundDone(
-    () => server.flush(),
-    () => server.isSendingBehind,
-  );
+  running.signals.roundDone = () => server.flush();
+  running.signals.isSendingBehind = () => server.isSendingBehind;
   view.access.onUsersChanged(() => server.reviewClients());
   pauseAtDeparture(running.replica, server.pause);
   running.replica.listenToKeys(server.keyEvents);
   running.replica.countLookups(server.lookups);
-  running.onKeysExpired((count) => {
-    server.counters.expiredKeys += count;
-  });
-  running.onKeysEvicted((count) => {
-    server.counters.evictedKeys += count;
-  });
-  running.onDelay((cause, tookMs) => server.watch.delayed(cause, tookMs));
+  running.signals.keysExpired = (count) => (server.counters.expiredKeys += count);
+  running.signals.keysEvicted = (count) => (server.counters.evictedKeys += count);
+  running.signals.delays.listener = (cause, tookMs) => server.watch.delayed(cause, tookMs);
   followSettings(core, { server, access });
   serveGatheredReads(server, table);
   const answers: SemanticCacheIndex = new SemanticCacheIndex({
@@ -346,8 +341,8 @@ function followSettings(
     server.applyConfig(changed, fields);
     access.applyConfig(changed, fields);
     audit.applySettings(changed);
-    if (fields.has("peerAllowedSan") || fields.has("tlsCloseExpired")) links.reviewLinks();
-    if (fields.has("region") || fields.has("availabilityZone")) links.announce();
+    if (fields.has("peerAllowedSan") || fields.has("tlsCloseExpired")) links.network.reviewLinks();
+    if (fields.has("region") || fields.has("availabilityZone")) links.network.announce();
     running.replica.access.maxStalenessMs = changed.aclMaxStalenessMs;
     running.replica.eviction.limits.own = changed.maxMemoryBytes;
     running.replica.eviction.samples = changed.maxMemorySamples;

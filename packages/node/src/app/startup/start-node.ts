@@ -26,7 +26,7 @@ import { checkRecoveredFits } from "./identity/settings-fit.ts";
 import { refuseHalfRecovered } from "./identity/half-recovered.ts";
 import { loadIdentity, renewIdentity } from "./identity/identity.ts";
 import { checkListening } from "./listen-check.ts";
-import { LiveReplicaView } from "./wiring/live-replica-view.ts";
+import { liveReplicaView } from "./wiring/live-replica-view.ts";
 import { BufferedPeerRejections, openAudit, startAudit } from "./wiring/node-audit.ts";
 import { joinCluster, peerPolicy } from "./boot/join-cluster.ts";
 import { NodeCertificates } from "./wiring/node-certificates.ts";
@@ -218,13 +218,13 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   );
   const probes = await startProbes({ config, links, running, thread: safeMode.recorder, logger });
   if (probes !== null) parts.add("pings", () => probes.stop());
-  const view = new LiveReplicaView({
+  const view = liveReplicaView({
     logger,
     config: () => settings.current(),
     replica: running.replica,
     genesis: links.genesis,
     self: links.self,
-    locationOf: links.locationOf,
+    locationOf: (name) => links.network.locationOf(name),
     damage: () => running.damage(),
     ...(probes === null ? {} : { liveness: probes }),
   });
@@ -326,7 +326,7 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     notReady: refusal,
     livenessProblem: () =>
       checkLiveness(
-        { pingLogWorker: (onAnswer) => running.pingLog(onAnswer) },
+        { pingLogWorker: (onAnswer) => running.disk.log.ping(onAnswer) },
         LOG_WORKER_REPLY_MS_MAX,
       ),
     reloadCertificates: async () => {

@@ -20,7 +20,7 @@ type FinderLogger = Pick<Logger, "info" | "warn">;
 
 /** The result of resolving one seed. */
 interface Found {
-  readonly places: readonly string[];
+  readonly addresses: readonly string[];
   readonly problem: string | null;
 }
 
@@ -66,15 +66,15 @@ export class SeedFinder {
     const inFile = (await this.#file?.read()) ?? { seeds: [], problem: null };
     const seeds = [...this.#settings.seeds, ...inFile.seeds];
     const found = await Promise.all(seeds.map((seed) => this.#follow(seed)));
-    const places = [...new Set(found.flatMap((each) => each.places))];
+    const addresses = [...new Set(found.flatMap((each) => each.addresses))];
     const problems = [inFile.problem, ...found.map((each) => each.problem)];
-    if (places.length > PLACES_MAX) {
+    if (addresses.length > PLACES_MAX) {
       problems.push(
         `The seeds resolve to more than ${PLACES_MAX} addresses; the rest are ignored.`,
       );
     }
     this.#notify(problems.filter((problem) => problem !== null));
-    return places.slice(0, PLACES_MAX);
+    return addresses.slice(0, PLACES_MAX);
   }
 
   close(): void {
@@ -92,26 +92,26 @@ export class SeedFinder {
     // Prevents an unhandled rejection when the timer is aborted.
     late.catch(() => undefined);
     try {
-      return { places: await Promise.race([this.#placesOf(seed), late]), problem: null };
+      return { addresses: await Promise.race([this.#addressesOf(seed), late]), problem: null };
     } catch (error) {
-      return { places: [], problem: problemOf(seed, error) };
+      return { addresses: [], problem: problemOf(seed, error) };
     } finally {
       giveUp.abort();
     }
   }
 
-  async #placesOf(seed: Seed): Promise<readonly string[]> {
-    if (seed.kind === "host") return await this.#placesAt(seed);
+  async #addressesOf(seed: Seed): Promise<readonly string[]> {
+    if (seed.kind === "host") return await this.#addressesAt(seed);
     const records = (await this.#resolver.services(seed.name)).slice(0, SERVICE_RECORDS_MAX);
-    const found = await Promise.allSettled(records.map((record) => this.#placesAt(record)));
-    const places = found.flatMap((each) => (each.status === "fulfilled" ? each.value : []));
+    const found = await Promise.allSettled(records.map((record) => this.#addressesAt(record)));
+    const addresses = found.flatMap((each) => (each.status === "fulfilled" ? each.value : []));
     const failed = found.find((each) => each.status === "rejected");
     // Some targets may have no address yet, such as a pod that is starting, so the seed fails only if all do.
-    if (places.length === 0 && failed !== undefined) throw failed.reason;
-    return places;
+    if (addresses.length === 0 && failed !== undefined) throw failed.reason;
+    return addresses;
   }
 
-  async #placesAt({ host, port }: HostPort): Promise<readonly string[]> {
+  async #addressesAt({ host, port }: HostPort): Promise<readonly string[]> {
     const addresses = await this.#resolver.addresses(host);
     return addresses.map((address) => formatHostPort({ host: address, port }));
   }

@@ -12,7 +12,7 @@ import type { ProbeContact, ProbeLinks } from "../../engine/membership/probe-lin
 import { AddressCache } from "./address-cache.ts";
 import { BlockedMembers } from "./blocked-members.ts";
 import { BusyNotifier, type BusyThread } from "./busy-notifier.ts";
-import { createProbeCounters, type ProbeCounters } from "./counters.ts";
+import { ProbeCounters } from "./counters.ts";
 import { DatagramPort } from "./datagram-port.ts";
 import { KeyRotation } from "./key-rotation.ts";
 import { KeyRing } from "./key-ring.ts";
@@ -62,7 +62,7 @@ export interface ProbeServicePorts {
 }
 
 export class ProbeService implements LivenessView {
-  readonly counters: ProbeCounters = createProbeCounters();
+  readonly counters: ProbeCounters = new ProbeCounters();
   readonly #options: ProbeServiceOptions;
   readonly #ports: ProbeServicePorts;
   readonly #session: string;

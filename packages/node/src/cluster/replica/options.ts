@@ -1,32 +1,17 @@
-/** The identity and limits of a replica, and its ports to the clock, disk and network. */
+/** The identity, limits and recovered state with which a replica starts. */
 import type {
   Configuration,
   Entry,
   HardState,
-  Index,
   LogMemory,
   LogPosition,
   NodeId,
   RaftOptions,
   SnapshotMeta,
 } from "@ferrite/raft";
-import type {
-  LeftEntries,
-  LogCursor,
-  LogWriter,
-  Shortage,
-  SnapshotStore,
-  TermLookup,
-  TouchMemory,
-} from "@ferrite/storage";
+import type { LeftEntries } from "@ferrite/storage";
 import type { Genesis } from "../../engine/membership/member.ts";
-import type { StateVerdict } from "./checks/state-verdict.ts";
-import type { WatchedClock } from "./clocks/logical-clock.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
-import type { Transport } from "./transport.ts";
-import type { WriteLookup } from "../../engine/state-machine/write-client.ts";
-import type { ColdTier } from "./tiering/cold-tier.ts";
-import type { SafeMode } from "./safe-mode/safe-mode.ts";
 import type { NodeMemory } from "../../engine/state-machine/budget/memory-ceiling.ts";
 
 export interface ProposalLimits {
@@ -78,14 +63,13 @@ export interface ReplicaLimits extends ProposalLimits {
   readonly maxStalenessMs: number;
   readonly serveStaleData: boolean;
   /**
-   * Whether this node uses read leases (lease-reads). With `auto` it uses them while the cluster's default consistency
-   * is `lease`, and holds none as a learner. It still always promises a leader that asks to elect no other node for a
-   * while.
+   * The setting `lease-reads`: whether this node serves reads under a lease. With `auto`, it does so while the cluster's default
+   * consistency is `lease` and it is not a learner. In every mode, it still honours the lease of its leader.
    */
   readonly leaseReads: boolean | "auto";
-  /** A holder loses its lease for a while if most commits wait for it longer than this (lease-delay-max-ms). */
+  /** A follower loses its read lease for a while if most commits wait for it longer than this (lease-delay-max-ms). */
   readonly leaseDelayMsMax: number;
-  /** The longest read lease of a follower, which bounds the write pause when a holder fails. 0 leaves leases to the leader. */
+  /** The longest read lease of a follower, which bounds the write pause if it fails. With 0, only the leader has a lease. */
   readonly followerLeaseMsMax: number;
   /** `maxmemory`; 0 means no limit. */
   readonly maxMemoryBytes: number;
@@ -130,76 +114,6 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   aclMaxStalenessMs: 10_000,
 };
 
-/** Events for the surrounding application, which logs and counts them. */
-export interface ReplicaEvents {
-  roleChanged(change: {
-    readonly role: string;
-    readonly term: number;
-    readonly leader: NodeId | null;
-  }): void;
-  commandThrew(command: string, error: unknown): void;
-  /** See GiveBackPorts. */
-  giveBackFailed?(errorText: string): void;
-  keysExpired(count: number): void;
-  keysEvicted?(count: number): void;
-  /** See ApplyListener. */
-  removing?(cause: "expire-cycle" | "eviction-cycle" | null): void;
-  snapshotTaken(meta: SnapshotMeta): void;
-  snapshotInstalled(meta: SnapshotMeta): void;
-  /** A snapshot could not be taken or received. The node continues and retries later. */
-  snapshotFailed(error: Error): void;
-  /** Entries could not be read for a follower, which gets a snapshot instead. */
-  logUnreadable?(error: Error): void;
-  diskSpace(lacks: Shortage | null): void;
-  /** The wall clock jumped by `jumpMs` within one tick, and the machine was not suspended. */
-  clockJumped?(jumpMs: number): void;
-  /** The leader grants `holder` no lease for `durationMs`, because it keeps delaying commits. */
-  leaseSuspended?(holder: NodeId, durationMs: number): void;
-  /** The disk has stalled (true) or recovered (false). */
-  diskStalled(stalled: boolean): void;
-  /** The members' states were compared. */
-  statesCompared?(verdict: StateVerdict): void;
-  /** The replica has failed, for example on an unreadable entry or a log error. The node must stop. */
-  failed(error: Error): void;
-  /**
-   * A round (one pass of the replica's loop over all pending input) has finished, so replies may be flushed to their
-   * sockets.
-   */
-  roundDone(): void;
-  /** True while replies of an earlier round are still being sent. Apply pauses meanwhile. */
-  isSendingBehind?(): boolean;
-}
-
-export interface ReplicaPorts {
-  readonly clock: WatchedClock;
-  /** In [0, 1). */
-  random(): number;
-  /** Returns unguessable text. Without it, this node never gives the cluster a key for hashing names in audit logs. */
-  readonly newSecret?: (() => string) | undefined;
-  /** Runs soon, after the I/O that is ready now. */
-  defer(run: () => void): void;
-  /** A timer for delays shorter than a tick. */
-  after(delayMs: number, run: () => void): void;
-  /** Pre-touches new memory of the log cache, as for the keyspace. */
-  readonly touchMemory?: TouchMemory;
-  readonly log: LogWriter;
-  /** Reads what `log` has written, from `index` on. */
-  readonly logCursor: (index: Index, termAt: TermLookup) => LogCursor;
-  readonly snapshots: SnapshotStore;
-  /** The `coldValues` of the state machines. Without it, no value moves to disk. */
-  readonly cold?: ColdTier;
-  readonly transport: Transport & { flush(): void };
-  /** The highest feature level that a peer supports, or null if it is not connected. */
-  featureLevelOf(peer: NodeId): number | null;
-  readonly commands: WriteLookup;
-  /**
-   * Handles commands that crash the process in apply. Without it, the replica never skips a command or votes on
-   * skipping one.
-   */
-  readonly safeMode?: SafeMode;
-  readonly events: ReplicaEvents;
-}
-
 export interface ReplicaOptions {
   readonly nodeId: NodeId;
   readonly genesis: Genesis;
@@ -210,18 +124,21 @@ export interface ReplicaOptions {
   readonly recovered: {
     readonly hardState: HardState | null;
     /** The entries between the snapshot and `entries`, which stay on disk. `machine` has applied them. */
-    readonly left?: LeftEntries;
+    readonly olderEntries?: LeftEntries | undefined;
     readonly entries: readonly Entry[];
     /** The newest snapshot, or null when there is none yet. */
     readonly snapshot: SnapshotMeta | null;
     /** Where the log ended before corruption truncated it. Null or absent if the log is intact. */
-    readonly floor?: LogPosition | null;
+    readonly formerLogEnd?: LogPosition | null;
     /** The state at the snapshot, or an empty one. */
     readonly machine: StateMachine;
   };
   /** Creates an empty state machine for a received snapshot. */
-  newMachine(): StateMachine;
+  readonly newMachine: () => StateMachine;
 }
+
+/** The term and vote of a node that has stored none. */
+export const NO_HARD_STATE: HardState = { term: 0, vote: null, commit: 0 };
 
 /** The configuration a cluster begins with. */
 export function initialConfiguration(genesis: Genesis): Configuration {
@@ -241,12 +158,12 @@ function heartbeatIntervalTicks(limits: ReplicaLimits): number {
   return Math.max(1, Math.round(limits.heartbeatIntervalMs / limits.tickMs));
 }
 
-/** A failover waits for the followers' promises, so they are shorter than the election timeout. */
+/** The length of a promise (see `promiseTicks`) as a share of the election timeout. A failover waits for it to expire. */
 const PROMISE_SHARE = 0.6;
-/** A shorter promise would let the leases lapse between heartbeats. */
+/** A promise lasts at least this many heartbeats, so that the leases do not lapse between two of them. */
 const PROMISE_HEARTBEATS_MIN = 6;
 
-/** For how long a follower promises the leader to elect no other node (lease.ts in the core). */
+/** The ticks for which a follower promises its leader to vote for no other node. Read leases rest on this promise. */
 export function promiseTicks(limits: ReplicaLimits): number {
   const timeoutTicks = electionTimeoutTicks(limits);
   const ticksMin = PROMISE_HEARTBEATS_MIN * heartbeatIntervalTicks(limits);
@@ -254,14 +171,11 @@ export function promiseTicks(limits: ReplicaLimits): number {
 }
 
 /** The options of the Raft core, with durations converted to ticks. */
-export function raftOptions(
-  options: ReplicaOptions,
-  start: { readonly hardState: HardState; readonly seed: number; readonly memory: LogMemory },
-): RaftOptions {
+export function raftOptions(options: ReplicaOptions, seed: number, memory: LogMemory): RaftOptions {
   const { limits, recovered } = options;
   return {
     id: options.nodeId,
-    seed: start.seed,
+    seed,
     electionTimeoutTicks: electionTimeoutTicks(limits),
     heartbeatIntervalTicks: heartbeatIntervalTicks(limits),
     waitingEntriesMax: limits.waitingEntriesMax,
@@ -273,26 +187,23 @@ export function raftOptions(
     readsStoredEntries: true,
     leases: limits.leaseReads !== false,
     promiseTicks: promiseTicks(limits),
-    memory: start.memory,
+    memory,
     restored: {
-      hardState: start.hardState,
+      hardState: recovered.hardState ?? NO_HARD_STATE,
       snapshot: startOfLog(options),
       entries: recovered.entries,
-      floor: recovered.floor ?? null,
+      floor: recovered.formerLogEnd ?? null,
     },
   };
 }
 
 /** The position after which the in-memory log begins. A new node starts with the genesis configuration. */
 function startOfLog({ recovered, genesis }: ReplicaOptions): SnapshotMeta {
-  const { left, snapshot, machine } = recovered;
-  if (left !== undefined) {
-    return { ...left.ends.at(-1)!, configuration: machine.configuration, sizeBytes: 0 };
+  const { olderEntries, snapshot, machine } = recovered;
+  if (olderEntries !== undefined) {
+    return { ...olderEntries.ends.at(-1)!, configuration: machine.configuration, sizeBytes: 0 };
   }
   return (
     snapshot ?? { index: 0, term: 0, configuration: initialConfiguration(genesis), sizeBytes: 0 }
   );
 }
-
-/** The upper bound of the random first request ID. It leaves more safe integers above it than a process can use. */
-export const REQUEST_ID_START_MAX: number = 2 ** 52;

@@ -74,7 +74,7 @@ export class Readiness {
         "CLUSTERDOWN",
         this.#endFailure() ?? this.#leaderFailure() ?? this.#stallFailure(),
       ) ??
-      withCode("NOSPACE", this.#roomFailure())
+      withCode("NOSPACE", this.#spaceFailure())
     );
   }
 
@@ -114,7 +114,7 @@ export class Readiness {
   }
 
   #diskChecks(): readonly Check[] {
-    const failure = this.#stallFailure() ?? this.#roomFailure();
+    const failure = this.#stallFailure() ?? this.#spaceFailure();
     const { missingUpTo } = this.#source.replica.disk();
     if (failure !== null || missingUpTo === null) return [{ name: "disk", failure }];
     return warningCheck("disk", [
@@ -129,7 +129,7 @@ export class Readiness {
     return `the disk has been stalled for ${Math.round(stalledMs)} ms`;
   }
 
-  #roomFailure(): string | null {
+  #spaceFailure(): string | null {
     const shortage = this.#source.shortage();
     return shortage === null ? null : SHORTAGE_FAILURES[shortage];
   }

@@ -1,6 +1,6 @@
 /**
- * Drives one Raft group on one node. It carries out the core's Ready output on the disk, network and state machine, and is the entry point
- * for the RESP server's reads and writes.
+ * Drives one Raft group on one node. This class has the entry points for clients, peers and timers. components.ts builds the parts to which
+ * they lead, and rounds/ carries out the core's Ready output on the disk, network and state machine.
  *
  *   clients ─▶ proposals ─▶ core ─▶ log worker ─┐
  *      ▲                     │  └─▶ peers       │ durable
@@ -10,37 +10,30 @@
  * processes them together. That yields batching, group commit and coalesced socket writes.
  */
 import type { Message, NodeId, Role } from "@ferrite/raft";
-import type { KeyspaceApi, Shortage } from "@ferrite/storage";
+import type { KeyspaceApi } from "@ferrite/storage";
 import type { LookupCounters, ReadRun } from "../../engine/commands/command.ts";
 import type { Consistency } from "../../engine/commands/arguments/consistency-levels.ts";
 import type { DiskStallFacts } from "./disk/disk-watch.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
-import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
 import { ReplicaError } from "../../engine/state-machine/errors.ts";
 import { isInternalWrite } from "../../engine/state-machine/internal-writes.ts";
 import type { KeyChangeListener } from "../../engine/state-machine/key-changes.ts";
-import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import { NO_CHANGE } from "../../engine/state-machine/waiting-writes.ts";
 import type { WriteClient } from "../../engine/state-machine/write-client.ts";
-import type { AppliedState } from "./writes/applied-state.ts";
-import type { LeaseReads } from "./reads/lease-reads.ts";
-import type { ReplicaLimits, ReplicaOptions, ReplicaPorts } from "./options.ts";
-import type { DurationCounts } from "../../platform/os/duration-counts.ts";
-import type { Proposals } from "./writes/proposals.ts";
 import type { ReadRunner } from "./reads/read-runner.ts";
-import type { LinearizableReads } from "./reads/reads.ts";
 import { InternalClient } from "./context/internal-client.ts";
 import { isPubSubMessage } from "./peers/pubsub-relay.ts";
-import { ReplicaParts } from "./components.ts";
-import { leaderQuietMs, ticksUntilDue } from "./rounds/ticks.ts";
-import type { Rounds } from "./rounds.ts";
-import { rarelyNeedsRound, RoundWork } from "./rounds/rounds.ts";
 import { LOADING } from "../../engine/commands/error-texts.ts";
-import type { ServiceState } from "./context/service-state.ts";
 import type { PeerPayload, TransportEvents } from "./transport.ts";
 import { ANY_READER, type BlockedRequest, type Reader, type WritePath } from "./write-path.ts";
 import { versionMarkEnd } from "../../engine/state-machine/command-record.ts";
+import { ReplicaComponents, type ReplicaPorts } from "./components.ts";
+import { Ticks } from "./rounds/ticks.ts";
+import { NODE_AUTHOR, type Author } from "./context/context.ts";
+import { NO_HARD_STATE, type ReplicaOptions } from "./options.ts";
+import { routeMessage } from "./peers/message-router.ts";
+import { rarelyNeedsRound, Rounds } from "./rounds/rounds.ts";
 
 const COMMAND_START = 0x2a;
 const NOT_A_COMMAND = "ERR Protocol error: this is not a command";
@@ -48,81 +41,20 @@ const TIME_UNCONFIRMED =
   "CLUSTERDOWN a key of this read has just expired, and this node cannot write to the log to " +
   "confirm the expiry";
 
-export class Replica implements WritePath, TransportEvents {
-  readonly nodeId: NodeId;
-  readonly core: ReplicaParts["core"];
-  readonly service: ServiceState;
-  readonly busy: ReplicaParts["busy"];
-  readonly access: ReplicaParts["access"];
-  readonly anchors: ReplicaParts["anchors"];
-  readonly members: ReplicaParts["members"];
-  readonly settings: ReplicaParts["settings"];
-  readonly shards: ReplicaParts["shards"];
-  readonly eviction: ReplicaParts["eviction"];
-  readonly tiering: ReplicaParts["tiering"];
-  readonly checks: ReplicaParts["checks"];
-  readonly leadership: ReplicaParts["leadership"];
-  readonly snapshots: ReplicaParts["snapshots"];
-  readonly copies: ReplicaParts["copies"];
-  readonly messages: ReplicaParts["messages"];
-  readonly followerLease: ReplicaParts["followerLease"];
-  readonly leaseGrants: ReplicaParts["leaseGrants"];
-  readonly slowHolders: ReplicaParts["slowHolders"];
-  readonly #ports: ReplicaPorts;
-  readonly #parts: ReplicaParts;
-  readonly #work: RoundWork;
-  readonly #limits: ReplicaLimits;
-  // Direct references for the hot path.
+export class Replica extends ReplicaComponents implements WritePath, TransportEvents {
+  readonly ticks: Ticks = new Ticks(this);
   readonly #rounds: Rounds;
-  readonly #proposals: Proposals;
-  readonly #applied: AppliedState;
-  readonly #reads: LinearizableReads;
-  readonly #leases: LeaseReads;
-  readonly #readRunner: ReadRunner;
-  /** The time spent in slow commands by which the timeouts of writes and reads have been postponed so far. */
-  #postponedMs = 0;
 
   constructor(options: ReplicaOptions, ports: ReplicaPorts) {
-    const parts = new ReplicaParts(options, ports, {
-      work: () => work.run(),
-      submit: (bytes, userId, client, aclRevision) =>
-        this.#submit(bytes, { start: 0, end: bytes.length }, client, { userId, aclRevision }),
-      confirmRead: (done) => this.confirmRead(done),
-      fail: (error) => this.#fail(error),
-    });
-    const work = new RoundWork(parts, ports, options.limits.applyRecordsPerRound);
-    this.#work = work;
-    this.#ports = ports;
-    this.#parts = parts;
-    this.#limits = options.limits;
-    this.nodeId = parts.nodeId;
-    this.core = parts.core;
-    this.service = parts.service;
-    this.busy = parts.busy;
-    this.access = parts.access;
-    this.anchors = parts.anchors;
-    this.members = parts.members;
-    this.settings = parts.settings;
-    this.shards = parts.shards;
-    this.eviction = parts.eviction;
-    this.tiering = parts.tiering;
-    this.checks = parts.checks;
-    this.leadership = parts.leadership;
-    this.snapshots = parts.snapshots;
-    this.copies = parts.copies;
-    this.messages = parts.messages;
-    this.followerLease = parts.followerLease;
-    this.leaseGrants = parts.leaseGrants;
-    this.slowHolders = parts.slowHolders;
-    this.#rounds = parts.rounds;
-    this.#proposals = parts.proposals;
-    this.#applied = parts.applied;
-    this.#reads = parts.reads;
-    this.#leases = parts.leases;
-    this.#readRunner = parts.readRunner;
-    if (ports.cold?.shortage) parts.spaceChanged();
+    super(options, ports);
+    this.#rounds = new Rounds(this, options.recovered.hardState ?? NO_HARD_STATE);
+    if (ports.cold?.shortage) this.spaceChanged();
     this.#catchUp();
-    this.#rounds.plan();
+    this.plan();
+  }
+
+  protected runRound(): void {
+    this.#rounds.run();
   }
 
   // ---- Write path -------------------------------------------------------------------------------------------
@@ -146,40 +78,40 @@ export class Replica implements WritePath, TransportEvents {
     return this.#submit(buffer, { start, end }, client, { userId });
   }
 
-  resubmit(...[record, client, from]: Parameters<WritePath["resubmit"]>): string | null {
+  resubmit(record: Buffer, client: WriteClient, from: Author): string | null {
     return this.#submit(record, { start: 0, end: record.length }, client, from);
   }
 
   expectLongWrite(): void {
-    this.#proposals.expectLongWrite();
+    this.proposals.expectLongWrite();
   }
 
   shareBytes(): number {
-    return this.#proposals.shareBytes;
+    return this.proposals.shareBytes;
   }
 
   submitBlocking(
     ...[{ buffer, start, end }, client, from]: Parameters<WritePath["submitBlocking"]>
   ): ReturnType<WritePath["submitBlocking"]> {
     if (buffer[versionMarkEnd(buffer, start)] !== COMMAND_START) return NOT_A_COMMAND;
-    return this.#parts.blockedWrites.submit(buffer.subarray(start, end), client, from);
+    return this.blockedWrites.submit(buffer.subarray(start, end), client, from);
   }
 
   #submit(
     buffer: Buffer,
     range: { readonly start: number; readonly end: number },
     client: WriteClient,
-    from: { readonly userId: number; readonly aclRevision?: number | undefined },
+    from: Author,
   ): string | null {
     const refusal = this.service.writeRefusal();
     if (refusal !== null) return refusal;
-    const error = this.#proposals.submit(buffer, range.start, range.end, {
+    const error = this.proposals.submit(buffer, range.start, range.end, {
       client,
-      clock: this.#ports.clock,
+      clock: this.ports.clock,
       userId: from.userId,
-      aclRevision: from.aclRevision ?? this.#applied.machine.users.revision,
+      aclRevision: from.aclRevision ?? this.machine.users.revision,
     });
-    if (error === null) this.#rounds.plan();
+    if (error === null) this.plan();
     return error;
   }
 
@@ -187,10 +119,10 @@ export class Replica implements WritePath, TransportEvents {
 
   confirmRead(done: (errorText: string | null) => void, level?: Consistency): void {
     if (this.service.isStopped) return done("CLUSTERDOWN this node is stopping");
-    const index = level === "lease" ? this.#parts.leasedReadIndex() : Infinity;
-    if (index === Infinity) this.#reads.add(done, this.#ports.clock.monotonicMs());
-    else this.#reads.addLeased(done, index, this.#ports.clock.monotonicMs());
-    this.#rounds.plan();
+    const index = level === "lease" ? this.leasedReadIndex() : Infinity;
+    if (index === Infinity) this.reads.add(done, this.monotonicMs());
+    else this.reads.addLeased(done, index, this.monotonicMs());
+    this.plan();
   }
 
   coldReads(): ReturnType<WritePath["coldReads"]> {
@@ -202,21 +134,21 @@ export class Replica implements WritePath, TransportEvents {
   }
 
   agreedTimeMs(): number {
-    return this.#applied.machine.timeMs;
+    return this.machine.timeMs;
   }
 
   confirmTime(done: (errorText: string | null) => void): void {
     const client = new InternalClient(({ ok }) => done(ok ? null : TIME_UNCONFIRMED));
     const range = { start: 0, end: NO_CHANGE.length };
-    const refusal = this.#submit(NO_CHANGE, range, client, { userId: NODE_ACTOR_ID });
+    const refusal = this.#submit(NO_CHANGE, range, client, NODE_AUTHOR);
     // `confirmRead` defers the callback, so that it does not run inside the caller.
     if (refusal !== null) this.confirmRead(() => done(TIME_UNCONFIRMED));
   }
 
   mayReadNow(level: Consistency, boundMs: number): boolean {
-    if (level === "lease") return this.#parts.leasedReadIndex() <= this.machine.appliedIndex;
+    if (level === "lease") return this.leasedReadIndex() <= this.machine.appliedIndex;
     if (level !== "bounded" || this.isNewLeader()) return false;
-    return this.#leases.isWithinBound(this.#reads.freshAsOfMs + boundMs);
+    return this.leases.isWithinBound(this.reads.freshAsOfMs + boundMs);
   }
 
   runRead(
@@ -224,27 +156,27 @@ export class Replica implements WritePath, TransportEvents {
     argv: Argv,
     reply: Reply,
     reader: Reader = ANY_READER,
-    atMs: number = this.#parts.clock.nowMs(),
+    atMs: number = this.clock.nowMs(),
   ): void {
     // The read was admitted earlier, and the keys have since been dropped to free memory for a received snapshot.
     if (this.service.lacksKeys) return reply.error(LOADING);
     this.busy.commandBegins();
-    this.#readRunner.run(command, argv, reply, reader, atMs);
+    this.readRunner.run(command, argv, reply, reader, atMs);
   }
 
   runBlocking(...request: Parameters<WritePath["runBlocking"]>): BlockedRequest | null {
     this.busy.commandBegins();
-    return this.#parts.blockedReads.run(...request);
+    return this.blockedReads.run(...request);
   }
 
   /** Sets the counters for the keyspace hits and misses of reads. */
   countLookups(counters: LookupCounters): void {
-    this.#readRunner.lookups = counters;
+    this.readRunner.lookups = counters;
   }
 
   /** Gives reads the indexes that this node derives from its keyspace. */
   searchWith(...indexes: Parameters<ReadRunner["searchWith"]>): void {
-    this.#readRunner.searchWith(...indexes);
+    this.readRunner.searchWith(...indexes);
   }
 
   readRefusal(): string | null {
@@ -253,135 +185,46 @@ export class Replica implements WritePath, TransportEvents {
 
   /** Sets the listener for key changes. */
   listenToKeys(changeListener: KeyChangeListener): void {
-    this.#applied.keyChangeListener = changeListener;
+    this.machine.changes.changeListener = changeListener;
   }
 
   // ---- Accessors --------------------------------------------------------------------------------------------
 
   get keyspace(): KeyspaceApi {
-    return this.#applied.machine.keyspace;
-  }
-
-  /** See StoredEntries. */
-  get logBytesRead(): number {
-    return this.#parts.stored.readBytes;
-  }
-
-  get machine(): StateMachine {
-    return this.#applied.machine;
+    return this.machine.keyspace;
   }
 
   role(): Role {
     return this.core.role();
   }
 
-  /** See ReplicaView. */
-  get expiresActively(): boolean {
-    return this.#parts.entries.expiresActively;
-  }
-
-  set expiresActively(isActive: boolean) {
-    this.#parts.entries.expiresActively = isActive;
-  }
-
   /** The node's view of the leader's clock. */
   logicalNowMs(): number {
-    return this.#parts.clock.nowMs();
-  }
-
-  /** The latency of writes through this node, from the first write of a batch until the batch is applied. */
-  get writeDurations(): DurationCounts {
-    return this.#parts.writeDurations;
+    return this.clock.nowMs();
   }
 
   /** The disk's stall status. */
   get disk(): DiskStallFacts {
-    return this.#parts.disk.answers;
+    return this.diskWatch.facts;
   }
 
   // ---- Ticks and lifecycle ----------------------------------------------------------------------------------
 
-  /** Advances time by `count` ticks of `limits.tickMs`. `count` must not exceed `ticksUntilDue()`. */
+  /** Advances time by `count` ticks of `limits.tickMs`. `count` must not exceed `ticks.untilDue()`. */
   tick(count = 1): void {
-    if (this.service.isStopped) return;
-    const nowMs = this.#ports.clock.checkedMs();
-    this.service.tick(nowMs);
-    this.#parts.clocks.tick();
-    this.#parts.stepDowns.watch(nowMs, this.#ports.events);
-    this.#count(count);
-    this.core.pushOverdueCommit();
-    this.#postponeTimeouts(nowMs);
-    this.#proposals.tick(nowMs, this.service.writeRefusal());
-    this.#reads.tick(nowMs);
-    this.followerLease.tick(nowMs);
-    this.leaseGrants.tick(nowMs);
-    this.access.tick();
-    this.members.tick();
-    this.checks.tick();
-    this.#ports.safeMode?.tick();
-    this.snapshots.tick();
-    this.tiering?.tick(nowMs);
-    this.#parts.stored.tick();
-    this.#parts.retention.releaseIdleCache(this.machine.appliedIndex, nowMs);
-    this.#parts.retention.trimDisk();
-    this.copies.check();
-    this.#parts.blockedWrites.tick();
-    this.#parts.blockedReads.tick();
-    this.eviction.notify();
-    this.leadership.tick();
-    if (this.service.isDiskFull) this.#parts.stepDowns.leaveFull(nowMs);
-    else if (this.core.role() === "leader") this.#lead(nowMs);
-    this.#rounds.plan();
-  }
-
-  #postponeTimeouts(nowMs: number): void {
-    const totalMs = this.busy.totalMs();
-    if (totalMs === this.#postponedMs) return;
-    this.#proposals.postpone(totalMs - this.#postponedMs, nowMs);
-    this.#reads.postpone(totalMs - this.#postponedMs, nowMs);
-    this.#postponedMs = totalMs;
-  }
-
-  /** Advances time by idle ticks. Nothing was due in them, so only the core needs to count them. */
-  idled(count: number): void {
-    if (!this.service.isStopped) this.#count(count);
-  }
-
-  #count(ticks: number): void {
-    if (!this.#parts.stepDowns.mayTick()) return;
-    for (let tick = 0; tick < ticks; tick++) {
-      this.#leases.ticks();
-      this.core.tick();
-    }
-  }
-
-  /** The first tick from now, counted from 1, at which there may be something to do. */
-  ticksUntilDue(): number {
-    return ticksUntilDue(this.#parts, this.#limits.tickMs);
-  }
-
-  /** How long the leader may be silent before the failure detector should probe it. */
-  get leaderQuietMs(): number {
-    return leaderQuietMs(this.#parts, this.#limits);
-  }
-
-  /** Appends the entries that a leader makes on its own initiative. */
-  #lead(nowMs: number): void {
-    this.#parts.entries.tick(nowMs);
-    this.members.lead();
-    this.#parts.absentNodes.tick();
+    if (!this.service.isStopped) this.ticks.run(count);
   }
 
   /** Starts a leadership transfer if this node leads. Returns whether it started. */
   handOver(): boolean {
     const started = this.core.transferLeadership();
-    this.#rounds.plan();
+    this.plan();
     return started;
   }
 
   /** Whether elements popped for disconnected clients may still have to be put back. */
   get mayOweElements(): boolean {
-    return this.#parts.blockedWrites.giveBacks.mayOwe;
+    return this.blockedWrites.requeue.mayOwe;
   }
 
   /** Rejects new requests and completes the pending ones. The log's owner closes the log. */
@@ -389,28 +232,21 @@ export class Replica implements WritePath, TransportEvents {
     if (this.service.isStopped) return;
     try {
       // The clients of a partly applied entry get their replies only if the entry is finished.
-      this.#applied.endEntry();
+      this.applied.endEntry();
     } catch (error) {
-      return this.#fail(error as Error);
+      return this.fail(error as Error);
     }
     this.service.isStopped = true;
     this.snapshots.cancel();
-    this.#ports.cold?.files.close();
-    this.#parts.blockedWrites.stop(!this.#proposals.isIdle);
-    this.#proposals.failAll();
-    this.#parts.blockedReads.stop();
+    this.tiering?.tier.files.close();
+    this.blockedWrites.stop(!this.proposals.isIdle);
+    this.proposals.failAll();
+    this.blockedReads.stop();
     this.access.stop();
     this.members.stop();
     this.leadership.stop();
-    this.#reads.failAll("CLUSTERDOWN this node is stopping");
-    this.#ports.events.roundDone();
-  }
-
-  /** The log reports which resource it lacks for further writes, or null once it has recovered. */
-  diskLacks(shortage: Shortage | null): void {
-    this.#parts.logShortage = shortage;
-    this.#parts.disk.diskFull(shortage !== null);
-    this.#parts.spaceChanged();
+    this.reads.failAll("CLUSTERDOWN this node is stopping");
+    this.ports.events.roundDone();
   }
 
   // ---- From the peers ---------------------------------------------------------------------------------------
@@ -419,34 +255,34 @@ export class Replica implements WritePath, TransportEvents {
     if (this.service.isStopped) return;
     this.busy.peerHeard(from);
     // Pub/Sub messages need no round.
-    if (isPubSubMessage(payload)) return this.messages.received(from, payload);
+    if (isPubSubMessage(payload)) return this.messages.receiver?.received(from, payload);
     if (payload.kind === "raft") this.#receiveMessage(from, payload.message, senderTimeMs);
-    else this.#parts.router.receive(from, payload);
+    else routeMessage(this, from, payload);
     const needsRound = !rarelyNeedsRound(payload) || !this.copies.isIdle;
-    if (needsRound || !this.#work.answer()) this.#rounds.plan();
+    if (needsRound || !this.#rounds.answer()) this.plan();
   }
 
   #receiveMessage(from: NodeId, message: Message, senderTimeMs: number): void {
-    if (this.#parts.stepDowns.isRefused(message)) return;
-    if (message.kind === "voteRequest") this.#parts.clocks.notify(from);
+    if (this.stepDowns.isRefused(message)) return;
+    if (message.kind === "voteRequest") this.majorityClock.notify(from);
     this.core.step(message);
     if (message.kind === "appendResponse") this.leaseGrants.progressed();
     if (from !== this.core.leader() || message.term !== this.core.term()) return;
-    this.#parts.clock.heard(senderTimeMs);
+    this.clock.heard(senderTimeMs);
     this.service.leaderHeard();
   }
 
   onConnected(peer: NodeId): void {
     // Batches sent over the old link may be lost. Apply drops any duplicates.
-    if (peer === this.core.leader()) this.#proposals.sendAllAgain();
-    this.#rounds.plan();
+    if (peer === this.core.leader()) this.proposals.sendAllAgain();
+    this.plan();
   }
 
   onDisconnected(peer: NodeId): void {
     this.core.peerUnreachable(peer);
-    this.snapshots.disconnected(peer);
-    this.messages.disconnected(peer);
-    this.#rounds.plan();
+    this.snapshots.delegations.disconnected(peer);
+    this.messages.receiver?.disconnected(peer);
+    this.plan();
   }
 
   /**
@@ -456,7 +292,7 @@ export class Replica implements WritePath, TransportEvents {
   leaderSuspected(leader: NodeId): void {
     if (this.service.isStopped) return;
     this.core.peerUnreachable(leader);
-    this.#rounds.plan();
+    this.plan();
   }
 
   /**
@@ -479,12 +315,12 @@ export class Replica implements WritePath, TransportEvents {
       if (errorText === null) this.service.isCaughtUp = true;
       else if (!this.service.isStopped) this.#catchUp();
     };
-    this.#reads.add(done, this.#ports.clock.monotonicMs());
+    this.reads.add(done, this.monotonicMs());
   }
 
-  #fail(cause: Error): void {
+  fail(cause: Error): void {
     this.stop();
     const isOwn = cause instanceof ReplicaError;
-    this.#ports.events.failed(isOwn ? cause : new ReplicaError("DEFECT", cause.message, { cause }));
+    this.ports.events.failed(isOwn ? cause : new ReplicaError("DEFECT", cause.message, { cause }));
   }
 }

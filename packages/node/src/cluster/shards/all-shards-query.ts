@@ -12,13 +12,12 @@ import {
   type SlotRanges,
 } from "../../engine/shards/slots.ts";
 import { eventLoop } from "../../platform/os/event-loop.ts";
+import { UNAVAILABLE } from "./failure-reasons.ts";
 
 /** How long a query is repeated. That outlasts a shard's failover and the pause of a move. */
 export const QUERY_RETRY_MS = 5000;
 const RETRY_DELAY_MS_MIN = 5;
 const RETRY_DELAY_MS_MAX = 250;
-/** Errors after which another node of the shard, or the same one a little later, may reply. */
-export const UNAVAILABLE: RegExp = /^(?:CLUSTERDOWN|LOADING) /;
 
 export interface QueryPorts {
   readonly shards: Pick<ShardsView, "slots" | "calls">;

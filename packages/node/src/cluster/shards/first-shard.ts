@@ -19,14 +19,14 @@ import { sharedLevel } from "../../engine/commands/shared-level.ts";
 import { FIRST_SHARD, joinedShards, shardOf, type SlotMap } from "../../engine/shards/slot-map.ts";
 import { commonSlots } from "../../engine/shards/slots.ts";
 import { coversRule } from "../../engine/state-machine/shards/isolation-in-apply.ts";
-import type { InternalOutcome } from "../replica/context/internal-client.ts";
+import { errorOf, type InternalOutcome } from "../replica/context/internal-client.ts";
 import { SETTLE_TIMEOUT_MS, spreadChange, type SpreadingParts } from "./change-spreading.ts";
 import { FormerGroups } from "./former-groups.ts";
 import { refused, unsent, type LinkedCalls } from "./linked-calls.ts";
 import type { MajorityContact } from "./majority-contact.ts";
 import type { LinkedNode, ShardRequest } from "./shard-links.ts";
 import { outdatedShard } from "./failure-reasons.ts";
-import { errorOf, type ShardNode } from "./shard-node.ts";
+import type { ShardNode } from "./shard-node.ts";
 import {
   EXCLUDED,
   isSyncRequest,

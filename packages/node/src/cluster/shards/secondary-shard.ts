@@ -12,7 +12,8 @@ import type { Confirmation } from "../replica/users/freshness.ts";
 import { FailureReasons, weightOf, outdatedShard } from "./failure-reasons.ts";
 import { refused, SYNC, type LinkedCalls } from "./linked-calls.ts";
 import type { MajorityContact } from "./majority-contact.ts";
-import { errorOf, type ShardNode } from "./shard-node.ts";
+import type { ShardNode } from "./shard-node.ts";
+import { errorOf } from "../replica/context/internal-client.ts";
 import {
   EXCLUDED,
   Request,

@@ -202,9 +202,3 @@ export class ShardNode {
     return wait((done) => this.ports.after(delayMs, done));
   }
 }
-
-export function errorOf(
-  outcome: { readonly ok: true } | { readonly ok: false; readonly errorText: string },
-): string | null {
-  return outcome.ok ? null : outcome.errorText;
-}

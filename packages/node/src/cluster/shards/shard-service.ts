@@ -17,7 +17,8 @@ import { LeaderHints } from "./leader-hints.ts";
 import { LinkedCalls, refused } from "./linked-calls.ts";
 import { MajorityContact } from "./majority-contact.ts";
 import { SecondaryShard } from "./secondary-shard.ts";
-import { errorOf, ShardNode, type ShardOptions, type ShardPorts } from "./shard-node.ts";
+import { ShardNode, type ShardOptions, type ShardPorts } from "./shard-node.ts";
+import { errorOf } from "../replica/context/internal-client.ts";
 import {
   isSharedChange,
   MALFORMED,

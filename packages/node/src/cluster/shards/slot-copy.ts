@@ -13,7 +13,8 @@ import {
   PendingKeys,
   type Batch,
 } from "./pending-keys.ts";
-import { errorOf, type ShardNode } from "./shard-node.ts";
+import type { ShardNode } from "./shard-node.ts";
+import { errorOf } from "../replica/context/internal-client.ts";
 import { Request, type StepReply } from "./shard-requests.ts";
 import type { SlotIndex } from "./slot-index.ts";
 import { wait, type Task } from "./task.ts";

@@ -11,7 +11,8 @@ import { mayDecline } from "../../engine/state-machine/shards/moves-in-apply.ts"
 import { DurationCounts } from "../../platform/os/duration-counts.ts";
 import { refused } from "./linked-calls.ts";
 import { BATCH_BYTES_MAX, BATCH_KEYS_MAX, withoutKey } from "./pending-keys.ts";
-import { errorOf, type ShardNode } from "./shard-node.ts";
+import type { ShardNode } from "./shard-node.ts";
+import { errorOf } from "../replica/context/internal-client.ts";
 import {
   isTargetWrite,
   MALFORMED,

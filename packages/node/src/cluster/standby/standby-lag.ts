@@ -5,17 +5,17 @@ import type { StandbyLag } from "../replica/replica-view.ts";
 /** Beyond this many samples, every second one is dropped. That can only make a reported lag longer. */
 export const LAG_SAMPLES_MAX = 1024;
 
-interface Sample {
+export interface CommitSample {
   readonly commitIndex: Index;
   readonly atMs: number;
 }
 
 export class CommitHistory {
   /** Oldest first. Each holds the last time at which its index was the commit index. */
-  #samples: Sample[] = [];
+  #samples: CommitSample[] = [];
 
   /** `slowestIndex` is the lowest match index of any standby node. Samples before it are no longer needed. */
-  record(sample: Sample, slowestIndex: Index): void {
+  record(sample: CommitSample, slowestIndex: Index): void {
     const samples = this.#samples;
     if (samples.at(-1)?.commitIndex === sample.commitIndex) samples.pop();
     samples.push(sample);
@@ -29,7 +29,7 @@ export class CommitHistory {
   }
 
   /** The time is that since the node last had every committed entry, but at most that since the first sample. */
-  lagOf(matchIndex: Index, now: Sample): StandbyLag {
+  lagOf(matchIndex: Index, now: CommitSample): StandbyLag {
     if (matchIndex >= now.commitIndex) return { entries: 0, ms: 0 };
     const complete = this.#samples.findLast(({ commitIndex }) => commitIndex <= matchIndex);
     const sinceMs = (complete ?? this.#samples.at(0) ?? now).atMs;

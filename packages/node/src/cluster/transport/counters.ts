@@ -1,77 +1,47 @@
 /** The monotonic counters of the peer network, for metrics. */
 import { REFUSAL_REASONS, type RefusalReason } from "./codec/refusal.ts";
 
-export interface PeerCounters {
-  bytesSent: number;
-  bytesReceived: number;
-  framesSent: number;
-  framesReceived: number;
-  fragmentsSent: number;
-  fragmentsReceived: number;
+export class PeerCounters {
+  bytesSent = 0;
+  bytesReceived = 0;
+  framesSent = 0;
+  framesReceived = 0;
+  fragmentsSent = 0;
+  fragmentsReceived = 0;
   /** Payloads given to `send` that had no open link. */
-  droppedNoLink: number;
+  droppedNoLink = 0;
   /** Payloads given to `send` whose link's queue was full. */
-  droppedQueueFull: number;
+  droppedQueueFull = 0;
   /** Large payloads that were dropped because an identical one was still queued. */
-  droppedRepeated: number;
+  droppedRepeated = 0;
   /** Payloads larger than a frame may be. */
-  droppedTooLarge: number;
+  droppedTooLarge = 0;
   /** Payload frames that came before this node was active. */
-  droppedInactive: number;
+  droppedInactive = 0;
   /** Attempts to reach a peer. */
-  dials: number;
+  dials = 0;
   /** Dialed links that opened. */
-  linksOpened: number;
+  linksOpened = 0;
   /** Dialed links that replaced one with older certificates. */
-  linksRenewed: number;
+  linksRenewed = 0;
   /** Open dialed links that broke. */
-  linksLost: number;
+  linksLost = 0;
   /** Accepted links that opened. */
-  linksAccepted: number;
+  linksAccepted = 0;
   /** Links that broke the frame rules. */
-  protocolErrors: number;
+  protocolErrors = 0;
   /** Handshakes, TLS or hello, that failed or were not done in time. */
-  handshakesFailed: number;
+  handshakesFailed = 0;
   /** Connections that were closed immediately because too many handshakes were pending. */
-  handshakesRefused: number;
+  handshakesRefused = 0;
   /** Links that were closed because the peer read nothing for too long. */
-  linksStalled: number;
+  linksStalled = 0;
   /** Refusals that this node sent, by reason. */
-  readonly refusalsSent: Record<RefusalReason, number>;
+  readonly refusalsSent: Record<RefusalReason, number> = zeroFor(REFUSAL_REASONS);
   /** Refusals that this node received, by reason. */
-  readonly refusalsReceived: Record<RefusalReason, number>;
+  readonly refusalsReceived: Record<RefusalReason, number> = zeroFor(REFUSAL_REASONS);
 }
 
-export function createPeerCounters(): PeerCounters {
-  return {
-    bytesSent: 0,
-    bytesReceived: 0,
-    framesSent: 0,
-    framesReceived: 0,
-    fragmentsSent: 0,
-    fragmentsReceived: 0,
-    droppedNoLink: 0,
-    droppedQueueFull: 0,
-    droppedRepeated: 0,
-    droppedTooLarge: 0,
-    droppedInactive: 0,
-    dials: 0,
-    linksOpened: 0,
-    linksRenewed: 0,
-    linksLost: 0,
-    linksAccepted: 0,
-    protocolErrors: 0,
-    handshakesFailed: 0,
-    handshakesRefused: 0,
-    linksStalled: 0,
-    refusalsSent: zeroPerReason(),
-    refusalsReceived: zeroPerReason(),
-  };
-}
-
-function zeroPerReason(): Record<RefusalReason, number> {
-  return Object.fromEntries(REFUSAL_REASONS.map((reason) => [reason, 0])) as Record<
-    RefusalReason,
-    number
-  >;
+export function zeroFor<Reason extends string>(reasons: readonly Reason[]): Record<Reason, number> {
+  return Object.fromEntries(reasons.map((reason) => [reason, 0])) as Record<Reason, number>;
 }

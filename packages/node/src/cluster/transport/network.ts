@@ -22,9 +22,7 @@ import type {
 import type { ProbeContact, ProbeKey, ProbeLinks } from "../../engine/membership/probe-links.ts";
 import { NOWHERE, type Location } from "../../engine/membership/regions.ts";
 import type { PeerPayload, Transport, TransportEvents } from "../replica/transport.ts";
-import type { ShardLinks } from "../shards/shard-links.ts";
 import type { PeerRefusalReason } from "./connection-refusal.ts";
-import { createPeerCounters, type PeerCounters } from "./counters.ts";
 import { PeerError } from "./errors.ts";
 import { Formation } from "./bootstrap/formation.ts";
 import { GROUP_ID } from "./codec/frame.ts";
@@ -40,14 +38,17 @@ import { PeerGate } from "./handshake/peer-gate.ts";
 import { PeerLinks } from "./peers/peer-links.ts";
 import { systemPeerClock, type PeerPorts } from "./ports.ts";
 import { EntryPool } from "../../engine/state-machine/entry-pool.ts";
-import { NO_SHARD_LINKS, TlsShardLinks } from "../shards/links/tls-shard-links.ts";
+import type { ShardLinkOwner, LinkContext } from "./peers/link-owner.ts";
+import { PeerCounters } from "./counters.ts";
 
 export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions, ProbeLinks {
-  readonly counters: PeerCounters = createPeerCounters();
+  readonly counters: PeerCounters = new PeerCounters();
   readonly pool: EntryPool = new EntryPool();
+  /** Takes over the connections that other shards open on the peer port. */
+  shardLinks: ShardLinkOwner | null = null;
   readonly #options: PeerNetworkOptions;
   readonly #ports: PeerPorts;
-  readonly #services: LinkServices & { random(): number };
+  readonly #services: LinkServices;
   readonly #tokenHash: string;
   readonly #formation: Formation;
   readonly #table: DialTargets;
@@ -66,7 +67,6 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
   #standbys: readonly NodeId[] = [];
   readonly #gate: PeerGate | null;
   readonly #links: PeerLinks;
-  readonly #shardLinks: TlsShardLinks | null;
   #announce: string;
   #active = false;
   #stopped = false;
@@ -80,10 +80,10 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     checkPeerNetworkOptions(options);
     this.#options = options;
     this.#ports = {
-      logger: ports.logger,
-      onRefused: ports.onRefused ?? (() => undefined),
-      clock: ports.clock ?? systemPeerClock,
-      random: ports.random ?? Math.random,
+      onRefused: () => undefined,
+      clock: systemPeerClock,
+      random: Math.random,
+      ...ports,
     };
     this.#services = {
       limits: options.limits,
@@ -117,7 +117,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
       ports: this.#ports,
       events,
       gate: this.#gate,
-      shardLinks: () => this.#shardLinks,
+      shardLinks: () => this.shardLinks,
       formation: () => this.#formation,
       currentHello: () => this.#currentHello(),
       isOutside: () =>
@@ -138,16 +138,6 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
         this.#wasRemoved(text);
       },
     });
-    this.#shardLinks =
-      this.#gate &&
-      new TlsShardLinks({
-        selfName: identity.name,
-        clusterToken: options.clusterToken,
-        joinToken: () => options.discovery?.joinToken() ?? "",
-        gate: this.#gate,
-        services: this.#services,
-        refusals: this.#links.refusals,
-      });
     this.#formation = new Formation(options, () => this.#self(), this.#ports, {
       announce: () => {
         this.#links.announceHello();
@@ -181,16 +171,9 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
       );
     }
     const address = await this.#links.listen(gate, listen);
-    if (this.#options.announce === null) {
-      this.#announce = formatHostPort({ host: address.address, port: address.port });
-    }
-    this.#ports.logger.info(
-      {
-        address: this.#announce,
-        listening: formatHostPort({ host: address.address, port: address.port }),
-      },
-      "The peer port is open",
-    );
+    const listening = formatHostPort({ host: address.address, port: address.port });
+    this.#announce = this.#options.announce ?? listening;
+    this.#ports.logger.info({ address: this.#announce, listening }, "The peer port is open");
     this.#links.dialAll();
     this.#links.membersChanged();
     this.#askAgain();
@@ -292,9 +275,19 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     this.#links.review();
   }
 
-  /** Requests to and from nodes of other shards. */
-  get shards(): ShardLinks {
-    return this.#shardLinks ?? NO_SHARD_LINKS;
+  /** What the links to other shards need of this network. Null without certificates. */
+  get linkContext(): LinkContext | null {
+    const { identity, clusterToken, discovery } = this.#options;
+    return (
+      this.#gate && {
+        selfName: identity.name,
+        clusterToken,
+        joinToken: () => discovery?.joinToken() ?? "",
+        gate: this.#gate,
+        services: this.#services,
+        refusals: this.#links.refusals,
+      }
+    );
   }
 
   /** host:port that other nodes dial. */
@@ -383,7 +376,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     this.#active = false;
     this.#cancelAsking();
     this.#formation.stop();
-    this.#shardLinks?.stop();
+    this.shardLinks?.stop();
     await this.#links.close();
   }
 

@@ -17,12 +17,12 @@ it("warns of possibly lost elements once per cause and GIVE_BACK_LOG_INTERVAL_MS
     monotonicMs: () => nowMs,
     onFailed: (error) => expect.unreachable(error.message),
   });
-  for (let client = 0; client < 3000; client++) signals.giveBackFailed("UNKNOWNOUTCOME");
+  for (let client = 0; client < 3000; client++) signals.requeueFailed("UNKNOWNOUTCOME");
   nowMs = GIVE_BACK_LOG_INTERVAL_MS - 1;
-  signals.giveBackFailed("UNKNOWNOUTCOME");
-  signals.giveBackFailed("WRONGTYPE");
+  signals.requeueFailed("UNKNOWNOUTCOME");
+  signals.requeueFailed("WRONGTYPE");
   nowMs++;
-  signals.giveBackFailed("UNKNOWNOUTCOME");
+  signals.requeueFailed("UNKNOWNOUTCOME");
   expect(lines).toMatchObject([
     { level: "warn", error: "UNKNOWNOUTCOME", suppressed: 0 },
     { level: "warn", error: "WRONGTYPE", suppressed: 0 },

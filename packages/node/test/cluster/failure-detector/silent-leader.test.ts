@@ -50,10 +50,14 @@ class PingedCluster extends TestCluster {
           }),
         heardBytes: (from) => this.#bytes.get(`${from}>${id}`) ?? 0,
         leader: () => {
-          const { core, service, leaderQuietMs: quietMs } = node.replica;
+          const { core, service, ticks } = node.replica;
           const leader = core.leader();
           if (leader === null || leader === id) return null;
-          return { id: leader, silenceMs: service.leaderSilenceMs(), quietMs };
+          return {
+            id: leader,
+            silenceMs: service.leaderSilenceMs(),
+            quietMs: ticks.leaderQuietMs(),
+          };
         },
         random: () => this.random(),
         changed: () => undefined,

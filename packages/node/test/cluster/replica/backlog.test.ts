@@ -49,7 +49,7 @@ describe("a leader's log on disk", () => {
     write(30);
     save();
     expect(catchUp()).toBe(0);
-    expect(leader.replica.logBytesRead).toBeGreaterThan(25_000);
+    expect(leader.replica.stored.readBytes).toBeGreaterThan(25_000);
     cluster.run(500);
     expect(logBytes(leader)).toBeLessThan(1000);
   });
@@ -93,7 +93,7 @@ describe("a leader's log on disk", () => {
     lagging.disk.answerAgain();
     catchUp();
     expect([offered.size, other.replica.snapshots.sentBytes]).toEqual([1, 0]);
-    expect(leader.replica.logBytesRead).toBeGreaterThan(70_000);
+    expect(leader.replica.stored.readBytes).toBeGreaterThan(70_000);
   });
 });
 

@@ -121,7 +121,7 @@ export class TestNode {
           events: {
             roleChanged: () => undefined,
             commandThrew: (name, error) => cluster.failures.push(`${name} ${String(error)}`),
-            giveBackFailed: (errorText) => this.failedGiveBacks.push(errorText),
+            requeueFailed: (errorText) => this.failedGiveBacks.push(errorText),
             keysExpired: () => undefined,
             snapshotTaken: () => undefined,
             snapshotInstalled: () => undefined,

@@ -21,15 +21,13 @@ function follower(): {
     leader: () => "l",
     status: () => status as RaftStatus,
   };
-  const counts = new CopyCounts(
-    {
-      core: core as RaftCoreApi,
-      monotonicMs: () => time.nowMs,
-      send: (_to, payload) => sent.push(payload),
-      expedite: () => undefined,
-    },
-    1,
-  );
+  const counts = new CopyCounts({
+    core: core as RaftCoreApi,
+    monotonicMs: () => time.nowMs,
+    send: (_to, payload) => sent.push(payload),
+    plan: () => undefined,
+    firstRequestId: 1,
+  });
   return { counts, sent, time };
 }
 
@@ -41,19 +39,18 @@ describe("WAIT on a leader", () => {
       ["b", { matchIndex: 5 }],
     ]) as unknown as RaftStatus["progress"];
     const status: Partial<RaftStatus> = { id: "l", role: "leader", durableIndex: 7, progress };
-    const core: Pick<RaftCoreApi, "role" | "status"> = {
+    const core: Pick<RaftCoreApi, "role" | "status" | "pushCommit"> = {
+      pushCommit: () => void expedited++,
       role: () => "leader",
       status: () => status as RaftStatus,
     };
-    const counts = new CopyCounts(
-      {
-        core: core as RaftCoreApi,
-        monotonicMs: () => 0,
-        send: () => undefined,
-        expedite: () => void expedited++,
-      },
-      1,
-    );
+    const counts = new CopyCounts({
+      core: core as RaftCoreApi,
+      monotonicMs: () => 0,
+      send: () => undefined,
+      plan: () => undefined,
+      firstRequestId: 1,
+    });
     const replies: number[] = [];
     counts.wait({ index: 7, wanted: 1, timeoutMs: 0 }, (count) => replies.push(count));
     expect([replies, expedited]).toEqual([[1], 0]);

@@ -38,12 +38,12 @@ describe("disk stall detection (R50)", () => {
     expect(ticks(parts, 10, 10).every((change) => change === null)).toBe(true);
     parts.watch.submit(write, () => (done += 1));
     expect(ticks(parts, 1, 10)).toEqual(["begun"]);
-    expect(parts.watch.answers).toEqual({ stalledMs: 110, stalls: 1 });
+    expect(parts.watch.facts).toEqual({ stalledMs: 110, stalls: 1 });
     expect(ticks(parts, 3, 10)).toEqual([null, null, null]);
     parts.disk.answerAgain();
     expect(done).toBe(2);
     expect(ticks(parts, 2, 10)).toEqual(["ended", null]);
-    expect(parts.watch.answers).toEqual({ stalledMs: null, stalls: 1 });
+    expect(parts.watch.facts).toEqual({ stalledMs: null, stalls: 1 });
   });
 
   it("extends the timeout by the size of a large write, also for the writes behind it", () => {

@@ -9,6 +9,7 @@ import { Proposals } from "../../../src/cluster/replica/writes/proposals.ts";
 import type { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
 import type { PeerPayload } from "../../../src/cluster/replica/transport.ts";
 import { SilentReply } from "../../../src/engine/resp/encoder.ts";
+import type { Replica } from "../../../src/cluster/replica/replica.ts";
 
 const SELF = "00112233-4455-4677-8899-aabbccddeeff";
 const OTHER = "10112233-4455-4677-8899-aabbccddeeff";
@@ -27,6 +28,7 @@ let writer: EntryWriter;
 const EMPTY_MACHINE = {
   keyspace: { blockBytes: 0, blockBytesMax: Infinity },
   appliedIndex: 0,
+  members: new Map([SELF, OTHER].map((id) => [id, {}])),
 } as unknown as StateMachine;
 
 beforeEach(() => {
@@ -55,22 +57,24 @@ beforeEach(() => {
   writer = new EntryWriter({
     nodeId: SELF,
     pool: NO_POOL,
-    isMember: (id) => id === SELF || id === OTHER,
     core: core as RaftCoreApi,
     clock: new LogicalClock({ nowMs: () => 1000, monotonicMs: () => 0 }),
-    machine: () => EMPTY_MACHINE,
-    hasSpace: () => true,
-    holds: () => false,
-    memoryCeilingBytes: () => Infinity,
-    random: () => 0.5,
+    machine: EMPTY_MACHINE,
+    service: { isDiskFull: false },
+    limits: DEFAULT_REPLICA_LIMITS,
+    eviction: { holds: () => false, limits: { own: 0 } },
     monotonicMs: () => 0,
-    after: () => undefined,
-    planRound: () => undefined,
-    send: (_to: string, payload: PeerPayload) => {
-      if (payload.kind === "forward") forwarded.push(payload.batch);
-      return true;
+    ports: {
+      random: () => 0.5,
+      after: () => undefined,
+      transport: {
+        send: (_to: string, payload: PeerPayload) => {
+          if (payload.kind === "forward") forwarded.push(payload.batch);
+          return true;
+        },
+      },
     },
-  });
+  } as unknown as Replica);
 });
 
 function write(): void {

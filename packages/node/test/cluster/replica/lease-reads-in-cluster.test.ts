@@ -124,7 +124,7 @@ describe("a holder that delays commits", () => {
     const { cluster, leader, holder } = parts;
     cluster.extraLatencyMs = (from, to) => ([from, to].includes(holder.id) ? latencyMs : 0);
     const counts = readAllTheTime(cluster, holder);
-    const isSuspended = () => leader.replica.slowHolders.isSuspended(holder.id);
+    const isSuspended = () => leader.replica.leaseGrants.slowHolders.isSuspended(holder.id);
     const writes = (count: number) =>
       Array.from({ length: count }, () => writeDurationMs(cluster, leader));
     return { ...parts, counts, isSuspended, writes };
@@ -173,7 +173,7 @@ describe("a holder that delays commits", () => {
   it("keeps its lease within lease-delay-max-ms", () => {
     const { leader, writes } = withDistantHolder(10, { leaseDelayMsMax: 30 });
     writes(5 * SLOW_COMMITS_MAX);
-    expect(leader.replica.slowHolders.suspensionCount).toBe(0);
+    expect(leader.replica.leaseGrants.slowHolders.suspensionCount).toBe(0);
   });
 
   it("loses its lease at its second stall, although it is fast in between", () => {

@@ -54,15 +54,16 @@ beforeEach(() => {
   answered = [];
   confirmations = [];
   pushes = 0;
-  settlements = new Settlements({
-    nodeId: "a",
-    core,
-    monotonicMs: () => nowMs,
-    appliedIndex: () => appliedIndex,
-    confirmLeading: (done) => void confirmations.push(done),
-    send: (to, payload) => void sent.push([to, payload]),
-    answer: (to, requestId) => void answered.push(`${to} ${requestId}`),
-  });
+  settlements = new Settlements(
+    {
+      core,
+      monotonicMs: () => nowMs,
+      appliedIndex: () => appliedIndex,
+      confirmRead: (done) => void confirmations.push(done),
+      send: (to, payload) => void sent.push([to, payload]),
+    },
+    (to, requestId) => void answered.push(`${to} ${requestId}`),
+  );
 });
 
 /** Delivers a query and runs a round. */

@@ -35,7 +35,8 @@ class Cluster {
     while (this.#logBytes < end) {
       this.#appliedIndex += 1;
       this.#logBytes += entryBytes;
-      for (const [place, member] of this.members.entries()) this.#apply(place, member, entryBytes);
+      for (const [position, member] of this.members.entries())
+        this.#apply(position, member, entryBytes);
     }
   }
 
@@ -45,10 +46,10 @@ class Cluster {
     return Math.min(...taken.slice(1).map((bytes, at) => bytes - (taken[at] ?? 0)));
   }
 
-  #apply(place: number, member: Member, entryBytes: number): void {
+  #apply(position: number, member: Member, entryBytes: number): void {
     member.loggedBytes += entryBytes;
     expect(member.loggedBytes).toBeLessThan(THRESHOLD_BYTES + entryBytes);
-    const turn = { place, members: this.members.length };
+    const turn = { position, members: this.members.length };
     const log = { ...member, appliedIndex: this.#appliedIndex, thresholdBytes: THRESHOLD_BYTES };
     if (!isSnapshotDue(turn, log)) return;
     member.takenAt.push(this.#logBytes);
@@ -82,8 +83,8 @@ describe("Snapshots of the members", () => {
 
   it("of a single node are due exactly at the log threshold", () => {
     const log = { latestIndex: 7, appliedIndex: 9, thresholdBytes: 100 };
-    expect(isSnapshotDue({ place: 0, members: 1 }, { ...log, loggedBytes: 99 })).toBe(false);
-    expect(isSnapshotDue({ place: 0, members: 1 }, { ...log, loggedBytes: 100 })).toBe(true);
+    expect(isSnapshotDue({ position: 0, members: 1 }, { ...log, loggedBytes: 99 })).toBe(false);
+    expect(isSnapshotDue({ position: 0, members: 1 }, { ...log, loggedBytes: 100 })).toBe(true);
   });
 
   it("take turns in the order of node IDs, learners included", () => {
@@ -94,10 +95,10 @@ describe("Snapshots of the members", () => {
       learnersNext: [],
     };
     expect(["a", "b", "c", "x"].map((id) => snapshotTurn(configuration, id))).toEqual([
-      { place: 0, members: 3 },
-      { place: 1, members: 3 },
-      { place: 2, members: 3 },
-      { place: 0, members: 1 },
+      { position: 0, members: 3 },
+      { position: 1, members: 3 },
+      { position: 2, members: 3 },
+      { position: 0, members: 1 },
     ]);
   });
 });

@@ -7,6 +7,7 @@ import {
   StateChecks,
 } from "../../../src/cluster/replica/checks/state-checks.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
+import type { Replica } from "../../../src/cluster/replica/replica.ts";
 
 /** Writes through a node and waits for the acknowledgement. */
 function write(cluster: TestCluster, node: TestNode, ...words: readonly string[]): void {
@@ -151,20 +152,12 @@ describe("a check of the members' states (R32)", () => {
         nodeId: cluster.nodes[0].id,
         // Each clock read advances time by more than a slice may take.
         monotonicMs: () => (nowMs += 2),
-        random: () => 0.5,
-        machine: () => machine,
-        leads: () => false,
-        isCaughtUp: () => true,
-        members: () => ({ voters: [], others: [] }),
-        submit: (bytes) => {
-          written.push(bytes.toString("latin1"));
-          return null;
-        },
-        alarm: () => true,
-        judged: () => undefined,
-        diverged: () => undefined,
-      },
-      0,
+        limits: { stateCheckIntervalMs: 0 },
+        machine,
+        service: { isCaughtUp: true },
+        propose: (bytes: Buffer) => written.push(bytes.toString("latin1")),
+      } as unknown as Replica,
+      () => undefined,
     );
     checks.applied([InternalWrite.CheckState, "one"], cluster.nodes[0].id, 7);
     checks.work();

@@ -3,7 +3,7 @@ import * as fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { Message } from "@ferrite/raft";
 import { scaled } from "../../../../../test/depth.ts";
-import { createPeerCounters, type PeerCounters } from "../../../src/cluster/transport/counters.ts";
+import { PeerCounters } from "../../../src/cluster/transport/counters.ts";
 import {
   FRAGMENT_BYTES,
   FrameKind,
@@ -35,7 +35,7 @@ let nowMs: number;
 
 function make(limits: Partial<PeerLimits> = {}): void {
   socket = new FakeSocket();
-  counters = createPeerCounters();
+  counters = new PeerCounters();
   nowMs = 1000;
   queue = new OutboundQueue(socket, {
     limits: { ...DEFAULT_PEER_LIMITS, ...limits },

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { EntryKind, type AppendRequest } from "@ferrite/raft";
-import { createPeerCounters } from "../../../src/cluster/transport/counters.ts";
+import { PeerCounters } from "../../../src/cluster/transport/counters.ts";
 import { DEFAULT_PEER_LIMITS } from "../../../src/cluster/transport/limits.ts";
 import { OutboundQueue } from "../../../src/cluster/transport/link/outbound-queue.ts";
 import { BatchBuilder, BatchKind, NO_ORIGIN } from "../../../src/engine/state-machine/batch.ts";
@@ -21,7 +21,7 @@ beforeEach(() => {
   pool.spareBytesMax = Infinity;
   queue = new OutboundQueue(socket, {
     limits: DEFAULT_PEER_LIMITS,
-    counters: createPeerCounters(),
+    counters: new PeerCounters(),
     pool,
     clock: { nowMs: () => 0, after: () => () => undefined },
     logicalNowMs: () => 0,

@@ -34,7 +34,7 @@ export function openColdTier(
   return new ColdTier({
     nodeId: options.identity.id,
     store,
-    transport: options.links.transport,
+    transport: options.links.network,
     monotonicMs: () => performance.now(),
     scrubPosition: scrubPosition(config.dataDir, logger),
     events: {
@@ -70,7 +70,7 @@ export function beginColdReplay(
     monotonicMs: () => performance.now(),
     after: (delayMs, run) => void setTimeout(run, delayMs),
     connect: (onPayload) => {
-      links.members.setMembers({ ...linkedMembers(machine.members, false), isBehind: true });
+      links.network.setMembers({ ...linkedMembers(machine.members, false), isBehind: true });
       // Raft is not running, so to the other members this node is still down.
       const events = { onPayload, onConnected: () => undefined, onDisconnected: () => undefined };
       links.activate(events, () => Date.now());

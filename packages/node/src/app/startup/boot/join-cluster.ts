@@ -16,11 +16,6 @@ import { parseHostPort, formatHostPort, type HostPort } from "../../../config/ho
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { SeedFinder } from "../../../cluster/discovery/seed-finder.ts";
 import { FEATURE_LEVEL_MAX } from "../../../engine/feature-level.ts";
-import type {
-  GossipIntroductions,
-  MemberLinks,
-} from "../../../engine/membership/membership-ports.ts";
-import type { ProbeLinks } from "../../../engine/membership/probe-links.ts";
 import type { Location } from "../../../engine/membership/regions.ts";
 import type { PeerRefusal } from "../../../cluster/transport/connection-refusal.ts";
 import { DEFAULT_PEER_LIMITS } from "../../../cluster/transport/limits.ts";
@@ -28,13 +23,13 @@ import type { Genesis, Member } from "../../../engine/membership/member.ts";
 import { peerListenAddress } from "../../../cluster/transport/listen-address.ts";
 import { PeerNetwork } from "../../../cluster/transport/network.ts";
 import type { PeerPolicy } from "../../../cluster/transport/options.ts";
-import type { PeerMetricsSource } from "../../../diagnostics/metrics/peer-metrics.ts";
-import type { Transport, TransportEvents } from "../../../cluster/replica/transport.ts";
+import type { TransportEvents } from "../../../cluster/replica/transport.ts";
 import type { ShardLinks } from "../../../cluster/shards/shard-links.ts";
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 import { loadGenesis, persistGenesis, type GenesisOwner } from "../identity/genesis-file.ts";
 import { checkGenesisFits } from "../identity/settings-fit.ts";
 import { refuseSuperseded } from "../identity/supersession-files.ts";
+import { attachShardLinks } from "../../../cluster/shards/links/tls-shard-links.ts";
 
 export interface ClusterLinks {
   readonly genesis: Genesis;
@@ -42,27 +37,13 @@ export interface ClusterLinks {
   readonly origin: "known" | "founded" | "joined";
   /** This node with its current addresses. */
   readonly self: Member;
-  readonly transport: Transport & { flush(): void };
   /** host:port of the peer listener, or null. */
   readonly address: string | null;
   /** The interface of the peer listener. */
   readonly listenHost: string;
-  readonly network: PeerMetricsSource;
-  /** Keeps the links in step with the replicated membership. */
-  readonly members: MemberLinks;
-  /** The members' gossip addresses and keys. */
-  readonly gossip: GossipIntroductions;
-  readonly probes: ProbeLinks;
+  readonly network: PeerNetwork;
   /** Requests to and from nodes of other shards. */
   readonly shards: ShardLinks;
-  readonly sentinelPortsOf: PeerNetwork["sentinelPortsOf"];
-  readonly locationOf: PeerNetwork["locationOf"];
-  readonly linkProblemOf: PeerNetwork["linkProblemOf"];
-  readonly setStandbys: PeerNetwork["setStandbys"];
-  /** Sends this node's changed location to the others. */
-  announce(): void;
-  /** Checks open links again after the peer policy has changed. */
-  reviewLinks(): void;
   /** Starts delivering payloads. */
   activate(events: TransportEvents, logicalNowMs: () => number): void;
   stop(): Promise<void>;
@@ -128,6 +109,7 @@ export async function joinCluster(options: JoinClusterOptions): Promise<ClusterL
     relay,
     { logger, onRefused: (refusal) => options.onRefused(refusal) },
   );
+  const shards = attachShardLinks(network);
   const stop = async (): Promise<void> => {
     await network.stop();
     seeds?.close();
@@ -147,19 +129,9 @@ export async function joinCluster(options: JoinClusterOptions): Promise<ClusterL
         peerAddress: network.address,
         clientAddress: config.clientAnnounce,
       },
-      transport: network,
       network,
-      members: network,
-      gossip: network,
-      probes: network,
-      shards: network.shards,
-      sentinelPortsOf: (id) => network.sentinelPortsOf(id),
-      locationOf: (name) => network.locationOf(name),
-      linkProblemOf: (name) => network.linkProblemOf(name),
-      setStandbys: (ids) => network.setStandbys(ids),
-      announce: () => network.announce(),
+      shards,
       listenHost: listen.host,
-      reviewLinks: () => network.reviewLinks(),
       address: options.credentials === null ? null : network.address,
       activate: (events, logicalNowMs) => {
         relay.connect(events, logicalNowMs);

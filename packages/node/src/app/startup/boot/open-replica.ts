@@ -21,7 +21,6 @@ import type { Genesis, NodeIdentity } from "../../../engine/membership/member.ts
 import {
   openGroupDisk,
   type DamageFacts,
-  type RepairState,
   type GroupDisk,
 } from "../../../cluster/disk-repair/group-disk.ts";
 import { repairPaths } from "../../../cluster/disk-repair/paths.ts";
@@ -29,8 +28,8 @@ import {
   DEFAULT_REPLICA_LIMITS,
   initialConfiguration,
   type ReplicaLimits,
-  type ReplicaEvents,
 } from "../../../cluster/replica/options.ts";
+import type { ReplicaEvents } from "../../../cluster/replica/components.ts";
 import { Replica } from "../../../cluster/replica/replica.ts";
 import { Ticker, tickingOf } from "../../../cluster/replica/rounds/ticker.ts";
 import { touchMemory } from "../../../platform/os/touch-memory.ts";
@@ -40,7 +39,6 @@ import { accessPorts } from "./access-ports.ts";
 import { FailStop } from "../shutdown/fail-stop.ts";
 import type { ClusterLinks } from "./join-cluster.ts";
 import { keyspaceSeed } from "../identity/identity.ts";
-import type { DelayListener } from "./delays.ts";
 import { beginColdReplay, openColdTier } from "./cold-start.ts";
 import type { ColdTier } from "../../../cluster/replica/tiering/cold-tier.ts";
 import { ReplicaSignals } from "./replica-signals.ts";
@@ -79,32 +77,21 @@ export interface RunningReplica {
   readonly disk: RunningDisk;
   /** Starts the ticks and the delivery of peer messages. */
   start(): void;
-  /**
-   * `listener` runs after each round, the replica's batch of work in one event loop tick. For `isBehind`, see
-   * ReplicaEvents.isSendingBehind.
-   */
-  onRoundDone(listener: () => void, isBehind: () => boolean): void;
+  /** Its listeners can be replaced. */
+  readonly signals: ReplicaSignals;
   /** The listener runs on every tick of the replica, at least four times a second. */
   onTick(listener: () => void): void;
   /** See Replica.leaderSuspected. */
   suspectLeader(leader: NodeId): void;
-  onKeysExpired(listener: (count: number) => void): void;
-  onKeysEvicted(listener: (count: number) => void): void;
-  /** Reports the duration of background work, for LATENCY. */
-  onDelay(listener: DelayListener): void;
   /** The LFU parameters, shared by every keyspace that this node creates. Mutable for CONFIG SET. */
   readonly useCounting: UseCounting;
   /** The corruption found on disk, and the entries that are still missing because of it. */
   damage(): DamageFacts;
-  /**
-   * A liveness check: the log worker calls back unless it is blocked on the disk. A full disk does not count as
-   * blocked.
-   */
-  pingLog(onAnswer: () => void): void;
   close(): Promise<void>;
 }
 
 export interface RunningDisk {
+  /** Its `ping` is a liveness check: the worker calls back unless it is blocked on the disk. A full disk does not count as blocked. */
   readonly log: WorkerLogWriter;
   readonly snapshots: TrackedSnapshots;
   readonly cold: GroupDisk["cold"];
@@ -177,7 +164,13 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
       genesis,
       incarnation: options.incarnation,
       limits: replicaLimits(config),
-      recovered: { ...recovered, snapshot, machine, floor: repair.floor },
+      recovered: {
+        ...recovered,
+        snapshot,
+        machine,
+        olderEntries: recovered.left,
+        formerLogEnd: repair.floor,
+      },
       newMachine,
     },
     {
@@ -191,8 +184,8 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
       logCursor: (index, termAt) => writer.cursor(index, termAt),
       snapshots,
       cold,
-      transport: links.transport,
-      featureLevelOf: (peer) => links.members.featureLevelOf(peer),
+      transport: links.network,
+      featureLevelOf: (peer) => links.network.featureLevelOf(peer),
       commands: options.table,
       events: signals,
       safeMode,
@@ -200,11 +193,38 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
   );
   serving = replica;
   signals.attach(replica);
-  return new Running(
+  let tickListener = (): void => undefined;
+  return {
     replica,
-    { log: writer, snapshots, cold: disk.cold, verifyCold: (segment) => cold.verify(segment) },
-    { signals, links, failStop, repair, ticker, useCounting },
-  );
+    signals,
+    useCounting,
+    disk: {
+      log: writer,
+      snapshots,
+      cold: disk.cold,
+      verifyCold: (segment) => cold.verify(segment),
+    },
+    start() {
+      links.activate(failStop.events(ticker.events(replica)), () => replica.logicalNowMs());
+      const ticking = tickingOf(replica, (count) => {
+        // Runs before the tick, in which the replica may itself send a request to the leader and start waiting for it.
+        tickListener();
+        replica.tick(count);
+        repair.look(replica.core.floor());
+      });
+      // A sole voter becomes the leader on its first tick.
+      failStop.run(() => ticker.start(ticking));
+    },
+    onTick: (listener) => (tickListener = listener),
+    suspectLeader: (leader) =>
+      failStop.run(() => ticker.run(() => replica.leaderSuspected(leader))),
+    damage: () => repair.facts,
+    close() {
+      ticker.stop();
+      replica.stop();
+      return new Promise((resolve) => writer.close(resolve));
+    },
+  };
 }
 
 function createTicker({ config, logger }: OpenReplicaOptions, failStop: FailStop): Ticker {
@@ -274,94 +294,6 @@ function replicaLimits(config: NodeConfig): ReplicaLimits {
     maxMemorySamples: config.maxMemorySamples,
     aclMaxStalenessMs: config.aclMaxStalenessMs,
   };
-}
-
-class Running implements RunningReplica {
-  readonly replica: Replica;
-  readonly disk: RunningDisk;
-  readonly useCounting: UseCounting;
-  readonly #signals: ReplicaSignals;
-  readonly #links: ClusterLinks;
-  readonly #failStop: FailStop;
-  readonly #repair: RepairState;
-  readonly #ticker: Ticker;
-  #tickListener: () => void = () => undefined;
-
-  constructor(
-    replica: Replica,
-    disk: RunningDisk,
-    around: {
-      readonly signals: ReplicaSignals;
-      readonly links: ClusterLinks;
-      readonly failStop: FailStop;
-      readonly repair: RepairState;
-      readonly ticker: Ticker;
-      readonly useCounting: UseCounting;
-    },
-  ) {
-    this.replica = replica;
-    this.disk = disk;
-    this.#signals = around.signals;
-    this.#links = around.links;
-    this.#failStop = around.failStop;
-    this.#repair = around.repair;
-    this.#ticker = around.ticker;
-    this.useCounting = around.useCounting;
-  }
-
-  start(): void {
-    const failStop = this.#failStop;
-    const { replica } = this;
-    const events = failStop.events(this.#ticker.events(replica));
-    this.#links.activate(events, () => replica.logicalNowMs());
-    const ticking = tickingOf(replica, (count) => {
-      // Runs before the tick, in which the replica may itself send a request to the leader and start waiting for it.
-      this.#tickListener();
-      replica.tick(count);
-      this.#repair.look(replica.core.floor());
-    });
-    // A sole voter becomes the leader on its first tick.
-    failStop.run(() => this.#ticker.start(ticking));
-  }
-
-  onRoundDone(listener: () => void, isBehind: () => boolean): void {
-    this.#signals.isSendingBehind = isBehind;
-    this.#signals.roundDone = listener;
-  }
-
-  onTick(listener: () => void): void {
-    this.#tickListener = listener;
-  }
-
-  suspectLeader(leader: NodeId): void {
-    this.#failStop.run(() => this.#ticker.run(() => this.replica.leaderSuspected(leader)));
-  }
-
-  onKeysExpired(listener: (count: number) => void): void {
-    this.#signals.keysExpired = listener;
-  }
-
-  onKeysEvicted(listener: (count: number) => void): void {
-    this.#signals.keysEvicted = listener;
-  }
-
-  onDelay(listener: DelayListener): void {
-    this.#signals.delays.listener = listener;
-  }
-
-  damage(): DamageFacts {
-    return this.#repair.facts;
-  }
-
-  pingLog(onAnswer: () => void): void {
-    this.disk.log.ping(onAnswer);
-  }
-
-  close(): Promise<void> {
-    this.#ticker.stop();
-    this.replica.stop();
-    return new Promise((resolve) => this.disk.log.close(resolve));
-  }
 }
 
 interface Loading {

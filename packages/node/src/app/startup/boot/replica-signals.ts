@@ -1,5 +1,5 @@
 /** Logs the replica's events and forwards them to listeners. */
-import type { SnapshotMeta } from "@ferrite/raft";
+import type { SnapshotMeta, RoleChange } from "@ferrite/raft";
 import {
   reserveSpareSpace,
   type FileSystem,
@@ -11,7 +11,7 @@ import type { StateVerdict } from "../../../cluster/replica/checks/state-verdict
 import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
 import type { SegmentEvent } from "../../../cluster/replica/tiering/cold-tier.ts";
 import { distrustState } from "../../../cluster/disk-repair/distrust.ts";
-import type { ReplicaEvents } from "../../../cluster/replica/options.ts";
+import type { ReplicaEvents } from "../../../cluster/replica/components.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
 import { COMMAND_THREW } from "../../../server/redis/dispatch/command-defect.ts";
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
@@ -60,7 +60,7 @@ export interface ReplicaSignalsOptions {
 export class ReplicaSignals implements ReplicaEvents {
   readonly #logger: Logger;
   readonly #monotonicMs: () => number;
-  readonly #giveBackLimiter = new LogLimiter(GIVE_BACK_LOG_INTERVAL_MS);
+  readonly #requeueLimiter = new LogLimiter(GIVE_BACK_LOG_INTERVAL_MS);
   readonly #onFailed: (error: Error) => void;
   readonly #reserveSpareSpace: () => void;
   /** Marks the data directory as diverged before the node stops. */
@@ -98,11 +98,7 @@ export class ReplicaSignals implements ReplicaEvents {
     };
   }
 
-  roleChanged(change: {
-    readonly role: string;
-    readonly term: number;
-    readonly leader: string | null;
-  }): void {
+  roleChanged(change: RoleChange): void {
     this.#logger.info(change, "role changed");
   }
 
@@ -110,8 +106,8 @@ export class ReplicaSignals implements ReplicaEvents {
     this.#logger.error({ command, err: error }, COMMAND_THREW);
   }
 
-  giveBackFailed(errorText: string): void {
-    const passed = this.#giveBackLimiter.pass(errorText, this.#monotonicMs());
+  requeueFailed(errorText: string): void {
+    const passed = this.#requeueLimiter.pass(errorText, this.#monotonicMs());
     if (passed === null) return;
     this.#logger.warn(
       { error: errorText, ...passed },

@@ -53,8 +53,7 @@ export interface NodeSafeModeOptions {
   readonly nodeId: string;
   readonly clusterId: string;
   readonly links: {
-    readonly transport: Transport;
-    readonly members: MemberLinks;
+    readonly network: Transport & MemberLinks;
     activate(events: TransportEvents, logicalNowMs: () => number): void;
   };
   /** For the TLS client port. */
@@ -95,7 +94,7 @@ export class NodeSafeMode {
       machine,
       hasFinished: (place) => this.recorder.hasFinished(place),
       save: (votes, changed) => this.#save(votes, changed),
-      send: (to, message) => void links.transport.send(to, message),
+      send: (to, message) => void links.network.send(to, message),
       entered: (command, resume) => {
         this.#hold(safeMode, command, machine()).then(() => resume(null), resume);
       },
@@ -124,7 +123,7 @@ export class NodeSafeMode {
         "safe mode: this node died repeatedly in the same command and has stopped before it; run " +
           "`ferrite safe-mode skip` or `ferrite safe-mode retry` with this position",
       );
-      links.members.setMembers({ ...linkedMembers(machine.members, false), isBehind: true });
+      links.network.setMembers({ ...linkedMembers(machine.members, false), isBehind: true });
       const events: TransportEvents = {
         onPayload: (from, payload) => {
           // Raft is not running, so to the other members this node is down.

@@ -18,7 +18,7 @@ export interface ExaminedNode {
   readonly atRest: AtRestService | null;
   readonly audit: AuditService;
   readonly certificates: NodeCertificates;
-  readonly links: Pick<ClusterLinks, "linkProblemOf">;
+  readonly links: Pick<ClusterLinks, "network">;
 }
 
 export function createCheckup(
@@ -46,6 +46,6 @@ export function createCheckup(
       ...services(),
       nowMs: systemClock.nowMs(),
     }),
-    node.links.linkProblemOf,
+    (name) => node.links.network.linkProblemOf(name),
   );
 }

@@ -57,7 +57,7 @@ export async function createGossip(
       announceHost: parseHostPort(links.address)?.host ?? links.listenHost,
     },
     {
-      introductions: links.gossip,
+      introductions: links.network,
       members: () => view.membership.all(),
       facts: () => factsOf(node, later),
       role: () => view.role(),
@@ -108,6 +108,6 @@ function factsOf(
   };
 }
 
-async function addressOf(host: string): Promise<string> {
+export async function addressOf(host: string): Promise<string> {
   return isIP(host) === 0 ? (await lookup(host)).address : host;
 }

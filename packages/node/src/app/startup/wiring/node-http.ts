@@ -205,7 +205,7 @@ export async function startHttp(parts: {
     }),
     readiness: parts.readiness,
     startupProblem: () => parts.progress.problem,
-    liveness: { pingLogWorker: (onAnswer) => running.pingLog(onAnswer) },
+    liveness: { pingLogWorker: (onAnswer) => running.disk.log.ping(onAnswer) },
   });
   if (config.answersPort === null) return http;
   try {

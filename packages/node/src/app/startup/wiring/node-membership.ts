@@ -44,7 +44,7 @@ export function runMembership(parts: NodeMembershipParts): () => void {
   const service = new MembershipService({
     nodeId: replica.nodeId,
     members: replica.members,
-    links: links.members,
+    links: links.network,
     monotonicMs: () => performance.now(),
     self: () => {
       const { memberPriority } = settings.current();
@@ -54,7 +54,9 @@ export function runMembership(parts: NodeMembershipParts): () => void {
     hasVoterIn: (region) =>
       replica.members
         .all()
-        .some(({ name, role }) => role === "voter" && links.locationOf(name)?.region === region),
+        .some(
+          ({ name, role }) => role === "voter" && links.network.locationOf(name)?.region === region,
+        ),
     promoted: () => parts.promotion.invited(),
     leads: () => replica.role() === "leader",
     isCaughtUp: () => replica.service.isCaughtUp,

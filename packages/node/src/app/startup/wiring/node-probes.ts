@@ -1,7 +1,5 @@
 /** Starts the failure detector on the interface of the peer port, with the port number of `gossip-port`. */
 import { randomBytes } from "node:crypto";
-import { lookup } from "node:dns/promises";
-import { isIP } from "node:net";
 import { idleHeartbeatInterval } from "@ferrite/raft";
 import type { Logger } from "pino";
 import { parseHostPort } from "../../../config/host-port.ts";
@@ -14,6 +12,7 @@ import {
 import { ProbeService } from "../../../cluster/failure-detector/probe-service.ts";
 import type { ClusterLinks } from "../boot/join-cluster.ts";
 import type { RunningReplica } from "../boot/open-replica.ts";
+import { addressOf } from "./node-gossip.ts";
 
 /** Returns null if gossip is off or the peer port is not open. */
 export async function startProbes(parts: {
@@ -45,13 +44,13 @@ export async function startProbes(parts: {
       leaderSilenceMsMin: electionTimeoutMs * ELECTION_TIMEOUT_PART,
     },
     {
-      links: links.probes,
+      links: links.network,
       replica: {
         members: () => members.table.all().map(({ record }) => record),
         term: () => core.term(),
         leader: () => core.leader(),
         leaderSilenceMs: () => service.leaderSilenceMs(),
-        leaderQuietMs: () => replica.leaderQuietMs,
+        leaderQuietMs: () => replica.ticks.leaderQuietMs(),
         // Deferred, because the suspicion arises just before the replica's tick, which must run first.
         suspectLeader: (leader) => void setImmediate(() => running.suspectLeader(leader)),
         peerBusy: (peer, leader, busyMs) => replica.peerBusy(peer, leader, busyMs),
@@ -65,8 +64,4 @@ export async function startProbes(parts: {
   replica.busy.observer = probes;
   running.onTick(() => probes.look());
   return probes;
-}
-
-async function addressOf(host: string): Promise<string> {
-  return isIP(host) === 0 ? (await lookup(host)).address : host;
 }

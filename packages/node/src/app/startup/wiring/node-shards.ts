@@ -67,7 +67,7 @@ export function createShards(
       },
       hasSentinelPort: (id) => {
         const { sentinelPort: plain, sentinelTlsPort: tls } = settings.current();
-        const ports = id === view.nodeId ? { plain, tls } : links.sentinelPortsOf(id);
+        const ports = id === view.nodeId ? { plain, tls } : links.network.sentinelPortsOf(id);
         return ports !== undefined && (ports.plain ?? ports.tls) !== null;
       },
       joinsAnybody: () => settings.current().memberJoin === "auto",

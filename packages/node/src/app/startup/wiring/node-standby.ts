@@ -133,7 +133,7 @@ export function runStandby(node: StandbyParts, parts: Parts): Promotion {
     if (stops.length > 0 || (settings.current().region === "" && promoted === null)) return;
     stops.push(
       everyInterval(POLL_MS, poll),
-      everyInterval(LAG_SAMPLE_MS, () => links.setStandbys(view.sampleStandbyLag())),
+      everyInterval(LAG_SAMPLE_MS, () => links.network.setStandbys(view.sampleStandbyLag())),
     );
   };
   startTimers();

@@ -4,8 +4,8 @@
  *    removed | on disk alone ................ | in memory too |
  *            ^ removedIndex    ^ a snapshot
  */
-import type { Index, RaftCoreApi } from "@ferrite/raft";
-import type { LogWriter } from "@ferrite/storage";
+import type { Index } from "@ferrite/raft";
+import type { ReplicaContext } from "../context/context.ts";
 
 /** For an active follower, the log is kept for this many snapshot intervals, since a snapshot may have to be taken, sent and loaded. */
 export const BACKLOG_SNAPSHOTS_MAX = 4;
@@ -17,14 +17,8 @@ export const RELEASED_BYTES_MIN: number = 8 * 1024 * 1024;
 /** The default limit. An operator raises it so that an archiver can catch up after an outage, so a larger cache is never released. */
 export const RELEASED_CACHE_BYTES_MAX: number = 64 * 1024 * 1024;
 
-export interface LogRetentionPorts {
-  readonly core: Pick<RaftCoreApi, "status" | "logBytes" | "compact">;
-  readonly log: Pick<LogWriter, "compact">;
-  readonly cacheBytesMax: number;
-  readonly memory: { release(): void };
-  /** The log size after which the next snapshot is due. */
-  snapshotLogBytes(): number;
-  isDiskFull(): boolean;
+interface RetentionContext extends ReplicaContext {
+  readonly snapshots: { readonly thresholdBytes: number };
 }
 
 export class LogRetention {
@@ -32,21 +26,21 @@ export class LogRetention {
   removedIndex: Index = 0;
   /** An archiver has read this node's log. It can catch up only from the cache, which is therefore kept. */
   isArchived = false;
-  readonly #ports: LogRetentionPorts;
+  readonly #replica: RetentionContext;
   #idleIndex: Index = 0;
   #idleSinceMs = 0;
   #snapshotIndex: Index = 0;
   /** The ranges that were evicted from memory but are still on disk, oldest first. */
   #stretches: { readonly lastIndex: Index; readonly sizeBytes: number }[] = [];
 
-  constructor(ports: LogRetentionPorts) {
-    this.#ports = ports;
+  constructor(replica: RetentionContext) {
+    this.#replica = replica;
   }
 
   /** Keeps the entries held in memory within their limit. */
   trimCache(appliedIndex: Index): void {
-    const { core, cacheBytesMax } = this.#ports;
-    if (core.logBytes() <= cacheBytesMax) return;
+    const { core, limits } = this.#replica;
+    if (core.logBytes() <= limits.logCacheBytesMax) return;
     const { firstIndex } = core.status();
     const lastIndex = firstIndex + Math.floor((appliedIndex - firstIndex) / 2);
     if (lastIndex >= firstIndex) this.#evictTo(lastIndex);
@@ -59,17 +53,18 @@ export class LogRetention {
       this.#idleSinceMs = nowMs;
     }
     if (nowMs - this.#idleSinceMs < CACHE_IDLE_MS || this.isArchived) return;
-    const { core, cacheBytesMax, memory } = this.#ports;
-    if (core.logBytes() < RELEASED_BYTES_MIN || cacheBytesMax > RELEASED_CACHE_BYTES_MAX) return;
+    const { core, limits, cacheMemory } = this.#replica;
+    if (core.logBytes() < RELEASED_BYTES_MIN) return;
+    if (limits.logCacheBytesMax > RELEASED_CACHE_BYTES_MAX) return;
     for (const { matchIndex } of core.status().progress.values()) {
       if (matchIndex < appliedIndex) return;
     }
     this.#evictTo(appliedIndex);
-    memory.release();
+    cacheMemory.release();
   }
 
   #evictTo(lastIndex: Index): void {
-    const { core } = this.#ports;
+    const { core } = this.#replica;
     const heldBytes = core.logBytes();
     core.compact(lastIndex);
     const sizeBytes = heldBytes - core.logBytes();
@@ -89,16 +84,16 @@ export class LogRetention {
     if (index <= this.removedIndex) return;
     this.removedIndex = index;
     this.#stretches = this.#stretches.filter(({ lastIndex }) => lastIndex > index);
-    this.#ports.log.compact(index);
+    this.#replica.ports.log.compact(index);
   }
 
   /** The last index that may be deleted. For an inactive follower, only one snapshot interval of log is retained. */
   #unwantedIndex(): Index {
-    const ports = this.#ports;
+    const replica = this.#replica;
     let index = Infinity;
-    if (ports.isDiskFull()) return index;
-    for (const { matchIndex, active } of ports.core.status().progress.values()) {
-      const bytesMax = ports.snapshotLogBytes() * (active ? BACKLOG_SNAPSHOTS_MAX : 1);
+    if (replica.service.isDiskFull) return index;
+    for (const { matchIndex, active } of replica.core.status().progress.values()) {
+      const bytesMax = replica.snapshots.thresholdBytes * (active ? BACKLOG_SNAPSHOTS_MAX : 1);
       index = Math.min(index, Math.max(matchIndex, this.#indexBefore(bytesMax)));
     }
     return index;

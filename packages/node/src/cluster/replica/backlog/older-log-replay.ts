@@ -8,15 +8,15 @@ import type { LeftEntries } from "@ferrite/storage";
 import type { ApplyListener } from "../../../engine/state-machine/apply-listener.ts";
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
-import type { ReplicaEvents, ReplicaPorts } from "../options.ts";
 import type { ReplayGate } from "../tiering/replay-gate.ts";
 import type { SafeMode } from "../safe-mode/safe-mode.ts";
+import type { ContextPorts, ContextEvents } from "../context/context.ts";
 
 /** The bytes applied between yields to the event loop. Yielding lets the starting node respond to HTTP health probes. */
 const PIECE_BYTES = 256 * 1024;
 
 export interface ReplayPorts
-  extends Pick<ReplicaPorts, "logCursor" | "defer">, Pick<ReplicaEvents, "commandThrew"> {
+  extends Pick<ContextPorts, "logCursor" | "defer">, Pick<ContextEvents, "commandThrew"> {
   readonly safeMode: SafeMode;
   readonly gate?: ReplayGate;
   /** The entries that follow the replayed ones. */

@@ -1,43 +1,35 @@
 /** Reads entries for lagging followers from the leader's disk. A follower whose entries are gone gets a snapshot instead. */
-import type { EntriesWanted, NodeId, RaftCoreApi } from "@ferrite/raft";
+import type { EntriesWanted, NodeId } from "@ferrite/raft";
 import type { LogCursor } from "@ferrite/storage";
-import type { ReplicaPorts } from "../options.ts";
-
-export interface StoredEntriesPorts extends Pick<ReplicaPorts, "logCursor" | "events"> {
-  readonly core: RaftCoreApi;
-  readonly appendBytesMax: number;
-  isStopped(): boolean;
-  /** Schedules a round: one pass of the replica's loop over all pending input. */
-  plan(): void;
-}
+import type { ReplicaContext } from "../context/context.ts";
 
 export class StoredEntries {
   /** The entry data read since the start. */
   readBytes = 0;
-  readonly #ports: StoredEntriesPorts;
+  readonly #replica: ReplicaContext;
   /** The cursors between reads, by follower. Each holds some megabytes of read-ahead. */
   readonly #cursors = new Map<NodeId, LogCursor>();
 
-  constructor(ports: StoredEntriesPorts) {
-    this.#ports = ports;
+  constructor(replica: ReplicaContext) {
+    this.#replica = replica;
   }
 
   provide(wanted: EntriesWanted): void {
-    const ports = this.#ports;
+    const replica = this.#replica;
     const cursor = this.#takeCursor(wanted);
-    cursor.read(ports.appendBytesMax, (error, entries) => {
-      if (ports.isStopped()) return;
-      if (error !== null) ports.events.logUnreadable?.(error);
+    cursor.read(replica.limits.appendBytesMax, (error, entries) => {
+      if (replica.service.isStopped) return;
+      if (error !== null) replica.ports.events.logUnreadable?.(error);
       if (entries.length > 0) this.#cursors.set(wanted.to, cursor);
       for (const { data } of entries) this.readBytes += data.length;
-      ports.core.entriesRead(wanted, entries);
-      ports.plan();
+      replica.core.entriesRead(wanted, entries);
+      replica.plan();
     });
   }
 
   tick(): void {
     if (this.#cursors.size === 0) return;
-    const { progress } = this.#ports.core.status();
+    const { progress } = this.#replica.core.status();
     for (const [to, { nextIndex }] of this.#cursors) {
       if (progress.get(to)?.nextIndex !== nextIndex) this.#cursors.delete(to);
     }
@@ -47,6 +39,6 @@ export class StoredEntries {
     const kept = this.#cursors.get(to);
     this.#cursors.delete(to);
     if (kept?.nextIndex === index) return kept;
-    return this.#ports.logCursor(index, (at) => this.#ports.core.compactedTermAt(at));
+    return this.#replica.ports.logCursor(index, (at) => this.#replica.core.compactedTermAt(at));
   }
 }

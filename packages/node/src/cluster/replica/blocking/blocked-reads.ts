@@ -16,6 +16,7 @@ import type { AwaitedReads } from "../../../engine/state-machine/key-changes.ts"
 import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
 import type { ReadRunner } from "../reads/read-runner.ts";
 import type { BlockedClient, BlockedRequest } from "../write-path.ts";
+import type { ReplicaContext } from "../context/context.ts";
 
 interface BlockedRead {
   readonly id: number;
@@ -25,15 +26,9 @@ interface BlockedRead {
   readonly deadlineMs: number;
 }
 
-export interface BlockedReadsClock {
-  monotonicMs(): number;
-  /** This node's view of the leader's clock. */
-  nowMs(): number;
-}
-
 export class BlockedReads implements AwaitedReads {
   readonly #runner: ReadRunner;
-  readonly #clock: BlockedReadsClock;
+  readonly #replica: ReplicaContext;
   readonly #reads = new ReleasingMap<number, BlockedRead>();
   #lastId = 0;
   /** By key name (`nameIn`), in arrival order. */
@@ -43,9 +38,9 @@ export class BlockedReads implements AwaitedReads {
   /** A lower bound of the earliest timeout. */
   dueAtMs: number = Infinity;
 
-  constructor(runner: ReadRunner, clock: BlockedReadsClock) {
+  constructor(runner: ReadRunner, replica: ReplicaContext) {
     this.#runner = runner;
-    this.#clock = clock;
+    this.#replica = replica;
   }
 
   /** Returns null if the read has replied at once. */
@@ -56,12 +51,18 @@ export class BlockedReads implements AwaitedReads {
     timeoutMs: number,
   ): BlockedRequest | null {
     const reply = client.replyForWrite();
-    const awaited = this.#runner.runOrWait(command, argv, reply, client, this.#clock.nowMs());
+    const awaited = this.#runner.runOrWait(
+      command,
+      argv,
+      reply,
+      client,
+      this.#replica.clock.nowMs(),
+    );
     if (awaited === null) {
       client.readAnswered();
       return null;
     }
-    const deadlineMs = this.#clock.monotonicMs() + timeoutMs;
+    const deadlineMs = this.#replica.monotonicMs() + timeoutMs;
     const read = { id: ++this.#lastId, command, client, awaited, deadlineMs };
     this.#add(read);
     return {
@@ -76,7 +77,7 @@ export class BlockedReads implements AwaitedReads {
   }
 
   tick(): void {
-    const nowMs = this.#clock.monotonicMs();
+    const nowMs = this.#replica.monotonicMs();
     // No timeouts fire while serving is interrupted: a reader of `$` would permanently miss an entry that arrived in time.
     if (nowMs < this.dueAtMs || this.#serving !== null) return;
     this.dueAtMs = Infinity;
@@ -131,7 +132,7 @@ export class BlockedReads implements AwaitedReads {
     this.#ready = new NameSet();
     // Readers that block from now on have already seen the change.
     const lastId = this.#lastId;
-    const nowMs = this.#clock.nowMs();
+    const nowMs = this.#replica.clock.nowMs();
     for (const key of keys) {
       for (const [read, request] of this.#byKey.get(key) ?? []) {
         if (read.id > lastId) break;

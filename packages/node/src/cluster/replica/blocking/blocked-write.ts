@@ -6,7 +6,7 @@ import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 import type { BlockedWriteRequest } from "../write-path.ts";
-import type { GiveBacks } from "./element-requeue.ts";
+import type { ElementRequeue } from "./element-requeue.ts";
 import { TakenElements } from "./taken-elements.ts";
 
 /** The reason why a client stops waiting without being served. */
@@ -15,7 +15,7 @@ type OnEnd = (hasEnded: boolean) => void;
 
 /** The manager of this node's blocked writes. */
 export interface BlockedWriteOwner {
-  readonly giveBacks: GiveBacks;
+  readonly requeue: ElementRequeue;
   joined(write: BlockedWrite, waiterId: number): void;
   /** Removes the write from its wait queues, for the reason in `write.ending`. */
   end(write: BlockedWrite): void;
@@ -78,7 +78,7 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
   writeRan(command: WriteCommand, argv: Argv): void {
     this.client.writeRan?.(command, argv);
     if (this.taken !== null) {
-      this.#owner.giveBacks.add(encodeMultibulk(argv), this.taken, this.#database);
+      this.#owner.requeue.add(encodeMultibulk(argv), this.taken, this.#database);
     }
   }
 
@@ -112,7 +112,7 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
 
   leave(): void {
     this.hasLeft = true;
-    if (!this.isOver) this.#owner.giveBacks.abandoned(this);
+    if (!this.isOver) this.#owner.requeue.abandoned(this);
     this.end("left", () => undefined);
   }
 
@@ -164,6 +164,6 @@ export class BlockedWrite implements WriteClient, BlockedWriteRequest {
 
   #finish(): void {
     this.isOver = true;
-    if (this.hasLeft) this.#owner.giveBacks.over(this);
+    if (this.hasLeft) this.#owner.requeue.over(this);
   }
 }

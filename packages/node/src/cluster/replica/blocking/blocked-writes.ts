@@ -15,9 +15,8 @@ import {
   databaseOfRecord,
   readCommandRecord,
 } from "../../../engine/state-machine/command-record.ts";
-import { NODE_ACTOR_ID, BatchKind, BatchReader } from "../../../engine/state-machine/batch.ts";
+import { BatchKind, BatchReader, uuidText } from "../../../engine/state-machine/batch.ts";
 import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
-import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { Waiter } from "../../../engine/state-machine/waiter.ts";
 import type { WaitingListener } from "../../../engine/state-machine/waiting-listener.ts";
 import { CLAIM_STANDS_MS } from "../../../engine/state-machine/waiting-service.ts";
@@ -25,26 +24,13 @@ import { encodeCancel, encodeClaim } from "../../../engine/state-machine/waiting
 import type { WaitingQueue } from "../../../engine/state-machine/waiting-queue.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
-import { InternalClient, type InternalOutcome } from "../context/internal-client.ts";
 import type { BlockedWriteRequest } from "../write-path.ts";
 import { nameIn } from "../../../engine/commands/arguments/database.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
-import { GiveBacks, type GiveBackPorts } from "./element-requeue.ts";
+import { ElementRequeue } from "./element-requeue.ts";
 import { BlockedWrite, type BlockedWriteOwner } from "./blocked-write.ts";
-
-export interface BlockedWritesPorts extends GiveBackPorts {
-  /** The node's UUID as 16 bytes, in a byte string. */
-  ownKey(): string;
-  machine(): StateMachine;
-  /** Whether this node has applied everything from before its restart, so that it can recognize orphaned waiters. */
-  isCaughtUp(): boolean;
-  /** This node is being removed and might never learn what its clients are served, so they wait outside the queues. */
-  isDeparting(): boolean;
-  /** Submits a write, and returns an error reply if it is rejected. `aclRevision` defaults to the current one. */
-  submit(bytes: Buffer, userId: number, client: WriteClient, aclRevision?: number): string | null;
-  /** Pushes the commit index to another node whose blocked clients are affected. `nodeKey` has the form of `ownKey`. */
-  sendCommit(nodeKey: string): void;
-}
+import type { ReplicaContext } from "../context/context.ts";
+import { departing } from "../../../engine/membership/member-record.ts";
 
 /** The interval between scans for orphaned waiters of this node. */
 const REVIEW_MS = 1000;
@@ -55,8 +41,8 @@ const MAY_BE_SERVED =
   "been popped";
 
 export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
-  readonly giveBacks: GiveBacks;
-  readonly #ports: BlockedWritesPorts;
+  readonly requeue: ElementRequeue;
+  readonly #replica: ReplicaContext;
   readonly #coming: UncommittedPushes = new UncommittedPushes();
   /** The queued writes, by waiter ID. */
   readonly #inLine = new ReleasingMap<number, BlockedWrite>();
@@ -66,14 +52,14 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
   /** A lower bound of the earliest timeout. */
   dueAtMs: number = Infinity;
 
-  constructor(ports: BlockedWritesPorts) {
-    this.#ports = ports;
-    this.giveBacks = new GiveBacks(ports, (bytes, done) => this.#write(bytes, done));
+  constructor(replica: ReplicaContext) {
+    this.#replica = replica;
+    this.requeue = new ElementRequeue(replica);
   }
 
   /** No retries are pending, and no elements popped for disconnected clients wait to be put back. */
   get isIdle(): boolean {
-    return this.#again.length === 0 && this.giveBacks.isIdle;
+    return this.#again.length === 0 && this.requeue.isIdle;
   }
 
   submit(
@@ -82,24 +68,25 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     from: { readonly userId: number; readonly timeoutMs: number; readonly database: number },
   ): BlockedWriteRequest | string {
     const { userId, timeoutMs, database } = from;
-    const deadlineMs = this.#ports.monotonicMs() + timeoutMs;
+    const deadlineMs = this.#replica.monotonicMs() + timeoutMs;
     const write = new BlockedWrite(this, client, { deadlineMs, database });
-    if (!this.#ports.isDeparting()) {
-      return this.#ports.submit(inDatabase(database, bytes), userId, write) ?? write;
+    if (!this.#isDeparting()) {
+      return this.#replica.resubmit(inDatabase(database, bytes), write, { userId }) ?? write;
     }
-    const aclRevision = this.#ports.machine().users.revision;
+    const aclRevision = this.#replica.machine.users.revision;
     this.#standWhenAble(write, { request: Buffer.from(bytes), userId, aclRevision, database });
     return write;
   }
 
   tick(): void {
-    const nowMs = this.#ports.monotonicMs();
+    const nowMs = this.#replica.monotonicMs();
     const again = this.#again;
     this.#again = [];
     for (const run of again) run();
-    this.giveBacks.tick();
+    this.requeue.tick();
     if (nowMs >= this.dueAtMs) this.#timeOut(nowMs);
-    if (nowMs >= this.#reviewAtMs && this.#ports.isCaughtUp()) this.#review(nowMs);
+    // Orphaned waiters can be recognized only once everything from before the restart is applied.
+    if (nowMs >= this.#reviewAtMs && !this.#replica.service.isLoading) this.#review(nowMs);
   }
 
   /**
@@ -110,7 +97,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     const writes = [...this.#inLine];
     this.#inLine.clear();
     this.#again = [];
-    const { timeMs, waiting } = this.#ports.machine();
+    const { timeMs, waiting } = this.#replica.machine;
     for (const [id, write] of writes) {
       // Entries that this node has not applied yet may still count the client as present, and serve it.
       const presentAtMs = waiting.clients.get(id)?.presentAtMs ?? timeMs;
@@ -125,8 +112,8 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
   joined(write: BlockedWrite, waiterId: number): void {
     write.waiterId = waiterId;
     this.#inLine.set(waiterId, write);
-    const waiter = this.#ports.machine().waiting.clients.get(waiterId);
-    write.retryAtMs = this.#ports.monotonicMs() + (waiter?.place.retryAfterMs ?? Infinity);
+    const waiter = this.#replica.machine.waiting.clients.get(waiterId);
+    write.retryAtMs = this.#replica.monotonicMs() + (waiter?.place.retryAfterMs ?? Infinity);
     if (write.ending !== null) this.end(write);
     else this.dueAtMs = Math.min(this.dueAtMs, write.deadlineMs, write.retryAtMs);
   }
@@ -139,7 +126,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
   endAnswer(waiter: Waiter, index: number): void {
     const write = this.#takeOut(waiter);
     if (write === undefined) return;
-    if (write.taken !== null) this.giveBacks.add(waiter.request, write.taken, waiter.database);
+    if (write.taken !== null) this.requeue.add(waiter.request, write.taken, waiter.database);
     write.writeApplied(index);
   }
 
@@ -147,7 +134,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     const write = this.#writeOf(waiter);
     if (write !== undefined) this.#claim(write, waiter, index);
     // The waiter belongs to this node but has no client any more.
-    else if (waiter.node === this.#ports.ownKey()) this.#reviewAtMs = 0;
+    else if (waiter.node === this.#replica.ownKey) this.#reviewAtMs = 0;
   }
 
   /** This node was unreachable or is departing. The client resubmits its command and joins the tail of the queue. */
@@ -155,12 +142,12 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     const write = this.#takeOut(waiter);
     if (write === undefined) return;
     if (write.ending === null) this.#standWhenAble(write, waiter);
-    else write.ended(this.#ports.machine().appliedIndex);
+    else write.ended(this.#replica.machine.appliedIndex);
   }
 
   /** A snapshot has replaced the state. */
   stateReplaced(): void {
-    const { clients } = this.#ports.machine().waiting;
+    const { clients } = this.#replica.machine.waiting;
     for (const [id, write] of this.#inLine) {
       const waiter = clients.get(id);
       if (waiter !== undefined) {
@@ -178,13 +165,14 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
 
   /** Undefined if the waiter belongs to another node or its client is gone. */
   #writeOf(waiter: Waiter): BlockedWrite | undefined {
-    if (waiter.node === this.#ports.ownKey()) return this.#inLine.get(waiter.id);
-    this.#ports.sendCommit(waiter.node);
+    if (waiter.node === this.#replica.ownKey) return this.#inLine.get(waiter.id);
+    // The clients of that node are affected, so it must learn of the commit at once.
+    if (this.#replica.leads()) this.#replica.core.pushCommit(uuidText(waiter.node));
     return undefined;
   }
 
   #takeOut(waiter: Waiter): BlockedWrite | undefined {
-    if (waiter.node !== this.#ports.ownKey()) return undefined;
+    if (waiter.node !== this.#replica.ownKey) return undefined;
     const write = this.#inLine.get(waiter.id);
     this.#inLine.delete(waiter.id);
     if (write !== undefined) write.waiterId = null;
@@ -197,22 +185,23 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
   ): void {
     const { request, userId, aclRevision, database } = asked;
     const isTaken =
-      !this.#ports.isDeparting() &&
-      this.#ports.submit(inDatabase(database, request), userId, write, aclRevision) === null;
+      !this.#isDeparting() &&
+      this.#replica.resubmit(inDatabase(database, request), write, { userId, aclRevision }) ===
+        null;
     if (isTaken) return;
     this.#again.push(() => {
-      if (write.deadlineMs <= this.#ports.monotonicMs()) write.end("timeout", () => undefined);
+      if (write.deadlineMs <= this.#replica.monotonicMs()) write.end("timeout", () => undefined);
       if (write.ending === null) this.#standWhenAble(write, asked);
-      else write.ended(this.#ports.machine().appliedIndex);
+      else write.ended(this.#replica.machine.appliedIndex);
     });
   }
 
   /** Called when entries reach the local log. Claims early for local clients at the head of the queues that those entries feed. */
   foresee(entries: readonly Entry[]): void {
     if (this.#inLine.size === 0) return;
-    const { clients } = this.#ports.machine().waiting;
+    const { clients } = this.#replica.machine.waiting;
     const counts = new Map<WaitingQueue, number>();
-    this.#coming.visit(entries, this.#ports.ownKey(), (key) => {
+    this.#coming.visit(entries, this.#replica.ownKey, (key) => {
       for (const queue of clients.queuesOf(key)?.values() ?? []) {
         counts.set(queue, (counts.get(queue) ?? 0) + 1);
       }
@@ -241,7 +230,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
       return;
     }
     write.isClaiming = true;
-    this.#write(encodeClaim(waiter, index), (outcome) => {
+    this.#replica.propose(encodeClaim(waiter, index), (outcome) => {
       write.isClaiming = false;
       const next = outcome.ok ? write.offeredIndex : index;
       write.offeredIndex = null;
@@ -255,7 +244,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     const id = write.waiterId;
     // The command is still in flight, and `joined` will cancel it.
     if (id === null) return;
-    this.#write(encodeCancel(id), (outcome) => {
+    this.#replica.propose(encodeCancel(id), (outcome) => {
       if (write.waiterId !== id) return;
       if (outcome.ok) {
         // A served write has no ID, so this cancellation, or an earlier one with an unknown outcome, has removed it.
@@ -271,8 +260,8 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
 
   /** The error for a client that remains queued and may still be served. "Not applied" is true only if its elements are put back. */
   #unendedText(waiterId: number, errorText: string): string {
-    const waiter = this.#ports.machine().waiting.clients.get(waiterId);
-    const goesBack = waiter !== undefined && this.giveBacks.undoes(waiter.request);
+    const waiter = this.#replica.machine.waiting.clients.get(waiterId);
+    const goesBack = waiter !== undefined && this.requeue.undoes(waiter.request);
     const [code] = errorText.split(" ", 1);
     if (goesBack || code === "UNKNOWNOUTCOME") return errorText;
     return (
@@ -281,9 +270,9 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     );
   }
 
-  #write(bytes: Buffer, done: (outcome: InternalOutcome) => void): void {
-    const errorText = this.#ports.submit(bytes, NODE_ACTOR_ID, new InternalClient(done));
-    if (errorText !== null) done({ ok: false, errorText });
+  /** This node is being removed and might never learn what its clients are served, so they wait outside the queues. */
+  #isDeparting(): boolean {
+    return departing(this.#replica.machine.members.change) === this.#replica.nodeId;
   }
 
   #timeOut(nowMs: number): void {
@@ -299,24 +288,26 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
   /** Takes a client out of the queue and submits its command again, unless it is served first. */
   #retry(write: BlockedWrite): void {
     write.retryAtMs = Infinity;
-    const waiter = this.#ports.machine().waiting.clients.get(write.waiterId!);
+    const waiter = this.#replica.machine.waiting.clients.get(write.waiterId!);
     if (waiter === undefined) return;
-    const cancel = (): void =>
-      this.#write(encodeCancel(waiter.id), ({ ok }) => {
+    const cancel = (): void => {
+      this.#replica.propose(encodeCancel(waiter.id), ({ ok }) => {
         if (ok) this.dropped(waiter);
         else if (write.waiterId === waiter.id) this.#again.push(cancel);
       });
+    };
     cancel();
   }
 
   /** Cancels orphaned waiters, left by an earlier process of this node or by a write with an unknown outcome. */
   #review(nowMs: number): void {
     this.#reviewAtMs = nowMs + REVIEW_MS;
-    const { clients } = this.#ports.machine().waiting;
-    const ownKey = this.#ports.ownKey();
+    const { clients } = this.#replica.machine.waiting;
+    const ownKey = this.#replica.ownKey;
     if (clients.countOf(ownKey) === this.#inLine.size) return;
     for (const { id, node } of clients.all()) {
-      if (node === ownKey && !this.#inLine.has(id)) this.#write(encodeCancel(id), () => undefined);
+      if (node === ownKey && !this.#inLine.has(id))
+        this.#replica.propose(encodeCancel(id), () => undefined);
     }
   }
 }

@@ -5,24 +5,15 @@
 import { Argv } from "../../../engine/resp/argv.ts";
 import { readCommandRecord } from "../../../engine/state-machine/command-record.ts";
 import { encodeGiveBack } from "../../../engine/state-machine/waiting-writes.ts";
-import type { WriteLookup } from "../../../engine/state-machine/write-client.ts";
 import type { InternalOutcome } from "../context/internal-client.ts";
 import { PORTION_BYTES_MAX, type TakenElements } from "./taken-elements.ts";
+import type { ReplicaContext } from "../context/context.ts";
 
 /** How long elements wait for the pops of other disconnected clients. All connections of one process tend to close together. */
 export const GIVE_BACK_GATHER_MS = 100;
 
 /** These errors prove that the write is in no log. Other failures are not retried, as that could duplicate elements. */
 const NOT_NOW = /^(CLUSTERDOWN|NOSPACE) /;
-
-export interface GiveBackPorts {
-  readonly commands: WriteLookup;
-  monotonicMs(): number;
-  /** Reports elements that may not have been put back. They are not retried. */
-  giveBackFailed(errorText: string): void;
-}
-
-type Write = (bytes: Buffer, done: (outcome: InternalOutcome) => void) => void;
 
 interface Portion {
   readonly of: TakenElements;
@@ -31,21 +22,19 @@ interface Portion {
   encode(): Buffer;
 }
 
-export class GiveBacks {
-  readonly #ports: GiveBackPorts;
-  readonly #write: Write;
+export class ElementRequeue {
+  readonly #replica: ReplicaContext;
   /** The unfinished blocking writes of disconnected clients. */
   readonly #abandoned = new Set<object>();
   /** In pop order. */
   readonly #owed: Portion[] = [];
-  #onTheirWay = 0;
+  #inFlight = 0;
   /** In send order. They are retried at the next tick. */
   readonly #refused: Portion[] = [];
   #gatheredAtMs = 0;
 
-  constructor(ports: GiveBackPorts, write: Write) {
-    this.#ports = ports;
-    this.#write = write;
+  constructor(replica: ReplicaContext) {
+    this.#replica = replica;
   }
 
   get isIdle(): boolean {
@@ -54,7 +43,7 @@ export class GiveBacks {
 
   /** Whether elements may have been popped for disconnected clients. Only this node can put them back. */
   get mayOwe(): boolean {
-    return this.#abandoned.size > 0 || this.#onTheirWay > 0 || !this.isIdle;
+    return this.#abandoned.size > 0 || this.#inFlight > 0 || !this.isIdle;
   }
 
   abandoned(write: object): void {
@@ -69,16 +58,16 @@ export class GiveBacks {
 
   /** Whether the elements that `request` pops can be put back. */
   undoes(request: Buffer): boolean {
-    return this.#ports.commands.lookupWrite(argvOf(request))?.waits?.giveBack !== undefined;
+    return this.#replica.ports.commands.lookupWrite(argvOf(request))?.waits?.giveBack !== undefined;
   }
 
   /** Queues the elements that `request` popped after its client had disconnected. */
   add(request: Buffer, taken: TakenElements, database: number): void {
     const { key } = taken;
     const argv = argvOf(request);
-    const { waits } = this.#ports.commands.lookupWrite(argv)!;
+    const { waits } = this.#replica.ports.commands.lookupWrite(argv)!;
     if (key === null || waits?.giveBack === undefined) return;
-    if (this.isIdle) this.#gatheredAtMs = this.#ports.monotonicMs() + GIVE_BACK_GATHER_MS;
+    if (this.isIdle) this.#gatheredAtMs = this.#replica.monotonicMs() + GIVE_BACK_GATHER_MS;
     for (const portion of taken.takePortions()) {
       let bytes: Buffer | undefined;
       const encode = (): Buffer =>
@@ -88,30 +77,30 @@ export class GiveBacks {
   }
 
   tick(): void {
-    if (this.isIdle || this.#onTheirWay > 0) return;
+    if (this.isIdle || this.#inFlight > 0) return;
     while (this.#refused.length > 0) this.#owed.push(this.#refused.pop()!);
     this.#send();
   }
 
   #send(): void {
-    if (this.#onTheirWay > 0) return;
-    if (this.#abandoned.size > 0 && this.#ports.monotonicMs() < this.#gatheredAtMs) return;
+    if (this.#inFlight > 0) return;
+    if (this.#abandoned.size > 0 && this.#replica.monotonicMs() < this.#gatheredAtMs) return;
     let sentBytes = 0;
     while (this.#owed.length > 0 && this.#refused.length === 0 && sentBytes < PORTION_BYTES_MAX) {
       const portion = this.#owed.pop()!;
       sentBytes += portion.sizeBytes;
-      this.#onTheirWay++;
-      this.#write(portion.encode(), (outcome) => this.#written(portion, outcome));
+      this.#inFlight++;
+      this.#replica.propose(portion.encode(), (outcome) => this.#written(portion, outcome));
     }
   }
 
   #written(portion: Portion, outcome: InternalOutcome): void {
-    this.#onTheirWay--;
+    this.#inFlight--;
     if (outcome.ok) {
       portion.of.missingPortions--;
       this.#send();
     } else if (NOT_NOW.test(outcome.errorText)) this.#refused.push(portion);
-    else this.#ports.giveBackFailed(outcome.errorText);
+    else this.#replica.ports.events.requeueFailed?.(outcome.errorText);
   }
 }
 

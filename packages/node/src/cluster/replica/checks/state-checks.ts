@@ -11,14 +11,10 @@
 import type { Index, NodeId } from "@ferrite/raft";
 import { createHash } from "node:crypto";
 import { beginStateHash, type KeyspaceHashWalk } from "@ferrite/storage";
-import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
-import { InternalClient } from "../context/internal-client.ts";
 import {
   encodeInternalWrite,
   InternalWrite,
 } from "../../../engine/state-machine/internal-writes.ts";
-import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
-import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 import {
   BUSY,
   compareStates,
@@ -26,6 +22,9 @@ import {
   type StateReport,
   type StateVerdict,
 } from "./state-verdict.ts";
+import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaError } from "../../../engine/state-machine/errors.ts";
+import type { ReplicatedMembers } from "../members/replicated-members.ts";
 
 /** A member that has not reported within this time counts as missing. */
 export const STATE_REPORT_TIMEOUT_MS = 60_000;
@@ -38,26 +37,8 @@ const SLICE_BYTES: number = 16 * 1024;
 /** The kind of the replicated alarm for a member whose state has diverged. */
 export const STATE_ALARM = "state";
 
-export interface StateChecksPorts {
-  readonly nodeId: NodeId;
-  monotonicMs(): number;
-  random(): number;
-  machine(): StateMachine;
-  leads(): boolean;
-  /** False until this node has applied everything from before its restart. */
-  isCaughtUp(): boolean;
-  members(): StateVoters;
-  submit(bytes: Buffer, userId: number, client: WriteClient): string | null;
-  /** Leader only. Returns false if the alarm cannot be appended now. */
-  alarm(alarm: {
-    readonly kind: string;
-    readonly nodeId: NodeId;
-    readonly text: string | null;
-  }): boolean;
-  /** A check has finished, or its verdict has changed. */
-  judged(verdict: StateVerdict): void;
-  /** This node's state differs from the majority's. */
-  diverged(text: string): void;
+interface ChecksContext extends ReplicaContext {
+  readonly members: Pick<ReplicatedMembers, "alarm">;
 }
 
 interface OpenCheck {
@@ -69,14 +50,16 @@ interface OpenCheck {
 }
 
 export class StateChecks {
-  readonly #ports: StateChecksPorts;
+  readonly #replica: ChecksContext;
+  readonly #onVerdict: (verdict: StateVerdict) => void;
+  /** 0 disables automatic checks. */
   readonly #intervalMs: number;
   #nextAtMs: number;
   #open: OpenCheck | null = null;
   #verdict: StateVerdict | null = null;
   /** The running hash of the keyspace, and the hash of the rest of the state. */
   #walk: { readonly hash: KeyspaceHashWalk; readonly rest: string } | null = null;
-  readonly #waiting = new Map<string, ((verdict: StateVerdict | string) => void)[]>();
+  readonly #waiting = new Map<string, (verdict: StateVerdict | string) => void>();
   /** Alarm changes from the newest verdict that are not written yet. Null clears an alarm. */
   readonly #alarms = new Map<NodeId, string | null>();
   #hasDiverged = false;
@@ -84,11 +67,12 @@ export class StateChecks {
   #doubtedIndex: Index | null = null;
   #doubtsAgainAtMs = -Infinity;
 
-  /** An `intervalMs` of 0 disables automatic checks. */
-  constructor(ports: StateChecksPorts, intervalMs: number) {
-    this.#ports = ports;
-    this.#intervalMs = intervalMs;
-    this.#nextAtMs = ports.monotonicMs() + intervalMs;
+  /** `onVerdict` is called when a check has finished. */
+  constructor(replica: ChecksContext, onVerdict: (verdict: StateVerdict) => void) {
+    this.#replica = replica;
+    this.#onVerdict = onVerdict;
+    this.#intervalMs = replica.limits.stateCheckIntervalMs;
+    this.#nextAtMs = replica.monotonicMs() + this.#intervalMs;
   }
 
   /** The verdict of the latest check, which may be in progress; null before the first. */
@@ -104,25 +88,19 @@ export class StateChecks {
   /** Starts a check. `done` receives the verdict when all members have reported or at the timeout, or an error text. */
   check(done: (verdict: StateVerdict | string) => void): void {
     const id = this.#newId();
-    this.#waiting.set(id, [done]);
-    const client = new InternalClient((outcome) => {
-      if (!outcome.ok) this.#refused(id, outcome.errorText);
+    this.#waiting.set(id, done);
+    this.#replica.propose(encodeInternalWrite(InternalWrite.CheckState, [id]), (outcome) => {
+      if (!outcome.ok) this.#complete(id, outcome.errorText);
     });
-    const refusal = this.#ports.submit(
-      encodeInternalWrite(InternalWrite.CheckState, [id]),
-      NODE_ACTOR_ID,
-      client,
-    );
-    if (refusal !== null) this.#refused(id, refusal);
   }
 
   /** This node's state may have diverged. It requests checks, even as a follower, until one finds its state equal. */
   doubt(): void {
-    this.#doubtedIndex = this.#ports.machine().appliedIndex + 1;
+    this.#doubtedIndex = this.#replica.machine.appliedIndex + 1;
   }
 
   tick(): void {
-    const nowMs = this.#ports.monotonicMs();
+    const nowMs = this.#replica.monotonicMs();
     this.#writeAlarms();
     const open = this.#open;
     if (open !== null && !open.isReported && nowMs >= open.endsAtMs) this.#notify(open);
@@ -130,7 +108,7 @@ export class StateChecks {
     if (this.#doubtedIndex !== null) this.#askInDoubt(nowMs);
     if (nowMs < this.#nextAtMs) return;
     this.#nextAtMs = nowMs + this.#intervalMs;
-    if (this.#ports.leads()) this.check(() => undefined);
+    if (this.#replica.leads()) this.check(() => undefined);
   }
 
   /** Called from apply for a check, or for a report from `origin`. */
@@ -144,14 +122,14 @@ export class StateChecks {
   work(): void {
     const walk = this.#walk;
     if (walk === null) return;
-    const endsAtMs = this.#ports.monotonicMs() + STATE_SLICE_MS;
+    const endsAtMs = this.#replica.monotonicMs() + STATE_SLICE_MS;
     do {
       if (walk.hash.step({ slots: SLICE_SLOTS, bytes: SLICE_BYTES })) {
         this.#walk = null;
         this.#report(digestOf(walk.hash.hex(), walk.rest));
         return;
       }
-    } while (this.#ports.monotonicMs() < endsAtMs);
+    } while (this.#replica.monotonicMs() < endsAtMs);
   }
 
   /** Aborts the hash because the state is being replaced or a snapshot needs the keyspace. A check can simply be repeated. */
@@ -164,17 +142,17 @@ export class StateChecks {
 
   #askInDoubt(nowMs: number): void {
     const isOneOpen = this.#open?.isReported === false;
-    if (isOneOpen || nowMs < this.#doubtsAgainAtMs || !this.#ports.isCaughtUp()) return;
+    if (isOneOpen || nowMs < this.#doubtsAgainAtMs || !this.#replica.service.isCaughtUp) return;
     this.#doubtsAgainAtMs = nowMs + DOUBT_INTERVAL_MS;
     this.check(() => undefined);
   }
 
   #newId(): string {
-    return Math.floor(this.#ports.random() * 2 ** 52).toString(36);
+    return Math.floor(this.#replica.ports.random() * 2 ** 52).toString(36);
   }
 
   #begin(id: string, index: Index): void {
-    const nowMs = this.#ports.monotonicMs();
+    const nowMs = this.#replica.monotonicMs();
     if (this.#open !== null && !this.#open.isReported) this.#notify(this.#open);
     if (this.#walk !== null) {
       this.#walk.hash.cancel();
@@ -182,9 +160,9 @@ export class StateChecks {
     }
     this.#nextAtMs = nowMs + this.#intervalMs;
     this.#open = null;
-    if (!this.#ports.isCaughtUp()) {
+    if (!this.#replica.service.isCaughtUp) {
       // The log is being replayed. Its checks have finished, and this node's reports in it describe an earlier process.
-      this.#refused(
+      this.#complete(
         id,
         "LOADING this node has not yet applied all entries that were committed before it " +
           "started",
@@ -193,7 +171,7 @@ export class StateChecks {
     }
     const endsAtMs = nowMs + STATE_REPORT_TIMEOUT_MS;
     this.#open = { id, index, reports: new Map(), endsAtMs, isReported: false };
-    const state = this.#ports.machine();
+    const state = this.#replica.machine;
     if (state.keyspace.isWalked) this.#report(BUSY);
     else this.#walk = { hash: beginStateHash(state.keyspace), rest: state.metadataHash() };
   }
@@ -202,7 +180,7 @@ export class StateChecks {
     const { id } = this.#open!;
     const bytes = encodeInternalWrite(InternalWrite.ReportState, [id, report]);
     // If the submission fails, the verdict shows this node's report as missing.
-    this.#ports.submit(bytes, NODE_ACTOR_ID, new InternalClient(() => undefined));
+    this.#replica.propose(bytes, () => undefined);
   }
 
   #reported(open: OpenCheck, origin: NodeId, report: StateReport): void {
@@ -210,12 +188,12 @@ export class StateChecks {
     const verdict = compareStates(
       { checkId: open.id, index: open.index },
       open.reports,
-      this.#ports.members(),
+      votersOf(this.#replica),
     );
     this.#verdict = verdict;
     for (const { id, state } of verdict.members) this.#noteAlarm(id, state, open.index);
     if (verdict.members.every((member) => member.report !== null)) this.#notify(open);
-    const own = verdict.members.find(({ id }) => id === this.#ports.nodeId);
+    const own = verdict.members.find(({ id }) => id === this.#replica.nodeId);
     if (own?.state === "different") this.#diverge(open.index);
     if (own?.state === "equal" && open.index > (this.#doubtedIndex ?? 0)) this.#doubtedIndex = null;
   }
@@ -230,12 +208,12 @@ export class StateChecks {
 
   /** Only the leader writes alarms. If the leader itself has diverged, its successor does. */
   #writeAlarms(): void {
-    if (this.#alarms.size === 0 || !this.#ports.leads()) return;
-    const known = this.#ports.machine().members.alarms();
+    if (this.#alarms.size === 0 || !this.#replica.leads()) return;
+    const known = this.#replica.machine.members.alarms();
     for (const [nodeId, text] of this.#alarms) {
       const isRaised = known.some((alarm) => alarm.kind === STATE_ALARM && alarm.nodeId === nodeId);
       const isChange = (text !== null) !== isRaised;
-      if (!isChange || this.#ports.alarm({ kind: STATE_ALARM, nodeId, text }))
+      if (!isChange || this.#replica.members.alarm({ kind: STATE_ALARM, nodeId, text }))
         this.#alarms.delete(nodeId);
     }
   }
@@ -243,27 +221,33 @@ export class StateChecks {
   #notify(open: OpenCheck): void {
     open.isReported = true;
     const check = { checkId: open.id, index: open.index };
-    const verdict = compareStates(check, open.reports, this.#ports.members());
+    const verdict = compareStates(check, open.reports, votersOf(this.#replica));
     this.#verdict = verdict;
-    this.#ports.judged(verdict);
-    for (const done of this.#waiting.get(open.id) ?? []) done(verdict);
-    this.#waiting.delete(open.id);
+    this.#onVerdict(verdict);
+    this.#complete(open.id, verdict);
   }
 
-  #refused(id: string, errorText: string): void {
-    for (const done of this.#waiting.get(id) ?? []) done(errorText);
+  #complete(id: string, result: StateVerdict | string): void {
+    this.#waiting.get(id)?.(result);
     this.#waiting.delete(id);
   }
 
   #diverge(index: Index): void {
     if (this.#hasDiverged) return;
     this.#hasDiverged = true;
-    this.#ports.diverged(
+    const text =
       `the state of this node at log position ${index} diverged from the majority of the ` +
-        "voters. The node stops serving clients; at the next start it fetches the state from the " +
-        "other nodes",
-    );
+      "voters. The node stops serving clients; at the next start it fetches the state from the " +
+      "other nodes";
+    // Deferred, because the replica must not stop in the middle of apply.
+    this.#replica.defer(() => this.#replica.fail(new ReplicaError("STATE_DIVERGED", text)));
   }
+}
+
+/** Uses the applied configuration, so that every node counts the same voters. */
+function votersOf({ machine }: ReplicaContext): StateVoters {
+  const { voters, votersOutgoing, learners, learnersNext } = machine.configuration;
+  return { voters, others: [...votersOutgoing, ...learners, ...learnersNext] };
 }
 
 function digestOf(keyspaceHash: string, rest: string): string {

@@ -7,6 +7,8 @@
  */
 import type { NodeId } from "@ferrite/raft";
 import type { Clock } from "./logical-clock.ts";
+import type { Transport } from "../transport.ts";
+import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 
 /** A clock within this distance of the median is used unchanged. It exceeds any message delay, unless a node stalls. */
 export const CLOCK_OFFSET_MS_MAX = 10_000;
@@ -14,14 +16,7 @@ const REPORT_INTERVAL_MS = 10_000;
 /** A comparison stays valid for this much wall-clock time. A node whose clock steps by more notifies the others at once. */
 const COMPARED_MS = 1000;
 
-export interface MajorityClockPorts {
-  readonly nodeId: NodeId;
-  readonly clock: Clock;
-  members(): readonly NodeId[];
-  voters(): readonly NodeId[];
-  /** Does nothing if the peer is disconnected or its version lacks this message. */
-  notify(to: NodeId, wallMs: number): void;
-}
+type Member = { readonly nodeId: NodeId; readonly machine: Pick<StateMachine, "configuration"> };
 
 /** A peer's wall clock minus this node's monotonic clock, from its last two reports. A delayed report gives a smaller value. */
 interface ClockReport {
@@ -30,7 +25,9 @@ interface ClockReport {
 }
 
 export class MajorityClock implements Clock {
-  readonly #ports: MajorityClockPorts;
+  readonly #node: Member;
+  readonly #clock: Clock;
+  readonly #transport: Transport;
   readonly #reported = new Map<NodeId, ClockReport>();
   /** In local wall-clock time. */
   #comparedAtMs = -Infinity;
@@ -38,17 +35,19 @@ export class MajorityClock implements Clock {
   /** Both clocks at the last broadcast. */
   #lastBroadcast = { wallMs: 0, monotonicMs: -Infinity };
 
-  constructor(ports: MajorityClockPorts) {
-    this.#ports = ports;
+  constructor(node: Member, clock: Clock, transport: Transport) {
+    this.#node = node;
+    this.#clock = clock;
+    this.#transport = transport;
   }
 
   monotonicMs(): number {
-    return this.#ports.clock.monotonicMs();
+    return this.#clock.monotonicMs();
   }
 
   /** Checks for a clock step here rather than at the next tick, because a single entry with the wrong time would do the damage. */
   nowMs(): number {
-    const wallMs = this.#ports.clock.nowMs();
+    const wallMs = this.#clock.nowMs();
     if (Math.abs(wallMs - this.#comparedAtMs) > COMPARED_MS) this.#compare(wallMs);
     return wallMs + this.#correctionMs;
   }
@@ -60,25 +59,26 @@ export class MajorityClock implements Clock {
   }
 
   /** Called for a candidate that requests a vote. It may have just started, and must know the voters' clocks before it leads. */
-  notify(peer: NodeId): void {
-    this.#ports.notify(peer, this.#ports.clock.nowMs());
+  notify(peer: NodeId, wallMs: number = this.#clock.nowMs()): void {
+    this.#transport.send(peer, { kind: "wallClock", wallMs: Math.max(0, Math.floor(wallMs)) });
   }
 
   tick(): void {
-    const { clock, nodeId } = this.#ports;
+    const clock = this.#clock;
     const now = { wallMs: clock.nowMs(), monotonicMs: clock.monotonicMs() };
     const passedMs = now.monotonicMs - this.#lastBroadcast.monotonicMs;
     const wasSet = Math.abs(now.wallMs - this.#lastBroadcast.wallMs - passedMs) > COMPARED_MS;
     if (passedMs < REPORT_INTERVAL_MS && !wasSet) return;
     this.#lastBroadcast = now;
-    const members = this.#ports.members();
-    for (const id of members) if (id !== nodeId) this.#ports.notify(id, now.wallMs);
+    const { nodeId, machine } = this.#node;
+    const members = [...machine.configuration.voters, ...machine.configuration.learners];
+    for (const id of members) if (id !== nodeId) this.notify(id, now.wallMs);
     for (const id of this.#reported.keys()) if (!members.includes(id)) this.#reported.delete(id);
   }
 
   #compare(wallMs: number): void {
     const monotonicMs = this.monotonicMs();
-    const others = this.#ports.voters().flatMap((id) => {
+    const others = this.#node.machine.configuration.voters.flatMap((id) => {
       const reported = this.#reported.get(id);
       return reported === undefined
         ? []

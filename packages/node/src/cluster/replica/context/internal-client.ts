@@ -13,6 +13,12 @@ export type InternalOutcome =
     }
   | { readonly ok: false; readonly errorText: string };
 
+export function errorOf(
+  outcome: { readonly ok: true } | { readonly ok: false; readonly errorText: string },
+): string | null {
+  return outcome.ok ? null : outcome.errorText;
+}
+
 class CapturedReply extends SilentReply {
   errorText: string | null = null;
   count = 0;

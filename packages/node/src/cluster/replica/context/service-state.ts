@@ -1,6 +1,7 @@
 /** Tracks whether this node can serve writes and reads, and supplies the error replies when it cannot. */
 import type { Shortage } from "@ferrite/storage";
 import { LOADING } from "../../../engine/commands/error-texts.ts";
+import type { ReplicaLimits } from "../options.ts";
 
 /**
  * The most time that one tick can add to the wait for a leader. After a process pause (SIGSTOP, a frozen VM), the leader's messages have
@@ -14,18 +15,12 @@ const SHORTAGE_REFUSALS: Readonly<Record<Shortage, string>> = {
     "NOSPACE this node has no open file left for its log; the write was not applied. Allow it more open files (ulimit -n)",
 };
 
-export interface ServiceLimits {
-  /** Writes are refused at once when no leader was heard for this long. */
-  readonly timeoutMs: number;
-  /** Reads are refused when no leader was heard for this long (with serveStaleData off). */
-  readonly maxStalenessMs: number;
-  readonly serveStaleData: boolean;
-}
+type ServiceLimits = Pick<ReplicaLimits, "timeoutMs" | "maxStalenessMs" | "serveStaleData">;
+type Node = { monotonicMs(): number; leads(): boolean };
 
 export class ServiceState {
   readonly #limits: ServiceLimits;
-  readonly #monotonicMs: () => number;
-  readonly #leads: () => boolean;
+  readonly #node: Node;
   #leaderHeardAtMs: number;
   /** How long this node has been running since it last heard a leader. */
   #waitedMs = 0;
@@ -39,13 +34,9 @@ export class ServiceState {
   /** The keys were dropped to free memory for a received snapshot that is still loading. */
   lacksKeys = false;
 
-  constructor(
-    limits: ServiceLimits,
-    node: { readonly monotonicMs: () => number; readonly leads: () => boolean },
-  ) {
+  constructor(limits: ServiceLimits, node: Node) {
     this.#limits = limits;
-    this.#monotonicMs = node.monotonicMs;
-    this.#leads = node.leads;
+    this.#node = node;
     this.#leaderHeardAtMs = node.monotonicMs();
     this.#lastTickMs = this.#leaderHeardAtMs;
   }
@@ -62,24 +53,24 @@ export class ServiceState {
     this.#waitedMs += Math.min(nowMs - this.#lastTickMs, TICK_MS_MAX);
     this.#lastTickMs = nowMs;
     // A leader hears no other leader, so its wait starts only when it steps down.
-    if (this.#leads()) this.leaderHeard();
+    if (this.#node.leads()) this.leaderHeard();
   }
 
   leaderHeard(): void {
-    this.#leaderHeardAtMs = this.#monotonicMs();
+    this.#leaderHeardAtMs = this.#node.monotonicMs();
     this.#waitedMs = 0;
   }
 
   /** Ms since a leader was last heard; 0 on the leader. */
   leaderSilenceMs(): number {
-    return this.#leads() ? 0 : this.#monotonicMs() - this.#leaderHeardAtMs;
+    return this.#node.leads() ? 0 : this.#node.monotonicMs() - this.#leaderHeardAtMs;
   }
 
   /** The error reply that a write would get now, or null. */
   writeRefusal(): string | null {
     if (this.isStopped) return "CLUSTERDOWN this node is stopping; the write was not applied";
     if (this.shortage !== null) return SHORTAGE_REFUSALS[this.shortage];
-    if (!this.#leads() && this.#waitedMs > this.#limits.timeoutMs) {
+    if (!this.#node.leads() && this.#waitedMs > this.#limits.timeoutMs) {
       return `CLUSTERDOWN no leader for ${this.#limits.timeoutMs} ms; the write was not applied`;
     }
     return null;

@@ -133,7 +133,7 @@ export class DiskWatch implements LogWriter {
     return this.#isStalled;
   }
 
-  get answers(): DiskStallFacts {
+  get facts(): DiskStallFacts {
     return { stalledMs: this.#isStalled ? this.#waitedMs() : null, stalls: this.#stalls };
   }
 

@@ -4,15 +4,14 @@
  *
  *   report  | span in ms u32 | page u48 | database u8 | length u16 | key | ...
  */
-import type { Index, NodeId } from "@ferrite/raft";
+import type { Index } from "@ferrite/raft";
 import { DATABASES, type ColdPlace } from "@ferrite/storage";
 import { withDatabase } from "../../../engine/commands/arguments/database.ts";
 import type { ColdLoad } from "../../../engine/commands/views/cold-keys.ts";
 import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
-import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
-import type { EvictionWord } from "../transport.ts";
 import { keyBatches, type Candidate } from "./candidates.ts";
 import { ReadCounts, type PopularValue } from "./read-counts.ts";
+import type { EvictionContext } from "./spiller.ts";
 
 const REPORT_HEADER_BYTES = 13;
 const REPORT_BYTES_MAX = 256 * 1024;
@@ -31,23 +30,8 @@ export const PAUSE_MS_MAX = 64_000;
 /** Under an LFU policy, the staleness of a key that has not been read since its creation, or whose reads have decayed. */
 const UNUSED_LFU_RANK = 250;
 
-export interface PromoterPorts {
-  readonly nodeId: NodeId;
-  machine(): StateMachine;
-  leader(): NodeId | null;
-  monotonicMs(): number;
-  send(to: NodeId, payload: EvictionWord): void;
-  /** Leader only. Returns the index of the new entry, or null if it cannot be appended now. */
-  append(batch: Buffer): Index | null;
-  plan(): void;
-  /** Absent on a node that has no cold tier. */
-  readonly loader:
-    | { load(places: readonly ColdPlace[], isForClient: boolean, done: () => void): ColdLoad }
-    | undefined;
-}
-
 /** The bytes that may return. Each figure includes the previous one. */
-export interface PromotionRoom {
+export interface PromotionBudget {
   /** No other value has to move for these. */
   readonly freeBytes: number;
   /** No write has to wait for these. */
@@ -67,7 +51,7 @@ interface Group {
 }
 
 export class Promoter {
-  readonly #ports: PromoterPorts;
+  readonly #replica: EvictionContext;
   readonly #counts = new ReadCounts();
   #queue: PopularValue[] = [];
   #queuedKeyBytes = 0;
@@ -80,8 +64,8 @@ export class Promoter {
   /** The idle time that the last group expects of the values that it displaces; 0 once they have moved. */
   #expectedIdleMs = 0;
 
-  constructor(ports: PromoterPorts) {
-    this.#ports = ports;
+  constructor(replica: EvictionContext) {
+    this.#replica = replica;
   }
 
   get isIdle(): boolean {
@@ -97,22 +81,22 @@ export class Promoter {
 
   /** Called at every tick, on all nodes. */
   report(): void {
-    const ports = this.#ports;
+    const replica = this.#replica;
     const counts = this.#counts;
-    const { keyspace, members, settings } = ports.machine();
-    counts.nowMs = ports.monotonicMs();
+    const { keyspace, members, settings } = replica.machine;
+    counts.nowMs = replica.monotonicMs();
     // `debug-spill-bytes` is meant to keep every value on disk.
     const isOn = members.level >= LEVEL_0_4 && settings.current.debugSpillBytes === 0;
-    keyspace.cold.returns.counter = isOn && ports.loader !== undefined ? counts : null;
+    keyspace.cold.returns.counter = isOn && replica.tiering !== undefined ? counts : null;
     if (counts.found.length === 0) return;
     const report = writeReport(counts.found.splice(0));
-    const leader = ports.leader();
-    if (leader === ports.nodeId) this.receive(report);
-    else if (leader !== null) ports.send(leader, { kind: "popularValues", report });
+    const leader = replica.leader();
+    if (leader === replica.nodeId) this.receive(report);
+    else if (leader !== null) replica.send(leader, { kind: "popularValues", report });
   }
 
   receive(report: Uint8Array): void {
-    if (this.#ports.leader() !== this.#ports.nodeId) return;
+    if (this.#replica.leader() !== this.#replica.nodeId) return;
     for (const value of readReport(report)) {
       if (this.#queue.length >= QUEUED_MAX || this.#queuedKeyBytes >= QUEUED_KEY_BYTES_MAX) return;
       this.#queue.push(value);
@@ -124,7 +108,7 @@ export class Promoter {
   displaced(victims: readonly Candidate[]): void {
     const middle = victims.at(victims.length >> 1);
     if (middle === undefined) return;
-    const nowMs = this.#ports.monotonicMs();
+    const nowMs = this.#replica.monotonicMs();
     const idleMs = this.#idleMs(middle);
     this.#unusedSinceMs = nowMs - idleMs;
     if (this.#expectedIdleMs === 0) return;
@@ -137,18 +121,18 @@ export class Promoter {
   }
 
   /** Leader only. */
-  work(room: () => PromotionRoom): void {
-    if (this.#group !== null) return this.#advance(this.#group, room);
-    const nowMs = this.#ports.monotonicMs();
+  work(budget: () => PromotionBudget): void {
+    if (this.#group !== null) return this.#advance(this.#group, budget);
+    const nowMs = this.#replica.monotonicMs();
     if (this.#queue.length === 0 || nowMs < this.#nextGroupAtMs) return;
-    const available = room();
+    const available = budget();
     if (available.isBusy) return;
     this.#nextGroupAtMs = nowMs + GROUP_INTERVAL_MS;
     this.#begin(available, nowMs < this.#pausedUntilMs ? 0 : nowMs - this.#unusedSinceMs);
   }
 
   /** The leader reads the values before it names them, so that no entry needs a value that is lost on all nodes. */
-  #begin({ freeBytes, displacingBytes, valueBytes }: PromotionRoom, idleMs: number): void {
+  #begin({ freeBytes, displacingBytes, valueBytes }: PromotionBudget, idleMs: number): void {
     const values: PopularValue[] = [];
     const places: ColdPlace[] = [];
     let bytes = 0;
@@ -168,20 +152,20 @@ export class Promoter {
     }
     for (const { key } of this.#queue.splice(0, taken)) this.#queuedKeyBytes -= key.length;
     if (values.length === 0) return;
-    const load = this.#ports.loader!.load(places, false, () => this.#ports.plan());
+    const load = this.#replica.tiering!.tier.loader.load(places, false, () => this.#replica.plan());
     this.#group = { values, bytes, load, index: null };
-    this.#ports.plan();
+    this.#replica.plan();
   }
 
-  #advance(group: Group, room: () => PromotionRoom): void {
+  #advance(group: Group, budget: () => PromotionBudget): void {
     if (!group.load.isDone) return;
     if (group.index === null) {
       group.index = 0;
-      // Writes may have taken the room during the load.
-      const fits = group.bytes <= room().valueBytes;
+      // Writes may have taken the memory during the load.
+      const fits = group.bytes <= budget().valueBytes;
       if (fits && group.load.error === null) group.index = this.#append(group);
     }
-    if (group.index > this.#ports.machine().appliedIndex) return;
+    if (group.index > this.#replica.machine.appliedIndex) return;
     group.load.release();
     this.#group = null;
   }
@@ -195,12 +179,12 @@ export class Promoter {
     const parameters = { segmentBytes: bytes, compacts: true, promotes: true, isExhausted: false };
     let index = 0;
     for (const { batch } of keyBatches(keys, parameters))
-      index = this.#ports.append(batch) ?? index;
+      index = this.#replica.append(batch) ?? index;
     return index;
   }
 
   #placeOf({ page, key, database }: PopularValue): ColdPlace | null {
-    const { keyspace } = this.#ports.machine();
+    const { keyspace } = this.#replica.machine;
     if (page !== 0) return keyspace.cold.pages.placeOf(page);
     const ref = withDatabase(keyspace, database, () => keyspace.find(key, 0, key.length, 0));
     return ref === 0 ? null : keyspace.cold.placeOf(ref);
@@ -209,7 +193,7 @@ export class Promoter {
   /** A page that turns out to be popular returns, and is spared from then on. */
   #idleMs({ rank, mayBeUnused }: Candidate): number {
     if (mayBeUnused === true) return Infinity;
-    if (!this.#ports.machine().keyspace.countsUses) return rank * 1000;
+    if (!this.#replica.machine.keyspace.countsUses) return rank * 1000;
     return rank >= UNUSED_LFU_RANK ? Infinity : 0;
   }
 }

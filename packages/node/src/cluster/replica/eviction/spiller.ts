@@ -1,12 +1,14 @@
 /** The leader's decisions on moving values to disk: whether that is possible, which values are candidates, and how many move. */
+import type { ColdPlace } from "@ferrite/storage";
 import type { Index } from "@ferrite/raft";
 import { hasEvictable } from "../../../engine/commands/memory-refusals.ts";
 import type { SpillParameters } from "../../../engine/state-machine/spills.ts";
-import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { Candidate } from "./candidates.ts";
 import type { MemoryLimits } from "./memory-limits.ts";
 import { segmentBytes } from "./memory-shares.ts";
 import { SPILL_CANDIDATES_MAX, SpillCandidates } from "./spill-candidates.ts";
+import type { ReplicaContext } from "../context/context.ts";
+import type { ColdLoad } from "../../../engine/commands/views/cold-keys.ts";
 
 const MIB = 1024 * 1024;
 /** One entry moves at least this share of the limit, up to `MOVED_BYTES_MIN_MAX`, so that not every write causes an entry. */
@@ -21,19 +23,22 @@ const SCARCE_SCAN_INTERVAL_MS = 10;
 /** Below this share of the limit, an earlier scarcity says nothing about the data that will fill the rest. */
 const SCARCITY_ENDS_PART = 3 / 4;
 
-export interface SpillerPorts {
-  machine(): StateMachine;
-  monotonicMs(): number;
-  /** The cluster's time, on which expiry and access times are based. */
-  nowMs(): number;
+export interface EvictionContext extends ReplicaContext {
   /** Absent on a node that has no cold tier. */
-  readonly compactor: { allowsSpill(): boolean; spilled(bytes: number): void } | undefined;
-  /** Schedules a round. */
-  plan(): void;
+  readonly tiering:
+    | {
+        readonly compactor: { allowsSpill(): boolean; spilled(bytes: number): void };
+        readonly tier: {
+          readonly loader: {
+            load(places: readonly ColdPlace[], isForClient: boolean, done: () => void): ColdLoad;
+          };
+        };
+      }
+    | undefined;
 }
 
 export class Spiller {
-  readonly #ports: SpillerPorts;
+  readonly #replica: EvictionContext;
   readonly #limits: MemoryLimits;
   #candidates = new SpillCandidates();
   /** The unapplied entries, and the size of the values that each moves. */
@@ -45,14 +50,14 @@ export class Spiller {
   #excessBytes = 0;
   #excessOfBytes = Infinity;
 
-  constructor(ports: SpillerPorts, limits: MemoryLimits) {
-    this.#ports = ports;
+  constructor(replica: EvictionContext, limits: MemoryLimits) {
+    this.#replica = replica;
     this.#limits = limits;
   }
 
   get isOn(): boolean {
-    const { maxDiskBytes } = this.#ports.machine().settings.current;
-    return maxDiskBytes > 0 && this.#ports.compactor !== undefined;
+    const { maxDiskBytes } = this.#replica.machine.settings.current;
+    return maxDiskBytes > 0 && this.#replica.tiering !== undefined;
   }
 
   /** Whether moving values is expected to free enough memory. If not, the eviction policy applies. */
@@ -64,7 +69,7 @@ export class Spiller {
   get isScanning(): boolean {
     if (!this.#candidates.areScarce || !this.isOn || !this.#isBelowQuota()) return false;
     return (
-      !this.#candidates.isBetweenScans || this.#scannedIndex < this.#ports.machine().appliedIndex
+      !this.#candidates.isBetweenScans || this.#scannedIndex < this.#replica.machine.appliedIndex
     );
   }
 
@@ -80,7 +85,7 @@ export class Spiller {
    */
   toleratedExcess(limit: number): number {
     const lowest = this.isOn ? this.#lowestLimit() : Infinity;
-    const excessBytes = Math.max(this.#ports.machine().keyspace.dataBytes - limit, 0);
+    const excessBytes = Math.max(this.#replica.machine.keyspace.dataBytes - limit, 0);
     if (lowest < this.#excessOfBytes) this.#excessBytes = excessBytes;
     else if (excessBytes === 0 || !this.canSpill) this.#excessBytes = 0;
     this.#excessOfBytes = lowest;
@@ -89,17 +94,17 @@ export class Spiller {
 
   /** Scans a slice of the keys. Returns candidates once there are enough, and only if `neededBytes` must be freed. */
   draw(neededBytes: number, limit: number, samples: number): readonly Candidate[] {
-    const ports = this.#ports;
+    const replica = this.#replica;
     const candidates = this.#candidates;
-    const { keyspace, appliedIndex } = ports.machine();
+    const { keyspace, appliedIndex } = replica.machine;
     if (keyspace.dataBytes < limit * SCARCITY_ENDS_PART) candidates.areScarce = false;
     if (candidates.areScarce) {
-      if (!this.isScanning || ports.monotonicMs() < this.#scanAtMs) return [];
-      this.#scanAtMs = ports.monotonicMs() + SCARCE_SCAN_INTERVAL_MS;
+      if (!this.isScanning || replica.monotonicMs() < this.#scanAtMs) return [];
+      this.#scanAtMs = replica.monotonicMs() + SCARCE_SCAN_INTERVAL_MS;
     } else if (neededBytes <= 0 || !this.#isBelowQuota()) {
       candidates.pause();
       return [];
-    } else if (!ports.compactor!.allowsSpill()) return [];
+    } else if (!replica.tiering!.compactor.allowsSpill()) return [];
     if (candidates.isBetweenScans) this.#scannedIndex = appliedIndex;
     const { bytes } = this.victimLimit(neededBytes);
     const found = candidates.draw(keyspace, {
@@ -108,9 +113,9 @@ export class Spiller {
       runBytes: bytes,
       enoughBytes: limit * MOVED_PART_MIN,
       valueBytesMax: this.#freeQuotaBytes(),
-      nowMs: ports.nowMs(),
+      nowMs: replica.clock.nowMs(),
     });
-    if (!candidates.areScarce) ports.plan();
+    if (!candidates.areScarce) replica.plan();
     return neededBytes > 0 ? (found ?? []) : [];
   }
 
@@ -127,7 +132,7 @@ export class Spiller {
 
   /** Whether the other nodes must learn that they are to reply OOM from now on, or no longer. */
   mustPublish(neededBytes: number): boolean {
-    const { isExhausted } = this.#ports.machine().keyspace.cold.segments;
+    const { isExhausted } = this.#replica.machine.keyspace.cold.segments;
     if (isExhausted === this.#isExhausted() || this.#pending().length > 0) return false;
     return isExhausted || neededBytes > 0;
   }
@@ -140,34 +145,34 @@ export class Spiller {
   appended(index: Index, bytes: number): void {
     this.#appended.push({ index, bytes });
     this.#excessBytes = Math.max(this.#excessBytes - bytes / 2, 0);
-    this.#ports.compactor!.spilled(bytes);
+    this.#replica.tiering!.compactor.spilled(bytes);
   }
 
   /** While eviction makes room, no node replies OOM anyway, and the flag would change with every entry. */
   #isExhausted(): boolean {
-    const { keyspace, settings } = this.#ports.machine();
+    const { keyspace, settings } = this.#replica.machine;
     return !this.canSpill && !hasEvictable(settings.current.maxMemoryPolicy, keyspace);
   }
 
   #lowestLimit(): number {
-    return this.#limits.lowest(this.#ports.monotonicMs());
+    return this.#limits.lowest(this.#replica.monotonicMs());
   }
 
   #pending(): readonly { readonly bytes: number }[] {
-    const { appliedIndex } = this.#ports.machine();
+    const { appliedIndex } = this.#replica.machine;
     while (this.#appended.length > 0 && this.#appended[0].index <= appliedIndex)
       this.#appended.shift();
     return this.#appended;
   }
 
   #freeQuotaBytes(): number {
-    const { keyspace, settings } = this.#ports.machine();
+    const { keyspace, settings } = this.#replica.machine;
     const comingBytes = this.#pending().reduce((sum, { bytes }) => sum + bytes, 0);
     return settings.current.maxDiskBytes - keyspace.cold.segments.liveBytes - comingBytes;
   }
 
   #isBelowQuota(): boolean {
-    const { maxDiskBytes } = this.#ports.machine().settings.current;
+    const { maxDiskBytes } = this.#replica.machine.settings.current;
     return this.#freeQuotaBytes() > maxDiskBytes * QUOTA_FREE_PART_MIN;
   }
 }

@@ -1,13 +1,11 @@
 /** Executes the membership driver's steps on the leader. Each step starts only after the previous one is applied. */
+import { encodeConfiguration, EntryKind, type Index, type Term } from "@ferrite/raft";
 import {
-  encodeConfiguration,
-  EntryKind,
-  type Index,
-  type NodeId,
-  type RaftCoreApi,
-  type Term,
-} from "@ferrite/raft";
-import { BatchKind } from "../../../engine/state-machine/batch.ts";
+  BatchKind,
+  NODE_ACTOR_ID,
+  NO_ORIGIN,
+  BatchBuilder,
+} from "../../../engine/state-machine/batch.ts";
 import {
   encodeInternalWrite,
   InternalWrite,
@@ -18,78 +16,59 @@ import {
   memberWriteText,
   type LeaderMemberWrite,
 } from "../../../engine/membership/member-writes.ts";
-import type { MembersTable } from "../../../engine/membership/members-table.ts";
 
 /** The interval at which the leader polls the driver. */
 const LOOK_MS = 50;
 import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
-
-export interface LeaderHandlerPorts {
-  readonly core: RaftCoreApi;
-  readonly electionTimeoutMs: number;
-  /** The feature level this node supports, and the version that it runs. */
-  readonly supportedLevel: number;
-  readonly version: string;
-  readonly newSecret?: (() => string) | undefined;
-  table(): MembersTable;
-  appliedIndex(): Index;
-  monotonicMs(): number;
-  /** The cluster's time, Unix ms. */
-  timeMs(): number;
-  connected(peer: NodeId): boolean;
-  featureLevelOf(peer: NodeId): number | null;
-  /** Appends a leader entry. Returns its index, or null if it cannot be appended now. */
-  append(kind: typeof BatchKind.Raise | typeof BatchKind.Leader, record: Buffer): Index | null;
-}
+import type { ReplicaContext } from "../context/context.ts";
+import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 
 export class LeaderHandler {
-  readonly #ports: LeaderHandlerPorts;
+  readonly #replica: ReplicaContext;
   readonly #driver: MemberDriver = new MemberDriver();
   #term: Term = 0;
   /** The next step depends on this entry, and waits until it is applied. */
   #awaited: Index = 0;
   #nextLookMs = 0;
 
-  constructor(ports: LeaderHandlerPorts) {
-    this.#ports = ports;
+  constructor(replica: ReplicaContext) {
+    this.#replica = replica;
   }
 
   /** Leader only, once a tick. */
   tick(): void {
-    const { core } = this.#ports;
-    const nowMs = this.#ports.monotonicMs();
+    const { core } = this.#replica;
+    const nowMs = this.#replica.monotonicMs();
     if (core.term() !== this.#term) this.#beginTerm();
-    if (nowMs < this.#nextLookMs || this.#ports.appliedIndex() < this.#awaited) return;
+    if (nowMs < this.#nextLookMs || this.#replica.appliedIndex() < this.#awaited) return;
     this.#nextLookMs = nowMs + LOOK_MS;
     const step = this.#driver.next({
-      members: this.#ports.table(),
+      members: this.#replica.machine.members,
       status: core.status(),
       monotonicMs: nowMs,
-      timeMs: this.#ports.timeMs(),
-      electionTimeoutMs: this.#ports.electionTimeoutMs,
-      supportedLevel: this.#ports.supportedLevel,
-      connected: (id) => this.#ports.connected(id),
-      levelOf: (id) => this.#ports.featureLevelOf(id),
+      timeMs: this.#replica.clock.nowMs(),
+      electionTimeoutMs: this.#replica.limits.electionTimeoutMs,
+      supportedLevel: this.#replica.machine.supportedLevel,
+      connected: (id) => this.#replica.connected(id),
+      levelOf: (id) => this.#replica.ports.featureLevelOf(id),
     });
     if (step !== null) this.#take(step);
   }
 
   /** Appends a write that is not one of the driver's steps. Returns false if it cannot be appended now. */
   write(write: LeaderMemberWrite): boolean {
-    if (this.#ports.core.role() !== "leader") return false;
-    const record = encodeInternalWrite(InternalWrite.LeadMembers, [memberWriteText(write)]);
-    return this.#ports.append(BatchKind.Leader, record) !== null;
+    return this.#replica.leads() && this.#appendWrite(write) !== null;
   }
 
   /** A new leader first applies its whole log, up to the first entry of its term, to see all steps of earlier leaders. */
   #beginTerm(): void {
-    this.#term = this.#ports.core.term();
-    this.#awaited = this.#ports.core.lastIndex();
+    this.#term = this.#replica.core.term();
+    this.#awaited = this.#replica.core.lastIndex();
     this.#driver.forget();
   }
 
   #take(step: DriverStep): void {
-    const { core } = this.#ports;
+    const { core } = this.#replica;
     switch (step.step) {
       case "handOver":
         core.transferLeadership();
@@ -102,26 +81,27 @@ export class LeaderHandler {
         return;
       }
       case "raise": {
-        const { version, newSecret } = this.#ports;
+        const { newSecret } = this.#replica.ports;
         const nameKey = step.level >= LEVEL_0_4 && newSecret !== undefined ? [newSecret()] : [];
-        this.#append(BatchKind.Raise, InternalWrite.RaiseLevel, [
-          String(step.level),
-          version,
-          ...nameKey,
-        ]);
+        const words = [String(step.level), FERRITE_VERSION, ...nameKey];
+        this.#await(this.#append(BatchKind.Raise, InternalWrite.RaiseLevel, words));
         return;
       }
       default:
-        this.#append(BatchKind.Leader, InternalWrite.LeadMembers, [memberWriteText(step.write)]);
+        this.#await(this.#appendWrite(step.write));
     }
   }
 
-  #append(
-    kind: typeof BatchKind.Raise | typeof BatchKind.Leader,
-    name: InternalWrite,
-    words: readonly string[],
-  ): void {
-    this.#await(this.#ports.append(kind, encodeInternalWrite(name, words)));
+  #appendWrite(write: LeaderMemberWrite): Index | null {
+    return this.#append(BatchKind.Leader, InternalWrite.LeadMembers, [memberWriteText(write)]);
+  }
+
+  /** Appends an entry with one record. Returns its index, or null if it cannot be appended now. */
+  #append(kind: BatchKind, name: InternalWrite, words: readonly string[]): Index | null {
+    const record = encodeInternalWrite(name, words);
+    const builder = new BatchBuilder(kind);
+    builder.add(record, 0, record.length, NODE_ACTOR_ID);
+    return this.#replica.append(builder.seal(NO_ORIGIN));
   }
 
   #await(index: Index | null): void {

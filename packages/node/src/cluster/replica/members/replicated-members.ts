@@ -2,17 +2,14 @@
  * This node's view of the membership, and its interface for changing it. Requests go through the log like other writes, and the leader's
  * driver carries them out step by step.
  */
-import type { Configuration, Index, NodeId } from "@ferrite/raft";
+import type { Index } from "@ferrite/raft";
 import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
-import { InternalClient } from "../context/internal-client.ts";
 import {
   encodeInternalWrite,
   InternalWrite,
 } from "../../../engine/state-machine/internal-writes.ts";
-import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
-import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 import { ChangeFollowers } from "./change-followers.ts";
-import { LeaderHandler, type LeaderHandlerPorts } from "./leader-handler.ts";
+import { LeaderHandler } from "./leader-handler.ts";
 import {
   underWay,
   type MemberAlarm,
@@ -26,6 +23,7 @@ import {
   type MemberWrite,
 } from "../../../engine/membership/member-writes.ts";
 import type { MembersTable } from "../../../engine/membership/members-table.ts";
+import type { ReplicaContext } from "../context/context.ts";
 
 export interface MemberStatus extends MemberRecord {
   readonly role: MemberRole;
@@ -44,60 +42,28 @@ export type MemberOutcome =
   | { readonly ok: true; readonly changeId: number }
   | { readonly ok: false; readonly errorText: string };
 
-export interface MembersState {
-  readonly members: MembersTable;
-  readonly configuration: Configuration;
-  readonly appliedIndex: Index;
-  readonly supportedLevel: number;
-}
-
-export interface ReplicatedMembersPorts extends Pick<
-  LeaderHandlerPorts,
-  | "core"
-  | "electionTimeoutMs"
-  | "monotonicMs"
-  | "timeMs"
-  | "connected"
-  | "featureLevelOf"
-  | "append"
-  | "newSecret"
-> {
-  readonly nodeId: NodeId;
-  /** The applied state. Installing a snapshot replaces it. */
-  machine(): MembersState;
-  /** Submits an internal write. Returns an error reply if it is rejected. */
-  submit(bytes: Buffer, userId: number, client: WriteClient): string | null;
-}
-
 export class ReplicatedMembers {
-  readonly #ports: ReplicatedMembersPorts;
+  readonly #replica: ReplicaContext;
   readonly #leader: LeaderHandler;
   readonly #followers: ChangeFollowers = new ChangeFollowers();
   readonly #listeners: Set<() => void> = new Set();
 
-  constructor(ports: ReplicatedMembersPorts) {
-    this.#ports = ports;
-    this.#leader = new LeaderHandler({
-      ...ports,
-      supportedLevel: ports.machine().supportedLevel,
-      version: FERRITE_VERSION,
-      table: () => this.table,
-      appliedIndex: () => ports.machine().appliedIndex,
-    });
-    this.#followers.saw(this.table.change);
-    this.#updatePriorities();
+  constructor(replica: ReplicaContext) {
+    this.#replica = replica;
+    this.#leader = new LeaderHandler(replica);
+    this.changed();
   }
 
   get table(): MembersTable {
-    return this.#ports.machine().members;
+    return this.#replica.machine.members;
   }
 
   // ---- Queries ----------------------------------------------------------------------------------------------
 
   all(): readonly MemberStatus[] {
-    const { core, nodeId } = this.#ports;
+    const { core, nodeId } = this.#replica;
     const { progress, leader, role, durableIndex } = core.status();
-    const configuration = this.#ports.machine().configuration;
+    const configuration = this.#replica.machine.configuration;
     const leads = role === "leader";
     return this.table.all().map(({ record }): MemberStatus => {
       const isSelf = record.id === nodeId;
@@ -106,7 +72,7 @@ export class ReplicatedMembers {
         ...record,
         role: this.table.roleOf(record.id, configuration),
         isLeader: record.id === leader,
-        isConnected: isSelf || this.#ports.connected(record.id),
+        isConnected: isSelf || this.#replica.connected(record.id),
         matchIndex: leads ? matchIndex : null,
       };
     });
@@ -129,7 +95,7 @@ export class ReplicatedMembers {
 
   /** The leader's last log index, which a new member has to reach; null on other nodes. */
   goalIndex(): Index | null {
-    const { core } = this.#ports;
+    const { core } = this.#replica;
     return core.role() === "leader" ? core.lastIndex() : null;
   }
 
@@ -145,12 +111,11 @@ export class ReplicatedMembers {
     actorId: number | null,
     done: (outcome: MemberOutcome) => void,
   ): void {
-    const client = new InternalClient((outcome) =>
-      done(outcome.ok ? { ok: true, changeId: outcome.count } : outcome),
+    this.#replica.propose(
+      encodeInternalWrite(InternalWrite.Members, [memberWriteText(write)]),
+      (outcome) => done(outcome.ok ? { ok: true, changeId: outcome.count } : outcome),
+      { userId: actorId ?? NODE_ACTOR_ID },
     );
-    const bytes = encodeInternalWrite(InternalWrite.Members, [memberWriteText(write)]);
-    const errorText = this.#ports.submit(bytes, actorId ?? NODE_ACTOR_ID, client);
-    if (errorText !== null) done({ ok: false, errorText });
   }
 
   /**
@@ -166,7 +131,7 @@ export class ReplicatedMembers {
     done: (change: MemberChange | null) => void,
   ): () => void {
     const { changeId, until, timeoutMs } = request;
-    const deadlineMs = this.#ports.monotonicMs() + timeoutMs;
+    const deadlineMs = this.#replica.monotonicMs() + timeoutMs;
     return this.#followers.add({ changeId, until, deadlineMs, done });
   }
 
@@ -183,14 +148,10 @@ export class ReplicatedMembers {
 
   changed(): void {
     this.#followers.saw(this.table.change);
-    this.#updatePriorities();
-    for (const listener of this.#listeners) listener();
-  }
-
-  /** The core uses the priorities for leadership transfers and elections. */
-  #updatePriorities(): void {
+    // The core uses the priorities for leadership transfers and elections.
     const priorities = this.table.all().map(({ record }) => [record.id, record.priority] as const);
-    this.#ports.core.setPriorities(new Map(priorities));
+    this.#replica.core.setPriorities(new Map(priorities));
+    for (const listener of this.#listeners) listener();
   }
 
   /** Leader only. Called at every tick while the node can append. */
@@ -208,7 +169,7 @@ export class ReplicatedMembers {
   }
 
   tick(): void {
-    this.#followers.tick(this.#ports.monotonicMs());
+    this.#followers.tick(this.#replica.monotonicMs());
   }
 
   stop(): void {

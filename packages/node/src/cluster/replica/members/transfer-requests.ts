@@ -7,8 +7,9 @@
  * A request is repeated until it gets a reply, because messages may be lost and leaders may change. The leader recognizes a repeated
  * request by its ID.
  */
-import type { NodeId, RaftCoreApi } from "@ferrite/raft";
+import type { NodeId } from "@ferrite/raft";
 import type { LeadershipResponse, LeadershipOperation, PeerPayload } from "../transport.ts";
+import type { ReplicaContext } from "../context/context.ts";
 
 /** "timeout": no leader responded in time. "stays": the request was accepted, but the leader has not changed. */
 export type LeadershipOutcome = LeadershipResponse | "timeout" | "stays";
@@ -42,25 +43,15 @@ interface Attempt {
   nextAtMs: number;
 }
 
-export interface TransferRequestsPorts {
-  readonly nodeId: NodeId;
-  readonly core: RaftCoreApi;
-  monotonicMs(): number;
-  send(to: NodeId, payload: PeerPayload): void;
-  /** Schedules a round: one pass of the replica's loop over all pending input. */
-  plan(): void;
-}
-
 export class TransferRequests {
-  readonly #ports: TransferRequestsPorts;
+  readonly #replica: ReplicaContext;
   readonly #questions: Map<number, Question> = new Map();
   #nextRequestId: number;
   #attempt: Attempt | null = null;
 
-  /** `firstRequestId` must differ at every start, so that replies to an earlier process are ignored. */
-  constructor(ports: TransferRequestsPorts, firstRequestId: number) {
-    this.#ports = ports;
-    this.#nextRequestId = firstRequestId;
+  constructor(replica: ReplicaContext) {
+    this.#replica = replica;
+    this.#nextRequestId = replica.firstRequestId;
   }
 
   /**
@@ -75,7 +66,7 @@ export class TransferRequests {
     if (this.#questions.size >= QUESTIONS_MAX) return done("timeout");
     const requestId = this.#nextRequestId++;
     const { until, timeoutMs } = options;
-    const deadlineMs = this.#ports.monotonicMs() + timeoutMs;
+    const deadlineMs = this.#replica.monotonicMs() + timeoutMs;
     const question = { requestId, operation, until, deadlineMs, done, acceptedBy: null };
     this.#questions.set(requestId, { ...question, askedAtMs: -Infinity });
     this.#look();
@@ -83,7 +74,7 @@ export class TransferRequests {
 
   /** Whether this node is transferring leadership. */
   isHandingOver(): boolean {
-    const { core } = this.#ports;
+    const { core } = this.#replica;
     if (core.role() !== "leader") return false;
     return this.#attempt !== null || core.status().transferTarget !== null;
   }
@@ -92,12 +83,8 @@ export class TransferRequests {
     return this.#questions.size === 0 && this.#attempt === null;
   }
 
+  /** Also called when the leader has changed. */
   tick(): void {
-    this.#proceed();
-    if (this.#questions.size > 0) this.#look();
-  }
-
-  leaderChanged(): void {
     this.#proceed();
     if (this.#questions.size > 0) this.#look();
   }
@@ -114,15 +101,15 @@ export class TransferRequests {
       return;
     }
     const { requestId, operation, timeoutMs } = payload;
-    const answer = this.#take(from, requestId, { operation, timeoutMs });
-    this.#ports.send(from, { kind: "leadershipAnswer", requestId, answer });
+    const answer = this.#take(from, requestId, operation, timeoutMs);
+    this.#replica.send(from, { kind: "leadershipAnswer", requestId, answer });
   }
 
   // ---- As the requester -------------------------------------------------------------------------------------
 
   #look(): void {
-    const { core, nodeId } = this.#ports;
-    const nowMs = this.#ports.monotonicMs();
+    const { core, nodeId } = this.#replica;
+    const nowMs = this.#replica.monotonicMs();
     const leader = core.leader();
     for (const question of this.#questions.values()) {
       const { acceptedBy } = question;
@@ -140,11 +127,11 @@ export class TransferRequests {
 
   #put(question: Question, leader: NodeId, nodeId: NodeId): void {
     const { requestId, operation, deadlineMs } = question;
-    const timeoutMs = Math.max(1, Math.floor(deadlineMs - this.#ports.monotonicMs()));
+    const timeoutMs = Math.max(1, Math.floor(deadlineMs - this.#replica.monotonicMs()));
     if (leader === nodeId) {
-      this.#answered(question, nodeId, this.#take(nodeId, requestId, { operation, timeoutMs }));
+      this.#answered(question, nodeId, this.#take(nodeId, requestId, operation, timeoutMs));
     } else {
-      this.#ports.send(leader, { kind: "leadershipAsk", requestId, operation, timeoutMs });
+      this.#replica.send(leader, { kind: "leadershipAsk", requestId, operation, timeoutMs });
     }
   }
 
@@ -165,12 +152,10 @@ export class TransferRequests {
   #take(
     from: NodeId,
     requestId: number,
-    {
-      operation,
-      timeoutMs,
-    }: { readonly operation: LeadershipOperation; readonly timeoutMs: number },
+    operation: LeadershipOperation,
+    timeoutMs: number,
   ): LeadershipResponse {
-    const { core } = this.#ports;
+    const { core } = this.#replica;
     const attempt = this.#attempt;
     if (attempt?.from === from && attempt.requestId === requestId) return "accepted";
     if (core.role() !== "leader") return "notLeader";
@@ -178,22 +163,22 @@ export class TransferRequests {
     if (operation.kind === "transfer") {
       if (this.isHandingOver()) return "underWay";
       if (!core.transferLeadership(operation.target ?? undefined)) return "nobody";
-      const nowMs = this.#ports.monotonicMs();
+      const nowMs = this.#replica.monotonicMs();
       const { target } = operation;
       this.#attempt = { from, requestId, target, deadlineMs: nowMs + timeoutMs, nextAtMs: nowMs };
     } else {
       this.#attempt = null;
       core.stepDown();
     }
-    this.#ports.plan();
+    this.#replica.plan();
     return "accepted";
   }
 
   #cancel(): LeadershipResponse {
     const wasUnderWay = this.#attempt !== null;
     this.#attempt = null;
-    const wasBegun = this.#ports.core.cancelTransfer();
-    this.#ports.plan();
+    const wasBegun = this.#replica.core.cancelTransfer();
+    this.#replica.plan();
     return wasUnderWay || wasBegun ? "accepted" : "nothing";
   }
 
@@ -201,12 +186,12 @@ export class TransferRequests {
   #proceed(): void {
     const attempt = this.#attempt;
     if (attempt === null) return;
-    const { core } = this.#ports;
+    const { core } = this.#replica;
     if (core.role() !== "leader") {
       this.#attempt = null;
       return;
     }
-    const nowMs = this.#ports.monotonicMs();
+    const nowMs = this.#replica.monotonicMs();
     if (core.status().transferTarget !== null) {
       attempt.nextAtMs = nowMs + ATTEMPT_PAUSE_MS;
     } else if (nowMs >= attempt.deadlineMs) {
@@ -214,7 +199,7 @@ export class TransferRequests {
     } else if (nowMs >= attempt.nextAtMs) {
       attempt.nextAtMs = nowMs + ATTEMPT_PAUSE_MS;
       core.transferLeadership(attempt.target ?? undefined);
-      this.#ports.plan();
+      this.#replica.plan();
     }
   }
 }

@@ -3,41 +3,27 @@
  * later tampering.
  */
 import type { AuditAnchors } from "../../../security/access-state.ts";
-import {
-  encodeAnchor,
-  isAnchor,
-  type Anchor,
-  type Anchors,
-} from "../../../engine/state-machine/anchors.ts";
-import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
-import { InternalClient } from "../context/internal-client.ts";
-import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
-
-export interface ReplicatedAnchorsPorts {
-  anchors(): Anchors;
-  /** Submits an internal write. Returns an error reply if it is rejected. */
-  submit(bytes: Buffer, userId: number, client: WriteClient): string | null;
-}
+import { encodeAnchor, isAnchor, type Anchor } from "../../../engine/state-machine/anchors.ts";
+import type { ReplicaContext } from "../context/context.ts";
 
 export class ReplicatedAnchors implements AuditAnchors {
-  readonly #ports: ReplicatedAnchorsPorts;
+  readonly #replica: ReplicaContext;
 
-  constructor(ports: ReplicatedAnchorsPorts) {
-    this.#ports = ports;
+  constructor(replica: ReplicaContext) {
+    this.#replica = replica;
   }
 
   /** @throws RangeError if the sequence is not a non-negative integer or the head is not a digest */
   propose(anchor: Anchor, done: (applied: boolean) => void): void {
     if (!isAnchor(anchor)) throw new RangeError("this is not an audit log anchor");
-    const client = new InternalClient((outcome) => done(outcome.ok));
-    if (this.#ports.submit(encodeAnchor(anchor), NODE_ACTOR_ID, client) !== null) done(false);
+    this.#replica.propose(encodeAnchor(anchor), ({ ok }) => done(ok));
   }
 
   nameKey(): string | undefined {
-    return this.#ports.anchors().nameKey;
+    return this.#replica.machine.anchors.nameKey;
   }
 
   latest(): ReadonlyMap<string, Anchor> {
-    return this.#ports.anchors().all;
+    return this.#replica.machine.anchors.all;
   }
 }

@@ -7,52 +7,44 @@ import {
 } from "../../../engine/commands/agreed-settings.ts";
 import type { DefaultConsistency } from "../../../engine/commands/arguments/consistency-levels.ts";
 import { FEATURE_LEVEL_MIN, LEVEL_0_1 } from "../../../engine/feature-level.ts";
-import type { MembersTable } from "../../../engine/membership/members-table.ts";
 import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
 import type { ClusterSettings } from "../../../engine/state-machine/cluster-settings.ts";
 import {
   encodeInternalWrite,
   InternalWrite,
 } from "../../../engine/state-machine/internal-writes.ts";
-import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
-import { InternalClient } from "../context/internal-client.ts";
+import type { ReplicaContext } from "../context/context.ts";
+import { errorOf } from "../context/internal-client.ts";
 
 export type AgreedChange = readonly [field: keyof AgreedSettings, text: string];
 
 const NEW_CLUSTER: AgreedSettings = defaultAgreedSettings();
 
-export interface ReplicatedSettingsPorts {
-  /** The applied state. Installing a snapshot replaces it. */
-  machine(): { readonly settings: ClusterSettings; readonly members: MembersTable };
-  /** Submits an internal write. Returns an error reply if it is rejected. */
-  submit(bytes: Buffer, userId: number, client: WriteClient): string | null;
-}
-
 export class ReplicatedSettings {
-  readonly #ports: ReplicatedSettingsPorts;
+  readonly #replica: ReplicaContext;
 
-  constructor(ports: ReplicatedSettingsPorts) {
-    this.#ports = ports;
+  constructor(replica: ReplicaContext) {
+    this.#replica = replica;
   }
 
   get current(): AgreedSettings {
-    return this.#ports.machine().settings.current;
+    return this.#replica.machine.settings.current;
   }
 
   /** A new cluster can serve with a quorum, but it has no settings until all its members have connected. */
   get defaultConsistency(): DefaultConsistency {
-    const { settings, members } = this.#ports.machine();
+    const { settings, members } = this.#replica.machine;
     const isForming = members.level === FEATURE_LEVEL_MIN;
     return (isForming ? NEW_CLUSTER : settings.current).defaultReadConsistency;
   }
 
   get replacedSession(): ClusterSettings["replacedSession"] {
-    return this.#ports.machine().settings.replacedSession;
+    return this.#replica.machine.settings.replacedSession;
   }
 
   /** Whether the cluster supports cluster-wide settings but has not committed any yet. */
   get isOpen(): boolean {
-    const { settings, members } = this.#ports.machine();
+    const { settings, members } = this.#replica.machine;
     return !members.awaitsRaise && settings.revision === 0;
   }
 
@@ -65,7 +57,7 @@ export class ReplicatedSettings {
     actorId: number,
     done: (errorText: string | null) => void,
   ): void {
-    const { level } = this.#ports.machine().members;
+    const { level } = this.#replica.machine.members;
     const needed = Math.max(LEVEL_0_1, ...changes.map(([field]) => levelOfField(field)));
     if (level < needed) {
       return done(
@@ -79,7 +71,7 @@ export class ReplicatedSettings {
 
   /** Proposes this node's configured values as the initial settings of a new cluster. */
   begin(changes: readonly AgreedChange[], done: (errorText: string | null) => void): void {
-    const { level } = this.#ports.machine().members;
+    const { level } = this.#replica.machine.members;
     const known = changes.filter(([field]) => levelOfField(field) <= level);
     this.#write(InternalWrite.FirstSettings, known, NODE_ACTOR_ID, done);
   }
@@ -91,8 +83,7 @@ export class ReplicatedSettings {
     done: (errorText: string | null) => void,
   ): void {
     const words = changes.flatMap(([field, text]) => [agreedName(field), text]);
-    const client = new InternalClient((outcome) => done(outcome.ok ? null : outcome.errorText));
-    const refusal = this.#ports.submit(encodeInternalWrite(name, words), actorId, client);
-    if (refusal !== null) done(refusal);
+    const record = encodeInternalWrite(name, words);
+    this.#replica.propose(record, (outcome) => done(errorOf(outcome)), { userId: actorId });
   }
 }

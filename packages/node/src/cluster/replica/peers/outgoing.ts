@@ -1,31 +1,25 @@
-/** Sends a replica's messages: plain payloads, snapshot chunks, and Raft messages that had to wait for the disk. */
-import type { Message, NodeId, RaftCoreApi } from "@ferrite/raft";
-import type { AppendBackpressure } from "../backlog/append-backpressure.ts";
+/**
+ * Sends a replica's Raft messages, including snapshot chunks and messages that had to wait for the disk.
+ *
+ * A follower stores entries much faster than it applies them, and could end up with the leader's whole backlog in memory. It therefore
+ * delays its acknowledgement while many bytes are unapplied, so the leader stops at its in-flight window. To Raft this looks like a slow
+ * network.
+ */
+import type { Message } from "@ferrite/raft";
 import type { SnapshotManager } from "../snapshots/snapshot-manager.ts";
-import type { PeerPayload, Transport } from "../transport.ts";
-import type { SafeMode } from "../safe-mode/safe-mode.ts";
+import type { ReplicaContext } from "../context/context.ts";
 
-export interface OutgoingPorts {
-  readonly nodeId: NodeId;
-  readonly core: RaftCoreApi;
-  readonly transport: Transport;
-  readonly throttle: AppendBackpressure;
-  readonly safeMode: SafeMode | undefined;
-  snapshots(): SnapshotManager;
-  /** Schedules a round: one pass of the replica's loop over all pending input. */
-  plan(): void;
+interface OutgoingContext extends ReplicaContext {
+  readonly snapshots: SnapshotManager;
+  readonly applied: { readonly waitingBytes: number };
 }
 
 export class Outgoing {
-  readonly #ports: OutgoingPorts;
+  readonly #replica: OutgoingContext;
+  #heldAcknowledgement: Message | null = null;
 
-  constructor(ports: OutgoingPorts) {
-    this.#ports = ports;
-  }
-
-  /** Returns false if the payload was dropped. */
-  send(to: NodeId, payload: PeerPayload): boolean {
-    return this.#ports.transport.send(to, payload);
+  constructor(replica: OutgoingContext) {
+    this.#replica = replica;
   }
 
   /** Sends a Raft message. A snapshot chunk is first read from disk. */
@@ -33,36 +27,50 @@ export class Outgoing {
     if (message.kind === "append") {
       // Strips commands that the members voted to skip (safe-mode/), since a new member knows nothing of that vote.
       // While a vote is undecided, the message is dropped and Raft resends it.
-      const entries = this.#ports.safeMode?.admitAll(message.entries) ?? message.entries;
+      const entries = this.#replica.ports.safeMode?.admitAll(message.entries) ?? message.entries;
       if (entries.length < message.entries.length) return;
       if (entries !== message.entries) message = { ...message, entries };
     }
     if (message.kind !== "snapshotChunk") {
-      this.send(message.to, { kind: "raft", message });
+      this.#replica.ports.transport.send(message.to, { kind: "raft", message });
       return;
     }
-    this.#ports.snapshots().sendChunk(message, (filled) => {
-      this.send(filled.to, { kind: "raft", message: filled });
-      this.#ports.plan();
+    this.#replica.snapshots.sendChunk(message, (filled) => {
+      this.#replica.send(filled.to, { kind: "raft", message: filled });
     });
   }
 
-  /** Sends the acknowledgement that AppendBackpressure has held back, if apply has caught up. */
+  /** Sends the acknowledgement that was held back, if apply has caught up. */
   releaseHeld(): void {
-    const message = this.#ports.throttle.takeDue();
-    if (message !== null) this.message(message);
+    const held = this.#heldAcknowledgement;
+    if (held === null || this.#isApplyBehind()) return;
+    this.#heldAcknowledgement = null;
+    this.message(held);
   }
 
   /** Sends messages whose disk write is now durable. Messages to this node itself go straight to the core. */
   release(messages: readonly Message[]): void {
-    const { core, nodeId, throttle } = this.#ports;
+    const { core, nodeId } = this.#replica;
     for (const message of messages) {
       if (message.to !== nodeId) {
-        if (!throttle.holds(message)) this.message(message);
+        if (!this.#holds(message)) this.message(message);
         continue;
       }
       core.step(message);
-      this.#ports.plan();
+      this.#replica.plan();
     }
+  }
+
+  /** An acknowledgement that could advance the commit index is never held. */
+  #holds(message: Message): boolean {
+    if (message.kind !== "appendResponse" || !message.success) return false;
+    const isHeld = this.#isApplyBehind() && message.matchIndex <= this.#replica.core.commitIndex();
+    this.#heldAcknowledgement = isHeld ? message : null;
+    return isHeld;
+  }
+
+  #isApplyBehind(): boolean {
+    const { applied, limits } = this.#replica;
+    return applied.waitingBytes > Math.min(limits.logCacheBytesMax, limits.inflightBytesMax);
   }
 }

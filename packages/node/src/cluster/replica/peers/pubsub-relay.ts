@@ -1,16 +1,13 @@
 /** Carries Pub/Sub messages and subscription queries between nodes. They bypass the Raft log, which holds only the subscriber counts. */
 import type { Index, NodeId } from "@ferrite/raft";
 import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
-import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
 import {
   encodeInternalWrite,
   InternalWrite,
 } from "../../../engine/state-machine/internal-writes.ts";
-import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { SubscriberTable } from "../../../engine/state-machine/subscriber-table.ts";
-import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
-import { InternalClient } from "../context/internal-client.ts";
-import type { MessageWord, PeerPayload, Transport } from "../transport.ts";
+import type { MessageWord, PeerPayload } from "../transport.ts";
+import type { ReplicaContext } from "../context/context.ts";
 
 export interface MessageReceiver {
   received(from: NodeId, word: MessageWord): void;
@@ -20,49 +17,37 @@ export interface MessageReceiver {
   logged(origin: NodeId, index: Index): void;
 }
 
-export interface PubSubRelayPorts {
-  readonly nodeId: NodeId;
-  readonly incarnation: number;
-  readonly transport: Pick<Transport, "send" | "connected"> & { flush(): void };
-  machine(): StateMachine;
-  leads(): boolean;
-  submit(bytes: Buffer, userId: number, client: WriteClient): string | null;
-  monotonicMs(): number;
-  appliedIndex(): Index;
-  /** See AppliedState.reachedIndex. */
-  reachedIndex(): Index;
-  confirmRead(done: (errorText: string | null) => void): void;
-  defer(run: () => void): void;
+interface RelayContext extends ReplicaContext {
+  readonly applied: { readonly reachedIndex: Index };
 }
 
 export class PubSubRelay {
   receiver: MessageReceiver | null = null;
-  readonly #ports: PubSubRelayPorts;
+  readonly #replica: RelayContext;
 
-  constructor(ports: PubSubRelayPorts) {
-    this.#ports = ports;
+  constructor(replica: RelayContext) {
+    this.#replica = replica;
   }
 
   get nodeId(): NodeId {
-    return this.#ports.nodeId;
+    return this.#replica.nodeId;
   }
 
-  readonly monotonicMs: () => number = () => this.#ports.monotonicMs();
+  readonly monotonicMs: () => number = () => this.#replica.monotonicMs();
 
   /** Increases at every start of this node. */
   get incarnation(): number {
-    return this.#ports.incarnation;
+    return this.#replica.incarnation;
   }
 
   /** The other members that are connected. */
   peers(): readonly NodeId[] {
-    const { transport } = this.#ports;
-    return this.others().filter((id) => transport.connected(id));
+    return this.others().filter((id) => this.#replica.connected(id));
   }
 
   /** The other members, connected or not. */
   others(): readonly NodeId[] {
-    const { members } = this.#ports.machine();
+    const { members } = this.#replica.machine;
     return members
       .all()
       .map(({ record }) => record.id)
@@ -70,62 +55,47 @@ export class PubSubRelay {
   }
 
   leads(): boolean {
-    return this.#ports.leads();
+    return this.#replica.leads();
   }
 
   /** Null while the feature level is too low for it. Installing a snapshot replaces the table. */
   subscribers(): SubscriberTable | null {
-    const { members, scripts } = this.#ports.machine();
+    const { members, scripts } = this.#replica.machine;
     return members.level < LEVEL_0_4 ? null : scripts.subscribers;
   }
 
   /** Commits a write of the subscriber table. `done` gets its result, possibly synchronously. */
   writeSubscribers(words: readonly string[], done: (result: number | string) => void): void {
-    const client = new InternalClient((end) => done(end.ok ? end.count : end.errorText));
-    const bytes = encodeInternalWrite(InternalWrite.Subscribers, words);
-    const refusal = this.#ports.submit(bytes, NODE_ACTOR_ID, client);
-    if (refusal !== null) done(refusal);
-  }
-
-  /** See ApplyListener.awaitsMessage. */
-  logged(origin: NodeId): void {
-    this.receiver?.logged(origin, this.appliedIndex() + 1);
+    const record = encodeInternalWrite(InternalWrite.Subscribers, words);
+    this.#replica.propose(record, (end) => done(end.ok ? end.count : end.errorText));
   }
 
   /** Queues the message until `flush`. See Transport.send. */
   send(to: NodeId, word: MessageWord): boolean {
-    return this.#ports.transport.send(to, word);
+    return this.#replica.ports.transport.send(to, word);
   }
 
   flush(): void {
-    this.#ports.transport.flush();
+    this.#replica.ports.transport.flush();
   }
 
   /** Runs `run` after the I/O that is ready now. */
   soon(run: () => void): void {
-    this.#ports.defer(run);
+    this.#replica.defer(run);
   }
 
   appliedIndex(): Index {
-    return this.#ports.appliedIndex();
+    return this.#replica.appliedIndex();
   }
 
   /** No client of this node has seen a later index. */
   reachedIndex(): Index {
-    return this.#ports.reachedIndex();
+    return this.#replica.applied.reachedIndex;
   }
 
   /** Calls `done(true)` once this node has applied everything committed so far, or `done(false)` if that cannot be confirmed. */
   catchUp(done: (isSure: boolean) => void): void {
-    this.#ports.confirmRead((errorText) => done(errorText === null));
-  }
-
-  received(from: NodeId, word: MessageWord): void {
-    this.receiver?.received(from, word);
-  }
-
-  disconnected(peer: NodeId): void {
-    this.receiver?.disconnected(peer);
+    this.#replica.confirmRead((errorText) => done(errorText === null));
   }
 }
 

@@ -1,23 +1,14 @@
 /** A follower's read lease: it requests, renews and releases it. DESIGN.md in this folder explains why that is safe. */
-import type { Index, NodeId, RaftCoreApi } from "@ferrite/raft";
-import type { Clock } from "../clocks/logical-clock.ts";
-import type { LeaseGrant, LeaseRequest } from "../transport.ts";
+import type { Index } from "@ferrite/raft";
+import type { LeaseGrant } from "../transport.ts";
+import type { LeaseContext } from "./lease-reads.ts";
 
 /** Writes wait for every holder, so a follower stops renewing this long after its last lease read. */
 export const LEASE_IDLE_MS_MAX = 10_000;
 const RENEWALS_PER_LEASE = 4;
 
-export interface FollowerLeasePorts {
-  readonly core: RaftCoreApi;
-  readonly clock: Clock;
-  readonly incarnation: number;
-  /** Whether this node may hold a lease at the moment. */
-  mayHold(): boolean;
-  send(to: NodeId, request: LeaseRequest): void;
-}
-
 export class FollowerLease {
-  readonly #ports: FollowerLeasePorts;
+  readonly #replica: LeaseContext;
   readonly #durationMsMax: number;
   #isEnabled: boolean;
   #wantedUntilMs = -Infinity;
@@ -30,10 +21,10 @@ export class FollowerLease {
   #expiresAtWallMs = 0;
   #grantIndex: Index = 0;
 
-  constructor(ports: FollowerLeasePorts, durationMsMax: number) {
-    this.#ports = ports;
-    this.#durationMsMax = durationMsMax;
-    this.#isEnabled = durationMsMax > 0;
+  constructor(replica: LeaseContext) {
+    this.#replica = replica;
+    this.#durationMsMax = replica.leases.followerLeaseMs;
+    this.#isEnabled = this.#durationMsMax > 0;
   }
 
   get isIdle(): boolean {
@@ -42,8 +33,9 @@ export class FollowerLease {
 
   /** An index that covers everything committed so far on any node. Without a lease it is Infinity, and one is requested. */
   readIndex(): Index {
-    if (!this.#isEnabled || !this.#ports.mayHold()) return Infinity;
-    const { core, clock } = this.#ports;
+    if (!this.#isEnabled || !this.#mayHold()) return Infinity;
+    const { core } = this.#replica;
+    const { clock } = this.#replica.ports;
     const nowMs = clock.monotonicMs();
     this.#wantedUntilMs = nowMs + LEASE_IDLE_MS_MAX;
     if (nowMs >= this.#expiresAtMs || clock.nowMs() >= this.#expiresAtWallMs) return Infinity;
@@ -56,12 +48,12 @@ export class FollowerLease {
     const intervalMs = this.#durationMsMax / (this.#isAwaitingGrant ? 1 : RENEWALS_PER_LEASE);
     if (nowMs - this.#requestedAtMs < intervalMs) return;
     this.#requestedAtMs = nowMs;
-    this.#requestedAtWallMs = this.#ports.clock.nowMs();
+    this.#requestedAtWallMs = this.#replica.ports.clock.nowMs();
     this.#isAwaitingGrant = this.#send(false);
   }
 
   receive({ incarnation, sequence, index, durationMs }: LeaseGrant): void {
-    if (incarnation !== this.#ports.incarnation || sequence !== this.#sequence) return;
+    if (incarnation !== this.#replica.incarnation || sequence !== this.#sequence) return;
     this.#isAwaitingGrant = false;
     if (durationMs > 0) {
       this.#expiresAtMs = this.#requestedAtMs + durationMs;
@@ -79,6 +71,12 @@ export class FollowerLease {
     this.#wantedUntilMs = -Infinity;
   }
 
+  /** With `lease-reads auto`, a learner holds no lease. */
+  #mayHold(): boolean {
+    const { limits, core, leases } = this.#replica;
+    return limits.leaseReads === true || (leases.isEnabled() && core.role() !== "learner");
+  }
+
   #release(): void {
     this.#expiresAtMs = -Infinity;
     this.#send(true);
@@ -86,11 +84,11 @@ export class FollowerLease {
 
   /** The new sequence number invalidates any grant that is still in flight. */
   #send(isRelease: boolean): boolean {
-    const { core, incarnation } = this.#ports;
+    const { core, incarnation } = this.#replica;
     const sequence = ++this.#sequence;
     const leader = core.role() === "leader" ? null : core.leader();
     if (leader === null) return false;
-    this.#ports.send(leader, { kind: "leaseRequest", incarnation, sequence, isRelease });
+    this.#replica.send(leader, { kind: "leaseRequest", incarnation, sequence, isRelease });
     return true;
   }
 }

@@ -1,19 +1,11 @@
 /** The leader's side of follower leases: it grants, revokes and expires them. DESIGN.md in this folder explains why that is safe. */
-import type { Index, NodeId, RaftCoreApi } from "@ferrite/raft";
-import type { LeaseGrant, LeaseRequest } from "../transport.ts";
-import type { SlowHolders } from "./slow-holders.ts";
+import type { Index, NodeId } from "@ferrite/raft";
+import type { LeaseRequest } from "../transport.ts";
+import { SlowHolders } from "./slow-holders.ts";
+import type { LeaseContext } from "./lease-reads.ts";
 
 /** The leader honours a lease for this many times its duration, because the holder's clock may be slower. */
 const CLOCK_MARGIN_FACTOR = 1.2;
-
-export interface LeaseGrantsPorts {
-  readonly core: RaftCoreApi;
-  readonly slowHolders: SlowHolders;
-  monotonicMs(): number;
-  /** The time left of the leader's own lease. */
-  leaderLeaseMs(): number;
-  send(to: NodeId, grant: LeaseGrant): void;
-}
 
 interface Requester {
   /** Its newest request. */
@@ -26,13 +18,15 @@ interface Requester {
 }
 
 export class LeaseGrants {
-  readonly #ports: LeaseGrantsPorts;
+  readonly slowHolders: SlowHolders;
+  readonly #replica: LeaseContext;
   readonly #durationMsMax: number;
   readonly #requesters = new Map<NodeId, Requester>();
 
-  constructor(ports: LeaseGrantsPorts, durationMsMax: number) {
-    this.#ports = ports;
-    this.#durationMsMax = durationMsMax;
+  constructor(replica: LeaseContext) {
+    this.#replica = replica;
+    this.#durationMsMax = replica.leases.followerLeaseMs;
+    this.slowHolders = new SlowHolders(replica);
   }
 
   get isIdle(): boolean {
@@ -47,23 +41,25 @@ export class LeaseGrants {
   progressed(): void {
     if (this.isIdle) return;
     for (const [id, { isGranted }] of this.#requesters) {
-      if (isGranted) this.#ports.slowHolders.observe(id);
+      if (isGranted) this.slowHolders.observe(id);
     }
   }
 
   receive(from: NodeId, request: LeaseRequest): void {
-    const { core } = this.#ports;
+    const { core } = this.#replica;
     const previous = this.#requesters.get(from);
     if (previous !== undefined && !isNewer(request, previous.request)) return;
     if (request.isRelease) return this.#remove(from);
-    const durationMs = Math.floor(Math.min(this.#ports.leaderLeaseMs(), this.#durationMsMax));
+    const durationMs = Math.floor(
+      Math.min(this.#replica.leases.remainingMs(), this.#durationMsMax),
+    );
     const isGranted =
       durationMs > 0 &&
-      !this.#ports.slowHolders.isSuspended(from) &&
+      !this.slowHolders.isSuspended(from) &&
       core.addLeaseHolder(from, previous?.requiredIndex ?? core.commitIndex());
     const expiresAtMs =
       isGranted || previous === undefined
-        ? this.#ports.monotonicMs() + this.#durationMsMax * CLOCK_MARGIN_FACTOR
+        ? this.#replica.monotonicMs() + this.#durationMsMax * CLOCK_MARGIN_FACTOR
         : previous.expiresAtMs;
     const requiredIndex = core.lastIndex();
     this.#requesters.set(from, { request, requiredIndex, expiresAtMs, isGranted });
@@ -72,7 +68,7 @@ export class LeaseGrants {
 
   /** A leadership transfer or a membership change ends the leader's lease, and then waits for the holders to release theirs. */
   revokeIfNeeded(): void {
-    if (this.isIdle || this.#ports.core.leaseTicksLeft() > 0) return;
+    if (this.isIdle || this.#replica.core.leaseTicksLeft() > 0) return;
     for (const [id, requester] of this.#requesters) {
       if (requester.isGranted) this.#reply(id, requester.request, 0);
       requester.isGranted = false;
@@ -87,13 +83,13 @@ export class LeaseGrants {
 
   #remove(id: NodeId): void {
     this.#requesters.delete(id);
-    this.#ports.slowHolders.endWait(id);
-    this.#ports.core.removeLeaseHolder(id);
+    this.slowHolders.endWait(id);
+    this.#replica.core.removeLeaseHolder(id);
   }
 
   #reply(to: NodeId, { incarnation, sequence }: LeaseRequest, durationMs: number): void {
-    const index = this.#ports.core.lastIndex();
-    this.#ports.send(to, { kind: "leaseGrant", incarnation, sequence, index, durationMs });
+    const index = this.#replica.core.lastIndex();
+    this.#replica.send(to, { kind: "leaseGrant", incarnation, sequence, index, durationMs });
   }
 }
 

@@ -14,7 +14,8 @@
  */
 import { leaseLengthTicks, type Index, type RaftCoreApi } from "@ferrite/raft";
 import type { Clock } from "../clocks/logical-clock.ts";
-import { promiseTicks, type ReplicaEvents, type ReplicaLimits } from "../options.ts";
+import { promiseTicks, type ReplicaLimits } from "../options.ts";
+import type { ContextEvents, ReplicaContext } from "../context/context.ts";
 
 /**
  * A promise is a follower's commitment to elect no other leader for a while. While a lease is held, the two clocks may
@@ -28,10 +29,16 @@ export interface LeaseReadsPorts {
   appliedIndex(): Index;
   /** Whether the node uses leases at the moment. */
   isEnabled(): boolean;
-  readonly events: Pick<ReplicaEvents, "clockJumped">;
+  readonly events: Pick<ContextEvents, "clockJumped">;
+}
+
+export interface LeaseContext extends ReplicaContext {
+  readonly leases: LeaseReads;
 }
 
 export class LeaseReads {
+  /** The longest lease of a follower; 0 if the timeouts are too short for leases. */
+  readonly followerLeaseMs: number;
   readonly #ports: LeaseReadsPorts;
   readonly #lengthTicks: number;
   readonly #lengthMs: number;
@@ -45,14 +52,14 @@ export class LeaseReads {
     this.#ports = ports;
     this.#lengthTicks = leaseLengthTicks(promiseTicks(limits));
     this.#lengthMs = this.#lengthTicks * limits.tickMs;
+    this.followerLeaseMs = Math.min(limits.followerLeaseMsMax, this.#lengthMs);
     this.#jumpMsMax = promiseTicks(limits) * limits.tickMs * JUMP_SHARE;
     this.#monotonicMs = new Float64Array(this.#lengthTicks + 1);
     this.#wallMs = new Float64Array(this.#lengthTicks + 1);
   }
 
-  /** The full length of the leader's lease; 0 if the timeouts are too short for leases. */
-  get lengthMs(): number {
-    return this.#lengthMs;
+  isEnabled(): boolean {
+    return this.#ports.isEnabled();
   }
 
   /** Must be called right before each tick of the core, so that the recorded times precede any message that the tick sends. */

@@ -55,32 +55,29 @@ export class LinearizableReads {
   addLeased(done: Done, index: number, nowMs: number): void {
     const last = this.#rounds.at(-1);
     if (last?.isLeased === true && last.index === index) return void last.waiting.push(done);
-    this.#rounds.push({
-      requestId: this.#nextRequestId++,
-      sinceMs: nowMs,
-      askedAtMs: nowMs,
-      busyMs: 0,
-      waiting: [done],
-      index,
-      isLeased: true,
-    });
+    this.#addRound([done], nowMs, nowMs, index);
   }
 
   /** Requests one read index for all reads that have arrived since the last call. */
   pump(readIndex: (requestId: number) => void, nowMs: number): void {
     if (this.#gathering.length === 0) return;
-    const round: Round = {
-      requestId: this.#nextRequestId++,
-      sinceMs: this.#gatheringSinceMs,
-      askedAtMs: nowMs,
-      busyMs: 0,
-      waiting: this.#gathering,
-      index: 0,
-      isLeased: false,
-    };
+    const waiting = this.#gathering;
     this.#gathering = [];
-    this.#rounds.push(round);
-    readIndex(round.requestId);
+    readIndex(this.#addRound(waiting, this.#gatheringSinceMs, nowMs, null));
+  }
+
+  /** Returns the request ID of the new round. */
+  #addRound(
+    waiting: Done[],
+    sinceMs: number,
+    askedAtMs: number,
+    leasedIndex: number | null,
+  ): number {
+    const requestId = this.#nextRequestId++;
+    const index = leasedIndex ?? 0;
+    const isLeased = leasedIndex !== null;
+    this.#rounds.push({ requestId, sinceMs, askedAtMs, busyMs: 0, waiting, index, isLeased });
+    return requestId;
   }
 
   confirmed(read: ReadState): void {

@@ -2,7 +2,8 @@
  * Finds lease holders that keep delaying commits, so that one slow, distant or flapping node does not slow every write. A holder's
  * delay runs from when a quorum has stored an entry until the holder has stored it too, or has lost its lease.
  */
-import type { Index, NodeId, RaftCoreApi } from "@ferrite/raft";
+import type { Index, NodeId } from "@ferrite/raft";
+import type { ReplicaContext } from "../context/context.ts";
 
 /** A holder is suspended when its slow commits outnumber its fast ones by this many. */
 export const SLOW_COMMITS_MAX = 10;
@@ -12,12 +13,6 @@ export const STALL_WINDOW_MS = 60_000;
 /** A suspension lasts twice as long as the previous one, unless that ended more than the maximum ago. */
 export const SUSPENSION_MS_MIN = 10_000;
 export const SUSPENSION_MS_MAX = 320_000;
-
-export interface SlowHoldersPorts {
-  readonly core: Pick<RaftCoreApi, "quorumStoredIndex" | "storedIndexOf">;
-  monotonicMs(): number;
-  suspended(holder: NodeId, durationMs: number): void;
-}
 
 class HolderHistory {
   /** The entry that is timed now, or was timed last. Only one is timed at once. */
@@ -33,22 +28,20 @@ class HolderHistory {
 export class SlowHolders {
   /** How many suspensions this node has imposed since its start. */
   suspensionCount = 0;
-  readonly #ports: SlowHoldersPorts;
-  readonly #delayMsMax: number;
+  readonly #replica: ReplicaContext;
   readonly #histories = new Map<NodeId, HolderHistory>();
 
-  constructor(ports: SlowHoldersPorts, delayMsMax: number) {
-    this.#ports = ports;
-    this.#delayMsMax = delayMsMax;
+  constructor(replica: ReplicaContext) {
+    this.#replica = replica;
   }
 
   isSuspended(id: NodeId): boolean {
-    return this.#ports.monotonicMs() < (this.#histories.get(id)?.suspendedUntilMs ?? -Infinity);
+    return this.#replica.monotonicMs() < (this.#histories.get(id)?.suspendedUntilMs ?? -Infinity);
   }
 
   /** Times the holder's delay. The caller repeats this whenever a member may have stored more entries. */
   observe(id: NodeId): void {
-    const { core } = this.#ports;
+    const { core } = this.#replica;
     let history = this.#histories.get(id);
     if (history === undefined) this.#histories.set(id, (history = new HolderHistory()));
     const storedIndex = core.storedIndexOf(id);
@@ -59,7 +52,7 @@ export class SlowHolders {
     const quorumIndex = core.quorumStoredIndex();
     if (quorumIndex <= history.timedIndex) return;
     history.timedIndex = quorumIndex;
-    if (storedIndex < quorumIndex) history.waitingSinceMs = this.#ports.monotonicMs();
+    if (storedIndex < quorumIndex) history.waitingSinceMs = this.#replica.monotonicMs();
     else this.#record(id, history, 0);
   }
 
@@ -67,7 +60,7 @@ export class SlowHolders {
   endWait(id: NodeId): void {
     const history = this.#histories.get(id);
     if (history === undefined || history.waitingSinceMs === null) return;
-    const delayMs = this.#ports.monotonicMs() - history.waitingSinceMs;
+    const delayMs = this.#replica.monotonicMs() - history.waitingSinceMs;
     history.waitingSinceMs = null;
     this.#record(id, history, delayMs);
   }
@@ -78,11 +71,11 @@ export class SlowHolders {
   }
 
   #record(id: NodeId, history: HolderHistory, delayMs: number): void {
-    if (delayMs <= this.#delayMsMax) {
+    if (delayMs <= this.#replica.limits.leaseDelayMsMax) {
       history.slowCommits = Math.max(0, history.slowCommits - 1);
       return;
     }
-    const nowMs = this.#ports.monotonicMs();
+    const nowMs = this.#replica.monotonicMs();
     if (nowMs < history.suspendedUntilMs) return;
     const isStall = delayMs >= STALL_MS_MIN;
     const isFlapping = isStall && nowMs - history.stalledAtMs < STALL_WINDOW_MS;
@@ -95,6 +88,6 @@ export class SlowHolders {
     history.suspendedUntilMs = nowMs + history.suspensionMs;
     history.slowCommits = 0;
     this.suspensionCount++;
-    this.#ports.suspended(id, history.suspensionMs);
+    this.#replica.ports.events.leaseSuspended?.(id, history.suspensionMs);
   }
 }

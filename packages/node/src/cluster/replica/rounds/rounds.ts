@@ -2,42 +2,47 @@
  * One round of the replica: a pass over all requests, messages, disk completions and ticks that have arrived since the
  * previous one.
  */
-import type { Ready, RoleChange } from "@ferrite/raft";
-import type { ReplicaPorts } from "../options.ts";
-import type { ReplicaParts } from "../components.ts";
+import type { Ready, RoleChange, HardState } from "@ferrite/raft";
+import type { ReplicaComponents } from "../components.ts";
 import type { PeerPayload } from "../transport.ts";
 import type { ApplyBudget } from "../writes/apply-queue.ts";
+import { ReadyWrites } from "../writes/ready-writes.ts";
 
 /** How long a round may apply entries before it yields to the event loop. */
 const APPLY_MS_MAX = 2;
 
-export class RoundWork {
-  readonly #parts: ReplicaParts;
-  readonly #ports: ReplicaPorts;
+export class Rounds {
+  readonly #replica: ReplicaComponents;
+  readonly #writes: ReadyWrites;
   readonly #budget: ApplyBudget;
 
-  /** `recordsMax` is the approximate limit on records applied per round. */
-  constructor(parts: ReplicaParts, ports: ReplicaPorts, recordsMax: number) {
-    this.#parts = parts;
-    this.#ports = ports;
-    const { clock } = ports;
-    this.#budget = { recordsMax, msMax: APPLY_MS_MAX, monotonicMs: () => clock.monotonicMs() };
+  constructor(replica: ReplicaComponents, hardState: HardState) {
+    this.#replica = replica;
+    this.#budget = {
+      recordsMax: replica.limits.applyRecordsPerRound,
+      msMax: APPLY_MS_MAX,
+      monotonicMs: () => replica.monotonicMs(),
+    };
+    this.#writes = new ReadyWrites(replica.diskWatch, hardState, {
+      written: (entries) => {
+        for (const entry of entries) replica.snapshots.logGrew(entry.data.length);
+        replica.blockedWrites.foresee(entries);
+      },
+      durable: (messages, last) => {
+        if (replica.service.isStopped) return;
+        replica.outgoing.release(messages);
+        if (last !== undefined) replica.core.persisted({ index: last.index, term: last.term });
+        replica.leaseGrants.progressed();
+        // Usually this only releases an acknowledgement, which the link sends without a round.
+        if (replica.core.hasReady() || !replica.copies.isIdle) replica.plan();
+      },
+    });
   }
 
   run(): void {
-    const {
-      proposals,
-      entries,
-      reads,
-      core,
-      applied,
-      snapshots,
-      copies,
-      access,
-      checks,
-      eviction,
-    } = this.#parts;
-    const nowMs = this.#ports.clock.monotonicMs();
+    const replica = this.#replica;
+    const { proposals, entries, reads, core, applied, snapshots, checks } = replica;
+    const nowMs = replica.monotonicMs();
     proposals.pump(entries.sendOwn, nowMs);
     if (reads.isGathering && core.leader() !== null) {
       reads.pump((requestId) => core.readIndex(requestId), nowMs);
@@ -45,45 +50,45 @@ export class RoundWork {
     entries.sendCommitToWaiting();
     while (core.hasReady()) this.#carryOut(core.ready());
     // Flush first, so that peers store new entries while this node applies. Applying a batch can take as long as their disk writes.
-    this.#ports.transport.flush();
+    replica.ports.transport.flush();
     const isPaused = this.#apply(nowMs);
-    this.#parts.retention.trimCache(applied.machine.appliedIndex);
-    this.#parts.outgoing.releaseHeld();
-    reads.serve(applied.machine.appliedIndex);
-    if (this.#parts.busy.isRecent(nowMs)) this.#confirmUsersAhead();
-    copies.check();
+    replica.retention.trimCache(replica.machine.appliedIndex);
+    replica.outgoing.releaseHeld();
+    reads.serve(replica.machine.appliedIndex);
+    if (replica.busy.isRecent(nowMs)) this.#confirmUsersAhead();
+    replica.copies.check();
     let looksAgain = false;
     if (core.role() === "leader") {
-      this.#parts.tiering?.compactor.work();
-      eviction.work();
+      replica.tiering?.compactor.work();
+      replica.eviction.work();
       looksAgain = entries.work();
     }
-    this.#parts.tiering?.work();
-    access.work();
-    this.#parts.leaseGrants.revokeIfNeeded();
+    replica.tiering?.work();
+    replica.access.work();
+    replica.leaseGrants.revokeIfNeeded();
     // The commit index is not pushed at once, because the clients that get replies now will write again and their append carries it.
     looksAgain = entries.sendCommit() || proposals.hasGathered(nowMs) || looksAgain;
     while (core.hasReady()) this.#carryOut(core.ready());
-    this.#ports.transport.flush();
-    this.#ports.events.roundDone();
-    for (const { data } of core.takeReleased()) this.#parts.pool.release(data);
+    replica.ports.transport.flush();
+    replica.ports.events.roundDone();
+    for (const { data } of core.takeReleased()) replica.pool.release(data);
     // During a pause, snapshots and state checks must wait too, because they would finish a partly applied entry. The
     // next tick plans a round.
     if (isPaused && applied.hasWork) return;
     snapshots.work();
     checks.work();
     const runnable = applied.hasWork || snapshots.isRunnable || checks.isRunnable;
-    if (runnable || looksAgain) this.#parts.rounds.plan();
+    if (runnable || looksAgain) replica.plan();
   }
 
   /** Returns true while apply is paused after a slow command. */
   #apply(nowMs: number): boolean {
-    const { applied, busy } = this.#parts;
+    const { applied, busy } = this.#replica;
     if (busy.pausesApply(nowMs)) return true;
-    if (this.#ports.events.isSendingBehind?.() === true) return false;
+    if (this.#replica.ports.events.isSendingBehind?.() === true) return false;
     if (applied.hasWork) busy.commandBegins();
     applied.apply(this.#budget);
-    const endMs = this.#ports.clock.monotonicMs();
+    const endMs = this.#replica.monotonicMs();
     busy.applied(nowMs, endMs);
     return busy.pausesApply(endMs);
   }
@@ -93,7 +98,7 @@ export class RoundWork {
    * up to it can change them.
    */
   #confirmUsersAhead(): void {
-    const { applied, reads, access } = this.#parts;
+    const { applied, reads, access } = this.#replica;
     const { awaitedConfirmation } = access;
     if (awaitedConfirmation === null) return;
     reads.serveAhead(awaitedConfirmation, (index) => applied.keepsUsersThrough(index));
@@ -101,62 +106,52 @@ export class RoundWork {
 
   /** Replies to a heartbeat or acknowledgement without a round. Returns false if a round is needed anyway. */
   answer(): boolean {
-    const { core, rounds } = this.#parts;
-    if (rounds.isPlanned) return false;
+    const { core, isRoundPlanned } = this.#replica;
+    if (isRoundPlanned) return false;
     let isOver = true;
     while (core.hasReady()) {
       const ready = core.ready();
       isOver &&= hasMessagesOnly(ready);
       this.#carryOut(ready);
     }
-    this.#ports.transport.flush();
+    this.#replica.ports.transport.flush();
     return isOver;
   }
 
   #carryOut(ready: Ready): void {
-    const { outgoing, writes, applied, reads, snapshots } = this.#parts;
+    const { outgoing, applied, reads, snapshots } = this.#replica;
     if (ready.roleChange !== null) this.#changeRole(ready.roleChange);
     for (const message of ready.messages) outgoing.message(message);
     // Waking the log thread can preempt this one, and the followers' path to the commit is longer than the local disk's.
-    if (ready.entries.length > 0 && ready.messages.length > 0) this.#ports.transport.flush();
-    writes.persist(ready);
-    this.#parts.tiering?.upcoming.add(ready.entries);
+    if (ready.entries.length > 0 && ready.messages.length > 0)
+      this.#replica.ports.transport.flush();
+    this.#writes.persist(ready);
+    this.#replica.tiering?.upcoming.add(ready.entries);
     applied.push(ready.committed);
     for (const read of ready.reads) reads.confirmed(read);
     for (const requestId of ready.readsFailed) reads.failed(requestId);
     for (const chunk of ready.snapshotChunks) snapshots.receive(chunk);
     for (const wanted of ready.snapshotsWanted) snapshots.provide(wanted);
-    for (const wanted of ready.entriesWanted) this.#parts.stored.provide(wanted);
+    for (const wanted of ready.entriesWanted) this.#replica.stored.provide(wanted);
   }
 
   #changeRole(change: RoleChange): void {
-    const {
-      clock,
-      entries,
-      copies,
-      eviction,
-      snapshots,
-      leadership,
-      access,
-      service,
-      proposals,
-      rounds,
-    } = this.#parts;
-    clock.lead(change.role === "leader");
-    entries.leaderChanged();
-    copies.leaderChanged();
-    eviction.leaderChanged();
-    this.#parts.tiering?.compactor.leaderChanged();
-    snapshots.leaderChanged();
-    leadership.leaderChanged();
-    access.leaderChanged();
-    this.#parts.slowHolders.reset();
+    const replica = this.#replica;
+    replica.clock.lead(change.role === "leader");
+    replica.entries.leaderChanged();
+    replica.copies.leaderChanged();
+    replica.eviction.leaderChanged();
+    replica.tiering?.compactor.leaderChanged();
+    replica.snapshots.delegations.sources.leaderChanged();
+    replica.leadership.tick();
+    replica.access.leaderChanged();
+    replica.leaseGrants.slowHolders.reset();
     if (change.leader !== null) {
-      service.leaderHeard();
-      proposals.sendAllAgain();
+      replica.service.leaderHeard();
+      replica.proposals.sendAllAgain();
     }
-    this.#ports.events.roleChanged(change);
-    rounds.plan();
+    replica.ports.events.roleChanged(change);
+    replica.plan();
   }
 }
 

@@ -8,8 +8,9 @@
  * Elapsed ticks are delivered before any other input, or they would count against timers that this input starts. For example, a promise not
  * to vote, made after 100 idle ms, would expire 100 ms early.
  */
-import type { Replica } from "../replica.ts";
 import type { TransportEvents } from "../transport.ts";
+import type { RaftCoreApi } from "@ferrite/raft";
+import type { Ticks } from "./ticks.ts";
 
 /**
  * The longest idle period, which bounds the delay of work scheduled by the clock. Client requests do not extend it: only a timer tick
@@ -39,12 +40,15 @@ export interface Ticking {
 }
 
 /** `tick` must advance the replica and any other component that follows its ticks. */
-export function tickingOf(replica: Replica, tick: Ticking["tick"]): Ticking {
+export function tickingOf(
+  replica: { readonly ticks: Ticks; readonly core: RaftCoreApi },
+  tick: Ticking["tick"],
+): Ticking {
   return {
     tick,
-    idled: (count) => replica.idled(count),
+    idled: (count) => replica.ticks.idled(count),
     missed: (count) => replica.core.missTicks(count),
-    ticksUntilDue: () => replica.ticksUntilDue(),
+    ticksUntilDue: () => replica.ticks.untilDue(),
   };
 }
 

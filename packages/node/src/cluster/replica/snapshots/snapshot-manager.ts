@@ -10,7 +10,6 @@ import type {
 } from "@ferrite/raft";
 import type { SnapshotStore } from "@ferrite/storage";
 import type { LogRetention } from "../backlog/log-retention.ts";
-import type { ReplicaLimits, ReplicaOptions, ReplicaPorts } from "../options.ts";
 import { SnapshotRequests, type SnapshotCallback } from "./snapshot-requests.ts";
 import type { ColdTier } from "../tiering/cold-tier.ts";
 import { Backups, type BackupsPorts } from "./backups.ts";
@@ -22,64 +21,36 @@ import { isSnapshotDue, snapshotTurn, type SnapshotTurn } from "./snapshot-turns
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { Tiering } from "../tiering/tiering.ts";
-import type { DelegationMessage } from "../transport.ts";
+import type { AppliedState } from "../writes/applied-state.ts";
+import { ReplicaContext } from "../context/context.ts";
+import type { StateChecks } from "../checks/state-checks.ts";
+import type { Evictor } from "../eviction/evictor.ts";
 
 /** After a failure the next attempt waits this long. */
 const RETRY_MS = 5000;
 /** The delay before a snapshot that could not be stored is requested again. */
 const RECEIVE_AGAIN_MS = 1000;
 
-export interface SnapshotManagerOptions {
-  readonly core: RaftCoreApi;
-  readonly ports: ReplicaPorts;
+interface SnapshotsContext extends ReplicaContext {
   readonly retention: LogRetention;
   readonly tiering: Tiering | undefined;
-  readonly replica: Pick<ReplicaOptions, "incarnation" | "limits" | "newMachine">;
-  /** The newest snapshot on disk at startup. */
-  readonly latest: SnapshotMeta | null;
-  readonly firstRequestId: number;
-  /** The current state machine. */
-  machine(): StateMachine;
-  onRestored(meta: SnapshotMeta, machine: StateMachine): void;
-  /** Delivers a chunk fetched from a follower as if the leader had sent it. */
-  onChunk(chunk: SnapshotChunk): void;
-  /** See AppliedState. */
-  readonly entries: {
-    readonly isWithinEntry: boolean;
-    readonly reachedIndex: Index;
-    readonly lacksKeys: boolean;
-    finishEntry(): void;
-    endEntry(): void;
-    dropKeys(): void;
-  };
-  /** This node's `maxmemory`; 0 means no limit. */
-  maxMemoryBytes(): number;
-  /** Stops the replica with a fatal error. */
-  fail(error: Error): void;
-  /** Aborts any other traversal of the keyspace, such as a state hash. */
-  endOtherWalks(): void;
-  /** See WritePath. */
-  confirmRead(done: (errorText: string | null) => void): void;
-  /** Schedules a round: one pass of the replica's loop over all pending input. */
-  schedule(): void;
+  readonly applied: AppliedState;
+  readonly checks: StateChecks;
+  readonly eviction: Evictor;
 }
 
 export class SnapshotManager {
   readonly backups: Backups;
   readonly saves: Saves;
+  readonly delegations: DelegatedSnapshots;
+  /** The number of snapshots taken since startup. */
+  takenCount = 0;
+  readonly #replica: SnapshotsContext;
   readonly #core: RaftCoreApi;
-  readonly #ports: ReplicaPorts;
-  readonly #retention: LogRetention;
-  readonly #tiering: Tiering | undefined;
+  readonly #cold: ColdTier | undefined;
   /** Ends the protection of the segments that the running snapshot names. */
   #releaseSegments: (() => void) | undefined;
-  readonly #limits: ReplicaLimits;
-  readonly #entries: SnapshotManagerOptions["entries"];
-  readonly #endOtherWalks: () => void;
-  readonly #schedule: () => void;
-  readonly #machine: () => StateMachine;
   readonly #installer: SnapshotInstaller;
-  readonly #delegations: DelegatedSnapshots;
   #latest: SnapshotMeta | null;
   /** The number of keys in the latest snapshot. Null if an earlier process took it. */
   #latestKeys: number | null = null;
@@ -92,86 +63,78 @@ export class SnapshotManager {
   #turn: (SnapshotTurn & { readonly configuration: Configuration }) | null = null;
   #waiting: Map<NodeId, number> = new Map();
   #sentBytes = 0;
-  #takenCount = 0;
   #retryAtMs = 0;
   /** A snapshot whose transfer failed, and when to request it again. */
   #askAgain: { readonly meta: SnapshotMeta; readonly atMs: number } | null = null;
 
-  constructor(options: SnapshotManagerOptions) {
-    this.#core = options.core;
-    this.#ports = options.ports;
-    this.#retention = options.retention;
-    this.#tiering = options.tiering;
-    const { replica } = options;
-    this.#limits = replica.limits;
-    this.#latest = options.latest;
-    this.#entries = options.entries;
-    this.#endOtherWalks = () => options.endOtherWalks();
-    this.#schedule = () => options.schedule();
-    this.#machine = () => options.machine();
-    this.#logBytesSince = options.core.logBytes();
+  /** `latest` is the newest snapshot on disk at startup. */
+  constructor(replica: SnapshotsContext, latest: SnapshotMeta | null) {
+    const { snapshots, transport, safeMode } = replica.ports;
+    const monotonicMs = (): number => replica.monotonicMs();
+    this.#replica = replica;
+    this.#core = replica.core;
+    this.#cold = replica.tiering?.tier;
+    this.#latest = latest;
+    this.#logBytesSince = replica.core.logBytes();
     this.#installer = new SnapshotInstaller(
-      options.ports.snapshots,
-      () => replica.newMachine(),
+      snapshots,
+      replica.newMachine,
       {
         onStored: (meta, nextOffsetBytes) => {
           this.#core.snapshotChunkStored(meta, nextOffsetBytes);
-          this.#schedule();
+          this.#replica.plan();
         },
-        onDurable: (meta) => this.#makeRoom(meta, options.maxMemoryBytes()),
+        onDurable: (meta) => this.#freeMemoryFor(meta),
         onRestored: (meta, machine) => {
           this.#giveUpTaking();
           this.#latest = meta;
           this.#latestKeys = machine.keyspace.size;
           this.#takesSoon = false;
           this.#logBytesSince = 0;
-          this.#ports.snapshots.prune(1);
-          options.onRestored(meta, machine);
+          this.#replica.ports.snapshots.prune(1);
+          replica.applied.adopt(meta, machine);
           this.#answerAsked(meta);
         },
         onFailed: (meta, error) => {
-          if (this.#entries.lacksKeys) return options.fail(nothingToServe(error));
-          this.#askAgain = { meta, atMs: this.#ports.clock.monotonicMs() + RECEIVE_AGAIN_MS };
-          this.#ports.events.snapshotFailed(error);
+          if (this.#replica.service.lacksKeys) return replica.fail(nothingToServe(error));
+          this.#askAgain = { meta, atMs: this.#replica.monotonicMs() + RECEIVE_AGAIN_MS };
+          this.#replica.ports.events.snapshotFailed(error);
         },
       },
-      options.ports.cold,
+      this.#cold,
     );
-    const { clock, snapshots, transport } = options.ports;
-    this.saves = new Saves({
-      monotonicMs: () => clock.monotonicMs(),
-      ask: (done) => this.ask(done),
-    });
-    const { safeMode } = options.ports;
+    this.saves = new Saves({ monotonicMs, ask: (done) => this.ask(done) });
     this.backups = new Backups({
       store: snapshots,
-      monotonicMs: () => clock.monotonicMs(),
-      confirm: (done) => options.confirmRead(done),
+      monotonicMs,
+      confirm: (done) => replica.confirmRead(done),
       appliedEntries: (after, bytesMax) => {
-        options.retention.isArchived = true;
+        replica.retention.isArchived = true;
         const entries = this.#core.appliedEntries(after, bytesMax);
         return entries && (safeMode?.admitAll(entries) ?? entries);
       },
       take: (done) => this.ask(done),
-      cold: backupPort(options.ports.cold),
+      cold: backupPort(this.#cold),
     });
-    this.#delegations = new DelegatedSnapshots({
-      core: options.core,
-      store: { read: (...request) => this.#readForPeer(...request) },
-      incarnation: replica.incarnation,
-      electionTimeoutMs: replica.limits.electionTimeoutMs,
-      firstRequestId: options.firstRequestId,
-      monotonicMs: () => clock.monotonicMs(),
-      connected: (peer) => transport.connected(peer),
-      send: (to, payload) => {
-        this.#schedule();
-        return transport.send(to, payload);
+    this.delegations = new DelegatedSnapshots(
+      {
+        core: replica.core,
+        store: { read: (...request) => this.#readForPeer(...request) },
+        incarnation: replica.incarnation,
+        electionTimeoutMs: replica.limits.electionTimeoutMs,
+        monotonicMs,
+        connected: (peer) => transport.connected(peer),
+        send: (to, payload) => {
+          this.#replica.plan();
+          return transport.send(to, payload);
+        },
+        latest: () => this.#latest,
+        take: (asker, minimumIndex) => this.#takeFor(asker, minimumIndex),
+        readFailed: (meta, error) => this.#readFailed(meta, error),
+        received: (chunk) => replica.core.step(chunk),
       },
-      latest: () => this.#latest,
-      take: (asker, minimumIndex) => this.#takeFor(asker, minimumIndex),
-      readFailed: (meta, error) => this.#readFailed(meta, error),
-      received: (chunk) => options.onChunk(chunk),
-    });
+      replica.firstRequestId,
+    );
   }
 
   get latestIndex(): number {
@@ -180,17 +143,12 @@ export class SnapshotManager {
 
   /** The log size between two snapshots. It is at least the size of the last one, so snapshots are at most half of all disk writes. */
   get thresholdBytes(): number {
-    return Math.max(this.#limits.snapshotLogBytes, this.#latest?.sizeBytes ?? 0);
+    return Math.max(this.#replica.limits.snapshotLogBytes, this.#latest?.sizeBytes ?? 0);
   }
 
   /** The snapshot bytes that this node has served to others. */
   get sentBytes(): number {
-    return this.#sentBytes + this.#delegations.servedBytes;
-  }
-
-  /** The number of snapshots taken since startup. */
-  get takenCount(): number {
-    return this.#takenCount;
+    return this.#sentBytes + this.delegations.server.servedBytes;
   }
 
   get isTaking(): boolean {
@@ -208,13 +166,13 @@ export class SnapshotManager {
 
   /** Once a round: starts a snapshot when it is time, and does a slice of the one that runs. */
   work(): void {
-    const machine = this.#machine();
-    if (this.#askAgain !== null && this.#ports.clock.monotonicMs() >= this.#askAgain.atMs) {
+    const machine = this.#replica.machine;
+    if (this.#askAgain !== null && this.#replica.monotonicMs() >= this.#askAgain.atMs) {
       this.#core.snapshotChunkStored(this.#askAgain.meta, 0);
       this.#askAgain = null;
     }
     // Short commands that read many cold values take as long to replay as a long log.
-    this.#logBytesSince += this.#tiering?.gate.takeUsedBytes() ?? 0;
+    this.#logBytesSince += this.#replica.tiering?.gate.takeUsedBytes() ?? 0;
     this.#installer.caughtUp(machine.appliedIndex);
     // Starting a snapshot is enough work for one round.
     if (this.#taker !== null) this.#taker.step();
@@ -222,24 +180,24 @@ export class SnapshotManager {
   }
 
   tick(): void {
-    this.#delegations.tick();
+    this.delegations.sources.tick();
     this.backups.tick();
   }
 
   /** Starts a snapshot regardless of the log size, unless one is being taken or received. */
   takeNow(): void {
     if (this.#taker !== null || this.#installer.isReceiving) return;
-    if (this.#entries.isWithinEntry) this.#takesSoon = true;
-    else if (this.#machine().appliedIndex > this.latestIndex) this.#take();
-    this.#schedule();
+    if (this.#replica.applied.isWithinEntry) this.#takesSoon = true;
+    else if (this.#replica.machine.appliedIndex > this.latestIndex) this.#take();
+    this.#replica.plan();
   }
 
   /** Calls `done` once: when a snapshot with everything applied so far is durable, or with an error. */
   ask(done: (answer: SnapshotCallback) => void): void {
-    const index = this.#entries.reachedIndex;
+    const index = this.#replica.applied.reachedIndex;
     const latest = this.#latest;
     if (latest !== null && latest.index >= index) {
-      const keys = this.#latestKeys ?? this.#machine().keyspace.size;
+      const keys = this.#latestKeys ?? this.#replica.machine.keyspace.size;
       return done({ ok: true, snapshot: { meta: latest, keys } });
     }
     this.#asked.add(index, done);
@@ -250,19 +208,19 @@ export class SnapshotManager {
   provide(wanted: SnapshotWanted): void {
     const { to } = wanted;
     // The following entries must be on disk, because those only in memory may be evicted before the transfer finishes.
-    const minimumIndex = Math.max(wanted.minimumIndex, this.#retention.removedIndex);
+    const minimumIndex = Math.max(wanted.minimumIndex, this.#replica.retention.removedIndex);
     const mayTake = this.latestIndex < minimumIndex;
-    this.#delegations.find({ to, minimumIndex, mayTake }, (lent) => {
+    this.delegations.sources.find({ to, minimumIndex, mayTake }, (lent) => {
       if (lent === null) return this.#provideOwn(to, minimumIndex);
       this.#core.snapshotAvailable(to, lent.meta, lent.source);
-      this.#schedule();
+      this.#replica.plan();
     });
   }
 
   /** Sends a chunk of this node's snapshot, or announces a chunk that a follower serves. */
   sendChunk(chunk: SnapshotChunk, send: (filled: SnapshotChunk) => void): void {
     const source = chunk.source ?? null;
-    if (source !== null) return this.#delegations.announce({ ...chunk, source });
+    if (source !== null) return this.delegations.announce({ ...chunk, source });
     const range = { offsetBytes: chunk.offsetBytes, lengthBytes: chunk.lengthBytes };
     this.#readForPeer(chunk.meta, range, (error, data) => {
       if (error === null && data.length === chunk.lengthBytes) {
@@ -273,34 +231,21 @@ export class SnapshotManager {
       // The core then requests another snapshot.
       this.#core.snapshotUnavailable(chunk.to);
       if (error !== null) this.#readFailed(chunk.meta, error);
-      this.#schedule();
+      this.#replica.plan();
     });
   }
 
   /** The peer will also need the snapshot's segments. Those of an older snapshot may be gone, so no transfer of one begins. */
   #readForPeer(...[meta, range, onRead]: Parameters<SnapshotStore["read"]>): void {
-    if (this.#machine().keyspace.cold.segments.openId > 1) {
+    if (this.#replica.machine.keyspace.cold.segments.openId > 1) {
       if (range.offsetBytes === 0 && meta.index < this.latestIndex) {
-        return this.#ports.defer(() =>
+        return this.#replica.defer(() =>
           onRead(new Error("the snapshot is outdated"), new Uint8Array(0)),
         );
       }
-      this.#ports.cold?.peerHolds.snapshotRead(meta.index);
+      this.#cold?.peerHolds.snapshotRead(meta.index);
     }
-    this.#ports.snapshots.read(meta, range, onRead);
-  }
-
-  /** Handles a message of a follower-served transfer. */
-  receiveDelegation(from: NodeId, payload: DelegationMessage): void {
-    this.#delegations.receive(from, payload);
-  }
-
-  disconnected(peer: NodeId): void {
-    this.#delegations.disconnected(peer);
-  }
-
-  leaderChanged(): void {
-    this.#delegations.leaderChanged();
+    this.#replica.ports.snapshots.read(meta, range, onRead);
   }
 
   receive(chunk: SnapshotChunk): void {
@@ -316,16 +261,17 @@ export class SnapshotManager {
   }
 
   /** Drops the old keys before a snapshot is loaded, if both states together would exceed `maxmemory`. */
-  #makeRoom(received: SnapshotMeta, maxMemoryBytes: number): void {
-    const { keyspace } = this.#machine();
+  #freeMemoryFor(received: SnapshotMeta): void {
+    const maxMemoryBytes = this.#replica.eviction.limits.own;
+    const { keyspace } = this.#replica.machine;
     // Short keys take much more space in memory than in a file.
     const comingBytes = Math.max(received.sizeBytes, keyspace.dataBytes);
     if (maxMemoryBytes === 0 || keyspace.dataBytes + comingBytes <= maxMemoryBytes) return;
-    this.#entries.endEntry();
+    this.#replica.applied.endEntry();
     this.#giveUpTaking();
-    this.#endOtherWalks();
+    this.#replica.checks.giveUp();
     this.#latestKeys ??= keyspace.size;
-    this.#entries.dropKeys();
+    this.#replica.applied.dropKeys();
   }
 
   #isDue(machine: StateMachine): boolean {
@@ -339,18 +285,15 @@ export class SnapshotManager {
       loggedBytes: this.#logBytesSince,
       thresholdBytes: this.thresholdBytes,
     });
-    const freesSegments = this.#tiering?.wantsSnapshot === true;
+    const freesSegments = this.#replica.tiering?.wantsSnapshot === true;
     // After this snapshot, no start replays entries under the rules of an earlier release.
     const isUpgraded = machine.upgradeIndex > this.latestIndex;
-    return (
-      (due || freesSegments || isUpgraded) && this.#ports.clock.monotonicMs() >= this.#retryAtMs
-    );
+    return (due || freesSegments || isUpgraded) && this.#replica.monotonicMs() >= this.#retryAtMs;
   }
 
   #turnIn(configuration: Configuration): SnapshotTurn {
     if (this.#turn?.configuration !== configuration) {
-      const nodeId = this.#core.status().id;
-      this.#turn = { configuration, ...snapshotTurn(configuration, nodeId) };
+      this.#turn = { configuration, ...snapshotTurn(configuration, this.#replica.nodeId) };
     }
     return this.#turn;
   }
@@ -359,62 +302,62 @@ export class SnapshotManager {
     const latest = this.#latest;
     if (latest !== null && latest.index >= minimumIndex) {
       this.#core.snapshotAvailable(to, latest);
-    } else if (this.#machine().appliedIndex < minimumIndex) {
+    } else if (this.#replica.machine.appliedIndex < minimumIndex) {
       // The follower had started on another follower's snapshot, which is ahead of this node's state. The core retries later.
       this.#core.snapshotUnavailable(to);
     } else {
       this.#waiting.set(to, minimumIndex);
       if (this.#taker === null) this.#take();
     }
-    this.#schedule();
+    this.#replica.plan();
   }
 
   #takeFor(asker: NodeId, minimumIndex: Index): Index | null {
-    const hasFailed = this.#ports.clock.monotonicMs() < this.#retryAtMs;
-    const isBehind = this.#machine().appliedIndex < minimumIndex;
+    const hasFailed = this.#replica.monotonicMs() < this.#retryAtMs;
+    const isBehind = this.#replica.machine.appliedIndex < minimumIndex;
     if (hasFailed || isBehind || asker !== this.#core.leader()) return null;
-    if (this.#taker === null) this.#entries.finishEntry();
+    if (this.#taker === null) this.#replica.applied.finishEntry();
     this.takeNow();
     return this.#taker?.index ?? null;
   }
 
   /** A read error is not reported if the snapshot has been pruned meanwhile. */
   #readFailed(meta: SnapshotMeta, error: Error): void {
-    if (meta.index >= this.latestIndex) this.#ports.events.snapshotFailed(error);
+    if (meta.index >= this.latestIndex) this.#replica.ports.events.snapshotFailed(error);
   }
 
   #take(): void {
     // Pending requests are completed with the snapshot that is being loaded.
-    if (this.#entries.lacksKeys) return;
-    this.#entries.finishEntry();
-    this.#takesSoon = this.#machine().awaited !== null;
+    if (this.#replica.service.lacksKeys) return;
+    this.#replica.applied.finishEntry();
+    this.#takesSoon = this.#replica.machine.awaited !== null;
     if (this.#takesSoon) return;
-    this.#endOtherWalks();
+    this.#replica.checks.giveUp();
     this.saves.began();
     const loggedBefore = this.#logBytesSince;
-    const keys = this.#machine().keyspace.size;
-    const { cold } = this.#ports;
+    const keys = this.#replica.machine.keyspace.size;
+    const cold = this.#cold;
     const segments = cold?.segments() ?? [];
     this.#releaseSegments = cold?.files.hold(segments);
-    this.#taker = new SnapshotTaker(this.#machine(), this.#ports.snapshots, {
+    this.#taker = new SnapshotTaker(this.#replica.machine, this.#replica.ports.snapshots, {
       beforeCommit: (done) => (cold === undefined ? done(null) : cold.files.whenWritten(done)),
       // Without a round, an idle node would pause for up to 250 ms after every 8 MiB.
-      onRunnable: () => this.#schedule(),
+      onRunnable: () => this.#replica.plan(),
       onTaken: (meta) => {
         this.#taker = null;
         cold?.files.snapshotSaved(segments);
         this.#releaseSegments?.();
         this.#latest = meta;
         this.#latestKeys = keys;
-        this.#takenCount++;
+        this.takenCount++;
         this.saves.written();
         this.#logBytesSince -= loggedBefore;
-        this.#retention.covered(meta.index);
-        this.#ports.snapshots.prune(1);
-        this.#ports.events.snapshotTaken(meta);
+        this.#replica.retention.covered(meta.index);
+        this.#replica.ports.snapshots.prune(1);
+        this.#replica.ports.events.snapshotTaken(meta);
         this.#answerWaiting();
         this.#answerAsked(meta);
-        this.#schedule();
+        this.#replica.plan();
       },
       onFailed: (error) => {
         this.#taker = null;
@@ -443,12 +386,12 @@ export class SnapshotManager {
   }
 
   #failed(error: Error): void {
-    this.#retryAtMs = this.#ports.clock.monotonicMs() + RETRY_MS;
+    this.#retryAtMs = this.#replica.monotonicMs() + RETRY_MS;
     for (const to of this.#waiting.keys()) this.#core.snapshotUnavailable(to);
     this.#waiting.clear();
     this.#asked.failed(`the snapshot could not be written: ${error.message}`);
-    this.#ports.events.snapshotFailed(error);
-    this.#schedule();
+    this.#replica.ports.events.snapshotFailed(error);
+    this.#replica.plan();
   }
 }
 

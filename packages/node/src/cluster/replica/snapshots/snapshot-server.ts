@@ -34,15 +34,11 @@ export class SnapshotServer {
   readonly #ports: SnapshotServerPorts;
   readonly #offered: Map<Index, SnapshotMeta> = new Map();
   #reading = 0;
-  #servedBytes = 0;
+  /** The bytes served to other nodes. */
+  servedBytes = 0;
 
   constructor(ports: SnapshotServerPorts) {
     this.#ports = ports;
-  }
-
-  /** The bytes served to other nodes. */
-  get servedBytes(): number {
-    return this.#servedBytes;
   }
 
   /** Replies to the leader's request for a snapshot. */
@@ -80,7 +76,7 @@ export class SnapshotServer {
 
   #answer(to: NodeId, { requestId }: Read, data: Uint8Array): void {
     if (this.#ports.send(to, { kind: "chunkBytes", requestId, data }))
-      this.#servedBytes += data.length;
+      this.servedBytes += data.length;
   }
 
   #remember(meta: SnapshotMeta): void {

@@ -2,11 +2,11 @@
  * Staggers the members' snapshots, so that they do not take them at the same time.
  *
  *   log            0 . . . . . . . P . . . . . . . 2P . . .      three members, P bytes between two snapshots of one
- *   place 0        |               *               *
- *   place 1        |          *               *
- *   place 2        |     *               *
+ *   turn  0        |               *               *
+ *   turn  1        |          *               *
+ *   turn  2        |     *               *
  *
- * Each member takes its snapshots at indexes that equal its place modulo the number of members. The index of the latest snapshot thus shows
+ * Each member takes its snapshots at indexes that equal its position modulo the number of members. The index of the latest snapshot thus shows
  * whose turn it was: this member's, that of the member that sent it, or an arbitrary one if all took theirs at once. The next snapshot
  * comes earlier by the distance from that turn to this member's. The scheme needs no persistent state.
  */
@@ -22,7 +22,7 @@ const LOOK_SHARE = 1 / 64;
 
 /** A member's position in the rotation. */
 export interface SnapshotTurn {
-  readonly place: number;
+  readonly position: number;
   readonly members: number;
 }
 
@@ -37,15 +37,15 @@ export interface LogSinceSnapshot {
 /** Members are ordered by ID. A node that is not a member takes snapshots as if it were alone. */
 export function snapshotTurn(configuration: Configuration, id: NodeId): SnapshotTurn {
   const ids = [...namedIn(configuration)].toSorted();
-  const place = ids.indexOf(id);
-  return place < 0 ? { place: 0, members: 1 } : { place, members: ids.length };
+  const position = ids.indexOf(id);
+  return position < 0 ? { position: 0, members: 1 } : { position, members: ids.length };
 }
 
-export function isSnapshotDue({ place, members }: SnapshotTurn, log: LogSinceSnapshot): boolean {
+export function isSnapshotDue({ position, members }: SnapshotTurn, log: LogSinceSnapshot): boolean {
   const { latestIndex, appliedIndex, loggedBytes, thresholdBytes } = log;
   if (loggedBytes >= thresholdBytes) return true;
-  if (appliedIndex % members !== place || members === 1) return false;
-  const turnsAhead = (place + members - (latestIndex % members)) % members;
+  if (appliedIndex % members !== position || members === 1) return false;
+  const turnsAhead = (position + members - (latestIndex % members)) % members;
   const entryBytes = loggedBytes / Math.max(1, appliedIndex - latestIndex);
   const lookBytes = Math.max(LOOK_ENTRIES * members * entryBytes, LOOK_SHARE * thresholdBytes);
   const turnBytes = thresholdBytes / members;

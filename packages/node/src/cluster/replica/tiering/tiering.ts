@@ -16,6 +16,7 @@ import { segmentBytes } from "../eviction/memory-shares.ts";
 import { EntryGate } from "./entry-gate.ts";
 import { UpcomingEntries } from "./upcoming-entries.ts";
 import type { PlacesLoad } from "./value-loader.ts";
+import { ReplicaContext } from "../context/context.ts";
 
 /** The values of a request that has not resumed for this long are unpinned. Its client may be gone. */
 export const PINNED_MS_MAX = 1000;
@@ -35,39 +36,33 @@ interface TieringPorts extends CompactorPorts {
   readonly proposals: { readonly begunBatches: number; readonly endedBatches: number };
 }
 
-/** The parts of a replica that tiering uses. Those that do not exist yet are not accessed before the first round. */
-interface Parts extends Pick<TieringPorts, "core" | "proposals" | "leasedReadIndex"> {
-  readonly core: Pick<RaftCoreApi, "role" | "term" | "leader" | "transferLeadership">;
-  readonly machine: StateMachine;
-  readonly monotonicMs: () => number;
-  readonly spaceChanged: () => void;
-  readonly rounds: { plan(): void };
-  readonly entries: Pick<CompactorPorts, "append">;
+interface TieringContext
+  extends ReplicaContext, Pick<TieringPorts, "proposals" | "leasedReadIndex"> {
   readonly eviction: { readonly limits: MemoryLimits };
+  spaceChanged(): void;
 }
 
 /** Makes a replica the owner of the tier. */
-export function tieringOf(tier: ColdTier, parts: Parts, commands: WriteLookup): Tiering {
-  const { core, proposals, monotonicMs, spaceChanged } = parts;
-  const machine = (): StateMachine => parts.machine;
-  const plan = (): void => parts.rounds.plan();
+export function tieringOf(tier: ColdTier, replica: TieringContext): Tiering {
+  const machine = (): StateMachine => replica.machine;
+  const plan = (): void => replica.plan();
   tier.owner = {
     machine,
-    maxMemoryBytes: () => parts.eviction.limits.own,
-    leader: () => core.leader(),
+    maxMemoryBytes: () => replica.eviction.limits.own,
+    leader: () => replica.leader(),
     wake: plan,
-    spaceChanged,
+    spaceChanged: () => replica.spaceChanged(),
   };
   return new Tiering(tier, {
-    core,
-    commands,
-    proposals,
+    core: replica.core,
+    commands: replica.ports.commands,
+    proposals: replica.proposals,
     machine,
-    monotonicMs,
+    monotonicMs: () => replica.monotonicMs(),
     plan,
-    leasedReadIndex: () => parts.leasedReadIndex(),
-    segmentBytes: () => segmentBytes(parts.eviction.limits.lowest(monotonicMs())),
-    append: (batch) => parts.entries.append(batch),
+    leasedReadIndex: () => replica.leasedReadIndex(),
+    segmentBytes: () => segmentBytes(replica.eviction.limits.lowest(replica.monotonicMs())),
+    append: (batch) => replica.append(batch),
   });
 }
 
@@ -154,7 +149,7 @@ export class Tiering implements ColdReads, ColdKeys {
       : this.tier.loader.load(places, false, done);
   }
 
-  /** A larger collection has none, because it would take too much memory. Its reader must take it in parts. */
+  /** A larger collection has none, because it would take too much memory. Its reader must take it in replica. */
   #placesOf(key: string): readonly ColdPlace[] {
     const { keyspace } = this.#ports.machine();
     const ref = withDatabase(keyspace, 0, () =>

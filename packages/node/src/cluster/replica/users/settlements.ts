@@ -8,9 +8,9 @@
  *   none pending, none missing ─▶ settled
  *   none pending, some missing ─▶ a quorum confirms that this node leads; still none pending ─▶ settled
  */
-import type { Index, NodeId, RaftCoreApi } from "@ferrite/raft";
-import type { PeerPayload } from "../transport.ts";
+import type { Index, NodeId } from "@ferrite/raft";
 import { ASK_AGAIN_MS } from "./settle-waiters.ts";
+import type { ReplicaContext } from "../context/context.ts";
 
 /** The limit on open queries. Further ones are dropped, and their origins retry. */
 export const SETTLEMENTS_MAX = 1000;
@@ -26,20 +26,15 @@ interface Settlement {
   confirming: boolean;
 }
 
-export interface SettlementsPorts {
-  readonly nodeId: NodeId;
-  readonly core: RaftCoreApi;
-  monotonicMs(): number;
-  appliedIndex(): Index;
-  /** Calls done(null) when this node, having led when it was asked, has applied all that was committed then. */
-  confirmLeading(done: (errorText: string | null) => void): void;
-  send(to: NodeId, payload: PeerPayload): void;
-  /** Replies to the query's origin, which may be this node. */
-  answer(to: NodeId, requestId: number): void;
-}
+type SettlementsContext = Pick<
+  ReplicaContext,
+  "core" | "monotonicMs" | "appliedIndex" | "confirmRead" | "send"
+>;
 
 export class Settlements {
-  readonly #ports: SettlementsPorts;
+  readonly #replica: SettlementsContext;
+  /** Replies to the query's origin, which may be this node. */
+  readonly #reply: (to: NodeId, requestId: number) => void;
   readonly #settlements: Map<string, Settlement> = new Map();
   /**
    * For each member, the index that it has applied or has promised to apply before it accepts credentials. This stays true even across
@@ -48,23 +43,24 @@ export class Settlements {
   readonly #applied: Map<NodeId, Index> = new Map();
   readonly #asked: Map<NodeId, { readonly index: Index; readonly atMs: number }> = new Map();
 
-  constructor(ports: SettlementsPorts) {
-    this.#ports = ports;
+  constructor(replica: SettlementsContext, reply: (to: NodeId, requestId: number) => void) {
+    this.#reply = reply;
+    this.#replica = replica;
   }
 
   /** Registers a query from a node, possibly this one, that has applied `index`. `work` replies once the index is settled. */
   add(from: NodeId, query: { readonly requestId: number; readonly index: Index }): void {
-    if (this.#ports.core.role() !== "leader") return;
+    if (this.#replica.core.role() !== "leader") return;
     const key = `${from} ${query.requestId}`;
     if (this.#settlements.has(key) || this.#settlements.size >= SETTLEMENTS_MAX) return;
     this.#settlements.set(key, {
       from,
       requestId: query.requestId,
       index: query.index,
-      sinceMs: this.#ports.monotonicMs(),
+      sinceMs: this.#replica.monotonicMs(),
       confirming: false,
     });
-    this.#ports.core.pushCommit();
+    this.#replica.core.pushCommit();
   }
 
   get isIdle(): boolean {
@@ -87,8 +83,8 @@ export class Settlements {
   /** Called in every pass of the replica's loop. Queries the members and replies for settled indexes. */
   work(): void {
     if (this.#settlements.size === 0) return;
-    const nowMs = this.#ports.monotonicMs();
-    const { progress, role } = this.#ports.core.status();
+    const nowMs = this.#replica.monotonicMs();
+    const { progress, role } = this.#replica.core.status();
     if (role !== "leader") return;
     for (const member of progress.keys()) this.#ask(member, nowMs);
     for (const [key, settlement] of this.#settlements) {
@@ -96,7 +92,7 @@ export class Settlements {
         this.#settlements.delete(key);
         continue;
       }
-      if (this.#ports.appliedIndex() < settlement.index) continue;
+      if (this.#replica.appliedIndex() < settlement.index) continue;
       const missing = [...progress].filter(
         ([member]) => member !== settlement.from && this.#appliedBy(member) < settlement.index,
       );
@@ -110,10 +106,10 @@ export class Settlements {
   #confirm(key: string, settlement: Settlement): void {
     if (settlement.confirming) return;
     settlement.confirming = true;
-    this.#ports.confirmLeading((errorText) => {
+    this.#replica.confirmRead((errorText) => {
       settlement.confirming = false;
       if (errorText !== null || this.#settlements.get(key) !== settlement) return;
-      const { progress, role } = this.#ports.core.status();
+      const { progress, role } = this.#replica.core.status();
       const waitedFor = [...progress].some(
         ([member, { active }]) =>
           active && member !== settlement.from && this.#appliedBy(member) < settlement.index,
@@ -124,7 +120,7 @@ export class Settlements {
 
   #answer(key: string, settlement: Settlement): void {
     this.#settlements.delete(key);
-    this.#ports.answer(settlement.from, settlement.requestId);
+    this.#reply(settlement.from, settlement.requestId);
   }
 
   /** Asks a member for the lowest awaited index, with one request at a time. */
@@ -137,7 +133,7 @@ export class Settlements {
     const asked = this.#asked.get(member);
     if (asked?.index === wanted && nowMs - asked.atMs < ASK_AGAIN_MS) return;
     this.#asked.set(member, { index: wanted, atMs: nowMs });
-    this.#ports.send(member, { kind: "appliedQuery", index: wanted });
+    this.#replica.send(member, { kind: "appliedQuery", index: wanted });
   }
 
   #appliedBy(member: NodeId): Index {

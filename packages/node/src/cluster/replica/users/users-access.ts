@@ -4,21 +4,21 @@
  * may be stale.
  */
 import type { UsersChange, UserTable } from "@ferrite/acl";
-import type { Index, NodeId, RaftCoreApi } from "@ferrite/raft";
+import type { Index, NodeId } from "@ferrite/raft";
 import type { AccessState, UsersOutcome } from "../../../security/access-state.ts";
 import {
   encodeUsersWrite,
   type UsersProposal,
 } from "../../../engine/state-machine/users-writes.ts";
 import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
-import { InternalClient, type InternalOutcome } from "../context/internal-client.ts";
+import type { InternalOutcome } from "../context/internal-client.ts";
 import { LOADING } from "../../../engine/commands/error-texts.ts";
 import type { PeerPayload } from "../transport.ts";
-import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 import type { ShardActor } from "../../../engine/shards/shard-state.ts";
 import { Freshness, type Confirmation } from "./freshness.ts";
 import { SettleWaiters } from "./settle-waiters.ts";
 import { Settlements } from "./settlements.ts";
+import type { ReplicaContext } from "../context/context.ts";
 
 /** The assumed maximum relative drift between the nodes' clocks. */
 const CLOCK_DRIFT = 0.01;
@@ -30,31 +30,6 @@ type SettlePayload = Extract<
   PeerPayload,
   { readonly kind: "settleQuery" | "settleAnswer" | "appliedQuery" | "appliedAnswer" }
 >;
-
-export interface UsersAccessPorts {
-  readonly nodeId: NodeId;
-  readonly core: RaftCoreApi;
-  monotonicMs(): number;
-  /** See `WatchedClock`. */
-  checkedMs(): number;
-  /** See `BusyTime.totalMs`. */
-  busyMs(): number;
-  users(): UserTable;
-  appliedIndex(): Index;
-  isCaughtUp(): boolean;
-  /** See ServiceState. */
-  lacksKeys(): boolean;
-  isAlone(): boolean;
-  /** Runs soon, after the I/O that is ready now. */
-  defer(run: () => void): void;
-  /** Calls done(null) when a read that began now is linearizable here. */
-  confirm(done: (errorText: string | null) => void): void;
-  /** Submits an internal write. Returns an error reply if it is rejected. */
-  submit(bytes: Buffer, userId: number, client: WriteClient, aclRevision: number): string | null;
-  send(to: NodeId, payload: PeerPayload): void;
-  /** Schedules a round: one pass of the replica's loop over all pending input. */
-  plan(): void;
-}
 
 /** The interface to the other shards, all of which use the users of shard 0 (the "first shard"). */
 export interface SharedUsers {
@@ -71,7 +46,7 @@ export interface SharedUsers {
 }
 
 export class UsersAccess implements AccessState {
-  readonly #ports: UsersAccessPorts;
+  readonly #replica: ReplicaContext;
   readonly #freshness: Freshness;
   readonly #waiters: SettleWaiters;
   readonly #settlements: Settlements;
@@ -83,57 +58,46 @@ export class UsersAccess implements AccessState {
   /** Set before the first tick, on a node that can be part of a sharded cluster. */
   shared: SharedUsers | null = null;
 
-  constructor(
-    ports: UsersAccessPorts,
-    options: { readonly maxStalenessMs: number; readonly firstRequestId: number },
-  ) {
-    this.#ports = ports;
+  constructor(replica: ReplicaContext) {
+    this.#replica = replica;
     this.#freshness = new Freshness(
       {
-        monotonicMs: () => ports.checkedMs(),
-        busyMs: () => ports.busyMs(),
+        monotonicMs: () => replica.ports.clock.checkedMs(),
+        busyMs: () => replica.busy.totalMs(),
         confirm: (done) => {
           const { shared } = this;
           if (shared?.needsOtherShards === true) {
             return shared.confirm((errorText) =>
-              errorText === null ? ports.confirm(done) : done(errorText),
+              errorText === null ? replica.confirmRead(done) : done(errorText),
             );
           }
           if (shared?.isSecondary === true) shared.poll();
-          return ports.confirm(done);
+          return replica.confirmRead(done);
         },
-        isAlone: () => ports.isAlone() && this.shared?.isSecondary !== true,
-        knowsLeader: () => ports.core.leader() !== null,
+        isAlone: () => replica.isAlone() && this.shared?.isSecondary !== true,
+        knowsLeader: () => replica.core.leader() !== null,
         needsOtherShards: () => this.shared?.needsOtherShards === true,
-        defer: (run) => ports.defer(run),
+        defer: (run) => replica.defer(run),
       },
-      options.maxStalenessMs,
+      replica.limits.aclMaxStalenessMs,
     );
     this.#waiters = new SettleWaiters(
       {
-        monotonicMs: () => ports.monotonicMs(),
-        leader: () => ports.core.leader(),
+        monotonicMs: () => replica.monotonicMs(),
+        leader: () => replica.core.leader(),
         ask: (leader, query) => {
-          if (leader === ports.nodeId) this.#settlements.add(leader, query);
-          else ports.send(leader, { kind: "settleQuery", ...query });
+          if (leader === replica.nodeId) this.#settlements.add(leader, query);
+          else replica.send(leader, { kind: "settleQuery", ...query });
         },
       },
-      options.firstRequestId,
+      replica.firstRequestId,
     );
-    this.#settlements = new Settlements({
-      nodeId: ports.nodeId,
-      core: ports.core,
-      monotonicMs: () => ports.monotonicMs(),
-      appliedIndex: () => ports.appliedIndex(),
-      confirmLeading: (done) => ports.confirm(done),
-      send: (to, payload) => ports.send(to, payload),
-      answer: (to, requestId) => {
-        if (to === ports.nodeId) this.#waiters.answered(requestId);
-        else ports.send(to, { kind: "settleAnswer", requestId });
-      },
+    this.#settlements = new Settlements(replica, (to, requestId) => {
+      if (to === replica.nodeId) this.#waiters.answered(requestId);
+      else replica.send(to, { kind: "settleAnswer", requestId });
     });
     this.#reports = new AppliedReports((to, index) =>
-      ports.send(to, { kind: "appliedAnswer", index }),
+      replica.send(to, { kind: "appliedAnswer", index }),
     );
   }
 
@@ -147,12 +111,12 @@ export class UsersAccess implements AccessState {
   }
 
   users(): UserTable {
-    return this.#ports.users();
+    return this.#replica.machine.users;
   }
 
   credentialsRefusal(): string | null {
-    if (!this.#ports.isCaughtUp()) return LOADING;
-    return this.#freshness.refusal() ?? (this.#ports.lacksKeys() ? LOADING : null);
+    if (!this.#replica.service.isCaughtUp) return LOADING;
+    return this.#freshness.refusal() ?? (this.#replica.service.lacksKeys ? LOADING : null);
   }
 
   credentialsDelay(): Promise<void> | null {
@@ -185,10 +149,8 @@ export class UsersAccess implements AccessState {
     actor: ShardActor,
     done: (outcome: UsersOutcome) => void,
   ): void {
-    const client = new InternalClient((outcome) => this.#applied(proposal, outcome, done));
-    const bytes = encodeUsersWrite(proposal);
-    const errorText = this.#ports.submit(bytes, actor.userId, client, actor.aclRevision);
-    if (errorText !== null) done({ ok: false, errorText });
+    const record = encodeUsersWrite(proposal);
+    this.#replica.propose(record, (outcome) => this.#applied(proposal, outcome, done), actor);
   }
 
   /** After this long, a node that has not applied a change accepts no credentials (freshness.ts). */
@@ -200,14 +162,14 @@ export class UsersAccess implements AccessState {
   settle(index: Index, done: Confirmation): void {
     if (this.#isStopped) return done(STOPPED_BEFORE_SETTLED);
     this.#settle(index, done);
-    return this.#ports.plan();
+    return this.#replica.plan();
   }
 
   /** Must be called within a round, because it schedules none. */
   #settle(index: Index, done: Confirmation): void {
     this.#waiters.add({
       index,
-      deadlineMs: this.#ports.monotonicMs() + this.staleAfterMs,
+      deadlineMs: this.#replica.monotonicMs() + this.staleAfterMs,
       done: () => done(null),
       stopped: () => done(STOPPED_BEFORE_SETTLED),
     });
@@ -249,11 +211,11 @@ export class UsersAccess implements AccessState {
    * replies at once and keeps rejecting them until it has applied `index`, which is equally safe.
    */
   #asked(from: NodeId, index: Index): void {
-    if (index <= this.#ports.appliedIndex() || this.credentialsRefusal() === null) {
+    if (index <= this.#replica.appliedIndex() || this.credentialsRefusal() === null) {
       return this.#reports.asked(from, index);
     }
     this.#freshness.forget();
-    return this.#ports.send(from, { kind: "appliedAnswer", index });
+    return this.#replica.send(from, { kind: "appliedAnswer", index });
   }
 
   /** No ACL change is being settled. */
@@ -268,7 +230,7 @@ export class UsersAccess implements AccessState {
 
   /** Called in every round, after apply. */
   work(): void {
-    this.#reports.check(this.#ports.appliedIndex());
+    this.#reports.check(this.#replica.appliedIndex());
     this.#settlements.work();
   }
 

@@ -2,8 +2,9 @@
  * Implements WAIT by counting the nodes that have stored the log up to an index. The leader counts acknowledgements, and a follower asks
  * the leader. The result is one less than that count, because Redis counts replicas but not the master.
  */
-import type { Index, NodeId, RaftCoreApi } from "@ferrite/raft";
+import type { Index, NodeId } from "@ferrite/raft";
 import type { PeerPayload } from "../transport.ts";
+import type { ReplicaContext } from "../context/context.ts";
 
 /** A request to wait until `wanted` nodes have the log up to `index`. A `timeoutMs` of 0 means no timeout. */
 export interface CopiesRequest {
@@ -20,16 +21,13 @@ const REMOTE_WAIT_SHARE = 0.5;
 type Query = Extract<PeerPayload, { readonly kind: "copiesQuery" }>;
 type Answer = Extract<PeerPayload, { readonly kind: "copiesAnswer" }>;
 
-export interface CopyCountsPorts {
-  readonly core: RaftCoreApi;
-  monotonicMs(): number;
-  send(to: NodeId, payload: PeerPayload): void;
-  /** Sends all entries to every follower now. The leader normally delays appends that the quorum does not need. */
-  expedite(): void;
-}
+type CopiesContext = Pick<
+  ReplicaContext,
+  "core" | "monotonicMs" | "send" | "plan" | "firstRequestId"
+>;
 
 export class CopyCounts {
-  readonly #ports: CopyCountsPorts;
+  readonly #replica: CopiesContext;
   readonly #waiters: CopiesWaiters = new CopiesWaiters();
   /** Waiters for this node's own disk. */
   readonly #waitersHere: CopiesWaiters = new CopiesWaiters();
@@ -39,17 +37,16 @@ export class CopyCounts {
   > = new Map();
   #nextQuestion: number;
 
-  /** `firstQuestion` must differ at every start, so that replies to an earlier process are ignored. */
-  constructor(ports: CopyCountsPorts, firstQuestion: number) {
-    this.#nextQuestion = firstQuestion;
-    this.#ports = ports;
+  constructor(replica: CopiesContext) {
+    this.#nextQuestion = replica.firstRequestId;
+    this.#replica = replica;
   }
 
   /** Calls `done` once, when there are enough copies or on timeout. Returns a function that cancels the wait. */
   wait(request: CopiesRequest, done: (count: number) => void): () => void {
-    const { core } = this.#ports;
+    const { core } = this.#replica;
     const deadlineMs =
-      request.timeoutMs === 0 ? Infinity : this.#ports.monotonicMs() + request.timeoutMs;
+      request.timeoutMs === 0 ? Infinity : this.#replica.monotonicMs() + request.timeoutMs;
     if (core.role() !== "leader") return this.#ask(request, deadlineMs, done);
     const giveUp = this.#waiters.add({ ...request, deadlineMs, done });
     this.check();
@@ -60,7 +57,7 @@ export class CopyCounts {
   /** For WAITAOF. Calls `done` once: with 1 when the index is durable on this node, or with 0 on timeout. */
   waitHere(request: CopiesRequest, done: (count: number) => void): () => void {
     const deadlineMs =
-      request.timeoutMs === 0 ? Infinity : this.#ports.monotonicMs() + request.timeoutMs;
+      request.timeoutMs === 0 ? Infinity : this.#replica.monotonicMs() + request.timeoutMs;
     const giveUp = this.#waitersHere.add({ ...request, deadlineMs, done });
     this.check();
     return giveUp;
@@ -73,12 +70,12 @@ export class CopyCounts {
   /** Completes the waiters that have enough copies or have timed out. */
   check(): void {
     if (!this.#waitersHere.isEmpty) {
-      const { durableIndex } = this.#ports.core.status();
+      const { durableIndex } = this.#replica.core.status();
       const isHere = (index: Index): number => (durableIndex >= index ? 1 : 0);
-      this.#waitersHere.check(isHere, this.#ports.monotonicMs());
+      this.#waitersHere.check(isHere, this.#replica.monotonicMs());
     }
     if (!this.#waiters.isEmpty)
-      this.#waiters.check((index) => this.count(index), this.#ports.monotonicMs());
+      this.#waiters.check((index) => this.count(index), this.#replica.monotonicMs());
   }
 
   /** Handles a follower's query. */
@@ -87,15 +84,18 @@ export class CopyCounts {
       index: query.index,
       wanted: query.wanted,
       // The wait is bounded, so that abandoned queries do not accumulate. A follower that still waits asks again.
-      deadlineMs: this.#ports.monotonicMs() + Math.min(query.timeoutMs, MAX_REMOTE_WAIT_MS),
+      deadlineMs: this.#replica.monotonicMs() + Math.min(query.timeoutMs, MAX_REMOTE_WAIT_MS),
       done: (count) =>
-        this.#ports.send(from, { kind: "copiesAnswer", requestId: query.requestId, count }),
+        this.#replica.send(from, { kind: "copiesAnswer", requestId: query.requestId, count }),
     });
     this.#expediteFor(query);
   }
 
-  #expediteFor({ index, wanted }: { readonly index: Index; readonly wanted: number }): void {
-    if (this.count(index) < wanted) this.#ports.expedite();
+  #expediteFor({ index, wanted }: CopiesRequest): void {
+    if (this.count(index) >= wanted) return;
+    // The leader normally delays the appends that the quorum does not need.
+    this.#replica.core.pushCommit();
+    this.#replica.plan();
   }
 
   /** Handles the leader's reply. */
@@ -127,10 +127,10 @@ export class CopyCounts {
       },
     });
     const ask = (): void => {
-      const leader = this.#ports.core.leader();
-      const leftMs = Math.min(deadlineMs - this.#ports.monotonicMs(), MAX_REMOTE_WAIT_MS);
+      const leader = this.#replica.core.leader();
+      const leftMs = Math.min(deadlineMs - this.#replica.monotonicMs(), MAX_REMOTE_WAIT_MS);
       if (leader === null || leftMs <= 0) return;
-      this.#ports.send(leader, {
+      this.#replica.send(leader, {
         kind: "copiesQuery",
         requestId,
         index,
@@ -141,7 +141,7 @@ export class CopyCounts {
     };
     const answer = (count: number): void => {
       known = Math.max(known, count);
-      if (count < wanted && this.#ports.monotonicMs() < deadlineMs) return ask();
+      if (count < wanted && this.#replica.monotonicMs() < deadlineMs) return ask();
       giveUp();
       forget();
       return done(count);
@@ -156,7 +156,7 @@ export class CopyCounts {
 
   /** The number of nodes known to have the log up to `index`, minus one. */
   count(index: Index): number {
-    const status = this.#ports.core.status();
+    const status = this.#replica.core.status();
     if (status.role !== "leader") {
       const majority = Math.floor(status.configuration.voters.length / 2) + 1;
       return status.commitIndex >= index ? majority - 1 : 0;

@@ -2,56 +2,35 @@
  * Gets entries into the log. It sends this node's batches to the leader. On the leader, it stamps the time and random seed, and appends
  * local and forwarded batches and the leader's own entries, such as expiry and membership steps.
  */
-import type { Index, NodeId, ProposeResult, RaftCoreApi } from "@ferrite/raft";
+import type { Index, NodeId, ProposeResult } from "@ferrite/raft";
 import {
   asBuffer,
-  BatchBuilder,
-  NODE_ACTOR_ID,
-  NO_ORIGIN,
   stamp,
   uuidBytes,
-  type BatchKind,
   stampMemoryCeiling,
 } from "../../../engine/state-machine/batch.ts";
-import type { EntryPool } from "../../../engine/state-machine/entry-pool.ts";
-import { CommitPush, type CommitPushPorts } from "./commit-push.ts";
+import { CommitPush } from "./commit-push.ts";
 import { CapacityCheck } from "./capacity-check.ts";
 import { BEFORE_EXPIRY_MS } from "../../../engine/commands/import.ts";
 import { ExpiryCycle, UserExpiryCycle } from "./expiry-cycle.ts";
 import { ForwardedWrites } from "./forwarding.ts";
-import type { LogicalClock } from "../clocks/logical-clock.ts";
 import type { OwnBatch } from "./proposals.ts";
 import { WaitingWrites } from "./waiting-writes.ts";
-import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
-import type { PeerPayload } from "../transport.ts";
+import type { ReplicaContext } from "../context/context.ts";
+import type { Evictor } from "../eviction/evictor.ts";
+import { writeCeiling } from "../../../engine/state-machine/budget/memory-ceiling.ts";
 
-export interface EntryWriterPorts extends Omit<CommitPushPorts, "push"> {
-  readonly nodeId: NodeId;
-  readonly core: RaftCoreApi;
-  readonly clock: LogicalClock;
-  readonly pool: EntryPool;
-  machine(): StateMachine;
-  /** Only members' batches are accepted. */
-  isMember(id: NodeId): boolean;
-  hasSpace(): boolean;
-  memoryCeilingBytes(): number;
-  /** In [0, 1). */
-  random(): number;
-  /** Whether a batch of clients has to wait until memory is free (eviction/). */
-  holds(sizeBytes: number, appendedBytes: number): boolean;
-  /** Returns false if the payload was dropped. */
-  send(to: NodeId, payload: PeerPayload): boolean;
+interface WriterContext extends ReplicaContext {
+  readonly eviction: Pick<Evictor, "holds" | "limits">;
 }
 
 export class EntryWriter {
-  readonly #ports: EntryWriterPorts;
-  /** This node's ID in the form in which batches name their origin. */
-  readonly ownKey: string;
+  readonly #replica: WriterContext;
   /** Caches the origin keys of peers, because every forwarded batch is compared with one. */
   readonly #nodeKeys: Map<NodeId, string> = new Map();
   readonly #forwarded: ForwardedWrites;
   readonly #commitPush: CommitPush;
-  readonly #room: CapacityCheck;
+  readonly #capacity: CapacityCheck;
   readonly #waiting: WaitingWrites;
   /** Whether the leader scans for expired keys. */
   expiresActively = true;
@@ -60,24 +39,28 @@ export class EntryWriter {
   readonly #keyExpiry: ExpiryCycle = new ExpiryCycle();
   readonly #userExpiry: UserExpiryCycle = new UserExpiryCycle();
 
-  constructor(ports: EntryWriterPorts) {
-    this.#ports = ports;
-    this.ownKey = keyOf(ports.nodeId);
-    this.#commitPush = new CommitPush({ ...ports, push: () => ports.core.pushCommit() });
-    this.#room = new CapacityCheck(() => ports.machine());
+  constructor(replica: WriterContext) {
+    this.#replica = replica;
+    this.#commitPush = new CommitPush({
+      push: () => replica.core.pushCommit(),
+      monotonicMs: () => replica.monotonicMs(),
+      after: (delayMs, run) => replica.ports.after(delayMs, run),
+      planRound: () => replica.plan(),
+    });
+    this.#capacity = new CapacityCheck(() => replica.machine);
     this.#waiting = new WaitingWrites({
-      holds: (sizeBytes) => ports.holds(sizeBytes, this.#room.appendedSizeBytes),
+      holds: (sizeBytes) => replica.eviction.holds(sizeBytes, this.#capacity.appendedSizeBytes),
       take: (from, batch) => this.#take(from, batch),
     });
     this.#forwarded = new ForwardedWrites({
-      isLeader: () => ports.core.role() === "leader",
-      hasSpace: () => ports.hasSpace(),
+      isLeader: () => replica.core.role() === "leader",
+      hasSpace: () => !replica.service.isDiskFull,
       appliedSequence: (originKey, incarnation) =>
-        ports.machine().sessions.sequenceOf(originKey, incarnation),
+        replica.machine.sessions.sequenceOf(originKey, incarnation),
       propose: (batch, writes, origin) => this.#append(batch, writes, origin),
-      timeMs: () => ports.clock.nowMs(),
+      timeMs: () => replica.clock.nowMs(),
       seed: () => this.#seed(),
-      expedite: (node) => ports.core.pushCommit(node),
+      expedite: (node) => replica.core.pushCommit(node),
     });
   }
 
@@ -91,14 +74,14 @@ export class EntryWriter {
     this.#longIndex = 0;
     this.#forwarded.forget();
     this.#waiting.clear();
-    this.#room.leaderChanged(this.#ports.core.lastIndex());
+    this.#capacity.leaderChanged(this.#replica.core.lastIndex());
     this.#keyExpiry.reset();
     this.#userExpiry.reset();
   }
 
   /** Leader only. Pushes the commit index to nodes whose clients wait for it, and to all nodes for a potentially slow entry. */
   sendCommitToWaiting(): void {
-    const { core } = this.#ports;
+    const { core } = this.#replica;
     this.#forwarded.sendCommitToWaiting(core.commitIndex());
     if (this.#longIndex === 0) return;
     core.pushCommit();
@@ -110,26 +93,28 @@ export class EntryWriter {
    * replica's loop) is needed.
    */
   sendCommit(): boolean {
-    const { core } = this.#ports;
+    const { core } = this.#replica;
     return core.role() === "leader" && this.#commitPush.check(core.commitIndex(), core.lastIndex());
   }
 
   /** Sends one of this node's batches to the leader. Returns false if that is not possible now. */
   readonly sendOwn = (batch: OwnBatch): boolean => {
-    const { core, nodeId, clock } = this.#ports;
+    const { core, nodeId, clock } = this.#replica;
     const leader = core.leader();
     if (leader === null) return false;
-    if (leader !== nodeId) return this.#ports.send(leader, { kind: "forward", batch: batch.bytes });
+    if (leader !== nodeId)
+      return this.#replica.ports.transport.send(leader, { kind: "forward", batch: batch.bytes });
     // A leader never truncates its log during its term, so appending again would only add a duplicate.
     if (batch.placedInTerm === core.term()) return true;
-    if (!this.#ports.hasSpace() || !this.#waiting.mayTakeOwn(batch.bytes.length)) return false;
+    if (this.#replica.service.isDiskFull || !this.#waiting.mayTakeOwn(batch.bytes.length))
+      return false;
     // Bytes that a log or another node has received must not change, so a retry stamps a copy.
     const bytes = batch.attempts > 0 || batch.logged ? Buffer.from(batch.bytes) : batch.bytes;
     stamp(bytes, { timeMs: clock.nowMs(), seed: this.#seed() });
     const { accepted } = this.#append(bytes, batch.clients.length, nodeId);
     if (accepted) {
       // The proposal keeps its own reference, because it may have to be sent again after the log has released the entry.
-      this.#ports.pool.retain(bytes);
+      this.#replica.pool.retain(bytes);
       batch.logged = true;
       batch.placedInTerm = core.term();
       if (batch.mayTakeLong) this.#longIndex = core.lastIndex();
@@ -144,26 +129,23 @@ export class EntryWriter {
 
   /** Handles a forwarded batch, and takes ownership of its bytes. */
   receive(from: NodeId, batch: Uint8Array): void {
-    if (this.#ports.core.role() === "leader") this.#waiting.receive(from, asBuffer(batch));
+    if (this.#replica.core.role() === "leader") this.#waiting.receive(from, asBuffer(batch));
     else this.#take(from, asBuffer(batch));
   }
 
   #take(from: NodeId, batch: Buffer): void {
     // A batch from a non-member is dropped without a reply (see engine/state-machine/members-in-apply.ts).
-    if (!this.#ports.isMember(from)) return void this.#nodeKeys.delete(from);
-    let key = this.#nodeKeys.get(from);
-    if (key === undefined) {
-      key = keyOf(from);
-      this.#nodeKeys.set(from, key);
-    }
+    if (this.#replica.machine.members.get(from) === undefined)
+      return void this.#nodeKeys.delete(from);
+    const key = this.#nodeKeys.getOrInsertComputed(from, keyOf);
     const refusal = this.#forwarded.receive(from, key, batch);
-    if (refusal !== null) this.#ports.send(from, refusal);
+    if (refusal !== null) this.#replica.ports.transport.send(from, refusal);
   }
 
   /** Leader only. Appends entries for expired keys and users. */
   tick(monotonicMs: number): void {
-    const { clock, core } = this.#ports;
-    const { keyspace, users, changes, imports, appliedIndex } = this.#ports.machine();
+    const { clock, core } = this.#replica;
+    const { keyspace, users, changes, imports, appliedIndex } = this.#replica.machine;
     const load = { changes: changes.stamps.count, unapplied: core.lastIndex() - appliedIndex };
     const expiryTimeMs = imports.keepsExpired(clock.nowMs()) ? BEFORE_EXPIRY_MS : clock.nowMs();
     const keys = this.expiresActively
@@ -171,19 +153,12 @@ export class EntryWriter {
       : [];
     for (const entry of keys) this.#propose(entry);
     // Only shard 0 removes expired users. The other shards copy its users.
-    if (this.#ports.machine().shards.isSecondary) return;
+    if (this.#replica.machine.shards.isSecondary) return;
     const expired = this.#userExpiry.tick(users.nextExpiryMs, clock.nowMs(), monotonicMs);
     if (expired !== null) this.#propose(expired);
   }
 
-  /** Leader only. Appends an entry with one record. Returns its index, or null if it cannot be appended now. */
-  lead(kind: typeof BatchKind.Raise | typeof BatchKind.Leader, record: Buffer): Index | null {
-    const builder = new BatchBuilder(kind);
-    builder.add(record, 0, record.length, NODE_ACTOR_ID);
-    return this.append(builder.seal(NO_ORIGIN));
-  }
-
-  /** Like `lead`, for a complete batch without an origin. */
+  /** See `ReplicaContext.append`. */
   append(batch: Buffer): Index | null {
     const result = this.#propose(batch);
     return result.accepted ? result.index : null;
@@ -191,27 +166,27 @@ export class EntryWriter {
 
   /** Appends a batch of client writes. */
   #append(batch: Buffer, writes: number, origin: NodeId): ProposeResult {
-    const { core } = this.#ports;
+    const { core, eviction, limits } = this.#replica;
     const { length } = batch;
-    if (!this.#room.isFor(writes, length)) {
+    if (!this.#capacity.isFor(writes, length)) {
       return { accepted: false, reason: "overloaded", leader: core.leader() };
     }
-    stampMemoryCeiling(batch, this.#ports.memoryCeilingBytes());
+    stampMemoryCeiling(batch, writeCeiling(eviction.limits.own, limits.memory));
     const result = core.propose(batch);
     if (!result.accepted) return result;
-    this.#room.appended(result.index, writes, batch.length);
+    this.#capacity.appended(result.index, writes, batch.length);
     this.#commitPush.appended(origin);
     return result;
   }
 
   #propose(bytes: Buffer): ProposeResult {
-    stamp(bytes, { timeMs: this.#ports.clock.nowMs(), seed: 0 });
+    stamp(bytes, { timeMs: this.#replica.clock.nowMs(), seed: 0 });
     // No client waits for this entry. If it is refused, the next cycle proposes it again.
-    return this.#ports.core.propose(bytes);
+    return this.#replica.core.propose(bytes);
   }
 
   #seed(): number {
-    return Math.floor(this.#ports.random() * 0x100000000);
+    return Math.floor(this.#replica.ports.random() * 0x100000000);
   }
 }
 

@@ -30,6 +30,8 @@ export const EXPIRY_SHARES_MAX = 32;
  */
 export const BACKLOG_SHARES_MAX = 16;
 
+const newBuilder = (): BatchBuilder => new BatchBuilder(BatchKind.Expiry);
+
 export class ExpiryCycle {
   /** By database. */
   readonly #builders: Map<number, BatchBuilder> = new Map();
@@ -100,12 +102,7 @@ export class ExpiryCycle {
   }
 
   #builderOf(database: number): BatchBuilder {
-    let builder = this.#builders.get(database);
-    if (builder === undefined) {
-      builder = new BatchBuilder(BatchKind.Expiry);
-      this.#builders.set(database, builder);
-    }
-    return builder;
+    return this.#builders.getOrInsertComputed(database, newBuilder);
   }
 }
 

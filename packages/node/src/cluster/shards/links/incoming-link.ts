@@ -4,7 +4,7 @@ import type { CallOutcome } from "../shards-view.ts";
 import type { LinkedNode, RequestHandler } from "../shard-links.ts";
 import type { LinkCertificates } from "../../transport/handshake/peer-gate.ts";
 import { encodeMessage, Message, ShardSocket, unexpectedMessage } from "./shard-socket.ts";
-import type { ShardLinkContext } from "./shard-socket.ts";
+import type { LinkContext } from "../../transport/peers/link-owner.ts";
 
 /** While bytes arrive, an alive message is sent at this interval, even in the middle of a long frame. */
 const ALIVE_INTERVAL_MS = 250;
@@ -19,7 +19,7 @@ export interface IncomingEvents {
 
 export class IncomingLink {
   readonly socket: ShardSocket;
-  readonly #context: ShardLinkContext;
+  readonly #context: LinkContext;
   readonly #events: IncomingEvents;
   #joinProof: string | null = null;
   /** The dialer's verified identity, cached until the join token changes. */
@@ -30,7 +30,7 @@ export class IncomingLink {
   constructor(
     socket: TLSSocket,
     certificates: LinkCertificates,
-    context: ShardLinkContext,
+    context: LinkContext,
     events: IncomingEvents,
   ) {
     this.#context = context;

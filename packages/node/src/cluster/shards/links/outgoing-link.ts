@@ -6,7 +6,7 @@ import { DialAttempt } from "../../transport/dialing/dial-attempt.ts";
 import type { LinkCertificates } from "../../transport/handshake/peer-gate.ts";
 import { SHARD_PROTOCOL } from "../../transport/handshake/tls-settings.ts";
 import { encodeMessage, Message, ShardSocket, unexpectedMessage } from "./shard-socket.ts";
-import type { ShardLinkContext } from "./shard-socket.ts";
+import type { LinkContext } from "../../transport/peers/link-owner.ts";
 
 interface Pending {
   /** The encoded request until it is written. */
@@ -29,7 +29,7 @@ export class OutgoingLink {
   /** When the link failed before it was established; null if it did not. */
   dialFailedAtMs: number | null = null;
   readonly #name: string;
-  readonly #context: ShardLinkContext;
+  readonly #context: LinkContext;
   readonly #joinToken: string;
   readonly #pending = new Map<number, Pending>();
   #attempt: DialAttempt | null = null;
@@ -40,7 +40,7 @@ export class OutgoingLink {
   /** A certificate or the join token has changed, so the link is closed as soon as no request waits. */
   #isOutdated = false;
 
-  constructor(name: string, address: string, context: ShardLinkContext) {
+  constructor(name: string, address: string, context: LinkContext) {
     this.#name = name;
     this.address = address;
     this.#context = context;

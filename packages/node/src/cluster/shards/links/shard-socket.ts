@@ -16,9 +16,8 @@ import { LENGTH_FIELD_BYTES } from "../../transport/codec/frame.ts";
 import type { PeerRefusal } from "../../transport/connection-refusal.ts";
 import { PeerError } from "../../transport/errors.ts";
 import { isJoinProof, joinProof } from "../../transport/handshake/join-proof.ts";
-import type { LinkCertificates, PeerGate } from "../../transport/handshake/peer-gate.ts";
-import type { LinkServices } from "../../transport/link/link.ts";
-import type { RefusalHandler } from "../../transport/peers/refusal-handler.ts";
+import type { LinkCertificates } from "../../transport/handshake/peer-gate.ts";
+import type { LinkContext } from "../../transport/peers/link-owner.ts";
 
 export const Message = {
   Hello: 0,
@@ -37,16 +36,6 @@ const BINDING_LABEL = "EXPORTER-ferrite-shard-link";
 const BINDING_BYTES = 32;
 
 const packr = new Packr({ useRecords: false, mapsAsObjects: true, structuredClone: false });
-
-export interface ShardLinkContext {
-  readonly selfName: string;
-  readonly clusterToken: string;
-  /** The current join-token; empty if there is none. */
-  joinToken(): string;
-  readonly gate: PeerGate;
-  readonly services: LinkServices;
-  readonly refusals: RefusalHandler;
-}
 
 export interface SocketEvents {
   /** @throws PeerError for a message that breaks the protocol. */
@@ -75,7 +64,7 @@ export class ShardSocket {
   readonly #socket: TLSSocket;
   readonly #side: Side;
   readonly #remote: string;
-  readonly #context: ShardLinkContext;
+  readonly #context: LinkContext;
   readonly #events: SocketEvents;
   readonly #binding: Buffer;
   #chunks: Buffer[] = [];
@@ -88,7 +77,7 @@ export class ShardSocket {
   constructor(
     socket: TLSSocket,
     link: { readonly side: Side; readonly certificates: LinkCertificates },
-    context: ShardLinkContext,
+    context: LinkContext,
     events: SocketEvents,
   ) {
     this.#socket = socket;

@@ -7,7 +7,9 @@ import type { RequestHandler, ShardLinks } from "../shard-links.ts";
 import type { LinkCertificates } from "../../transport/handshake/peer-gate.ts";
 import { IncomingLink } from "./incoming-link.ts";
 import { linkFailure, OutgoingLink } from "./outgoing-link.ts";
-import type { ShardLinkContext, ShardSocket } from "./shard-socket.ts";
+import type { ShardSocket } from "./shard-socket.ts";
+import type { PeerNetwork } from "../../transport/network.ts";
+import type { LinkContext } from "../../transport/peers/link-owner.ts";
 
 const CHECK_INTERVAL_MS = 500;
 /** After a failed dial, requests for the same address fail at once for this long. */
@@ -15,7 +17,7 @@ const REDIAL_DELAY_MS = 100;
 const STOPPING = "this node is stopping";
 
 /** For a node that has no peer certificates. */
-export const NO_SHARD_LINKS: ShardLinks = {
+const NO_SHARD_LINKS: ShardLinks = {
   send: (to, _request, _timeoutMs, done) => {
     const reason = "this node has no peer certificates (peer-tls-cert-file)";
     process.nextTick(done, linkFailure(to.name, reason, false));
@@ -23,8 +25,14 @@ export const NO_SHARD_LINKS: ShardLinks = {
   listen: () => undefined,
 };
 
-export class TlsShardLinks implements ShardLinks {
-  readonly #context: ShardLinkContext;
+/** Call this once, before the network starts. */
+export function attachShardLinks(network: PeerNetwork): ShardLinks {
+  const context = network.linkContext;
+  return context === null ? NO_SHARD_LINKS : (network.shardLinks = new TlsShardLinks(context));
+}
+
+class TlsShardLinks implements ShardLinks {
+  readonly #context: LinkContext;
   /** By node name. One link for each node keeps the requests to it in order. */
   readonly #outgoing = new Map<string, OutgoingLink>();
   readonly #incoming = new Set<IncomingLink>();
@@ -33,7 +41,7 @@ export class TlsShardLinks implements ShardLinks {
   #cancelCheck: (() => void) | null = null;
   #isStopped = false;
 
-  constructor(context: ShardLinkContext) {
+  constructor(context: LinkContext) {
     this.#context = context;
     const errorText = `CLUSTERDOWN node ${context.selfName} does not serve other shards yet`;
     this.#handler = (_request, _from, reply) => reply({ ok: false, errorText, isSent: false });

@@ -85,10 +85,6 @@ export class BootstrapState {
     return this.#promise;
   }
 
-  get expectedNames(): readonly string[] {
-    return this.#expectedNames;
-  }
-
   /** Records a report from a peer whose cluster token and name have been verified. */
   observe(report: BootstrapReport): void {
     const name = report.member.name;
@@ -117,7 +113,9 @@ export class BootstrapState {
     if (missing.length > 0) {
       return { kind: "wait", missing, unpromised: [] };
     }
-    const others = this.#expectedReports();
+    const others = this.#expectedNames.flatMap((name) =>
+      name === this.#self.name ? [] : this.#reports.get(name)!,
+    );
     const genesis = genesisOf(this.#clusterToken, [this.#self, ...others.map((r) => r.member)]);
     this.#promise ??= genesis.clusterId;
     if (this.#promise !== genesis.clusterId) {
@@ -139,17 +137,6 @@ export class BootstrapState {
     this.#reports = new Map();
     this.#promise = null;
     this.#changedName = null;
-  }
-
-  #expectedReports(): BootstrapReport[] {
-    const reports: BootstrapReport[] = [];
-    for (const name of this.#expectedNames) {
-      const report = this.#reports.get(name);
-      if (report !== undefined && name !== this.#self.name) {
-        reports.push(report);
-      }
-    }
-    return reports;
   }
 
   #decideFormed(): BootstrapDecision | null {

@@ -38,11 +38,7 @@ export class Formation {
   #isAsking = false;
   /** True during the first search of the seeds, which may reveal an existing cluster. */
   #isSearching: boolean;
-  #waiter: {
-    readonly promise: Promise<Genesis>;
-    readonly resolve: (genesis: Genesis) => void;
-    readonly reject: (error: Error) => void;
-  } | null = null;
+  #waiter: PromiseWithResolvers<Genesis> | null = null;
 
   constructor(
     options: PeerNetworkOptions,

@@ -33,7 +33,7 @@ export class PeerDialer {
   /** A peer that is configured but unknown to the cluster is dialed much less often. */
   isUnknownPeer = false;
   readonly #gate: PeerGate;
-  readonly #services: LinkServices & { random(): number };
+  readonly #services: LinkServices;
   readonly #handlers: DialerHandlers;
   #stopped = false;
   /** Addresses of this round that are still to be tried. */
@@ -59,7 +59,7 @@ export class PeerDialer {
       readonly addresses: KnownAddresses;
       readonly gate: PeerGate;
     },
-    services: LinkServices & { random(): number },
+    services: LinkServices,
     handlers: DialerHandlers,
   ) {
     this.name = peer.name;

@@ -6,70 +6,53 @@
  */
 import { DialAttempt, type DialFailure } from "./dial-attempt.ts";
 import type { Hello } from "../codec/hello.ts";
-import { PeerLink, type LinkServices } from "../link/link.ts";
+import { PeerLink, type LinkServices, type LinkHandlers } from "../link/link.ts";
 import type { PeerGate } from "../handshake/peer-gate.ts";
-import type { Refusal } from "../codec/refusal.ts";
 
-export interface InquiryHandlers {
+export interface InquiryHandlers extends Pick<LinkHandlers, "onHello" | "onRefusal"> {
   helloOn(link: PeerLink): Hello;
-  onAnswer(link: PeerLink, hello: Hello): void;
-  onRefusal(link: PeerLink, refusal: Refusal): void;
   onFailed(failure: DialFailure): void;
 }
 
-export class Inquiry {
-  /** Resolves when the inquiry has ended, whatever its outcome. */
-  readonly over: Promise<void>;
-  readonly #attempt: DialAttempt;
-  readonly #handlers: InquiryHandlers;
-  #link: PeerLink | null = null;
-  #end: () => void = () => undefined;
-
-  constructor(address: string, gate: PeerGate, services: LinkServices, handlers: InquiryHandlers) {
-    this.#handlers = handlers;
-    this.over = new Promise((resolve) => {
-      this.#end = resolve;
-    });
-    const { connectTimeoutMs } = services.limits;
-    this.#attempt = new DialAttempt({ name: null, address, connectTimeoutMs }, gate, services, {
-      connected: (socket, certificates) => {
-        const options = { certificates, receivesPayload: false };
-        this.#link = new PeerLink(socket, options, services, this.#linkHandlers());
-        this.#link.sayHello({ ...handlers.helloOn(this.#link), active: false, inquiry: true });
-      },
-      failed: (failure) => {
-        handlers.onFailed(failure);
-        this.#end();
-      },
-    });
-  }
-
-  start(): void {
-    this.#attempt.start();
-  }
-
-  cancel(): void {
-    this.#attempt.cancel();
-    this.#link?.destroy(new Error("not asked any more"));
-    this.#end();
-  }
-
-  #linkHandlers(): ConstructorParameters<typeof PeerLink>[3] {
-    const ignore = (): void => undefined;
-    return {
-      onHello: (link, hello) => {
-        this.#handlers.onAnswer(link, hello);
-        link.end(null);
-      },
-      onRefusal: (link, refusal) => {
-        this.#handlers.onRefusal(link, refusal);
-      },
-      onSilent: ignore,
-      onBroken: ignore,
-      onPayload: ignore,
-      onEnded: () => {
-        this.#end();
-      },
-    };
-  }
+/** Resolves when the inquiry has ended, whatever its outcome. `running` holds the function that cancels it until then. */
+export async function inquire(
+  address: string,
+  gate: PeerGate,
+  services: LinkServices,
+  handlers: InquiryHandlers,
+  running: Set<() => void>,
+): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const ignore = (): void => undefined;
+  let link: PeerLink | null = null;
+  const target = { name: null, address, connectTimeoutMs: services.limits.connectTimeoutMs };
+  const attempt = new DialAttempt(target, gate, services, {
+    connected: (socket, certificates) => {
+      link = new PeerLink(socket, { certificates, receivesPayload: false }, services, {
+        onHello: (opened, hello) => {
+          handlers.onHello(opened, hello);
+          opened.end(null);
+        },
+        onRefusal: (refused, refusal) => handlers.onRefusal(refused, refusal),
+        onSilent: ignore,
+        onBroken: ignore,
+        onPayload: ignore,
+        onEnded: () => resolve(),
+      });
+      link.sayHello({ ...handlers.helloOn(link), active: false, inquiry: true });
+    },
+    failed: (failure) => {
+      handlers.onFailed(failure);
+      resolve();
+    },
+  });
+  const cancel = (): void => {
+    attempt.cancel();
+    link?.destroy(new Error("not asked any more"));
+    resolve();
+  };
+  running.add(cancel);
+  attempt.start();
+  await promise;
+  running.delete(cancel);
 }

@@ -49,7 +49,7 @@ export interface LinkHandlers {
   onEnded(link: PeerLink, error: Error | null): void;
 }
 
-export type LinkServices = OutboundServices;
+export type LinkServices = OutboundServices & { random(): number };
 
 export class PeerLink implements FrameSink {
   readonly certificates: LinkCertificates;

@@ -25,7 +25,6 @@ export interface AdmissionEffects {
   vouched(): void;
   /** A peer has announced a new address, which other nodes may not know. */
   moved(): void;
-  joinRequested(request: JoinRequest): void;
 }
 
 export class Admission {
@@ -149,16 +148,9 @@ export class Admission {
   }
 
   #act(link: PeerLink, hello: Hello, verdict: HelloVerdict): void {
-    switch (verdict.kind) {
-      case "refused":
-        this.refuse(link, hello.name, verdict.refusal);
-        return;
-      case "asking":
-        this.#reportJoinRequest(link, hello);
-        return;
-      case "member":
-        this.#admit(link, hello);
-    }
+    if (verdict.kind === "refused") this.refuse(link, hello.name, verdict.refusal);
+    else if (verdict.kind === "asking") this.#reportJoinRequest(link, hello);
+    else this.#admit(link, hello);
   }
 
   #admit(link: PeerLink, hello: Hello): void {
@@ -264,7 +256,7 @@ export class Admission {
       this.#asking.set(hello.name, link);
     }
     if (isNew) this.#keepForAsking(link, hello);
-    this.#effects.joinRequested(requestOf(hello, this.#hasJoinToken(link, hello)));
+    this.#owner.joinRequested(requestOf(hello, this.#hasJoinToken(link, hello)));
   }
 
   #keepForAsking(link: PeerLink, hello: Hello): void {

@@ -12,11 +12,23 @@ import type { Formation } from "../bootstrap/formation.ts";
 import type { Hello } from "../codec/hello.ts";
 import type { JoinRequest } from "../../../engine/membership/membership-ports.ts";
 import type { ProbeKey } from "../../../engine/membership/probe-links.ts";
+import type { RefusalHandler } from "./refusal-handler.ts";
 
 /** The links to other shards use the same port and certificates as those to members. */
-interface ShardLinkOwner {
+export interface ShardLinkOwner {
   accept(socket: TLSSocket, certificates: LinkCertificates, onAuthenticated: () => void): void;
   review(): void;
+  stop(): void;
+}
+
+export interface LinkContext {
+  readonly selfName: string;
+  readonly clusterToken: string;
+  /** The current join-token; empty if there is none. */
+  joinToken(): string;
+  readonly gate: PeerGate;
+  readonly services: LinkServices;
+  readonly refusals: RefusalHandler;
 }
 
 export interface LinkOwner {
@@ -24,7 +36,7 @@ export interface LinkOwner {
   readonly self: NodeIdentity;
   readonly tokenHash: string;
   readonly table: DialTargets;
-  readonly services: LinkServices & { random(): number };
+  readonly services: LinkServices;
   readonly ports: PeerPorts;
   readonly events: TransportEvents;
   /** Null without certificates, in which case there are no links. */

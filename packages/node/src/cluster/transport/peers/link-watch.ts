@@ -25,18 +25,14 @@ export interface WatchedLinks {
 
 export class LinkWatch {
   readonly #gate: PeerGate;
-  readonly #services: LinkServices & { random(): number };
+  readonly #services: LinkServices;
   readonly #watched: WatchedLinks;
   /** When the link of a peer is renewed next, by name. */
   readonly #dueAtMs = new Map<string, number>();
   #lookedAtMs = Infinity;
   #cancel: () => void = () => undefined;
 
-  constructor(
-    gate: PeerGate,
-    services: LinkServices & { random(): number },
-    watched: WatchedLinks,
-  ) {
+  constructor(gate: PeerGate, services: LinkServices, watched: WatchedLinks) {
     this.#gate = gate;
     this.#services = services;
     this.#watched = watched;

@@ -29,13 +29,13 @@ export function linksOf(peer: PeerState): readonly PeerLink[] {
 }
 
 export class PeerDirectory {
-  readonly #services: LinkServices & { random(): number };
+  readonly #services: LinkServices;
   readonly #handlers: DialerHandlers;
   readonly #byName = new Map<string, PeerState>();
   /** Indexed by the ID in the member table and by the ID that last responded. */
   readonly #byId = new Map<NodeId, PeerState>();
 
-  constructor(services: LinkServices & { random(): number }, handlers: DialerHandlers) {
+  constructor(services: LinkServices, handlers: DialerHandlers) {
     this.#services = services;
     this.#handlers = handlers;
   }

@@ -232,9 +232,6 @@ export class PeerLinks {
       moved: () => {
         this.#announceMoved();
       },
-      joinRequested: (request) => {
-        this.#owner.joinRequested(request);
-      },
     };
   }
 

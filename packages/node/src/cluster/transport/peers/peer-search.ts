@@ -11,7 +11,7 @@ import type { Admission } from "./admission.ts";
 import type { DialFailure } from "../dialing/dial-attempt.ts";
 import { refusalOfIdentity } from "./hello-check.ts";
 import { claimsMembership, type Hello } from "../codec/hello.ts";
-import { Inquiry } from "../dialing/inquiry.ts";
+import { inquire, type InquiryHandlers } from "../dialing/inquiry.ts";
 import type { LinkOwner } from "./link-owner.ts";
 import type { PeerLink } from "../link/link.ts";
 import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
@@ -40,7 +40,8 @@ export class PeerSearch {
   readonly #peers: PeerDirectory;
   readonly #parts: SearchParts;
   readonly #complaints: LogLimiter;
-  readonly #inquiries = new Set<Inquiry>();
+  /** Cancels each running inquiry. */
+  readonly #inquiries = new Set<() => void>();
   /** The name that last responded at each address. */
   #answers = new Map<string, string>();
   readonly #endListening: () => void;
@@ -89,7 +90,7 @@ export class PeerSearch {
     this.#isStopped = true;
     this.#endListening();
     this.#cancelWait?.();
-    for (const inquiry of this.#inquiries) inquiry.cancel();
+    for (const cancel of this.#inquiries) cancel();
   }
 
   #plan(): void {
@@ -138,10 +139,10 @@ export class PeerSearch {
     this.#plan();
   }
 
-  async #ask(address: string): Promise<void> {
-    const inquiry = new Inquiry(address, this.#gate, this.#owner.services, {
+  #ask(address: string): Promise<void> {
+    const handlers: InquiryHandlers = {
       helloOn: (link) => this.#parts.admission.helloOn(link),
-      onAnswer: (link, hello) => {
+      onHello: (link, hello) => {
         this.#answered(link, hello, address);
       },
       onRefusal: (link, { reason, text }) => {
@@ -151,11 +152,8 @@ export class PeerSearch {
       onFailed: (failure) => {
         this.#failed(failure);
       },
-    });
-    this.#inquiries.add(inquiry);
-    inquiry.start();
-    await inquiry.over;
-    this.#inquiries.delete(inquiry);
+    };
+    return inquire(address, this.#gate, this.#owner.services, handlers, this.#inquiries);
   }
 
   #answered(link: PeerLink, hello: Hello, address: string): void {

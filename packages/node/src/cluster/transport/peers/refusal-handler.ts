@@ -1,10 +1,15 @@
 /** The single place that counts, logs and audits refusals, so that the three stay consistent. */
 import type { X509Certificate } from "node:crypto";
-import { PEER_REFUSAL_REASONS, shownCertificate } from "../connection-refusal.ts";
-import type { PeerRefusal, PeerRefusalReason } from "../connection-refusal.ts";
+import {
+  PEER_REFUSAL_REASONS,
+  shownCertificate,
+  type PeerRefusal,
+  type PeerRefusalReason,
+} from "../connection-refusal.ts";
 import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
 import type { PeerPorts } from "../ports.ts";
 import { RecentRefusals } from "./recent-refusals.ts";
+import { zeroFor } from "../counters.ts";
 
 export interface RefusedPeer {
   readonly side: PeerRefusal["side"];
@@ -15,26 +20,20 @@ export interface RefusedPeer {
 
 export class RefusalHandler {
   /** Counts every refusal, including those whose report was suppressed. */
-  readonly counts: Readonly<Record<PeerRefusalReason, number>>;
+  readonly counts: Record<PeerRefusalReason, number> = zeroFor(PEER_REFUSAL_REASONS);
   readonly recent: RecentRefusals = new RecentRefusals();
-  readonly #counts: Record<PeerRefusalReason, number>;
   readonly #ports: PeerPorts;
   readonly #limiter: LogLimiter;
 
   constructor(ports: PeerPorts, repeatedLogIntervalMs: number) {
     this.#ports = ports;
     this.#limiter = new LogLimiter(repeatedLogIntervalMs);
-    this.#counts = Object.fromEntries(PEER_REFUSAL_REASONS.map((reason) => [reason, 0])) as Record<
-      PeerRefusalReason,
-      number
-    >;
-    this.counts = this.#counts;
   }
 
   /** Counts the refusal, and reports it unless the same host was recently refused for the same reason. */
   notify(refusal: Pick<PeerRefusal, "reason" | "text">, who: RefusedPeer): void {
     const { reason, text } = refusal;
-    this.#counts[reason]++;
+    this.counts[reason]++;
     const caller = who.side === "accepted" ? (who.peer ?? who.certificate) : null;
     if (caller !== null) {
       const what = who.peer === null ? "its certificate" : "it";

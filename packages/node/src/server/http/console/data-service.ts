@@ -1,7 +1,8 @@
 /** Sends each request of the data views to its node. The page names a key, a shard or a member, never an address. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
-import { QUERY_RETRY_MS, UNAVAILABLE } from "../../../cluster/shards/all-shards-query.ts";
+import { QUERY_RETRY_MS } from "../../../cluster/shards/all-shards-query.ts";
+import { UNAVAILABLE } from "../../../cluster/shards/failure-reasons.ts";
 import { CONSOLE_DATA_CALL, type CallOutcome } from "../../../cluster/shards/shards-view.ts";
 import { slotOf } from "../../../engine/shards/slots.ts";
 import { HttpError } from "../http-error.ts";

@@ -3,7 +3,8 @@
  * deleted by commands run as the caller, so this node checks permissions and keeps the audit log as it does for its own
  * HTTP requests.
  */
-import { shardPart, UNAVAILABLE } from "../../../cluster/shards/all-shards-query.ts";
+import { shardPart } from "../../../cluster/shards/all-shards-query.ts";
+import { UNAVAILABLE } from "../../../cluster/shards/failure-reasons.ts";
 import type { CallOutcome, ShardsView } from "../../../cluster/shards/shards-view.ts";
 import type { SemanticCacheIndex } from "../../../search/semantic-cache/cache-index.ts";
 import {

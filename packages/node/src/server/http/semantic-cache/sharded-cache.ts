@@ -7,9 +7,9 @@ import {
   queryAllShards,
   QUERY_RETRY_MS,
   queryPorts,
-  UNAVAILABLE,
   type QueryOutcome,
 } from "../../../cluster/shards/all-shards-query.ts";
+import { UNAVAILABLE } from "../../../cluster/shards/failure-reasons.ts";
 import type { CallOutcome, ShardsView } from "../../../cluster/shards/shards-view.ts";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { slotOf } from "../../../engine/shards/slots.ts";
