@@ -6,7 +6,7 @@ import type {
   ContainerCommand,
   EdgeCommand,
 } from "../../../engine/commands/command.ts";
-import type { LeadershipOutcome } from "../../../cluster/replica/transfer-requests.ts";
+import type { LeadershipOutcome } from "../../../cluster/replica/members/transfer-requests.ts";
 import { answerLater, okOrError, replyValue } from "../replies.ts";
 import { helpCommand } from "../../../engine/commands/registry/help.ts";
 import type { LeadershipOperation } from "../../../cluster/replica/transport.ts";

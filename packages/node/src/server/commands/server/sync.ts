@@ -7,7 +7,7 @@ import { integerAt } from "../../../engine/commands/arguments/integer.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
 import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
 import type { ClientView } from "../../../security/client/client-view.ts";
-import type { ReplicaHandshake, SyncRequest } from "../../../cluster/replica/source-view.ts";
+import type { ReplicaHandshake, SyncRequest } from "../../../cluster/replica/replica-view.ts";
 import { arg } from "../../../engine/commands/builders.ts";
 
 const SYNC_REQUEST = [Buffer.from("sync")];
