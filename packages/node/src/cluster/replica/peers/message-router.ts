@@ -10,7 +10,7 @@ import type { Proposals } from "../writes/proposals.ts";
 import type { SnapshotManager } from "../snapshots/snapshot-manager.ts";
 import type { MessageWord, PeerPayload } from "../transport.ts";
 import type { UsersAccess } from "../users/users-access.ts";
-import { ReplicaContext } from "../context/context.ts";
+import type { ReplicaContext } from "../context/context.ts";
 import type { Tiering } from "../tiering/tiering.ts";
 
 /** The delay before a batch that the leader refused is forwarded again. */

@@ -22,7 +22,7 @@ import { ReplicaError } from "../../../engine/state-machine/errors.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { Tiering } from "../tiering/tiering.ts";
 import type { AppliedState } from "../writes/applied-state.ts";
-import { ReplicaContext } from "../context/context.ts";
+import type { ReplicaContext } from "../context/context.ts";
 import type { StateChecks } from "../checks/state-checks.ts";
 import type { Evictor } from "../eviction/evictor.ts";
 

@@ -16,7 +16,7 @@ import { segmentBytes } from "../eviction/memory-shares.ts";
 import { EntryGate } from "./entry-gate.ts";
 import { UpcomingEntries } from "./upcoming-entries.ts";
 import type { PlacesLoad } from "./value-loader.ts";
-import { ReplicaContext } from "../context/context.ts";
+import type { ReplicaContext } from "../context/context.ts";
 
 /** The values of a request that has not resumed for this long are unpinned. Its client may be gone. */
 export const PINNED_MS_MAX = 1000;
