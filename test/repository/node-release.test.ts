@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 
+import { releaseProblem } from "../../packages/cli/src/node-release.ts";
 import { isUsableRelease, toolchainVersions } from "../../scripts/setup/node-release.mjs";
 import { repository } from "./planted-tree.ts";
 
@@ -10,6 +11,7 @@ test.each([
   ["26.0.0", true],
 ])("Node.js %s is usable without the toolchain's copy: %s", (version, usable) => {
   expect(isUsableRelease(version)).toBe(usable);
+  expect(releaseProblem(version) === null).toBe(usable);
 });
 
 test("The toolchain's Node.js version is usable", () => {

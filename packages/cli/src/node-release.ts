@@ -1,15 +1,11 @@
-/** The minimum Node.js version: the first that loads ES modules as the dependencies require. */
-const MAJOR_MIN = 22;
-const MINOR_MIN = 12;
+/** The minimum Node.js version, as in `engines` of package.json. */
+const MAJOR_MIN = 26;
 
 /**
- * Returns null if `version` ("22.23.3") is supported, and otherwise a sentence without a full stop, to which the caller
+ * Returns null if `version` ("26.15.1") is supported, and otherwise a sentence without a full stop, to which the caller
  * adds advice.
  */
 export function releaseProblem(version: string): string | null {
-  const [major = 0, minor = 0] = version.split(".").map(Number);
-  const isNewEnough = major > MAJOR_MIN || (major === MAJOR_MIN && minor >= MINOR_MIN);
-  return isNewEnough
-    ? null
-    : `this is Node.js ${version}; ${MAJOR_MIN}.${MINOR_MIN} or newer is needed`;
+  if (Number.parseInt(version, 10) >= MAJOR_MIN) return null;
+  return `this is Node.js ${version}; ${MAJOR_MIN} or newer is needed`;
 }
