@@ -23,10 +23,9 @@ const GROUP_TITLES: Readonly<Record<SettingGroup, string>> = {
   observability: "Health, metrics and logs",
 };
 
-const AGREED_INTRODUCTION = `These settings are cluster-wide: they are replicated and have the same value on all members. A new cluster takes them from
+const AGREED_INTRODUCTION = `These settings, and the common ones marked *cluster-wide*, are replicated to all members. A new cluster takes them from
 the configuration of the first node to start. After that, \`CONFIG SET\` on any node changes them everywhere, and \`CONFIG GET\`
 shows the cluster's value. A restart [applies the values that you have edited](../operating/running.md#changing-cluster-wide-values).
-The same holds for the common settings that are marked *cluster-wide*.
 `;
 
 function introduction(): string {
@@ -43,7 +42,7 @@ their \`redis.conf\` names. They are read from these sources, in order of preced
 Invalid values, unknown names and conflicting settings prevent the start. They are all reported together, each with its
 source. Byte units are \`kb\`, \`mb\`, \`gb\` (powers of 1024) and \`k\`, \`m\`, \`g\` (powers of 1000).
 
-Most clusters need only the [common settings](#common-settings). The [other settings](#other-settings) are at the end of this page.
+Most clusters need only the [common settings](#common-settings), not the [others](#other-settings).
 \`CONFIG SET\` [changes](#changing-settings-at-runtime) those marked *live*. \`pnpm pages\` generates this page.
 
 ## Common settings

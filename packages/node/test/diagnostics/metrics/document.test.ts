@@ -37,20 +37,15 @@ const SECTIONS: readonly (readonly [title: string, pattern: RegExp])[] = [
 
 const INTRODUCTION = `# Metrics
 
-Every node serves these Prometheus metrics at \`/metrics\` on \`http-port\`. [Monitoring](../operating/monitoring.md) describes
-scraping, the alerts and the dashboard. Metrics about peers, gossip and failure detection exist only on a node that has opened
-the corresponding port.
-
-A node also exports the standard process and Node.js metrics of prom-client as \`ferrite_process_*\` and \`ferrite_nodejs_*\`.
-They cover CPU time, memory, open files, garbage collection and event loop delay.
-
-\`pnpm pages\` generates this page from the metric definitions.
+Every node serves these Prometheus metrics at \`/metrics\` on \`http-port\`; see [monitoring](../operating/monitoring.md). Labels are in braces.
+Unless another type is given, a name that ends in \`_total\` is a counter, and any other is a gauge. \`pnpm pages\` generates this page.
+Metrics about peers, gossip and failure detection exist only on a node that has opened the corresponding port. The standard metrics of prom-client,
+\`ferrite_process_*\` and \`ferrite_nodejs_*\`, cover CPU time, memory, open files, garbage collection and event loop delay.
 `;
 
 const FERROCACHE = `## ferrocache compatibility
 
-\`/metrics\` on [\`semantic-cache-port\`](configuration.md#semantic-cache-port) serves these metrics for dashboards that were built
-for ferrocache.
+\`/metrics\` on [\`semantic-cache-port\`](configuration.md#semantic-cache-port) serves these for ferrocache's dashboards.
 `;
 
 interface Described {
@@ -65,12 +60,17 @@ function described(registry: Registry): Described[] {
   return registry.getMetricsAsArray() as unknown as Described[];
 }
 
+function shown({ name, type, labelNames }: Described): string {
+  const labels = labelNames.length === 0 ? "" : `{${labelNames.join(",")}}`;
+  const impliedType = name.endsWith("_total") ? "counter" : "gauge";
+  return `\`${name}${labels}\`${type === impliedType ? "" : ` (${type})`}`;
+}
+
 function table(metrics: readonly Described[]): string {
-  const rows = metrics.map(({ name, type, labelNames, help }) => {
-    const labels = labelNames.map((label) => `\`${label}\``).join(", ");
-    return `| \`${name}\` | ${type} | ${labels} | ${help} |\n`;
-  });
-  return `| Metric | Type | Labels | Description |\n|---|---|---|---|\n${rows.join("")}`;
+  const rows = [...Map.groupBy(metrics, ({ help }) => help)].map(
+    ([help, same]) => `| ${same.map(shown).join(", ")} | ${help} |\n`,
+  );
+  return `| Metric | Description |\n|---|---|\n${rows.join("")}`;
 }
 
 function metricsMarkdown(): string {

@@ -44,10 +44,9 @@ describe("docs/reference/commands.md", () => {
     const [first, ...others] = table.commands.filter((command) => command.kind !== "container");
     const renamed: CommandSpec = { ...first, name: "planted", differs: "says a|b" };
     const changed = commandsMarkdown(new CommandTable([...others, renamed]));
-    expect(page).toContain(`| ${shown(first.name)} |`);
-    expect(changed).not.toContain(`| ${shown(first.name)} |`);
-    expect(changed).toContain(
-      `| ${shown("planted")} | ${first.summary}. **Differs**: says a\\|b |`,
-    );
+    const row = new RegExp(`^\\| [^|]*${shown(first.name)}`, "m");
+    expect(page).toMatch(row);
+    expect(changed).not.toMatch(row);
+    expect(changed).toContain(`| ${shown("planted")} | says a\\|b |`);
   });
 });

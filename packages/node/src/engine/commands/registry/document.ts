@@ -35,15 +35,12 @@ const GROUP_TITLES: Readonly<Record<CommandGroup, string>> = {
 
 const INTRODUCTION = `# Commands
 
-This page lists every command of Redis 8.8, followed by Ferrite's own. Unless a command is marked **Differs**, its requests, replies and
-errors match Redis 8.8 byte for byte, or Valkey if only Valkey has it. JSON and search follow the modules of Redis 8, and the probabilistic
+This page lists every command of Redis 8.8 and Valkey 9, followed by Ferrite's own. \`COMMAND DOCS\` returns the description, arguments, complexity
+and history of each, and \`HELP\` lists a command's subcommands. \`pnpm pages\` generates this page.
+
+Apart from the differences below and the [general ones](../getting-started/migrating-from-redis.md#what-differs), requests, replies and errors
+match Redis 8.8 byte for byte, or Valkey if only Valkey has the command. JSON and search follow the modules of Redis 8, and the probabilistic
 structures follow RedisBloom 2.6. A **refused** command returns an unknown command error with the reason, and support is not planned.
-
-For behavior common to all commands, see [clients.md](../using/clients.md) and [migrating-from-redis.md](../getting-started/migrating-from-redis.md#what-differs).
-\`COMMAND DOCS\` returns the arguments, complexity and history of each command. Commands with subcommands list them
-with \`HELP\`.
-
-\`pnpm pages\` generates this page from the command table.
 `;
 
 export function commandsMarkdown(table: CommandTable): string {
@@ -77,28 +74,30 @@ function isWhole([name]: UnsupportedCommand): boolean {
   return name === container || !UNSUPPORTED_COMMANDS.some(([other]) => other === container);
 }
 
-/** A table of the supported commands, and one of the refused ones that gives each reason once. */
+/** A table of the supported commands, and one of the refused ones. Commands with the same text share a row. */
 function section(
   group: CommandGroup,
   commands: readonly CommandSpec[],
   absent: readonly UnsupportedCommand[],
 ): string {
+  const isOwn = group === "ferrite";
   const supported = commands
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .map(({ name, summary, differs }) =>
-      row([name], differs === undefined ? summary : `${summary}. **Differs**: ${differs}`),
-    );
-  const refused = [...Map.groupBy(absent, ([, , reason]) => reason)].map(([reason, same]) =>
-    row(same.map(([name]) => name).toSorted(), reason),
-  );
+    .toSorted((a, b) => Number(a.differs !== undefined) - Number(b.differs !== undefined))
+    .map(({ name, summary, differs = "none" }) => [name, isOwn ? summary : differs] as const);
+  const refused = absent.map(([name, , reason]) => [name, reason] as const);
   return [
     `## ${GROUP_TITLES[group]}\n`,
-    `| Command | Description |\n|---|---|\n${supported.join("")}`,
-    ...(refused.length === 0 ? [] : [`| Refused | Reason |\n|---|---|\n${refused.join("")}`]),
+    `| Commands | ${isOwn ? "Description" : "Difference from Redis"} |\n|---|---|\n${rows(supported)}`,
+    ...(refused.length === 0 ? [] : [`| Refused | Reason |\n|---|---|\n${rows(refused)}`]),
   ].join("\n");
 }
 
-function row(names: readonly string[], text: string): string {
-  const shown = names.map((name) => `\`${name.toUpperCase().replace("|", " ")}\``);
-  return `| ${shown.join(", ")} | ${text.replaceAll("|", "\\|")} |\n`;
+function rows(entries: readonly (readonly [name: string, text: string])[]): string {
+  const byText = [...Map.groupBy(entries, ([, text]) => text)];
+  const lines = byText.map(([text, same]) => {
+    const names = same.map(([name]) => name.toUpperCase().replace("|", " ")).toSorted();
+    return `| \`${names.join("`, `")}\` | ${text.replaceAll("|", "\\|")} |\n`;
+  });
+  return lines.join("");
 }
