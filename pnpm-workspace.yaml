@@ -2,8 +2,8 @@ packages:
   - packages/*
   - test
 
-# The development tools are dependencies of `test` and found from everywhere. At the root they would be installed by
-# everybody who takes the package from a git address, and it takes a minute.
+# The development tools are dependencies of `test`, and are hoisted so that every package finds them. As dependencies
+# of the root, they would add a minute to every install from a git URL.
 publicHoistPattern:
   - "@types/node"
   - fast-check
@@ -14,12 +14,12 @@ publicHoistPattern:
   - vitest
   - wabt
 
-# Exact versions only: an upgrade is a commit that somebody reads.
+# Versions are exact, so that every upgrade is a reviewed commit.
 savePrefix: ""
 
-# Nothing runs code at install time: neither a dependency nor our own `prepare`, which is for installs from git.
+# No install script runs. That includes our own `prepare` script, which is only for installs from git.
 ignoreScripts: true
-# msgpackr's optional native decoder. We import the entry point that loads only JavaScript.
+# msgpackr's optional native decoder is not built, because we import the entry point that loads only JavaScript.
 allowBuilds:
   msgpackr-extract: false
 

@@ -6,18 +6,18 @@ import { NO_METADATA_LOOKUP } from "./test/child-environment.ts";
 import { testFiles, type SuiteName } from "./test/tiers.ts";
 
 /**
- * The test suites. Each project is run by name (`vitest run --project unit`), so that a
- * quick answer does not wait for real processes.
+ * The test suites. Each project is run by name (`vitest run --project unit`), so that
+ * fast tests do not wait for those with real processes.
  *
  * Our own packages are read from source through the condition `@ferrite/source`; a test run needs
  * no build. Tests with real processes start the bundled `ferrite` program.
  */
 const root = fileURLToPath(new URL(".", import.meta.url));
 const sourceCondition = "@ferrite/source";
-// Not "module": it selects files that only a bundler can load, as in the AWS SDK.
+// The condition "module" is left out, because it selects files that only a bundler can load, as in the AWS SDK.
 const conditions = [sourceCondition, "node", "import", "default"];
 
-/** What every project shares: how packages are found and how many processes may run at once. */
+/** All projects share the root folder and the conditions by which packages are resolved. */
 const shared = {
   root,
   resolve: { conditions },
@@ -25,16 +25,16 @@ const shared = {
 } as const;
 
 /**
- * Their files share a process, and Node.js itself loads the modules: to load them for each file took half of the time, and a call from
- * one module to another is slower through Vite.
+ * The test files of these suites share a process, and Node.js loads their modules without Vite. Loading the modules for
+ * each file took half of the run time, and calls between modules are slower through Vite.
  */
 const SHARING: ReadonlySet<string> = new Set(["unit", "sim"]);
 
 const tier = process.env["TEST_TIER"];
 
 /**
- * `timeoutMs` bounds one test and one hook: a test that hangs is a failure, not a wait. It is generous, because suites run
- * side by side.
+ * `timeoutMs` limits each test and each hook, so that a test that hangs fails. The limit is generous, because suites
+ * run in parallel.
  */
 function project(name: SuiteName, timeoutMs: number) {
   return {
@@ -53,7 +53,7 @@ function project(name: SuiteName, timeoutMs: number) {
       isolate: !SHARING.has(name),
       experimental: { viteModuleRunner: !SHARING.has(name) },
       restoreMocks: true,
-      // The default is one second, which a busy machine can stall for.
+      // The default timeout is one second, and a busy machine can stall for that long.
       expect: { poll: { timeout: 60_000, interval: 20 } },
     },
   };

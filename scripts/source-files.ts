@@ -7,8 +7,8 @@ const SKIPPED = new Set(["node_modules", "dist", ".git", "coverage", "results"])
 const DATA = "data";
 
 /**
- * Every file below `folder` whose name ends with one of `endings`, as sorted paths relative to
- * `root` with forward slashes. A folder that is not there has no files.
+ * Returns every file below `folder` whose name ends with one of `endings`, as sorted paths relative to `root` with
+ * forward slashes. A missing folder counts as empty.
  */
 export function listFiles(root: string, folder: string, endings: readonly string[]): string[] {
   const found: string[] = [];

@@ -9,7 +9,7 @@ export type Tier = "quick" | "ci" | "long";
 
 export interface Suite {
   readonly include: readonly string[];
-  /** The tier of its files, unless `MOVED` names another. */
+  /** The tier of the suite's files, unless `MOVED` names another. */
   readonly tier: Tier;
 }
 
@@ -47,7 +47,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/repository/{container,suites}",
     // These need promtool, Helm, Kubernetes or Nomad.
     "test/repository/{alerts,nomad-job,kubernetes/manifests}",
-    // It counts objects on the heap, which takes minutes in a process that has run many other files.
+    // This test counts objects on the heap, which takes minutes in a process that has run many other files.
     "packages/cli/test/backup/backup-schedule",
   ],
   long: [
@@ -84,11 +84,11 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/{console-data,shards/console}",
     // These wait for the console's polls, and start a browser in a network namespace.
     "test/e2e/{console-access,console-cluster}",
-    // It builds the older releases. The CI tier builds only the latest one.
+    // This test builds the older releases. The CI tier builds only the latest one.
     "test/promises/releases/full-restart",
     // These restart a released program many times.
     "test/promises/releases/{chosen-consistency,sharded-upgrade}",
-    // It needs SeaweedFS.
+    // This test needs SeaweedFS.
     "test/e2e/backup-s3",
     // These start or restart many processes.
     "test/repository/{nomad-outage,kubernetes/{controllers,standby}}",

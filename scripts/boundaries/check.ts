@@ -59,7 +59,7 @@ export function checkBoundaries(root: string): BoundaryReport {
   return { problems, fileCount, importCount };
 }
 
-/** Why this import is not allowed, or null if it is. */
+/** Returns the reason why this import is not allowed, or null if it is allowed. */
 function explain(
   packageName: string,
   rule: PackageRule,
@@ -108,7 +108,7 @@ function explainRelative(
     : `${limits.folder} may not import ${kind} of ${path}`;
 }
 
-/** Imports point down: from group to group, and from module to module inside a group. */
+/** Imports must go to a lower layer, both between groups and between the modules of a group. */
 function explainLayers(file: string, target: string): string | null {
   if (!file.startsWith(`${NODE_SOURCE}/`)) {
     return null;
@@ -145,7 +145,7 @@ function explainOurs(
   target: string,
   statement: ImportStatement,
 ): string | null {
-  // A package's entry points are its `exports`; the compiler finds an import of anything else.
+  // A package's entry points are its `exports`. The compiler rejects an import of anything else.
   if (limits !== undefined && !limits.packages.includes(target)) {
     return `${limits.folder} may not import ${target}`;
   }
@@ -166,7 +166,10 @@ function checkManifest(rule: PackageRule, declared: ReadonlySet<string>): string
     .map((name) => `${rule.folder}/package.json: may not depend on ${name}`);
 }
 
-/** The rule of a renamed folder would silently stop applying. */
+/**
+ * Reports the rules whose folder has no source files, because the rule of a renamed folder would silently stop
+ * applying.
+ */
 function emptyFolders(root: string): string[] {
   return folderRules
     .filter((limits) => listFiles(root, limits.folder, [".ts"]).length === 0)

@@ -1,7 +1,7 @@
 /** One import or re-export of a source file. */
 export interface ImportStatement {
   readonly specifier: string;
-  /** True if it vanishes when compiled (`import type`). `import { type A }` does not. */
+  /** True for `import type`, which the compiler removes. It does not remove `import { type A }`. */
   readonly typeOnly: boolean;
   readonly line: number;
 }

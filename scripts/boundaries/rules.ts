@@ -8,11 +8,11 @@
  *     acl, raft  ->  nothing of ours
  */
 
-/** Which of Node's own modules may be imported: all, or those named. */
+/** The built-in modules of Node.js that may be imported: all, or only those listed. */
 export type Builtins = "any" | readonly string[];
 
 export interface PackageRule {
-  /** Folder below the root. */
+  /** The package's folder, relative to the repository root. */
   readonly folder: string;
   /** Our packages that it may import, by their short names. */
   readonly values: readonly string[];
@@ -23,11 +23,11 @@ export interface PackageRule {
 
 /** A folder with stricter rules than its package. */
 export interface FolderRule {
-  /** Folder below the root. */
+  /** The folder's path, relative to the repository root. */
   readonly folder: string;
-  /** Paths, relative to its parent, whose code it may import; itself is always allowed. */
+  /** Paths, relative to the parent folder, whose code it may import. It may always import its own files. */
   readonly values: readonly string[];
-  /** Paths, relative to its parent, whose types it may import. */
+  /** Paths, relative to the parent folder, whose types it may import. */
   readonly types: readonly string[];
   readonly builtins: Builtins;
   /** Packages from the registry that it may import. */
@@ -46,7 +46,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
 
 export const NODE_SOURCE = "packages/node/src";
 
-/** Names from the top layer down. A name imports from the layers below its own, types included, and not from its own layer. */
+/** Lists folders and files by layer, from the top down. Each may import only from lower layers, and that includes types. */
 export type Layers = readonly (readonly string[])[];
 
 /** The groups of `packages/node/src`. */

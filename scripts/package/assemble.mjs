@@ -16,7 +16,7 @@ const OURS = "@ferrite/";
 const API = "embedding/index";
 /** Matches imports as the compiler emits them: a one-line statement, or `import("x")` anywhere. */
 const IMPORT = /(^(?:import|export) (?:[^"\n]* from )?|\bimport\()"([^"\n]+)"/gm;
-/** The bundler does not count these as imports. */
+/** Matches calls of `import.meta.resolve`, which the bundler does not count as imports. */
 const RESOLVED = /\bimport\.meta\.resolve\("([^"\n]+)"/g;
 const SOURCE_MAP = /^\/\/# sourceMappingURL=.*\n?/gm;
 
@@ -107,7 +107,7 @@ function resolve(root, file, specifier) {
 /**
  * @param {string} from
  * @param {string} to
- * @returns {string} as an import names it
+ * @returns {string} the relative import specifier
  */
 function relative(from, to) {
   const path = posix.relative(posix.dirname(from), to).replace(/\.d\.ts$/, ".js");

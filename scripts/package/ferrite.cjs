@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 // @ts-check
 /**
- * The program `ferrite` of the installed package: says what is missing, or starts the real one. It has to be understood by
- * every Node.js that somebody may have, hence CommonJS and no syntax of this decade.
+ * The `ferrite` launcher of the installed package. It reports a missing requirement, or starts the real program. Even
+ * very old versions of Node.js must be able to parse it, so it uses CommonJS and no recent syntax.
  */
 "use strict";
 /* oxlint-disable eslint/no-var, unicorn/prefer-node-protocol -- see above */
@@ -10,7 +10,7 @@ var existsSync = require("fs").existsSync;
 var path = require("path");
 
 var MAJOR_MIN = 26;
-/** The first that can download a newer one. */
+/** The oldest major version of Node.js on which the launcher can download a newer one. */
 var DOWNLOAD_MAJOR_MIN = 20;
 
 /** @param {readonly string[]} lines */
@@ -37,6 +37,6 @@ if (version[0] < DOWNLOAD_MAJOR_MIN) {
 } else if (version[0] < MAJOR_MIN) {
   void import("./runtime.mjs");
 } else {
-  // By its address, which no tool follows: to check this file is not to check the whole product, compiled.
+  // Tools do not follow an import by URL, so checking this file does not pull in the whole compiled product.
   void import(require("url").pathToFileURL(program).href);
 }

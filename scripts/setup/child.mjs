@@ -2,14 +2,14 @@
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
 
-/** Two deliveries of one signal (terminal and npm both send it) count as one within this time. */
+/** The terminal and npm both send a signal, so two deliveries within this time count as one. */
 const SIGNAL_ECHO_MS = 500;
 const FIRST_PARENT = process.ppid;
 const PARENT_CHECK_INTERVAL_MS = 500;
 /** The kernel closes the watchdog's input when this process exits, even by SIGKILL. */
 const WATCHDOG = 'read -r _; kill -s KILL -- "$1" 2>/dev/null';
 const HEARTBEAT_MS = 15_000;
-/** How much of a failed program's output is shown: the reason is at the end. */
+/** Only the last lines of a failed program's output are shown, because the reason is at the end. */
 const OUTPUT_LINES_MAX = 25;
 
 /** A failed setup step. `message` is shown to the user. */
@@ -28,7 +28,7 @@ export function progress(line) {
 }
 
 /**
- * Runs a program quietly; what it printed is shown only if it fails.
+ * Runs a program, and shows its output only if it fails.
  * @param {string} command
  * @param {readonly string[]} args
  * @param {{ cwd: string, env?: NodeJS.ProcessEnv, what: string }} options
@@ -67,8 +67,8 @@ export function runQuietly(command, args, options) {
 }
 
 /**
- * Runs a program in the foreground with our own input and output, hands SIGINT, SIGTERM and SIGHUP
- * on to it, and resolves with the exit code that we should end with. If this process is killed, so is the program.
+ * Runs a program in the foreground with this process's input and output, and forwards SIGINT, SIGTERM and SIGHUP
+ * to it. Resolves with the exit code for this process. If this process is killed, so is the program.
  * @param {string} command
  * @param {readonly string[]} args
  * @param {{ cwd: string, env?: NodeJS.ProcessEnv, stopsWithParent?: boolean }} options
@@ -125,8 +125,8 @@ export function stopWithParent(child) {
 }
 
 /**
- * A terminal's Ctrl-C reaches every process of the foreground group by itself; sending it again
- * would look like a second, impatient Ctrl-C to the child.
+ * A terminal's Ctrl-C reaches every process of the foreground group by itself. If it were forwarded too,
+ * the child would treat it as a second Ctrl-C.
  * @param {import("node:child_process").ChildProcess} child
  * @returns {() => void} ends the forwarding
  */

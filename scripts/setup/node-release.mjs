@@ -17,7 +17,7 @@ export function isUsableRelease(version) {
 }
 
 /**
- * The exact versions that the toolchain folder brings.
+ * Returns the exact versions that the toolchain folder pins.
  * @param {string} root folder of the repository
  * @returns {{ nodeVersion: string, pnpmVersion: string }}
  */
@@ -31,8 +31,8 @@ export function toolchainVersions(root) {
 }
 
 /**
- * The name of the npm package that holds a Node.js for this machine, or null where there is none:
- * the packaged binaries need glibc or an Intel Mac.
+ * Returns the name of the npm package with a Node.js binary for this machine, or null if there is none.
+ * The packaged binaries need glibc or an Intel Mac.
  * @param {string} root
  * @returns {string | null}
  */
@@ -46,7 +46,7 @@ export function packagedNodeName(root) {
 }
 
 /**
- * Path of an installed toolchain package's file if it is there in the wanted version.
+ * Returns the path of a toolchain package's file, or null unless that version of the package is installed.
  * @param {string} root
  * @param {string} packageName
  * @param {string} version

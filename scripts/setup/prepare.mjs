@@ -10,7 +10,7 @@ import { bringToolchain, RETRY_SETTINGS } from "./toolchain.mjs";
 
 /** @typedef {import("./toolchain.mjs").Toolchain} Toolchain */
 
-/** Folder of the repository. */
+/** The repository's root folder. */
 export const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
 /**
@@ -30,7 +30,7 @@ export async function prepare() {
 }
 
 /**
- * Installs exactly what the lockfile says, if that differs from what was installed last.
+ * Installs the packages in the lockfile, unless nothing has changed since the last install.
  * @param {Toolchain} toolchain
  * @returns {Promise<void>}
  */
@@ -54,7 +54,7 @@ async function installPackages(toolchain) {
 }
 
 /**
- * Changes whenever an install could come out differently.
+ * Returns a fingerprint that changes whenever an install could give a different result.
  * @returns {string}
  */
 function fingerprint() {

@@ -16,7 +16,7 @@ import {
 import { createRequire } from "node:module";
 import { basename, join } from "node:path";
 
-/** Below the root. */
+/** The bundle's folder, relative to the repository root. */
 const FOLDER = "packages/cli/dist/program";
 const ENTRY = "bin.js";
 const STAMP = "made-from";
@@ -48,7 +48,7 @@ const GOSSIP_PARTS = [
 
 /**
  * @param {string} root folder of the repository
- * @returns {string} what Node.js runs
+ * @returns {string} the path of the bundle's entry file
  */
 export function programPath(root) {
   return join(root, FOLDER, ENTRY);
@@ -209,7 +209,7 @@ function writeWhole(path, content) {
 
 /**
  * @param {string} root
- * @returns {string} another one when any source has changed
+ * @returns {string} a hash that changes whenever a source file changes
  */
 function fingerprint(root) {
   const hash = createHash("sha256");

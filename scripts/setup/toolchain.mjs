@@ -62,7 +62,7 @@ export async function bringToolchain(root) {
 }
 
 /**
- * Installs Node.js even if the machine's own serves, because npm cannot omit it without omitting pnpm's binary.
+ * Installs Node.js even if the machine's own version is usable, because npm cannot omit it without omitting pnpm's binary.
  * @param {string} root
  * @returns {Promise<void>}
  */

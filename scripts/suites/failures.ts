@@ -16,7 +16,7 @@ export function failuresFile(reportFile: string): string {
   return reportFile.replace(/\.json$/, ".failures.json");
 }
 
-// oxlint-disable-next-line import/no-default-export -- vitest looks for it there
+// oxlint-disable-next-line import/no-default-export -- vitest loads a reporter from the default export
 export default class Failures implements Reporter {
   #reportFile: string | undefined;
 

@@ -25,9 +25,8 @@ interface VitestReport {
 const FAILURES_SHOWN_MAX = 10;
 
 /**
- * Counts a vitest run. A run can fail without a failed test (a file that does not load, an
- * unhandled rejection, no test found, a crash before the report was written): that counts as one
- * failure, never as none.
+ * Counts the tests of a vitest run. A run that fails without a failed test counts as one failure. That happens if a
+ * file does not load, a rejection is unhandled, no test is found, or vitest crashes before it writes the report.
  */
 export function countVitest(
   reportFile: string,
@@ -44,7 +43,7 @@ export function countVitest(
   return { passed, failed, skipped, failures: failures.slice(0, FAILURES_SHOWN_MAX) };
 }
 
-// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows who wrote the file
+// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows the format of the file
 function readReport<Report>(file: string): Report | null {
   if (!existsSync(file)) {
     return null;
@@ -73,7 +72,7 @@ export class ResultFile {
     mkdirSync(dirname(this.#path), { recursive: true });
   }
 
-  /** Where a vitest run writes its report. */
+  /** Returns the path for a vitest run's report, and deletes the files of an earlier run. */
   reportFile(name: string): string {
     const path = join(dirname(this.#path), `${name}.json`);
     rmSync(path, { force: true });
@@ -91,7 +90,7 @@ export class ResultFile {
   }
 }
 
-/** One line per step and the line that programs read: `N passed, N failed`. */
+/** Returns one line per step, and the machine-readable total `N passed, N failed`. */
 export function describeResults(results: readonly StepResult[]): string {
   const width = Math.max(0, ...results.map((result) => result.name.length));
   const lines = results.map((result) => {

@@ -48,7 +48,7 @@ function lower(pid: number, niceness: number): void {
   setPriority(pid, Math.min(getPriority() + niceness, constants.priority.PRIORITY_LOW));
 }
 
-/** Resolves with the exit code; 1 if the program was killed or did not start. */
+/** Resolves with the exit code, or with 1 if the program was killed or did not start. */
 function runNode(
   root: string,
   args: readonly string[],

@@ -1,4 +1,4 @@
-/** What each test tier runs, and what runs side by side. `test/tiers.ts` assigns the test files. */
+/** Defines the steps of each test tier, and which of them run in parallel. `test/tiers.ts` assigns the test files. */
 import type { SuiteName, Tier } from "../../test/tiers.ts";
 
 export interface Step {
@@ -10,7 +10,7 @@ export interface Step {
   readonly env?: Readonly<Record<string, string>>;
   /** Added to the process's nice value, so that it uses only the CPU time that other lanes leave. */
   readonly niceness: number;
-  /** Several times its usual duration: only a step that hangs is stopped. */
+  /** The timeout is several times the step's usual duration, so that only a step that hangs is stopped. */
   readonly timeoutMs: number;
 }
 
@@ -20,9 +20,9 @@ export type Lane = readonly Step[];
 export type Plan = readonly (readonly Lane[])[];
 
 const MINUTE_MS = 60_000;
-/** For work that never reads a clock. It still gets a tenth of what a normal process gets. */
+/** The niceness of work that never reads a clock. Such work still gets a tenth of a normal process's CPU time. */
 const BACKGROUND = 10;
-/** For tests that have real sockets and timeouts but mostly compute. */
+/** The niceness of tests that have real sockets and timeouts but mostly compute. */
 const LOW = 5;
 
 function program(name: string, minutes: number, ...args: string[]): Step {
@@ -61,7 +61,7 @@ const checks: Lane = [
   program("knip", 10, "node_modules/knip/bin/knip.js"),
 ];
 
-/** One row of each kind. */
+/** The benchmark's smoke run measures one row of each kind. */
 const SMOKE_ROWS =
   "set-50,set-follower,set-50-p16,set-etcd-50,get,get-p16,lpush,zpopmin,xadd,lrange-100,sinter,acl-get-restricted," +
   "bare-set-follower,bare-get,bare-blpop-p50,acl-denied,auth-flood,tls-get,at-rest-set,gap-hash,memory,memory-zset";

@@ -11,7 +11,7 @@ export interface TidyReport {
 
 const LIST = "scripts/tidy/rules.ts";
 
-/** Runs every repository rule over every file below `root` that was written by us. */
+/** Runs every repository rule on every file below `root`, except generated and downloaded files. */
 export function checkTidiness(root: string): TidyReport {
   const paths = listFiles(root, ".", [""]);
   const problems: string[] = [];
@@ -22,7 +22,7 @@ export function checkTidiness(root: string): TidyReport {
       problems.push(...rule(file).map((sentence) => `${path}: ${sentence} (${name})`));
     }
   }
-  // The list applies only to the tree that contains it.
+  // The list of long files applies only to the tree that contains it.
   const listed = paths.includes(LIST) ? Object.keys(longFiles) : [];
   for (const path of listed) {
     if (!paths.includes(path)) {

@@ -3,7 +3,7 @@
  * count from one.
  */
 export interface TidyFile {
-  /** Relative to the root, forward slashes. */
+  /** The path relative to the repository root, with forward slashes. */
   readonly path: string;
   readonly text: string;
   readonly sizeBytes: number;
@@ -55,7 +55,7 @@ const noLongFiles: TidyRule = (file) => {
     : [`${lineCount} lines; split it, or list it in scripts/tidy/rules.ts with a reason`];
 };
 
-/** One title, at the top: tables of contents and links count on it. */
+/** A Markdown page has exactly one title, in its first line, because tables of contents and links rely on it. */
 const oneTitle: TidyRule = (file) => {
   if (!file.path.endsWith(".md")) {
     return [];

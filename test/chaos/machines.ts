@@ -26,9 +26,9 @@ export interface MachinesOptions {
 export class Machines {
   readonly cluster: TestCluster;
   readonly network: ChaosNetwork;
-  /** By node index. */
+  /** The disk controls, by node index. */
   readonly disks: readonly HungDisk[];
-  /** By node index; empty if libfaketime is not installed. */
+  /** The clock controls, by node index. The array is empty if libfaketime is not installed. */
   readonly clocks: readonly ShiftedClock[];
   readonly smallDisks: ReadonlyMap<number, SmallDisk>;
   /** Descriptions of exits that no fault asked for. */

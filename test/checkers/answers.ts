@@ -23,7 +23,7 @@ export interface KeptAnswer {
   readonly place: string;
   readonly question: string;
   readonly embedding: readonly number[];
-  /** Null: it does not expire, and is never evicted. */
+  /** The entry's TTL, or null if it never expires and is never evicted. */
   readonly lifeMs: number | null;
 }
 

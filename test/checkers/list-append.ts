@@ -58,7 +58,7 @@ class ListAppendCheck {
   readonly #transactions: readonly ListTransaction[];
   readonly #realtime: boolean;
   readonly #anomalies: ListAnomaly[] = [];
-  /** By key, then by element. */
+  /** The appends, indexed by key and then by element. */
   readonly #appends: Map<string, Map<string, Append>> = new Map();
   readonly #reads: Map<string, Read[]> = new Map();
 

@@ -10,9 +10,9 @@ export interface AclVocabulary {
   readonly commands: readonly string[];
   /** Commands with sub-commands. */
   readonly containers: readonly string[];
-  /** "client|kill" */
+  /** Subcommands by their full names, such as "client|kill". */
   readonly subcommands: readonly string[];
-  /** Without the "@". */
+  /** Category names without the leading "@". */
   readonly categories: readonly string[];
 }
 

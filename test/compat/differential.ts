@@ -52,7 +52,7 @@ export async function compareSessions(
   return await compareSequences(theirs, ours, { sequences, explain: explainDifference });
 }
 
-/** Runs the sequences on both, each in one pipeline; keys are cleared before each. */
+/** Runs each sequence on both servers in one pipeline. Keys are cleared before each sequence. */
 export async function compareSequences(
   theirs: Session,
   ours: Session,

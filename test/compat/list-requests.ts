@@ -36,7 +36,7 @@ function position(g: RequestWords): string {
   return g.oneIn(12) ? g.integer() : String(g.below(40) - 15);
 }
 
-/** Redis cuts the index of LSET to 32 bits, and so overwrites an element that was not meant. */
+/** Keeps an index within 32 bits, because Redis truncates the index of LSET and would overwrite the wrong element. */
 function within32Bits(index: string): string {
   return Math.abs(Number(index)) >= 2 ** 31 ? "1000000" : index;
 }

@@ -20,7 +20,7 @@ export const VALKEY_SERVER: string =
 const READY_TIMEOUT_MS = 100_000;
 const READY_POLL_MS = 20;
 
-/** The version of the binary, "" when there is none. */
+/** Returns the version of the binary, or "" if it is not installed. */
 function installedVersion(binary: string): string {
   const { stdout } = spawnSync(binary, ["--version"], { encoding: "utf8" });
   return /v=([\d.]+)/.exec(stdout ?? "")?.[1] ?? "";

@@ -7,7 +7,7 @@ const KEYS = ["z", "y", "x"];
 const NAMES = "names";
 /** This key stays packed, where Redis's lexicographic ranges are deterministic even with different scores. */
 const SMALL = "small";
-/** A string and a missing key. */
+/** One of these keys holds a string, and the other does not exist. */
 const OTHERS = ["text", "none"];
 
 const MEMBERS = ["a", "b", "c", "d", "e", "aa", "ab", "B", "", "\x00", "\xff\xfe", "1", "10", "-5"];

@@ -1,4 +1,4 @@
-/** Our command table in this process, with the clock of this machine: no server, no network. */
+/** Runs Ferrite's command table in this process on the machine's clock, without a server or a network. */
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
 import type { Session, Target } from "./target.ts";
 

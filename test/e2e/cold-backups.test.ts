@@ -25,7 +25,7 @@ const VALUE_BYTES = 4096;
 const settings = { maxmemory: "16mb", maxdisk: "1gb" };
 const folder = mkdtempSync(join(tmpdir(), "ferrite-cold-backups-"));
 let cluster: TestCluster;
-/** Has the same keys, all in memory. */
+/** The reference cluster has the same keys, all in memory. */
 let plain: TestCluster;
 
 async function ferrite(...words: readonly string[]): Promise<string> {
@@ -42,7 +42,7 @@ function to({ nodes }: TestCluster): string[] {
   return ["--port", String(nodes[0].port)];
 }
 
-/** An import compares each key with the value that exists. */
+/** Checks the file by importing it, because an import compares each key with the existing value. */
 async function expectSameValues(file: string, target: TestCluster): Promise<void> {
   const imported = await report("import", file, ...to(target));
   expect(imported).toMatchObject({ written: 0, unchanged: KEYS, leftOut: [] });

@@ -1,4 +1,4 @@
-/** What the console shows of other members, and of failures. */
+/** Tests how the console shows other members and failures. */
 import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { ConsoleUser, launchBrowser, mayBeSkipped, PASSWORD } from "./harness/browser.ts";

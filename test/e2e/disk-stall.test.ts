@@ -16,7 +16,7 @@ const ROUNDS = 3;
 const WARM_WRITES = 64;
 
 interface LogLine {
-  /** Unix ms. */
+  /** The time of the log line, in Unix ms. */
   readonly time: number;
   readonly msg: string;
   readonly role?: string;
@@ -67,7 +67,7 @@ async function hangInKernel(nodes: TestCluster, index: number, disk: string): Pr
   await until("the disk hangs", () => nodes.log(index).slice(from).includes("the disk is stalled"));
 }
 
-/** What a node has logged since `fromMs`. */
+/** Returns the lines that a node has logged since `fromMs`. */
 function logLines(index: number, fromMs: number): LogLine[] {
   const lines = cluster.log(index).split("\n").slice(0, -1);
   return lines

@@ -13,7 +13,7 @@ const ROUNDS = 3;
 const NODES = [0, 1, 2];
 const QUEUE_BYTES = 1024 ** 2;
 const VALUE = "x".repeat(1000);
-/** More than the queue holds. */
+/** These are more writes than the proposal queue holds. */
 const FLOOD_WRITES = 3000;
 /** A single client would be throttled. This many fill the queue with the in-flight writes that each is always allowed. */
 const FLOOD_CLIENTS = 30;

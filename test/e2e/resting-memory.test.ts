@@ -4,7 +4,7 @@ import { TestCluster } from "./harness/cluster.ts";
 
 const MEBIBYTE = 1024 * 1024;
 const VALUE_BYTES = 8000;
-/** 76 MiB, which needs a third memory region. */
+/** These keys take 76 MiB, which needs a third memory region. */
 const KEYS = 10_000;
 /** Allows for spare chunks, the log cache, newly compiled code and the young generation. */
 const OVERHEAD_BYTES_MAX = 24 * MEBIBYTE;

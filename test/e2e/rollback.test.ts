@@ -1,4 +1,4 @@
-/** What the clients of a cluster observe of a script or transaction that was rolled back. */
+/** Tests the effects of a rolled-back script or transaction, as the clients of a cluster see them. */
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from "vitest";
 import { TestCluster, until } from "./harness/cluster.ts";
 import type { RespClient, RespValue } from "./harness/resp-client.ts";

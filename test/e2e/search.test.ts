@@ -4,7 +4,7 @@ import { TestCluster, until } from "./harness/cluster.ts";
 import { RespError } from "./harness/resp-client.ts";
 
 const NODES = [0, 1, 2];
-/** Together large enough for the index to be built on the vector thread. */
+/** With this many documents and dimensions, the index is built on the vector thread. */
 const DOCUMENTS = 1500;
 const DIMENSIONS = 768;
 

@@ -1,4 +1,4 @@
-/** What operators see of tiering on a real node: INFO, metrics, the doctor and KEY_INFO. */
+/** Tests how a real node reports tiering in INFO, the metrics, the doctor and KEY_INFO. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { FERRITE, TestCluster, until } from "./harness/cluster.ts";
 import { eventually } from "./harness/eventually.ts";

@@ -13,7 +13,7 @@ import { announceSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";
 import { randomBytes } from "./mutate.ts";
 
 const ROUNDS = rounds(1000);
-/** The last one has three blocks. */
+/** The last sample spans three blocks. */
 const SAMPLES = [1, 700, 700, 40_000].map((length, at) =>
   sampleOf(at + 1, randomBytes(length, roundRandom(-at - 1))),
 );

@@ -179,7 +179,7 @@ describe("A mutated keyspace snapshot", () => {
   });
 });
 
-/** `contradictionIn` does not read the values of such a subject. */
+/** Wraps a keyspace so that `contradictionIn` does not read its values. */
 function withoutValues(keyspace: Keyspace): Subject {
   return {
     restore: () => keyspace.restore(),

@@ -18,7 +18,7 @@ import { randomBytes } from "./mutate.ts";
 const ROUNDS = rounds(1000);
 const BLOCK_BYTES = 256 * 1024;
 const TRAILER_BYTES = 32;
-/** The last one has two blocks. */
+/** The last body spans two blocks. */
 const BODY_BYTES = [0, 700, BLOCK_BYTES + 9000];
 
 const home = mkdtempSync(join(tmpdir(), "ferrite-fuzz-snapshots-"));
@@ -26,7 +26,7 @@ afterAll(() => rmSync(home, { recursive: true, force: true }));
 
 interface Known {
   readonly files: Files;
-  /** By snapshot index. */
+  /** The stored bodies, by snapshot index. */
   readonly bodies: ReadonlyMap<number, Buffer>;
 }
 

@@ -134,7 +134,7 @@ test("The last line has the totals, and an appending run adds to the previous re
 });
 
 describe("A test run leaves no server behind", () => {
-  /** It pauses itself, so it reacts to nothing but SIGKILL. */
+  /** This server pauses itself, so it reacts to nothing but SIGKILL. */
   const SERVER = `const server = require("node:net").createServer().listen(0, "127.0.0.1", () => {
     console.log(server.address().port);
     process.kill(process.pid, "SIGSTOP");

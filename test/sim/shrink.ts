@@ -9,7 +9,7 @@ export interface ShrunkRun {
   readonly runs: number;
 }
 
-/** Null when the seed does not fail. */
+/** Returns null if the seed does not fail. */
 export async function shrink(seed: number): Promise<ShrunkRun | null> {
   const whole = await simulate({ seed });
   if (whole.problems.length === 0) return null;

@@ -345,7 +345,7 @@ describe("limits", () => {
     expect(errorOf(table.replaceAll(more, 0))).toBe("ERR There are at most 2 users");
   });
 
-  it("nameBytesMax", () => {
+  it("nameBytesMax refuses a longer user name", () => {
     const table = limited({ nameBytesMax: 3 });
     expect(table.setUser("abc", [], 0).ok).toBe(true);
     expect(errorOf(table.setUser("abcd", [], 0))).toBe("ERR A user's name has at most 3 bytes");
@@ -373,7 +373,7 @@ describe("limits", () => {
     expect((user + system) / 1000).toBeLessThan(2_000);
   });
 
-  it("patternBytesMax (S11)", () => {
+  it("patternBytesMax refuses a longer key pattern, channel pattern or first argument (S11)", () => {
     const table = limited({ patternBytesMax: 3 });
     expect(table.setUser("a", ["~abc", "&abc", "+select|123"], 0).ok).toBe(true);
     for (const rule of ["~abcd", "%R~abcd", "&abcd", "+select|1234", "(~abcd)"]) {
@@ -381,20 +381,20 @@ describe("limits", () => {
     }
   });
 
-  it("selectorsPerUserMax", () => {
+  it("selectorsPerUserMax refuses a selector beyond the limit", () => {
     const table = limited({ selectorsPerUserMax: 2 });
     expect(table.setUser("a", ["()", "()"], 0).ok).toBe(true);
     expect(errorOf(table.setUser("a", ["()"], 0))).toContain("at most 2 selectors");
   });
 
-  it("passwordsPerUserMax", () => {
+  it("passwordsPerUserMax refuses a new password beyond the limit, but accepts one that the user has", () => {
     const table = limited({ passwordsPerUserMax: 2 });
     expect(table.setUser("a", [`#${storedForm(1)}`, `#${storedForm(2)}`], 0).ok).toBe(true);
     expect(errorOf(table.setUser("a", [`#${storedForm(3)}`], 0))).toContain("at most 2 passwords");
     expect(table.setUser("a", [`#${storedForm(2)}`], 0).ok).toBe(true);
   });
 
-  it("userBytesMax and tableBytesMax", () => {
+  it("userBytesMax limits the size of one user's rules, and tableBytesMax that of all users' rules", () => {
     const line = "user a off resetchannels -@all";
     const table = limited({ userBytesMax: line.length });
     expect(table.setUser("a", [], 0).ok).toBe(true);

@@ -1,4 +1,4 @@
-/** What ready.ts guarantees to a driver, and what the core requires of it. */
+/** Tests the guarantees that ready.ts gives a driver, and the core's requirements on the driver. */
 import { describe, expect, test } from "vitest";
 import { committedEntriesPerReadyMax, InvariantError, RaftCore, RaftError } from "../src/index.ts";
 import { append, Bench, heartbeat, voteAsked } from "./harness/bench.ts";

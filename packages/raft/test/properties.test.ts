@@ -223,7 +223,7 @@ describe("the log in memory", () => {
 });
 
 describe("the window of appends in flight", () => {
-  test("it behaves like a plain list", async () => {
+  test("behaves like a plain list", async () => {
     const action = fc.record({ add: fc.boolean(), bytes: fc.nat(50), free: fc.nat(3) });
     await fc.assert(
       fc.property(fc.array(action, { maxLength: 80 }), (actions) => {

@@ -11,7 +11,7 @@ export class OwnWrites {
   readonly #bytes = Buffer.allocUnsafe(GATHERED_BYTES_MAX);
   #length = 0;
   #gathered: Waiting[] = [];
-  /** Oldest first. */
+  /** The batches in flight, oldest first. */
   readonly #inFlight: Waiting[][] = [];
   #clientsInFlight = 0;
   /** The log indexes of the batches in flight, as far as they are known. */

@@ -9,7 +9,7 @@ import { rolldown } from "rolldown";
 import { BenchError } from "../errors.ts";
 import { WORKLOADS } from "./workloads.ts";
 
-/** Per request, for the three nodes together. */
+/** The cost of one request, summed over the three nodes. */
 export interface Cost {
   readonly instructions: number;
   readonly allocatedBytes: number;

@@ -53,7 +53,7 @@ function waitForParent(): void {
   readSync(0, Buffer.alloc(1));
 }
 
-/** On V8's heap and in buffers. */
+/** Returns the bytes that `work` allocates on V8's heap and in buffers. */
 function allocatedBytes(work: () => void): number {
   const usedBytes = (): number => {
     const heap = getHeapStatistics();

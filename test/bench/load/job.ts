@@ -32,7 +32,7 @@ export interface LoadJob {
   /** Draws only keys in these hash slots. */
   readonly slots?: readonly (readonly [number, number])[];
   readonly valueBytes: number;
-  /** Not measured. */
+  /** The warm-up runs before the measured time and is not counted. */
   readonly warmupMs: number;
   /** The measured time. For `fill`, which ends by itself, it is a timeout. */
   readonly durationMs: number;

@@ -10,8 +10,8 @@ const START_TIMEOUT_MS = 30_000;
 const NODE_COUNT = 3;
 
 /**
- * Three members of one etcd cluster, without TLS (which spares them work that Ferrite does), data
- * synced as etcd does by default.
+ * Starts an etcd cluster of three members with etcd's default sync settings. It uses no TLS, which saves it work that
+ * Ferrite does.
  */
 export async function startEtcd(folder: string): Promise<Peer> {
   const base = await freePortBase([0, 1, 2, 3, 4, 5]);

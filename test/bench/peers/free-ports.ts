@@ -3,7 +3,7 @@ import { BenchError } from "../errors.ts";
 
 const ATTEMPTS = 200;
 
-/** A base so that `base + offset` is free on 127.0.0.1 for each offset. */
+/** Returns a base port such that `base + offset` is free on 127.0.0.1 for each offset. */
 export async function freePortBase(offsets: readonly number[]): Promise<number> {
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     const base = randomPort();

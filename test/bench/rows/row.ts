@@ -3,7 +3,7 @@ import type { BenchSettings } from "../settings.ts";
 
 /** One side of a row, measured once. */
 export interface Measurement {
-  /** In the row's unit. */
+  /** The measured value, in the row's unit. */
   readonly value: number;
   /** Further figures for the JSON file. */
   readonly details: Readonly<Record<string, number>>;

@@ -17,7 +17,7 @@ import { trueNearestTen } from "../vector-sets/true-nearest-ten.ts";
 import { SearchedIndex } from "./searched-index.ts";
 
 const VECTOR_QUERIES = 500;
-/** The filter matches one vector in so many. */
+/** The filter matches one in this many vectors. */
 const GROUPS = 100;
 const VOCABULARY = 50_000;
 const RANKED_MATCHES = 100_000;

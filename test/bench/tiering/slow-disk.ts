@@ -5,7 +5,7 @@ import type { TestCluster } from "../../e2e/harness/cluster.ts";
 import { versionOf } from "../peers/programs.ts";
 
 export class SlowDisk {
-  /** For the nodes that start now. */
+  /** The additional environment for nodes that start from now on. */
   environment: Readonly<Record<string, string>> = {};
 
   /** Restarts all nodes before and after `work`, so that no other measurement pays for the library. */

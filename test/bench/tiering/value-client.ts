@@ -132,12 +132,12 @@ function isValueOf(key: number, value: Buffer): boolean {
 }
 
 export interface Traffic {
-  /** The connections are spread over them evenly. */
+  /** The connections are spread evenly over these ports. */
   readonly ports: readonly number[];
   readonly connections: number;
-  /** At most 16. */
+  /** The number of requests per pipeline, at most 16. */
   readonly pipeline: number;
-  /** The traffic ends with this sequence. */
+  /** The traffic stops when this sequence of keys is exhausted. */
   readonly keys: KeySequence;
   /** Sends one pipeline, and returns the number of failed requests. */
   readonly send: (client: ValueClient, keys: readonly number[]) => Promise<number>;

@@ -14,7 +14,7 @@ const REPLY_TIMEOUT_MS = 5_000;
 /** The time within which a node must be a voter again, regardless of other faults. */
 const RETURN_TIMEOUT_MS = 90_000;
 const ASK_AGAIN_MS = 300;
-/** No client uses it. */
+/** No client of the workload uses this key. */
 const FENCE_KEY = "membership:fence";
 const PHASES_OF_AN_ENDED_CHANGE: ReadonlySet<string> = new Set(["done", "refused", "cancelled"]);
 

@@ -36,7 +36,7 @@ describe.skipIf(missingRedisOrValkey() !== null).each([
   });
 
   async function write(seed: number, check: (label: string) => Promise<void>): Promise<void> {
-    // Without the background expiry, writes meet keys and fields that have expired but still exist.
+    // Without active expiry, writes find keys and fields that have expired but still exist.
     const prepared = await source.ask([
       ["FLUSHALL"],
       ["DEBUG", "SET-ACTIVE-EXPIRE", seed % 5 < 3 ? "0" : "1"],

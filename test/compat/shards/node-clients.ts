@@ -93,7 +93,7 @@ export async function runNodeRedis(port: number, password: string): Promise<void
     expect(found.toSorted()).toEqual(keys.toSorted());
     await masters[1].functionLoad(libraryOf("node"));
     for (const key of keys) expect(await client.fCall("node_get", { keys: [key] })).toBe("0");
-    // Its transactions and pipelines do not follow MOVED.
+    // The transactions and pipelines of node-redis do not follow MOVED.
     expect(await client.multi().incr("{node}a").incr("{node}b").exec()).toEqual([2, 3]);
     expect(await client.multi().incr("{node}a").incr("{node}b").execAsPipeline()).toEqual([3, 4]);
 

@@ -1,4 +1,4 @@
-/** ioredis, as its users use it, against the RESP server. */
+/** Tests common uses of ioredis against the RESP server. */
 import { Redis } from "ioredis";
 import { afterEach, describe, expect, it } from "vitest";
 import { startTestServer } from "../../../packages/node/test/server/redis/support/test-server.ts";

@@ -27,7 +27,7 @@ export const ENDS_WITH_PARENT: readonly string[] = [
 const READY_TIMEOUT_MS = 120_000;
 const SHOWN_LOG_LINES = 6;
 const POLL_MS = { min: 20, max: 250 };
-/** A wait is prolonged by at most this share, beyond the shortest interval. */
+/** The polling interval grows to this fraction of the time waited so far, within the bounds of POLL_MS. */
 const POLL_SHARE = 0.1;
 
 export interface TestNode {
@@ -266,7 +266,7 @@ export class TestCluster {
     return RespClient.connect(port, host);
   }
 
-  /** One command on a connection of its own. */
+  /** Runs one command on a new connection. */
   async call(index: number, ...words: readonly string[]): Promise<RespValue> {
     const client = await this.client(index);
     try {

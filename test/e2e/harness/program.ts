@@ -53,7 +53,7 @@ export function findProgram(name: string): string | null {
       accessSync(join(directory, name), constants.X_OK);
       return join(directory, name);
     } catch {
-      // Not in this directory.
+      // The program is not in this directory.
     }
   }
   return null;

@@ -22,7 +22,10 @@ export interface ShardedClusterOptions extends TestClusterOptions {
 }
 
 export class ShardedCluster {
-  /** By shard ID. Their nodes are called `s0n1`, `s0n2`, `s1n1` and so on. `shards[1].end(0, "SIGKILL")` kills one. */
+  /**
+   * The shards, indexed by ID. Their nodes are called `s0n1`, `s0n2`, `s1n1` and so on. `shards[1].end(0, "SIGKILL")`
+   * kills one.
+   */
   readonly shards: TestCluster[] = [];
   /** Holds the CA and all certificates. */
   readonly certificateDirectory: string;
@@ -45,7 +48,7 @@ export class ShardedCluster {
     }
   }
 
-  /** Starts nothing; see `prepareShard`. */
+  /** The constructor starts no node. See `prepareShard`. */
   constructor(options: ShardedClusterOptions = {}, certificateDirectory?: string) {
     this.certificateDirectory =
       certificateDirectory ?? mkdtempSync(join(tmpdir(), "ferrite-e2e-ca-"));
@@ -136,7 +139,7 @@ export class ShardedCluster {
     return (await this.list())?.shards.find(({ slots }) => hasSlot(slots, slot))?.id ?? 0;
   }
 
-  /** One command on a connection of its own. It goes to the first shard and follows `MOVED`. */
+  /** Runs one command on a new connection to the first shard, and follows `MOVED`. */
   async call(...words: readonly string[]): Promise<RespValue> {
     let reply = await this.shards[0].call(this.#any(0), ...words);
     for (let redirects = 0; redirects < REDIRECTS_MAX; redirects++) {

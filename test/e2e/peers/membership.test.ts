@@ -78,7 +78,7 @@ async function expectDelivery(a: TestNode, b: TestNode): Promise<void> {
 }
 
 describe("a new node", () => {
-  it("that is not invited is told how to get invited, keeps retrying, and persists nothing", async () => {
+  it("that is not invited gets instructions for joining, keeps retrying, and persists nothing", async () => {
     const { nodes, addresses } = await trio();
     const [a] = nodes;
     const joiner = await newcomer("node-4", { "node-1": addresses["node-1"] });
@@ -258,7 +258,7 @@ describe("a node with a member's name and a different disk", () => {
     await expectDelivery(renewed, b);
   });
 
-  it("is told by its cluster's members that it was removed, also after a restart, if it has the old disk", async () => {
+  it("is notified of its removal by its cluster's members, also after a restart, if it has the old disk", async () => {
     const { nodes, addresses } = await trio();
     const [a, b, c] = nodes;
     const notices: string[] = [];

@@ -98,7 +98,7 @@ export class RawPeer {
   }
 }
 
-/** A hello of an unformed node under the fixture's token. */
+/** Builds the hello of a node that has not formed a cluster, with the fixture's cluster token. */
 export function helloOf(name: string, id: string, changes: Partial<Hello> = {}): Hello {
   return {
     groupId: 0,

@@ -92,7 +92,7 @@ it("Seeds that are the node itself, unreachable, or a node with another cluster 
   expect(outsider.network.genesis).toBeNull();
 });
 
-it("A new node with the join-token may ask to join without an invitation, and one with a wrong token is told why not", async () => {
+it("A new node with the join-token may ask to join without an invitation, and one with a wrong token logs why it is refused", async () => {
   const joinToken = "the token of the cluster";
   const look = (): readonly string[] => [addresses["node-0"]];
   const nodes: TestNode[] = [];

@@ -62,7 +62,7 @@ async function keysOf({ shards }: ShardedCluster): Promise<string[]> {
   return (lists.flat() as string[]).toSorted();
 }
 
-/** Importing a file into the unsharded node finds each of its keys there with the same value. */
+/** Imports the file into the unsharded node, and expects every key to exist there with the same value. */
 async function expectSameAsPlain(file: string): Promise<void> {
   const report: unknown = JSON.parse(await ferrite("import", file, "--json", ...to(plain)));
   expect(report).toMatchObject({ written: 0, unchanged: KEYS, leftOut: [] });

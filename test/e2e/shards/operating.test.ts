@@ -20,7 +20,7 @@ it("adds, rebalances, diagnoses and removes a shard", async () => {
   const [first, other] = cluster.nodes;
 
   second.spawn(0);
-  // The node cannot check a password yet, and the doctor finds the reason all the same.
+  // The node cannot check a password yet, but the doctor still finds the reason.
   for (const environment of [{}, { FERRITE_PASSWORD: "any-password" }]) {
     await eventually(async () => {
       const { output } = await ferrite(other, "doctor", environment);

@@ -6,7 +6,7 @@ import { RespError, type RespClient } from "../harness/resp-client.ts";
 import { ShardedCluster } from "../harness/sharded-cluster.ts";
 
 const STALENESS_MS = 2000;
-/** In the lower half of the slots, which stays with the first shard, and in the upper half. */
+/** LOW is in the lower half of the slots, which stays with the first shard. HIGH is in the upper half. */
 const LOW = "{b}";
 const HIGH = "{a}";
 

@@ -175,7 +175,7 @@ it("A user's permissions hold on every shard", async () => {
   }
 });
 
-it("Queries, inserts and deletes go on while slots move", async () => {
+it("Queries, inserts and deletes succeed while slots move", async () => {
   await cluster.addShard();
   const state = { isMoving: true };
   const moved = cluster.rebalance().finally(() => (state.isMoving = false));

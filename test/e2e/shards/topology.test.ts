@@ -6,7 +6,7 @@ import { freePorts } from "../harness/free-ports.ts";
 import { until, type TestCluster } from "../harness/cluster.ts";
 import { ShardedCluster } from "../harness/sharded-cluster.ts";
 
-/** Its slot belongs to the second shard. */
+/** The slot of this hash tag belongs to the second shard. */
 const HIGH = "{a}";
 const cluster = new ShardedCluster({ settings: { shards: "2", "member-join": "auto" } });
 let first: TestCluster;

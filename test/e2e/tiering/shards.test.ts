@@ -8,7 +8,10 @@ import { blockingReads, forKeys, MEBIBYTE, range, tieringInfo, valueOf } from ".
 
 const MEMORY_BYTES = 8 * MEBIBYTE;
 const STRINGS = range(0, 10_000);
-/** Each is larger than a chunk. Half of them share a slot that moves, and exceed the target's memory. */
+/**
+ * Each of these values is larger than a chunk. Half of them share a slot that moves, and together they exceed the
+ * target's memory.
+ */
 const LARGE = range(0, 80);
 const DOCUMENTS = range(0, 2000);
 /** A list and a hash of this length exceed the memory too, and their slot moves. */

@@ -170,7 +170,7 @@ done`]: {
           ssh() { "\${@:2}"; }`,
       },
       "ferrite certs show certs": {
-        // The last step of "Rotating the CA", on the node too.
+        // This performs the last step of "Rotating the CA", and also deploys its files to the node.
         before: `cp new-ca/ca.crt certs/ca.pem
           ferrite certs crl --out new-ca && cp new-ca/ca.crl certs/ca.crl
           cp -r certs/* /etc/ferrite/certs

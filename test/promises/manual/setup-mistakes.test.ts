@@ -1,4 +1,7 @@
-/** What `ferrite member add` and the doctor say about mistakes in a setup, on servers in network namespaces (servers.sh). */
+/**
+ * Tests how `ferrite member add` and the doctor report mistakes in a setup, on servers in network namespaces
+ * (servers.sh).
+ */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";

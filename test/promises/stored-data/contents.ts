@@ -32,9 +32,9 @@ export interface StoredContents {
 }
 
 export interface StoredCode {
-  /** FUNCTION LIST WITHCODE */
+  /** The reply to FUNCTION LIST WITHCODE. */
   readonly libraries: StoredValue;
-  /** SCRIPT EXISTS of SCRIPT_HASHES */
+  /** The reply to SCRIPT EXISTS for SCRIPT_HASHES. */
   readonly scripts: StoredValue;
 }
 

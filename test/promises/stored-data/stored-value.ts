@@ -23,7 +23,7 @@ const UNRECORDED_FACTS = new Set<StoredValue>([
 
 type Ask = (command: string, ...words: readonly (string | Buffer)[]) => Promise<StoredValue>;
 
-/** Null when the key has expired meanwhile. */
+/** Returns null if the key has expired meanwhile. */
 export async function readValue(
   client: Redis,
   name: Buffer,
@@ -131,7 +131,7 @@ export function withShortDoubles(type: string, value: StoredValue): StoredValue 
   return type === "TDIS-TYPE" || type === "vectorset" ? shorten(value) : value;
 }
 
-/** A reply with its byte strings as text. */
+/** Converts the byte strings in a reply to text. */
 export function plain(reply: unknown): StoredValue {
   if (Buffer.isBuffer(reply)) return reply.toString("latin1");
   if (Array.isArray(reply)) return reply.map(plain);

@@ -13,7 +13,7 @@ import { RELEASE_LEVELS, releasedProgram } from "../releases/released-program.ts
 import { RecordedNodes, UNCOMMITTED_KEY, writeRecording } from "./recording.ts";
 
 const ENDLESS = "while true do redis.call('INCR', KEYS[1]) end";
-/** It holds only one string at a time, so it finishes unless garbage counts towards the memory limit. */
+/** This script holds only one string at a time, so it finishes unless garbage counts towards the memory limit. */
 const GARBAGE =
   "for i = 1, 1000 do redis.call('RPUSH', KEYS[1], #string.rep('x', 1048576 + i)) end return 1";
 const HOARD =

@@ -1,4 +1,4 @@
-/** What the recorders and the tests of this folder share. */
+/** Shared helpers of the recorders and the tests in this folder. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { readContents, type StoredContents } from "../stored-data/contents.ts";
 import { pack } from "../stored-data/pack.ts";
 
 export interface Recording {
-  /** What clients read from the release before it was killed. */
+  /** The data that clients read from the released version before it was killed. */
   readonly contents: StoredContents;
   /** In a cluster, the index of the node that led. */
   readonly leader?: number;
@@ -24,7 +24,7 @@ export class RecordedNodes {
   program: string = FERRITE;
   cluster!: TestCluster;
 
-  /** Starts nothing. */
+  /** Prepares the nodes without starting them. */
   static async prepare(count: number): Promise<RecordedNodes> {
     const nodes = new RecordedNodes();
     nodes.cluster = await TestCluster.prepare({

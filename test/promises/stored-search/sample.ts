@@ -30,7 +30,7 @@ export async function withNode(
   }
 }
 
-/** A node raises its feature level shortly after its start. */
+/** Waits for this feature level, which a node reaches shortly after its start. */
 export async function reachLevel(ask: Ask, level: number): Promise<void> {
   await until("the feature level has risen", async () => {
     const status = (await ask("FERRITE.STATUS")) as unknown[];

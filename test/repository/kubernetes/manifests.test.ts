@@ -50,7 +50,10 @@ function comparable(manifests: readonly Manifest[]): Readonly<Record<string, unk
   return Object.fromEntries(entries);
 }
 
-/** Only Helm knows the namespace to which it can limit the rollout guard, and only Helm needs to be told to keep it. */
+/**
+ * Removes the rollout guard's namespace selector and annotations. Only Helm knows the namespace, and only Helm needs an
+ * annotation to keep the guard.
+ */
 function withoutReleaseScope(manifest: Manifest): Manifest {
   if (!manifest.kind.startsWith("ValidatingAdmissionPolicy")) return manifest;
   return JSON.parse(JSON.stringify(manifest), (key, value: unknown) =>

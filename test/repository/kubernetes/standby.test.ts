@@ -66,7 +66,7 @@ test.skipIf(canNotRun)(
             FERRITE_TLS_CERT_FILE: certFile,
             FERRITE_TLS_KEY_FILE: keyFile,
             FERRITE_TLS_CA_CERT_FILE: caFile,
-            // These suit a busy machine.
+            // These settings suit a busy machine.
             FERRITE_ELECTION_TIMEOUT_MS: "2000",
             FERRITE_GOSSIP_PORT: "no",
             FERRITE_PASSWORD_HASH_ITERATIONS: "1000",

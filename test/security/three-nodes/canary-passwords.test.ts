@@ -25,7 +25,7 @@ import { forEachPiece, isMemoryReadable } from "./support/process-memory.ts";
 const NODES = [0, 1, 2];
 const PRELOAD = fileURLToPath(new URL("support/heap-snapshots.cjs", import.meta.url));
 const WRITES = 1500;
-/** Relative to the cluster's directory. */
+/** The path is relative to the cluster's directory. */
 const TOKEN_FILE = "http-tokens";
 /** A harmless text that must be found, to prove that the search works. */
 const BAIT = "bait-that-may-be-found-everywhere";

@@ -18,7 +18,7 @@ const WRONGPASS = "WRONGPASS invalid username-password pair or user is disabled.
 const FREE_FAILURES = 4;
 /** The delays of the following attempts (auth-throttle). */
 const DELAYS_MS = [100, 200, 400, 800];
-/** auth-throttle-max-delay-ms */
+/** The value of auth-throttle-max-delay-ms. */
 const DELAY_MS_MAX = 10_000;
 /** Timers may fire this much early. */
 const CLOCK_SLACK_MS = 5;

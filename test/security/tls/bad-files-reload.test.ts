@@ -22,7 +22,7 @@ const NODES = [0, 1, 2];
 const NAMES: Readonly<Record<Use, "clients" | "peers">> = { tls: "clients", peer: "peers" };
 const PREFIXES: Readonly<Record<Use, string>> = { tls: "tls", peer: "peer-tls" };
 
-/** One per lane. These tests wait for seconds and use little CPU. */
+/** One test runs per lane. These tests wait for seconds and use little CPU. */
 vi.setConfig({ maxConcurrency: 6 });
 
 let cluster: TlsCluster;

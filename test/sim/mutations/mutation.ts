@@ -30,7 +30,7 @@ export interface Mutation {
   /** The original bug report, or the rule that the defect breaks. */
   readonly source: string;
   readonly patches: readonly Patch[];
-  /** Tried in this order. */
+  /** The hunts are tried in this order. */
   readonly hunts: readonly Hunt[];
 }
 

@@ -10,7 +10,7 @@ import { runRevocation } from "./revocation-run.ts";
 import { checkStates, DEFAULT_USER, firstMap, isLeaderIdle, startCluster } from "./sim-cluster.ts";
 import { STALENESS_MS, type SimGroup, type SimShards } from "./sim-shards.ts";
 
-/** Within the limit that a move accepts. */
+/** The source's clock is this far ahead, which is within the limit that a move accepts. */
 const SOURCE_AHEAD_MS = 700;
 const LATE_MS = 2500;
 
@@ -154,7 +154,7 @@ function strike(
     }
     case "a batch arrives late":
       return tamper(() => {
-        // Its sender is deposed meanwhile.
+        // The leader that sent the batch is deposed meanwhile.
         shards.scheduler.after(0, () => shards.scheduler.after(LATE_MS / 2, partition(source)));
         return LATE_MS;
       });

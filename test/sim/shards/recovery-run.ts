@@ -96,7 +96,7 @@ export function runRecovery(seed: number, planned: MoveFault): void {
     askUntil(shards, "lost slots", change, () => lostSlots(firstMap(shards)!).length === 0);
     shards.until("their new owner", () => isLeaderIdle(shards));
   }
-  // Moves work again.
+  // Slots must be able to move again after the recovery.
   moveAndWait(shards, slots, shards.groups[target.id]);
   moveAndWait(shards, slots, shards.groups[source.id]);
   stopWriters();

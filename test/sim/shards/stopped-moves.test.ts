@@ -210,7 +210,7 @@ it.each([
 it("a request for a slot whose move is undecided times out without running", () => {
   const { shards, once, send, begin } = scene();
   let replies: string[] = [];
-  // The target has the keys, and the source cannot tell it of the decision.
+  // The target has the keys, but the source's decision does not reach it.
   once("give", () => {
     shards.links.tamper = ({ kind }) => (kind === "step" ? 60_000 : 0);
     replies = send(shards.groups[1].leader, "SET", KEY, "other");

@@ -11,7 +11,7 @@ import type { SimShards } from "./sim-shards.ts";
 
 const KIB = 1024;
 const SETTINGS_RETRY_MS = 100;
-/** The saved states of recovery-run.ts hold no segments. */
+/** Quorum loss is excluded, because the saved states of recovery-run.ts hold no segments. */
 const FAULTS = MOVE_FAULTS.filter((fault) => !isQuorumLoss(fault));
 
 export function isTieredMove(seed: number): boolean {

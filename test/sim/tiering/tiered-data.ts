@@ -67,7 +67,7 @@ export class TieredData {
     return this.#write(node, [...through, "APPEND", key, "+"], [key], (value) => `${value}+`);
   }
 
-  /** Overwrites the first byte. */
+  /** Overwrites the first byte of the key's value. */
   edit(node: SimNode, key: string): string[] {
     return this.#write(node, ["SETRANGE", key, "0", "K"], [key], (value) => `K${value.slice(1)}`);
   }

@@ -22,12 +22,12 @@ export class Prng {
     return sum;
   }
 
-  /** In [0, 1). */
+  /** Returns a number in [0, 1). */
   next(): number {
     return this.nextUint32() / 0x100000000;
   }
 
-  /** An integer in [low, high). */
+  /** Returns an integer in [low, high). */
   between(low: number, high: number): number {
     return low + Math.floor(this.next() * (high - low));
   }

@@ -25,7 +25,7 @@ export class Scheduler {
     this.#push({ atUs, order: this.#order++, run });
   }
 
-  /** Runs the next event; false when there is none. */
+  /** Runs the next event. Returns false if there is none. */
   step(): boolean {
     const event = this.#pop();
     if (event === undefined) return false;

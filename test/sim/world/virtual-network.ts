@@ -53,7 +53,7 @@ class Lane {
   isCut = false;
   /** Counts connection resets. Messages in flight during a reset are lost. */
   breaks = 0;
-  /** When the newest message arrives. */
+  /** The arrival time of the newest message. */
   arrivesAtMs = 0;
 }
 
@@ -61,7 +61,7 @@ export class VirtualNetwork {
   readonly #scheduler: Scheduler;
   readonly #prng: Prng;
   readonly #endpoints: Map<string, Endpoint> = new Map();
-  /** By sender, then by receiver. */
+  /** The lanes, indexed by sender and then by receiver. */
   readonly #lanes: Map<string, Map<string, Lane>> = new Map();
   readonly #memories: Map<string, NodeMemory> = new Map();
   /** Called with every payload that is delivered, and its bytes, for the trace. */

@@ -256,7 +256,7 @@ class World {
       this.#levels.start();
       if (this.#tiering !== null) this.#tiering.start();
       else if (!this.#shape.shortLivedLeaders) this.#evictions.start();
-      // Seeds alternate between the two, because running both would take a third longer.
+      // Seeds alternate between the bank and queue workloads, because running both would take a third longer.
       if (!this.#shape.shortLivedLeaders)
         (this.#options.seed % 2 === 0 ? this.#bank : this.#queue).start();
       if (!this.#shape.shortLivedLeaders && usesSemanticCache(this.#options)) this.#answers.start();

@@ -133,7 +133,7 @@ it("reports a target outside the archive, and a gap in the log", async () => {
   expect(late.errors).toContain("the archive ends before that point, at index");
   const early = await restored("early", "--to-time", "2001-01-01T00:00:00Z");
   expect(early.errors).toContain("contains no backup from before that point");
-  // The first part may not do: a slow backup may contain all of its entries.
+  // The test cannot simply remove the first part, because a slow backup may contain all of its entries.
   const name = parts().find((part) => lastIndexOf(part) >= momentIndex) ?? "";
   renameSync(join(target, name), join(folder, name));
   const gap = await restored("gap");

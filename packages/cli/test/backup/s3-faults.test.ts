@@ -1,4 +1,4 @@
-/** What S3 and compatible stores demand, and the ways in which they fail. */
+/** Tests the requirements of S3 and compatible stores, and the handling of their failures. */
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:https";
@@ -192,7 +192,7 @@ it.each([200, 503])("retries when the connection breaks within a %i reply", asyn
   const store = await open();
   await write(store, SMALL);
   s3.fault = { request: /^GET/, status, body: listing("", ""), count: 3, breaksOff: true };
-  // Any other error would end `--every` and `--archive`.
+  // Any other error would make `--every` and `--archive` exit.
   await expect(store.list()).rejects.toMatchObject({ name: "CliError", code: "unreachable" });
   expect(await store.list()).toEqual([{ name: "file", sizeBytes: SMALL.length }]);
 });

@@ -14,9 +14,9 @@ export interface Dev {
   readonly process: ChildProcess;
   readonly dataDirectory: string;
   readonly basePort: number;
-  /** Everything printed so far, both streams. */
+  /** Returns the standard output and standard error so far. */
   output(): string;
-  /** Resolves when the text has been printed; rejects when the program ends without it. */
+  /** Resolves when the text has been printed. Rejects if the program exits without printing it. */
   printed(text: string): Promise<void>;
   readonly exited: Promise<number | null>;
 }
@@ -98,7 +98,7 @@ export function nodePids(dataDirectory: string): number[] {
     );
 }
 
-/** Resolves when the process has ended. There is no event for a process that is not our child. */
+/** Polls until the process has exited, because only a child process reports its exit with an event. */
 export async function gone(pid: number): Promise<void> {
   while (isAlive(pid)) await new Promise((resolve) => setTimeout(resolve, 20));
 }
@@ -106,7 +106,7 @@ export async function gone(pid: number): Promise<void> {
 export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
-    // A zombie counts as ended.
+    // A zombie process counts as exited.
     return !/^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, "utf8"));
   } catch {
     return false;

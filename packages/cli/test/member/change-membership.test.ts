@@ -200,7 +200,10 @@ it("with --no-wait, waits for all removals except the last", async () => {
   expect(await shrink("--no-wait")).toBe("remove ferrite-10: done\nremove ferrite-3: accepted");
 });
 
-/** A leader with 90 log entries whose learners have these numbers of entries. Adding one is done at once, as in a real cluster. */
+/**
+ * Fakes a leader with 90 log entries. `learners` gives each learner's entry count. Adding a learner completes at once,
+ * as in a real cluster.
+ */
 async function leaderOf(learners: Map<string, number>, ...words: string[]): Promise<string> {
   const add = (name: string) => (): Reply => {
     learners.set(name, name === "slow" ? 40 : 90);

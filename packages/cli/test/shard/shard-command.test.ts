@@ -46,7 +46,7 @@ async function fakeNode(
   return { server, port: (server.address() as AddressInfo).port, changes };
 }
 
-/** `ports` has the port of the one member of each shard. */
+/** `ports` has one port per shard, because each shard has one member. */
 function listOf(
   revision: number,
   slots: readonly RespValue[],

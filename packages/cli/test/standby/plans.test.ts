@@ -105,7 +105,7 @@ describe("the plan of a promotion", () => {
       [state("a"), state("b", { genesis: { clusterId: "other", members: [] } })],
       "different clusters",
     ],
-  ])("is refused in case %#", (states, text) => {
+  ])("is refused with a reason for unsuitable node states (case %#)", (states, text) => {
     expect(() => plan(states)).toThrow(text);
   });
 

@@ -77,7 +77,7 @@ function describeBody(message: Message): string {
   }
 }
 
-/** The effects in the order ready.ts gives them. */
+/** Describes the effects of a Ready in the order that ready.ts specifies. */
 export function describeReady(id: string, ready: Ready): readonly string[] {
   const lines: string[] = [];
   const say = (text: string): void => void lines.push(`  ${id} ${text}`);

@@ -31,7 +31,7 @@ export function keysBehind(encryption: AtRestKeys | null): AtRestKeys {
   return keysOf(encryption === null ? 1 : 2, { acceptsPlainFiles: encryption === null });
 }
 
-/** `open` in one of the modes. */
+/** Returns a variant of `open` that uses these encryption keys, or none. */
 export function openerOf(encryption: AtRestKeys | null): typeof open {
   return (fileSystem, options) => open(fileSystem, { encryption, ...options });
 }
@@ -83,7 +83,7 @@ export function segmentPath(number: number): string {
   return `${directory}/${String(number).padStart(20, "0")}.log`;
 }
 
-/** The `StorageError` that `action` throws; fails when it throws nothing or something else. */
+/** Returns the `StorageError` that `action` throws. Fails if it throws nothing or another error. */
 export function storageErrorOf(action: () => unknown): StorageError {
   try {
     action();

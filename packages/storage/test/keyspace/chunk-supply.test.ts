@@ -80,7 +80,7 @@ describe("the supply of chunks", () => {
   it.each([
     [KEPT_CHUNKS_MAX, true],
     [KEPT_CHUNKS_MAX + 1, false],
-  ])("keeps an empty region of which %d chunks were used: %s", (used, isKept) => {
+  ])("with %d chunks used, keeps a region that has become empty: %s", (used, isKept) => {
     // The thread holds one more chunk.
     const { supply, chunks } = supplyWith(SINGLE_CHUNKS_MAX + used - 1);
     for (const chunk of chunks.slice(SINGLE_CHUNKS_MAX)) supply.giveBack(chunk);

@@ -237,7 +237,7 @@ describe("Hashes", () => {
     );
   });
 
-  it("are scanned with each lasting field returned exactly once, while others are added and removed", () => {
+  it("return each field that exists throughout a scan exactly once, while others are added and removed", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     const { hashes } = keyspace;
     const put = (name: string): void => {

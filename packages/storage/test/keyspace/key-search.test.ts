@@ -56,7 +56,7 @@ describe("Keys with a common prefix", () => {
     },
   );
 
-  it("are also skipped correctly where a word read would overrun the Buffer", () => {
+  it("are also skipped correctly where reading a whole word would overrun the Buffer", () => {
     const pages = new Pages({});
     const { entries } = pages.live.store;
     const count = 3000;

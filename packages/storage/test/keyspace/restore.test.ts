@@ -103,7 +103,7 @@ describe("restore", () => {
     }
   });
 
-  it("keeps only the keys of strings with emptiesStrings, and still finds a duplicate", () => {
+  it("restores strings with empty values if emptiesStrings is set, and still detects a duplicate key", () => {
     const key = record("a", "value");
     const keyspace = new Keyspace({ hashSeed: 7 });
     const session = keyspace.restore({ emptiesStrings: true });

@@ -4,7 +4,7 @@ import type { Keyspace } from "../../src/keyspace/keyspace.ts";
 
 export interface TwinEntry {
   value: Buffer;
-  /** 0 = none. */
+  /** The expiry time, or 0 if the key does not expire. */
   expireAtMs: number;
 }
 
@@ -83,7 +83,7 @@ export function valueOf(keyspace: Keyspace, ref: number): Buffer {
   return Buffer.from(keyspace.valueBuffer(ref).subarray(start, start + keyspace.valueLength(ref)));
 }
 
-/** Throws when the two differ in anything. */
+/** Throws if the keyspace and the model differ in any database. */
 export function expectSame(keyspace: Keyspace, twin: Twin): void {
   const before = [keyspace.database, twin.database] as const;
   for (let database = 0; database < DATABASES; database += 1) {

@@ -30,7 +30,7 @@ export interface BadFiles {
   readonly file: "certFile" | "keyFile";
   /** The expected error message. */
   readonly says: RegExp;
-  /** Default: both. */
+  /** The certificate uses to which the case applies. The default is both. */
   readonly uses?: readonly Use[];
   /** Whether a passphrase file is set. */
   readonly hasPassphrase?: boolean;

@@ -4,7 +4,7 @@ import { findProgram } from "../../../e2e/harness/program.ts";
 import type { ClientFiles } from "./test-authority.ts";
 
 const OPENSSL = findProgram("openssl");
-/** With CI=true a missing program is a failure, else the tests are skipped. */
+/** If openssl is missing, the tests are skipped, except with CI=true, where they fail. */
 export const skipOpenssl: boolean = OPENSSL === null && process.env["CI"] !== "true";
 if (skipOpenssl) process.stderr.write("skipped: openssl is not installed\n");
 

@@ -30,7 +30,7 @@ export class TestAuthority {
   readonly #directory: string;
   #clients = 0;
 
-  /** Files of clients go below `directory`. */
+  /** The clients' files are written below `directory`. */
   constructor(directory: string, authority: Made = makeAuthority("Test authority")) {
     this.#directory = directory;
     this.authority = authority;
@@ -47,7 +47,7 @@ export class TestAuthority {
     });
   }
 
-  /** A client's certificate with that common name, in files. */
+  /** Issues a client certificate with this common name, and writes it to files. */
   client(name: string, changes: CertificateOptions = {}): ClientFiles {
     return this.files(
       makeCertificate({

@@ -13,7 +13,7 @@ import type { Stage } from "./stage.ts";
 
 const WITHOUT_KEYS = ["EVAL", "return redis.call(unpack(ARGV))", "0"];
 
-/** Leaves several segments on every node. */
+/** Writes enough data that every node has several segments. */
 function fill(stage: Stage): {
   data: TieredData;
   leader: SimNode;

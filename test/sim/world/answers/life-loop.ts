@@ -6,7 +6,7 @@ const LOOK_MS = 0.02;
 
 export interface LifeTime {
   readonly monotonicMs: () => number;
-  /** Both schedule work in this process only. */
+  /** `defer` and `after` schedule work in this process only. */
   readonly defer: (run: () => void) => void;
   readonly after: (milliseconds: number, run: () => void) => void;
 }

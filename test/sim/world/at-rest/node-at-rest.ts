@@ -116,7 +116,7 @@ export class NodeAtRest {
     return true;
   }
 
-  /** Null when nothing is encrypted. */
+  /** Returns null if nothing is encrypted. */
   keys(): AtRestKeys | null {
     return this.#keyring?.keys() ?? null;
   }

@@ -4,7 +4,7 @@ import { every, type Scheduler } from "../scheduler.ts";
 import type { SimNodeOptions } from "../sim-node-options.ts";
 import type { SimNode } from "../sim-node.ts";
 
-/** As in production. */
+/** The tick interval is the same as in production. */
 const TICK_MS = 200;
 const PRIORITY = 50;
 

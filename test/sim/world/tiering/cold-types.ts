@@ -18,7 +18,7 @@ export interface ColdType {
   itemsIn(reply: SimReply): Words;
 }
 
-/** The first collections stay packed. The second have a few pages, which move as one, and the third have many. */
+/** PACKED collections stay packed. SMALL ones have a few pages, which move together, and LARGE ones have many. */
 const PACKED = { itemBytesMax: 60, itemsMax: 60 };
 const SMALL = { itemBytesMax: 200, itemsMax: 60 };
 const LARGE = { itemBytesMax: 400, itemsMax: 200 };

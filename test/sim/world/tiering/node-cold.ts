@@ -194,7 +194,7 @@ export class NodeCold {
   }
 }
 
-/** A marker that cannot be written is written again when the next process meets the same error. */
+/** Ignores a disk fault, because the next process writes the marker again when it gets the same error. */
 function unlessDiskFails(write: () => void): void {
   try {
     write();

@@ -22,7 +22,7 @@ export class TieringPart {
   readonly #options: ColdClientsOptions;
   readonly #clients: ColdClients;
   readonly #files: SettledFiles;
-  /** Every other node keeps its copies intact. */
+  /** The only node whose segment files get faults. All other nodes keep their copies intact. */
   readonly #victim: SimNode | null;
   #flaw: string | null = null;
   #checkAtMs = 0;

@@ -174,7 +174,7 @@ async function openSocket(): Promise<Socket> {
   return socket;
 }
 
-it("A thread sends sealed busy notices during a long turn, despite a stalled disk and without reusing a nonce", async () => {
+it("A thread sends sealed busy notices while the event loop is blocked, despite a stalled disk and without reusing a nonce", async () => {
   const [leader, follower] = startNodes(["n1", "n2"], 0, 2, threadWithStalledDisk());
   await settled([leader, follower]);
   expect(leader.busyPeers).toEqual([]);

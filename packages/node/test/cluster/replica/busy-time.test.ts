@@ -30,7 +30,7 @@ function busyTime() {
 }
 
 describe("busy time", () => {
-  it("counts long turns once, and only under a leader", () => {
+  it("counts each long event loop stall once, and only while there is a leader", () => {
     const { node, busy, apply } = busyTime();
     apply(BUSY_MS_MIN - 1);
     apply(4000);
@@ -40,7 +40,7 @@ describe("busy time", () => {
     expect(busy.totalMs()).toBe(4000);
   });
 
-  it("pauses apply after a slow write, and waits for followers at most as long again", () => {
+  it("pauses apply after a slow write, and waits for busy followers at most as long as the write took", () => {
     const { node, busy, apply } = busyTime();
     expect([apply(SLOW_APPLY_MS - 1), apply(4000)]).toEqual([false, true]);
     expect(busy.pausesApply(node.nowMs + APPLY_PAUSE_MS)).toBe(false);
@@ -115,7 +115,7 @@ describe("a silent leader that sends busy notices", () => {
   });
 });
 
-it("a node with a backlog keeps its users fresh, unless the backlog changes them", () => {
+it("a node with an apply backlog keeps accepting credentials, unless the backlog changes the users", () => {
   const { cluster, leader, follower, runBusy } = settledCluster();
   const { access } = follower.replica;
   leader.write(0, "SET", "k", "v");

@@ -49,14 +49,14 @@ class Leader {
 }
 
 describe("the push of the commit index", () => {
-  it("happens once, when nothing was appended by the next round", () => {
+  it("happens once if no entry is appended before the next round", () => {
     const leader = new Leader();
     expect([leader.push.check(5, 5), leader.pushes]).toEqual([true, 0]);
     expect([leader.push.check(5, 5), leader.pushes]).toEqual([false, 1]);
     expect([leader.push.check(5, 5), leader.pushes]).toEqual([false, 1]);
   });
 
-  it("is left to an append that follows by the next round", () => {
+  it("is skipped if an entry is appended before the next round", () => {
     const leader = new Leader();
     expect([leader.push.check(5, 5), leader.push.check(5, 6)]).toEqual([true, false]);
     expect(leader.pushes).toBe(0);
@@ -66,14 +66,14 @@ describe("the push of the commit index", () => {
     expect(new Leader().write(100, 5)).toBe(100);
   });
 
-  it("is skipped during a stream and happens when the stream pauses", () => {
+  it("is skipped during a stream of writes, and happens when the stream pauses", () => {
     const leader = new Leader();
     expect(leader.write(1000, 0.125)).toBe(STREAM_SCORE_MIN);
     leader.wait(2 * STREAM_PAUSE_MS);
     expect(leader.pushes).toBe(STREAM_SCORE_MIN + 1);
   });
 
-  it("treats a stream as continuing after a short pause, but not after an idle period", () => {
+  it("is still skipped after a short pause in a stream of writes, but not after an idle period", () => {
     const leader = new Leader();
     leader.write(100, 0.125);
     leader.wait(3);

@@ -137,11 +137,11 @@ describe("the freshness of the users", () => {
       if (request !== undefined) asked++;
       request?.(null);
     }
-    // One more than ten, because the first response is to an old request.
+    // There are eleven requests in ten seconds, because the first response is to an old request.
     expect(asked).toBe(11);
   });
 
-  it("is confirmed eight times within a short bound, and a new bound takes effect at once", () => {
+  it("is confirmed again after an eighth of a short staleness bound, and a new bound takes effect at once", () => {
     freshness.tick();
     requests.shift()!(null);
     freshness.maxStalenessMs = 800;

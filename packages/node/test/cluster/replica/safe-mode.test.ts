@@ -86,7 +86,7 @@ it.each([
   ["deaths in different commands", die(die(NO_PROGRESS, { ...PLACE, command: 2 })), false],
   ["a success between two deaths", die(afterFinishing(once, PLACE)), false],
   ["deaths in an entry that the disk lacks", die(die(NO_PROGRESS, otherTerm), otherTerm), false],
-])("decides on safe mode after %s", (_name, progress, isHolding) => {
+])("decides whether to enter safe mode after %s", (_name, progress, isHolding) => {
   expect(start({ progress }).isHolding).toBe(isHolding);
 });
 
@@ -125,7 +125,7 @@ it("does not vote if it cannot store the vote", () => {
   }
 });
 
-it("keeps its vote until a member's durable decision arrives", () => {
+it("keeps its vote until it receives a member's durable decision", () => {
   const safeMode = start();
   expect(safeMode.request("skip", PLACE)).toBeNull();
   expect(safeMode.request("retry", PLACE)).toContain("already voted");

@@ -7,7 +7,7 @@ function taken(slice: SliceBytes, ...texts: string[]): Buffer {
 }
 
 describe("the bytes of a snapshot's slices", () => {
-  it("stay as they are until they are given back", () => {
+  it("are not overwritten until their buffer is returned", () => {
     const slice = new SliceBytes(8);
     const [first, second] = [taken(slice, "ab", "c"), taken(slice, "def")];
     slice.giveBack(second);
@@ -27,7 +27,7 @@ describe("the bytes of a snapshot's slices", () => {
     expect(buffers.size).toBe(2);
   });
 
-  it("reuse the buffer that a large value has outgrown", () => {
+  it("reuse the original buffer after a large value has needed a larger one", () => {
     const slice = new SliceBytes(8);
     const usual = taken(slice, "a");
     slice.giveBack(usual);

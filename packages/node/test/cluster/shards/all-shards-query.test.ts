@@ -53,7 +53,7 @@ describe("a query to all shards", () => {
   beforeEach(() => void vi.useFakeTimers());
   afterEach(() => void vi.useRealTimers());
 
-  it("yields the parts that cover all slots, and leaves no timer behind", () => {
+  it("returns the shards' partial results once they cover all slots, and leaves no timer behind", () => {
     const { outcome, tookMs } = query([[part(LOW, "a")], [part(HIGH, "b")]]);
     expect(outcome).toEqual({
       ok: true,
@@ -89,7 +89,7 @@ describe("a query to all shards", () => {
     expect([outcome.ok, asked]).toEqual([true, [0, 1, 1, 1]]);
   });
 
-  it.each([DOWN, { ok: true, body: null } as const])("names a shard that gives no part", (bad) => {
+  it.each([DOWN, { ok: true, body: null } as const])("names a shard without a result", (bad) => {
     expect(query([[part(LOW)], [bad]]).outcome).toEqual({
       ok: false,
       errorText: expect.stringMatching(/^CLUSTERDOWN shard 1 is unavailable/),
@@ -101,7 +101,7 @@ describe("a query to all shards", () => {
     expect([outcome, asked]).toEqual([{ ok: false, errorText: "NOPERM no" }, [0, 1]]);
   });
 
-  it("needs a shard without slots only once slots have moved there", () => {
+  it("needs a reply from a shard without slots only once slots have moved to it", () => {
     const slots = [LOW, HIGH, []];
     const moves = [{ to: 2 }];
     expect(query([[part(LOW)], [part(HIGH)], [DOWN]], { slots }).asked).toEqual([0, 1]);

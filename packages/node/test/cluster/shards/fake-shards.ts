@@ -30,7 +30,7 @@ export class FakeShards {
   readonly map: SlotMap;
   /** Calls from and to these nodes fail. */
   readonly dead: Set<string> = new Set();
-  /** Calls to these nodes are never answered. */
+  /** Calls to these nodes never get a response. */
   readonly stalled: Set<string> = new Set();
   callCount = 0;
   readonly #handlers = new Map<string, CallHandler>();

@@ -71,7 +71,7 @@ function start(names: readonly string[], region = "") {
 const SIX = ["a1", "a2", "a3", "b1", "b2", "b3"];
 
 describe("leader hints", () => {
-  it("come from the map at first, and then carry the addresses that it lacks", () => {
+  it("come from the slot map at first, and later include the addresses that the map lacks", () => {
     const { node, round } = start(["a1", "b1"]);
     expect(node("a1").hints.statusOf(1)).toMatchObject({
       isInContact: false,
@@ -105,7 +105,7 @@ describe("leader hints", () => {
     expect(node("a2").leaders).toEqual(["b1", "b3"]);
   });
 
-  it("reach a node by gossip that has missed the announcement", () => {
+  it("spread by gossip to a node that missed the announcement", () => {
     const { network, round, elect, masterOf } = start(SIX);
     round();
     network.dead.add("a2");

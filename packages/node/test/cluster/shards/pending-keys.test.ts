@@ -345,14 +345,14 @@ describe("a large value of a shard that has cold values", () => {
     return move;
   }
 
-  it("is finished at once, so that the target can move it to disk and the freeze does not read it", () => {
+  it("is transferred completely before the freeze, so that the target can move it to disk", () => {
     const move = tiered();
     const { keyspace } = move.target.evaluator;
     expect(keyspace.cold.isEligible(keyspace.find(Buffer.from("k"), 0, 1, 0))).toBe(true);
     expect(move.finish()).toBe(0);
   });
 
-  it("is sent again once it changes, and from then on only its changes are", () => {
+  it("is sent again after its first change, and only its changes are sent after that", () => {
     const move = tiered();
     const { keyspace } = move.source.evaluator;
     move.write("SET other value");

@@ -47,7 +47,7 @@ describe("the peers of a node", () => {
     table.vouch("d", [hint("e")]);
     expect(table.vouch("b", [hint("b")])).toBe(true);
     expect(namesOf(table)).toEqual(["b"]);
-    // The hints of a node that lost trust are forgotten, and do not return with it.
+    // The hints of a node that is no longer trusted are forgotten, even if it is trusted again later.
     table.vouch("b", [hint("d")]);
     expect(namesOf(table)).toEqual(["b", "d"]);
     table.vouch("x", [hint("y")]);

@@ -285,7 +285,7 @@ describe("a peer is", () => {
     expect(textOf({ nodeId: C }, live)).toMatch(/two nodes have one name/);
   });
 
-  it("told that its disk was removed", () => {
+  it("refused with advice to use an empty data directory if its disk was removed", () => {
     const removed = inCluster({ members: [member("a", A), member("b", C)], removed: [B] });
     expect(verdictOf({ genesis: GENESIS }, removed)).toBe("removed");
     expect(textOf({}, removed)).toMatch(/empty data directory/);
@@ -316,7 +316,7 @@ describe("a peer is", () => {
     expect(verdictOf({}, remote)).toBe("asking");
   });
 
-  it("told how to get in when it is neither a member nor welcome", () => {
+  it("refused with instructions for joining if it is neither a member nor invited", () => {
     const alone = inCluster({ members: [member("a", A)] });
     expect(textOf({}, alone)).toMatch(/`ferrite member add b`, or set member-join auto/);
   });

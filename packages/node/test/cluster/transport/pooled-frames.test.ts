@@ -47,7 +47,7 @@ describe("a pooled buffer", () => {
     { way: "straight", bytes: 100_000, isHeld: false },
     { way: "through the lane", bytes: 100_000, isHeld: true },
     { way: "in fragments", bytes: 2 * MEBIBYTE, isHeld: false },
-  ])("that goes $way is released when its last write is done", ({ bytes, isHeld }) => {
+  ])("that is sent $way is released when its last write completes", ({ bytes, isHeld }) => {
     if (isHeld) queue.hold();
     const batch = sendPooled(bytes);
     queue.release();

@@ -1,4 +1,4 @@
-/** What the doctor reports about `maxdisk` and the segments of cold values. */
+/** Tests the doctor's reports about `maxdisk` and the segments of cold values. */
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
 import type { CheckedNode, LiveNode } from "../../../src/diagnostics/doctor/checked-node.ts";

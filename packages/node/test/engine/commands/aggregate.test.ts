@@ -97,7 +97,7 @@ describe("FT.AGGREGATE", () => {
     expect(lines("GROUPBY 0 REDUCE SUM 1 @price AS x")).toEqual([1, "x 0.1"]);
   });
 
-  it("tells long group keys apart", () => {
+  it("distinguishes long group keys that differ only in their last byte", () => {
     for (const [at, end] of ["a", "b", "a"].entries())
       node.ask(`HSET p${at + 1} t ${"x".repeat(20_000)}${end}`);
     const steps = "LOAD 1 t GROUPBY 1 @t REDUCE COUNT 0 AS n APPLY substr(@t,-1,1) AS t";

@@ -28,7 +28,7 @@ const NEW_IN_SCRIPTS = ["channels", "numpat", "numsub", "shardchannels", "shardn
 );
 
 describe("the feature level of a command", () => {
-  it("stays as it was released", () => {
+  it("is unchanged for every released command", () => {
     const today = COMMANDS.filter(({ name }) => RELEASED_NAMES.has(name));
     expect(today.map((spec) => `${spec.name} level=${spec.needsLevel ?? 0}`).toSorted()).toEqual(
       RELEASED.map(({ name, levels }) => `${name} ${levels}`).toSorted(),

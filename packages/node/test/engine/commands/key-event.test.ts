@@ -13,7 +13,7 @@ it.each([
   expect(printEventClasses(readEventClasses(text)!)).toBe(shown);
 });
 
-it("a letter that stands for nothing is refused, and a file loses none", () => {
+it("an unknown event class letter is refused, and the classes survive a round trip through a file", () => {
   expect(readEventClasses("KQ")).toBeNull();
   const [line] = eventClasses.fileLines!(readEventClasses("AnK")!);
   expect(readEventClasses(line)).toBe(readEventClasses("AnK"));

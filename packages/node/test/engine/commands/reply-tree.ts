@@ -1,11 +1,11 @@
 /** Parses a raw reply into a tree, so that its parts can be sorted or compared. */
 
 export type ReplyNode =
-  /** `+`, `-`, `:`, `,`, `#`, `_`: a line. */
+  /** A single-line reply has the type `+`, `-`, `:`, `,`, `#` or `_`. */
   | { readonly kind: "line"; readonly type: string; readonly text: string }
-  /** `$` and `=`; null for `$-1`. */
+  /** A bulk reply has the type `$` or `=`. Its text is null for `$-1`. */
   | { readonly kind: "bulk"; readonly type: string; readonly text: string | null }
-  /** `*`, `~`, `%`, `>`; null for `*-1`. A map has keys and values alternately. */
+  /** An aggregate has the type `*`, `~`, `%` or `>`. Its items are null for `*-1`. A map alternates keys and values. */
   | {
       readonly kind: "aggregate";
       readonly type: string;
@@ -14,7 +14,7 @@ export type ReplyNode =
 
 const AGGREGATES = "*~%>";
 
-/** The reply that starts at `from`, and where it ends; null when bytes are missing. */
+/** Returns the reply that starts at `from` and its end offset, or null if it is incomplete. */
 export function readReply(
   bytes: Buffer,
   from = 0,
@@ -50,7 +50,7 @@ function readBulk(
   return { node: { kind: "bulk", type, text }, end: from + length + 2 };
 }
 
-/** Back to bytes, as latin1. */
+/** Encodes a parsed reply as RESP again, in a latin1 string. */
 export function printReply(node: ReplyNode): string {
   if (node.kind === "line") return `${node.type}${node.text}\r\n`;
   if (node.kind === "bulk") {

@@ -63,7 +63,7 @@ describe("FT.CREATE below the level of ranked search", () => {
     expect(node.ask("FT.CREATE i SCHEMA a TAG")).toBe("OK");
   });
 
-  it("leaves the record and the digest of release 0.2.0", () => {
+  it("produces the same record and digest as release 0.2.0", () => {
     const { searchIndexes } = node.evaluator;
     const words = ["i", "SCHEMA", "a", "TAG"];
     askAsLegacy(`FT.CREATE ${words.join(" ")}`);
@@ -77,7 +77,7 @@ describe("FT.CREATE below the level of ranked search", () => {
 });
 
 describe("all definitions", () => {
-  it("have a limit on their bytes, which the indexes of release 0.2.0 just meet", () => {
+  it("have a total size limit, which the largest indexes that release 0.2.0 allows fit exactly", () => {
     const rest = " SCHEMA a TAG";
     const name = (at: number): string =>
       String(at).padEnd(DEFINITION_BYTES_MAX - rest.length - 1, "x");

@@ -86,7 +86,7 @@ describe("FT.CREATE", () => {
     expect(node.ask("FT._LIST")).toEqual([]);
   });
 
-  it("tells a field from an option of the same name", () => {
+  it("distinguishes a field from an option of the same name", () => {
     node.ask("FT.CREATE i SCHEMA title TEXT WEIGHT 2 weight NUMERIC SORTABLE tag TAG");
     const { fields } = node.evaluator.searchIndexes.get("i")!;
     expect(fields).toMatchObject([

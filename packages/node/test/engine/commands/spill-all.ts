@@ -22,7 +22,7 @@ export class CheckedSegments implements ColdValues {
   pinnedBytesMax: number = Infinity;
   loadedBytesMax = 0;
   readonly #attempts: ColdWaitPorts["attempts"] = { current: null };
-  /** The places that `coldKeys` has loaded. */
+  /** The locations of the values that `coldKeys` has loaded. */
   readonly #loads = new Set<readonly ColdPlace[]>();
   readonly #bytes = new Map<number, Buffer>();
   #lent: { place: ColdPlace; bytes: Buffer }[] = [];

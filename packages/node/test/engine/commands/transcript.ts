@@ -18,12 +18,12 @@ import { isDescription, withoutOwnWords } from "./own-words.ts";
 import { sortReply } from "./reply-tree.ts";
 
 export interface Exchange {
-  /** As written in the file. */
+  /** The request as it is written in the file. */
   readonly command: string;
-  /** As sent. */
+  /** The request as it is sent to the server. */
   readonly request: Buffer;
   readonly isSorted: boolean;
-  /** Raw replies by protocol; null when the file has none yet. */
+  /** The raw reply in each protocol, or null if none is recorded yet. */
   resp2: Buffer | null;
   resp3: Buffer | null;
 }
@@ -101,7 +101,7 @@ export function printTranscript({ preface, cases }: Transcript): string {
   return `${lines.join("\n")}\n`;
 }
 
-/** Printable ASCII as it is, the rest as \r, \n, \\ or \xHH. */
+/** Keeps printable ASCII, and escapes all other bytes and the backslash as \r, \n, \\ or \xHH. */
 export function escapeBytes(bytes: Buffer): string {
   return bytes.toString("latin1").replace(/[^\x20-\x5b\x5d-\x7e]/g, (character) => {
     if (character === "\r") return "\\r";

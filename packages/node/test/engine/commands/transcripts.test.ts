@@ -10,7 +10,7 @@ const NOW_MS = 1_800_000_000_000;
 
 const files = readdirSync(folder).filter((name) => name.endsWith(".txt"));
 
-test("There are transcripts", () => {
+test("The transcript files are found", () => {
   expect(files.length).toBeGreaterThan(3);
 });
 

@@ -1,4 +1,4 @@
-/** What every value type has to support. A new type does not compile until it has a sample here. */
+/** Tests the operations that every value type must support. A new type does not compile until it has a sample here. */
 import { ValueType } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
 import { valueDigest } from "../../../src/server/commands/debug/content-digest.ts";

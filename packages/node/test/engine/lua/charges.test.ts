@@ -1,4 +1,4 @@
-/** What a script is charged decides whether it commits, so every release must charge the same. */
+/** The charges for a script decide whether it commits, so every release must charge the same. */
 import { expect, test } from "vitest";
 import { chunkFunction, compile } from "../../../src/engine/lua/index.ts";
 import { meter } from "../../../src/engine/lua/values/meter.ts";

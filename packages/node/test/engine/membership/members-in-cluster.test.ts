@@ -124,7 +124,7 @@ describe("an empty disk under an old name", () => {
     cluster.start(old);
     const termBefore = cluster.leader().node.replica.core.term();
     cluster.timers.run(3000);
-    // Only the real transport would tell it that it was removed. Until then it causes no election.
+    // Only the real transport would notify the old node of its removal. Even without that, it causes no election.
     expect(cluster.leader().node.replica.core.term()).toBe(termBefore);
     const pending = old.node.write(0, "SET", "k", "from the dead");
     cluster.timers.run(3000);

@@ -119,7 +119,7 @@ it("a failed move and a replaced shard stop the plan, but not the move of anothe
   );
 });
 
-it("of two restored shards, the one with the later epoch gets a slot that both own", () => {
+it("if two restored shards own the same slot, the one with the later epoch gets it", () => {
   const map = rejoined(withRestoredFirst(balanced(2), ALL_SLOTS, 4), 1, HIGH, { isRestored: true });
   expect(slotsOf(claimed(map, 1, HIGH, { epoch: 5 }))).toEqual([LOW, HIGH]);
   expect(slotsOf(claimed(map, 1, HIGH, { epoch: 3 }))).toEqual([ALL_SLOTS, []]);
@@ -166,7 +166,7 @@ it("an empty group that replaces a shard leaves only that shard's slots without 
   expect([isRepairing(map), lostSlots(map)]).toEqual([false, HIGH]);
 });
 
-it("a shard of release 0.2.0 joins a restored first shard as before, and takes part in no other repair", () => {
+it("a shard of release 0.2.0 can join a restored first shard, but is refused in any other repair", () => {
   const map = withRestoredFirst(balanced(2, 10), LOW);
   const old = (slots: SlotRanges) => withGroup(map, reportAtLevel(group(1, {}, slots), 10), true);
   expect(isRepairing(accepted(old(HIGH)))).toBe(false);

@@ -183,7 +183,7 @@ describe("joining", () => {
     ).toEqual(members);
   });
 
-  it("a restored first shard knows no address of the original, and invites the same names", () => {
+  it("a restored first shard forgets the other shards' members, and invites nodes with the same names", () => {
     const restored = restoredMap(map, group(0, { clusterId: "new", owned: map.shards[0].slots }));
     expect(restored.shards[1]).toMatchObject({
       clusterId: null,

@@ -9,7 +9,7 @@ describe("canonical JSON", () => {
     expect(JSON.parse(canonicalJson(change))).toEqual(change);
   });
 
-  it("keeps the order of lists, and tells different values apart", () => {
+  it("keeps the order of lists, and differs for different values", () => {
     expect(canonicalJson([1, 2])).not.toBe(canonicalJson([2, 1]));
     expect(canonicalJson({ a: 1 })).not.toBe(canonicalJson({ a: 2 }));
     expect(canonicalJson({ a: null })).not.toBe(canonicalJson({}));

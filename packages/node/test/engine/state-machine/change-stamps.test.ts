@@ -72,7 +72,7 @@ test("a malformed record is refused", () => {
   }
 });
 
-test("skips a lost history that made up to 2,000 changes in each millisecond", () => {
+test("after a restore, counts on from beyond a lost history of up to 2,000 changes per millisecond", () => {
   const [lost, restored] = [new ChangeStamps(), new ChangeStamps()];
   const timeMs = Date.UTC(2111, 0);
   lost.skipLostHistory(timeMs);

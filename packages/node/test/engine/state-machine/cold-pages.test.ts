@@ -201,7 +201,7 @@ describe("the leader's candidates", () => {
     return moved;
   }
 
-  it("are scarce only when every collection is on disk", () => {
+  it("run out only when every collection is on disk", () => {
     const { node, keyspace } = start(
       ...LARGE,
       `HSET session cart ${KILOBYTE}`,

@@ -143,7 +143,7 @@ const steps = fc.record({
 const FILL = KEYS.map((key) => COMMANDS[key.slice(0, -1)][0].replace(" A ", ` ${key} `));
 const DUMPS = [0, 1].flatMap((at) => KEYS.map((key) => inDatabase(at, script(`DUMP ${key}`))));
 
-it("gives the same replies wherever the values are, and reads only those that it has foreseen", async () => {
+it("gives the same replies with values in memory or on disk, and reads only the cold values that it predicted", async () => {
   let [coldSteps, pageSteps] = [0, 0];
   const property = fc.property(fc.array(steps, { minLength: 10, maxLength: 30 }), (all) => {
     const [plain, tiered, follower] = [new ColdMachine(), new WaitingMachine(), new ColdMachine()];

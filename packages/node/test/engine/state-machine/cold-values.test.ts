@@ -67,7 +67,7 @@ describe("the values that are loaded for an entry", () => {
     expect(foreseen(node, "RENAME a b")).toEqual([0, true]);
   });
 
-  it("end at NEEDED_BYTES_MAX, which only the first may exceed", () => {
+  it("are limited to NEEDED_BYTES_MAX in total, which only the first value may exceed", () => {
     const node = withStrings({ large: NEEDED_BYTES_MAX + 1, small: 300 });
     expect(foreseen(node, "BITOP OR to large small")).toEqual([1, true]);
     expect(foreseen(node, "BITOP OR to small large")).toEqual([1, true]);
@@ -75,7 +75,7 @@ describe("the values that are loaded for an entry", () => {
   });
 
   it.each(["ZRANGEBYSCORE sorted 0 5", "GEOSEARCH sorted FROMLONLAT 0 0 BYRADIUS 1 km"])(
-    "include what every node reads to estimate %s in a transaction",
+    "include those that every node reads to estimate the cost of %s in a transaction",
     (line) => {
       const node = new ColdMachine();
       node.apply([`ZADD sorted ${MANY}`]);

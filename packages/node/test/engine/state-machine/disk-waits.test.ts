@@ -1,4 +1,7 @@
-/** Writes that meet a value on disk. Each runs on a node that waits for it, and on one that has it in memory. */
+/**
+ * Tests writes that need a value on disk. Each runs on a node that waits for the value, and on one that has it in
+ * memory.
+ */
 import type { ColdPlace, KeyspaceApi } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
 import { WAITS_MAX } from "../../../src/cluster/replica/tiering/cold-wait.ts";
@@ -158,7 +161,7 @@ describe("read-ahead", () => {
     },
   );
 
-  it("ends a discarded run that a wrong reply keeps in a loop", () => {
+  it("stops a speculative run that loops on the placeholder replies for missing values", () => {
     const twins = new Twins([`SET a ${LONG}`, `SET b w${LONG}`], ["a", "b"]);
     const text = `local a = redis.call('GET', 'a') local b = redis.call('GET', 'b')
       local n = 0 while a == b do n = redis.call('INCR', 'n') end return n`;
@@ -178,7 +181,7 @@ describe("read-ahead", () => {
     "local c = '0' repeat c = redis.call('SSCAN', 'set', c)[1] until c == '0'",
     "while redis.call('LPOP', 'short') do end",
     "while redis.call('ZCARD', 'zset') > 0 do redis.call('ZPOPMIN', 'zset') end",
-  ])("ends a discarded run that lacks the same page again and again: %s", (loop) => {
+  ])("stops a speculative run that repeatedly misses the same page: %s", (loop) => {
     const twins = withCollections();
     const { cold } = twins.waiting.machine.keyspace;
     let reads = 0;
@@ -266,7 +269,7 @@ describe("read-ahead", () => {
     expect(waiting.cold.tier.loader.diskReads).toBe(PREFETCHES_MAX);
   });
 
-  it("gives an index or a move of slots no collection above LOADED_COLLECTION_BYTES_MAX at once", () => {
+  it("does not load a whole collection above LOADED_COLLECTION_BYTES_MAX for an index or a slot move", () => {
     const { waiting } = new Twins([LONG_LIST, LONG_LIST, LARGE_HASH], ["list", "hash"]);
     const { store, tiering } = waiting.cold;
     store.finish();
@@ -275,7 +278,7 @@ describe("read-ahead", () => {
     expect(tiering.lackingBytes("hash")).toBeGreaterThan(600_000);
   });
 
-  it("follows scripts through keys with consecutive numbers", () => {
+  it("predicts the next keys of scripts that use consecutively numbered keys", () => {
     const jobs = names(3 * NUMBERED_KEYS_AHEAD, (at) => `job:${at}`);
     const twins = new Twins(
       jobs.map((key) => `HSET ${key} data ${LONG}`),

@@ -1,4 +1,4 @@
-/** What a rollback costs, and the cases that random requests rarely reach. */
+/** Tests the cost of a rollback, and the cases that random requests rarely reach. */
 import { KeyspaceError } from "@ferrite/storage";
 import { describe, expect, it, vi } from "vitest";
 import { CheckedValues } from "../../../../storage/test/keyspace/snapshot-taking.ts";
@@ -140,7 +140,7 @@ describe("a script", () => {
   });
 });
 
-it("does not delete a list that a transaction was not allowed to read", () => {
+it("keeps a list if the transaction that would rename, read and delete it exceeds the work limit", () => {
   const node = nodeAfter("for i = 1, 100000 do redis.call('RPUSH', 'queue', i) end");
   node.machine.settings.change(["request-work-limit", "2"]);
   expect(node.apply([transaction("RENAME queue taken", "LRANGE taken 0 -1", "DEL taken")])).toMatch(

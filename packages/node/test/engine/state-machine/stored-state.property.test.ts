@@ -98,7 +98,7 @@ it.each(DEFECTS)("finds the planted defect that %s", (_name, family, message, pl
   }).toThrow(message);
 });
 
-it("keeps the replicas of a log of release 0.3.0 equal when RESTORE has left a hash out of the calendar", () => {
+it("keeps replicas equal on a log of release 0.3.0 in which RESTORE dropped a hash from the index of field deadlines", () => {
   const [replaying, restarted] = [0, 1].map(() => new ColdMachine(undefined, 11));
   for (const node of [replaying, restarted]) {
     node.apply(["HSET h b 1", "HEXPIRE h 7200 FIELDS 1 b"]);

@@ -172,7 +172,7 @@ const SELDOM = [
 ];
 
 // The hash is from the release with feature level 7. Serving differently changes the state, so it needs a new level.
-it("a random workload serves, offers to and marks as present the same clients as before", () => {
+it("a random workload serves, notifies and marks as present the same clients as at feature level 7", () => {
   let draws = 0;
   const draw = (count: number): number => mixedNumber(++draws) % count;
   const queues = new WaitQueues();

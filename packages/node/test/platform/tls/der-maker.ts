@@ -1,6 +1,6 @@
 /** Encodes DER, including malformed input that no tool would write. */
 
-/** One element of any tag around any content. */
+/** Encodes one element with any tag and content. */
 export function der(tag: number, ...content: readonly Buffer[]): Buffer {
   const body = Buffer.concat(content);
   return Buffer.concat([Buffer.from([tag]), lengthOf(body.length), body]);
@@ -39,20 +39,20 @@ export function identifier(dotted: string): Buffer {
   return der(0x06, Buffer.from(bytes));
 }
 
-/** A GeneralizedTime: legal for every year, unlike UTCTime. */
+/** Encodes a GeneralizedTime, which is valid for every year, unlike UTCTime. */
 export function time(ms: number): Buffer {
   const text = new Date(ms).toISOString().replace(/[-:T]|\.\d+/g, "");
   return der(0x18, Buffer.from(text));
 }
 
-/** One part of a distinguished name. */
+/** Encodes one attribute of a distinguished name. */
 export function attribute(type: string, value: Buffer): Buffer {
   return sequence(identifier(type), value);
 }
 
 export const COMMON_NAME = "2.5.4.3";
 
-/** A name with only a common name in it. */
+/** Encodes a distinguished name that has only a common name. */
 export function nameOf(commonName: string): Buffer {
   return sequence(set(attribute(COMMON_NAME, utf8(commonName))));
 }

@@ -90,7 +90,7 @@ describe("A record", () => {
     );
   });
 
-  it("holds who, what, where, when and why (S50)", () => {
+  it("holds the time, node, user, client, action and outcome of an event (S50)", () => {
     const { line } = newChain().seal({
       category: "auth",
       action: "auth.accepted",

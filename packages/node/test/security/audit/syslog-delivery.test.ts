@@ -100,7 +100,7 @@ describe("Records for a syslog server over TLS", () => {
   }
 
   it.each(["-tls1_3", "-tls1_2"])(
-    "are queued while it rejects the node's certificate, and delivered once it accepts it (%s)",
+    "are queued while the server rejects the node's certificate, and delivered once it is accepted (%s)",
     async (version) => {
       const [port] = await freePorts(1);
       const refusing = await listen(port, "theirs.crt", version);

@@ -53,7 +53,7 @@ export const SETTINGS: AuditSettings = {
   auditWebhookAuthorization: "",
 };
 
-/** Time passes by `advance` alone. */
+/** A clock that moves only when the test calls `advance`. */
 export class ManualAuditClock implements AuditClock {
   ms = 1_700_000_000_000;
   readonly #timers = new Set<{ readonly atMs: number; readonly run: () => void }>();
@@ -94,11 +94,11 @@ export class FaultyFileSystem extends DiskAuditFileSystem {
   writeError: string | null = null;
   syncError: string | null = null;
   syncs = 0;
-  /** Syncs wait for it. */
+  /** Syncs wait for this promise. */
   syncGate: Promise<void> = Promise.resolve();
   /** Called after a write has failed. */
   onFailure: () => void = () => undefined;
-  /** Writes wait for it. */
+  /** Writes wait for this promise. */
   gate: Promise<void> = Promise.resolve();
 
   override async open(path: string, mode: "create" | "read" | "readWrite"): Promise<AuditFile> {

@@ -39,7 +39,7 @@ class Guesser {
     return waitMs;
   }
 
-  /** How long the next attempt would wait, without making it. */
+  /** Returns how long the next attempt would wait, without counting it as a failure. */
   waitOf(name = "alice", address = "10.0.0.9"): number {
     const { waitMs, ticket } = this.admit(name, address);
     this.throttle.settle(ticket, "unknown", this.nowMs);

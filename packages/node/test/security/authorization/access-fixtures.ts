@@ -117,7 +117,7 @@ export function applyProposal(users: UserTable, proposal: UsersProposal): ApplyO
   return users.seed(proposal.lines, NOW_MS);
 }
 
-/** Keeps what is logged, and lets a test wait for it. */
+/** Records log lines, and lets a test wait for one. */
 export class CollectingLogger implements ServerLogger {
   readonly lines: { level: string; fields: Record<string, unknown>; message: string }[] = [];
   #waiting: (() => void)[] = [];

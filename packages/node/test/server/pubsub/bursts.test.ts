@@ -29,7 +29,7 @@ const burst = fc.record({
   bytes: fc.oneof({ weight: 9, arbitrary: fc.nat(200) }, fc.constantFrom(30_000, 70_000)),
   /** How many messages arrive in a batch from another node, after one on the previous channel. 0 publishes one locally. */
   inBatch: fc.nat(4),
-  /** What separates this burst from the next: nothing, a nextTick, or an event loop tick. */
+  /** The pause between this burst and the next: none, a nextTick, or an event loop tick. */
   pause: fc.constantFrom("none", "none", "event", "turn"),
   /** Whether another push to all clients follows it. */
   isFollowed: fc.boolean(),

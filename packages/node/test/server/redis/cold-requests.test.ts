@@ -210,7 +210,7 @@ describe("a request for a cold value", () => {
     expect(cold.store.readCount).toBe(1 + READ_AHEAD_REQUESTS_MAX + 1);
   });
 
-  it("lets a lease read of one key pass the entries that cannot change it", async () => {
+  it("serves a lease read of one key without waiting for entries that cannot change that key", async () => {
     const { cold, client, test } = await withColdValues({ a: 300 });
     const { replica } = test;
     await client.ask("SET", "hot", "1");

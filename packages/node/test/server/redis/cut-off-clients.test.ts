@@ -1,4 +1,4 @@
-/** What idle clients notice when their node is partitioned from the quorum. */
+/** Tests how a node that is partitioned from the quorum treats its idle clients. */
 import { expect, it } from "vitest";
 import { ConsoleClient } from "../../../src/server/http/console/inner-client.ts";
 import { consoleBackend } from "../../../src/app/startup/wiring/console-backend.ts";

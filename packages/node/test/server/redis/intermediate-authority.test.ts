@@ -28,7 +28,7 @@ function createSetup(): Setup {
   return { world, middle };
 }
 
-/** What the server sends to a client that presents this certificate. */
+/** Returns the server's reply to a client that presents this certificate. */
 async function answer(test: TestServer, { middle }: Setup, shown: Made | null): Promise<string> {
   const pair = shown === null ? {} : { cert: shown.pem, key: shown.keyPem };
   const trust = { ca: middle.pem, allowPartialTrustChain: true, servername: NODE_NAME };

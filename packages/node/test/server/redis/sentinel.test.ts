@@ -34,7 +34,7 @@ describe("The master that a Sentinel port names", () => {
     expect(gone).not.toHaveBeenCalled();
   });
 
-  it("is given up at the limit, which reports one loss of the quorum", () => {
+  it("is no longer awaited after the timeout, and the loss of the quorum is reported once", () => {
     const { leader, watch } = watched();
     watch.advance(0);
     leader.silenceMs = LIMIT_MS;

@@ -1,4 +1,4 @@
-/** What the CLUSTER commands, INFO and HELLO report in a sharded cluster. */
+/** Tests the replies of the CLUSTER commands, INFO and HELLO in a sharded cluster. */
 import { beforeEach, describe, expect, it } from "vitest";
 import { toolNodeId } from "../../../src/server/commands/cluster/topology.ts";
 import type { ShardNode } from "../../../src/cluster/shards/shards-view.ts";

@@ -54,7 +54,7 @@ async function titlesOf(test: TestServer, ...sections: string[]): Promise<string
 }
 
 describe("INFO", () => {
-  it("prints the default sections, chosen ones in its own order, and all", async () => {
+  it("prints the default sections, selected sections in a fixed order, or all sections", async () => {
     const test = await startTestServer();
     const standard = await titlesOf(test);
     expect(standard).toEqual([

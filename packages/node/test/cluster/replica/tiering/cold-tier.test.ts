@@ -49,7 +49,7 @@ function withFiles(
 }
 
 describe("the files of segments", () => {
-  it("are deleted by the second sweep that finds them unneeded, unless a snapshot or a hold names them", () => {
+  it("are deleted by the second sweep that finds them unneeded, unless a snapshot or a hold refers to them", () => {
     const { tier, store, keyspace, sweep } = withFiles({ a: 300, saved: 300, held: 300, b: 300 });
     const [, saved, held] = tier.segments();
     tier.files.snapshotSaved([saved]);
@@ -75,7 +75,7 @@ describe("the files of segments", () => {
     expect(store.files.size).toBe(0);
   });
 
-  it("are deleted during a peer's transfer if they are newer than it", () => {
+  it("are deleted during a snapshot transfer to a peer if they were created after the transfer began", () => {
     const { tier, store, keyspace, sweep, seal } = withFiles({ old: 300 });
     tier.peerHolds.snapshotRead(1);
     seal("new", 300);
@@ -118,7 +118,7 @@ describe("the files of segments", () => {
     expect(filesAfterTransfer(PEER_HOLDS_MAX + 1)).toBe(0);
   });
 
-  it("are scrubbed from where the previous process has stopped", () => {
+  it("are scrubbed starting after the last file that the previous process scrubbed", () => {
     const saved: number[] = [];
     const { test, store } = withFiles(
       { a: 300, b: 300, c: 300 },
@@ -131,7 +131,7 @@ describe("the files of segments", () => {
     expect(saved).toEqual([3, 1]);
   });
 
-  it("ask for a snapshot once it would free enough of them", () => {
+  it("trigger a snapshot once it would free enough disk space", () => {
     const { tier, tiering, keyspace, sweep } = withFiles({ small: 60_000, large: 2 * MIB });
     tier.files.snapshotSaved(tier.segments());
     const wanted = ["small", "large"].map((key) => {
@@ -159,7 +159,7 @@ describe("the files of segments", () => {
     expect([tier.shortage, store.files.size, tiering.lackingBytes("a")]).toEqual([null, 1, 300]);
   });
 
-  it("end a shortage of space once those that it has delayed are written, although more follow", () => {
+  it("stop reporting a full disk once the delayed files are written, even if newer ones are pending", () => {
     const { test, tier, store, seal } = withFiles({});
     store.writeError = Object.assign(new Error("full"), { code: "ENOSPC" });
     seal("a", 300);
@@ -175,7 +175,7 @@ describe("the files of segments", () => {
     expect(shortages).toEqual([true, false]);
   });
 
-  it("are scrubbed one at a time, which finds corruption that no client has met", () => {
+  it("are scrubbed one at a time, which finds corruption in files that no client has read", () => {
     const { test, tier, store } = withFiles({ a: 300, b: 300 });
     store.files.get(2)!.bytes = Buffer.alloc(300);
     const corruptAfter = (milliseconds: number): number[] => {
@@ -250,7 +250,7 @@ describe("the files of segments", () => {
   });
 });
 
-/** The wait of a request that has lacked the key's value and loaded it. */
+/** Simulates a request that misses the key's cold value and loads it. Returns the request's wait. */
 function loaded({ tier, tiering, store }: TestTier, key: string): ColdWait {
   const { keyspace } = tier.owner.machine();
   const wait = tiering.newWait();
@@ -265,7 +265,7 @@ function loaded({ tier, tiering, store }: TestTier, key: string): ColdWait {
 }
 
 describe("a loaded value", () => {
-  it("is unpinned PINNED_MS_MAX after a load that no request has claimed", () => {
+  it("is unpinned after PINNED_MS_MAX if no request has claimed it", () => {
     const { test, store, tiering } = withFiles({ large: MIB });
     tiering.loadKeys(["large"], true, () => undefined);
     store.finish();
@@ -275,7 +275,7 @@ describe("a loaded value", () => {
     expect(tiering.lackingBytes("large")).toBe(MIB);
   });
 
-  it("stays pinned until the batches that had begun at its dispatch have ended", () => {
+  it("stays pinned until the write batches that were open when its request was dispatched have finished", () => {
     const { test, tiering, proposals } = withFiles({ large: MIB });
     tiering.releaseAfterWrites(loaded(test, "large"));
     proposals.begunBatches = 1;
@@ -301,7 +301,7 @@ describe("apply", () => {
     }
   });
 
-  it("waits for the values of an entry, and a leader hands over after LEADER_WAIT_MS_MAX", () => {
+  it("waits for the cold values of an entry, and a leader transfers leadership after LEADER_WAIT_MS_MAX", () => {
     const { test, node, store, tiering } = withFiles({ a: 300 });
     const entry = node.entry(BatchKind.Commands, [request("APPEND a w")]);
     expect(tiering.gate.admits(entry, node.machine)).toBe(false);

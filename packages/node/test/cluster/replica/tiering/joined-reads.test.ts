@@ -53,7 +53,7 @@ describe("reads of neighbouring cold values", () => {
     ]);
   });
 
-  it("leave a corrupt value, and all after an error, to the read that repairs them", () => {
+  it("fall back to a separate read for a corrupt value, and for every value after a read error", () => {
     const corrupt = Buffer.from(SEGMENT);
     corrupt[1500] ^= 1;
     expect(readsFor([0, 1024], corrupt)).toEqual(["range 0+2048", "value 1024"]);

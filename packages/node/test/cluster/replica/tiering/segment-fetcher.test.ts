@@ -104,7 +104,7 @@ describe("the fetcher of segments", () => {
     expect(outcomes).toEqual(["unanswered", "unanswered"]);
   });
 
-  it("repeats a failure for FETCH_RETRY_MS, and then asks again", () => {
+  it("returns the previous failure for FETCH_RETRY_MS, and then asks the peers again", () => {
     const { asked, outcomes, fetch, reply, pass } = setUp();
     fetch();
     reply("dropped");

@@ -52,7 +52,7 @@ describe("the repair of a segment without an intact copy", () => {
     expect(tier.repairs.lost().count).toBe(LOST_KEYS_NAMED_MAX);
   });
 
-  it("gives a backup the bytes as they are, and accepts corruption in unused bytes", () => {
+  it("gives a backup the file's bytes unchanged if only unused bytes are corrupt", () => {
     const { tier, store, keyspace, pass } = withSegments([300, 300]);
     const { segment, bytes } = store.files.get(1)!;
     bytes[0] ^= 1;
@@ -122,13 +122,13 @@ describe("a command whose value is lost", () => {
     return judge;
   }
 
-  it("is put to the vote after LOST_VALUE_WAIT_MS", () => {
+  it("gets this node's vote after LOST_VALUE_WAIT_MS", () => {
     const judge = setUp(6);
     expect(judge(LOST_VALUE_WAIT_MS - 1, "pending")).toBe("waiting pending");
     expect(judge(LOST_VALUE_WAIT_MS, "pending")).toBe("waiting voted");
   });
 
-  it("waits for a member whose reply is old, and stops the node if that member is ahead", () => {
+  it("keeps waiting if a member's last reply is outdated, and stops the node if that member has applied the command", () => {
     const judge = setUp(6);
     judge(1, "pending");
     expect(judge(LOST_VALUE_WAIT_MS_MAX)).toBe("waiting pending");

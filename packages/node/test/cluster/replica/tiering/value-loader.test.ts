@@ -34,7 +34,7 @@ function setUp() {
 }
 
 describe("the loader of cold values", () => {
-  it("has at most READS_PER_LOAD_MAX reads of a load in flight, and goes on after an error", () => {
+  it("has at most READS_PER_LOAD_MAX reads of a load in flight, and continues after an error", () => {
     const { reads, finish, load } = setUp();
     const loading = load(Array.from({ length: 3 * READS_PER_LOAD_MAX }, (_, id) => placeOf(id)));
     reads.shift()!();
@@ -57,7 +57,7 @@ describe("the loader of cold values", () => {
     expect(has(1)).toBe(false);
   });
 
-  it("queues the loads of clients beyond the pinned limit, in order, but no internal one", () => {
+  it("queues client loads beyond the limit on pinned bytes in order, but never an internal load", () => {
     const { reads, finish, load } = setUp();
     const loads = [3000, 3000, 100, 100].map((bytes, id) => load([placeOf(id, bytes)]));
     load([placeOf(9)], false);

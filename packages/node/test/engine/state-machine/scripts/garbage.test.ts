@@ -66,7 +66,7 @@ describe("Garbage", () => {
     ["a reply with many elements", "return #redis.call('LRANGE', 'list', 0, -1)", ":5000\r\n"],
     ["a command's own memory", "return redis.call('SORT', 'list', 'STORE', 'to')", ":5000\r\n"],
     ["the result", "return kept", `$500000\r\n${"x".repeat(500_000)}\r\n`],
-  ])("leaves room for %s", (_, last, reply) => {
+  ])("is collected to free memory for %s", (_, last, reply) => {
     const { run, evaluate } = prepared(4 * MIB);
     run("SET", "long", "x".repeat(1e6));
     run("RPUSH", "list", ...Array.from({ length: 5000 }, (_, at) => String(at)));
@@ -96,7 +96,7 @@ describe("Garbage", () => {
     expect(prepared(4 * MIB).evaluate(`${script} return 1`)).toBe(":1\r\n");
   });
 
-  it("leaves collectgarbage('count') between what is held and the limit", () => {
+  it("keeps collectgarbage('count') between the live memory and the limit", () => {
     const script = "local s = text(1000, 1) waste(20) return collectgarbage('count')";
     const kilobytes = Number(
       prepared(4 * MIB)
@@ -151,7 +151,7 @@ describe("A script gets the memory error if it holds too much", () => {
       "redis.call",
       "for i = 1, 6 do redis.call('SETRANGE', i, 1e6, 'x') end redis.call('MGET', 1, 2, 3, 4, 5, 6)",
     ],
-  ])("in what %s is building", (_, script) => {
+  ])("in the result that %s is building", (_, script) => {
     expect(prepared(4 * MIB).evaluate(`waste(6); ${script} return 1`)).toContain(OUT_OF_MEMORY);
   });
 
@@ -162,7 +162,7 @@ describe("A script gets the memory error if it holds too much", () => {
     expect(node.budget.workNs).toBeLessThan(1e9);
   });
 
-  it("in nested calls whose variables no collection can see", () => {
+  it("in calls that are nested deeper than NESTED_GENERATIONS_MAX", () => {
     const nested = (levels: number): string =>
       `local function f(n) waste(5) if n > 1 then pcall(f, n - 1) end end f(${levels}) return 1`;
     const { evaluate } = prepared(4 * MIB);
@@ -194,7 +194,7 @@ describe("A collection", () => {
     ["substrings", 80, "ARGV[i] = text(1000, i):sub(-20)"],
     ["captures", 80, "ARGV[i] = text(1000, i):match('.*', -20)"],
     ["concatenations", 800, "local s = '' for j = 1, 800 do s = s .. 'x' end ARGV[i] = s .. i"],
-  ])("frees what V8 keeps behind %s", (_, count, keep) => {
+  ])("frees the V8 memory that %s would otherwise retain", (_, count, keep) => {
     const { evaluate } = prepared(8 * MIB);
     const heapBytes = (): number => {
       collectGarbage();

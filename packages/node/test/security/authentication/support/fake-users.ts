@@ -29,7 +29,7 @@ export class FakeUsers {
     for (const user of users) this.set(user);
   }
 
-  /** Makes or replaces a user, which is a new revision. */
+  /** Creates or replaces a user, and increments the revision. */
   set(user: FakeUser): void {
     const id = this.#users.get(user.name)?.id ?? this.#nextId++;
     const defaults = { isEnabled: true, hasNoPassword: false, passwords: [], expiresAtMs: 0 };

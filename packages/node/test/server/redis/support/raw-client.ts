@@ -6,7 +6,7 @@ import type { ConnectionOptions } from "node:tls";
 
 export class RawClient {
   readonly socket: Socket;
-  /** Received and not read yet: `#received[#start, #end)`. */
+  /** The unread bytes are `#received[#start, #end)`. */
   #received: Buffer = Buffer.alloc(1024);
   #start = 0;
   #end = 0;
@@ -35,12 +35,12 @@ export class RawClient {
     return RawClient.#open(connect({ port, host: "127.0.0.1", noDelay: true, ...options }));
   }
 
-  /** Over a Unix socket. */
+  /** Connects over a Unix socket. */
   static connectTo(path: string): Promise<RawClient> {
     return RawClient.#open(connect({ path }));
   }
 
-  /** Over TLS; resolves when the handshake is done on this side. */
+  /** Connects over TLS, and resolves when the client's side of the handshake is complete. */
   static connectTls(port: number, options: ConnectionOptions): Promise<RawClient> {
     return RawClient.#open(connectTls({ port, host: "127.0.0.1", ...options }), "secureConnect");
   }
@@ -78,7 +78,7 @@ export class RawClient {
     return this.read(Buffer.byteLength(expected, "latin1"));
   }
 
-  /** One whole reply as RESP text. */
+  /** Reads one complete reply as RESP text. */
   async reply(): Promise<string> {
     for (;;) {
       const waiting = this.#received.subarray(this.#start, this.#end);
@@ -96,7 +96,7 @@ export class RawClient {
     return this.reply();
   }
 
-  /** Everything until the connection is closed. */
+  /** Waits until the connection closes, and returns all unread bytes. */
   async rest(): Promise<string> {
     await this.closed;
     return this.read(this.receivedBytes);
@@ -132,12 +132,12 @@ export class RawClient {
   }
 }
 
-/** A command as RESP. */
+/** Encodes a command as RESP. */
 export function request(...words: string[]): string {
   return `*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join("")}`;
 }
 
-/** Where the reply that starts at `at` ends, or -1 when it is not complete. */
+/** Returns the end offset of the reply that starts at `at`, or -1 if it is incomplete. */
 function replyEnd(bytes: Buffer, at: number): number {
   const lineEnd = bytes.indexOf("\r\n", at);
   if (lineEnd < 0) return -1;

@@ -100,7 +100,7 @@ export class TestServer {
   }
 }
 
-/** Started now, stopped after the test. */
+/** Starts a server that is stopped when the test finishes. */
 export async function startTestServer(options: TestServerOptions = {}): Promise<TestServer> {
   const test = await openTestServer(options);
   // Test files share their modules, so an `afterEach` here would apply only to the first file.
@@ -108,7 +108,7 @@ export async function startTestServer(options: TestServerOptions = {}): Promise<
   return test;
 }
 
-/** Stopped by the caller. */
+/** Starts a server that the caller must stop. */
 export async function openTestServer(options: TestServerOptions = {}): Promise<TestServer> {
   const table = createCommandTable();
   const replica = new FakeReplica(table);
@@ -190,7 +190,7 @@ const emptySettings: SettingsView = {
   rewrite: () => Promise.resolve("ERR The server is running without a config file"),
 };
 
-/** Defaults as in config/, on a free port of the loopback. */
+/** Returns the default configuration, with a free port on the loopback interface. */
 export function testConfig(overrides: Partial<NodeConfig> = {}): NodeConfig {
   return {
     nodeName: "node-a",
