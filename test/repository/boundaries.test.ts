@@ -35,7 +35,7 @@ describe("An import that violates the layers is reported", () => {
     ["node/src/config/a.ts", `import type { S } from "../server/redis/s.ts";`, "not below config"],
     ["node/src/search/worker/a.ts", `import "../../cluster/replica/s.ts";`, "not below search"],
     ["node/src/cluster/replica/a.ts", `import "../gossip/s.ts";`, "gossip is not below replica"],
-    ["node/src/server/http/a.ts", `import "../pubsub/s.ts";`, "pubsub is not below http"],
+    ["node/src/server/tracking/a.ts", `import "../pubsub/s.ts";`, "pubsub is not below tracking"],
     ["node/src/attic/a.ts", `import type { S } from "../config/s.ts";`, "attic is in no layer"],
     ["node/src/server/redis/a.ts", `import "../attic/s.ts";`, "attic is in no layer"],
     ["node/src/a.ts", `import {\n  x,\n} from "../../storage/src/index.ts";`, "leaves"],
