@@ -115,7 +115,7 @@ it("--config reports an invalid setting with its line number, and a missing file
   expect((await node.run(["doctor", "--config", "/not/there.conf"])).code).toBe(2);
 });
 
-it("--config names the process that holds a port, and finds a peer with another CA", async () => {
+it("--config reports a port that is in use, and finds a peer with another CA", async () => {
   const make = (name: string, nodeNames: readonly string[]) =>
     ensureDevelopmentCertificates({ directory: join(node.directory, name), nodeNames });
   const [ours, theirs] = [await make("ours", ["a", "b"]), await make("theirs", ["c"])];

@@ -208,7 +208,7 @@ describe("ferrite start: each error is one clear message, with status 1 and no s
 describe("ferrite start: ports in use", () => {
   const taken = (setting: string, freePort: number | null): object => ({
     setting,
-    text: `${setting} is taken by process 7 (shop)`,
+    text: `${setting} is in use by another program`,
     freePort,
   });
 
@@ -223,8 +223,8 @@ describe("ferrite start: ports in use", () => {
     const obstacles = [taken("port", 7002), taken("http-port", 8081)];
     const args = [...QUIET, "--port", "7001", "--dir", "a b", "--requirepass", "hush"];
     expect(await refused(obstacles, ...args)).toEqual([
-      "ferrite: port is taken by process 7 (shop)",
-      "ferrite: http-port is taken by process 7 (shop)",
+      "ferrite: port is in use by another program",
+      "ferrite: http-port is in use by another program",
       "ferrite: to start on free ports: ferrite start --dir 'a b' --requirepass ... --loglevel " +
         "error --port 7002 --http-port 8081",
     ]);

@@ -34,7 +34,7 @@ function config(settings: Record<string, string | number>): NodeConfig {
   return parseConfig({ flags }, host).config;
 }
 
-const me = `is in use by process ${process.pid} (`;
+const IN_USE = "is in use by another program";
 const PEER_TLS = {
   "peer-tls-cert-file": "c",
   "peer-tls-key-file": "k",
@@ -73,10 +73,10 @@ describe("Before a node starts", () => {
       code: "CANNOT_LISTEN",
       message: expect.stringMatching(/Free: port \d+, tls-port \d+, http-port \d+, peer-port \d+$/),
       obstacles: [
-        obstacle("port", `port ${port} ${me}`, number),
-        obstacle("tls-port", `tls-port ${tlsPort} ${me}`, number),
-        obstacle("http-port", `http-port ${httpPort} ${me}`, number),
-        obstacle("peer-port", `peer-port ${peerPort} ${me}`, number),
+        obstacle("port", `port ${port} ${IN_USE}`, number),
+        obstacle("tls-port", `tls-port ${tlsPort} ${IN_USE}`, number),
+        obstacle("http-port", `http-port ${httpPort} ${IN_USE}`, number),
+        obstacle("peer-port", `peer-port ${peerPort} ${IN_USE}`, number),
         obstacle("unixsocket", "listens there already", null),
       ],
     });

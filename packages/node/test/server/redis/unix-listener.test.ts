@@ -105,7 +105,7 @@ describe("a Unix socket", () => {
     await expect(makeListener().listener.start()).rejects.toMatchObject({
       code: "LISTEN_FAILED",
       message: expect.stringMatching(
-        /Unix socket .*: process \d+ .* listens there already$/,
+        /Unix socket .*: another program listens there already$/,
       ) as string,
     });
     expect(existsSync(path)).toBe(true);
