@@ -168,7 +168,7 @@ describe.skipIf(missing)("a replica of a cluster with values on disk", () => {
 });
 
 test.skipIf(missing)(
-  "each shard is one source, whose replica takes a new copy when slots move",
+  "each shard feeds its own Redis replica, which takes a new copy when slots move",
   async () => {
     const cluster = await ShardedCluster.start({ shards: 1, nodes: 1 });
     onTestFinished(() => cluster.close());

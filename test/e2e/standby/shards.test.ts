@@ -40,7 +40,7 @@ it("all shards switch to the standby and back without a lost write", async () =>
   expect([writers.errors, await writers.missingAt(node)]).toEqual([[], []]);
 });
 
-it("a node without contact to another shard announces one of that shard's voters, also after a switch", async () => {
+it("a node without contact to another shard sends clients to one of that shard's voters, also after a region switch", async () => {
   const [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
   const switchTo = async (region: string): Promise<void> => {
     const result = await regions.ferrite(west[0], "standby", "switch", region);
@@ -65,7 +65,7 @@ it("a node without contact to another shard announces one of that shard's voters
   await switchTo("east");
 });
 
-it("a promotion during a move keeps the keys, and the old shards cannot interfere", async () => {
+it("promoting the standby during a slot move keeps the keys, and the former region cannot interfere", async () => {
   const [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
   const yes = await regions.confirmation();
   const writers = new Writers(east[0], 8, "moving");
@@ -83,7 +83,7 @@ it("a promotion during a move keeps the keys, and the old shards cannot interfer
   expect(promoted.output, promoted.errorOutput).toContain("with the voters s0n3, s0n4, s1n3, s1n4");
   expect(await writers.missingAt(west[0])).toEqual([]);
 
-  // The old first shard returns while the new one is down, so the new second shard asks it.
+  // The old first shard returns while the new one is down, so the new second shard contacts the old one.
   await Promise.all(west.slice(0, 2).map(({ shard, index }) => shard.end(index, "SIGKILL")));
   for (const node of east.slice(0, 2)) regions.spawn(node);
   const [, , { shard, index }] = west;

@@ -63,7 +63,10 @@ describe("colours", () => {
     [{ NO_COLOR: "1" }, true, false],
     [{ NO_COLOR: "" }, true, true],
     [{ TERM: "dumb" }, true, false],
-  ])("with %j on a terminal (%s): %s", (environment, isTerminal, coloured) => {
-    expect(chooseStyle(environment, isTerminal).bold("x") !== "x").toBe(coloured);
-  });
+  ])(
+    "with the environment %j and isTerminal %s, colours are on: %s",
+    (environment, isTerminal, coloured) => {
+      expect(chooseStyle(environment, isTerminal).bold("x") !== "x").toBe(coloured);
+    },
+  );
 });

@@ -63,7 +63,7 @@ it("passes on a read error instead of reporting a wrong file type", async () => 
   await expect(openBackup("away", pieces())).rejects.toBe(failure);
 });
 
-describe.each([null, "a key"])("a file of blocks with the secret %j", (secret) => {
+describe.each([null, "a key"])("a file of blocks whose encryption secret is %j", (secret) => {
   const BLOCKS = 200;
   const random = randomBytes(BLOCKS * BLOCK_BYTES);
 
@@ -95,7 +95,7 @@ describe.each([null, "a key"])("a file of blocks with the secret %j", (secret) =
     expect(lost).toEqual([6, 7, 8, 9, 10]);
   });
 
-  it("finds the next frame after many small ones", async () => {
+  it("finds the next intact frame after a corrupt range that spans many small frames", async () => {
     const body = Buffer.alloc(BLOCKS * BLOCK_BYTES, "a");
     const lost = await lostBlocks(body, (file) => file.fill(0, 2000, 4000));
     expect(lost.length).toBeGreaterThan(10);

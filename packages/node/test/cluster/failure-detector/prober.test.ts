@@ -30,7 +30,7 @@ function silence(cluster: ProbedCluster, leader: ProbedNode, forMs: number): voi
 
 describe("a paused member", () => {
   it.each([3, 5])(
-    "is suspected by all others of %i within a second, and is alive again after it resumes",
+    "is suspected by all other members of a cluster of %i within a second, and is alive again after it resumes",
     (size) => {
       for (const seed of SEEDS) {
         const cluster = settled(size, seed);
@@ -73,16 +73,19 @@ describe("a paused member", () => {
 });
 
 describe("a member that was killed", () => {
-  it.each([3, 16])("is suspected by all others of %i within a second", (size) => {
-    for (const seed of SEEDS.slice(0, 5)) {
-      const cluster = new ProbedCluster(size, seed);
-      cluster.run(2000);
-      const [victim, ...others] = cluster.nodes;
-      cluster.kill(victim);
-      cluster.run(1000);
-      expect(seenBy(cluster, others, victim)).not.toContain("alive");
-    }
-  });
+  it.each([3, 16])(
+    "is suspected by all other members of a cluster of %i within a second",
+    (size) => {
+      for (const seed of SEEDS.slice(0, 5)) {
+        const cluster = new ProbedCluster(size, seed);
+        cluster.run(2000);
+        const [victim, ...others] = cluster.nodes;
+        cluster.kill(victim);
+        cluster.run(1000);
+        expect(seenBy(cluster, others, victim)).not.toContain("alive");
+      }
+    },
+  );
 });
 
 describe("no member is suspected", () => {

@@ -142,7 +142,7 @@ describe("a check of the members' states (R32)", () => {
     expect(check(cluster, cluster.leader()).outcome).toBe("equal");
   });
 
-  it("hashes in slices, and reports busy when it yields to a new snapshot", () => {
+  it("computes the hash in time slices, and reports busy if a new snapshot interrupts it", () => {
     const cluster = filled(3);
     const { machine } = cluster.leader().replica;
     const written: string[] = [];

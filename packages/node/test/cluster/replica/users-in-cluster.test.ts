@@ -60,7 +60,7 @@ describe("a change of the users in a cluster", () => {
     },
   );
 
-  it("replaces a stored password once, whichever nodes propose it, and never one that was changed or deleted", () => {
+  it("rehashes a password once, whichever nodes propose it, unless the password was changed or deleted", () => {
     const stored = (iterations: number, salt: string): string =>
       `pbkdf2-sha256$${iterations}$${salt.repeat(16)}$${"ab".repeat(32)}`;
     const [old, better, other, changed] = [
@@ -112,7 +112,7 @@ describe("a change of the users in a cluster", () => {
     expect(slow.userNames()).toEqual(["bob", "default"]);
   });
 
-  it("does not wait for a lagging member that rejects all credentials, which applies it before accepting any (S09)", () => {
+  it("does not wait for a lagging member, which rejects all credentials until it has the change (S09)", () => {
     const leader = cluster.leader();
     const [origin, slow] = cluster.followers();
     makeBob();
@@ -216,7 +216,7 @@ describe("a change of the users in a cluster", () => {
     });
   });
 
-  it("is seeded once when all nodes seed at once", () => {
+  it("applies one list of initial users when all nodes propose theirs at once", () => {
     const pending = cluster.nodes.map((node, at) =>
       node.propose({
         kind: "seed",
@@ -315,7 +315,7 @@ describe("credentials", () => {
   });
 
   it.each(["leader", "follower"] as const)(
-    "are refused by a partitioned %s within the bound after a missed change, and accepted when it returns (S09)",
+    "are refused by a partitioned %s within the staleness limit after a missed change, and accepted when it returns (S09)",
     (role) => {
       makeBob();
       const alone = role === "leader" ? cluster.leader() : cluster.followers()[0];

@@ -28,7 +28,7 @@ function restart(): void {
 }
 
 describe("An idempotent XADD", () => {
-  it("recognizes exactly the IDs within the duration and size of each producer, across snapshots", () => {
+  it("remembers each producer's IDs within IDMP-DURATION and IDMP-MAXSIZE, across snapshots", () => {
     node.ask("XGROUP CREATE s g 0 MKSTREAM");
     node.ask("XCFGSET s IDMP-DURATION 2 IDMP-MAXSIZE 5");
     let known: { producer: string; id: number; atMs: number; entry: Answer }[] = [];
@@ -75,7 +75,7 @@ describe("An idempotent XADD", () => {
     expect(info("length")).toBe(7);
   });
 
-  it("keeps the expiry of its stream, and gives a copy IDs of its own", () => {
+  it("keeps the stream's expiry, and remembers IDs separately in a copy of the stream", () => {
     node.ask("XADD s 1 n 0");
     node.ask("EXPIRE s 50");
     const first = node.ask("XADD s IDMP p i * n 1");
@@ -139,7 +139,7 @@ it.each([
   expect(old.send(["EVAL", `return redis.call(${words})`, "0"])).toContain(error);
 });
 
-it("keeps released entries and their order across a snapshot and a copy", () => {
+it("A group keeps the entries that XNACK released, in order, across a snapshot and a copy", () => {
   for (let at = 1; at <= 300; at++) node.ask(`XADD s ${at}-0 n 1`);
   node.ask("XGROUP CREATE s g 0");
   node.ask("XREADGROUP GROUP g first STREAMS s >");

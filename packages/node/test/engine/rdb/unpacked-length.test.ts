@@ -20,7 +20,7 @@ function lengthOf(length: number, form: number): Buffer {
 }
 
 const form = fc.nat(3);
-/** An LZF string of a few literal bytes and runs of 264 that repeat the last one. */
+/** An LZF string: a few literal bytes, and then runs that each repeat the last byte 264 times. */
 const compressed = fc
   .tuple(fc.uint8Array({ minLength: 1, maxLength: 32 }), fc.nat(100), form, form)
   .map(([letters, runs, firstForm, secondForm]) => {
@@ -61,7 +61,7 @@ describe("The upper bound of a payload's decompressed length", () => {
     expect(unpackedLengthMax(Buffer.from(hex, "hex"))).toBe(hex.length / 2);
   });
 
-  it("is 88 times the payload's length beyond HEADS_MAX compression headers", () => {
+  it("is 88 times the payload's length if it has more than HEADS_MAX compression headers", () => {
     const lengths = [HEADS_MAX, HEADS_MAX + 1].map((count) =>
       unpackedLengthMax(Buffer.alloc(count, 0xc3)),
     );

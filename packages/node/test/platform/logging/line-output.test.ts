@@ -115,7 +115,7 @@ describe("log lines", () => {
     expect(lostLogLines()).toBe(lostBefore + 3);
   });
 
-  it("sent with deliver report errors to the caller, and are not counted as lost", async () => {
+  it("that are sent with `deliver()` report errors to the caller, and are not counted as lost", async () => {
     await output.deliver(Buffer.from("kept\n"));
     expect(readAll()).toBe("kept\n");
     closeReader();
