@@ -116,7 +116,9 @@ test.runIf(isRoot)("the image has every file that the program references, all in
     const text = readFileSync(join(program, name));
     // A single non-ASCII character doubles the memory that V8 needs for the file's source text.
     expect(isAscii(text), name).toBe(true);
-    for (const [, other = ""] of text.toString().matchAll(/"\.\/([\w-]+\.js)"/g)) names.add(other);
+    // A worker's module is named without its extension.
+    const references = text.toString().matchAll(/"\.\/([\w-]+(?=\.js")|[\w-]+-worker(?="))/g);
+    for (const [, other] of references) names.add(`${other}.js`);
   }
   expect(names).toContain("gossip-worker.js");
 });
