@@ -114,7 +114,7 @@ export class BootstrapState {
       return { kind: "wait", missing, unpromised: [] };
     }
     const others = this.#expectedNames.flatMap((name) =>
-      name === this.#self.name ? [] : this.#reports.get(name)!,
+      name === this.#self.name ? [] : (this.#reports.get(name) ?? []),
     );
     const genesis = genesisOf(this.#clusterToken, [this.#self, ...others.map((r) => r.member)]);
     this.#promise ??= genesis.clusterId;

@@ -45,7 +45,7 @@ class BlockedAnswer implements BlockedClient {
   #ranArgv: Argv | null = null;
   /** The arguments and duration of the first attempt, before the request blocked. */
   #begun: { readonly words: readonly Buffer[]; readonly tookMs: number } | null = null;
-  /** A copy of the request, if HOTKEYS was active when it blocked. */
+  /** A copy of the request, if its keys were being charged when it blocked. */
   #measuredRequest: Buffer | null = null;
 
   constructor(client: ClientStream, command: RunnableCommand) {
