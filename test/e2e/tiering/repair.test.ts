@@ -102,7 +102,13 @@ it("reruns a script, a transaction and SORT after repairing a corrupt value that
     ["INCR", "runs"],
   ]);
   expect(await Promise.all(replies)).toEqual([2, "OK", "OK", "QUEUED", "QUEUED", [4, "OK"], 1, 6]);
-  expect(await messages).toEqual(["k10", "k50", "k100"].map((key) => ["message", "copies", key]));
+  // Messages are ordered per publisher, and k10 comes from another connection.
+  const [other, first, second] = ["k10", "k50", "k100"].map((key) => ["message", "copies", key]);
+  expect(await messages).toBeOneOf([
+    [other, first, second],
+    [first, other, second],
+    [first, second, other],
+  ]);
   expect(await client.call("GET", "copy")).toBe(valueOf(100));
   expect(await client.call("LRANGE", "sorted", "0", "-1")).toEqual([valueOf(150)]);
   await expectEqualStates(cluster);
