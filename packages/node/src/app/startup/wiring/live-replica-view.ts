@@ -41,7 +41,21 @@ export function liveReplicaView(options: LiveReplicaViewOptions): LiveReplicaVie
   const { backups, saves } = snapshots;
   const commits = new CommitHistory();
   const sample = (): CommitSample => ({ commitIndex: core.commitIndex(), atMs: performance.now() });
-  return {
+  const accessors: Pick<ReplicaView, "keyspace" | "scripts" | "expiresActively"> = {
+    get keyspace() {
+      return replica.keyspace;
+    },
+    get scripts() {
+      return replica.machine.scripts;
+    },
+    get expiresActively() {
+      return replica.entries.expiresActively;
+    },
+    set expiresActively(isOn) {
+      replica.entries.expiresActively = isOn;
+    },
+  };
+  const view: Omit<LiveReplicaView, keyof typeof accessors> = {
     nodeId: self.id,
     nodeName: self.name,
     clusterId: options.genesis.clusterId,
@@ -63,18 +77,6 @@ export function liveReplicaView(options: LiveReplicaViewOptions): LiveReplicaVie
     checks: replica.checks,
     backups,
     saves,
-    get keyspace() {
-      return replica.keyspace;
-    },
-    get scripts() {
-      return replica.machine.scripts;
-    },
-    get expiresActively() {
-      return replica.entries.expiresActively;
-    },
-    set expiresActively(isOn) {
-      replica.entries.expiresActively = isOn;
-    },
     keyChanges: () => replica.machine.changes.stamps.count,
     searchIndexBytes: () => replica.eviction.indexBytes(),
     role: () => core.role(),
@@ -137,6 +139,8 @@ export function liveReplicaView(options: LiveReplicaViewOptions): LiveReplicaVie
       });
     },
   };
+  // V8 stores a literal with accessors as a dictionary, which would slow down every request.
+  return Object.setPrototypeOf(view, accessors);
 }
 
 function memberViews({ replica, self, locationOf }: LiveReplicaViewOptions): readonly MemberView[] {
