@@ -35,6 +35,7 @@ export type LinkEnd =
  * every link from there on is checked. The caller detects a missing target when it opens the file.
  */
 export async function followTrustedLink(path: string): Promise<LinkEnd> {
+  // `readlink` fails for a path that is not a symbolic link.
   const first = await readlink(path).catch(() => null);
   if (first === null) return { path, isLink: false };
   let place = dirname(path);
