@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { NOTICE_CONNECTIONS_MAX } from "../../packages/node/src/app/startup/safe-mode/notice-listeners.ts";
+import { NOTICE_CONNECTIONS_MAX } from "../../packages/node/src/app/startup/safe-mode/node-safe-mode.ts";
 import { FERRITE, TestCluster, until } from "./harness/cluster.ts";
 import { freePorts } from "./harness/free-ports.ts";
 import { runProgram } from "./harness/program.ts";

@@ -1,7 +1,7 @@
 /** The main entry point of the node package: starting a node, and its configuration. */
 export * from "./config/index.ts";
 export { createLogger, type LoggerOptions, type LogLevel } from "./platform/logging/logger.ts";
-export type { NodeAddresses, NodeHandle, StartNodeOptions } from "./app/startup/node-handle.ts";
+export type { NodeAddresses, NodeHandle, StartNodeOptions } from "./app/startup/start-node.ts";
 export {
   ListenError,
   StartError,

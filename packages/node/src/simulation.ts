@@ -110,7 +110,7 @@ export type { AccessPorts } from "./engine/state-machine/write-check.ts";
 export type { WriteClient } from "./engine/state-machine/write-client.ts";
 export type { ProcessFacts } from "./server/monitoring/process-facts.ts";
 export { Argv } from "./engine/resp/argv.ts";
-export { semanticCacheBackend } from "./app/startup/wiring/semantic-cache-backend.ts";
+export { semanticCacheBackend } from "./app/startup/wiring/http-backends.ts";
 export { accessPorts } from "./app/startup/boot/access-ports.ts";
 export type { VectorReport, VectorRequest } from "./search/worker/vector-messages.ts";
 export { VectorSpaces } from "./search/worker/vector-spaces.ts";

@@ -7,7 +7,7 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { NodeFileSystem } from "@ferrite/storage";
-import { storeOrder } from "../../../packages/node/src/app/startup/identity/promotion-file.ts";
+import { storeOrder } from "../../../packages/node/src/app/startup/identity/promotion-files.ts";
 import { TwoRegions } from "../../e2e/harness/two-regions.ts";
 
 const regions = await TwoRegions.start({ nodes: 2 });

@@ -5,7 +5,7 @@ import { NodeFileSystem } from "@ferrite/storage";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { embeddedConfig } from "../../../packages/cli/src/embedding/embedded-settings.ts";
 import { leaveCluster } from "../../../packages/node/src/app/promotion/leave-cluster.ts";
-import { loadOrder } from "../../../packages/node/src/app/startup/identity/promotion-file.ts";
+import { loadOrder } from "../../../packages/node/src/app/startup/identity/promotion-files.ts";
 import { silentLogger } from "../../../packages/node/src/app/startup/start-node.ts";
 import { ORDER_LIFETIME_MS } from "../../../packages/node/src/cluster/standby/promotion.ts";
 import { startNode } from "../../../packages/node/src/index.ts";

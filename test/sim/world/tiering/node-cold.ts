@@ -1,4 +1,4 @@
-/** The cold tier of a simulated node, wired as packages/node/src/app/startup/boot/cold-start.ts does. */
+/** The cold tier of a simulated node, wired as packages/node/src/app/startup/boot/open-replica.ts does. */
 import {
   ColdTier,
   distrustState,

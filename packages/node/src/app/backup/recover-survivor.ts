@@ -6,8 +6,11 @@ import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { Genesis } from "../../engine/membership/member.ts";
 import { persistGenesis, type GenesisOwner } from "../startup/identity/genesis-file.ts";
-import { persistIdentity } from "../startup/identity/identity.ts";
-import { isHalfRecovered, recoveredDirectory } from "../startup/identity/half-recovered.ts";
+import {
+  persistIdentity,
+  isHalfRecovered,
+  recoveredDirectory,
+} from "../startup/identity/identity.ts";
 import { clearUnfinished, finishSwap } from "./swap-files.ts";
 import type { CommandPosition, LogRest } from "./log-rest.ts";
 import { writeNewCluster } from "./new-cluster.ts";

@@ -9,7 +9,7 @@
  */
 import { rmSync } from "node:fs";
 import { isSealed, type FileSystem } from "@ferrite/storage";
-import { recoveredDirectory } from "../startup/identity/half-recovered.ts";
+import { recoveredDirectory } from "../startup/identity/identity.ts";
 
 /** `identity.json` moves last, because its presence in `recovered/` marks the swap as unfinished. */
 const PARTS = [

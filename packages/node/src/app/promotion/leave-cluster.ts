@@ -8,7 +8,7 @@ import type { NodeConfig } from "../../config/node-config.ts";
 import { Recovery } from "../backup/recover-survivor.ts";
 import { loadGenesis } from "../startup/identity/genesis-file.ts";
 import { storedIdentity } from "../startup/identity/identity.ts";
-import { storeOrder } from "../startup/identity/promotion-file.ts";
+import { storeOrder } from "../startup/identity/promotion-files.ts";
 
 /**
  * Does nothing if the node has left already, or must still wait for its source. Returns the names of the keys that it

@@ -1,9 +1,13 @@
 /** Starts a node. A standby node that has been ordered to leave its cluster does that first. */
 import { NodeFileSystem } from "@ferrite/storage";
 import { shardIn } from "../../cluster/standby/promotion-messages.ts";
-import { loadOrder } from "../startup/identity/promotion-file.ts";
-import type { NodeHandle, StartNodeOptions } from "../startup/node-handle.ts";
-import { silentLogger, startNode as startInCluster } from "../startup/start-node.ts";
+import { loadOrder } from "../startup/identity/promotion-files.ts";
+import {
+  silentLogger,
+  startNode as startInCluster,
+  type NodeHandle,
+  type StartNodeOptions,
+} from "../startup/start-node.ts";
 
 const PROGRESS_INTERVAL_MS = 1000;
 

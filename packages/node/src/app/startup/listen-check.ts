@@ -60,25 +60,16 @@ function describe(
 }
 
 function clientPorts(config: NodeConfig): ListenPort[] {
-  const ports: ListenPort[] = [];
-  const add = (
-    setting: string,
-    port: number | null,
-    hosts: Pick<ListenPort, "hosts" | "optionalHosts">,
-  ): void => {
-    const bindSetting = setting.replace("sentinel-", "").replace("port", "bind");
-    if (port !== null) ports.push({ setting, bindSetting, port, ...hosts, ipv6Only: true });
-  };
   const { bind, bindOptional = [], tlsBind, tlsBindOptional = [] } = config;
-  add("port", config.port, { hosts: bind, optionalHosts: bindOptional });
-  add("sentinel-port", config.sentinelPort, { hosts: bind, optionalHosts: bindOptional });
-  if (clientTlsFiles(config) === null) return ports;
-  add("tls-port", config.tlsPort, { hosts: tlsBind, optionalHosts: tlsBindOptional });
-  add("sentinel-tls-port", config.sentinelTlsPort, {
-    hosts: tlsBind,
-    optionalHosts: tlsBindOptional,
-  });
-  return ports;
+  const plain = { bindSetting: "bind", hosts: bind, optionalHosts: bindOptional };
+  const tls = { bindSetting: "tls-bind", hosts: tlsBind, optionalHosts: tlsBindOptional };
+  const hasTls = clientTlsFiles(config) !== null;
+  return [
+    { ...plain, setting: "port", port: config.port },
+    { ...plain, setting: "sentinel-port", port: config.sentinelPort },
+    { ...tls, setting: "tls-port", port: hasTls ? config.tlsPort : null },
+    { ...tls, setting: "sentinel-tls-port", port: hasTls ? config.sentinelTlsPort : null },
+  ].flatMap(({ port, ...rest }) => (port === null ? [] : [{ ...rest, port, ipv6Only: true }]));
 }
 
 function httpPorts({ httpBind, httpPort, answersPort }: NodeConfig): ListenPort[] {

@@ -3,24 +3,13 @@
  * assembles the replica beneath them.
  */
 import { randomInt } from "node:crypto";
-import type { FileSystem } from "@ferrite/storage";
-import type { Logger } from "pino";
 import { SemanticCacheIndex } from "../../search/semantic-cache/cache-index.ts";
-import type { AtRestService } from "../../security/encryption-at-rest/at-rest-service.ts";
-import type { AuditService } from "../../security/audit/audit-service.ts";
 import { AGREED_FIELDS } from "../../engine/commands/agreed-settings.ts";
 import { isolationRule } from "../../engine/shards/majority.ts";
-import type { ShutdownView } from "../../server/commands/server-view.ts";
-import type { CommandTable } from "../../engine/commands/registry/table.ts";
 import { ElementIndex } from "../../search/vector-set-index/element-index.ts";
-import { startDocumentIndexes } from "./wiring/node-documents.ts";
 import { KeyEvents } from "../../server/redis/key-events.ts";
 import { formatHostPort } from "../../config/host-port.ts";
-import type { NodeConfig } from "../../config/node-config.ts";
-import type { Settings } from "../../config/settings.ts";
 import { REDACTED } from "../../config/show.ts";
-import type { NodeAddresses } from "./node-handle.ts";
-import type { ProbeService } from "../../cluster/failure-detector/probe-service.ts";
 import { everyInterval } from "../../platform/os/shared-wakes.ts";
 import { Readiness } from "../../cluster/replica/readiness.ts";
 import type { Promotion } from "../../cluster/standby/promotion.ts";
@@ -29,37 +18,106 @@ import { RECOVERY_POLL_INTERVAL_MS } from "../../security/user-recovery/recovery
 import { systemClock } from "../../server/redis/clock.ts";
 import { serveGatheredReads } from "../../server/redis/dispatch/gathered-read.ts";
 import { RespServer } from "../../server/redis/server.ts";
-import { clientLimitProblem } from "./wiring/client-limits.ts";
-import { clientTls } from "./wiring/client-tls.ts";
+import { clientLimitProblem } from "./boot/client-limits.ts";
+import { startHttp } from "./wiring/node-http.ts";
 import { CLOCK_NOTICE_INTERVAL_MS, ClockNotice } from "./log-notices.ts";
-import {
-  applyEdits,
-  type ConfiguredUsersPort,
-  beginSettings,
-  type ConfiguredSettingsParts,
-} from "./configured-settings.ts";
-import type { AppliedConfig } from "./identity/applied-config-file.ts";
+import { applyEdits, beginSettings, type ConfiguredSettingsParts } from "./configured-settings.ts";
 import { changeClusterSettings } from "../../server/commands/server/config/config-set.ts";
 import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
-import { pauseAtDeparture, waitForReturnedElements, type Draining } from "./shutdown/draining.ts";
-import type { ClusterLinks } from "./boot/join-cluster.ts";
-import type { LiveReplicaView } from "./wiring/live-replica-view.ts";
+import { pauseAtDeparture, waitForReturnedElements } from "./shutdown/draining.ts";
 import { NodeAccess } from "./wiring/node-access.ts";
 import { attachAtRest } from "./wiring/node-at-rest.ts";
-import { CERTIFICATE_FIELDS, type NodeCertificates } from "./wiring/node-certificates.ts";
+import { CERTIFICATE_FIELDS } from "./boot/node-certificates.ts";
 import { tieringHitRate } from "../../server/commands/tiering-hit-rate.ts";
-import { createCheckup } from "./wiring/node-checkup.ts";
 import { createGossip } from "./wiring/node-gossip.ts";
-import { startHttp } from "./wiring/node-http.ts";
-import { serveConsoleData } from "./wiring/console-backend.ts";
-import { serveAnswerParts } from "./wiring/semantic-cache-backend.ts";
-import type { RunningReplica } from "./boot/open-replica.ts";
-import type { Parts } from "./shutdown/parts.ts";
-import type { StartProgress } from "./boot/start-progress.ts";
-import { clientCommands, type namesForClients } from "./renamed-commands.ts";
+import { serveConsoleData, serveAnswerParts } from "./wiring/http-backends.ts";
+import { clientCommands } from "./renamed-commands.ts";
 import { printEventClasses } from "../../engine/commands/key-event.ts";
-import { createShards } from "./wiring/node-shards.ts";
+import { createShards } from "./wiring/node-membership.ts";
 import { memoryRefusal } from "../../server/redis/dispatch/command-runner.ts";
+import { AT_REST_OFF } from "../../security/encryption-at-rest/at-rest-off.ts";
+import type { LiveNode } from "../../diagnostics/doctor/checked-node.ts";
+import { NodeCheckup } from "../../diagnostics/doctor/checkup.ts";
+import { hasEvictable } from "../../engine/commands/memory-refusals.ts";
+import { ClockSteps } from "../../platform/os/clock-steps.ts";
+import { writeCeiling } from "../../engine/state-machine/budget/memory-ceiling.ts";
+import { memoryLimit } from "../../platform/os/memory-limit.ts";
+import { DocumentIndexes } from "../../search/document-index/document-indexes.ts";
+import type { KeyEvents } from "../../search/follower/key-follower.ts";
+import type { RunningNode } from "./wiring/running-node.ts";
+import { ShutdownCommand } from "./shutdown/node-shutdown.ts";
+
+/** The bound addresses, as host:port. */
+export interface NodeAddresses {
+  readonly resp: readonly string[];
+  /** RESP over TLS; empty without a certificate or when it is off. */
+  readonly tls: readonly string[];
+  /** Null if the peer port is not open. */
+  readonly peer: string | null;
+  /** Null when HTTP is off. */
+  readonly http: string | null;
+}
+
+/** Collects the facts about this node that FERRITE.DOCTOR checks. */
+function createCheckup(
+  node: RunningNode,
+  services: () => Pick<LiveNode, "answersRefusal" | "externalSentinels" | "tiering">,
+): NodeCheckup {
+  const { settings, view, atRest, audit, certificates } = node;
+  const clockSteps = new ClockSteps();
+  return new NodeCheckup(
+    () => settings.current(),
+    () => ({
+      users: view.access.users(),
+      atRest: atRest ?? AT_REST_OFF,
+      audit,
+      disk: view.disk(),
+      certificates: certificates.health(),
+      clientCertificate: certificates.clients?.current().certificate ?? null,
+      usedBytes: view.keyspace.usedBytes,
+      hasEvictable: hasEvictable(view.settings.current.maxMemoryPolicy, view.keyspace),
+      residentBytes: process.memoryUsage.rss(),
+      clockStepMs: clockSteps.sumMs(),
+      clockOffsetMs: view.clockOffsetMs(),
+      defaultConsistency: view.settings.defaultConsistency,
+      suspendedHolders: view.leases().suspended,
+      ...services(),
+      nowMs: systemClock.nowMs(),
+    }),
+    (name) => node.links.network.linkProblemOf(name),
+  );
+}
+
+/** A new index starts to build, and a dropped one is freed, within this time even if no client searches. */
+const REFRESH_INTERVAL_MS = 1000;
+
+/** Connects the contents of the FT indexes to the replica. */
+function startDocumentIndexes(
+  { replica, logger, parts }: RunningNode,
+  keyEvents: KeyEvents,
+): DocumentIndexes {
+  const memory = { processBytes: memoryLimit().bytes, heapBytes: Infinity };
+  const documents = new DocumentIndexes({
+    state: {
+      get keyspace() {
+        return replica.keyspace;
+      },
+      definitions: () => replica.machine.searchIndexes.all(),
+      isCaughtUp: () => replica.service.isCaughtUp,
+      ceilingBytes: () => writeCeiling(replica.eviction.limits.own, memory),
+      mayBlock: () => replica.busy.commandBegins(),
+    },
+    keyEvents,
+    cold: replica.tiering,
+    logger,
+  });
+  const stopRefreshing = everyInterval(REFRESH_INTERVAL_MS, () => documents.refresh());
+  parts.add("search indexes", () => {
+    stopRefreshing();
+    return documents.close();
+  });
+  return documents;
+}
 
 /** Backstops: both steps have their own shorter timeouts (draining.ts, server/redis/limits.ts). */
 const HANDOVER_TIMEOUT_MS = 10_000;
@@ -70,31 +128,6 @@ const CLIENTS_TIMEOUT_MS = 8_000;
  */
 const FIRST_CLIENT_ID_END = 1_000_000_000;
 
-/** The components that start-node.ts has already created. */
-export interface NodeCore {
-  readonly config: NodeConfig;
-  readonly settings: Settings;
-  readonly openFiles: number | null;
-  readonly fileSystem: FileSystem;
-  readonly logger: Logger;
-  readonly certificates: NodeCertificates;
-  readonly atRest: AtRestService | null;
-  readonly table: CommandTable;
-  readonly newNames: ReturnType<typeof namesForClients>;
-  readonly links: ClusterLinks;
-  readonly running: RunningReplica;
-  readonly promotion: Promotion;
-  /** Increases at every start. */
-  readonly incarnation: number;
-  /** Null if the failure detector is off. */
-  readonly probes: ProbeService | null;
-  readonly view: LiveReplicaView;
-  readonly audit: AuditService;
-  readonly draining: Draining;
-  readonly ending: ShutdownView;
-  readonly progress: StartProgress;
-}
-
 export interface ServedNode {
   readonly addresses: NodeAddresses;
   readonly readiness: Readiness;
@@ -102,70 +135,51 @@ export interface ServedNode {
   readonly booted: Promise<Error | null>;
 }
 
-/** Starts serving, and adds every component that must be closed to `parts`. */
-export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNode> {
-  const { config, settings, certificates, links, running, view, audit, atRest, draining } = core;
-  const { table, logger } = core;
-  const shards = createShards(core, () => memoryRefusal(server));
+/** `newNames` is the result of `namesForClients`. */
+export async function serveNode(
+  node: RunningNode,
+  promotion: Promotion,
+  newNames: ReadonlyMap<string, string>,
+): Promise<ServedNode> {
+  const { config, settings, certificates, links, running, replica, view, audit, atRest } = node;
+  const { table, logger, draining, parts } = node;
+  const shards = createShards(node, promotion, () => memoryRefusal(server));
   parts.add("shards", () => shards.stop());
-  const access = new NodeAccess({
-    config: () => settings.current(),
-    fileSystem: core.fileSystem,
-    replica: view,
-    table,
-    audit,
-    atRest,
-    logger,
-    clients: () => server.clients(),
-    unauthenticated: () => server.unauthenticatedCount,
-    checking: (client, begins) => server.checkingLogin(client, begins),
-  });
+  const access: NodeAccess = new NodeAccess(node, () => server);
   parts.add("password hashing", () => access.close());
-  if (atRest !== null) {
-    const aclFile = access.file.path;
-    const { fileSystem } = core;
-    attachAtRest(atRest, {
-      settings,
-      fileSystem,
-      running,
-      audit,
-      aclFile,
-      appliedConfigFile: access.applied.path,
-      logger,
-    });
-    parts.add("encryption keys", () => atRest.close());
-  }
+  if (atRest !== null) attachAtRest(node, atRest, access);
   // Invalid user settings fail the start before any client is served.
   await access.check();
   const readiness = new Readiness({
     replica: view,
     isDraining: () => draining.isDraining,
     isDrained: () => draining.isDrained,
-    awaitsRaise: () => running.replica.members.table.awaitsRaise,
-    lacksKeys: () => running.replica.service.lacksKeys,
-    shortage: () => running.replica.service.shortage,
-    credentialsRefusal: () => access.credentialsRefusal(),
-    delaysRequests: () => running.replica.access.credentialsDelay() !== null,
+    awaitsRaise: () => replica.members.table.awaitsRaise,
+    lacksKeys: () => replica.service.lacksKeys,
+    shortage: () => replica.service.shortage,
+    credentialsRefusal: () => access.state.credentialsRefusal(),
+    delaysRequests: () => replica.access.credentialsDelay() !== null,
     certificateWarnings: () => certificates.warnings(),
   });
   const keyEvents = new KeyEvents();
-  const elements = new ElementIndex({ state: view, keyEvents: keyEvents, logger });
+  const elements = new ElementIndex({ state: view, keyEvents, logger });
   parts.add("vector set index", () => elements.close());
-  const documents = startDocumentIndexes(running.replica, keyEvents, logger, parts);
-  running.replica.searchWith(elements, documents);
+  const documents = startDocumentIndexes(node, keyEvents);
+  replica.searchWith(elements, documents);
+  const credentials = certificates.clients;
   const server: RespServer = new RespServer({
     config,
-    checkup: createCheckup(core, () => ({
+    checkup: createCheckup(node, () => ({
       answersRefusal: answers.searchRefusal,
       externalSentinels: server.sentinel.externalMonitors,
       tiering: { ...view.tiering(), hitRate: tieringHitRate(server) },
     })),
-    ending: core.ending,
+    ending: new ShutdownCommand({ ending: node.ending, draining, delayMs: config.shutdownDelayMs }),
     readiness,
     guard: access.access.guard,
     access: access.access.view,
     audit,
-    ...clientCommands(table, running.replica, core.newNames),
+    ...clientCommands(table, replica, newNames),
     elements,
     documents,
     keyEvents,
@@ -176,69 +190,49 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     settings,
     clock: systemClock,
     logger,
-    messages: running.replica.messages,
+    messages: replica.messages,
     sentinelPortOf: (id, isTls) =>
       links.network.sentinelPortsOf(id)?.[isTls ? "tls" : "plain"] ?? null,
     firstClientId: randomInt(1, FIRST_CLIENT_ID_END),
-    ...clientTls(certificates, access),
+    ...(credentials === null ? {} : { tls: { credentials, logins: access.access.certificates } }),
   });
   running.signals.roundDone = () => server.flush();
   running.signals.isSendingBehind = () => server.isSendingBehind;
   view.access.onUsersChanged(() => server.reviewClients());
-  pauseAtDeparture(running.replica, server.pause);
-  running.replica.listenToKeys(server.keyEvents);
-  running.replica.countLookups(server.lookups);
+  pauseAtDeparture(replica, server.pause);
+  replica.listenToKeys(server.keyEvents);
+  replica.countLookups(server.lookups);
   running.signals.keysExpired = (count) => (server.counters.expiredKeys += count);
   running.signals.keysEvicted = (count) => (server.counters.evictedKeys += count);
-  running.signals.delays.listener = (cause, tookMs) => server.watch.delayed(cause, tookMs);
-  followSettings(core, { server, access });
+  running.signals.delayed = (cause, tookMs) => server.watch.delayed(cause, tookMs);
+  followSettings(node, server, access);
   serveGatheredReads(server, table);
   const answers: SemanticCacheIndex = new SemanticCacheIndex({
     state: view,
     shards: server.shards,
     keyEvents: server.keyEvents,
-    cold: running.replica.tiering,
+    cold: replica.tiering,
     logger,
   });
-  running.replica.eviction.indexBytes = () =>
+  replica.eviction.indexBytes = () =>
     documents.usedBytes + elements.vectorBytes + answers.vectorBytes;
   serveAnswerParts(server, answers);
   serveConsoleData(server);
   parts.add("semantic cache index", () => answers.close());
   parts.add("return of popped elements", async () => {
-    if (await waitForReturnedElements(running.replica)) return;
+    if (await waitForReturnedElements(replica)) return;
     logger.warn(
       "shutting down before blocking pops were confirmed; elements popped for disconnected " +
         "clients may be lost",
     );
   });
   let { httpPort } = config;
-  const gossip = await createGossip(core, { server: () => server, httpPort: () => httpPort });
+  const gossip = await createGossip(node, server, () => httpPort);
   if (gossip !== null) {
     view.gossip = gossip;
     parts.add("gossip", () => gossip.close());
   }
-  const http = await startHttp({
-    config,
-    settings,
-    view,
-    running,
-    peers: links.network,
-    gossip,
-    probes: core.probes,
-    server,
-    shards,
-    access,
-    audit,
-    certificates,
-    atRest,
-    readiness,
-    draining,
-    progress: core.progress,
-    openFilesMax: core.openFiles,
-    answers,
-    logger,
-  });
+  const http = await startHttp({ ...node, server, shards, access, readiness, answers, gossip });
   if (http !== null) {
     httpPort = http.address.port;
     parts.add("HTTP server", () => http.close());
@@ -258,19 +252,16 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
   parts.add("first users", () => booting.abort());
   const { signal } = booting;
   const configured: ConfiguredSettingsParts = {
-    settings: running.replica.settings,
+    settings: replica.settings,
     change: (changes) => changeClusterSettings(server, changes, NODE_ACTOR_ID),
     changeNewCommands: (policy) => access.access.view.setNewCommandsPolicy(policy, null),
-    onMembersChanged: (listener) => running.replica.members.onChanged(listener),
+    onMembersChanged: (listener) => replica.members.onChanged(listener),
     featureLevel: () => view.membership.featureLevel(),
     configured: config,
     logger,
     signal,
   };
-  const applyConfig = async (
-    users: ConfiguredUsersPort,
-    last: AppliedConfig | null,
-  ): Promise<AppliedConfig> => {
+  const applyConfig: Parameters<NodeAccess["boot"]>[1] = async (users, last) => {
     await beginSettings(configured);
     if (!signal.aborted) await new Promise<void>((resolve) => shards.start(resolve));
     return applyEdits(configured, users, last);
@@ -283,9 +274,9 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
     // Without HTTP, no client can query this node's semantic cache directly.
     if (http !== null) answers.beginIfMany(Math.random);
   });
-  const handOver = (): Promise<void> => draining.handOver(running.replica, config);
+  const handOver = (): Promise<void> => draining.handOver(replica, config);
   parts.add("leadership", handOver, HANDOVER_TIMEOUT_MS);
-  parts.add("read lease", () => running.replica.followerLease.stop());
+  parts.add("read lease", () => replica.followerLease.stop());
   if (gossip !== null) {
     gossip.beginAfter(booted);
     parts.add("farewell", () => gossip.leave());
@@ -303,18 +294,15 @@ export async function serveNode(core: NodeCore, parts: Parts): Promise<ServedNod
 }
 
 /** Connects CONFIG GET and CONFIG SET to the components that use the settings. */
-function followSettings(
-  core: NodeCore,
-  { server, access }: { readonly server: RespServer; readonly access: NodeAccess },
-): void {
-  const { settings, certificates, audit, links, running, view, logger } = core;
+function followSettings(node: RunningNode, server: RespServer, access: NodeAccess): void {
+  const { settings, certificates, audit, links, running, replica, view, logger } = node;
   for (const field of AGREED_FIELDS) {
     settings.showAgreed(field, () => String(view.settings.current[field]));
   }
   settings.showAgreed("defaultReadConsistency", () => view.settings.defaultConsistency);
   settings.showAgreed("isolatedShards", () => {
     const { isolatedShards } = view.settings.current;
-    const { record } = running.replica.machine.shards;
+    const { record } = replica.machine.shards;
     if (record !== null) return isolationRule(record.map, isolatedShards);
     return isolatedShards === "serve" ? "serve" : "majority";
   });
@@ -332,9 +320,9 @@ function followSettings(
     const passwords = view.access.users().get(DEFAULT_USER_NAME)?.passwords ?? [];
     return passwords.length > 0 ? REDACTED : "";
   });
-  settings.checkBefore(["maxClients", "maxClientsReserved"], (next) => {
-    return Promise.resolve(clientLimitProblem(next, core.openFiles));
-  });
+  settings.checkBefore(["maxClients", "maxClientsReserved"], (next) =>
+    Promise.resolve(clientLimitProblem(next, node.openFiles)),
+  );
   settings.checkBefore(CERTIFICATE_FIELDS, (next) => certificates.prepare(next));
   settings.onChange((changed, fields) => {
     certificates.applyConfig(changed);
@@ -343,9 +331,9 @@ function followSettings(
     audit.applySettings(changed);
     if (fields.has("peerAllowedSan") || fields.has("tlsCloseExpired")) links.network.reviewLinks();
     if (fields.has("region") || fields.has("availabilityZone")) links.network.announce();
-    running.replica.access.maxStalenessMs = changed.aclMaxStalenessMs;
-    running.replica.eviction.limits.own = changed.maxMemoryBytes;
-    running.replica.eviction.samples = changed.maxMemorySamples;
+    replica.access.maxStalenessMs = changed.aclMaxStalenessMs;
+    replica.eviction.limits.own = changed.maxMemoryBytes;
+    replica.eviction.samples = changed.maxMemorySamples;
     running.useCounting.logFactor = changed.lfuLogFactor;
     running.useCounting.decayMinutes = changed.lfuDecayMinutes;
     if (fields.has("logLevel")) logger.level = changed.logLevel;

@@ -10,7 +10,6 @@ import { Settings } from "../../config/settings.ts";
 import { RepairError } from "../../cluster/disk-repair/errors.ts";
 import { renewalPaths } from "../../cluster/disk-repair/paths.ts";
 import { beginRenewal, finishRenewal } from "../../cluster/disk-repair/renewal.ts";
-import type { NodeHandle, StartNodeOptions } from "./node-handle.ts";
 import { checkSyslogFiles } from "../../security/audit/create-audit-trail.ts";
 import { nodeStopped } from "../../security/audit/events.ts";
 import { systemCertificatePorts } from "../../platform/tls/ports.ts";
@@ -18,30 +17,76 @@ import { checkLiveness, LOG_WORKER_REPLY_MS_MAX } from "../../server/http/livene
 import { collectWhenIdle } from "../../platform/os/idle-gc.ts";
 import { openFilesMax } from "../../platform/os/open-files.ts";
 import { makeGlobalsPlain } from "../../platform/os/plain-globals.ts";
-import { ShutdownCommand, NodeShutdown } from "./shutdown/node-shutdown.ts";
-import { coldOpenFilesLimit, withinOpenFiles } from "./wiring/client-limits.ts";
+import { NodeShutdown, Parts } from "./shutdown/node-shutdown.ts";
+import { withinOpenFiles } from "./boot/client-limits.ts";
 import { Draining } from "./shutdown/draining.ts";
-import { wasRestored } from "./identity/genesis-file.ts";
-import { checkRecoveredFits } from "./identity/settings-fit.ts";
-import { refuseHalfRecovered } from "./identity/half-recovered.ts";
-import { loadIdentity, renewIdentity } from "./identity/identity.ts";
+import { wasRestored, checkRecoveredFits } from "./identity/genesis-file.ts";
+import { refuseHalfRecovered, loadIdentity, renewIdentity } from "./identity/identity.ts";
 import { checkListening } from "./listen-check.ts";
 import { liveReplicaView } from "./wiring/live-replica-view.ts";
 import { BufferedPeerRejections, openAudit, startAudit } from "./wiring/node-audit.ts";
-import { joinCluster, peerPolicy } from "./boot/join-cluster.ts";
-import { NodeCertificates } from "./wiring/node-certificates.ts";
+import { joinCluster } from "./boot/join-cluster.ts";
+import { NodeCertificates } from "./boot/node-certificates.ts";
 import { loadHttpModules, withStartupProbes, waitingServer } from "./wiring/node-http.ts";
 import { runMembership } from "./wiring/node-membership.ts";
-import { startProbes } from "./wiring/node-probes.ts";
+import { startProbes } from "./wiring/node-gossip.ts";
 import { runStandby } from "./wiring/node-standby.ts";
 import { prepareNodeAtRest } from "./wiring/node-at-rest.ts";
-import { openReplica, type RunningReplica } from "./boot/open-replica.ts";
-import { Parts } from "./shutdown/parts.ts";
+import { openReplica, type JoinedNode } from "./boot/open-replica.ts";
 import { namesForClients } from "./renamed-commands.ts";
 import { followReplay, StartProgress } from "./boot/start-progress.ts";
-import { serveNode } from "./serve-node.ts";
+import { serveNode, type NodeAddresses } from "./serve-node.ts";
 import { announceServing } from "./log-notices.ts";
 import { NodeSafeMode } from "./safe-mode/node-safe-mode.ts";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ReplicaView } from "../../cluster/replica/replica-view.ts";
+import type { ShardRecord } from "../../engine/shards/shard-state.ts";
+import type { Replica } from "../../cluster/replica/replica.ts";
+import type { LocalNode } from "./boot/local-node.ts";
+import type { RunningNode } from "./wiring/running-node.ts";
+
+export interface StartNodeOptions {
+  readonly config: NodeConfig;
+  /** By default, nothing is logged. */
+  readonly logger?: Logger;
+  /** Aborts the wait for the other nodes of a new cluster; `startNode` then rejects. */
+  readonly signal?: AbortSignal;
+  /**
+   * Receives the current startup step, such as "restoring the snapshot: 41 %", at most once a second within a step.
+   * Receives null when the local steps are finished.
+   */
+  readonly onProgress?: (problem: string | null) => void;
+  /** Set if nothing else runs in this process. The node then collects garbage when it is idle. Default: false. */
+  readonly ownsProcess?: boolean;
+}
+
+export interface NodeHandle {
+  readonly nodeId: string;
+  readonly clusterId: string;
+  readonly addresses: NodeAddresses;
+  readonly replica: ReplicaView;
+  /** The slot map and this shard's own slots, as far as this node has applied them. Null unless it is in a sharded cluster. */
+  shardRecord(): ShardRecord | null;
+  /** Null if clients are served; otherwise the error that PING returns. */
+  notReady(): string | null;
+  /** The result of `/livez`: why the process should be restarted, or null. Takes up to 10 s if the node hangs. */
+  livenessProblem(): Promise<string | null>;
+  /**
+   * Reloads the certificates and the key-encryption key, as SIGHUP does. Invalid files are logged, and the old ones
+   * stay in use.
+   */
+  reloadCertificates(): Promise<void>;
+  /**
+   * Reports not ready, keeps serving for `shutdownDelayMs`, transfers leadership, finishes pending requests and writes,
+   * and closes. Safe to call twice.
+   */
+  stop(): Promise<void>;
+  /**
+   * Resolves when the node has stopped: with the error that stopped it or kept a component from closing, or else with
+   * null.
+   */
+  readonly stopped: Promise<Error | null>;
+}
 
 /** The interval for checking whether a single node has applied its log. */
 const CATCH_UP_POLL_MS = 2;
@@ -59,14 +104,19 @@ export async function startNode(options: StartNodeOptions, lostKeyList = ""): Pr
   const { config, signal, ownsProcess = false } = options;
   if (ownsProcess) makeGlobalsPlain();
   const logger = options.logger ?? silentLogger();
-  const progress = new StartProgress({
-    logger,
-    monotonicMs: () => performance.now(),
-    onProgress: (problem) => options.onProgress?.(problem),
-  });
-  const starting = { config, logger, signal, progress, ownsProcess, lostKeyList };
+  const { onProgress = () => undefined } = options;
+  const progress = new StartProgress({ logger, monotonicMs: () => performance.now(), onProgress });
+  const startOnce = async (): Promise<NodeHandle> => {
+    const parts = new Parts();
+    try {
+      return await assemble({ config, logger, signal, progress, parts }, ownsProcess, lostKeyList);
+    } catch (error) {
+      await parts.close(logger);
+      throw error;
+    }
+  };
   try {
-    return await startOnce(starting);
+    return await startOnce();
   } catch (error) {
     if (!(error instanceof RepairError) || error.code !== "PAST_UNKNOWN") throw error;
     logger.error(
@@ -75,7 +125,7 @@ export async function startNode(options: StartNodeOptions, lostKeyList = ""): Pr
         "cluster with a new node ID",
     );
     beginRenewal(new NodeFileSystem(), config.dataDir, error.message);
-    return await startOnce(starting);
+    return await startOnce();
   }
 }
 
@@ -84,28 +134,13 @@ export function silentLogger(): Logger {
   return pino({ enabled: false }, { write: () => undefined });
 }
 
-interface Starting {
-  readonly config: NodeConfig;
-  readonly logger: Logger;
-  readonly signal: AbortSignal | undefined;
-  readonly progress: StartProgress;
-  readonly ownsProcess: boolean;
-  /** The keys that a promotion has just lost. See PromotionPorts. */
-  readonly lostKeyList: string;
-}
-
-async function startOnce(starting: Starting): Promise<NodeHandle> {
-  const parts = new Parts();
-  try {
-    return await assemble(starting, parts);
-  } catch (error) {
-    await parts.close(starting.logger);
-    throw error;
-  }
-}
-
-async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
-  const { logger, signal, progress } = starting;
+/** `lostKeyList` names the keys that a promotion has just lost. See PromotionPorts. */
+async function assemble(
+  starting: Pick<LocalNode, "config" | "logger" | "signal" | "progress" | "parts">,
+  ownsProcess: boolean,
+  lostKeyList: string,
+): Promise<NodeHandle> {
+  const { logger, signal, progress, parts } = starting;
   const openFiles = openFilesMax();
   const config = withinOpenFiles(starting.config, openFiles, logger);
   const fileSystem = new NodeFileSystem();
@@ -135,35 +170,27 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   const table = createCommandTable();
   const newNames = namesForClients(table, config.renamedCommands ?? []);
   const draining = new Draining();
-  const ending = new NodeShutdown({
-    parts,
-    draining,
-    logger,
-    delayMs: config.shutdownDelayMs,
-  });
-  const fail = (error: Error): void => ending.fail(error);
-
-  const startupProblem = (): string | null => progress.problem;
-  const serveProbes = (problem: () => string): Promise<{ close(): Promise<void> }> =>
-    waitingServer({ config, settings, certificates, logger, problem, startupProblem });
-  const refusals = new BufferedPeerRejections();
-  const links = await joinCluster({
+  const ending = new NodeShutdown({ parts, draining, logger, delayMs: config.shutdownDelayMs });
+  const local: LocalNode = {
+    ...starting,
     config,
-    identity: { ...identity, formerIds },
+    settings,
+    openFiles,
     fileSystem,
-    logger,
-    credentials: certificates.peers,
-    policy: () => peerPolicy(settings.current()),
-    location: () => ({
-      region: settings.current().region,
-      zone: settings.current().availabilityZone,
-    }),
-    joinToken: () => settings.current().joinToken,
+    certificates,
+    identity: { ...identity, formerIds },
+    incarnation,
+    table,
+    draining,
+    ending,
+  };
+
+  const refusals = new BufferedPeerRejections();
+  const links = await joinCluster(local, {
     waiting: (problem) => {
       progress.ends();
-      return serveProbes(problem);
+      return waitingServer(local, problem);
     },
-    signal,
     onRefused: (refusal) => refusals.take(refusal),
   });
   parts.add("peer links", () => links.stop());
@@ -178,31 +205,18 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
     credentials: certificates.clients,
     logger,
     signal,
-    openAudit: () => openAudit({ config, nodeId: identity.id, links, logger }),
+    openAudit: () => openAudit(local, clusterId),
     onWaiting: () => progress.ends(),
   });
   parts.add("apply progress", () => safeMode.recorder.close());
   // The main thread would otherwise be idle while the recorder's thread starts.
   if (config.httpPort !== null) await Promise.all([loadHttpModules(), safeMode.recorder.started]);
-  const opening = openReplica({
-    safeMode,
-    config,
-    identity,
-    incarnation,
-    genesis: links.genesis,
-    fileSystem,
-    links,
-    table,
-    encryption: atRest?.keys() ?? null,
-    coldOpenFilesMax: coldOpenFilesLimit(config, openFiles),
-    logger,
-    progress,
-    onFailed: fail,
-  });
-  const running = await withStartupProbes(opening, {
-    open: () => serveProbes(() => safeMode.notice ?? progress.problem ?? "the node is starting"),
-    logger,
-  });
+  const joined: JoinedNode = { ...local, links, atRest, safeMode };
+  const startupProblem = (): string =>
+    safeMode.notice ?? progress.problem ?? "the node is starting";
+  const open = () => waitingServer(local, startupProblem);
+  const running = await withStartupProbes(openReplica(joined), { open, logger });
+  const { replica } = running;
   isWriting = true;
   const closeLog = async (): Promise<void> => {
     await running.close();
@@ -214,115 +228,62 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
   const hasPeerCertificates = certificates.peers !== null;
   checkRecoveredFits(
     { config, hasPeerCertificates, nodeId: identity.id, genesis: links.genesis },
-    { isAlone: isAlone(running, identity.id), isRestored },
+    { isAlone: isAlone(replica, identity.id), isRestored },
   );
-  const probes = await startProbes({ config, links, running, thread: safeMode.recorder, logger });
-  if (probes !== null) parts.add("pings", () => probes.stop());
+  const probes = await startProbes(joined, running);
   const view = liveReplicaView({
     logger,
     config: () => settings.current(),
-    replica: running.replica,
+    replica,
     genesis: links.genesis,
     self: links.self,
     locationOf: (name) => links.network.locationOf(name),
     damage: () => running.damage(),
     ...(probes === null ? {} : { liveness: probes }),
   });
-  const audit = await startAudit({
-    config,
-    nodeId: identity.id,
-    links,
-    damage: running.damage(),
-    renewed,
-    restoredFrom: isRestored && isFirstStart ? (formerIds.at(-1) ?? "a backup") : null,
-    logger,
-  });
+  const restoredFrom = isRestored && isFirstStart ? (formerIds.at(-1) ?? "a backup") : null;
+  const audit = await startAudit(joined, running.damage(), renewed, restoredFrom);
   parts.add("audit log", () => audit.close());
   certificates.attachAudit(audit);
   refusals.attach(audit);
   safeMode.audit = audit;
   parts.add("last audit record", () => audit.record(nodeStopped(ending.cause)));
-  const { replica } = running;
-  const promotion = runStandby(
-    {
-      settings,
-      fileSystem,
-      links,
-      replica,
-      view,
-      ending,
-      logger,
-      lostKeyList: starting.lostKeyList,
-    },
-    parts,
-  );
-  const endMembership = runMembership({
-    replica,
-    promotion,
-    links,
-    settings,
-    audit,
-    logger,
-    isDrained: () => draining.isDrained,
-    removed: fail,
-  });
-  parts.add("membership", endMembership);
+  const node: RunningNode = { ...joined, running, replica, probes, view, audit };
+  const promotion = runStandby(node, lostKeyList);
+  runMembership(node, promotion);
   audit.attachAnchors(view.anchors, () => !view.isCatchingUp());
-  const { addresses, readiness, booted } = await serveNode(
-    {
-      config,
-      settings,
-      openFiles,
-      fileSystem,
-      logger,
-      certificates,
-      atRest,
-      table,
-      newNames,
-      links,
-      running,
-      promotion,
-      incarnation,
-      probes,
-      view,
-      audit,
-      draining,
-      ending: new ShutdownCommand({ ending, draining, delayMs: config.shutdownDelayMs }),
-      progress,
-    },
-    parts,
-  );
-  if (starting.ownsProcess) {
+  const { addresses, readiness, booted } = await serveNode(node, promotion, newNames);
+  if (ownsProcess) {
     const endCollecting = collectWhenIdle(
-      () => view.keyspace.usedBytes + running.replica.core.logBytes(),
+      () => view.keyspace.usedBytes + replica.core.logBytes(),
       (err) =>
         logger.warn({ err }, "idle garbage collection is unavailable, so memory is returned later"),
-      () => running.replica.busy.commandBegins(),
+      () => replica.busy.commandBegins(),
     );
     parts.add("idle garbage collection", endCollecting);
   }
-  parts.add("start progress", followReplay(running.replica, progress));
+  parts.add("start progress", followReplay(replica, progress));
   const refusal = (): string | null => readiness.refusal();
   promotion.problem = refusal;
   parts.add("serving notice", announceServing({ booted, refusal, logger }));
-  const waitsForFirstShard = config.shardId !== 0 || running.replica.machine.shards.isSecondary;
-  if (isAlone(running, identity.id) && !waitsForFirstShard) {
-    await caughtUp(running, ending.ended);
+  const waitsForFirstShard = config.shardId !== 0 || replica.machine.shards.isSecondary;
+  if (isAlone(replica, identity.id) && !waitsForFirstShard) {
+    await caughtUp(replica, ending.ended);
     const problem = await booted;
     if (problem !== null) throw problem;
   } else {
     // `booted` (the initial users and settings) depends on other nodes, so do not wait for it.
     void booted.then((problem) => {
-      if (problem !== null) fail(problem);
+      if (problem !== null) ending.fail(problem);
     });
   }
 
   return {
     nodeId: identity.id,
-    clusterId: links.genesis.clusterId,
+    clusterId,
     addresses,
     replica: view,
-    shardRecord: () => running.replica.machine.shards.record,
+    shardRecord: () => replica.machine.shards.record,
     notReady: refusal,
     livenessProblem: () =>
       checkLiveness(
@@ -339,17 +300,16 @@ async function assemble(starting: Starting, parts: Parts): Promise<NodeHandle> {
 }
 
 /** Whether this node is the only member in the log's configuration. */
-function isAlone(running: RunningReplica, nodeId: string): boolean {
-  const { voters, votersOutgoing, learners } = running.replica.core.status().configuration;
+function isAlone(replica: Replica, nodeId: string): boolean {
+  const { voters, votersOutgoing, learners } = replica.core.status().configuration;
   return [...voters, ...votersOutgoing, ...learners].every((id) => id === nodeId);
 }
 
 /** Waits until reads are served. @throws the error that stopped the node in the meantime */
-async function caughtUp(running: RunningReplica, ended: Promise<Error | null>): Promise<void> {
+async function caughtUp(replica: Replica, ended: Promise<Error | null>): Promise<void> {
   const end = ended.then((error) => ({ error }));
-  while (!running.replica.service.isCaughtUp) {
-    const time = new Promise<null>((resolve) => setTimeout(resolve, CATCH_UP_POLL_MS, null));
-    const ending = await Promise.race([end, time]);
+  while (!replica.service.isCaughtUp) {
+    const ending = await Promise.race([end, sleep(CATCH_UP_POLL_MS, null)]);
     if (ending === null) continue;
     if (ending.error !== null) throw ending.error;
     return;

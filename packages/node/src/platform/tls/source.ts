@@ -60,7 +60,7 @@ const SYSLOG_SETTINGS: SettingNames = {
   authorities: "audit-syslog-ca-cert-file",
 };
 
-/** Peer files may fall back to `tls-*` settings; see app/startup/wiring/node-certificates.ts. */
+/** Peer files may fall back to `tls-*` settings; see app/startup/boot/node-certificates.ts. */
 export const SETTING_NAMES: Readonly<Record<CredentialUse, SettingNames>> = {
   clients: CLIENT_SETTINGS,
   peers: PEER_SETTINGS,

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { NodeFileSystem } from "@ferrite/storage";
 import { expect, it, onTestFinished } from "vitest";
 import { finishSwap } from "../../../src/app/backup/swap-files.ts";
-import { isHalfRecovered } from "../../../src/app/startup/identity/half-recovered.ts";
+import { isHalfRecovered } from "../../../src/app/startup/identity/identity.ts";
 
 const PARTS = ["genesis.json", "identity.json", "log", "snapshots", "votes"];
 /** Two renames per part (old one out, new one in), and one that moves `repair` aside. */

@@ -7,7 +7,7 @@ import { NodeFileSystem } from "@ferrite/storage";
 import { expect, it, onTestFinished } from "vitest";
 import { newLineage } from "../../../src/app/promotion/leave-cluster.ts";
 import { startNode } from "../../../src/app/promotion/start-node.ts";
-import { storeOrder } from "../../../src/app/startup/identity/promotion-file.ts";
+import { storeOrder } from "../../../src/app/startup/identity/promotion-files.ts";
 import { parseConfig } from "../../../src/config/index.ts";
 
 it("a source reports its recovery as progress, and keeps the plan's region while a node is missing", async () => {

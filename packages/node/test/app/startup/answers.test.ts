@@ -6,8 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
 import { parseConfig } from "../../../src/config/index.ts";
-import type { NodeHandle } from "../../../src/app/startup/node-handle.ts";
-import { startNode } from "../../../src/app/startup/start-node.ts";
+import { startNode, type NodeHandle } from "../../../src/app/startup/start-node.ts";
 import { replyBytes } from "../../search/semantic-cache/indexed-cache.ts";
 import { RawClient } from "../../server/redis/support/raw-client.ts";
 

@@ -2,8 +2,11 @@
 import { pino, type Logger } from "pino";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Draining } from "../../../src/app/startup/shutdown/draining.ts";
-import { NodeShutdown } from "../../../src/app/startup/shutdown/node-shutdown.ts";
-import { PART_CLOSE_TIMEOUT_MS, Parts } from "../../../src/app/startup/shutdown/parts.ts";
+import {
+  NodeShutdown,
+  PART_CLOSE_TIMEOUT_MS,
+  Parts,
+} from "../../../src/app/startup/shutdown/node-shutdown.ts";
 
 const DELAY_MS = 2000;
 

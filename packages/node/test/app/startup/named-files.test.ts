@@ -6,8 +6,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { parseConfig } from "../../../src/config/parse-config.ts";
 import { PATH_FIELDS } from "../../../src/config/resolve-paths.ts";
 import { SETTINGS } from "../../../src/config/schema.ts";
-import type { NodeHandle } from "../../../src/app/startup/node-handle.ts";
-import { startNode } from "../../../src/app/startup/start-node.ts";
+import { startNode, type NodeHandle } from "../../../src/app/startup/start-node.ts";
 import { CredentialWorld, NODE_NAME } from "../../platform/tls/credential-world.ts";
 import { RawClient } from "../../server/redis/support/raw-client.ts";
 

@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import type { AuditEvent } from "../../../src/security/audit/audit-trail.ts";
 import type { NodeConfig } from "../../../src/config/node-config.ts";
 import { parseConfig } from "../../../src/config/parse-config.ts";
-import { NodeCertificates } from "../../../src/app/startup/wiring/node-certificates.ts";
+import { NodeCertificates } from "../../../src/app/startup/boot/node-certificates.ts";
 import { makeCertificate, makeNode, DAY_MS } from "../../platform/tls/certificate-maker.ts";
 import { CredentialWorld, NODE_NAME } from "../../platform/tls/credential-world.ts";
 

@@ -5,8 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { readConfigFile } from "../../../src/config/file/read-config-file.ts";
 import { parseConfig } from "../../../src/config/parse-config.ts";
-import type { NodeHandle } from "../../../src/app/startup/node-handle.ts";
-import { startNode } from "../../../src/app/startup/start-node.ts";
+import { startNode, type NodeHandle } from "../../../src/app/startup/start-node.ts";
 import { RawClient } from "../../server/redis/support/raw-client.ts";
 
 let directory = "";

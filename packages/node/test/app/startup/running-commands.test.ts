@@ -4,8 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { parseConfig } from "../../../src/config/index.ts";
-import type { NodeHandle } from "../../../src/app/startup/node-handle.ts";
-import { startNode } from "../../../src/app/startup/start-node.ts";
+import { startNode, type NodeHandle } from "../../../src/app/startup/start-node.ts";
 import { RawClient } from "../../server/redis/support/raw-client.ts";
 import { until } from "../../server/redis/support/until.ts";
 

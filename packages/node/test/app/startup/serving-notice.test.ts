@@ -7,8 +7,7 @@ import { join } from "node:path";
 import { pino, type Logger } from "pino";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { parseConfig } from "../../../src/config/index.ts";
-import type { NodeHandle } from "../../../src/app/startup/node-handle.ts";
-import { startNode } from "../../../src/app/startup/start-node.ts";
+import { startNode, type NodeHandle } from "../../../src/app/startup/start-node.ts";
 import { announceServing } from "../../../src/app/startup/log-notices.ts";
 import { request } from "../../server/redis/support/raw-client.ts";
 

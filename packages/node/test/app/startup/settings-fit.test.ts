@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import {
   checkGenesisFits,
   checkRecoveredFits,
-} from "../../../src/app/startup/identity/settings-fit.ts";
+} from "../../../src/app/startup/identity/genesis-file.ts";
 
 const NOTHING = { dataDir: "/data", peers: [], seeds: [], seedsFile: null };
 const SETTINGS = {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { StallLogger } from "../../../src/app/startup/boot/stall-logger.ts";
+import { StallLogger } from "../../../src/app/startup/log-notices.ts";
 
 function watched(): { lines: object[]; ring(lateMs: number, workedMs: number): void } {
   const lines: object[] = [];

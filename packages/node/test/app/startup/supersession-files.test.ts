@@ -3,10 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { NodeFileSystem } from "@ferrite/storage";
 import { expect, it } from "vitest";
-import {
-  loadFormer,
-  refuseSuperseded,
-} from "../../../src/app/startup/identity/supersession-files.ts";
+import { loadFormer, refuseSuperseded } from "../../../src/app/startup/identity/promotion-files.ts";
 import { temporaryDirectory } from "../../security/authorization/temporary-directory.ts";
 
 const CLUSTER_ID = "ef838089-57c2-82bf-83cd-25808ac150f5";

@@ -11,7 +11,7 @@ import { serverContextOptions } from "../../../src/server/redis/tls/tls-context.
 import {
   coldOpenFilesLimit,
   httpConnectionLimit,
-} from "../../../src/app/startup/wiring/client-limits.ts";
+} from "../../../src/app/startup/boot/client-limits.ts";
 import { testConfig } from "../redis/support/test-server.ts";
 import { TestCredentials } from "../redis/support/tls-fixture.ts";
 import { FakeNode } from "./fakes.ts";

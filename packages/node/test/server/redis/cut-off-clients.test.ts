@@ -1,7 +1,7 @@
 /** Tests how a node that is partitioned from the quorum treats its idle clients. */
 import { expect, it } from "vitest";
 import { ConsoleClient } from "../../../src/server/http/console/inner-client.ts";
-import { consoleBackend } from "../../../src/app/startup/wiring/console-backend.ts";
+import { consoleBackend } from "../../../src/app/startup/wiring/http-backends.ts";
 import type { RawClient } from "./support/raw-client.ts";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";

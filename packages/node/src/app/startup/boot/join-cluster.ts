@@ -3,9 +3,6 @@
  * peers, or joined. A joining node keeps asking until the members admit it, and counts for no quorum until a
  * configuration includes it.
  */
-import type { FileSystem } from "@ferrite/storage";
-import type { Logger } from "pino";
-import type { LiveCredentials } from "../../../platform/tls/live-credentials.ts";
 import {
   foundersOf,
   hasSeeds,
@@ -16,7 +13,6 @@ import { parseHostPort, formatHostPort, type HostPort } from "../../../config/ho
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { SeedFinder } from "../../../cluster/discovery/seed-finder.ts";
 import { FEATURE_LEVEL_MAX } from "../../../engine/feature-level.ts";
-import type { Location } from "../../../engine/membership/regions.ts";
 import type { PeerRefusal } from "../../../cluster/transport/connection-refusal.ts";
 import { DEFAULT_PEER_LIMITS } from "../../../cluster/transport/limits.ts";
 import type { Genesis, Member } from "../../../engine/membership/member.ts";
@@ -26,10 +22,10 @@ import type { PeerPolicy } from "../../../cluster/transport/options.ts";
 import type { TransportEvents } from "../../../cluster/replica/transport.ts";
 import type { ShardLinks } from "../../../cluster/shards/shard-links.ts";
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
-import { loadGenesis, persistGenesis, type GenesisOwner } from "../identity/genesis-file.ts";
-import { checkGenesisFits } from "../identity/settings-fit.ts";
-import { refuseSuperseded } from "../identity/supersession-files.ts";
+import { loadGenesis, persistGenesis, checkGenesisFits } from "../identity/genesis-file.ts";
+import { refuseSuperseded } from "../identity/promotion-files.ts";
 import { attachShardLinks } from "../../../cluster/shards/links/tls-shard-links.ts";
+import type { LocalNode } from "./local-node.ts";
 
 export interface ClusterLinks {
   readonly genesis: Genesis;
@@ -49,38 +45,29 @@ export interface ClusterLinks {
   stop(): Promise<void>;
 }
 
-export interface JoinClusterOptions {
-  readonly config: NodeConfig;
-  readonly identity: GenesisOwner;
-  readonly fileSystem: FileSystem;
-  readonly logger: Logger;
-  /** Null in a single-node cluster that cannot be joined. */
-  readonly credentials: LiveCredentials | null;
-  /** The current policy, which CONFIG SET can change. */
-  policy(): PeerPolicy;
-  location(): Location;
-  /** The current `join-token`. */
-  joinToken(): string;
+export interface JoinHooks {
   /** Called while the node waits to form or join a cluster. `problem` returns the current reason. */
   waiting(problem: () => string): Promise<{ close(): Promise<void> }>;
-  /** Aborts the wait. */
-  readonly signal: AbortSignal | undefined;
   /** Reports a rejected peer for the audit log, which is not open yet while the cluster forms. */
   onRefused(refusal: PeerRefusal): void;
 }
 
 /** Opens the peer port and waits until this node belongs to a cluster. That can take as long as the peers take to start. */
-export async function joinCluster(options: JoinClusterOptions): Promise<ClusterLinks> {
-  const { config, fileSystem, logger } = options;
-  const identity = { id: options.identity.id, name: options.identity.name };
-  const known = loadGenesis(fileSystem, config.dataDir, options.identity);
+export async function joinCluster(node: LocalNode, hooks: JoinHooks): Promise<ClusterLinks> {
+  const { config, settings, fileSystem, logger, signal } = node;
+  // Null in a single-node cluster that cannot be joined.
+  const credentials = node.certificates.peers;
+  const identity = { id: node.identity.id, name: node.identity.name };
+  const known = loadGenesis(fileSystem, config.dataDir, node.identity);
   if (known !== null) {
     refuseSuperseded(fileSystem, config.dataDir, known.clusterId);
-    const hasPeerCertificates = options.credentials !== null;
+    const hasPeerCertificates = credentials !== null;
     checkGenesisFits({ config, hasPeerCertificates, nodeId: identity.id, genesis: known });
   }
-  const relay = new EventRelay();
-  const listen = await listenAddress(options);
+  // The replica is created later. No payload arrives before `activate`.
+  let events: TransportEvents | null = null;
+  let logicalNowMs = (): number => Date.now();
+  const listen = await listenAddress(node);
   const seeds = hasSeeds(config) ? new SeedFinder(config, logger) : null;
   const network = new PeerNetwork(
     {
@@ -91,23 +78,34 @@ export async function joinCluster(options: JoinClusterOptions): Promise<ClusterL
       clientAnnounce: config.clientAnnounce,
       tlsAddress: tlsAddressOf(config),
       sentinelPorts: { plain: config.sentinelPort, tls: config.sentinelTlsPort },
-      location: () => options.location(),
+      location: () => ({
+        region: settings.current().region,
+        zone: settings.current().availabilityZone,
+      }),
       featureLevel: FEATURE_LEVEL_MAX,
       version: FERRITE_VERSION,
       peers: config.peers,
-      discovery: { founders: foundersOf(config), seeds, joinToken: () => options.joinToken() },
+      discovery: {
+        founders: foundersOf(config),
+        seeds,
+        joinToken: () => settings.current().joinToken,
+      },
       genesis: known,
-      credentials: options.credentials,
-      policy: () => options.policy(),
+      credentials,
+      policy: () => peerPolicy(settings.current()),
       limits: { ...DEFAULT_PEER_LIMITS, frameBytesMax: config.peerFrameBytesMax },
-      logicalNowMs: () => relay.logicalNowMs(),
+      logicalNowMs: () => logicalNowMs(),
       persistGenesis: (genesis) => {
         persistGenesis(fileSystem, config.dataDir, genesis, identity);
         return Promise.resolve();
       },
     },
-    relay,
-    { logger, onRefused: (refusal) => options.onRefused(refusal) },
+    {
+      onPayload: (from, payload, senderTimeMs) => events?.onPayload(from, payload, senderTimeMs),
+      onConnected: (peer) => events?.onConnected(peer),
+      onDisconnected: (peer, reason) => events?.onDisconnected(peer, reason),
+    },
+    { logger, onRefused: (refusal) => hooks.onRefused(refusal) },
   );
   const shards = attachShardLinks(network);
   const stop = async (): Promise<void> => {
@@ -115,26 +113,24 @@ export async function joinCluster(options: JoinClusterOptions): Promise<ClusterL
     seeds?.close();
   };
   const giveUp = (): void => void stop();
-  options.signal?.addEventListener("abort", giveUp, { once: true });
+  signal?.addEventListener("abort", giveUp, { once: true });
   try {
-    options.signal?.throwIfAborted();
+    signal?.throwIfAborted();
     await network.start();
-    const genesis = await formed(network, options, known);
+    const mayWait = known === null && hasPeersOrSeeds(config);
+    const genesis = await (mayWait ? formWithProbes(network, hooks) : network.form());
     const isFounder = genesis.members.some((member) => member.id === identity.id);
     return {
       genesis,
       origin: known !== null ? "known" : isFounder ? "founded" : "joined",
-      self: {
-        ...identity,
-        peerAddress: network.address,
-        clientAddress: config.clientAnnounce,
-      },
+      self: { ...identity, peerAddress: network.address, clientAddress: config.clientAnnounce },
       network,
       shards,
       listenHost: listen.host,
-      address: options.credentials === null ? null : network.address,
-      activate: (events, logicalNowMs) => {
-        relay.connect(events, logicalNowMs);
+      address: credentials === null ? null : network.address,
+      activate: (receiver, clock) => {
+        events = receiver;
+        logicalNowMs = clock;
         network.activate();
       },
       stop,
@@ -143,32 +139,20 @@ export async function joinCluster(options: JoinClusterOptions): Promise<ClusterL
     await stop();
     throw error;
   } finally {
-    options.signal?.removeEventListener("abort", giveUp);
+    signal?.removeEventListener("abort", giveUp);
   }
 }
 
 /** Waits for the cluster, and serves health probes with the reason in the meantime. */
-async function formed(
-  network: PeerNetwork,
-  options: JoinClusterOptions,
-  known: Genesis | null,
-): Promise<Genesis> {
-  if (known !== null || !hasPeersOrSeeds(options.config)) return await network.form();
-  const probeServer = await options.waiting(
-    () => network.formationProblem ?? "the node is starting",
-  );
-  try {
-    return await network.form();
-  } finally {
-    await probeServer.close();
-  }
+async function formWithProbes(network: PeerNetwork, hooks: JoinHooks): Promise<Genesis> {
+  const probeServer = await hooks.waiting(() => network.formationProblem ?? "the node is starting");
+  return await network.form().finally(() => probeServer.close());
 }
 
 /** The address of the peer port. Without certificates the port is never opened. */
-async function listenAddress(options: JoinClusterOptions): Promise<HostPort> {
-  const { config, logger } = options;
+async function listenAddress({ config, certificates, logger }: LocalNode): Promise<HostPort> {
   const port = config.peerPort ?? 0;
-  if (options.credentials === null) return { host: config.peerBind ?? "127.0.0.1", port };
+  if (certificates.peers === null) return { host: config.peerBind ?? "127.0.0.1", port };
   const others = discoveryAddresses(config);
   const { host, warning } = await peerListenAddress(config.peerBind, config.peerAnnounce, others);
   if (warning !== null) logger.warn({ listening: host }, warning);
@@ -191,29 +175,6 @@ export function tlsAddressOf(config: NodeConfig): string | null {
 }
 
 /** The settings that apply to the certificates of other nodes. */
-export function peerPolicy(config: NodeConfig): PeerPolicy {
+function peerPolicy(config: NodeConfig): PeerPolicy {
   return { allowedSan: config.peerAllowedSan, closeExpired: config.tlsCloseExpired };
-}
-
-/** Forwards transport events to the replica, which is created later. No payload arrives before `activate`. */
-class EventRelay implements TransportEvents {
-  #events: TransportEvents | null = null;
-  logicalNowMs: () => number = () => Date.now();
-
-  connect(events: TransportEvents, logicalNowMs: () => number): void {
-    this.#events = events;
-    this.logicalNowMs = logicalNowMs;
-  }
-
-  onPayload(...details: Parameters<TransportEvents["onPayload"]>): void {
-    this.#events?.onPayload(...details);
-  }
-
-  onConnected(...details: Parameters<TransportEvents["onConnected"]>): void {
-    this.#events?.onConnected(...details);
-  }
-
-  onDisconnected(...details: Parameters<TransportEvents["onDisconnected"]>): void {
-    this.#events?.onDisconnected(...details);
-  }
 }

@@ -4,20 +4,16 @@ import { getHeapStatistics } from "node:v8";
 import { promisify } from "node:util";
 import {
   KeyspaceError,
-  type AtRestKeys,
-  type FileSystem,
   type UseCounting,
   type WorkerLogWriter,
+  type ColdStore,
 } from "@ferrite/storage";
 import type { NodeId } from "@ferrite/raft";
-import type { Logger } from "pino";
 import type { TrackedSnapshots } from "../../../security/encryption-at-rest/tracked-snapshots.ts";
-import type { CommandTable } from "../../../engine/commands/registry/table.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { hasPeersOrSeeds } from "../../../config/founders.ts";
 import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
 import { ContinuousClock, machineTime } from "../../../platform/os/continuous-clock.ts";
-import type { Genesis, NodeIdentity } from "../../../engine/membership/member.ts";
 import {
   openGroupDisk,
   type DamageFacts,
@@ -34,16 +30,13 @@ import { Replica } from "../../../cluster/replica/replica.ts";
 import { Ticker, tickingOf } from "../../../cluster/replica/rounds/ticker.ts";
 import { touchMemory } from "../../../platform/os/touch-memory.ts";
 import { StateMachine } from "../../../engine/state-machine/state-machine.ts";
-import type { AccessPorts } from "../../../engine/state-machine/write-check.ts";
 import { accessPorts } from "./access-ports.ts";
 import { FailStop } from "../shutdown/fail-stop.ts";
 import type { ClusterLinks } from "./join-cluster.ts";
 import { keyspaceSeed } from "../identity/identity.ts";
-import { beginColdReplay, openColdTier } from "./cold-start.ts";
-import type { ColdTier } from "../../../cluster/replica/tiering/cold-tier.ts";
+import { ColdTier, type ColdTierPorts } from "../../../cluster/replica/tiering/cold-tier.ts";
 import { ReplicaSignals } from "./replica-signals.ts";
-import { processCpuMs, StallLogger } from "./stall-logger.ts";
-import type { StartProgress } from "./start-progress.ts";
+import { processCpuMs, StallLogger } from "../log-notices.ts";
 import { sha1 } from "../../../platform/os/sha1.ts";
 import type { NodeSafeMode } from "../safe-mode/node-safe-mode.ts";
 import { collectGarbage } from "../../../platform/os/full-gc.ts";
@@ -52,23 +45,94 @@ import { replayOlderLog } from "../../../cluster/replica/backlog/older-log-repla
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
 import { restoreSnapshot } from "../../../cluster/replica/snapshots/snapshot-installer.ts";
 import type { SafeMode } from "../../../cluster/replica/safe-mode/safe-mode.ts";
+import { readFileSync, writeFile } from "node:fs";
+import { noteCorruptSegment, takeCorruptSegment } from "../../../cluster/disk-repair/distrust.ts";
+import { ReplayGate } from "../../../cluster/replica/tiering/replay-gate.ts";
+import { linkedMembers } from "../../../engine/membership/membership-service.ts";
+import type { AtRestService } from "../../../security/encryption-at-rest/at-rest-service.ts";
+import type { LocalNode } from "./local-node.ts";
+import { coldOpenFilesLimit } from "./client-limits.ts";
 
-export interface OpenReplicaOptions {
-  readonly config: NodeConfig;
-  readonly identity: NodeIdentity;
-  readonly incarnation: number;
-  readonly genesis: Genesis;
-  readonly fileSystem: FileSystem;
+/**
+ * The file `scrub-position` holds the ID of the segment that the scrub has verified last, so that a node which restarts
+ * often still verifies all its segments. It is only a hint, so it is not synced, and any other content counts as 0.
+ */
+function scrubPosition({
+  config,
+  logger,
+}: JoinedNode): NonNullable<ColdTierPorts["scrubPosition"]> {
+  const path = `${config.dataDir}/scrub-position`;
+  const report = (err: unknown): void => {
+    if (err === null || (err as NodeJS.ErrnoException).code === "ENOENT") return;
+    logger.warn(
+      { err },
+      "the position of the scrub cannot be kept; a restart may repeat part of it",
+    );
+  };
+  let lastId = 0;
+  try {
+    lastId = Number.parseInt(readFileSync(path, "latin1"), 10) || 0;
+  } catch (error) {
+    report(error);
+  }
+  return { lastId, save: (id) => writeFile(path, `${id}\n`, { mode: 0o600 }, report) };
+}
+
+/** Connects a node's cold tier to the real clock, disk and peer links while the node starts. */
+function openColdTier(node: JoinedNode, store: ColdStore, signals: ReplicaSignals): ColdTier {
+  const { config, fileSystem, logger } = node;
+  let notedId = 0;
+  return new ColdTier({
+    nodeId: node.identity.id,
+    store,
+    transport: node.links.network,
+    monotonicMs: () => performance.now(),
+    scrubPosition: scrubPosition(node),
+    events: {
+      coldSegment: (...report) => signals.coldSegment(...report),
+      coldDirectoryFailed: (err) =>
+        logger.error({ err }, "the directory of cold values cannot be listed"),
+      failed: (error) => signals.failed(error),
+      blockingReadFailed: ({ id }, isLost) => {
+        // A command that needs a lost value stops every node, and only safe mode can skip it.
+        if (!isLost) node.safeMode.recorder.commandExcused();
+        if (id === notedId) return;
+        notedId = id;
+        try {
+          noteCorruptSegment(fileSystem, config.dataDir, id);
+        } catch (err) {
+          logger.error({ err, segment: id }, "could not note a corrupt segment for the next start");
+        }
+      },
+    },
+  });
+}
+
+/** `machine` must hold the state of the newest snapshot. */
+function beginColdReplay(node: JoinedNode, cold: ColdTier, machine: StateMachine): ReplayGate {
+  const { config, links } = node;
+  const gate = new ReplayGate(cold, machine, {
+    commands: node.table,
+    maxMemoryBytes: config.maxMemoryBytes,
+    monotonicMs: () => performance.now(),
+    after: (delayMs, run) => void setTimeout(run, delayMs),
+    connect: (onPayload) => {
+      links.network.setMembers({ ...linkedMembers(machine.members, false), isBehind: true });
+      // Raft is not running, so to the other members this node is still down.
+      const events = { onPayload, onConnected: () => undefined, onDisconnected: () => undefined };
+      links.activate(events, () => Date.now());
+    },
+  });
+  cold.restored(takeCorruptSegment(node.fileSystem, config.dataDir));
+  return gate;
+}
+
+/** A node that knows its cluster. */
+export interface JoinedNode extends LocalNode {
   readonly links: ClusterLinks;
-  readonly table: CommandTable;
-  /** The keys for the log and snapshots, or null without encryption at rest. */
-  readonly encryption: AtRestKeys | null;
-  readonly coldOpenFilesMax: number;
-  readonly logger: Logger;
+  /** Null without encryption at rest. */
+  readonly atRest: AtRestService | null;
   readonly safeMode: NodeSafeMode;
-  readonly progress: StartProgress;
-  /** Reports a fatal replica error, after which the node must stop. Called at most once. */
-  onFailed(error: Error): void;
 }
 
 export interface RunningReplica {
@@ -98,48 +162,61 @@ export interface RunningDisk {
   readonly verifyCold: ColdTier["verify"];
 }
 
-export async function openReplica(options: OpenReplicaOptions): Promise<RunningReplica> {
-  const { config, genesis, logger, links, progress } = options;
-  const access = accessPorts(options.table);
+export async function openReplica(node: JoinedNode): Promise<RunningReplica> {
+  const { config, fileSystem, logger, links, progress } = node;
+  const { genesis } = links;
+  const access = accessPorts(node.table);
   const useCounting = { logFactor: config.lfuLogFactor, decayMinutes: config.lfuDecayMinutes };
   const signals = new ReplicaSignals({
     logger,
-    fileSystem: options.fileSystem,
+    fileSystem,
     dataDirectory: config.dataDir,
     monotonicMs: () => performance.now(),
-    onFailed: (error) => options.onFailed(error),
+    onFailed: (error) => node.ending.fail(error),
   });
   const failStop = new FailStop((error) => signals.failed(error));
   let serving: { readonly machine: StateMachine };
-  const safeMode = await options.safeMode.open(() => serving.machine);
+  const safeMode = await node.safeMode.open(() => serving.machine);
   progress.begins("reading the log");
   const disk = await openGroupDisk(
     {
-      fileSystem: options.fileSystem,
+      fileSystem,
       dataDirectory: config.dataDir,
-      places: repairPaths({ ...config, ...genesis, encryption: options.encryption }),
+      places: repairPaths({ ...config, ...genesis, encryption: node.atRest?.keys() ?? null }),
       // The size to which a running node trims its log cache.
       heldBytes: config.logCacheBytesMax / 2,
-      coldOpenFilesMax: options.coldOpenFilesMax,
+      coldOpenFilesMax: coldOpenFilesLimit(config, node.openFiles),
       mayRepair: config.repairDamagedDisk,
-      hasPeers: hasPeers(options),
+      // Other nodes may have the data that this one has lost.
+      hasPeers:
+        hasPeersOrSeeds(config) || genesis.members.some(({ id }) => id !== node.identity.id),
       logger,
     },
-    {
-      onFailure: (error) => signals.failed(error),
-      onSpace: (lacks) => signals.space(lacks),
-    },
+    { onFailure: (error) => signals.failed(error), onSpace: (lacks) => signals.space(lacks) },
   );
   const { snapshots, snapshot, writer, repair } = disk;
-  const cold = openColdTier(options, disk.cold, signals);
+  const cold = openColdTier(node, disk.cold, signals);
   const newMachine = (): StateMachine =>
-    createMachine(options, { access, useCounting, coldValues: cold });
+    new StateMachine({
+      access,
+      useCounting,
+      coldValues: cold,
+      observer: node.safeMode.recorder,
+      commands: node.table,
+      sha1,
+      hashSeed: keyspaceSeed(genesis.clusterId),
+      configuration: initialConfiguration(genesis),
+      members: genesis.members,
+      keyspaceChunksMax: config.keyspaceChunksMax,
+      touchMemory,
+      collectGarbage,
+    });
   // No closure may capture `machine`: it would keep that state in memory after a snapshot has replaced it.
   const machine = newMachine();
   serving = { machine };
   const recovered = safeMode.planReplay(disk.recovered);
   try {
-    await loadState({ ...disk, recovered }, machine, { options, cold, safeMode, events: signals });
+    await loadState({ ...disk, recovered }, machine, { node, cold, safeMode, events: signals });
   } catch (error) {
     signals.distrustAfter(error);
     cold.files.close();
@@ -147,22 +224,20 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
     throw error;
   }
   if (recovered.tornTailBytes > 0) {
-    logger.info(
-      { bytes: recovered.tornTailBytes },
-      "truncated an incomplete last write from the log",
-    );
+    const bytes = recovered.tornTailBytes;
+    logger.info({ bytes }, "truncated an incomplete last write from the log");
   }
   const snapshotIndex = snapshot?.index ?? 0;
   logger.info(
     { snapshotIndex, entries: machine.appliedIndex - snapshotIndex + recovered.entries.length },
     "recovered from disk",
   );
-  const ticker = createTicker(options, failStop);
+  const ticker = createTicker(node, failStop);
   const replica = new Replica(
     {
-      nodeId: options.identity.id,
+      nodeId: node.identity.id,
       genesis,
-      incarnation: options.incarnation,
+      incarnation: node.incarnation,
       limits: replicaLimits(config),
       recovered: {
         ...recovered,
@@ -180,13 +255,13 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
       defer: (run) => void setImmediate(() => failStop.run(() => ticker.run(run))),
       after: (delayMs, run) => void setTimeout(run, delayMs),
       touchMemory,
-      log: signals.delays.ofLog(failStop.log(writer)),
+      log: signals.timed(failStop.log(writer)),
       logCursor: (index, termAt) => writer.cursor(index, termAt),
       snapshots,
       cold,
       transport: links.network,
       featureLevelOf: (peer) => links.network.featureLevelOf(peer),
-      commands: options.table,
+      commands: node.table,
       events: signals,
       safeMode,
     },
@@ -227,7 +302,7 @@ export async function openReplica(options: OpenReplicaOptions): Promise<RunningR
   };
 }
 
-function createTicker({ config, logger }: OpenReplicaOptions, failStop: FailStop): Ticker {
+function createTicker({ config, logger }: JoinedNode, failStop: FailStop): Ticker {
   const runningMs = (): number => performance.now();
   const standstills = new StallLogger({
     logger,
@@ -243,33 +318,6 @@ function createTicker({ config, logger }: OpenReplicaOptions, failStop: FailStop
       return () => clearTimeout(timer);
     },
     fired: (lateMs) => standstills.fired(lateMs),
-  });
-}
-
-/** Whether other nodes may have the data that this one has lost. */
-function hasPeers({ config, genesis, identity }: OpenReplicaOptions): boolean {
-  return hasPeersOrSeeds(config) || genesis.members.some(({ id }) => id !== identity.id);
-}
-
-function createMachine(
-  options: OpenReplicaOptions,
-  shared: {
-    readonly access: AccessPorts;
-    readonly useCounting: UseCounting;
-    readonly coldValues: ColdTier;
-  },
-): StateMachine {
-  return new StateMachine({
-    ...shared,
-    observer: options.safeMode.recorder,
-    commands: options.table,
-    sha1,
-    hashSeed: keyspaceSeed(options.genesis.clusterId),
-    configuration: initialConfiguration(options.genesis),
-    members: options.genesis.members,
-    keyspaceChunksMax: options.config.keyspaceChunksMax,
-    touchMemory,
-    collectGarbage,
   });
 }
 
@@ -297,7 +345,7 @@ function replicaLimits(config: NodeConfig): ReplicaLimits {
 }
 
 interface Loading {
-  readonly options: OpenReplicaOptions;
+  readonly node: JoinedNode;
   readonly cold: ColdTier;
   readonly safeMode: SafeMode;
   readonly events: ReplicaEvents;
@@ -307,9 +355,9 @@ interface Loading {
 async function loadState(
   { snapshots, snapshot, writer, recovered: { left, entries } }: GroupDisk,
   machine: StateMachine,
-  { options, cold, events, safeMode }: Loading,
+  { node, cold, events, safeMode }: Loading,
 ): Promise<void> {
-  const { progress } = options;
+  const { progress } = node;
   if (snapshot !== null) {
     progress.begins("restoring the snapshot");
     await new Promise<void>((resolve, reject) => {
@@ -322,7 +370,7 @@ async function loadState(
       );
     });
   }
-  const gate = beginColdReplay(options, cold, machine);
+  const gate = beginColdReplay(node, cold, machine);
   if (left === undefined) return;
   progress.begins("applying the older part of the log");
   await promisify(replayOlderLog)(left, machine, {

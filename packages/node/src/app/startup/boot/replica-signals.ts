@@ -15,7 +15,6 @@ import type { ReplicaEvents } from "../../../cluster/replica/components.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
 import { COMMAND_THREW } from "../../../server/redis/dispatch/command-defect.ts";
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
-import { Delays } from "./delays.ts";
 
 /**
  * Limits the warning that elements popped for a disconnected client could not be pushed back. Thousands of blocked
@@ -58,13 +57,9 @@ export interface ReplicaSignalsOptions {
 }
 
 export class ReplicaSignals implements ReplicaEvents {
+  readonly #options: ReplicaSignalsOptions;
   readonly #logger: Logger;
-  readonly #monotonicMs: () => number;
   readonly #requeueLimiter = new LogLimiter(GIVE_BACK_LOG_INTERVAL_MS);
-  readonly #onFailed: (error: Error) => void;
-  readonly #reserveSpareSpace: () => void;
-  /** Marks the data directory as diverged before the node stops. */
-  readonly #onDiverged: (error: ReplicaError) => void;
   #replica: Replica | null = null;
   /**
    * What the log writer lacked (disk space or file descriptors) before the replica existed. The log is already open
@@ -75,27 +70,15 @@ export class ReplicaSignals implements ReplicaEvents {
   isSendingBehind: () => boolean = () => false;
   keysExpired: (count: number) => void = () => undefined;
   keysEvicted: (count: number) => void = () => undefined;
-  readonly delays: Delays = new Delays();
+  /** Gets the duration of background work (key removal and log syncs) for the LATENCY command. */
+  delayed: (cause: string, tookMs: number) => void = () => undefined;
+  #removing: { readonly cause: string; readonly sinceMs: number } | null = null;
   readonly #segmentLimiter = new LogLimiter(SEGMENT_LOG_INTERVAL_MS);
   #hasFailed = false;
 
   constructor(options: ReplicaSignalsOptions) {
+    this.#options = options;
     this.#logger = options.logger;
-    this.#monotonicMs = options.monotonicMs;
-    this.#onFailed = options.onFailed;
-    this.#reserveSpareSpace = () => {
-      try {
-        reserveSpareSpace(options.fileSystem, options.dataDirectory);
-      } catch (error) {
-        this.#logger.error(
-          { err: error },
-          "could not reserve the disk space that the node needs to start on a full disk",
-        );
-      }
-    };
-    this.#onDiverged = ({ message }) => {
-      distrustState(options.fileSystem, options.dataDirectory, message);
-    };
   }
 
   roleChanged(change: RoleChange): void {
@@ -107,7 +90,7 @@ export class ReplicaSignals implements ReplicaEvents {
   }
 
   requeueFailed(errorText: string): void {
-    const passed = this.#requeueLimiter.pass(errorText, this.#monotonicMs());
+    const passed = this.#requeueLimiter.pass(errorText, this.#options.monotonicMs());
     if (passed === null) return;
     this.#logger.warn(
       { error: errorText, ...passed },
@@ -135,13 +118,28 @@ export class ReplicaSignals implements ReplicaEvents {
   }
 
   coldSegment(event: SegmentEvent, { id }: ColdSegment, err?: Error): void {
-    const passed = this.#segmentLimiter.pass(event, this.#monotonicMs());
+    const passed = this.#segmentLimiter.pass(event, this.#options.monotonicMs());
     const [level, text] = SEGMENT_MESSAGES[event];
     if (passed !== null) this.#logger[level]({ segment: id, err, ...passed }, text);
   }
 
+  /** Called with the cause when key removal starts, and with null when it ends (see ApplyListener). */
   removing(cause: string | null): void {
-    this.delays.removing(cause);
+    const nowMs = performance.now();
+    if (this.#removing !== null) this.delayed(this.#removing.cause, nowMs - this.#removing.sinceMs);
+    this.#removing = cause === null ? null : { cause, sinceMs: nowMs };
+  }
+
+  /** Wraps a log writer, which must be a plain object, to report how long each write takes to become durable. */
+  timed(log: LogWriter): LogWriter {
+    const submit: LogWriter["submit"] = (write, onDurable) => {
+      const sinceMs = performance.now();
+      log.submit(write, () => {
+        this.delayed("log-sync", performance.now() - sinceMs);
+        onDurable();
+      });
+    };
+    return { ...log, submit };
   }
 
   attach(replica: Replica): void {
@@ -156,22 +154,20 @@ export class ReplicaSignals implements ReplicaEvents {
   }
 
   diskSpace(lacks: Shortage | null): void {
-    if (lacks !== null) {
-      this.#logger.error({}, SHORTAGES[lacks]);
-      return;
-    }
+    if (lacks !== null) return this.#logger.error({}, SHORTAGES[lacks]);
     this.#logger.warn({}, "the disk has free space again; writes are accepted");
-    this.#reserveSpareSpace();
+    try {
+      reserveSpareSpace(this.#options.fileSystem, this.#options.dataDirectory);
+    } catch (err) {
+      const text = "could not reserve the disk space that the node needs to start on a full disk";
+      this.#logger.error({ err }, text);
+    }
   }
 
   diskStalled(stalled: boolean): void {
-    const disk = this.#replica?.disk;
-    if (stalled)
-      this.#logger.error(
-        disk,
-        "the disk is stalled: this node will not be the leader until the disk responds",
-      );
-    else this.#logger.warn(disk, "the disk responds again");
+    const text = "the disk is stalled: this node will not be the leader until the disk responds";
+    if (stalled) this.#logger.error(this.#replica?.disk, text);
+    else this.#logger.warn(this.#replica?.disk, "the disk responds again");
   }
 
   clockJumped(jumpMs: number): void {
@@ -195,28 +191,23 @@ export class ReplicaSignals implements ReplicaEvents {
   }
 
   statesCompared({ outcome, index, members }: StateVerdict): void {
-    const facts = { outcome, index, members };
+    if (outcome === "equal") return this.#logger.info({ index }, "the members' states are equal");
+    const text = "the state check could not confirm that the members' states are equal";
     // An unreachable member is no evidence of divergence.
-    const level = outcome === "incomplete" ? "warn" : "error";
-    if (outcome === "equal") this.#logger.info({ index }, "the members' states are equal");
-    else
-      this.#logger[level](
-        facts,
-        "the state check could not confirm that the members' states are equal",
-      );
+    this.#logger[outcome === "incomplete" ? "warn" : "error"]({ outcome, index, members }, text);
   }
 
   failed(error: Error): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
     this.distrustAfter(error);
-    this.#onFailed(error);
+    this.#options.onFailed(error);
   }
 
   /** Makes the next process fetch the state from the other nodes, if the error calls for that. */
   distrustAfter(error: unknown): void {
     if (!(error instanceof ReplicaError)) return;
     if (error.code === "STATE_DIVERGED" || error.code === "STATE_INCOMPLETE")
-      this.#onDiverged(error);
+      distrustState(this.#options.fileSystem, this.#options.dataDirectory, error.message);
   }
 }

@@ -34,7 +34,8 @@ export class AppliedConfigFile {
   readonly path: string;
   readonly #fileSystem: FileSystem;
   readonly #sealing: FileSealing;
-  #current: AppliedConfig | null = null;
+  /** Null until the node has completed a start. */
+  current: AppliedConfig | null = null;
 
   /** @throws StartError DAMAGED_FILE */
   constructor(fileSystem: FileSystem, dataDirectory: string, sealing: FileSealing) {
@@ -46,24 +47,19 @@ export class AppliedConfigFile {
     const stored = readFileSync(path);
     const bytes = isSealed(stored) ? Buffer.from(sealing.open(path, stored)) : stored;
     const { settings, users, edit } = parseJsonFile(path, bytes, appliedSchema);
-    this.#current = { settings, users, edit };
-    if (sealing.headerBytes > 0 && !isSealed(stored)) this.#write(this.#current);
-  }
-
-  /** Null until the node has completed a start. */
-  get current(): AppliedConfig | null {
-    return this.#current;
+    this.current = { settings, users, edit };
+    if (sealing.headerBytes > 0 && !isSealed(stored)) this.#write(this.current);
   }
 
   /** Durable when it returns. An unchanged configuration needs no disk space. */
   save(applied: AppliedConfig): void {
-    if (JSON.stringify(applied) === JSON.stringify(this.#current)) return;
+    if (JSON.stringify(applied) === JSON.stringify(this.current)) return;
     this.#write(applied);
   }
 
   #write(applied: AppliedConfig): void {
     const text = `${JSON.stringify({ format: 1, ...applied })}\n`;
     writeFileDurably(this.#fileSystem, this.path, this.#sealing.seal(Buffer.from(text)));
-    this.#current = applied;
+    this.current = applied;
   }
 }

@@ -13,6 +13,26 @@ import type { NodeIdentity } from "../../../engine/membership/member.ts";
 import { readJsonFile, findStoredParts } from "./json-file.ts";
 import { StartError } from "../errors.ts";
 
+/** Holds the new files until they replace the old ones. */
+export function recoveredDirectory(dataDirectory: string): string {
+  return `${dataDirectory}/recovered`;
+}
+
+/** Detects a `ferrite recover` that was interrupted while it swapped the old and new files. */
+export function isHalfRecovered(fileSystem: FileSystem, dataDirectory: string): boolean {
+  return fileSystem.exists(`${recoveredDirectory(dataDirectory)}/identity.json`);
+}
+
+/** @throws StartError MISSING_FILE, because the directory may mix files of two clusters */
+export function refuseHalfRecovered(fileSystem: FileSystem, dataDirectory: string): void {
+  if (!isHalfRecovered(fileSystem, dataDirectory)) return;
+  throw new StartError(
+    "MISSING_FILE",
+    `A recovery of ${dataDirectory} was interrupted. Run \`ferrite recover --from-survivor\` ` +
+      "again to resume it",
+  );
+}
+
 const identitySchema = z.strictObject({
   format: z.literal(1),
   id: z.uuid(),
@@ -49,12 +69,6 @@ export interface LoadedIdentity {
   readonly logBegun: () => void;
 }
 
-/** Reads the node ID without changing anything; null if there is none yet. @throws StartError DAMAGED_FILE */
-export function storedNodeId(fileSystem: FileSystem, dataDirectory: string): string | null {
-  const path = pathIn(dataDirectory);
-  return fileSystem.exists(path) ? readJsonFile(fileSystem, path, identitySchema).id : null;
-}
-
 /** Reads the identity without changing anything; null if there is none yet. @throws StartError DAMAGED_FILE */
 export function storedIdentity(
   fileSystem: FileSystem,
@@ -70,13 +84,15 @@ export function persistIdentity(
   dataDirectory: string,
   identity: NodeIdentity & { readonly formerIds: readonly string[]; readonly hasLog: boolean },
 ): void {
+  const { id, name, hasLog } = identity;
+  const formerIds = identity.formerIds.slice(-FORMER_IDS_MAX);
   write(fileSystem, pathIn(dataDirectory), {
     format: 1,
-    id: identity.id,
-    name: identity.name,
+    id,
+    name,
     incarnation: 0,
-    hasLog: identity.hasLog,
-    formerIds: identity.formerIds.slice(-FORMER_IDS_MAX),
+    hasLog,
+    formerIds,
   });
 }
 

@@ -15,29 +15,18 @@ export const GIVE_BACK_TIMEOUT_MS = 2_000;
 const POLL_INTERVAL_MS = 5;
 
 export class Draining {
-  #draining = false;
-  #drained = false;
-
-  get isDraining(): boolean {
-    return this.#draining;
-  }
+  isDraining = false;
+  /** Set if an operator has drained the node. It is then not ready and avoids leadership, until this is undone or it restarts. */
+  isDrained = false;
 
   begin(): void {
-    this.#draining = true;
-  }
-
-  /**
-   * True if an operator has drained the node. It is then not ready and avoids leadership, until this is undone or it
-   * restarts.
-   */
-  get isDrained(): boolean {
-    return this.#drained;
+    this.isDraining = true;
   }
 
   /** Returns false if the node is already shutting down. */
   drain(isDrained: boolean): boolean {
-    if (this.#draining) return false;
-    this.#drained = isDrained;
+    if (this.isDraining) return false;
+    this.isDrained = isDrained;
     return true;
   }
 

@@ -8,8 +8,53 @@
 import type { Logger } from "pino";
 import type { Draining } from "./draining.ts";
 import { UnclosedError } from "../errors.ts";
-import type { Parts } from "./parts.ts";
 import type { ShutdownView } from "../../../server/commands/server-view.ts";
+
+/** A component that has not closed after this time is abandoned. */
+export const PART_CLOSE_TIMEOUT_MS = 5_000;
+
+interface Part {
+  readonly name: string;
+  readonly close: () => void | Promise<void>;
+  readonly timeoutMs: number;
+}
+
+/** The started components, which are closed in reverse order. One that fails or hangs does not keep the others open. */
+export class Parts {
+  readonly #parts: Part[] = [];
+
+  add(name: string, close: Part["close"], timeoutMs: number = PART_CLOSE_TIMEOUT_MS): void {
+    this.#parts.push({ name, close, timeoutMs });
+  }
+
+  /** Returns the names of the components that timed out. */
+  async close(logger: Logger): Promise<readonly string[]> {
+    const late: string[] = [];
+    for (let part = this.#parts.pop(); part !== undefined; part = this.#parts.pop()) {
+      const { name, timeoutMs } = part;
+      if (await closes(part, logger)) continue;
+      logger.error({ part: name, timeoutMs }, "a component did not close in time");
+      late.push(name);
+    }
+    return late;
+  }
+}
+
+/** Returns false on a timeout. */
+async function closes({ name, close, timeoutMs }: Part, logger: Logger): Promise<boolean> {
+  const work = Promise.try(close).catch((err: unknown) =>
+    logger.error({ err, part: name }, "a component did not close cleanly"),
+  );
+  return await endsWithin(work, timeoutMs);
+}
+
+async function endsWithin(work: Promise<void>, timeoutMs: number): Promise<boolean> {
+  const late = Promise.withResolvers<boolean>();
+  const timer = setTimeout(late.resolve, timeoutMs, false);
+  return await Promise.race([work.then(() => true), late.promise]).finally(() =>
+    clearTimeout(timer),
+  );
+}
 
 /**
  * After a failure, the node counts as stopped after this time even if a component hangs, because its disk may be the
@@ -30,21 +75,14 @@ export class NodeShutdown {
   readonly #ended = Promise.withResolvers<Error | null>();
   /** Resolving this cuts the delay short. */
   readonly #hurried = Promise.withResolvers<void>();
+  /** Resolves when the node has stopped: with the error that caused the shutdown or occurred during it, or with null. */
+  readonly ended: Promise<Error | null> = this.#ended.promise;
   #closing: Promise<void> | null = null;
-  #cause: Error | null = null;
+  /** The error that caused the shutdown, or null if there was none. */
+  cause: Error | null = null;
 
   constructor(parts: NodeShutdownOptions) {
     this.#parts = parts;
-  }
-
-  /** Resolves when the node has stopped: with the error that caused the shutdown or occurred during it, or with null. */
-  get ended(): Promise<Error | null> {
-    return this.#ended.promise;
-  }
-
-  /** The error that caused the shutdown, or null if there was none. */
-  get cause(): Error | null {
-    return this.#cause;
   }
 
   /** Resolves when everything is closed. Safe to call twice; a call with 0 skips the rest of the delay. */
@@ -57,37 +95,26 @@ export class NodeShutdown {
 
   /** Shuts down without delay, and reports `cause` as the reason. */
   stopFor(cause: Error): void {
-    if (this.#closing === null) this.#cause = cause;
+    if (this.#closing === null) this.cause = cause;
     void this.stop(0);
   }
 
   /** Shuts down without delay after a fatal error. */
   fail(error: Error): void {
     this.#parts.logger.error({ err: error }, "the node is shutting down");
-    this.#cause ??= error;
-    this.#hurried.resolve();
-    this.#parts.draining.begin();
-    this.#closing ??= this.#close(0);
+    this.cause ??= error;
+    void this.stop(0);
     setTimeout(() => this.#ended.resolve(error), FAILED_CLOSE_TIMEOUT_MS).unref();
   }
 
   async #close(delayMs: number): Promise<void> {
-    if (delayMs > 0) await this.#serveOn(delayMs);
+    if (delayMs > 0) {
+      const text = "the node reports not ready and keeps serving until the shutdown delay ends";
+      this.#parts.logger.info({ delayMs }, text);
+      await endsWithin(this.#hurried.promise, delayMs);
+    }
     const unclosed = await this.#parts.parts.close(this.#parts.logger);
-    this.#ended.resolve(this.#cause ?? (unclosed.length > 0 ? new UnclosedError(unclosed) : null));
-  }
-
-  async #serveOn(delayMs: number): Promise<void> {
-    this.#parts.logger.info(
-      { delayMs },
-      "the node reports not ready and keeps serving until the shutdown delay ends",
-    );
-    let timer: NodeJS.Timeout | undefined;
-    const over = new Promise<void>((resolve) => {
-      timer = setTimeout(resolve, delayMs);
-    });
-    await Promise.race([over, this.#hurried.promise]);
-    clearTimeout(timer);
+    this.#ended.resolve(this.cause ?? (unclosed.length > 0 ? new UnclosedError(unclosed) : null));
   }
 }
 

@@ -1,8 +1,7 @@
 /** Assembles authentication and authorization on top of the replicated users, and applies changes of their settings. */
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { FileSystem } from "@ferrite/storage";
-import type { AclFileUser, PasswordWork, User, UsersChange, UserTable } from "@ferrite/acl";
+import type { AclFileUser, PasswordWork, User, UsersChange } from "@ferrite/acl";
 import { createAccess, type Access } from "../../../security/authorization/create-access.ts";
 import { EarlyLogins } from "../../../security/authorization/early-logins.ts";
 import { AclLog } from "../../../security/authorization/acl-log.ts";
@@ -19,10 +18,9 @@ import { reportDifferences } from "../../../security/authorization/compare-users
 import type { ConfiguredUsersPort } from "../configured-settings.ts";
 import { AppliedConfigFile, type AppliedConfig } from "../identity/applied-config-file.ts";
 import { AclFile } from "../../../security/authorization/acl-file.ts";
-import { fileSealing, type SealingKeys } from "../../../security/authorization/file-sealing.ts";
+import { fileSealing } from "../../../security/authorization/file-sealing.ts";
 import { recordsOfApplied } from "../../../security/authorization/users-records.ts";
 import { RecoveryService } from "../../../security/user-recovery/recovery-service.ts";
-import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import type { AccessFacts } from "../../../security/authorization/access-view.ts";
 import type { AuthMetricsSource } from "../../../diagnostics/metrics/security-metrics.ts";
 import { bootUsers } from "../../../security/authorization/boot-users.ts";
@@ -30,9 +28,7 @@ import {
   commandCatalogue,
   type NumberedCatalogue,
 } from "../../../engine/commands/registry/catalogue.ts";
-import type { CommandTable } from "../../../engine/commands/registry/table.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
-import type { ReplicaView } from "../../../cluster/replica/replica-view.ts";
 import {
   Authenticator,
   type RehashProposal,
@@ -40,32 +36,14 @@ import {
 import { AuthThrottle } from "../../../security/authentication/auth-throttle.ts";
 import { HashingService } from "../../../security/authentication/hashing/hashing-service.ts";
 import { PasswordHasher } from "../../../security/authentication/password-hasher.ts";
-import type { ClientView } from "../../../security/client/client-view.ts";
-import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 import { LOADING } from "../../../engine/commands/error-texts.ts";
-import type { AccessState, UsersOutcome } from "../../../security/access-state.ts";
-import type { UsersProposal } from "../../../engine/state-machine/users-writes.ts";
+import type { AccessState } from "../../../security/access-state.ts";
+import type { RunningNode } from "./running-node.ts";
+import type { RespServer } from "../../../server/redis/server.ts";
 
 /** The delay between a change of users and writing the ACL file. */
 const AUTO_SAVE_DELAY_MS = 200;
-
-export interface NodeAccessOptions {
-  /** The current configuration. */
-  readonly config: () => NodeConfig;
-  readonly fileSystem: FileSystem;
-  readonly replica: ReplicaView;
-  readonly table: CommandTable;
-  readonly audit: AuditTrail;
-  /** The keys for the ACL file, or null without encryption at rest. */
-  readonly atRest: SealingKeys | null;
-  readonly logger: ServerLogger;
-  readonly clients: () => Iterable<ClientView>;
-  /** The number of connections that still have to authenticate. */
-  readonly unauthenticated: () => number;
-  /** Called when the check of a client's login begins and ends. */
-  readonly checking: (client: ClientView, begins: boolean) => void;
-}
 
 export class NodeAccess {
   readonly access: Access;
@@ -75,30 +53,44 @@ export class NodeAccess {
   readonly applied: AppliedConfigFile;
   readonly throttle: AuthThrottle;
   readonly recovery: RecoveryService;
-  readonly #gate: BootGate;
-  readonly #earlyLogins = new EarlyLogins(() => this.#gate.credentialsDelay());
+  /** The replicated users. It rejects all credentials until the initial users are known. */
+  readonly state: AccessState;
+  #hasBooted = false;
+  readonly #earlyLogins = new EarlyLogins(() => this.#credentialsDelay());
   readonly #endListening: () => void;
   #saveTimer: NodeJS.Timeout | null = null;
   readonly #passwords: PasswordWork;
   readonly #catalogue: NumberedCatalogue;
-  readonly #options: NodeAccessOptions;
+  readonly #node: RunningNode;
+  readonly #server: () => RespServer;
+  readonly #config = (): NodeConfig => this.#node.settings.current();
 
-  constructor(options: NodeAccessOptions) {
-    const { config, replica, logger } = options;
-    this.#options = options;
-    const sealing = fileSealing(options.atRest, logger);
-    this.applied = new AppliedConfigFile(options.fileSystem, config().dataDir, sealing);
-    this.#gate = new BootGate(replica.access);
+  /** `server` is created later, and is not used before a client connects. */
+  constructor(node: RunningNode, server: () => RespServer) {
+    const { view, table, audit, atRest, logger } = node;
+    const config = this.#config;
+    this.#node = node;
+    this.#server = server;
+    const sealing = fileSealing(atRest, logger);
+    this.applied = new AppliedConfigFile(node.fileSystem, config().dataDir, sealing);
+    const { access } = view;
+    this.state = {
+      users: () => access.users(),
+      credentialsRefusal: () => access.credentialsRefusal() ?? (this.#hasBooted ? null : LOADING),
+      credentialsDelay: () => this.#credentialsDelay(),
+      propose: (proposal, actorId, done) => access.propose(proposal, actorId, done),
+      onUsersChanged: (listener) => access.onUsersChanged(listener),
+    };
     const policyIterations = (): number => config().passwordHashIterations;
     this.hashing = new HashingService({ logger, queueMax: config().authQueueMax });
     this.throttle = new AuthThrottle(throttleSettings(config()));
     this.authenticator = new Authenticator({
-      users: () => replica.access.users(),
-      credentialsRefusal: () => this.#gate.credentialsRefusal(),
-      credentialsDelay: () => this.#gate.credentialsDelay(),
+      users: () => view.access.users(),
+      credentialsRefusal: () => this.state.credentialsRefusal(),
+      credentialsDelay: () => this.#credentialsDelay(),
       isProtected: () => config().protectedMode,
       policyIterations,
-      clusterNowMs: () => replica.logicalNowMs(),
+      clusterNowMs: () => view.logicalNowMs(),
       hashing: this.hashing,
       throttle: this.throttle,
       monotonicNowMs: () => performance.now(),
@@ -108,12 +100,12 @@ export class NodeAccess {
       cacheEntriesMax: config().authCacheEntriesMax,
     });
     const hasher = new PasswordHasher(this.hashing, policyIterations);
-    this.#catalogue = commandCatalogue(options.table);
-    this.#passwords = hasher.work(() => replica.logicalNowMs());
+    this.#catalogue = commandCatalogue(table);
+    this.#passwords = hasher.work(() => view.logicalNowMs());
     this.file = new AclFile({
       path: config().aclFile ?? join(config().dataDir, "acl.conf"),
       catalogue: this.#catalogue,
-      users: () => replica.access.users(),
+      users: () => view.access.users(),
       passwords: this.#passwords,
       nowMs: () => Date.now(),
       sealing,
@@ -122,31 +114,31 @@ export class NodeAccess {
     });
     this.recovery = new RecoveryService({
       dataDirectory: config().dataDir,
-      state: this.#gate,
-      atRest: options.atRest,
-      audit: options.audit,
+      state: this.state,
+      atRest,
+      audit,
       logger,
     });
-    this.#endListening = this.#gate.onUsersChanged((change, index) => {
+    this.#endListening = this.state.onUsersChanged((change, index) => {
       this.#saveSoon();
       if (change !== null) this.#record(change, index);
     });
     this.access = createAccess({
-      state: this.#gate,
-      table: options.table,
+      state: this.state,
+      table,
       catalogue: this.#catalogue,
       authenticator: this.authenticator,
       earlyLogins: this.#earlyLogins,
       hasher,
       log: new AclLog(() => config().aclLogEntriesMax),
       file: this.file,
-      audit: options.audit,
+      audit,
       logger,
-      clients: options.clients,
-      checking: options.checking,
+      clients: () => server().clients(),
+      checking: ({ id }, begins) => server().admissionControl.checking(id, begins),
       certificateUser: config,
       loginFacts: () => loginFacts(this.loginSource()),
-      clusterNowMs: () => replica.logicalNowMs(),
+      clusterNowMs: () => view.logicalNowMs(),
       nowMs: () => Date.now(),
     });
   }
@@ -156,7 +148,7 @@ export class NodeAccess {
    * @throws AccessError that names the file and line
    */
   async check(): Promise<void> {
-    const { aclFile } = this.#options.config();
+    const { aclFile } = this.#config();
     const users = await this.file.parse();
     if (users === null && aclFile !== null) {
       throw new AccessError(
@@ -167,8 +159,12 @@ export class NodeAccess {
     checkUserLines(this.#settingsUsers(), this.#catalogue, Date.now());
   }
 
+  #credentialsDelay(): Promise<void> | null {
+    return this.#hasBooted ? (this.#node.view.access.credentialsDelay?.() ?? null) : null;
+  }
+
   #settingsUsers(): SettingsUsers {
-    const { requirepass, firstUsers = [] } = this.#options.config();
+    const { requirepass, firstUsers = [] } = this.#config();
     return { requirepass, userLines: firstUsers };
   }
 
@@ -180,9 +176,9 @@ export class NodeAccess {
     signal: AbortSignal,
     applyConfig: (users: ConfiguredUsersPort, last: AppliedConfig | null) => Promise<AppliedConfig>,
   ): Promise<void> {
-    const { config, replica, logger } = this.#options;
+    const { view, logger } = this.#node;
     const parts = {
-      state: replica.access,
+      state: view.access,
       file: this.file,
       catalogue: this.#catalogue,
       passwords: this.#passwords,
@@ -195,7 +191,7 @@ export class NodeAccess {
       const last = this.applied.current;
       const fileUsers = await this.file.parse();
       // Without `aclfile`, the file is only the copy that ACL SAVE has made.
-      const configured = config().aclFile === null ? [] : (fileUsers ?? []);
+      const configured = this.#config().aclFile === null ? [] : (fileUsers ?? []);
       const { requirepass, userLines } = parts.settings;
       const definitions = [
         requirepass,
@@ -213,7 +209,7 @@ export class NodeAccess {
       if (signal.aborted) return;
       throw error;
     }
-    this.#gate.open();
+    this.#hasBooted = true;
     this.#earlyLogins.end();
     this.#warnIfNoAdministrator();
     await this.#applyNewCommandsPolicy();
@@ -221,15 +217,15 @@ export class NodeAccess {
 
   #noteFileUsers(fileUsers: readonly AclFileUser[]): void {
     const last = this.applied.current;
-    if (last === null || this.#options.config().aclFile === null) return;
+    if (last === null || this.#config().aclFile === null) return;
     this.applied.save({ ...last, users: { ...last.users, aclFile: fileFingerprints(fileUsers) } });
   }
 
   /** Proposes the configured `acl-new-commands` only if the cluster has no policy yet. */
   async #applyNewCommandsPolicy(): Promise<void> {
-    const { config, replica, logger } = this.#options;
-    const users = replica.access.users();
-    const isOpen = users.knownCommands === null && config().aclNewCommands === "deny";
+    const { view, logger } = this.#node;
+    const users = view.access.users();
+    const isOpen = users.knownCommands === null && this.#config().aclNewCommands === "deny";
     const reason = isOpen ? await this.access.view.setNewCommandsPolicy("deny", null) : null;
     if (reason !== null) logger.warn({ reason }, "acl-new-commands deny is not committed yet");
     const commands = users.newCommands();
@@ -242,15 +238,10 @@ export class NodeAccess {
     }
   }
 
-  /** Why this node currently rejects all credentials, or null. */
-  credentialsRefusal(): string | null {
-    return this.#gate.credentialsRefusal();
-  }
-
   /** Audits a change of users, except during log replay. */
   #record(change: UsersChange, index: number): void {
-    const { audit, replica } = this.#options;
-    if (replica.isCatchingUp()) return;
+    const { audit, view } = this.#node;
+    if (view.isCatchingUp()) return;
     for (const event of recordsOfApplied(change, index)) audit.record(event);
     // The initial users are checked at the end of `boot`.
     if (change.kind === "seed") return;
@@ -259,8 +250,8 @@ export class NodeAccess {
   }
 
   #warnIfNoAdministrator(): void {
-    const { replica, logger } = this.#options;
-    const users = replica.access.users().all();
+    const { view, logger } = this.#node;
+    const users = view.access.users().all();
     if (users.some((user) => this.#isAdministrator(user))) return;
     logger.warn(
       {},
@@ -274,15 +265,15 @@ export class NodeAccess {
     const hasLogin =
       user.hasNoPassword ||
       user.passwords.length > 0 ||
-      this.#options.config().tlsAuthClientsUser !== "off";
+      this.#config().tlsAuthClientsUser !== "off";
     const setUser = this.#catalogue.find("acl|setuser");
     return user.isEnabled && hasLogin && setUser !== undefined && user.mayRun(setUser.id);
   }
 
   /** Implements `acl-auto-save`. A burst of changes causes one write. */
   #saveSoon(): void {
-    const { config, logger } = this.#options;
-    if (!config().aclAutoSave || this.#saveTimer !== null) return;
+    const { logger } = this.#node;
+    if (!this.#config().aclAutoSave || this.#saveTimer !== null) return;
     this.#saveTimer = setTimeout(() => {
       this.#saveTimer = null;
       void this.file.save().then((errorText) => {
@@ -304,7 +295,7 @@ export class NodeAccess {
       delayedAddresses: () => this.throttle.delayedAddresses,
       hashingQueue: () => this.hashing.waiting,
       hashingRestarts: () => this.hashing.restarts,
-      unauthenticatedClients: this.#options.unauthenticated,
+      unauthenticatedClients: () => this.#server().admissionControl.unauthenticated,
     };
   }
 
@@ -316,13 +307,13 @@ export class NodeAccess {
 
   /** Replaces a just-verified password's hash with one that meets the current iteration count. */
   #rehash({ name, userId, oldStored, newStored }: RehashProposal): Promise<void> {
-    const { replica, logger } = this.#options;
-    if (replica.access.users().byId(userId)?.name !== name) return Promise.resolve();
+    const { view, logger } = this.#node;
+    if (view.access.users().byId(userId)?.name !== name) return Promise.resolve();
     // The whole change is rejected if the old hash is gone, because the password changed or another node rehashed it
     // first.
     const rules = [`!${oldStored}`, `#${newStored}`];
     return new Promise((resolve) => {
-      replica.access.propose({ kind: "set", name, rules }, null, (outcome) => {
+      view.access.propose({ kind: "set", name, rules }, null, (outcome) => {
         if (!outcome.ok && outcome.committed === undefined)
           logger.info({ reason: outcome.errorText }, "a password could not be rehashed");
         resolve();
@@ -349,42 +340,4 @@ function loginFacts(source: AuthMetricsSource): AccessFacts {
 
 function throttleSettings(config: NodeConfig): { isEnabled: boolean; maxDelayMs: number } {
   return { isEnabled: config.authThrottle, maxDelayMs: config.authThrottleMaxDelayMs };
-}
-
-/** Wraps the replica's users and rejects all credentials until `open` is called, once the initial users are known. */
-class BootGate implements AccessState {
-  readonly #state: AccessState;
-  #isOpen = false;
-
-  constructor(state: AccessState) {
-    this.#state = state;
-  }
-
-  open(): void {
-    this.#isOpen = true;
-  }
-
-  users(): UserTable {
-    return this.#state.users();
-  }
-
-  credentialsRefusal(): string | null {
-    return this.#state.credentialsRefusal() ?? (this.#isOpen ? null : LOADING);
-  }
-
-  credentialsDelay(): Promise<void> | null {
-    return this.#isOpen ? (this.#state.credentialsDelay?.() ?? null) : null;
-  }
-
-  propose(
-    proposal: UsersProposal,
-    actorId: number | null,
-    done: (outcome: UsersOutcome) => void,
-  ): void {
-    this.#state.propose(proposal, actorId, done);
-  }
-
-  onUsersChanged(listener: (change: UsersChange | null, index: number) => void): () => void {
-    return this.#state.onUsersChanged(listener);
-  }
 }

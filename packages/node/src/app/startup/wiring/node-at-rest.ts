@@ -5,7 +5,6 @@ import {
   isEncryptedColdFile,
   type FileSystem,
 } from "@ferrite/storage";
-import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import type { AtRestService } from "../../../security/encryption-at-rest/at-rest-service.ts";
 import { NodeDisk, placesIn } from "../../../security/encryption-at-rest/node-disk.ts";
 import {
@@ -15,9 +14,10 @@ import {
 import { AT_REST_SOURCE_FIELDS } from "../../../config/table/at-rest-settings.ts";
 import type { Settings } from "../../../config/settings.ts";
 import { isLink } from "../../../platform/files/index.ts";
-import { storedNodeId } from "../identity/identity.ts";
-import type { RunningReplica } from "../boot/open-replica.ts";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
+import type { RunningNode } from "./running-node.ts";
+import type { NodeAccess } from "./node-access.ts";
+import { storedIdentity } from "../identity/identity.ts";
 
 /** Call before the identity is loaded. Returns null without encryption. @throws AtRestError, having changed nothing */
 export async function prepareNodeAtRest(parts: {
@@ -44,27 +44,15 @@ export async function prepareNodeAtRest(parts: {
       const encrypted = files.find((file) => file.encrypted)?.path ?? null;
       return { encrypted, hasPlain: files.some((file) => !file.encrypted) };
     },
-    storedNodeId: () => storedNodeId(fileSystem, dataDir),
+    storedNodeId: () => storedIdentity(fileSystem, dataDir)?.id ?? null,
     logger,
   });
 }
 
 /** Starts re-encrypting files after key changes, and rewraps the keyring when CONFIG SET changes the key source. */
-export function attachAtRest(
-  atRest: AtRestService,
-  parts: {
-    readonly settings: Settings;
-    readonly fileSystem: FileSystem;
-    readonly running: RunningReplica;
-    readonly audit: AuditTrail;
-    /** Path of the ACL file. */
-    readonly aclFile: string;
-    readonly appliedConfigFile: string;
-    readonly logger: ServerLogger;
-  },
-): void {
-  const { settings, fileSystem, running, audit, aclFile, logger } = parts;
-  const { replica, disk } = running;
+export function attachAtRest(node: RunningNode, atRest: AtRestService, access: NodeAccess): void {
+  const { settings, fileSystem, replica, audit, logger } = node;
+  const aclFile = access.file.path;
   atRest.attach({
     audit,
     disk: new NodeDisk({
@@ -72,9 +60,9 @@ export function attachAtRest(
       dataDirectory: settings.current().dataDir,
       // A symbolic link, as Kubernetes mounts the file, is never encrypted.
       get sealedFiles() {
-        return [...(isLink(aclFile) ? [] : [aclFile]), parts.appliedConfigFile];
+        return [...(isLink(aclFile) ? [] : [aclFile]), access.applied.path];
       },
-      ...disk,
+      ...node.running.disk,
       state: {
         lastIndex: () => replica.core.lastIndex(),
         appliedIndex: () => replica.machine.appliedIndex,
@@ -88,4 +76,5 @@ export function attachAtRest(
   settings.onChange((_, changed) => {
     if (AT_REST_SOURCE_FIELDS.some((field) => changed.has(field))) void atRest.rewrap(null);
   });
+  node.parts.add("encryption keys", () => atRest.close());
 }

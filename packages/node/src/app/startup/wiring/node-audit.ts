@@ -1,54 +1,50 @@
 /** Opens a node's audit log and records the events of its startup. */
-import type { Logger } from "pino";
 import type { AuditService } from "../../../security/audit/audit-service.ts";
 import { createAuditTrail } from "../../../security/audit/create-audit-trail.ts";
 import { membershipChanged, nodeStarted } from "../../../security/audit/events.ts";
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
-import type { NodeConfig } from "../../../config/node-config.ts";
 import { changedSettings } from "../../../config/show.ts";
 import type { DamageFacts } from "../../../cluster/disk-repair/group-disk.ts";
 import { diskRepaired, identityRenewed } from "../../../cluster/disk-repair/audit-events.ts";
 import type { RenewedIdentity } from "../../../cluster/disk-repair/renewal.ts";
-import type { ClusterLinks } from "../boot/join-cluster.ts";
 import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import { peerRefused } from "../../../cluster/transport/audit-events.ts";
 import type { PeerRefusal } from "../../../cluster/transport/connection-refusal.ts";
+import type { JoinedNode } from "../boot/open-replica.ts";
+import type { LocalNode } from "../boot/local-node.ts";
 
 /** Bounded, because the wait for the other nodes of a new cluster is not. */
 const HELD_MAX = 256;
 
-export interface AuditedStart {
-  readonly config: NodeConfig;
-  readonly nodeId: string;
-  readonly links: ClusterLinks;
-  readonly damage: DamageFacts;
-  /** Set if this start gave the node a new identity. */
-  readonly renewed: RenewedIdentity | null;
-  /** Set at the first start after a restore or recovery, to "a backup" or the survivor's former ID. */
-  readonly restoredFrom: string | null;
-  readonly logger: Logger;
-}
-
 export async function openAudit(
-  start: Pick<AuditedStart, "config" | "nodeId" | "links" | "logger">,
+  { config, identity, logger }: LocalNode,
+  clusterId: string,
 ): Promise<AuditService> {
-  const { config, links } = start;
   const audit = createAuditTrail({
     settings: config,
     dataDirectory: config.dataDir,
-    nodeId: start.nodeId,
+    nodeId: identity.id,
     nodeName: config.nodeName,
-    clusterId: links.genesis.clusterId,
+    clusterId,
     version: FERRITE_VERSION,
-    logger: start.logger,
+    logger,
   });
   await audit.start();
   return audit;
 }
 
-export async function startAudit(start: AuditedStart): Promise<AuditService> {
-  const { config, links, damage, renewed, restoredFrom: before } = start;
-  const audit = await openAudit(start);
+/**
+ * `renewed` is set if this start gave the node a new identity. `before` is set at the first start after a restore or recovery, to
+ * "a backup" or the survivor's former ID.
+ */
+export async function startAudit(
+  node: JoinedNode,
+  damage: DamageFacts,
+  renewed: RenewedIdentity | null,
+  before: string | null,
+): Promise<AuditService> {
+  const { config, links } = node;
+  const audit = await openAudit(node, links.genesis.clusterId);
   audit.record(nodeStarted({ version: FERRITE_VERSION, settings: changedSettings(config) }));
   if (damage.damages.length > 0) audit.record(diskRepaired(damage));
   if (renewed !== null) audit.record(identityRenewed(renewed));
@@ -67,10 +63,7 @@ export class BufferedPeerRejections {
   #dropped = 0;
 
   take(refusal: PeerRefusal): void {
-    if (this.#trail !== null) {
-      this.#trail.record(peerRefused(refusal));
-      return;
-    }
+    if (this.#trail !== null) return this.#trail.record(peerRefused(refusal));
     this.#held.push(refusal);
     if (this.#held.length > HELD_MAX) {
       this.#held.shift();

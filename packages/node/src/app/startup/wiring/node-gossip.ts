@@ -1,51 +1,91 @@
-/** Creates the gossip service on the interface of the peer port. */
+/** Starts the failure detector and the gossip service, on the interface of the peer port and with the port number of `gossip-port`. */
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
-import type { Logger } from "pino";
 import { certificateDaysLeft } from "../../../engine/commands/certificate-days.ts";
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 import type { MemberFacts } from "../../../cluster/replica/members/gossip-view.ts";
 import { isMissing } from "../../../cluster/replica/members/liveness-view.ts";
 import { isLoopback } from "../../../config/derive-ports.ts";
 import { formatHostPort, parseHostPort } from "../../../config/host-port.ts";
-import type { NodeConfig } from "../../../config/node-config.ts";
-import type { Settings } from "../../../config/settings.ts";
 import { GossipService } from "../../../cluster/gossip/gossip-service.ts";
 import { FEATURE_LEVEL_MAX } from "../../../engine/feature-level.ts";
 import type { RespServer } from "../../../server/redis/server.ts";
-import { tlsAddressOf, type ClusterLinks } from "../boot/join-cluster.ts";
-import type { LiveReplicaView } from "./live-replica-view.ts";
-import type { NodeCertificates } from "./node-certificates.ts";
+import { tlsAddressOf } from "../boot/join-cluster.ts";
+import { randomBytes } from "node:crypto";
+import { idleHeartbeatInterval } from "@ferrite/raft";
+import {
+  ELECTION_TIMEOUT_PART,
+  LINK_QUIET_HEARTBEATS,
+} from "../../../cluster/failure-detector/limits.ts";
+import { ProbeService } from "../../../cluster/failure-detector/probe-service.ts";
+import type { RunningReplica, JoinedNode } from "../boot/open-replica.ts";
+import type { RunningNode } from "./running-node.ts";
+import type { MemberView } from "../../../cluster/replica/replica-view.ts";
+
+/** Returns null if gossip is off or the peer port is not open. */
+export async function startProbes(
+  node: JoinedNode,
+  running: RunningReplica,
+): Promise<ProbeService | null> {
+  const { config, links, logger } = node;
+  const { gossipPort, electionTimeoutMs, heartbeatIntervalMs } = config;
+  const { replica } = running;
+  if (gossipPort === null || links.address === null) {
+    // There is no failure detector to notify. Without an observer, though, the replica would not measure its slow
+    // commands, whose time it excludes from its own timeouts.
+    replica.busy.observer = { turnBegins: () => undefined, turnEnds: () => undefined };
+    return null;
+  }
+  const { core, members, service } = replica;
+  const probes = new ProbeService(
+    {
+      self: replica.nodeId,
+      host: await addressOf(links.listenHost),
+      port: gossipPort === "derived" ? "usual" : gossipPort,
+      announce: config.gossipAnnounce,
+      announceHost: parseHostPort(links.address)?.host ?? links.listenHost,
+      linkQuietMs:
+        LINK_QUIET_HEARTBEATS * idleHeartbeatInterval(heartbeatIntervalMs, electionTimeoutMs),
+      leaderSilenceMsMin: electionTimeoutMs * ELECTION_TIMEOUT_PART,
+    },
+    {
+      links: links.network,
+      replica: {
+        members: () => members.table.all().map(({ record }) => record),
+        term: () => core.term(),
+        leader: () => core.leader(),
+        leaderSilenceMs: () => service.leaderSilenceMs(),
+        leaderQuietMs: () => replica.ticks.leaderQuietMs(),
+        // Deferred, because the suspicion arises just before the replica's tick, which must run first.
+        suspectLeader: (leader) => void setImmediate(() => running.suspectLeader(leader)),
+        peerBusy: (peer, leader, busyMs) => replica.peerBusy(peer, leader, busyMs),
+      },
+      thread: node.safeMode.recorder,
+      logger,
+      randomBytes,
+      lookup: addressOf,
+    },
+  );
+  replica.busy.observer = probes;
+  node.parts.add("pings", () => probes.stop());
+  running.onTick(() => probes.look());
+  return probes;
+}
 
 /** The conventional gossip port, tried first if `gossip-port` is not set. */
 const USUAL_PORT = 7946;
 
-export interface GossipingNode {
-  readonly config: NodeConfig;
-  readonly settings: Settings;
-  readonly certificates: NodeCertificates;
-  readonly links: ClusterLinks;
-  readonly view: LiveReplicaView;
-  /** Increases at every start. */
-  readonly incarnation: number;
-  readonly logger: Logger;
-}
-
-/** Values that are available only after the servers have started. */
-export interface GossipedServer {
-  server(): RespServer;
-  /** The bound port. */
-  httpPort(): number | null;
-}
-
-/** Returns null if gossip is off or the peer port is not open. */
+/** Returns null like `startProbes`. `httpPort` returns the bound port, which is known only later. */
 export async function createGossip(
-  node: GossipingNode,
-  later: GossipedServer,
+  node: RunningNode,
+  server: RespServer,
+  httpPort: () => number | null,
 ): Promise<GossipService | null> {
   const { config, links, view, logger } = node;
   const { gossipPort } = config;
   if (gossipPort === null || links.address === null) return null;
+  const isSilent = ({ id, isSelf, connected }: MemberView): boolean =>
+    !isSelf && (!connected || isMissing(view.liveness.of(id).health));
   return new GossipService(
     {
       self: { id: view.nodeId, incarnation: node.incarnation },
@@ -59,25 +99,23 @@ export async function createGossip(
     {
       introductions: links.network,
       members: () => view.membership.all(),
-      facts: () => factsOf(node, later),
+      facts: () => factsOf(node, server, httpPort()),
       role: () => view.role(),
-      unreachable: () => {
-        const silent = view.members().filter(({ id, isSelf, connected }) => {
-          return !isSelf && (!connected || isMissing(view.liveness.of(id).health));
-        });
-        return silent.map(({ id }) => id);
-      },
+      unreachable: () =>
+        view
+          .members()
+          .filter(isSilent)
+          .map(({ id }) => id),
       logger,
     },
   );
 }
 
 function factsOf(
-  { settings, certificates, links, view }: GossipingNode,
-  later: GossipedServer,
+  { settings, certificates, links, view }: RunningNode,
+  server: RespServer,
+  httpPort: number | null,
 ): MemberFacts {
-  const server = later.server();
-  const httpPort = later.httpPort();
   const config = settings.current();
   const nowMs = Date.now();
   const days = certificates
@@ -108,6 +146,6 @@ function factsOf(
   };
 }
 
-export async function addressOf(host: string): Promise<string> {
+async function addressOf(host: string): Promise<string> {
   return isIP(host) === 0 ? (await lookup(host)).address : host;
 }

@@ -5,57 +5,137 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "pino";
 import { hasEvictable } from "../../../engine/commands/memory-refusals.ts";
-import type { AtRestService } from "../../../security/encryption-at-rest/at-rest-service.ts";
-import type { AuditService } from "../../../security/audit/audit-service.ts";
-import type { NodeConfig } from "../../../config/node-config.ts";
-import type { Settings } from "../../../config/settings.ts";
 import type { HandleRequest } from "../../../server/http/api/api-server.ts";
 import { SemanticCacheCounts } from "../../../server/http/semantic-cache/cache-counts.ts";
 import { HttpRefusals } from "../../../server/http/counters.ts";
-import type { HttpServerHandle } from "../../../server/http/listener.ts";
+import type { HttpServerHandle, HttpTls } from "../../../server/http/listener.ts";
 import type * as HttpServer from "../../../server/http/http-server.ts";
 import type * as Metrics from "../../../diagnostics/metrics/registry.ts";
 import { HTTP_LIMITS } from "../../../server/http/limits.ts";
 import { TokenRegistry } from "../../../server/http/tokens/token-registry.ts";
 import { tokenFileProblem } from "../../../server/http/tokens/token-file.ts";
-import type {
-  GossipMetricsSource,
-  PeerMetricsSource,
-  ProbeMetricsSource,
-} from "../../../diagnostics/metrics/peer-metrics.ts";
+import type { GossipMetricsSource } from "../../../diagnostics/metrics/peer-metrics.ts";
 import type { Readiness } from "../../../cluster/replica/readiness.ts";
 import type { ShardMetricsSource } from "../../../diagnostics/metrics/shard-metrics.ts";
 import type { RespServer } from "../../../server/redis/server.ts";
-import { httpConnectionLimit } from "./client-limits.ts";
-import { httpTls } from "./client-tls.ts";
-import type { Draining } from "../shutdown/draining.ts";
+import { httpConnectionLimit } from "../boot/client-limits.ts";
 import { diskSpace } from "../../../platform/os/disk-space.ts";
-import { httpNode } from "./http-node.ts";
-import type { LiveReplicaView } from "./live-replica-view.ts";
 import type { NodeAccess } from "./node-access.ts";
-import type { NodeCertificates } from "./node-certificates.ts";
-import type { RunningReplica } from "../boot/open-replica.ts";
-import type { StartProgress } from "../boot/start-progress.ts";
 import type { SemanticCacheIndex } from "../../../search/semantic-cache/cache-index.ts";
+import { serverContextOptions, TLS_CONTEXT_FIELDS } from "../../../server/redis/tls/tls-context.ts";
+import { SemanticCacheService } from "../../../server/http/semantic-cache/cache-service.ts";
+import type { DrainControl, HttpNode, ReloadedFiles } from "../../../server/http/api/http-node.ts";
+import type { ConsoleSessions } from "../../../server/http/console/sessions.ts";
+import { semanticCacheBackend, consoleBackend, consoleData } from "./http-backends.ts";
+import type { RunningNode } from "./running-node.ts";
+import type { LocalNode } from "../boot/local-node.ts";
+
+/** Returns null if HTTP does not use TLS. */
+function httpTls({ settings, certificates: { clients: credentials } }: LocalNode): HttpTls | null {
+  const { httpTls: isOn, tlsHandshakeTimeoutMs: handshakeTimeoutMs } = settings.current();
+  if (!isOn || credentials === null) return null;
+  return {
+    context: () => serverContextOptions(settings.current(), credentials.current()),
+    onChange(listener) {
+      const endings = [
+        credentials.onChange(listener),
+        settings.onChange((_config, changed) => {
+          if (TLS_CONTEXT_FIELDS.some((field) => changed.has(field))) listener();
+        }),
+      ];
+      return () => {
+        for (const end of endings) end();
+      };
+    },
+    handshakeTimeoutMs,
+  };
+}
+
+/** A node with everything that serves its RESP clients. */
+export interface ServingNode extends RunningNode {
+  readonly server: RespServer;
+  readonly shards: ShardMetricsSource;
+  readonly access: NodeAccess;
+  readonly readiness: Readiness;
+  readonly answers: SemanticCacheIndex;
+  readonly gossip: GossipMetricsSource | null;
+}
+
+/** Connects the HTTP API to the components of a running node. */
+function httpNode(
+  node: ServingNode,
+  tokens: TokenRegistry,
+  sessions: ConsoleSessions,
+  counts: SemanticCacheCounts,
+): HttpNode {
+  const { config, replica, server, audit } = node;
+  return {
+    server,
+    audit,
+    dataDirectory: config.dataDir,
+    snapshotsTaken: () => replica.snapshots.takenCount,
+    takeSnapshot: (done) => replica.snapshots.ask(done),
+    reloadFiles: () => reloadFiles(node, tokens),
+    drain: drainControl(node),
+    answers: new SemanticCacheService({
+      view: node.answers,
+      backend: semanticCacheBackend(server),
+      nowMs: () => server.nowMs(),
+      counts,
+    }),
+    console: { backend: consoleBackend(server), sessions, data: () => consoleData(server) },
+  };
+}
+
+/** An invalid file does not keep the others from being reloaded. */
+async function reloadFiles(
+  { atRest, certificates }: RunningNode,
+  tokens: TokenRegistry,
+): Promise<ReloadedFiles> {
+  await tokens.look();
+  const keyRefusal = await atRest?.lookAtKey().then(
+    () => null,
+    (error: unknown) => (error as Error).message,
+  );
+  const outcomes = await certificates.reload("request");
+  const health = certificates.health();
+  const refused = outcomes.map((outcome) => (outcome.result === "refused" ? outcome.text : null));
+  return {
+    certificates: outcomes.map(({ result }, index) => ({
+      hasChanged: result === "changed",
+      health: health[index],
+    })),
+    refusals: [tokens.refusal, keyRefusal ?? null, ...refused].filter((text) => text !== null),
+  };
+}
+
+function drainControl({ config, replica, draining }: RunningNode): DrainControl {
+  return {
+    get isDraining() {
+      return draining.isDraining || draining.isDrained;
+    },
+    begin() {
+      draining.drain(true);
+      return draining.handOver(replica, config);
+    },
+    end: () => draining.drain(false),
+  };
+}
 
 /** Serves health probes on `http-port` during startup. Does nothing unless the port is fixed. */
-export async function waitingServer(parts: {
-  readonly config: NodeConfig;
-  readonly settings: Settings;
-  readonly certificates: NodeCertificates;
-  readonly logger: Logger;
-  problem(): string;
-  startupProblem(): string | null;
-}): Promise<{ close(): Promise<void> }> {
-  const { config, settings, certificates, logger } = parts;
+export async function waitingServer(
+  node: LocalNode,
+  problem: () => string,
+): Promise<{ close(): Promise<void> }> {
+  const { config, logger } = node;
   if (config.httpPort === null || config.httpPort === 0) return { close: () => Promise.resolve() };
   const { startWaitingServer } = await import("../../../server/http/http-server.ts");
   return await startWaitingServer({
     host: config.httpBind,
     port: config.httpPort,
-    tls: httpTls(settings, certificates),
-    problem: () => parts.problem(),
-    startupProblem: () => parts.startupProblem(),
+    tls: httpTls(node),
+    problem,
+    startupProblem: () => node.progress.problem,
     onError: (error) => logger.error({ err: error }, "an HTTP request failed"),
   });
 }
@@ -94,29 +174,8 @@ export function loadHttpModules(): Promise<[typeof HttpServer, typeof Metrics]> 
   ]);
 }
 
-export async function startHttp(parts: {
-  readonly config: NodeConfig;
-  readonly settings: Settings;
-  readonly view: LiveReplicaView;
-  readonly running: RunningReplica;
-  readonly peers: PeerMetricsSource;
-  readonly gossip: GossipMetricsSource | null;
-  readonly probes: ProbeMetricsSource | null;
-  readonly server: RespServer;
-  readonly shards: ShardMetricsSource;
-  readonly access: NodeAccess;
-  readonly audit: AuditService;
-  readonly certificates: NodeCertificates;
-  readonly atRest: AtRestService | null;
-  readonly readiness: Readiness;
-  readonly draining: Draining;
-  readonly progress: StartProgress;
-  readonly openFilesMax: number | null;
-  readonly answers: SemanticCacheIndex;
-  readonly logger: Logger;
-}): Promise<HttpServerHandle | null> {
-  const { config, settings, view, running, server, access, audit, logger } = parts;
-  const { certificates } = parts;
+export async function startHttp(node: ServingNode): Promise<HttpServerHandle | null> {
+  const { config, settings, view, replica, server, access, audit, logger } = node;
   if (config.httpPort === null) return null;
   const [{ startHttpServer }, { createMetricsRegistry }] = await loadHttpModules();
   const onError = (error: Error): void => logger.error({ err: error }, "an HTTP request failed");
@@ -133,19 +192,19 @@ export async function startHttp(parts: {
   });
   const refusals = new HttpRefusals();
   const places = {
-    countMax: () => httpConnectionLimit(settings.current(), parts.openFilesMax),
+    countMax: () => httpConnectionLimit(settings.current(), node.openFiles),
     isLeaving: () =>
-      parts.draining.isDraining || parts.draining.isDrained || parts.readiness.isCutOff(),
+      node.draining.isDraining || node.draining.isDrained || node.readiness.isCutOff(),
     onRefusal: () => void refusals.connections++,
   };
   const answerCounts = new SemanticCacheCounts();
   const createHandler = async (): Promise<HandleRequest> => {
     const { loadApiModules } = await import("../../../server/http/load-api-modules.ts");
     const { createApi } = await loadApiModules();
-    const { ConsoleSessions } = await import("../../../server/http/console/sessions.ts");
-    const sessions = new ConsoleSessions(view.nodeId, monotonicNowMs);
+    const module = await import("../../../server/http/console/sessions.ts");
+    const sessions = new module.ConsoleSessions(view.nodeId, monotonicNowMs);
     return await createApi({
-      node: httpNode({ ...parts, replica: running.replica, tokens, sessions, answerCounts }),
+      node: httpNode(node, tokens, sessions, answerCounts),
       gate: {
         tokens,
         sessions,
@@ -169,7 +228,7 @@ export async function startHttp(parts: {
     });
     return handler;
   };
-  const tls = httpTls(settings, certificates);
+  const tls = httpTls(node);
   const listening = { host: config.httpBind, tls, places, loadApi, onError };
   const http = await startHttpServer({
     ...listening,
@@ -185,27 +244,27 @@ export async function startHttp(parts: {
       logins: access.loginSource(),
       access: { users: () => view.access.users(), denials: access.access.guard.counters },
       audit: audit.log,
-      certificates,
+      certificates: node.certificates,
       http: { refusals, tokenFileRefusal: () => tokens.refusal },
-      latency: { writes: running.replica.writeDurations, commands: server.statistics.durations },
+      latency: { writes: replica.writeDurations, commands: server.statistics.durations },
       disk: {
         space: () => diskSpace(config.dataDir),
-        isShort: () => running.replica.service.isDiskFull,
+        isShort: () => replica.service.isDiskFull,
       },
-      backups: running.replica.snapshots.backups,
-      answers: parts.answers,
+      backups: replica.snapshots.backups,
+      answers: node.answers,
       answerCounts,
-      shards: parts.shards,
+      shards: node.shards,
       elements: server.elements,
       search: server.documents,
-      atRest: parts.atRest,
-      peers: parts.peers,
-      gossip: parts.gossip,
-      probes: parts.probes,
+      atRest: node.atRest,
+      peers: node.peers,
+      gossip: node.gossip,
+      probes: node.probes,
     }),
-    readiness: parts.readiness,
-    startupProblem: () => parts.progress.problem,
-    liveness: { pingLogWorker: (onAnswer) => running.disk.log.ping(onAnswer) },
+    readiness: node.readiness,
+    startupProblem: () => node.progress.problem,
+    liveness: { pingLogWorker: (onAnswer) => node.running.disk.log.ping(onAnswer) },
   });
   if (config.answersPort === null) return http;
   try {
@@ -213,7 +272,7 @@ export async function startHttp(parts: {
       import("../../../server/http/ferrocache-server.ts"),
       import("../../../diagnostics/metrics/ferrocache-metrics.ts"),
     ]);
-    const entryCount = (): number => parts.answers.count;
+    const entryCount = (): number => node.answers.count;
     const ferrocache = await startFerrocacheServer({
       ...listening,
       port: config.answersPort,
@@ -222,7 +281,7 @@ export async function startHttp(parts: {
       registry: createFerrocacheRegistry({
         counts: answerCounts,
         entryCount,
-        compactions: () => running.replica.snapshots.takenCount,
+        compactions: () => replica.snapshots.takenCount,
         members: () => view.members(),
       }),
     });

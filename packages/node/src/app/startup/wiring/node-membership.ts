@@ -1,18 +1,74 @@
-/** Runs the membership service: it updates the peer links, audits changes and stops a removed node. */
-import type { Logger } from "pino";
-import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
+/** Runs the services that track who belongs to the cluster: the members of this shard, and the shards. */
 import { membershipChanged, type MembershipAction } from "../../../security/audit/events.ts";
-import type { NodeConfig } from "../../../config/node-config.ts";
-import type { Settings } from "../../../config/settings.ts";
 import { FEATURE_LEVEL_MAX } from "../../../engine/feature-level.ts";
-import type { MemberChange, MemberRecord } from "../../../engine/membership/member-record.ts";
+import type { MemberChange } from "../../../engine/membership/member-record.ts";
 import { MembershipService } from "../../../engine/membership/membership-service.ts";
 import { everyInterval } from "../../../platform/os/shared-wakes.ts";
-import type { Replica } from "../../../cluster/replica/replica.ts";
 import type { Promotion } from "../../../cluster/standby/promotion.ts";
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 import { StartError } from "../errors.ts";
-import { tlsAddressOf, type ClusterLinks } from "../boot/join-cluster.ts";
+import { tlsAddressOf } from "../boot/join-cluster.ts";
+import { FirstShardFile } from "../../../cluster/discovery/first-shard-file.ts";
+import { ShardService } from "../../../cluster/shards/shard-service.ts";
+import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
+import type { RunningNode } from "./running-node.ts";
+
+/** Gives the shard service the real clock, timers and links. */
+export function createShards(
+  { settings, links, replica, view, audit, logger }: RunningNode,
+  promotion: Promotion,
+  memoryRefusal: () => string | null,
+): ShardService {
+  const { shardId, firstShard, firstShardFile, shards, peerFrameBytesMax, port } =
+    settings.current();
+  const file = firstShardFile === null ? null : new FirstShardFile(firstShardFile, logger);
+  const recordBytesMax = peerFrameBytesMax - PEER_FRAME_OVERHEAD_BYTES;
+  return new ShardService(
+    replica,
+    {
+      clusterId: links.genesis.clusterId,
+      shardId,
+      get firstShard() {
+        const promoted = promotion.firstShard();
+        if (promoted.length > 0)
+          return promoted.map(({ name, peerAddress: address }) => ({ name, address }));
+        return [...firstShard, ...(file?.nodes() ?? [])];
+      },
+      shards,
+      choosesServe: settings.current().isolatedShards === "serve",
+      recordBytesMax,
+    },
+    {
+      links: links.address === null ? null : promotion.sharedLinks(),
+      logger,
+      view,
+      hasPlaintextPort: port !== null,
+      get region() {
+        return settings.current().region;
+      },
+      random: Math.random,
+      after: (delayMs, run) => {
+        const timer = setTimeout(run, delayMs).unref();
+        return () => clearTimeout(timer);
+      },
+      defer: (run) => void setImmediate(run),
+      monotonicMs: () => performance.now(),
+      shardJoined: (shard, node) => {
+        logger.info({ shard, node }, "a shard has joined");
+        audit.record(
+          membershipChanged({ action: "shard-joined", after: `shard ${shard} (${node})` }),
+        );
+      },
+      hasSentinelPort: (id) => {
+        const { sentinelPort: plain, sentinelTlsPort: tls } = settings.current();
+        const ports = id === view.nodeId ? { plain, tls } : links.network.sentinelPortsOf(id);
+        return ports !== undefined && (ports.plain ?? ports.tls) !== null;
+      },
+      joinsAnybody: () => settings.current().memberJoin === "auto",
+      memoryRefusal,
+    },
+  );
+}
 
 /** The interval for pending announcements and retries. */
 const TICK_MS = 250;
@@ -25,31 +81,22 @@ const ACTIONS: Readonly<Record<MemberChange["kind"], MembershipAction>> = {
   demote: "demoted",
 };
 
-export interface NodeMembershipParts {
-  readonly replica: Replica;
-  readonly links: ClusterLinks;
-  readonly promotion: Promotion;
-  readonly settings: Settings;
-  readonly audit: AuditTrail;
-  readonly logger: Logger;
-  /** A drained node announces priority 0, so it leads only if no other node can. */
-  isDrained(): boolean;
-  /** Called when this node has been removed and must stop. */
-  removed(error: StartError): void;
-}
-
-/** Returns a function that stops the service. */
-export function runMembership(parts: NodeMembershipParts): () => void {
-  const { replica, links, settings, audit, logger } = parts;
+/** Updates the peer links, audits changes of the members, and stops this node once it is removed. */
+export function runMembership(node: RunningNode, promotion: Promotion): void {
+  const { replica, links, settings, audit, logger } = node;
   const service = new MembershipService({
     nodeId: replica.nodeId,
     members: replica.members,
     links: links.network,
     monotonicMs: () => performance.now(),
-    self: () => {
-      const { memberPriority } = settings.current();
-      return selfRecord(links, settings.current(), parts.isDrained() ? 0 : memberPriority);
-    },
+    self: () => ({
+      ...links.self,
+      tlsAddress: tlsAddressOf(settings.current()),
+      // A drained node announces priority 0, so it leads only if no other node can.
+      priority: node.draining.isDrained ? 0 : settings.current().memberPriority,
+      featureLevel: FEATURE_LEVEL_MAX,
+      version: FERRITE_VERSION,
+    }),
     joinsAnybody: () => settings.current().memberJoin === "auto",
     hasVoterIn: (region) =>
       replica.members
@@ -57,28 +104,20 @@ export function runMembership(parts: NodeMembershipParts): () => void {
         .some(
           ({ name, role }) => role === "voter" && links.network.locationOf(name)?.region === region,
         ),
-    promoted: () => parts.promotion.invited(),
+    promoted: () => promotion.invited(),
     leads: () => replica.role() === "leader",
     isCaughtUp: () => replica.service.isCaughtUp,
     changeEnded: (change) => {
       logger.info({ change }, "a membership change has finished");
       audit.record(membershipChanged(auditFacts(change)));
     },
-    removed: (text) => parts.removed(new StartError("REMOVED", text)),
+    removed: (text) => node.ending.fail(new StartError("REMOVED", text)),
   });
   service.start();
-  return everyInterval(TICK_MS, () => service.tick());
-}
-
-/** This node's current record, with its bound addresses. */
-function selfRecord({ self }: ClusterLinks, config: NodeConfig, priority: number): MemberRecord {
-  return {
-    ...self,
-    tlsAddress: tlsAddressOf(config),
-    priority,
-    featureLevel: FEATURE_LEVEL_MAX,
-    version: FERRITE_VERSION,
-  };
+  node.parts.add(
+    "membership",
+    everyInterval(TICK_MS, () => service.tick()),
+  );
 }
 
 function auditFacts(change: MemberChange): Parameters<typeof membershipChanged>[0] {

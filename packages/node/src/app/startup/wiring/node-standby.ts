@@ -1,8 +1,5 @@
 /** Connects the promotion of a standby to the node's links, its data directory and the operator's requests. */
-import type { FileSystem } from "@ferrite/storage";
-import type { Logger } from "pino";
 import { z } from "zod";
-import type { Replica } from "../../../cluster/replica/replica.ts";
 import {
   requestSchema,
   surveySchema,
@@ -10,7 +7,6 @@ import {
   type Survey,
 } from "../../../cluster/standby/promotion-messages.ts";
 import { Promotion } from "../../../cluster/standby/promotion.ts";
-import type { Settings } from "../../../config/settings.ts";
 import { everyInterval } from "../../../platform/os/shared-wakes.ts";
 import {
   checkRequestAge,
@@ -18,18 +14,16 @@ import {
   sendRequest,
   type RequestChannel,
 } from "../../../security/authorization/operator-requests.ts";
-import type { ClusterLinks } from "../boot/join-cluster.ts";
 import { StartError } from "../errors.ts";
-import { loadOrder, storeOrder } from "../identity/promotion-file.ts";
 import {
+  loadOrder,
+  storeOrder,
   loadFormer,
   storeFormer,
   storeSuperseded,
   supersededError,
-} from "../identity/supersession-files.ts";
-import type { NodeShutdown } from "../shutdown/node-shutdown.ts";
-import type { Parts } from "../shutdown/parts.ts";
-import type { LiveReplicaView } from "./live-replica-view.ts";
+} from "../identity/promotion-files.ts";
+import type { RunningNode } from "./running-node.ts";
 
 const LAG_SAMPLE_MS = 100;
 const POLL_MS = 500;
@@ -46,21 +40,9 @@ const CHANNEL: RequestChannel = {
 const datedSchema = z.object({ request: requestSchema, createdAtMs: z.number() });
 const replySchema = z.union([surveySchema, z.string()]);
 
-export interface StandbyParts {
-  readonly settings: Settings;
-  readonly fileSystem: FileSystem;
-  readonly links: ClusterLinks;
-  readonly replica: Replica;
-  readonly view: LiveReplicaView;
-  readonly ending: NodeShutdown;
-  readonly logger: Logger;
-  /** See PromotionPorts. */
-  readonly lostKeyList: string;
-}
-
 /** Until a node has a `region`, it only replies to the requests of others and runs no timer, unless it has been promoted. */
-export function runStandby(node: StandbyParts, parts: Parts): Promotion {
-  const { settings, fileSystem, links, replica, view, ending, logger } = node;
+export function runStandby(node: RunningNode, lostKeyList: string): Promotion {
+  const { settings, fileSystem, links, replica, view, ending, logger, parts } = node;
   const { dataDir, nodeName } = settings.current();
   const promoted = loadFormer(fileSystem, dataDir);
   const promotion = new Promotion(
@@ -90,7 +72,7 @@ export function runStandby(node: StandbyParts, parts: Parts): Promotion {
         }
         ending.fail(supersededError(by));
       },
-      lostKeyList: node.lostKeyList,
+      lostKeyList,
       repairColdValues: (done) => {
         if (replica.tiering?.isInUse !== true) return done(null);
         logger.info("verifying the cold values before this standby node is promoted");

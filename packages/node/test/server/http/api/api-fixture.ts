@@ -14,8 +14,11 @@ import {
   TokenRegistry,
   type TokenSettings,
 } from "../../../../src/server/http/tokens/token-registry.ts";
-import { semanticCacheBackend } from "../../../../src/app/startup/wiring/semantic-cache-backend.ts";
-import { consoleBackend, consoleData } from "../../../../src/app/startup/wiring/console-backend.ts";
+import {
+  semanticCacheBackend,
+  consoleBackend,
+  consoleData,
+} from "../../../../src/app/startup/wiring/http-backends.ts";
 import {
   AuthThrottle,
   THROTTLE_SETTINGS_DEFAULT,

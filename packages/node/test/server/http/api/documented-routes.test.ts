@@ -5,8 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { z } from "zod";
 import { parseConfig } from "../../../../src/config/index.ts";
-import type { NodeHandle } from "../../../../src/app/startup/node-handle.ts";
-import { startNode } from "../../../../src/app/startup/start-node.ts";
+import { startNode, type NodeHandle } from "../../../../src/app/startup/start-node.ts";
 
 const TOKEN = "a-token-that-only-this-test-has";
 /** Used in rotation, to stay below the rate limit per token. */

@@ -6,7 +6,7 @@ import {
   CommandClients,
 } from "../../../../src/server/http/console/command-clients.ts";
 import { TimeOrderedIds } from "../../../../src/server/http/semantic-cache/time-ordered-id.ts";
-import { semanticCacheBackend } from "../../../../src/app/startup/wiring/semantic-cache-backend.ts";
+import { semanticCacheBackend } from "../../../../src/app/startup/wiring/http-backends.ts";
 import { startTestServer, type TestServer } from "../../redis/support/test-server.ts";
 
 let resp: TestServer;

@@ -8,8 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { parseConfig } from "../../../../../src/config/index.ts";
-import type { NodeHandle } from "../../../../../src/app/startup/node-handle.ts";
-import { startNode } from "../../../../../src/app/startup/start-node.ts";
+import { startNode, type NodeHandle } from "../../../../../src/app/startup/start-node.ts";
 
 const MODEL = "all-MiniLM-L6-v2";
 const DIMENSIONS = 384;

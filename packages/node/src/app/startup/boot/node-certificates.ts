@@ -186,30 +186,16 @@ export type NodeUse = Exclude<CredentialUse, "syslog">;
 
 /** The files and requirements for one use, or null if no certificate is configured for it. */
 function credentialSource(config: NodeConfig, use: NodeUse): CredentialSource | null {
-  return use === "clients" ? clientSource(config) : peerSource(config);
-}
-
-function clientSource(config: NodeConfig): CredentialSource | null {
-  const files = clientTlsFiles(config);
-  if (files === null) return null;
-  const staleLists = config.tlsCrlStale;
-  return {
-    key: JSON.stringify([files, staleLists]),
-    use: "clients",
-    files,
-    settings: SETTING_NAMES.clients,
-    staleLists,
-    require: null,
-  };
-}
-
-function peerSource(config: NodeConfig): CredentialSource | null {
-  const files = peerTlsFiles(config);
+  const files = use === "clients" ? clientTlsFiles(config) : peerTlsFiles(config);
   if (files === null) return null;
   const { tlsCrlStale: staleLists, nodeName, peerAllowedSan } = config;
+  if (use === "clients") {
+    const key = JSON.stringify([files, staleLists]);
+    return { key, use, files, settings: SETTING_NAMES.clients, staleLists, require: null };
+  }
   return {
     key: JSON.stringify([files, staleLists, nodeName, peerAllowedSan]),
-    use: "peers",
+    use,
     files,
     settings: peerSettingNames(config),
     staleLists,
