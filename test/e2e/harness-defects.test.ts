@@ -1,6 +1,6 @@
 import { appendFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { COMMAND_THREW } from "../../packages/node/src/server/redis/dispatch/command-defect.ts";
+import { COMMAND_THREW } from "../../packages/node/src/server/redis/dispatch/command-runner.ts";
 import { TestCluster } from "./harness/cluster.ts";
 
 it("canary: the harness fails a test whose node has logged that a command threw", async () => {

@@ -1,7 +1,8 @@
 /** The main entry point of the node package: starting a node, and its configuration. */
 export * from "./config/index.ts";
 export { createLogger, type LoggerOptions, type LogLevel } from "./platform/logging/logger.ts";
-export type { NodeAddresses, NodeHandle, StartNodeOptions } from "./app/startup/start-node.ts";
+export type { NodeAddresses } from "./app/startup/serve-node.ts";
+export type { NodeHandle, StartNodeOptions } from "./app/startup/start-node.ts";
 export {
   ListenError,
   StartError,

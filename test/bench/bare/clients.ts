@@ -2,7 +2,7 @@
 import { createServer } from "node:net";
 import type { ByteStream } from "../../../packages/node/src/server/redis/sockets/byte-stream.ts";
 import { directSocket } from "../../../packages/node/src/server/redis/sockets/direct-socket.ts";
-import { readIntoStaticBuffer } from "../../../packages/node/src/server/redis/sockets/static-read.ts";
+import { readIntoStaticBuffer } from "../../../packages/node/src/server/redis/sockets/client-reader.ts";
 import { fullSettings } from "../settings.ts";
 import { Takers } from "./takers.ts";
 

@@ -137,7 +137,7 @@ class MemoryNode {
           diskStalled: unused,
           failed: fail,
           roundDone: () => this.edge.server.flush(),
-          isSendingBehind: () => this.edge.server.isSendingBehind,
+          isSendingBehind: () => this.edge.server.flushRound.isBehind,
         },
       },
     );
@@ -164,11 +164,11 @@ export class MemoryClient implements ByteStream {
   receivedBytes = 0;
   /** Valid until the server sends more. */
   lastReply: Uint8Array = new Uint8Array(0);
-  readonly #connection: ReturnType<RespServer["attach"]>;
+  readonly #connection: ReturnType<RespServer["acceptor"]["attach"]>;
 
   constructor(server: RespServer) {
     const ends = { address: "127.0.0.1:50000", localAddress: "127.0.0.1:6379" };
-    this.#connection = server.attach(this, { ...ends, origin: "loopback" });
+    this.#connection = server.acceptor.attach(this, { ...ends, origin: "loopback" });
   }
 
   send(bytes: Buffer): void {

@@ -36,7 +36,7 @@ export interface ReplicaLife {
   readonly newMachine: () => ObservedMachine;
   readonly failed: (error: Error) => void;
   /** Returns undefined until the server exists. */
-  readonly server: () => { flush(): void; readonly isSendingBehind: boolean } | undefined;
+  readonly server: () => { flush(): void; readonly flushRound: { isBehind: boolean } } | undefined;
 }
 
 /** Small, so that most entries take several rounds. */
@@ -226,6 +226,6 @@ function events(life: ReplicaLife): ConstructorParameters<typeof Replica>[1]["ev
     diskSpace: (lacks) => trace(`disk ${lacks === null ? "has room" : "full"}`),
     failed,
     roundDone: () => life.server()?.flush(),
-    isSendingBehind: () => life.server()?.isSendingBehind === true,
+    isSendingBehind: () => life.server()?.flushRound.isBehind === true,
   };
 }

@@ -133,7 +133,7 @@ export class NodeEdge {
       clients: () => this.server.clients(),
       certificateUser: () => config,
       loginFacts: () => [],
-      checking: (client, begins) => this.server.checkingLogin(client, begins),
+      checking: (client, begins) => this.server.admissionControl.checking(client.id, begins),
       clusterNowMs,
       nowMs: wallClockMs,
     });
@@ -171,7 +171,7 @@ export class NodeEdge {
       randomBytes: (count) =>
         Buffer.from(Array.from({ length: count }, () => prng.between(0, 256))),
     });
-    replica.access.onUsersChanged(() => this.server.reviewClients());
+    replica.access.onUsersChanged(() => this.server.connected.review());
     replica.listenToKeys(this.server.keyEvents);
   }
 
@@ -190,7 +190,7 @@ export class NodeEdge {
       localAddress: "127.0.0.1:6379",
       origin: "loopback",
     } as const;
-    this.server.admit(stream, ends);
+    this.server.acceptor.admit(stream, ends);
     return stream;
   }
 }

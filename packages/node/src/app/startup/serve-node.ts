@@ -16,7 +16,7 @@ import type { Promotion } from "../../cluster/standby/promotion.ts";
 import { DEFAULT_USER_NAME } from "../../security/authentication/protected-mode.ts";
 import { RECOVERY_POLL_INTERVAL_MS } from "../../security/user-recovery/recovery-service.ts";
 import { systemClock } from "../../server/redis/clock.ts";
-import { serveGatheredReads } from "../../server/redis/dispatch/gathered-read.ts";
+import { serveGatheredReads } from "../../server/redis/dispatch/late-requests.ts";
 import { RespServer } from "../../server/redis/server.ts";
 import { clientLimitProblem } from "./boot/client-limits.ts";
 import { startHttp } from "./wiring/node-http.ts";
@@ -34,7 +34,7 @@ import { serveConsoleData, serveAnswerParts } from "./wiring/http-backends.ts";
 import { clientCommands } from "./renamed-commands.ts";
 import { printEventClasses } from "../../engine/commands/key-event.ts";
 import { createShards } from "./wiring/node-membership.ts";
-import { memoryRefusal } from "../../server/redis/dispatch/command-runner.ts";
+import { memoryRefusal } from "../../server/redis/dispatch/refusals.ts";
 import { AT_REST_OFF } from "../../security/encryption-at-rest/at-rest-off.ts";
 import type { LiveNode } from "../../diagnostics/doctor/checked-node.ts";
 import { NodeCheckup } from "../../diagnostics/doctor/checkup.ts";
@@ -43,7 +43,6 @@ import { ClockSteps } from "../../platform/os/clock-steps.ts";
 import { writeCeiling } from "../../engine/state-machine/budget/memory-ceiling.ts";
 import { memoryLimit } from "../../platform/os/memory-limit.ts";
 import { DocumentIndexes } from "../../search/document-index/document-indexes.ts";
-import type { KeyEvents } from "../../search/follower/key-follower.ts";
 import type { RunningNode } from "./wiring/running-node.ts";
 import { ShutdownCommand } from "./shutdown/node-shutdown.ts";
 
@@ -197,8 +196,8 @@ export async function serveNode(
     ...(credentials === null ? {} : { tls: { credentials, logins: access.access.certificates } }),
   });
   running.signals.roundDone = () => server.flush();
-  running.signals.isSendingBehind = () => server.isSendingBehind;
-  view.access.onUsersChanged(() => server.reviewClients());
+  running.signals.isSendingBehind = () => server.flushRound.isBehind;
+  view.access.onUsersChanged(() => server.connected.review());
   pauseAtDeparture(replica, server.pause);
   replica.listenToKeys(server.keyEvents);
   replica.countLookups(server.lookups);
@@ -238,7 +237,7 @@ export async function serveNode(
     parts.add("HTTP server", () => http.close());
   }
   const resp = await server.start();
-  const { tlsAddresses } = server;
+  const { tlsAddresses } = server.acceptor.listeners;
   const tlsPort = tlsAddresses[0]?.port ?? config.tlsPort;
   settings.adopt({ ...config, port: resp.at(0)?.port ?? null, tlsPort });
   parts.add("RESP server", () => server.stop(), CLIENTS_TIMEOUT_MS);

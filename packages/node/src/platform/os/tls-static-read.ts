@@ -1,5 +1,5 @@
 /**
- * Reads TLS connections into a reused buffer, as server/redis/sockets/static-read.ts does for plain ones. This avoids
+ * Reads TLS connections into a reused buffer, as server/redis/sockets/client-reader.ts does for plain ones. This avoids
  * allocating a buffer and a stream chunk per read.
  * Outgoing sockets have the `onread` option for this, but accepted TLS sockets ignore it, so this file sets the
  * option's undocumented fields directly. If one is missing, the function returns false and the caller falls back to

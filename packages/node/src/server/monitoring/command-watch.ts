@@ -5,16 +5,12 @@
 import type { RunnableCommand } from "../../engine/commands/command.ts";
 import type { ClientView } from "../../security/client/client-view.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
-import type { DurationCounts } from "../../platform/os/duration-counts.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import { multibulkBytes } from "../../engine/resp/multibulk.ts";
-import { FAST_REQUEST_BYTES_MAX } from "./fast-commands.ts";
-import type { CommandCounts } from "./command-counts.ts";
-import { execRequest } from "./exec-spelling.ts";
+import { FAST_REQUEST_BYTES_MAX, type CommandCounts, type Statistics } from "./statistics.ts";
+import { execRequest, Monitors } from "./monitors.ts";
 import { HotKeys } from "./hot-keys.ts";
-import { LatencyEvents } from "./latency-events.ts";
-import { Monitors } from "./monitors.ts";
-import { keptWords, SlowLog } from "./slow-log.ts";
+import { LatencyEvents, keptWords, SlowLog } from "./slow-log.ts";
 
 /** One in this many calls of the fast commands is timed. It must be a power of two. */
 const TIMED_CALLS_INTERVAL = 64;
@@ -23,13 +19,12 @@ const FINE_MICROSECONDS = 1000;
 /** Replaces secret arguments, as in Redis. */
 const REDACTED = "(redacted)";
 
+/** What the watch needs of the server. */
 export interface CommandWatchParts {
-  readonly config: () => NodeConfig;
   readonly clock: { nowMs(): number; nowMicroseconds(): number };
-  readonly counts: (command: RunnableCommand) => CommandCounts;
-  /** The durations of a 1-in-64 sample of non-write calls. */
-  readonly durations: DurationCounts;
-  readonly isSecretSetting: (name: string) => boolean;
+  readonly statistics: Statistics;
+  readonly settings: { isSecret(name: string): boolean };
+  config(): NodeConfig;
 }
 
 export interface WatchedClient extends ClientView {
@@ -60,11 +55,7 @@ export class CommandWatch {
     this.applyConfig(parts.config());
   }
 
-  applyConfig({
-    slowLogMicroseconds,
-    latencyThresholdMs,
-    latencyTracking,
-  }: Pick<NodeConfig, "slowLogMicroseconds" | "latencyThresholdMs" | "latencyTracking">): void {
+  applyConfig({ slowLogMicroseconds, latencyThresholdMs, latencyTracking }: NodeConfig): void {
     this.#slowMicroseconds = slowLogMicroseconds < 0 ? Infinity : slowLogMicroseconds;
     this.#delayMs = latencyThresholdMs === 0 ? Infinity : latencyThresholdMs;
     this.#isTracked = latencyTracking;
@@ -74,15 +65,6 @@ export class CommandWatch {
   /** HOTKEYS sees only timed calls, so that the others need no check for it. */
   #chooseTimedCalls(): void {
     this.#timesAll = this.#slowMicroseconds < FINE_MICROSECONDS || this.hotKeys.isOn;
-  }
-
-  runMaintenance(): void {
-    this.hotKeys.expire();
-  }
-
-  /** Whether `chargeKeys` records anything. */
-  get chargesKeys(): boolean {
-    return this.hotKeys.isOn;
   }
 
   /** Whether the command's next call is timed. */
@@ -186,10 +168,10 @@ export class CommandWatch {
   }
 
   #count(command: RunnableCommand, tookMs: number): void {
-    const counts = this.#parts.counts(command);
+    const counts = this.#parts.statistics.of(command);
     counts.addTimed(tookMs, this.#isTracked);
     if (command.kind !== "write" && (counts.calls & (TIMED_CALLS_INTERVAL - 1)) === 1) {
-      this.#parts.durations.add(tookMs / 1000);
+      this.#parts.statistics.durations.add(tookMs / 1000);
     }
     this.delayed(command.flags.includes("fast") ? "fast-command" : "command", tookMs);
   }
@@ -216,7 +198,7 @@ export class CommandWatch {
   }
 
   #hidden(command: RunnableCommand, argv: Argv): (index: number) => string | null {
-    const secrets = command.secretsOf?.(argv, this.#parts.isSecretSetting) ?? [];
+    const secrets = command.secretsOf?.(argv, (name) => this.#parts.settings.isSecret(name)) ?? [];
     return (index) => (secrets.includes(index) ? REDACTED : null);
   }
 }

@@ -1,26 +1,182 @@
 /** What INFO says about commands, errors and rates. */
-import type { RunnableCommand } from "../../engine/commands/command.ts";
+import type { RunnableCommand, LookupCounters } from "../../engine/commands/command.ts";
 import { DurationCounts } from "../../platform/os/duration-counts.ts";
-import { CommandCounts } from "./command-counts.ts";
+import { RecentWork } from "./queued-work.ts";
+import type { KeyspaceEvents } from "../pubsub/keyspace-events.ts";
+
+/**
+ * Commands whose duration hardly depends on the data. Reading the clock twice would be a large part of their cost, so only one call in 64
+ * is timed. All other commands are always timed.
+ */
+export const FAST_COMMANDS: ReadonlySet<string> = new Set(
+  `decr decrby del echo exec exists expire get getbit getset hexists hget hincrby hlen hset hsetnx hstrlen incr incrby llen lpush
+   mset persist pexpire ping psetex pttl rpush sadd scard select set setex setnx sismember strlen time ttl type unlink xlen zadd
+   zcard zincrby zscore`.split(/\s+/),
+);
+
+/** A larger request is never treated as brief. */
+export const FAST_REQUEST_BYTES_MAX = 4096;
+
+const NANOSECONDS_MAX = 1_000_000_000;
+const RANGE_COUNT = 3072;
+/** The first bucket bound of LATENCY HISTOGRAM. Each further one is twice the previous. */
+const FIRST_END_NANOSECONDS = 1024;
+
+/**
+ * The latency histogram of one command, with buckets no wider than 1/128 of their values. They match those of Redis, so LATENCY HISTOGRAM
+ * and INFO latencystats report the same numbers.
+ *
+ *   nanoseconds   0 ... 255      one range each
+ *                 256 ... 511    128 ranges of 2
+ *                 512 ... 1023   128 ranges of 4, and so on up to a second
+ */
+export class LatencyHistogram {
+  readonly #counts = new Uint32Array(RANGE_COUNT);
+  #total = 0;
+
+  add(milliseconds: number): void {
+    const nanoseconds = Math.min(NANOSECONDS_MAX, Math.max(0, Math.round(milliseconds * 1e6)));
+    this.#counts[rangeOf(nanoseconds)]++;
+    this.#total++;
+  }
+
+  /** In microseconds. */
+  percentile(percent: number): number {
+    const wanted = Math.max(1, Math.floor((percent / 100) * this.#total + 0.5));
+    let seen = 0;
+    let range = 0;
+    while (range < RANGE_COUNT - 1 && (seen += this.#counts[range]) < wanted) range++;
+    return endOf(range) / 1000;
+  }
+
+  /**
+   * Returns the cumulative distribution: bucket upper bounds with the fraction of calls up to each. Empty buckets are
+   * omitted.
+   */
+  shares(): readonly (readonly [microseconds: number, share: number])[] {
+    const shares: [number, number][] = [];
+    let seen = 0;
+    let range = 0;
+    for (let end = FIRST_END_NANOSECONDS; seen < this.#total; end *= 2) {
+      const last = rangeOf(Math.min(end, NANOSECONDS_MAX));
+      const before = seen;
+      for (; range <= last; range++) seen += this.#counts[range];
+      if (seen > before) shares.push([Math.floor(endOf(rangeOf(end)) / 1000), seen / this.#total]);
+    }
+    return shares;
+  }
+}
+
+function rangeOf(nanoseconds: number): number {
+  const shift = 24 - Math.clz32(nanoseconds | 0xff);
+  return (shift << 7) + (nanoseconds >>> shift);
+}
+
+/** The largest number in a range. */
+function endOf(range: number): number {
+  const shift = Math.max(0, (range >> 7) - 1);
+  return ((range - (shift << 7) + 1) << shift) - 1;
+}
+
+/** A command that repeats within this time has not stalled the cluster, so its next call is assumed to be similar. */
+const ROUTINE_MS = 100;
+
+/** Counts of one command; the hot path adds to the fields directly. */
+export class CommandCounts {
+  readonly name: string;
+  /** Whether only a sample of its calls is timed. */
+  readonly isBrief: boolean;
+  readonly recentWork: RecentWork = new RecentWork();
+  calls = 0;
+  timedCalls = 0;
+  timedMicroseconds = 0;
+  /** Calls rejected before they ran, for example for arity, NOAUTH or unavailable writes. */
+  rejectedCalls = 0;
+  /** Calls that ran and replied with an error. */
+  failedCalls = 0;
+  #histogram: LatencyHistogram | null = null;
+  #cameAtMs = -Infinity;
+
+  constructor(name: string) {
+    this.name = name;
+    this.isBrief = FAST_COMMANDS.has(name);
+  }
+
+  /** For the fastest commands, this is estimated by timing one call in 64. */
+  get microseconds(): number {
+    return this.timedCalls === 0 ? 0 : (this.timedMicroseconds / this.timedCalls) * this.calls;
+  }
+
+  /** The distribution of the timed calls; null if there were none, or `latency-tracking` is off. */
+  get latency(): LatencyHistogram | null {
+    return this.#histogram;
+  }
+
+  /** Records the arrival of a potentially slow call, and returns whether the command is frequent. */
+  cameAt(nowMs: number): boolean {
+    const isRoutine = nowMs - this.#cameAtMs < ROUTINE_MS;
+    this.#cameAtMs = nowMs;
+    return isRoutine;
+  }
+
+  /** With `isTracked` (latency-tracking), the call is also added to the histogram. */
+  addTimed(milliseconds: number, isTracked: boolean): void {
+    this.timedCalls++;
+    this.timedMicroseconds += milliseconds * 1000;
+    if (isTracked) (this.#histogram ??= new LatencyHistogram()).add(milliseconds);
+  }
+}
+
+/** Reads count their hits and misses where INFO and CONFIG RESETSTAT find them. */
+export class KeyspaceLookups implements LookupCounters {
+  readonly #counters: ServerCounters;
+
+  readonly #events: Pick<KeyspaceEvents, "keyMissed">;
+
+  constructor(counters: ServerCounters, events: Pick<KeyspaceEvents, "keyMissed">) {
+    this.#counters = counters;
+    this.#events = events;
+  }
+
+  missed(buffer: Uint8Array, start: number, end: number, database: number): void {
+    this.#events.keyMissed(buffer, start, end, database);
+  }
+
+  get hits(): number {
+    return this.#counters.keyspaceHits;
+  }
+
+  set hits(value: number) {
+    this.#counters.keyspaceHits = value;
+  }
+
+  get misses(): number {
+    return this.#counters.keyspaceMisses;
+  }
+
+  set misses(value: number) {
+    this.#counters.keyspaceMisses = value;
+  }
+}
 
 /** The cumulative counters of INFO. */
-export interface ServerCounters {
-  connectionsReceived: number;
-  commandsProcessed: number;
-  rejectedConnections: number;
+export class ServerCounters {
+  connectionsReceived = 0;
+  commandsProcessed = 0;
+  rejectedConnections = 0;
   /** The number of socket reads and writes for clients. */
-  reads: number;
-  writes: number;
-  netInputBytes: number;
-  netOutputBytes: number;
-  keyspaceHits: number;
+  reads = 0;
+  writes = 0;
+  netInputBytes = 0;
+  netOutputBytes = 0;
+  keyspaceHits = 0;
   /** The hits that CONFIG RESETSTAT has removed from `keyspaceHits`. */
-  keyspaceHitsBeforeReset: number;
-  keyspaceMisses: number;
-  expiredKeys: number;
-  evictedKeys: number;
-  errorReplies: number;
-  protocolErrors: number;
+  keyspaceHitsBeforeReset = 0;
+  keyspaceMisses = 0;
+  expiredKeys = 0;
+  evictedKeys = 0;
+  errorReplies = 0;
+  protocolErrors = 0;
 }
 
 /** Bounds the number of distinct error codes, because scripts can invent their own. */
@@ -129,20 +285,8 @@ export class Statistics {
     this.#lastCommand = null;
     this.errorCounts.reset();
     const counters = this.#counters;
-    counters.connectionsReceived = 0;
-    counters.commandsProcessed = 0;
-    counters.rejectedConnections = 0;
-    counters.reads = 0;
-    counters.writes = 0;
-    counters.netInputBytes = 0;
-    counters.netOutputBytes = 0;
-    counters.keyspaceHitsBeforeReset += counters.keyspaceHits;
-    counters.keyspaceHits = 0;
-    counters.keyspaceMisses = 0;
-    counters.expiredKeys = 0;
-    counters.evictedKeys = 0;
-    counters.errorReplies = 0;
-    counters.protocolErrors = 0;
+    const keyspaceHitsBeforeReset = counters.keyspaceHitsBeforeReset + counters.keyspaceHits;
+    Object.assign(counters, new ServerCounters(), { keyspaceHitsBeforeReset });
     for (const other of this.#others) other.reset();
     for (const sampler of [this.#operations, this.#inputBytes, this.#outputBytes]) sampler.reset();
   }
@@ -152,25 +296,6 @@ export class Statistics {
     this.#byCommand.set(command, counts);
     return counts;
   }
-}
-
-export function newCounters(): ServerCounters {
-  return {
-    connectionsReceived: 0,
-    commandsProcessed: 0,
-    rejectedConnections: 0,
-    reads: 0,
-    writes: 0,
-    netInputBytes: 0,
-    netOutputBytes: 0,
-    keyspaceHits: 0,
-    keyspaceHitsBeforeReset: 0,
-    keyspaceMisses: 0,
-    expiredKeys: 0,
-    evictedKeys: 0,
-    errorReplies: 0,
-    protocolErrors: 0,
-  };
 }
 
 /** The mean of the last samples of a running counter, as Redis' instantaneous_* values. */

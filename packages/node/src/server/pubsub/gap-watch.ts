@@ -18,7 +18,7 @@ import {
   SILENT_POLLS_MAX,
 } from "./limits.ts";
 import { readHead, readOrigin, type BatchOrigin } from "./message-batch.ts";
-import type { NodeRequests, Peer } from "./node-requests.ts";
+import type { NodeRequests, Peer } from "./peer-questions.ts";
 import type { PubSubTransport } from "./transport.ts";
 
 /** The messages of PUBLISH, of SPUBLISH, or of either. */

@@ -4,11 +4,90 @@
  */
 import type { NodeId } from "@ferrite/raft";
 import type { MessageWord } from "../../cluster/replica/transport.ts";
-import type { DueBatches } from "./due-batches.ts";
-import { HELD_BYTES_MAX, HELD_MS_MAX } from "./limits.ts";
-import { readHead } from "./message-batch.ts";
+import {
+  HELD_BYTES_MAX,
+  HELD_MS_MAX,
+  BATCH_BYTES_MAX,
+  DUE_BYTES_MAX,
+  DELIVERIES_PER_TICK_MAX,
+} from "./limits.ts";
+import { readHead, readMessages } from "./message-batch.ts";
 import { countsOf } from "./outbox.ts";
 import type { PubSubTransport } from "./transport.ts";
+import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
+
+export interface DueBatchesPorts {
+  /** See Deliveries.deliverRun. */
+  deliverRun(publications: readonly Publication[], receivers: number[]): number;
+  hasSubscribers(): boolean;
+  isSendingBehind(): boolean;
+  soon(run: () => void): void;
+}
+
+interface DueBatch {
+  readonly bytes: Buffer;
+  /** Null until the batch is at the front, because short messages take many times their size as objects. */
+  publications: readonly Publication[] | null;
+  /** Receiver counts of the messages delivered so far. */
+  readonly receivers: number[];
+  readonly done: (receivers: readonly number[]) => void;
+}
+
+/**
+ * Delivers other nodes' batches in order, usually at once. With thousands of subscribers a batch takes several event
+ * loop ticks, and the next one waits until sending has caught up. Publishers wait for the reply, which gives
+ * backpressure.
+ */
+export class DueBatches {
+  readonly #ports: DueBatchesPorts;
+  readonly #batches: DueBatch[] = [];
+  #sizeBytes = 0;
+  #isPlanned = false;
+
+  constructor(ports: DueBatchesPorts) {
+    this.#ports = ports;
+  }
+
+  /** `done` gets the receiver count of each message, or no counts if this node has no subscribers. */
+  add(bytes: Buffer, done: DueBatch["done"]): void {
+    this.#batches.push({ bytes, publications: null, receivers: [], done });
+    this.#sizeBytes += bytes.length;
+    this.goOn();
+  }
+
+  /** Call when sending has caught up. */
+  goOn(): void {
+    let handoutsLeft = this.#isPlanned ? 0 : DELIVERIES_PER_TICK_MAX;
+    // Delivering the whole backlog at once could exceed a subscriber's output buffer limit.
+    let bytesLeft = BATCH_BYTES_MAX;
+    while (this.#batches.length > 0) {
+      const batch = this.#batches[0];
+      const { bytes, receivers, done } = batch;
+      const mayWait = this.#sizeBytes <= DUE_BYTES_MAX;
+      if (mayWait && receivers.length === 0 && this.#ports.isSendingBehind()) return;
+      const publications = (batch.publications ??= this.#ports.hasSubscribers()
+        ? readMessages(bytes)
+        : []);
+      while (receivers.length < publications.length) {
+        if (mayWait && (handoutsLeft <= 0 || bytesLeft <= 0)) return this.#plan();
+        handoutsLeft -= this.#ports.deliverRun(publications, receivers);
+      }
+      this.#batches.shift();
+      this.#sizeBytes -= bytes.length;
+      bytesLeft -= bytes.length;
+      done(receivers);
+    }
+  }
+
+  #plan(): void {
+    if (this.#isPlanned) return;
+    this.#isPlanned = true;
+    this.#ports.soon(() => {
+      this.#isPlanned = false;
+      this.goOn();
+    });
+  }
+}
 
 interface Held {
   readonly requestId: number;
@@ -24,6 +103,8 @@ class Sender {
   held: Held[] = [];
   heldBytes = 0;
 }
+
+const newSender = (): Sender => new Sender();
 
 export interface InboxPorts {
   readonly post: PubSubTransport;
@@ -48,7 +129,7 @@ export class Inbox {
     const head = readHead(bytes);
     if (head === null) return;
     const { afterIndex } = head;
-    const sender = this.#senderOf(from);
+    const sender = this.#senders.getOrInsertComputed(from, newSender);
     if (!isNext(sender, head.incarnation, requestId)) return;
     this.#ports.arrived(bytes, from);
     if (sender.held.length === 0 && this.#mayDeliver(afterIndex)) {
@@ -67,12 +148,6 @@ export class Inbox {
     for (const [from, sender] of this.#senders) {
       this.#release(from, sender, ({ sinceMs }) => sinceMs <= latestMs);
     }
-  }
-
-  #senderOf(from: NodeId): Sender {
-    let sender = this.#senders.get(from);
-    if (sender === undefined) this.#senders.set(from, (sender = new Sender()));
-    return sender;
   }
 
   #mayDeliver(afterIndex: number): boolean {

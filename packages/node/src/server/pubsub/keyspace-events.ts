@@ -18,23 +18,19 @@ export function mayGetKeyspaceEvents({ channel, pattern }: ClientSubscriptions):
   return [...channel].some(isEvent) || [...pattern].some(mayMatch);
 }
 
-export class KeyspaceEvents {
+interface KeyspaceEventsPorts {
   /** The enabled events and channels, as bits of `KeyEvent` and `EventChannels`. */
-  readonly #classes: () => number;
-  readonly #shards: Pick<ShardsView, "slots">;
-  readonly #deliver: (publication: Publication) => void;
-  readonly #missed: () => void;
+  classes(): number;
+  readonly shards: Pick<ShardsView, "slots">;
+  deliver(publication: Publication): void;
+  missed(): void;
+}
 
-  constructor(
-    classes: () => number,
-    shards: Pick<ShardsView, "slots">,
-    deliver: (publication: Publication) => void,
-    missed: () => void,
-  ) {
-    this.#missed = missed;
-    this.#shards = shards;
-    this.#classes = classes;
-    this.#deliver = deliver;
+export class KeyspaceEvents {
+  readonly #ports: KeyspaceEventsPorts;
+
+  constructor(ports: KeyspaceEventsPorts) {
+    this.#ports = ports;
   }
 
   /** `keyEvent` reports the same change. */
@@ -50,10 +46,10 @@ export class KeyspaceEvents {
     event: string,
     database: number,
   ): void {
-    const classes = this.#classes();
+    const classes = this.#ports.classes();
     if ((classes & kind) === 0) return;
     // The copy of a key that is being moved expires too, but only its owner reports that.
-    if (this.#shards.slots.hides(buffer, start, end)) return;
+    if (this.#ports.shards.slots.hides(buffer, start, end)) return;
     const key = Buffer.from(buffer.subarray(start, end));
     const name = Buffer.from(event, "latin1");
     if ((classes & EventChannels.Keyspace) !== 0) {
@@ -76,11 +72,12 @@ export class KeyspaceEvents {
 
   /** Changes that arrive in a snapshot send no events. */
   stateReplaced(): void {
-    if ((this.#classes() & (EventChannels.Keyspace | EventChannels.Keyevent)) !== 0) this.#missed();
+    if ((this.#ports.classes() & (EventChannels.Keyspace | EventChannels.Keyevent)) !== 0)
+      this.#ports.missed();
   }
 
   #notify(prefix: string, channel: Buffer, message: Buffer): void {
-    this.#deliver({
+    this.#ports.deliver({
       isShard: false,
       channel: Buffer.concat([Buffer.from(prefix, "latin1"), channel]),
       message,

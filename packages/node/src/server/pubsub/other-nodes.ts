@@ -1,6 +1,6 @@
 /** Carries CLIENT KILL, PAUSE and UNPAUSE to the other nodes of all shards, and repeats them for a node that has not confirmed them. */
 import { z } from "zod";
-import type { NodeRequests, Peer } from "./node-requests.ts";
+import type { NodeRequests, Peer } from "./peer-questions.ts";
 
 const RETRY_INTERVAL_MS = 1000;
 /** How long KILL and UNPAUSE are repeated. By default, a node that is partitioned for that long has closed its clients. */
@@ -31,7 +31,7 @@ export interface KillFilter {
 /** This node, on which the commands of other nodes act. */
 interface LocalClients {
   readonly pause: { begin(held: "all" | "writes", milliseconds: number): void; end(): void };
-  kill(filter: KillFilter): number;
+
   nowMs(): number;
 }
 
@@ -57,7 +57,7 @@ export class OtherNodes {
   /** When the latest command of each kind was given, on any node. */
   readonly #givenAtMs = { pause: -Infinity, unpause: -Infinity };
 
-  constructor(server: LocalClients, requests: NodeRequests) {
+  constructor(server: LocalClients, requests: NodeRequests, kill: (filter: KillFilter) => number) {
     this.#server = server;
     this.#requests = requests;
     // The node may be restarting, and would then have forgotten the pause.
@@ -67,7 +67,7 @@ export class OtherNodes {
     };
     requests.serve("kill", (body) => {
       const filter = filterSchema.safeParse(body).data;
-      return filter === undefined ? 0 : server.kill(filter);
+      return filter === undefined ? 0 : kill(filter);
     });
     requests.serve("pause", (body) => {
       const pause = pauseSchema.safeParse(body).data;
@@ -98,10 +98,8 @@ export class OtherNodes {
 
   unpause(done: () => void): void {
     this.#takesEffect("unpause", 0);
-    this.#give(
-      { name: "unpause", lastsMs: CLIENT_ORDER_RETRY_MS, body: (elapsedMs) => elapsedMs },
-      done,
-    );
+    const body = (elapsedMs: number): number => elapsedMs;
+    this.#give({ name: "unpause", lastsMs: CLIENT_ORDER_RETRY_MS, body }, done);
   }
 
   runMaintenance(): void {

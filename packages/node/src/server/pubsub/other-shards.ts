@@ -2,20 +2,18 @@
  * PUBLISH between shards. Every batch goes to every node of the other shards, as it does to the members of this one, and each replies
  * with its receivers. The log position in a batch means nothing in another shard, so it is delivered at once.
  */
-import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 import type { ShardsView } from "../../cluster/shards/shards-view.ts";
 import { joinedShards, type ShardMember, type SlotMap } from "../../engine/shards/slot-map.ts";
 import type { MessageWord } from "../../cluster/replica/transport.ts";
 import { asBuffer } from "../../engine/state-machine/batch.ts";
-import type { DueBatches } from "./due-batches.ts";
+import type { DueBatches } from "./inbox.ts";
 import { PEER_REPLY_BYTES_PER_MS, SHARD_BATCH_TIMEOUT_MS } from "./limits.ts";
-import type { Peer, PeerGroup } from "./node-requests.ts";
+import { PeerQuestions, type Peer, type PeerGroup } from "./peer-questions.ts";
 import { countsOf, Outbox, type OutboxPorts } from "./outbox.ts";
-import { PeerQuestions } from "./peer-questions.ts";
 import { relayWithoutPeers, type PubSubTransport } from "./transport.ts";
 
 const KIND = "publish";
-/** A request of node-requests.ts. */
+/** A request of peer-questions.ts. */
 const REQUEST_KIND = "node";
 
 export interface OtherShardsPorts extends Pick<OutboxPorts, "after" | "unconfirmed" | "origin"> {
@@ -35,7 +33,7 @@ export interface OtherShardsPorts extends Pick<OutboxPorts, "after" | "unconfirm
 export class OtherShards implements PeerGroup {
   readonly #shards: ShardsView;
   readonly questions: PeerQuestions;
-  readonly #outbox: Outbox;
+  readonly outbox: Outbox;
   /** The nodes of the other shards by name, according to `#map`. */
   #nodes = new Map<string, { readonly shardId: number; readonly member: ShardMember }>();
   #map: SlotMap | null = null;
@@ -52,7 +50,7 @@ export class OtherShards implements PeerGroup {
       send: (name, word) => this.#send(name, word),
     };
     this.questions = new PeerQuestions(post, ports.nowMs);
-    this.#outbox = new Outbox({ post, questions: this.questions, after, unconfirmed, origin });
+    this.outbox = new Outbox({ post, questions: this.questions, after, unconfirmed, origin });
     shards.calls.serve(REQUEST_KIND, (body, reply) => {
       const answer = body instanceof Uint8Array ? ports.answer(asBuffer(body)) : null;
       if (answer === null) reply({ ok: false, errorText: "ERR malformed request", isSent: true });
@@ -69,15 +67,6 @@ export class OtherShards implements PeerGroup {
         reply({ ok: true, body: countsOf(receivers) });
       });
     });
-  }
-
-  /** `done` gets the number of receivers in the other shards, possibly synchronously. */
-  relay(publication: Publication, done: (receivers: number) => void): void {
-    this.#outbox.add(publication, 0, done);
-  }
-
-  runMaintenance(): void {
-    this.questions.giveUpLate();
   }
 
   peers(): readonly Peer[] {

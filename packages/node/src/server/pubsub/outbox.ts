@@ -30,10 +30,8 @@ export interface OutboxPorts {
 }
 
 export class Outbox {
+  readonly #ports: OutboxPorts;
   readonly #post: PubSubTransport;
-  readonly #unconfirmed: OutboxPorts["unconfirmed"];
-  readonly #origin: OutboxPorts["origin"];
-  readonly #questions: PeerQuestions;
   readonly #batch = new MessageBatch();
   #waiting: Done[] = [];
   /** The batch holds a message of an entry that is being applied, and cannot be sent before that finishes. */
@@ -49,22 +47,20 @@ export class Outbox {
     if (!this.#isOnItsWay && !this.#gathering.isOn) this.#sendBatch();
   };
 
-  constructor({ post, questions, after, unconfirmed, origin }: OutboxPorts) {
-    this.#origin = origin;
-    this.#post = post;
-    this.#unconfirmed = unconfirmed;
-    this.#questions = questions;
-    this.#gathering = new Gathering({ after, ended: () => this.#gathered() });
+  constructor(ports: OutboxPorts) {
+    this.#ports = ports;
+    this.#post = ports.post;
+    this.#gathering = new Gathering({ after: ports.after, ended: () => this.#gathered() });
   }
 
   add(publication: Publication, afterIndex: number | null, done: Done): void {
     if (this.#batch.count === 0) {
       if (this.#post.peers().length === 0) {
         const others = this.#post.others().length;
-        this.#unconfirmed(others);
+        this.#ports.unconfirmed(others);
         return done(0, others > 0);
       }
-      this.#batch.origin = this.#origin();
+      this.#batch.origin = this.#ports.origin();
       this.#post.soon(this.#send);
     }
     this.#followsApplied ||= afterIndex === null;
@@ -98,7 +94,7 @@ export class Outbox {
     this.#followsApplied = false;
     const others = this.#post.others().length;
     let silent = others;
-    this.#questions.ask({
+    this.#ports.questions.ask({
       kind: "messages",
       bytes: this.#batch.take(this.#post.incarnation, reachedIndex),
       answered: (bytes) => {
@@ -107,7 +103,7 @@ export class Outbox {
         this.#arrived(batch, waiting.length);
       },
       over: () => {
-        this.#unconfirmed(silent * waiting.length);
+        this.#ports.unconfirmed(silent * waiting.length);
         const isAlone = others > 0 && silent === others;
         for (let at = 0; at < waiting.length; at++) waiting[at](receivers[at], isAlone);
         this.#arrived(batch, waiting.length);

@@ -7,6 +7,198 @@ import type { MessageWord } from "../../cluster/replica/transport.ts";
 import { ReleasingMap } from "../../engine/state-machine/releasing-map.ts";
 import { PEER_REPLY_BYTES_PER_MS, PEER_REPLY_MS_MAX } from "./limits.ts";
 import type { PubSubTransport } from "./transport.ts";
+import { GLOB_BYTES_MAX } from "@ferrite/acl";
+import { NameSet } from "../../engine/commands/registry/name-map.ts";
+import type { SubscriptionKind } from "../../engine/commands/views/pubsub-view.ts";
+import { KINDS, type Subscriptions } from "./subscriptions.ts";
+
+const HEAD: Buffer = Buffer.of(2, 255);
+
+export interface Peer {
+  /** The node's ID in this shard, and its name in another. */
+  readonly name: string;
+  /** Null for this node's own shard. */
+  readonly shardId: number | null;
+}
+
+/** The nodes of this shard, or those of all others. */
+export interface PeerGroup {
+  readonly questions: PeerQuestions;
+  /** All of them, connected or not. */
+  peers(): readonly Peer[];
+}
+
+export interface NodeRequest {
+  readonly name: string;
+  readonly body: unknown;
+  readonly to: readonly Peer[];
+  /** `body` is undefined if the node does not know the request. */
+  answered(peer: Peer, body: unknown): void;
+  /** Gets the nodes that have not replied in time. It may be called synchronously. */
+  over(silent: readonly Peer[]): void;
+}
+
+type Handler = (body: unknown, isOfOwnShard: boolean) => unknown;
+
+/**
+ * Requests to all other nodes of the cluster, in this shard and the others. A request is `2 | 255 | [name, body]` and its reply is a body,
+ * both as JSON. Within a shard it travels as a subscription query, to which earlier releases reply with no bytes.
+ */
+export class NodeRequests {
+  /** Called when the link to a member of this shard breaks. */
+  onDisconnected: (peer: Peer) => void = () => undefined;
+  readonly #groups: readonly PeerGroup[];
+  readonly #handlers = new Map<string, Handler>();
+
+  constructor(groups: readonly PeerGroup[]) {
+    this.#groups = groups;
+  }
+
+  peers(): readonly Peer[] {
+    return this.#groups.flatMap((group) => group.peers());
+  }
+
+  /** The handler must validate the body. */
+  serve(name: string, handler: Handler): void {
+    this.#handlers.set(name, handler);
+  }
+
+  ask(request: NodeRequest): void {
+    const bytes = Buffer.concat([HEAD, Buffer.from(JSON.stringify([request.name, request.body]))]);
+    const silent = new Map(request.to.map((peer) => [peer.name, peer]));
+    let open = this.#groups.length;
+    for (const { questions } of this.#groups) {
+      questions.ask({
+        kind: "subscriptionsAsk",
+        bytes,
+        isFor: (name) => silent.has(name),
+        answered: (reply, name) => {
+          request.answered(silent.get(name)!, parsed(reply));
+          silent.delete(name);
+        },
+        over: () => {
+          if (--open === 0) request.over([...silent.values()]);
+        },
+      });
+    }
+  }
+
+  /** Returns null if these bytes are no such request. */
+  answer(bytes: Buffer, isOfOwnShard: boolean): Buffer | null {
+    if (!HEAD.equals(bytes.subarray(0, HEAD.length))) return null;
+    const request = parsed(bytes.subarray(HEAD.length));
+    const handler = Array.isArray(request) ? this.#handlers.get(request[0] as string) : undefined;
+    if (handler === undefined) return Buffer.alloc(0);
+    return Buffer.from(JSON.stringify(handler((request as unknown[])[1], isOfOwnShard) ?? null));
+  }
+}
+
+/** Returns undefined for anything but JSON, such as the empty reply of an earlier release. */
+function parsed(bytes: Buffer): unknown {
+  try {
+    return JSON.parse(bytes.toString());
+  } catch {
+    return undefined;
+  }
+}
+
+const ASKS_NAMES = 0;
+const ASKS_COUNTS = 1;
+const HEAD_BYTES = 2;
+const NUMBER_BYTES = 4;
+
+/**
+ * Queries the subscriptions of all nodes, for PUBSUB.
+ *
+ *   request   0 | kind u8 | names: one pattern or none      asks for the subscribed names
+ *             1 | kind u8 | names                           asks for the subscriber count of each
+ *   reply     names, or one count u32 per name
+ *   names     (length u32 | bytes), repeated
+ */
+export class SubscriptionQuery {
+  readonly #subscriptions: Subscriptions;
+  readonly #questions: PeerQuestions;
+
+  constructor(subscriptions: Subscriptions, questions: PeerQuestions) {
+    this.#subscriptions = subscriptions;
+    this.#questions = questions;
+  }
+
+  names(
+    kind: SubscriptionKind,
+    pattern: string | null,
+    done: (names: readonly string[]) => void,
+  ): void {
+    const found = new NameSet(this.#subscriptions.names(kind, pattern));
+    const head = Buffer.from([ASKS_NAMES, KINDS.indexOf(kind)]);
+    this.#questions.ask({
+      kind: "subscriptionsAsk",
+      bytes: Buffer.concat([head, ...(pattern === null ? [] : writeNames([pattern]))]),
+      answered: (bytes) => {
+        for (const name of readNames(bytes, 0)) found.add(name);
+      },
+      over: () => done([...found]),
+    });
+  }
+
+  counts(
+    kind: SubscriptionKind,
+    names: readonly string[],
+    done: (counts: readonly number[]) => void,
+  ): void {
+    const counts = names.map((name) => this.#subscriptions.count(kind, name));
+    const head = Buffer.from([ASKS_COUNTS, KINDS.indexOf(kind)]);
+    this.#questions.ask({
+      kind: "subscriptionsAsk",
+      bytes: Buffer.concat([head, ...writeNames(names)]),
+      answered: (bytes) => {
+        const reported = Math.min(names.length, Math.floor(bytes.length / NUMBER_BYTES));
+        for (let at = 0; at < reported; at++) counts[at] += bytes.readUInt32LE(at * NUMBER_BYTES);
+      },
+      over: () => done(counts),
+    });
+  }
+
+  /** Replies to another node's request; empty if it is invalid. */
+  answer(question: Buffer): Buffer {
+    const kind = KINDS[question[1]];
+    if (question.length < HEAD_BYTES || kind === undefined) return Buffer.alloc(0);
+    const names = readNames(question, HEAD_BYTES);
+    if (question[0] === ASKS_COUNTS) {
+      return Buffer.concat(
+        names.map((name) => number(this.#subscriptions.countForPeers(kind, name))),
+      );
+    }
+    // Another version may allow longer patterns than this one.
+    const [pattern = null] = names;
+    if (pattern !== null && pattern.length > GLOB_BYTES_MAX) return Buffer.alloc(0);
+    return Buffer.concat(writeNames(this.#subscriptions.names(kind, pattern)));
+  }
+}
+
+function writeNames(names: readonly string[]): Buffer[] {
+  return names.flatMap((name) => [number(name.length), Buffer.from(name, "latin1")]);
+}
+
+function number(value: number): Buffer {
+  const bytes = Buffer.allocUnsafe(NUMBER_BYTES);
+  bytes.writeUInt32LE(value);
+  return bytes;
+}
+
+/** Parsing stops at a truncated name. */
+function readNames(bytes: Buffer, from: number): readonly string[] {
+  const names: string[] = [];
+  let at = from;
+  while (at + NUMBER_BYTES <= bytes.length) {
+    const start = at + NUMBER_BYTES;
+    const end = start + bytes.readUInt32LE(at);
+    if (end > bytes.length) break;
+    names.push(bytes.toString("latin1", start, end));
+    at = end;
+  }
+  return names;
+}
 
 export interface Question {
   readonly kind: "messages" | "subscriptionsAsk";

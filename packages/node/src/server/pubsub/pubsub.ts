@@ -8,25 +8,21 @@ import { hasSlot, slotOf, type SlotRanges } from "../../engine/shards/slots.ts";
 import type { MessageReceiver } from "../../cluster/replica/peers/pubsub-relay.ts";
 import type { MessageWord } from "../../cluster/replica/transport.ts";
 import { Deliveries } from "./deliveries.ts";
-import { DueBatches } from "./due-batches.ts";
+import { DueBatches, Inbox } from "./inbox.ts";
 import { LogLimiter } from "../../platform/logging/log-limiter.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { NameSet } from "../../engine/commands/registry/name-map.ts";
 import { GapWatch, type MessageKind } from "./gap-watch.ts";
 import { mayGetKeyspaceEvents } from "./keyspace-events.ts";
-import { NodeRequests } from "./node-requests.ts";
+import { NodeRequests, PeerQuestions, SubscriptionQuery } from "./peer-questions.ts";
 import { ReplicatedCounts } from "./replicated-counts.ts";
-import { Inbox } from "./inbox.ts";
 import { PEER_REPLY_MS_MAX } from "./limits.ts";
 import { emptyBatch } from "./message-batch.ts";
 import { OtherShards } from "./other-shards.ts";
 import { Outbox, type Done } from "./outbox.ts";
-import { PeerQuestions } from "./peer-questions.ts";
 import type { PubSubTransport } from "./transport.ts";
-import { Subscriptions } from "./subscriptions.ts";
-import { SubscriptionQuery } from "./subscription-query.ts";
+import { Subscriptions, KINDS } from "./subscriptions.ts";
 
-const KINDS: readonly SubscriptionKind[] = ["channel", "pattern", "shard"];
 const LOG_INTERVAL_MS = 10_000;
 const UNCONFIRMED =
   "UNKNOWNOUTCOME this node cannot reach a quorum, so the message may have reached only its own subscribers";
@@ -38,19 +34,19 @@ const RECEIVES: Readonly<Record<MessageKind, (own: ClientSubscriptions) => boole
 };
 
 /** Counted since the node started. */
-export interface PubSubCounters {
+export class PubSubCounters {
   /** Messages published by this node's clients. */
-  published: number;
+  published = 0;
   /** Deliveries to this node's clients, counted per receiver. */
-  delivered: number;
+  delivered = 0;
   /** Messages published here, counted once per member that did not acknowledge them in time. */
-  unconfirmed: number;
+  unconfirmed = 0;
   /** Deliveries skipped while this node's ACL state was stale. */
-  withheld: number;
+  withheld = 0;
   /** Subscribers disconnected for not reading their messages. */
-  droppedClients: number;
+  droppedClients = 0;
   /** Subscribers disconnected because they may have missed a message. */
-  interruptedClients: number;
+  interruptedClients = 0;
 }
 
 export interface PubSubPorts {
@@ -69,14 +65,7 @@ export interface PubSubPorts {
 }
 
 export class PubSub implements MessageReceiver {
-  readonly counters: PubSubCounters = {
-    published: 0,
-    delivered: 0,
-    unconfirmed: 0,
-    withheld: 0,
-    droppedClients: 0,
-    interruptedClients: 0,
-  };
+  readonly counters: PubSubCounters = new PubSubCounters();
   readonly #ports: PubSubPorts;
   readonly #subscriptions = new Subscriptions();
   readonly #deliveries = new Deliveries(this.#subscriptions, {
@@ -87,14 +76,15 @@ export class PubSub implements MessageReceiver {
     },
   });
   readonly #questions: PeerQuestions;
-  readonly #survey: SubscriptionQuery;
-  readonly #outbox: Outbox;
-  readonly #due: DueBatches;
+  /** Like `names` and `counts`, but asks all reachable nodes. */
+  readonly everywhere: SubscriptionQuery;
+  readonly outbox: Outbox;
+  readonly due: DueBatches;
   readonly #inbox: Inbox;
   readonly #otherShards: OtherShards;
   readonly requests: NodeRequests;
   readonly #gaps: GapWatch;
-  readonly #counts: ReplicatedCounts;
+  readonly replicated: ReplicatedCounts;
   readonly #logLimiter = new LogLimiter(LOG_INTERVAL_MS);
 
   constructor(ports: PubSubPorts) {
@@ -102,31 +92,28 @@ export class PubSub implements MessageReceiver {
     this.#ports = ports;
     const nowMs = (): number => ports.nowMs();
     this.#questions = new PeerQuestions(post, nowMs);
-    this.#survey = new SubscriptionQuery(this.#subscriptions, this.#questions);
+    this.everywhere = new SubscriptionQuery(this.#subscriptions, this.#questions);
     const after: PubSubPorts["after"] = (milliseconds, run) => ports.after(milliseconds, run);
     const soon = (run: () => void): void => post.soon(run);
     const unconfirmed = (count: number): void => void (this.counters.unconfirmed += count);
     const delivered = (count: number): void => void (this.counters.delivered += count);
     const outbound = { after, unconfirmed, origin: () => this.#gaps.origin() };
-    this.#outbox = new Outbox({ post, questions: this.#questions, ...outbound });
-    this.#due = new DueBatches({
+    this.outbox = new Outbox({ post, questions: this.#questions, ...outbound });
+    this.due = new DueBatches({
       deliverRun: (publications, receivers) => this.#deliveries.deliverRun(publications, receivers),
       hasSubscribers: () => !this.#subscriptions.isEmpty,
       isSendingBehind: () => ports.isSendingBehind(),
       soon,
     });
-    const inbound = { nowMs, due: this.#due, delivered };
-    this.#inbox = new Inbox({
-      post,
-      ...inbound,
-      arrived: (batch, from) => this.#gaps.arrived(batch, from),
-    });
+    const inbound = { nowMs, due: this.due, delivered };
+    const arrived = (batch: Buffer, from?: NodeId): void => this.#gaps.arrived(batch, from ?? null);
+    this.#inbox = new Inbox({ post, ...inbound, arrived });
     const { shards } = ports;
     this.#otherShards = new OtherShards({
       shards,
       soon,
       incarnation: post.incarnation,
-      arrived: (batch) => this.#gaps.arrived(batch, null),
+      arrived,
       answer: (request) => this.requests.answer(request, false),
       ...outbound,
       ...inbound,
@@ -145,7 +132,7 @@ export class PubSub implements MessageReceiver {
       this.#warn(
         "too many channels have subscribers, so scripts and transactions do not count them all",
       );
-    this.#counts = new ReplicatedCounts({ post, shards, requests, subscriptions, overflowed });
+    this.replicated = new ReplicatedCounts({ post, shards, requests, subscriptions, overflowed });
     post.receiver = this;
   }
 
@@ -155,14 +142,14 @@ export class PubSub implements MessageReceiver {
   subscribe(client: ClientView, kind: SubscriptionKind, name: string): void {
     const wasEmpty = this.#subscriptions.isEmpty;
     this.#subscriptions.add(client, kind, name, this.#ports.post.monotonicMs());
-    this.#counts.changed(kind, name);
+    this.replicated.changed(kind, name);
     if (wasEmpty) this.#ports.audienceChanged(true);
   }
 
   /** Does nothing if the client is not subscribed. */
   unsubscribe(client: ClientView, kind: SubscriptionKind, name: string): void {
     this.#less(() => this.#subscriptions.remove(client, kind, name));
-    this.#counts.changed(kind, name);
+    this.replicated.changed(kind, name);
   }
 
   /** Removes all of a client's subscriptions, on RESET or disconnect. */
@@ -170,17 +157,7 @@ export class PubSub implements MessageReceiver {
     const own = client.subscriptions;
     if (own === null) return;
     this.#less(() => this.#subscriptions.removeAll(client));
-    for (const kind of KINDS) for (const name of own[kind]) this.#counts.changed(kind, name);
-  }
-
-  /** Whether the subscriber counts are replicated, which depends on the feature level. */
-  get replicatesCounts(): boolean {
-    return this.#counts.isOn;
-  }
-
-  /** Calls `done`, possibly synchronously, when scripts everywhere count the subscriptions as they are now, or after about a second. */
-  whenCounted(done: () => void): void {
-    this.#counts.whenCurrent(done);
+    for (const kind of KINDS) for (const name of own[kind]) this.replicated.changed(kind, name);
   }
 
   /** A snapshot has replaced the keys, without events for its changes. */
@@ -280,11 +257,6 @@ export class PubSub implements MessageReceiver {
     this.#gaps.published(publication.isShard);
   }
 
-  /** See DueBatches.goOn. */
-  goOn(): void {
-    this.#due.goOn();
-  }
-
   /** Returns the number of deliveries that `deliver` would make. */
   receivers(publication: Pick<Publication, "isShard" | "channel">): number {
     return this.#subscriptions.each(publication, () => undefined);
@@ -320,16 +292,12 @@ export class PubSub implements MessageReceiver {
       if (!lacksWitness) return done(total);
       return this.#gaps.findWitness((isFound) => done(isFound ? total : UNCONFIRMED));
     };
-    this.#outbox.add(publication, afterIndex, add);
-    if (crossesShards) this.#otherShards.relay(publication, (receivers) => add(receivers, false));
+    this.outbox.add(publication, afterIndex, add);
+    if (crossesShards)
+      this.#otherShards.outbox.add(publication, 0, (receivers) => add(receivers, false));
     // A batch notes the position before its first message, and a witness must get the one after it.
     this.#gaps.published(publication.isShard);
     add(0, false);
-  }
-
-  /** See Outbox.accompany. */
-  accompany(run: () => void): boolean {
-    return this.#outbox.accompany(run);
   }
 
   // ---- the other nodes ------------------------------------------------------------------------------------------
@@ -352,24 +320,6 @@ export class PubSub implements MessageReceiver {
       afterIndex: index ?? post.reachedIndex(),
     });
     this.#questions.ask({ kind: "messages", bytes, answered: () => undefined, over });
-  }
-
-  /** Like `names`, but asks all reachable nodes. */
-  allNames(
-    kind: SubscriptionKind,
-    pattern: string | null,
-    done: (names: readonly string[]) => void,
-  ): void {
-    this.#survey.names(kind, pattern, done);
-  }
-
-  /** Like `counts`, but asks all reachable nodes. */
-  allCounts(
-    kind: SubscriptionKind,
-    names: readonly string[],
-    done: (counts: readonly number[]) => void,
-  ): void {
-    this.#survey.counts(kind, names, done);
   }
 
   received(from: NodeId, word: MessageWord): void {
@@ -397,9 +347,9 @@ export class PubSub implements MessageReceiver {
   runMaintenance(): void {
     this.#questions.giveUpLate();
     this.#inbox.releaseLate();
-    this.#otherShards.runMaintenance();
+    this.#otherShards.questions.giveUpLate();
     this.#gaps.tick();
-    this.#counts.tick();
+    this.replicated.tick();
   }
 
   #notify(from: NodeId, { requestId, bytes }: MessageWord): void {
@@ -408,7 +358,7 @@ export class PubSub implements MessageReceiver {
     post.send(from, {
       kind: "subscriptionsTell",
       requestId,
-      bytes: this.requests.answer(question, true) ?? this.#survey.answer(question),
+      bytes: this.requests.answer(question, true) ?? this.everywhere.answer(question),
     });
     post.flush();
   }

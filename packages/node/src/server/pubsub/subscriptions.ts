@@ -12,7 +12,7 @@ export function isCountedLocally(subscriber: Pick<ClientView, "name">): boolean 
   return subscriber.name.startsWith("ioredis-cluster(");
 }
 
-const KINDS: readonly SubscriptionKind[] = ["channel", "pattern", "shard"];
+export const KINDS: readonly SubscriptionKind[] = ["channel", "pattern", "shard"];
 
 /** A channel or pattern with its subscribers. */
 export interface SubscriptionTarget {

@@ -30,7 +30,7 @@ export interface ConnectionLimits {
   readonly pausedInputBytesMax: number;
   /** Replies collected before they are handed to the socket in the middle of a read event. */
   readonly outputChunkBytes: number;
-  /** Reply bytes that a client has not read; then decoding pauses until it has (reply-uptake.ts). */
+  /** Reply bytes that a client has not read; then decoding pauses until it has (slow-readers.ts). */
   readonly unreadBytesMax: number;
   /** That pause ends if the client has read nothing for this long. */
   readonly unreadRepliesMsMax: number;

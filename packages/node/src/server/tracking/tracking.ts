@@ -14,9 +14,131 @@ import type {
 } from "../../security/client/client-view.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import { asBuffer } from "../../engine/state-machine/batch.ts";
-import { Invalidation, redirectionBroken } from "./invalidation.ts";
-import { Prefixes } from "./prefixes.ts";
 import { OldestEntries } from "../../platform/os/oldest-entries.ts";
+import { encodeReply } from "../../engine/resp/encoded-reply.ts";
+import type { Reply } from "../../engine/resp/reply.ts";
+
+/** RESP2 clients receive invalidations on this channel, on the connection that they redirect to. */
+const CHANNEL = "__redis__:invalidate";
+
+/** An invalidation message for some keys, or for all (null). It is encoded once for all its receivers. */
+export class Invalidation {
+  readonly #keys: readonly string[] | null;
+  #push: Buffer | null = null;
+  #message: Buffer | null = null;
+
+  constructor(keys: readonly string[] | null) {
+    this.#keys = keys;
+  }
+
+  /** For RESP3. */
+  get push(): Buffer {
+    return (this.#push ??= encodeReply(3, (reply) => {
+      reply.push(2);
+      reply.bulkText("invalidate");
+      this.#writeKeys(reply);
+    }));
+  }
+
+  /** For a subscriber in RESP2. */
+  get message(): Buffer {
+    return (this.#message ??= encodeReply(2, (reply) => {
+      reply.array(3);
+      reply.bulkText("message");
+      reply.bulkText(CHANNEL);
+      this.#writeKeys(reply);
+    }));
+  }
+
+  #writeKeys(reply: Reply): void {
+    if (this.#keys === null) return reply.nullBulk();
+    reply.array(this.#keys.length);
+    for (const key of this.#keys) reply.bulk(Buffer.from(key, "latin1"));
+  }
+}
+
+/** The RESP3 notice that a client's redirect target is gone. */
+export function redirectionBroken(clientId: number): Buffer {
+  return encodeReply(3, (reply) => {
+    reply.push(2);
+    reply.bulkText("tracking-redir-broken");
+    reply.integer(clientId);
+  });
+}
+
+interface Prefix {
+  readonly text: string;
+  readonly clients: Set<ClientView>;
+  /** Each changed key with its last writer; null if that is not a client of this node. */
+  readonly changed: NameMap<ClientView | null>;
+}
+
+/** Broadcast tracking (BCAST): the clients of each prefix, and the keys changed since their last invalidation. */
+export class Prefixes {
+  /** By length, then by text. Even thousands of prefixes have few lengths, and a key needs one lookup per length. */
+  readonly #byLength = new Map<number, NameMap<Prefix>>();
+  count = 0;
+  #withChanges: Prefix[] = [];
+  /** Roughly how many messages `notify` would send. */
+  dueMessages = 0;
+
+  add(client: ClientView, text: string): void {
+    const prefixes = this.#byLength.getOrInsertComputed(text.length, () => new NameMap());
+    let prefix = prefixes.get(text);
+    if (prefix === undefined) {
+      prefix = { text, clients: new Set(), changed: new NameMap() };
+      prefixes.set(text, prefix);
+      this.count++;
+    }
+    prefix.clients.add(client);
+  }
+
+  remove(client: ClientView, texts: readonly string[]): void {
+    for (const text of texts) {
+      const prefixes = this.#byLength.get(text.length);
+      const clients = prefixes?.get(text)?.clients;
+      clients?.delete(client);
+      if (prefixes === undefined || clients?.size !== 0) continue;
+      prefixes.delete(text);
+      this.count--;
+      if (prefixes.size === 0) this.#byLength.delete(text.length);
+    }
+  }
+
+  changed(key: string, writer: ClientView | null): void {
+    for (const [length, prefixes] of this.#byLength) {
+      const prefix = length > key.length ? undefined : prefixes.get(key.slice(0, length));
+      if (prefix === undefined) continue;
+      if (prefix.changed.size === 0) {
+        this.#withChanges.push(prefix);
+        this.dueMessages += prefix.clients.size;
+      }
+      prefix.changed.set(key, writer);
+    }
+  }
+
+  /** Passes each client's pending invalidations to the callback, and clears them. */
+  notify(notify: (client: ClientView, invalidation: Invalidation) => void): void {
+    if (this.#withChanges.length === 0) return;
+    this.dueMessages = 0;
+    const prefixes = this.#withChanges.toSorted((one, other) => (one.text < other.text ? -1 : 1));
+    this.#withChanges = [];
+    for (const { clients, changed } of prefixes) {
+      const keys = [...changed].toSorted(([one], [other]) => (one < other ? -1 : 1));
+      const writers = new Set(changed.values());
+      changed.clear();
+      const all = new Invalidation(keys.map(([key]) => key));
+      for (const client of clients) {
+        if (client.tracking?.isNoLoop !== true || !writers.has(client)) {
+          notify(client, all);
+          continue;
+        }
+        const ofOthers = keys.filter(([, writer]) => writer !== client).map(([key]) => key);
+        if (ofOthers.length > 0) notify(client, new Invalidation(ofOthers));
+      }
+    }
+  }
+}
 
 /** Beyond this many expired keys awaiting removal, some are invalidated more often than needed. */
 export const OVERDUE_KEYS_MAX = 10_000;
@@ -80,9 +202,7 @@ export class Tracking {
     for (const prefix of added) this.#prefixes.add(client, prefix);
     const tracking: ClientTracking = {
       ...mode,
-      prefixes: [...new NameSet([...before, ...added])].toSorted((one, other) =>
-        one < other ? -1 : 1,
-      ),
+      prefixes: [...new NameSet([...before, ...added])].toSorted(),
       isCachingGiven: client.tracking?.isCachingGiven ?? false,
       isRedirectBroken: false,
     };
@@ -262,14 +382,10 @@ const NOBODY: ReadonlySet<number> = new Set();
 class ReadKeys {
   readonly #readers = new NameMap<Set<number>>();
   readonly #oldest = new OldestEntries(this.#readers);
-  #itemCount = 0;
+  itemCount = 0;
 
   get keyCount(): number {
     return this.#readers.size;
-  }
-
-  get itemCount(): number {
-    return this.#itemCount;
   }
 
   add(key: string, clientId: number): void {
@@ -277,7 +393,7 @@ class ReadKeys {
     if (readers === undefined) this.#readers.set(key, (readers = new Set()));
     const before = readers.size;
     readers.add(clientId);
-    this.#itemCount += readers.size - before;
+    this.itemCount += readers.size - before;
   }
 
   /** Removes the key and returns its readers. */
@@ -285,7 +401,7 @@ class ReadKeys {
     const readers = this.#readers.get(key);
     if (readers === undefined) return NOBODY;
     this.#readers.delete(key);
-    this.#itemCount -= readers.size;
+    this.itemCount -= readers.size;
     return readers;
   }
 
@@ -296,6 +412,6 @@ class ReadKeys {
 
   clear(): void {
     this.#readers.clear();
-    this.#itemCount = 0;
+    this.itemCount = 0;
   }
 }

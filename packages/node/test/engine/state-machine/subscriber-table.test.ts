@@ -5,7 +5,7 @@ import {
   SubscriberTable,
 } from "../../../src/engine/state-machine/subscriber-table.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";
-import { CountFeed } from "../../../src/server/pubsub/count-feed.ts";
+import { CountFeed } from "../../../src/server/pubsub/replicated-counts.ts";
 import { COUNT_UPDATE_BYTES, COUNT_WAIT_TICKS } from "../../../src/server/pubsub/limits.ts";
 import { Subscriptions } from "../../../src/server/pubsub/subscriptions.ts";
 import type { ClientView } from "../../../src/security/client/client-view.ts";

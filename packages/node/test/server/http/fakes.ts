@@ -1,5 +1,5 @@
 import type { DiskFacts } from "../../../src/cluster/replica/disk/disk-watch.ts";
-import { CommandCounts } from "../../../src/server/monitoring/command-counts.ts";
+import { CommandCounts } from "../../../src/server/monitoring/statistics.ts";
 import type { Registry } from "prom-client";
 import { startHttpServer, type HttpServerOptions } from "../../../src/server/http/http-server.ts";
 import type { HttpServerHandle } from "../../../src/server/http/listener.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { DueBatches } from "../../../src/server/pubsub/due-batches.ts";
+import { DueBatches } from "../../../src/server/pubsub/inbox.ts";
 import {
   BATCH_BYTES_MAX,
   DUE_BYTES_MAX,

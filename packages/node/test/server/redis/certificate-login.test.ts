@@ -1,7 +1,6 @@
 import type { ConnectionOptions } from "node:tls";
 import { beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { startTestServer } from "./support/test-server.ts";
-import type { TestServer } from "./support/test-server.ts";
+import { startTestServer, type TestServer } from "./support/test-server.ts";
 import { TestCredentials, TlsFixture } from "./support/tls-fixture.ts";
 
 let fixture: TlsFixture;
@@ -158,14 +157,14 @@ describe("users by certificate (S30, F86)", () => {
     const test = await start({ config });
     const client = await test.connectTls(fixture.anonymous);
     expect(await client.ask("GET", "k")).toMatch(/^-NOAUTH/);
-    expect(test.server.unauthenticatedCount).toBe(1);
+    expect(test.server.admissionControl.unauthenticated).toBe(1);
   });
 
   it("does not count a client with a certificate login as unauthenticated (S23)", async () => {
     const test = await start({ config: { requirepass: "secret" } });
     const client = await test.connectTls(alice);
     await client.ask("PING");
-    expect(test.server.unauthenticatedCount).toBe(0);
+    expect(test.server.admissionControl.unauthenticated).toBe(0);
   });
 
   it("follows tls-auth-clients-user for new connections", async () => {

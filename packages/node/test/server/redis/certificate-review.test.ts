@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import type { ClientTls } from "../../../src/platform/tls/client-tls.ts";
-import { CertificateReview } from "../../../src/server/redis/tls/certificate-review.ts";
+import { CertificateReview } from "../../../src/server/redis/listeners/tls-service.ts";
 
 const SLICE_MS = 5;
 

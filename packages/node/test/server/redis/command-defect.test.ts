@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import type { RunnableCommand } from "../../../src/engine/commands/command.ts";
 import type { ClientStream } from "../../../src/server/redis/client/client-stream.ts";
-import { commandThrew } from "../../../src/server/redis/dispatch/command-defect.ts";
+import { commandThrew } from "../../../src/server/redis/dispatch/command-runner.ts";
 
 const table = createCommandTable();
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { Argv } from "../../../src/engine/resp/argv.ts";
 import { Decoder } from "../../../src/engine/resp/decoder.ts";
-import { looksLikeHttp } from "../../../src/server/redis/dispatch/cross-protocol.ts";
+import { looksLikeHttp } from "../../../src/server/redis/client/wrong-protocol.ts";
 
 function isDetected(bytes: string): boolean {
   const argv = new Argv();

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { NO_SHARDS, type CallHandler } from "../../../src/cluster/shards/shards-view.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
-import { serveGatheredReads } from "../../../src/server/redis/dispatch/gathered-read.ts";
+import { serveGatheredReads } from "../../../src/server/redis/dispatch/late-requests.ts";
 import { startTestServer } from "./support/test-server.ts";
 
 /** The reply of a search that was allowed to run. */

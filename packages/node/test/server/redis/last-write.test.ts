@@ -45,7 +45,7 @@ class RecordingSocket extends Duplex {
 async function atLastCall(first: string) {
   const { server } = await startTestServer();
   const socket = new RecordingSocket();
-  server.attach(socket, ENDS);
+  server.acceptor.attach(socket, ENDS);
   socket.push(first);
   await until(() => socket.calls.length === 1);
   socket.calls.length = 0;

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { LatencyHistogram } from "../../../src/server/monitoring/latency-histogram.ts";
+import { LatencyHistogram } from "../../../src/server/monitoring/statistics.ts";
 
 function histogram(microseconds: readonly number[]): LatencyHistogram {
   const latency = new LatencyHistogram();

@@ -1,10 +1,8 @@
-import { createServer } from "node:net";
-import type { AddressInfo } from "node:net";
+import { createServer, type AddressInfo } from "node:net";
 import { PassThrough, Duplex } from "node:stream";
 import { afterEach, describe, expect, it } from "vitest";
 import { freePorts } from "../../../../../test/e2e/harness/free-ports.ts";
-import { Listener } from "../../../src/server/redis/listeners/listener.ts";
-import type { ListenOptions } from "../../../src/server/redis/listeners/listener.ts";
+import { Listener, type ListenOptions } from "../../../src/server/redis/listeners/listeners.ts";
 import { silentLogger } from "../../../src/platform/logging/server-logger.ts";
 import { request } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
@@ -84,13 +82,13 @@ describe.each([true, false])("with static reads %s", (staticReads) => {
   it("the server uses that mode, and serves pipelines, large values and half-closed clients", async () => {
     const test = await startTestServer({ staticReads });
     // If this fails for `true`, Node.js has removed the internal API that static-read.ts uses.
-    expect(test.server.usesStaticReads).toBe(staticReads);
+    expect(test.server.acceptor.reader.isStatic).toBe(staticReads);
     const client = await test.connect();
     const value = "0123456789".repeat(100_000);
     client.write(request("SET", "a", value) + request("STRLEN", "a") + request("PING"));
     const all = "+OK\r\n:1000000\r\n+PONG\r\n";
     expect(await client.expectBytes(all)).toBe(all);
-    expect(test.server.usesStaticReads).toBe(staticReads);
+    expect(test.server.acceptor.reader.isStatic).toBe(staticReads);
     const half = await test.connect({ allowHalfOpen: true });
     half.socket.end("PING\r\nPING\r\n");
     expect(await half.rest()).toBe("+PONG\r\n+PONG\r\n");
@@ -124,7 +122,7 @@ describe("a server", () => {
     const toServer = new PassThrough();
     const fromServer = new PassThrough();
     const stream = Duplex.from({ readable: toServer, writable: fromServer } as never);
-    test.server.attach(stream, {
+    test.server.acceptor.attach(stream, {
       address: "tls:1",
       localAddress: "tls:2",
       origin: "loopback",

@@ -1,6 +1,6 @@
 /** Which writes the replica is warned may take long. */
 import { expect, it } from "vitest";
-import { CommandCounts } from "../../../src/server/monitoring/command-counts.ts";
+import { CommandCounts } from "../../../src/server/monitoring/statistics.ts";
 import { startTestServer } from "./support/test-server.ts";
 
 const LONG = ["SUNIONSTORE", "all", "a", "b"];

@@ -30,12 +30,12 @@ async function crowdOf(...firstLines: readonly string[]): Promise<Crowd> {
   const writes: string[] = [];
   const join: Crowd["join"] = (...lines) => {
     const stream = new InProcessStream((bytes) => writes.push(bytes.toString()));
-    test.server.attach(stream, ENDS);
+    test.server.acceptor.attach(stream, ENDS);
     stream.say(Buffer.from(lines.map((line) => `${line}\r\n`).join("")));
     return stream;
   };
   const streams = Array.from({ length: COUNT }, () => join(...firstLines));
-  await until(() => writes.length === COUNT && !test.server.isSendingBehind);
+  await until(() => writes.length === COUNT && !test.server.flushRound.isBehind);
   writes.length = 0;
   return { test, streams, writes, join };
 }
@@ -58,13 +58,13 @@ it("other clients are served even if all clients of a round resend refused comma
   const crowd = await crowdOf("PING");
   await (await crowd.test.connect()).ask("ACL", "SETUSER", "default", "-set");
   crowd.join("SUBSCRIBE c");
-  await until(() => crowd.writes.length === 1 && !crowd.test.server.isSendingBehind);
+  await until(() => crowd.writes.length === 1 && !crowd.test.server.flushRound.isBehind);
   const insist = async (): Promise<void> => {
     for (const stream of crowd.streams) stream.say(Buffer.from("SET k v\r\n"));
     await nextTurn();
   };
   await insist();
-  expect(crowd.test.server.isSendingBehind).toBe(true);
+  expect(crowd.test.server.flushRound.isBehind).toBe(true);
   crowd.join("PUBLISH c 1");
   for (let turn = 0; turn < 4 * COUNT; turn++) await insist();
   expect(crowd.writes[1]).toMatch(/^-NOPERM/);
@@ -93,7 +93,7 @@ describe("while a message is sent to its subscribers", () => {
     crowd.join("SET k v").destroy();
     expect(crowd.test.replica.pending).toHaveLength(1);
     crowd.streams[10].destroy();
-    await until(() => !crowd.test.server.isSendingBehind);
+    await until(() => !crowd.test.server.flushRound.isBehind);
     expect(crowd.writes).toHaveLength(COUNT - 1);
   });
 });
@@ -107,7 +107,7 @@ describe.each(["ON", "ON BCAST"])("all tracking clients (%s) get the invalidatio
     const crowd = await crowdOf("HELLO 3", `CLIENT TRACKING ${mode}`, "GET k");
     const { writes, test } = crowd;
     await (await test.connect()).ask("SETRANGE", "large", "300000", "x");
-    await until(() => !test.server.isSendingBehind);
+    await until(() => !test.server.flushRound.isBehind);
     writes.length = 0;
     test.replica.autoCommit = false;
     crowd.join("SET k new", ...reads);
@@ -136,7 +136,7 @@ it("a change aborts the transactions of all clients that still watch its key, af
   const leaving = [0, COUNT - 1, 7, 8];
   for (const at of leaving) crowd.streams[at].say(Buffer.from("UNWATCH\r\n"));
   await (await crowd.test.connect()).ask("SET", "k", "v");
-  await until(() => !crowd.test.server.isSendingBehind);
+  await until(() => !crowd.test.server.flushRound.isBehind);
   crowd.writes.length = 0;
   for (const stream of crowd.streams) stream.say(Buffer.from("MULTI\r\nEXEC\r\n"));
   await until(() => crowd.writes.length === COUNT);

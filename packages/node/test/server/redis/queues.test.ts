@@ -7,7 +7,7 @@ import {
   SPARE_BYTES_MAX,
 } from "../../../src/server/redis/sockets/input-buffer.ts";
 import { QueuedWork } from "../../../src/server/monitoring/queued-work.ts";
-import { CommandCounts } from "../../../src/server/monitoring/command-counts.ts";
+import { CommandCounts } from "../../../src/server/monitoring/statistics.ts";
 import { WritesInFlight } from "../../../src/server/redis/dispatch/writes-in-flight.ts";
 import { echo, ping } from "../../../src/server/commands/connection/basic-commands.ts";
 

@@ -12,7 +12,7 @@ async function loggingIn(config: Partial<NodeConfig> = {}, password = "secret") 
   const test = await startTestServer({ config: { requirepass: "secret", ...config } });
   const release = test.access.hashing.hold();
   const connect = await networkListener(test);
-  const admitted = vi.spyOn(test.server, "admit");
+  const admitted = vi.spyOn(test.server.acceptor, "admit");
   const client = await connect();
   client.send(`AUTH ${password}`, "INCR n");
   await until(() => test.server.counters.netInputBytes > 0);

@@ -2,11 +2,9 @@ import { X509Certificate } from "node:crypto";
 import { connect } from "node:net";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { createAuthority } from "../../../../cli/src/certs/index.ts";
-import type { CertificatePair } from "../../../../cli/src/certs/index.ts";
+import { createAuthority, type CertificatePair } from "../../../../cli/src/certs/index.ts";
 import { RawClient } from "./support/raw-client.ts";
-import { startTestServer } from "./support/test-server.ts";
-import type { TestServer } from "./support/test-server.ts";
+import { startTestServer, type TestServer } from "./support/test-server.ts";
 import { fingerprintOf, TestCredentials, TlsFixture } from "./support/tls-fixture.ts";
 import { until } from "./support/until.ts";
 
@@ -67,7 +65,7 @@ describe("RESP over TLS", () => {
     expect(await client.reply()).toBe(`$${value.length}\r\n${value}\r\n`);
     expect(await client.expectBytes("+PONG\r\n$-1\r\n")).toBe("+PONG\r\n$-1\r\n");
     expect(test.server.tls).toMatchObject({ handshakes: 1, connectedClients: 1 });
-    expect(test.server.usesStaticTlsReads).toBe(true);
+    expect(test.server.acceptor.reader.isTlsStatic).toBe(true);
   });
 
   it.each(["TLSv1", "TLSv1.1"] as const)("refuses %s (S36, F83)", async (version) => {
@@ -127,7 +125,7 @@ describe("RESP over TLS", () => {
     const client = await test.connectTls(alice);
     client.send("PING", "ECHO hello");
     expect(await client.expectBytes("+PONG\r\n$5\r\nhello\r\n")).toContain("hello");
-    expect(test.server.usesStaticTlsReads).toBe(false);
+    expect(test.server.acceptor.reader.isTlsStatic).toBe(false);
   });
 
   it("replies to a client that half-closes after its last request", async () => {

@@ -1,12 +1,11 @@
 import { existsSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
-import { connect, createServer } from "node:net";
-import type { Socket } from "node:net";
+import { connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { UnixListener } from "../../../src/server/redis/listeners/unix-listener.ts";
+import { UnixListener } from "../../../src/server/redis/listeners/listeners.ts";
 import { silentLogger } from "../../../src/platform/logging/server-logger.ts";
 import { until } from "./support/until.ts";
 

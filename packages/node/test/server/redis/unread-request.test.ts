@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
-import { UnreadRequestGate } from "../../../src/server/redis/connection/unread-request.ts";
+import { UnreadRequestGate } from "../../../src/server/redis/connection/decoding.ts";
 
 const table = createCommandTable();
 

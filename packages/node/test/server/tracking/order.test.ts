@@ -39,7 +39,7 @@ class Sockets {
       this.writes.push(bytes.toString());
       this.receivers.push(stream);
     });
-    this.test.server.attach(stream, ENDS);
+    this.test.server.acceptor.attach(stream, ENDS);
     say(stream, "HELLO 3", ...lines, "PING");
     await this.pongs(1);
     this.writes.length = this.receivers.length = 0;
@@ -47,7 +47,9 @@ class Sockets {
   }
 
   async pongs(count: number): Promise<void> {
-    await until(() => this.text.split("PONG").length > count && !this.test.server.isSendingBehind);
+    await until(
+      () => this.text.split("PONG").length > count && !this.test.server.flushRound.isBehind,
+    );
   }
 
   /** The number of invalidations of `key` before `value` first appears. */

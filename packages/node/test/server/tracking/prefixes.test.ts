@@ -1,8 +1,7 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import type { ClientView } from "../../../src/security/client/client-view.ts";
-import { Invalidation } from "../../../src/server/tracking/invalidation.ts";
-import { Prefixes } from "../../../src/server/tracking/prefixes.ts";
+import { Invalidation, Prefixes } from "../../../src/server/tracking/tracking.ts";
 
 const text = fc.string({ unit: fc.constantFrom("a", "b", "\xff"), maxLength: 3 });
 const newClient = (): ClientView => ({ tracking: { isNoLoop: true } }) as ClientView;

@@ -5,6 +5,7 @@ import {
   type FileSystem,
   type Shortage,
   type ColdSegment,
+  type LogWriter,
 } from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { StateVerdict } from "../../../cluster/replica/checks/state-verdict.ts";
@@ -13,7 +14,7 @@ import type { SegmentEvent } from "../../../cluster/replica/tiering/cold-tier.ts
 import { distrustState } from "../../../cluster/disk-repair/distrust.ts";
 import type { ReplicaEvents } from "../../../cluster/replica/components.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
-import { COMMAND_THREW } from "../../../server/redis/dispatch/command-defect.ts";
+import { COMMAND_THREW } from "../../../server/redis/dispatch/command-runner.ts";
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
 
 /**

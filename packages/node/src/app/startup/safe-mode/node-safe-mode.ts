@@ -34,7 +34,6 @@ import { ProgressRecorder } from "./progress-recorder.ts";
 import { loadVotes, saveVotes, type StateDirectory } from "./state-files.ts";
 import type { Socket } from "node:net";
 import { createSecureContext, TLSSocket } from "node:tls";
-import { Listener, type ListenOptions } from "../../../server/redis/listeners/listener.ts";
 import { Listeners } from "../../../server/redis/listeners/listeners.ts";
 import { serverContextOptions } from "../../../server/redis/tls/tls-context.ts";
 
@@ -68,17 +67,10 @@ async function listenWithNotice(
     });
     socket.resume();
   };
-  let secure: Listener | null = null;
-  const tls = {
-    start(options: ListenOptions): ReturnType<Listener["start"]> {
-      secure = new Listener(options, logger, (socket) => accept(socket, credentials));
-      return secure.start();
-    },
-    stop: async (): Promise<void> => await secure?.stop(),
-  };
+
   const listeners = new Listeners({
     logger,
-    tls: credentials === null ? null : tls,
+    tls: credentials && { accept: (socket) => accept(socket, credentials) },
     accept: (socket) => accept(socket, null),
   });
   // A closed Sentinel port makes clients ask another node.

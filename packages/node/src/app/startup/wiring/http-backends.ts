@@ -24,7 +24,11 @@ import type { TokenScope } from "../../../server/http/tokens/token.ts";
 export function consoleBackend(server: RespServer): ConsoleBackend {
   return {
     enter(stream, { ends, isTls, mayBeDefault }) {
-      return server.admit(stream, ends, { tls: tlsOf(isTls), mayBeDefault, isOverHttp: true });
+      return server.acceptor.admit(stream, ends, {
+        tls: tlsOf(isTls),
+        mayBeDefault,
+        isOverHttp: true,
+      });
     },
     logIn: (client, name) => logIn(server, client, name, "token"),
   };
@@ -79,7 +83,10 @@ function dataBackend(server: RespServer): DataBackend {
       if (rights.kind !== "user") throw new Error("invariant: only users have data views");
       // The session has authenticated, so the limits for unauthenticated clients do not apply.
       const manner = { mayBeDefault: false, hasNamedItself: true, isOverHttp: true };
-      const client = server.admit(stream, from.ends, { ...manner, tls: tlsOf(from.isTls) });
+      const client = server.acceptor.admit(stream, from.ends, {
+        ...manner,
+        tls: tlsOf(from.isTls),
+      });
       if (client === null) return new HttpError(503, "the node accepts no more clients");
       client.name = name;
       // Looking at a key must not keep it from being evicted or moved to disk.
@@ -153,7 +160,7 @@ export function semanticCacheBackend(server: RespServer): SemanticCacheBackend {
     enter(stream, { name, rights, from }, conditions) {
       // The HTTP layer has authenticated the request, so the limits for unauthenticated clients do not apply.
       const manner = { tls: tlsOf(from.isTls), hasNamedItself: true, isOverHttp: true };
-      const client = server.admit(stream, from.ends, manner);
+      const client = server.acceptor.admit(stream, from.ends, manner);
       if (client === null) return new HttpError(503, "the node accepts no more clients");
       client.name = name === "" ? "answers" : name;
       client.conditions = conditions;

@@ -258,7 +258,7 @@ export async function startHttp(node: ServingNode): Promise<HttpServerHandle | n
       elements: server.elements,
       search: server.documents,
       atRest: node.atRest,
-      peers: node.peers,
+      peers: node.links.network,
       gossip: node.gossip,
       probes: node.probes,
     }),

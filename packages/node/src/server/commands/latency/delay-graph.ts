@@ -1,5 +1,5 @@
 /** The text output of LATENCY GRAPH and LATENCY DOCTOR. The graph has one column per sample, labelled with its age. */
-import type { LatencyEvent, LatencySample } from "../../monitoring/latency-events.ts";
+import type { LatencyEvent, LatencySample } from "../../monitoring/slow-log.ts";
 
 const COLUMNS_MAX = 80;
 const ROWS = 4;

@@ -3,7 +3,7 @@ import { arg, container, multiple, optional } from "../../../engine/commands/bui
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../engine/commands/command.ts";
 import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
-import type { CommandCounts } from "../../monitoring/command-counts.ts";
+import type { CommandCounts } from "../../monitoring/statistics.ts";
 import { delayGraph, delayReport } from "./delay-graph.ts";
 import { mapOf, replyValue } from "../replies.ts";
 import { helpCommand } from "../../../engine/commands/registry/help.ts";

@@ -26,7 +26,7 @@ export function runSubscribe(context: EdgeContext, kind: SubscriptionKind): void
     (client.sentinel ?? server.pubsub).subscribe(client, kind, name);
     confirm(context, BEGUN, kind, name);
   }
-  if (release !== null) server.pubsub.whenCounted(release);
+  if (release !== null) server.pubsub.replicated.whenCurrent(release);
 }
 
 export function runUnsubscribe(context: EdgeContext, kind: SubscriptionKind): void {
@@ -39,13 +39,13 @@ export function runUnsubscribe(context: EdgeContext, kind: SubscriptionKind): vo
     confirm(context, ENDED, kind, name);
   }
   if (names.length === 0) confirm(context, ENDED, kind, null);
-  if (release !== null) server.pubsub.whenCounted(release);
+  if (release !== null) server.pubsub.replicated.whenCurrent(release);
 }
 
 /** An empty pending reply holds back the confirmations, so that a script that a client starts after them sees the new counts. */
 function holdConfirmations(context: EdgeContext): (() => void) | null {
   const { answersNow, client, server } = context;
-  if (answersNow || client.sentinel !== null || !server.pubsub.replicatesCounts) return null;
+  if (answersNow || client.sentinel !== null || !server.pubsub.replicated.isOn) return null;
   const answer = context.answerLater();
   return () => answer(() => undefined);
 }

@@ -59,7 +59,9 @@ function runChannels(context: EdgeContext, kind: SubscriptionKind): void {
   const pattern = argv.count === 3 ? argv.latin1(2) : null;
   if (context.answersNow) return replyNames(reply, server.pubsub.names(kind, pattern));
   const answer = context.answerLater();
-  server.pubsub.allNames(kind, pattern, (names) => answer((later) => replyNames(later, names)));
+  server.pubsub.everywhere.names(kind, pattern, (names) =>
+    answer((later) => replyNames(later, names)),
+  );
 }
 
 function replyNames(reply: Reply, names: readonly string[]): void {
@@ -120,7 +122,9 @@ function runNumsub(context: EdgeContext, kind: SubscriptionKind): void {
   };
   if (context.answersNow) return replyCounts(context.reply, server.pubsub.counts(kind, names));
   const answer = context.answerLater();
-  server.pubsub.allCounts(kind, names, (counts) => answer((later) => replyCounts(later, counts)));
+  server.pubsub.everywhere.counts(kind, names, (counts) =>
+    answer((later) => replyCounts(later, counts)),
+  );
 }
 
 /** PUBSUB SHARDNUMSUB [shardchannel [shardchannel ...]] */
@@ -146,7 +150,9 @@ const pubsubNumpat: EdgeCommand = edge("pubsub|numpat", "pubsub", {
     const { pubsub } = context.server;
     if (context.answersNow) return context.reply.integer(pubsub.names("pattern", null).length);
     const answer = context.answerLater();
-    pubsub.allNames("pattern", null, (names) => answer((reply) => reply.integer(names.length)));
+    pubsub.everywhere.names("pattern", null, (names) =>
+      answer((reply) => reply.integer(names.length)),
+    );
   },
   scriptsNeedLevel: LEVEL_0_4,
   runInScript: (context) => context.reply.integer(namesInScript(context, "pattern", null).length),

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { CommandCounts } from "../../monitoring/command-counts.ts";
+import type { CommandCounts } from "../../monitoring/statistics.ts";
 import type { HttpNode } from "./http-node.ts";
 import { route, type HttpRoute } from "./route.ts";
 

@@ -2,7 +2,6 @@
  * Decides which connections are accepted: maxclients and the slots reserved for administrators, protected mode, and the limits on
  * unauthenticated connections. Every rejection gives a reason, is counted and is written to the audit log.
  */
-import type { UserTable } from "@ferrite/acl";
 import { auditClient, auditEnds } from "../../../security/audit/audit-client.ts";
 import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import { connectionRefused, type ConnectionRefusal } from "../../../security/audit/events.ts";
@@ -22,7 +21,8 @@ import {
 } from "../../../security/authentication/client-endpoints.ts";
 import type { ClientTls } from "../../../platform/tls/client-tls.ts";
 import type { ClientOrigin, ClientView } from "../../../security/client/client-view.ts";
-import type { ServerCounters } from "../../monitoring/statistics.ts";
+import type { ServerView } from "../../commands/server-view.ts";
+import type { AccessControl } from "../../../security/authorization/access-control.ts";
 
 /** A connection that has not been accepted yet. */
 export interface Newcomer {
@@ -45,17 +45,11 @@ export interface Guest extends ClientView {
   sendAway(errorText: string): void;
 }
 
-export interface AdmissionControlParts {
-  /** All connected clients, by ID. */
-  readonly guests: () => ReadonlyMap<number, Guest>;
-  /** Returns the current configuration. */
-  readonly config: () => NodeConfig;
-  readonly users: () => UserTable;
-  /** See AccessState. */
-  readonly credentialsRefusal: () => string | null;
-  readonly counters: ServerCounters;
+/** What admission control needs of the server. */
+interface AdmissionHost extends Pick<ServerView, "counters" | "nowMs"> {
+  readonly guard: Pick<AccessControl, "users" | "credentialsRefusal">;
   readonly audit: AuditTrail;
-  readonly nowMs: () => number;
+  config(): NodeConfig;
 }
 
 interface Refusal {
@@ -89,17 +83,20 @@ const TOO_MANY_UNAUTHENTICATED: Refusal = {
 };
 
 export class AdmissionControl {
-  readonly #parts: AdmissionControlParts;
+  readonly #host: AdmissionHost;
+  /** All connected clients, by ID. */
+  readonly #guests: ReadonlyMap<number, Guest>;
   readonly #unauthenticated: PreAuthRegistry;
-  readonly #reserved: ReservedSlots;
+  readonly reserved: ReservedSlots;
   /** By id; see `mayBeGone`. */
   readonly #maybeGone = new Map<number, Guest>();
 
-  constructor(parts: AdmissionControlParts) {
-    this.#parts = parts;
-    this.#reserved = new ReservedSlots(() => parts.config().maxClientsReserved);
+  constructor(host: AdmissionHost, guests: ReadonlyMap<number, Guest>) {
+    this.#host = host;
+    this.#guests = guests;
+    this.reserved = new ReservedSlots(() => host.config().maxClientsReserved);
     this.#unauthenticated = new PreAuthRegistry(() => {
-      const config = parts.config();
+      const config = host.config();
       return {
         clientsMax: config.unauthenticatedClientsMax,
         clientsPerAddressMax: config.unauthenticatedClientsPerAddressMax,
@@ -111,11 +108,6 @@ export class AdmissionControl {
   /** The number of unauthenticated connections. */
   get unauthenticated(): number {
     return this.#unauthenticated.count;
-  }
-
-  /** The number of clients in reserved slots. */
-  get onReservedPlaces(): number {
-    return this.#reserved.count;
   }
 
   /** Returns the error to send to a rejected client, or null to accept it. */
@@ -130,29 +122,26 @@ export class AdmissionControl {
   /** Whether to reject a TLS client before its handshake, when it cannot receive an error. `handshakes` counts those in progress. */
   isFull(ends: ClientEndpoints, handshakes: number): boolean {
     this.#makeRoom(ends, handshakes);
-    if (this.#ordinary() + handshakes < this.#parts.config().maxClients) return false;
-    if (this.#reserved.mayShakeHands(ends.origin, this.#parts.nowMs())) return false;
+    if (this.#ordinary() + handshakes < this.#host.config().maxClients) return false;
+    if (this.reserved.mayShakeHands(ends.origin, this.#host.nowMs())) return false;
     this.#refused(MAX_CLIENTS, { ends, tls: { certificate: null } });
     return true;
   }
 
   /** The initial authentication state of a connection from this origin, given the current users. */
   admission(origin: ClientOrigin): Admission {
-    const { config, users } = this.#parts;
-    const awaitsPassword =
-      users().revision === 0 && config().requirepass !== "" && this.#isLoading();
-    if (awaitsPassword) return "unauthenticated";
-    return admission(origin, users(), config().protectedMode);
+    const users = this.#host.guard.users();
+    const { requirepass, protectedMode } = this.#host.config();
+    if (users.revision === 0 && requirepass !== "" && this.#isLoading()) return "unauthenticated";
+    return admission(origin, users, protectedMode);
   }
 
-  /** Called after an accepted client has been added to `guests`. */
+  /** Called after an accepted client has been added to the connected clients. */
   entered(client: Guest): void {
-    if (
-      this.#ordinary() > this.#parts.config().maxClients &&
-      this.#reserved.hasRoom(client.origin)
-    ) {
+    const isBeyond = this.#ordinary() > this.#host.config().maxClients;
+    if (isBeyond && this.reserved.hasRoom(client.origin)) {
       client.hasReservedPlace = true;
-      const leaving = this.#reserved.take(client.id, client.origin);
+      const leaving = this.reserved.take(client.id, client.origin);
       // Close immediately, or a flood of clients that close slowly would exhaust the file descriptors.
       if (leaving !== null) this.#noteFull(leaving)?.sendAway(MAX_CLIENTS.text);
     }
@@ -164,7 +153,7 @@ export class AdmissionControl {
     this.#fillOrdinaryPlaces();
     if (!client.hasReservedPlace) return true;
     if (command.kind === "edge") {
-      if (command.categories.includes("admin")) this.#reserved.prove(client.id);
+      if (command.categories.includes("admin")) this.reserved.prove(client.id);
       return true;
     }
     this.#noteFull(client.id)?.turnAway(MAX_CLIENTS.text);
@@ -174,7 +163,7 @@ export class AdmissionControl {
   /** Updates the unauthenticated count after a connect, login, logout or change of users. */
   review(client: ClientView): void {
     if (client.user === null)
-      this.#unauthenticated.add(client.id, placeOf(client), this.#parts.nowMs());
+      this.#unauthenticated.add(client.id, placeOf(client), this.#host.nowMs());
     else this.#unauthenticated.remove(client.id);
   }
 
@@ -189,14 +178,14 @@ export class AdmissionControl {
   left(clientId: number): void {
     this.#maybeGone.delete(clientId);
     this.#unauthenticated.remove(clientId);
-    this.#reserved.leave(clientId);
+    this.reserved.leave(clientId);
     this.#fillOrdinaryPlaces();
   }
 
   /** Suspends the client's login deadline while its password is being checked. */
   checking(clientId: number, begins: boolean): void {
-    const nowMs = this.#parts.nowMs();
-    this.#reserved.checking(clientId, begins);
+    const nowMs = this.#host.nowMs();
+    this.reserved.checking(clientId, begins);
     if (begins) this.#unauthenticated.beginCheck(clientId, nowMs);
     else this.#unauthenticated.endCheck(clientId, nowMs);
   }
@@ -204,29 +193,29 @@ export class AdmissionControl {
   /** Closes clients that took too long to log in (auth-timeout-ms). To be called a few times a second. */
   runMaintenance(): void {
     this.#fillOrdinaryPlaces();
-    for (const id of this.#unauthenticated.overdue(this.#parts.nowMs())) {
-      const client = this.#parts.guests().get(id);
+    for (const id of this.#unauthenticated.overdue(this.#host.nowMs())) {
+      const client = this.#guests.get(id);
       if (client === undefined) continue;
-      const reason = `it did not log in within ${this.#parts.config().authTimeoutMs} ms (auth-timeout-ms)`;
+      const reason = `it did not log in within ${this.#host.config().authTimeoutMs} ms (auth-timeout-ms)`;
       const refusal = { kind: "unauthenticated-deadline", reason } as const;
-      this.#parts.audit.record(connectionRefused(auditClient(client), refusal));
+      this.#host.audit.record(connectionRefused(auditClient(client), refusal));
       client.close(false);
     }
   }
 
   #isLoading(): boolean {
-    return this.#parts.credentialsRefusal() === LOADING;
+    return this.#host.guard.credentialsRefusal() === LOADING;
   }
 
   /** Clients that count for maxclients. */
   #ordinary(): number {
-    return this.#parts.guests().size - this.#reserved.count;
+    return this.#guests.size - this.reserved.count;
   }
 
   /** If the new connection has reached a limit, closes the half-closed clients that count towards it. */
   #makeRoom(ends: ClientEndpoints, handshakes: number): void {
     if (this.#maybeGone.size === 0) return;
-    const isFull = this.#ordinary() + handshakes >= this.#parts.config().maxClients;
+    const isFull = this.#ordinary() + handshakes >= this.#host.config().maxClients;
     if (!isFull && this.#unauthenticated.refusal(placeOf(ends)) === null) return;
     for (const client of this.#maybeGone.values()) {
       if (!client.waitsInCommand) this.#maybeGone.delete(client.id);
@@ -236,33 +225,33 @@ export class AdmissionControl {
 
   /** Moves clients from reserved slots to ordinary ones as those become free. */
   #fillOrdinaryPlaces(): void {
-    const { maxClients } = this.#parts.config();
-    while (this.#reserved.count > 0 && this.#ordinary() < maxClients) {
-      const id = this.#reserved.next();
+    const { maxClients } = this.#host.config();
+    while (this.reserved.count > 0 && this.#ordinary() < maxClients) {
+      const id = this.reserved.next();
       if (id === null) return;
-      this.#reserved.leave(id);
-      const client = this.#parts.guests().get(id);
+      this.reserved.leave(id);
+      const client = this.#guests.get(id);
       if (client !== undefined) client.hasReservedPlace = false;
     }
   }
 
   /** Records that a client loses its reserved slot, because another needs it or it ran a non-administrative command. */
   #noteFull(clientId: number): Guest | undefined {
-    const client = this.#parts.guests().get(clientId);
+    const client = this.#guests.get(clientId);
     if (client === undefined) return undefined;
-    this.#parts.counters.rejectedConnections++;
-    this.#parts.audit.record(connectionRefused(auditClient(client), MAX_CLIENTS));
+    this.#host.counters.rejectedConnections++;
+    this.#host.audit.record(connectionRefused(auditClient(client), MAX_CLIENTS));
     return client;
   }
 
   #refused(refusal: Refusal, { ends, tls }: Pick<Newcomer, "ends" | "tls">): void {
-    this.#parts.counters.rejectedConnections++;
-    this.#parts.audit.record(connectionRefused(auditEnds(ends, tls), refusal));
+    this.#host.counters.rejectedConnections++;
+    this.#host.audit.record(connectionRefused(auditEnds(ends, tls), refusal));
   }
 
   #refusalOf({ ends, hasNamedItself }: Newcomer): Refusal | null {
-    const isFull = this.#ordinary() >= this.#parts.config().maxClients;
-    if (isFull && !this.#reserved.hasRoom(ends.origin)) return MAX_CLIENTS;
+    const isFull = this.#ordinary() >= this.#host.config().maxClients;
+    if (isFull && !this.reserved.hasRoom(ends.origin)) return MAX_CLIENTS;
     if (hasNamedItself) return null;
     const begins = this.admission(ends.origin);
     if (begins === "refuse") return this.#isLoading() ? PROTECTED_SO_FAR : PROTECTED_MODE;

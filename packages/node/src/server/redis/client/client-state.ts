@@ -6,11 +6,11 @@ import {
 } from "../../../security/authorization/client-access.ts";
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import type { LateAnswer } from "../../commands/edge-command.ts";
-import type { Decoder } from "../../../engine/resp/decoder.ts";
+import { Decoder } from "../../../engine/resp/decoder.ts";
 import type { RespReply } from "../../../engine/resp/encoder.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import { SilentReply } from "../../../engine/resp/silent-reply.ts";
-import { MutedReply } from "../output/counting-reply.ts";
+import { MutedReply, type Output } from "../output/output.ts";
 import type { ClientTls } from "../../../platform/tls/client-tls.ts";
 import type {
   Consistency,
@@ -26,28 +26,68 @@ import type {
   TransactionView,
 } from "../../../security/client/client-view.ts";
 import type { WriteConditions } from "../../../engine/state-machine/conditional-write.ts";
-import type { Output } from "../output/output.ts";
 import type { QueuedRead } from "../../../engine/state-machine/write-client.ts";
-import { Repeats } from "./repeats.ts";
+import type { ClientEndpoints } from "../../../security/authentication/client-endpoints.ts";
+import type { ConnectionHost } from "./connection-host.ts";
 
-export interface ClientIdentity {
-  readonly id: number;
-  readonly address: string;
-  readonly localAddress: string;
-  readonly connectedAtMs: number;
-  readonly origin: ClientOrigin;
-  readonly tls: ClientTls | null;
+/**
+ * A request that has waited for the disk runs again from its start. This counts its commands, so that the statistics, monitors and
+ * logs get each of them once.
+ */
+export class Repeats {
+  #count = 0;
+  #reportedBefore = 0;
+
+  /** The commands that all attempts of the running request have reached. */
+  get reported(): number {
+    return Math.max(this.#count, this.#reportedBefore);
+  }
+
+  /** An attempt begins, or the request has ended. */
+  reset(reportedBefore = 0): void {
+    this.#count = 0;
+    this.#reportedBefore = reportedBefore;
+  }
+
+  /** Counts a command, and returns whether no earlier attempt has reported it. */
+  isNew(): boolean {
+    return this.#reportedBefore <= this.#count++;
+  }
 }
 
-export interface ClientDefaults {
-  readonly users: UserTable;
-  /** Whether the client may act as the default user without logging in. */
-  readonly isImplicitDefault: ImplicitDefault;
+/** The number of scripts allowed in flight initially. With fewer, a connection's first pipeline takes a dozen round trips. */
+const FIRST_SCRIPTS = 8;
+/** The decay factor per script, which leaves a thousandth after fifty scripts. */
+const SHARE_KEPT = 7 / 8;
+
+/**
+ * Estimates how much memory a connection's next script will add. That is unknown before it runs, so the estimate starts high and decays
+ * while scripts add less.
+ */
+export class ScriptGrowth {
+  expectedBytes: number;
+  #dataBytesBefore = 0;
+
+  constructor(writeBytesInFlightMax: number) {
+    this.expectedBytes = Math.floor(writeBytesInFlightMax / FIRST_SCRIPTS);
+  }
+
+  began(dataBytes: number): void {
+    this.#dataBytesBefore = dataBytes;
+  }
+
+  ended(dataBytes: number): void {
+    const kept = Math.floor(this.expectedBytes * SHARE_KEPT);
+    this.expectedBytes = Math.max(dataBytes - this.#dataBytesBefore, kept);
+  }
 }
+
+export type ClientIdentity = Pick<ClientView, "id" | "connectedAtMs" | "tls"> & ClientEndpoints;
 
 const SILENT: Reply = new SilentReply();
 
 export abstract class ClientState implements ClientView {
+  readonly host: ConnectionHost;
   readonly id: number;
   readonly address: string;
   readonly localAddress: string;
@@ -78,7 +118,7 @@ export abstract class ClientState implements ClientView {
   /** The reply to which the running command writes. */
   currentReply: Reply = SILENT;
   #replyPosition = 0;
-  /** While a request runs whose reply has an earlier place in the output (dispatch/paused-requests.ts). */
+  /** While a request runs whose reply has an earlier place in the output (dispatch/slot-routing.ts). */
   diversion: { readonly reply: RespReply; answerLater(): LateAnswer } | null = null;
 
   protected readonly decoder: Decoder;
@@ -92,8 +132,9 @@ export abstract class ClientState implements ClientView {
 
   constructor(
     identity: ClientIdentity,
-    parts: { readonly decoder: Decoder; readonly output: Output },
-    defaults: ClientDefaults,
+    host: ConnectionHost,
+    output: Output,
+    isImplicitDefault: ImplicitDefault,
   ) {
     this.id = identity.id;
     this.address = identity.address;
@@ -102,10 +143,11 @@ export abstract class ClientState implements ClientView {
     this.origin = identity.origin;
     this.tls = identity.tls;
     this.lastInteractionAtMs = identity.connectedAtMs;
-    this.decoder = parts.decoder;
-    this.output = parts.output;
-    this.access = new ClientAccess(defaults.isImplicitDefault);
-    this.usersChanged(defaults.users);
+    this.decoder = new Decoder(host.decoderLimits);
+    this.output = output;
+    this.access = new ClientAccess(isImplicitDefault);
+    this.host = host;
+    this.usersChanged(host.guard.users());
   }
 
   abstract readonly consistency: Consistency;
@@ -118,24 +160,30 @@ export abstract class ClientState implements ClientView {
 
   logIn(user: User, users: UserTable): void {
     this.access.logIn(user, users);
-    this.decoder.authenticated = this.access.user !== null;
+    this.#loginChanged();
   }
 
   /** Like `logIn`, by the connection's certificate. RESET returns to this user. */
   logInByCertificate(user: User, users: UserTable): void {
     this.access.logInByCertificate(user, users);
-    this.decoder.authenticated = this.access.user !== null;
+    this.#loginChanged();
   }
 
   /** See ClientAccess.lend. */
   grantRights(rights: User, users: UserTable): void {
     this.access.lend(rights, users);
     this.decoder.authenticated = true;
+    this.host.admissionControl.review(this);
   }
 
   logOut(users: UserTable): void {
     this.access.logOut(users);
+    this.#loginChanged();
+  }
+
+  #loginChanged(): void {
     this.decoder.authenticated = this.access.user !== null;
+    this.host.admissionControl.review(this);
   }
 
   /** Called when the users, or the rules for the implicit default user, have changed. */

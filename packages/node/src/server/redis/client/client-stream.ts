@@ -4,33 +4,28 @@
  *   open --> closing (told to go: replies are sent, nothing more is taken) --> finished (our side closed) --> gone
  *      '---> ended (the client closed its side: what it sent is still answered) --^
  */
-import type { User, UserTable } from "@ferrite/acl";
 import type { LateAnswer } from "../../commands/edge-command.ts";
 import {
   needsConfirmation,
   type Consistency,
   type ConsistencyChoice,
 } from "../../../engine/commands/arguments/consistency-levels.ts";
-import { Decoder } from "../../../engine/resp/decoder.ts";
 import type { CommandTable } from "../../../engine/commands/registry/table.ts";
 import type { SentinelPort, Unblock } from "../../../security/client/client-view.ts";
 import type { ImplicitDefault } from "../../../security/authorization/client-access.ts";
-import { ClientState, type ClientIdentity } from "./client-state.ts";
+import { ClientState, ScriptGrowth, type ClientIdentity } from "./client-state.ts";
 import type { ByteStream } from "../sockets/byte-stream.ts";
 import type { ConnectionHost } from "./connection-host.ts";
 import type { Guest } from "./admission-control.ts";
 import { InputBuffer } from "../sockets/input-buffer.ts";
 import { Output } from "../output/output.ts";
-import { ReplyUptake } from "../output/reply-uptake.ts";
-import { ScriptGrowth } from "./script-growth.ts";
-import { outputBytesMax } from "../output/soft-output-limit.ts";
-import type { NotifiedClient } from "../output/invalidation-order.ts";
+import { ReplyUptake, outputBytesMax } from "../output/slow-readers.ts";
+import type { NotifiedClient } from "../output/flush-round.ts";
 
 /** Cancels a blocking write. The client gets its reply if it was served first, and is closed otherwise. It may be called repeatedly. */
 export type Withdraw = (mayBeGone: boolean) => void;
 
 export abstract class ClientStream extends ClientState implements Guest, NotifiedClient {
-  readonly host: ConnectionHost;
   readonly sentinel: SentinelPort | null;
   /** The commands available on the client's port. */
   readonly table: CommandTable;
@@ -74,25 +69,14 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
   ) {
     const output = new Output({
       stream,
-      pool: host.pool,
-      counters: host.view.counters,
-      errors: host.statistics.errorCounts,
-      chunkBytes: host.limits.outputChunkBytes,
+      host,
       bytesMax: () => this.#outputBytesMax(),
       maySend: () => this.#maySend(),
       taken: () => this.#onTaken(),
       // An invalidation must not be delayed, because other clients are about to see the new value.
       joinsEnd: () => this.#mayLeave() && this.notifiedOf === "nothing",
     });
-    super(
-      identity,
-      { decoder: new Decoder(host.decoderLimits), output },
-      {
-        users: host.guard.users(),
-        isImplicitDefault,
-      },
-    );
-    this.host = host;
+    super(identity, host, output, isImplicitDefault);
     this.sentinel = host.sentinel.endpointAt(identity.localAddress);
     this.table = this.sentinel === null ? host.table : host.sentinel.table;
     this.scriptGrowth = new ScriptGrowth(host.limits.writeBytesInFlightMax);
@@ -116,11 +100,11 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
 
   /** Runs before each group of requests, because the default level and this node's role can change between them. */
   updateConsistency(): void {
-    const { view, writePath } = this.host;
-    const level = this.#consistencyChoice?.level ?? view.defaultConsistency;
+    const { writePath } = this.host;
+    const level = this.#consistencyChoice?.level ?? this.host.defaultConsistency;
     if (level !== this.consistency) this.#hasConfirmedRead = false;
     this.consistency = level;
-    this.readBoundMs = this.#consistencyChoice?.boundMs ?? view.defaultReadBoundMs;
+    this.readBoundMs = this.#consistencyChoice?.boundMs ?? this.host.defaultReadBoundMs;
     // A client that reconnects, or follows a failover, must not lose sight of its acknowledged writes.
     this.confirmsReads =
       level === "session"
@@ -178,26 +162,6 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
   /** See EdgeContext.answerLater. */
   abstract answerLater(requestBytes?: number): LateAnswer;
 
-  override logIn(user: User, users: UserTable): void {
-    super.logIn(user, users);
-    this.host.admissionControl.review(this);
-  }
-
-  override logInByCertificate(user: User, users: UserTable): void {
-    super.logInByCertificate(user, users);
-    this.host.admissionControl.review(this);
-  }
-
-  override grantRights(rights: User, users: UserTable): void {
-    super.grantRights(rights, users);
-    this.host.admissionControl.review(this);
-  }
-
-  override logOut(users: UserTable): void {
-    super.logOut(users);
-    this.host.admissionControl.review(this);
-  }
-
   /** Runs after each event: requests read confirmations, sends replies, enforces limits and closes the connection if it is due. */
   protected settle(): void {
     if (this.isGone) return;
@@ -221,20 +185,20 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
    * flushed after them.
    */
   #maySend(): boolean {
-    if (this.host.flushFirst()) return true;
-    this.host.markDirty(this);
+    if (this.host.flushRound.endFirst()) return true;
+    this.host.flushRound.add(this);
     return false;
   }
 
   #onTaken(): void {
     this.lastInteractionAtMs = this.host.clock.nowMs();
-    if (this.uptake.isBehind || this.#leavesBehindWrite()) this.host.markDirty(this);
+    if (this.uptake.isBehind || this.#leavesBehindWrite()) this.host.flushRound.add(this);
     this.uptake.taken();
   }
 
   /** Must be called a few times per second, because no event reports that a client reads a large reply slowly or has stopped. */
   lookAtReplies(nowMs: number): void {
-    if (this.uptake.isBehind) this.host.markDirty(this);
+    if (this.uptake.isBehind) this.host.flushRound.add(this);
     if (this.uptake.look(nowMs)) this.lastInteractionAtMs = nowMs;
   }
 
@@ -253,7 +217,7 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
   sendNotifications(): void {
     if (this.isGone) return;
     this.output.send();
-    this.host.markDirty(this);
+    this.host.flushRound.add(this);
   }
 
   closeGate(): void {
@@ -270,7 +234,7 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
     if (this.notifiedOf === "prefixes" && !host.tracking.flushNotificationsEarly())
       output.overtakeGates();
     output.placePushed();
-    host.markGated(this);
+    host.flushRound.addGated(this);
   }
 
   /**
@@ -300,10 +264,10 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
     if (this.isClosing) return;
     if (isFirst) {
       this.output.notify(message);
-      this.host.markFirst(this);
+      this.host.flushRound.addFirst(this);
     } else {
       this.output.push(message);
-      this.host.markDirty(this);
+      this.host.flushRound.add(this);
     }
   }
 
@@ -311,7 +275,7 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
   observe(memory: Buffer, start: number, end: number): void {
     if (this.isClosing) return;
     this.output.pushRange(memory, start, end);
-    if (!this.isListed) this.host.markListener(this);
+    if (!this.isListed) this.host.flushRound.addListener(this);
   }
 
   /** Sends large replies before the event ends, and detects a client that does not read them. */
@@ -367,7 +331,7 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
       { client: this.id, address: this.address, bytes: this.output.waitingBytes },
       "closing client that does not read its replies",
     );
-    this.host.view.pubsub.dropped(this);
+    this.host.pubsub.dropped(this);
     this.close(false);
   }
 
@@ -391,7 +355,7 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
     this.#leaves = "whenAnswered";
     // This cannot wait, because the server checks next which clients still expect replies.
     this.endBlocking(false);
-    this.host.markDirty(this);
+    this.host.flushRound.add(this);
   }
 
   protected get takesNoMore(): boolean {
@@ -404,7 +368,7 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
   }
 
   /**
-   * Whether the last reply must wait for an earlier socket write. It is sent in two parts (last-write.ts), which
+   * Whether the last reply must wait for an earlier socket write. It is sent in two parts (`writeLast`), which
    * queuing would merge.
    */
   #leavesBehindWrite(): boolean {
@@ -434,7 +398,7 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
     this.stopTaking();
     this.input.clear();
     this.#setDeadline();
-    this.host.markDirty(this);
+    this.host.flushRound.add(this);
   }
 
   /** Stops all output and closes the connection after the running request, even if that has no reply (CLIENT REPLY). */

@@ -3,7 +3,7 @@
  * one request each, could delay heartbeats until another node is elected.
  */
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
-import type { CommandCounts } from "../../monitoring/command-counts.ts";
+import type { CommandCounts } from "../../monitoring/statistics.ts";
 
 export interface TurnTaker {
   /** Resumes the client. If it runs out of time again, it re-queues itself at the back. */

@@ -11,8 +11,7 @@ import type { ChunkPool } from "../../../engine/resp/chunk-pool.ts";
 import type { DecoderLimits } from "../../../engine/resp/limits.ts";
 import type { ServerClock } from "../clock.ts";
 import type { AdmissionControl } from "./admission-control.ts";
-import type { FlushedClient } from "../output/flush-round.ts";
-import type { NotifiedClient } from "../output/invalidation-order.ts";
+import type { FlushedClient, FlushRound } from "../output/flush-round.ts";
 import type { ClientView } from "../../../security/client/client-view.ts";
 import type { ServerView } from "../../commands/server-view.ts";
 import type { KeyEvents } from "../key-events.ts";
@@ -22,16 +21,11 @@ import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
 import type { ClientTurns } from "./client-turns.ts";
 import type { Sentinel } from "../sentinel/sentinel.ts";
 import type { QueuedWork } from "../../monitoring/queued-work.ts";
-import type { Statistics } from "../../monitoring/statistics.ts";
 import type { ClientPause } from "../../monitoring/client-pause.ts";
-import type { CommandWatch } from "../../monitoring/command-watch.ts";
-import type { WatchedKeys } from "../transactions/watched-keys.ts";
-import type { TlsStatistics } from "../../monitoring/tls-statistics.ts";
-import type { Tracking } from "../../tracking/tracking.ts";
+import type { WatchedKeys } from "../transactions/transaction.ts";
 import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 
-export interface ConnectionHost {
-  readonly view: ServerView;
+export interface ConnectionHost extends ServerView {
   readonly audit: AuditTrail;
   readonly guard: AccessControl;
   readonly admissionControl: AdmissionControl;
@@ -48,14 +42,11 @@ export interface ConnectionHost {
   /** The vector index. Without it, searches scan every element. */
   readonly elements: ElementIndex | null;
   readonly documents: DocumentIndexes | null;
-  readonly statistics: Statistics;
-  readonly watch: CommandWatch;
   readonly pause: ClientPause<FlushedClient>;
+  readonly flushRound: FlushRound;
   readonly turns: ClientTurns;
   readonly queuedWork: QueuedWork;
   readonly closings: TurnQueue;
-  readonly tracking: Tracking;
-  readonly tls: TlsStatistics;
   readonly clock: ServerClock;
   readonly logger: ServerLogger;
   readonly limits: ConnectionLimits;
@@ -64,18 +55,6 @@ export interface ConnectionHost {
   readonly pool: ChunkPool;
   /** Returns the current configuration. */
   config(): NodeConfig;
-  /** Schedules a flush, for replies that were produced outside the connection's own read event. */
-  markDirty(client: FlushedClient): void;
-  /** Like `markDirty`, but the client is flushed before all others. */
-  markFirst(client: NotifiedClient): void;
-  /** Like `markDirty`, but with low priority, because more broadcast messages may follow soon. */
-  markListener(client: FlushedClient): void;
-  /** Holds the client's next reply until all invalidations queued by the end of that reply have been sent. */
-  markGated(client: NotifiedClient): void;
-  /** Flushes the clients marked by `markFirst`. Returns false if some remain, in which case nothing else may be sent. */
-  flushFirst(): boolean;
-  /** See FlushRound.isBehind. */
-  readonly isSendingBehind: boolean;
   /** The client whose write is being applied, or null if it is not a client of this node. */
   writer: ClientView | null;
   /** Reports a TLS handshake on a plaintext port. */

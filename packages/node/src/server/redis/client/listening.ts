@@ -18,43 +18,34 @@ export function listeningOf(
   post: PubSubTransport,
   after: (milliseconds: number, run: () => void) => void,
 ): Listening {
-  const { shards } = host.view;
+  const { shards } = host;
   const knowsUsers = (): boolean => host.guard.credentialsRefusal() === null;
-  const classes = (): number =>
-    host.view.replica.settings.current.keyspaceEvents ?? host.config().notifyKeyspaceEvents;
-  const keyspaceEvents = new KeyspaceEvents(
-    classes,
+  const keyspaceEvents = new KeyspaceEvents({
     shards,
-    (publication) => {
-      // Entries that are replayed after a start may describe old events or new ones.
-      if (host.view.replica.isCatchingUp()) pubsub.withhold(publication);
-      else pubsub.deliver(publication);
-    },
-    () => pubsub.missedKeyspaceEvents(),
-  );
+    classes: () =>
+      host.replica.settings.current.keyspaceEvents ?? host.config().notifyKeyspaceEvents,
+    // Entries that are replayed after a start may describe old events or new ones.
+    deliver: (event) =>
+      host.replica.isCatchingUp() ? pubsub.withhold(event) : pubsub.deliver(event),
+    missed: () => pubsub.missedKeyspaceEvents(),
+  });
   const pubsub: PubSub = new PubSub({
     post,
     shards,
     nowMs: () => host.clock.nowMs(),
     after,
     publicationBytesMax: () => host.config().peerFrameBytesMax - PEER_FRAME_OVERHEAD_BYTES,
-    isSendingBehind: () => host.isSendingBehind,
+    isSendingBehind: () => host.flushRound.isBehind,
     knowsUsers,
     logger: host.logger,
-    audienceChanged: (hasAny) => {
-      if (hasAny) host.keyEvents.listen(keyspaceEvents);
-      else host.keyEvents.leave(keyspaceEvents);
-    },
+    audienceChanged: (hasAny) => host.keyEvents[hasAny ? "listen" : "leave"](keyspaceEvents),
   });
   const tracking: Tracking = new Tracking({
     knowsUsers,
-    clientById: (id) => host.view.clientById(id),
+    clientById: (id) => host.clientById(id),
     keysMax: () => host.config().trackingKeysMax,
     writer: () => host.writer,
-    listens: (isAnybody) => {
-      if (isAnybody) host.keyEvents.listen(tracking);
-      else host.keyEvents.leave(tracking);
-    },
+    listens: (hasAny) => host.keyEvents[hasAny ? "listen" : "leave"](tracking),
   });
   let owned = shards.slots.record?.owned ?? ALL_SLOTS;
   shards.onChanged(() => {

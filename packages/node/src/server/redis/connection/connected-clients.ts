@@ -4,7 +4,7 @@ import { connectionRevoked } from "../../../security/audit/events.ts";
 import type { Connection } from "./connection.ts";
 import type { ConnectionHost } from "../client/connection-host.ts";
 import type { ConnectionLimits } from "../limits.ts";
-import { SoftOutputLimit } from "../output/soft-output-limit.ts";
+import { SoftOutputLimit } from "../output/slow-readers.ts";
 import {
   mayKeepSubscriptions,
   standingCommandsOf,
@@ -18,39 +18,29 @@ const USER_ENDED = "its user was deleted, disabled or has expired";
 
 export class ConnectedClients {
   readonly #host: ConnectionHost;
-  readonly #byId = new Map<number, Connection>();
+  readonly byId: Map<number, Connection> = new Map();
   readonly #softOutputLimit = new SoftOutputLimit();
+
+  #servesReads = true;
+  /** When a partition was detected or clients were last closed for it. Null if the node is not partitioned. */
+  #cutOffSinceMs: number | null = null;
 
   constructor(host: ConnectionHost) {
     this.#host = host;
   }
 
-  get byId(): ReadonlyMap<number, Connection> {
-    return this.#byId;
-  }
-
   /** Excludes clients that have received their last reply. */
   *present(): Iterable<Connection> {
-    for (const connection of this.#byId.values()) if (!connection.hasParted) yield connection;
-  }
-
-  get count(): number {
-    return this.#byId.size;
-  }
-
-  countOverTls(): number {
-    let count = 0;
-    for (const connection of this.#byId.values()) if (connection.tls !== null) count++;
-    return count;
+    for (const connection of this.byId.values()) if (!connection.hasParted) yield connection;
   }
 
   add(connection: Connection): void {
-    this.#byId.set(connection.id, connection);
+    this.byId.set(connection.id, connection);
     this.#host.admissionControl.entered(connection);
   }
 
   remove(id: number): void {
-    this.#byId.delete(id);
+    this.byId.delete(id);
     this.#host.admissionControl.left(id);
   }
 
@@ -60,7 +50,7 @@ export class ConnectedClients {
    */
   review(): void {
     const users = this.#host.guard.users();
-    for (const connection of this.#byId.values()) {
+    for (const connection of this.byId.values()) {
       connection.usersChanged(users);
       this.#host.admissionControl.review(connection);
       const reason = whyClosed(connection);
@@ -78,9 +68,9 @@ export class ConnectedClients {
    * subscriptions.
    */
   #closeExpired(): void {
-    const { guard, view } = this.#host;
-    if (!view.shards.slots.isSecondary) return;
-    const nowMs = view.replica.logicalNowMs();
+    const { guard, shards, replica } = this.#host;
+    if (!shards.slots.isSecondary) return;
+    const nowMs = replica.logicalNowMs();
     if (nowMs < guard.users().nextExpiryMs) return;
     for (const connection of this.present()) {
       const expiresAtMs = connection.access.user?.expiresAtMs ?? 0;
@@ -94,14 +84,14 @@ export class ConnectedClients {
     this.#closeExpired();
     const nowMs = this.#host.clock.nowMs();
     const idleMs = this.#host.config().idleTimeoutSeconds * 1000;
-    for (const connection of this.#byId.values()) {
+    for (const connection of this.byId.values()) {
       connection.lookAtReplies(nowMs);
       if (connection.closeDeadlineMs > 0 && nowMs >= connection.closeDeadlineMs) {
         connection.close(false);
       } else if (this.#softOutputLimit.isExceeded(connection, this.#host.config(), nowMs)) {
         const fields = { client: connection.id, bytes: connection.outputBufferBytes() };
         this.#host.logger.warn(fields, "closing client that does not read its replies");
-        this.#host.view.pubsub.dropped(connection);
+        this.#host.pubsub.dropped(connection);
         connection.close(false);
       } else if (idleMs > 0 && connection.isIdleSince(nowMs - idleMs)) {
         this.#host.logger.debug({ client: connection.id }, "closing idle client");
@@ -110,8 +100,28 @@ export class ConnectedClients {
     }
   }
 
+  /**
+   * To be called a few times a second. On a partitioned node, a client that sends a request gets an error. A silent one would never
+   * notice: it would keep using its cache, or wait for messages and elements that go to other nodes.
+   */
+  checkPartition(isCutOff: boolean): void {
+    const { writePath, tracking, clock } = this.#host;
+    const servesReads = !isCutOff && writePath.readRefusal() === null;
+    // Data that is too stale to be read here is also too stale for client caches.
+    if (this.#servesReads && !servesReads) tracking.allChanged();
+    this.#servesReads = servesReads;
+    if (!isCutOff) return void (this.#cutOffSinceMs = null);
+    const nowMs = clock.nowMs();
+    const timeoutMs = this.#host.config().cutOffClientTimeoutMs;
+    this.#cutOffSinceMs = Math.min(this.#cutOffSinceMs ?? nowMs, nowMs);
+    if (timeoutMs === 0 || nowMs - this.#cutOffSinceMs < timeoutMs) return;
+    // This repeats after every timeout, so that clients that reconnected to this node get another chance to reach a different one.
+    this.#cutOffSinceMs = nowMs;
+    this.#sendElsewhere();
+  }
+
   /** Closes clients so that they fail over from this partitioned node. Pending writes get their replies first. */
-  sendElsewhere(): void {
+  #sendElsewhere(): void {
     const leaving = [...this.present()].filter(({ isOverHttp }) => !isOverHttp);
     if (leaving.length === 0) return;
     this.#host.logger.warn(
@@ -131,13 +141,14 @@ export class ConnectedClients {
    * ConnectionLimits describes the phases.
    */
   async end(limits: PartingLimits): Promise<void> {
-    const connections = this.#byId;
+    const connections = this.byId;
     for (const connection of connections.values()) connection.leaveAfterReply();
     await this.#until(() => connections.size === 0, limits.lastCallMs);
     // If the event loop stalled, requests that arrived in time may still be unread.
     await nextReads();
     for (const connection of connections.values()) connection.leaveWhenAnswered();
-    await this.#until(() => !this.#anyWaitsForAnswers(), limits.lastAnswersMs);
+    const isAnswered = (): boolean => !connections.values().some((each) => each.waitsForAnswers);
+    await this.#until(isAnswered, limits.lastAnswersMs);
     await this.#until(() => connections.size === 0, limits.partingMs);
     for (const connection of connections.values()) connection.close(false);
   }
@@ -147,13 +158,6 @@ export class ConnectedClients {
     while (!isDone() && performance.now() < deadlineMs) {
       await new Promise((resolve) => setTimeout(resolve, END_POLL_INTERVAL_MS));
     }
-  }
-
-  #anyWaitsForAnswers(): boolean {
-    for (const connection of this.#byId.values()) {
-      if (connection.waitsForAnswers) return true;
-    }
-    return false;
   }
 }
 

@@ -15,8 +15,14 @@ import { NEED_MORE, PROTOCOL_ERROR } from "../../../engine/resp/decoder.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import type { ByteStream } from "../sockets/byte-stream.ts";
 import type { ClientIdentity } from "../client/client-state.ts";
-import { UnreadRequestGate } from "./unread-request.ts";
-import { lookahead, readAhead } from "./read-ahead.ts";
+import {
+  UnreadRequestGate,
+  lookahead,
+  readAhead,
+  PASSING_STALLS,
+  Stall,
+  type LateCommand,
+} from "./decoding.ts";
 import { ClientStream, type Withdraw } from "../client/client-stream.ts";
 import { ConnectionContext } from "../dispatch/command-runner.ts";
 import type { ConnectionHost } from "../client/connection-host.ts";
@@ -30,9 +36,9 @@ import {
   UNCONFIRMED,
 } from "../dispatch/outcomes.ts";
 import { Pipeline } from "../dispatch/pipeline.ts";
-import { ScriptOutput } from "../dispatch/script-output.ts";
+import { ScriptOutput } from "../dispatch/script-handler.ts";
 import type { ScriptOutlet } from "../../../engine/commands/views/scripts-view.ts";
-import { looksLikeTls, NOT_TLS_HERE, TLS_REQUIRED } from "../tls/plaintext.ts";
+import { looksLikeTls, NOT_TLS_HERE, TLS_REQUIRED } from "../client/wrong-protocol.ts";
 import { ReadConfirmation } from "../dispatch/read-confirmation.ts";
 import {
   passes,
@@ -40,7 +46,6 @@ import {
   WAITING_INPUT_BYTES_MAX,
   type TurnTaker,
 } from "../client/client-turns.ts";
-import { PASSING_STALLS, Stall, type LateCommand } from "./stall.ts";
 import { Transaction } from "../transactions/transaction.ts";
 
 /** Shared by all connections, because the arguments are consumed before another request is decoded. */
@@ -69,7 +74,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     isImplicitDefault: ImplicitDefault,
   ) {
     super(identity, stream, host, isImplicitDefault);
-    const context = new ConnectionContext(this, host.view);
+    const context = new ConnectionContext(this);
     this.#pipeline = new Pipeline(this, context);
     this.transaction = new Transaction(host.watchedKeys, host.limits);
     this.#dispatcher = new Dispatcher({
@@ -189,7 +194,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   /** Takes `bytes[0, length)`, which may be overwritten as soon as this returns. */
   receive(bytes: Buffer, length: number): void {
     if (this.isGone || this.takesNoMore || this.#stall === Stall.Closing) return;
-    const { counters } = this.host.view;
+    const { counters } = this.host;
     counters.reads++;
     counters.netInputBytes += length;
     this.receivedBytes += length;
@@ -207,7 +212,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     }
     // Flush all clients of this event loop iteration together, because waking the peer once is cheaper.
     const isOver = this.input.length === 0 && this.#stall === Stall.None;
-    if (isOver && !this.isClosing) this.host.markDirty(this);
+    if (isOver && !this.isClosing) this.host.flushRound.add(this);
     else this.settle();
   }
 
@@ -224,8 +229,8 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     const decoder = this.decoder;
     let at = from;
     let prefetchedTo = from;
-    const { turns, view } = this.host;
-    const sentBefore = view.counters.netOutputBytes;
+    const { turns, counters } = this.host;
+    const sentBefore = counters.netOutputBytes;
     turns.begin(performance.now());
     this.#dispatcher.begin(to);
     this.#decoding = true;
@@ -247,11 +252,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
         this.#dispatcher.refuseUnread(refusal);
       } else if (argv.count > 0) {
         if (this.uptake.isBehind && this.#waitsForClient(argv, to - at)) break;
-        if (
-          turns.isSpent &&
-          this.#waitsForTurn(argv, at - from, view.counters.netOutputBytes - sentBefore)
-        )
-          break;
+        if (turns.isSpent && this.#waitsForTurn(argv, at - from, sentBefore)) break;
         const outcome = this.#dispatcher.dispatch(argv, buffer, at, end);
         if (outcome === TLS_HANDSHAKE) {
           this.#onTlsClient();
@@ -294,20 +295,16 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   #resumeDecoding(): void {
     this.#stall = Stall.None;
     if (!this.#decoding) this.#decodeInput();
-    this.host.markDirty(this);
+    this.host.flushRound.add(this);
   }
 
-  /** Stalls the request until the next turn unless it is exempt. The byte counts cover the earlier requests of its batch. */
-  #waitsForTurn(argv: Argv, takenBytes: number, sentBytes: number): boolean {
-    const { statistics, turns } = this.host;
+  /** Stalls the request until the next turn unless it is exempt. `sentBefore` is `netOutputBytes` at the start of its batch. */
+  #waitsForTurn(argv: Argv, takenBytes: number, sentBefore: number): boolean {
+    const { statistics, turns, counters } = this.host;
     const command = this.table.lookup(argv);
-    const answeredBytes = sentBytes + this.output.reply.pendingBytes;
-    const before = {
-      takenBytes,
-      answeredBytes,
-      isLoggedIn: this.user !== null,
-      isHeld: turns.isHeld,
-    };
+    const answeredBytes = counters.netOutputBytes - sentBefore + this.output.reply.pendingBytes;
+    const { isHeld } = turns;
+    const before = { takenBytes, answeredBytes, isLoggedIn: this.user !== null, isHeld };
     if (command !== null && passes(command, statistics.of(command), before)) return false;
     this.#waitForTurn();
     return true;
@@ -339,7 +336,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     return () => {
       if (this.isGone || this.#stall !== Stall.Start) return;
       this.#stall = Stall.Event;
-      this.host.markDirty(this);
+      this.host.flushRound.add(this);
     };
   }
 
@@ -379,7 +376,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
         if (this.#late !== late) return;
         this.#late = null;
         if (this.#isInCommand()) this.#stall = Stall.Event;
-        this.host.markDirty(this);
+        this.host.flushRound.add(this);
       },
     };
   }
@@ -394,7 +391,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
       if (this.isGone) return;
       output.answerHeld(place, answer);
       if (this.#stall === Stall.Held && !this.holdsMany(0.5)) this.#resumeDecoding();
-      this.host.markDirty(this);
+      this.host.flushRound.add(this);
     };
   }
 
@@ -438,8 +435,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   }
 
   get scriptOutlet(): ScriptOutlet {
-    this.#scriptOutput ??= new ScriptOutput(this);
-    return this.#scriptOutput;
+    return (this.#scriptOutput ??= new ScriptOutput(this));
   }
 
   writeDenied(command: WriteCommand, errorText: string): void {
@@ -462,7 +458,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     this.#pipeline.runDeferred();
     if (this.#stall === Stall.Drain && this.#pipeline.isDrainedTo(this.#resumeAt))
       this.#onDrained();
-    this.host.markDirty(this);
+    this.host.flushRound.add(this);
   }
 
   #onDrained(): void {
@@ -474,7 +470,7 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
 
   /** Sends the error after the replies to earlier requests, and then closes the connection. */
   #onProtocolError(text: string): void {
-    this.host.view.counters.protocolErrors++;
+    this.host.counters.protocolErrors++;
     this.host.logger.debug({ client: this.id, address: this.address, text }, "protocol error");
     if (this.nothingPending) {
       this.#answerProtocolError(text);

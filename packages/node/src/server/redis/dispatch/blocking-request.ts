@@ -16,7 +16,8 @@ import {
   withVersionMark,
 } from "../../../engine/state-machine/command-record.ts";
 import type { ClientStream, Withdraw } from "../client/client-stream.ts";
-import { countCommand, lateRefusal } from "./command-runner.ts";
+import { countCommand } from "./command-runner.ts";
+import { lateRefusal } from "./refusals.ts";
 import { versionMark } from "./record-marks.ts";
 import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
 import { isPaused } from "../../../engine/shards/shard-state.ts";
@@ -99,7 +100,7 @@ class BlockedAnswer implements BlockedClient {
     const tookMs = performance.now() - this.#startedMs;
     const { watch } = this.#client.host;
     this.#begun = { words: watch.wordsOf(this.#command, argv), tookMs };
-    if (watch.chargesKeys) this.#measuredRequest = encodeMultibulk(argv);
+    if (watch.hotKeys.isOn) this.#measuredRequest = encodeMultibulk(argv);
   }
 
   #endWriting(): void {
@@ -128,7 +129,7 @@ class BlockedAnswer implements BlockedClient {
   writeRedirected(slot: number): void {
     if (this.#isOver) return;
     const client = this.#client;
-    const { shards } = client.host.view;
+    const { shards } = client.host;
     const { rerun } = this;
     this.#isPaused = rerun !== null && isPaused(shards.slots.stateOf(slot));
     if (!this.#isPaused) return client.currentReply.error(redirectText(client, slot));
@@ -201,7 +202,7 @@ export function blockOnWrite(
   const counts = host.statistics.of(command);
   const answer = new BlockedAnswer(client, command);
   const bytes = request.buffer.subarray(request.start, request.end);
-  if (host.view.shards.isSharded) {
+  if (host.shards.isSharded) {
     const copy = { buffer: Buffer.from(bytes), start: 0, end: bytes.length };
     const { revision } = host.guard.users();
     const { replyMode } = client;

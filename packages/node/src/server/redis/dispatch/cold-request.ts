@@ -19,12 +19,10 @@ import { mayReadCold } from "../../../engine/state-machine/needed-values.ts";
 import { TransactionReader } from "../../../engine/state-machine/transaction-record.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import type { Transaction } from "../transactions/transaction.ts";
-import { commandThrew } from "./command-defect.ts";
-import type { ConnectionContext } from "./command-runner.ts";
-import type { Reading } from "./expiring-keys.ts";
+import { commandThrew, type ConnectionContext } from "./command-runner.ts";
+import type { Reading, ReadConfirmation } from "./read-confirmation.ts";
 import { DEFERRED, TAKEN } from "./outcomes.ts";
 import type { Pipeline } from "./pipeline.ts";
-import type { ReadConfirmation } from "./read-confirmation.ts";
 
 /** A held request also loads the values of the pipelined requests behind it, up to these limits. */
 export const READ_AHEAD_REQUESTS_MAX = 64;
@@ -135,9 +133,9 @@ export class ColdRequests {
     const isPlain = command.kind === "read" && command.unnamedKeysOf === undefined;
     const index = isPlain && command.waits === undefined ? onlyKeyIndex(command) : 0;
     if (index === 0 || index >= argv.count) return false;
-    const { keyspace } = client.host.view.replica;
+    const { keyspace } = client.host.replica;
     const type = withDatabase(keyspace, client.database, () => {
-      const nowMs = client.host.view.replica.logicalNowMs();
+      const nowMs = client.host.replica.logicalNowMs();
       const ref = keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], nowMs);
       return ref === 0 ? null : keyspace.type(ref);
     });
@@ -145,8 +143,8 @@ export class ColdRequests {
     return this.#cold.isUnchangedSinceApply(argv.latin1(index), mayBeAwaited);
   }
 
-  get #segments(): ClientStream["host"]["view"]["replica"]["keyspace"]["cold"]["segments"] {
-    return this.#parts.client.host.view.replica.keyspace.cold.segments;
+  get #segments(): ClientStream["host"]["replica"]["keyspace"]["cold"]["segments"] {
+    return this.#parts.client.host.replica.keyspace.cold.segments;
   }
 
   /** Loads and pins the values of a request that runs later, or that cannot be undone. */
@@ -178,7 +176,7 @@ export class ColdRequests {
   }
 
   #announceMembers(command: RunnableCommand, argv: Argv, database: number): void {
-    const { keyspace } = this.#parts.client.host.view.replica;
+    const { keyspace } = this.#parts.client.host.replica;
     withDatabase(keyspace, database, () => announceMembers(keyspace, command, argv));
   }
 
@@ -222,8 +220,8 @@ export class ColdRequests {
     queuedRead?: Reader["queuedRead"],
   ): boolean {
     const { client } = this.#parts;
-    const { view, writePath, lookups } = client.host;
-    const { keyspace } = view.replica;
+    const { writePath, lookups, replica } = client.host;
+    const { keyspace } = replica;
     const mayRead = withDatabase(keyspace, database, () => mayReadCold(keyspace, command, argv));
     if (!mayRead && !(command.searches === true && command.group === "search")) return false;
     const { hits, misses } = lookups;

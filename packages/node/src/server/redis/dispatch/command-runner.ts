@@ -1,7 +1,6 @@
 /**
  * Runs reads and edge commands (node-local commands such as PING or CLIENT, which never enter the log) and updates the
- * statistics. The dispatcher and pipeline decide when a command runs. Whether it may run is checked here, so that
- * transactions and plain requests share the checks.
+ * statistics. The dispatcher and pipeline decide when a command runs.
  */
 import { auditClient } from "../../../security/audit/audit-client.ts";
 import { dangerousCommand, dangerousCommandFailed } from "../../../security/audit/events.ts";
@@ -10,24 +9,115 @@ import type {
   ReadCommand,
   ReadRun,
   RunnableCommand,
+  KeyContext,
 } from "../../../engine/commands/command.ts";
 import type { LaterContext, LateAnswer, NodeCommand } from "../../commands/edge-command.ts";
-import {
-  freesMemory,
-  isFull,
-  KEYSPACE_FULL,
-  OOM,
-} from "../../../engine/commands/memory-refusals.ts";
 import type { Unblock } from "../../../security/client/client-view.ts";
 import type { DiskWait } from "../../../engine/commands/views/cold-keys.ts";
-import type { Argv } from "../../../engine/resp/argv.ts";
+import { Argv } from "../../../engine/resp/argv.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import type { ClientStream } from "../client/client-stream.ts";
-import { commandThrew } from "./command-defect.ts";
 import type { ConnectionHost } from "../client/connection-host.ts";
 import type { ServerView } from "../../commands/server-view.ts";
-import { auditRefusal } from "./audit-refusal.ts";
-import { lateRedirection } from "./slot-routing.ts";
+import { KeyspaceError } from "@ferrite/storage";
+import { lateDenialText } from "../../../engine/commands/denial.ts";
+import type { CommandTable } from "../../../engine/commands/registry/table.ts";
+import { TransactionReader } from "../../../engine/state-machine/transaction-record.ts";
+import { transactionRefusal } from "../../../engine/state-machine/budget/transaction-cost.ts";
+import { basicCost } from "../../../engine/commands/costs.ts";
+import { SilentReply } from "../../../engine/resp/silent-reply.ts";
+import type { QueuedRead } from "../../../engine/state-machine/write-client.ts";
+
+/** The log message, which writes use too. */
+export const COMMAND_THREW = "a command threw: this is a defect, please report it";
+
+/**
+ * Handles an exception in a command that runs locally. If it stopped the node, the client would retry and stop the next one.
+ * Closes the connection, because part of the reply may have been sent. Rethrows if the node's state can no longer be trusted.
+ */
+export function commandThrew(client: ClientStream, command: RunnableCommand, error: unknown): void {
+  const isDamage = error instanceof KeyspaceError && error.isOfThisNode;
+  if (isDamage || mayChangeNode(command)) throw error;
+  client.host.logger.error({ command: command.name, client: client.id, err: error }, COMMAND_THREW);
+  client.breakOff();
+}
+
+/** A partly applied setting, rule or subscription would make the node serve other clients incorrectly. */
+function mayChangeNode({ kind, group, flags }: RunnableCommand): boolean {
+  if (kind !== "edge") return false;
+  return flags.includes("admin") || (group !== "connection" && group !== "server");
+}
+
+/** These can be shared, because no command lets another connection run before it returns. */
+const reader = new TransactionReader();
+const queuedArgv = new Argv();
+const NO_ARGUMENTS = new Argv();
+const NO_REPLY = new SilentReply();
+
+/** Runs the read-only transaction `record[start, end)` at one point in time. `spelling` is the letter case of EXEC. */
+export function runTransaction(
+  context: ConnectionContext,
+  record: Buffer,
+  start: number,
+  end: number,
+  spelling: number,
+): void {
+  const { client } = context;
+  const { host } = client;
+  const reply = client.nextReply();
+  const nowMs = client.readsAtMs ?? host.replica.logicalNowMs();
+  if (!reader.open(record, start, end)) throw new Error("invariant: a queued transaction is whole");
+  let refusal: string | null = null;
+  const run = (keys: KeyContext): void => {
+    refusal = transactionRefusal(keys, host.table, record, start, end);
+  };
+  host.writePath.runRead({ cost: basicCost, run }, NO_ARGUMENTS, NO_REPLY, client, nowMs);
+  if (refusal === null) {
+    reply.array(reader.count);
+    while (reader.nextCommand(queuedArgv))
+      runQueued(context, host.table, queuedArgv, nowMs, "next");
+  } else reply.error(refusal);
+  if (client.tracking !== null) host.tracking.ended(client, null);
+  if (host.watch.monitors.count > 0) host.watch.showExec(client, spelling);
+  client.flushWhenLarge();
+}
+
+/**
+ * Runs the non-write commands of a transaction, each at its position in the reply to EXEC. A read-only transaction runs entirely here. In
+ * any other, these commands run between its writes during apply.
+ * Looks up `argv` in `table` and runs it at the time `nowMs`.
+ */
+export function runQueued(
+  context: ConnectionContext,
+  table: CommandTable,
+  argv: Argv,
+  nowMs: number,
+  position: QueuedRead,
+  followsWrite = false,
+): void {
+  const { client } = context;
+  const { host } = client;
+  const command = table.lookup(argv);
+  if (command === null || command.kind === "write" || command.kind === "transaction") {
+    throw new Error("invariant: what is no write and can be queued runs here");
+  }
+  context.argv = argv;
+  context.command = command;
+  // The rules may have changed since it was queued.
+  const refusal = host.guard.refusal(command, argv, client, lateDenialText, followsWrite);
+  if (refusal !== null) {
+    host.statistics.of(command).rejectedCalls++;
+    context.reply.error(refusal);
+    return;
+  }
+  const isNew = client.repeats.isNew();
+  if (isNew) countRun(client, command);
+  context.answersNow = true;
+  client.queuedRead = position;
+  perform(host, context, nowMs, isNew);
+  client.queuedRead = undefined;
+  context.answersNow = false;
+}
 
 /** An edge command's view of its connection. Each connection reuses one instance for all commands. */
 export class ConnectionContext implements LaterContext {
@@ -43,9 +133,9 @@ export class ConnectionContext implements LaterContext {
   /** Set while a request is dispatched that is dispatched again if it lacks a cold value. */
   wait: DiskWait | null = null;
 
-  constructor(client: ClientStream, server: ServerView) {
+  constructor(client: ClientStream) {
     this.client = client;
-    this.server = server;
+    this.server = client.host;
   }
 
   /** Changes while CLIENT REPLY ON or RESET runs. */
@@ -91,55 +181,6 @@ export function letsWritesPass(command: RunnableCommand): boolean {
   return command.kind === "read" || HARMLESS_EDGE_COMMANDS.has(command.name);
 }
 
-/** Returns an error if the client may not run this command now, and null otherwise. */
-export function refusalFor(
-  command: RunnableCommand,
-  argv: Argv,
-  client: ClientStream,
-  followsWrite = false,
-  database: number = client.database,
-): string | null {
-  const { host } = client;
-  const denial =
-    client.sentinel === null
-      ? host.guard.refusal(command, argv, client, undefined, followsWrite, database)
-      : host.sentinel.refusal(command, argv, client);
-  if (denial !== null) return denial;
-  const tooEarly = host.levels.refusal(command);
-  if (tooEarly !== null) return tooEarly;
-  const blocked = auditRefusal(command, client);
-  if (blocked !== null) return blocked;
-  return command.kind === "write" && command.flags.includes("denyoom") ? memoryRefusal(host) : null;
-}
-
-/** `refusalFor` for a command that was allowed under this ACL revision and has waited since. */
-export function lateRefusal(
-  command: RunnableCommand,
-  argv: Argv,
-  client: ClientStream,
-  aclRevision: number,
-): string | null {
-  const isAsBefore = client.host.guard.users().revision === aclRevision;
-  const refusal = isAsBefore ? null : refusalFor(command, argv, client);
-  if (refusal !== null || !client.host.view.shards.isSharded) return refusal;
-  return lateRedirection(client, command, argv);
-}
-
-/** Returns the error for a write that needs memory when `maxmemory` or the keyspace's capacity is reached, or null. */
-export function memoryRefusal(host: ConnectionHost): string | null {
-  return outOfMemory(host) ?? (isFull(host.view.replica.keyspace) ? KEYSPACE_FULL : null);
-}
-
-/** Like `memoryRefusal`, but checks only `maxmemory`. */
-export function outOfMemory(host: ConnectionHost): string | null {
-  const { maxMemoryBytes } = host.config();
-  if (maxMemoryBytes === 0) return null;
-  const { replica } = host.view;
-  const { keyspace, settings } = replica;
-  if (keyspace.dataBytes + replica.searchIndexBytes() <= maxMemoryBytes) return null;
-  return freesMemory(settings.current, keyspace) ? null : OOM;
-}
-
 /** Runs a read or edge command now. `asRead` is set for a write that changes nothing in this call. */
 export function runCommand(
   context: ConnectionContext,
@@ -173,7 +214,7 @@ export function countCommand(client: ClientStream, command: RunnableCommand): vo
 /** Counts and audits a command, including one inside a transaction or script. */
 export function countRun(client: ClientStream, command: RunnableCommand): void {
   const { host } = client;
-  host.view.counters.commandsProcessed++;
+  host.counters.commandsProcessed++;
   client.commandCount++;
   if (host.audited.has(command)) {
     host.audit.record(dangerousCommand(auditClient(client), { command: command.name }));

@@ -22,33 +22,43 @@ import { blockOnRead, blockOnWrite } from "./blocking-request.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import {
   letsWritesPass,
-  refusalFor,
   runCommand,
-  type ConnectionContext,
   isConfirmed,
+  type ConnectionContext,
 } from "./command-runner.ts";
+import {
+  refusalFor,
+  neverWrites,
+  subscriberText,
+  runsScript,
+  FOR_SUBSCRIBERS,
+} from "./refusals.ts";
 import { ColdRequests } from "./cold-request.ts";
 import { conditionalWrite } from "../../../engine/state-machine/conditional-write.ts";
-import { looksLikeHttp } from "./cross-protocol.ts";
+import {
+  looksLikeHttp,
+  isAnsweredInPlaintext,
+  looksLikeTls,
+  TLS_REQUIRED,
+  noteHttp,
+  notePlaintext,
+} from "../client/wrong-protocol.ts";
 import { Deferred, type DeferredKind } from "./deferred-queue.ts";
-import { mayExpire, namesExpiring, type Reading } from "./expiring-keys.ts";
-import { isGathered, runGathered } from "./gathered-read.ts";
+import {
+  mayExpire,
+  namesExpiring,
+  type Reading,
+  type ReadConfirmation,
+} from "./read-confirmation.ts";
+import { isGathered, runGathered, runSearch, runSharedWrite } from "./late-requests.ts";
 import { DEFERRED, HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, UNCONFIRMED } from "./outcomes.ts";
-import { neverWrites } from "./never-writes.ts";
 import type { Pipeline } from "./pipeline.ts";
-import { isAnsweredInPlaintext, looksLikeTls, TLS_REQUIRED } from "../tls/plaintext.ts";
-import type { ReadConfirmation } from "./read-confirmation.ts";
 import { ScriptHandler } from "./script-handler.ts";
-import { runSearch } from "./search-request.ts";
-import { isForSubscribers, subscriberText } from "./subscriber-mode.ts";
 import type { Transaction } from "../transactions/transaction.ts";
 import { TransactionHandler } from "./transaction-handler.ts";
-import { noteHttp, notePlaintext } from "../client/wrong-protocol.ts";
 import { SHARED, slotOfRequest } from "../../../engine/commands/registry/request-slot.ts";
 import { SHARED_IN_TRANSACTION } from "../../../engine/state-machine/slot-check.ts";
-import { runSharedWrite } from "./shared-write.ts";
 import { SlotRouter } from "./slot-routing.ts";
-import { runsScript } from "./audit-refusal.ts";
 
 export interface DispatcherParts {
   readonly client: ClientStream;
@@ -145,7 +155,7 @@ export class Dispatcher {
       const outcome = this.#admit(command, argv, end - start);
       if (outcome !== null) return outcome;
     }
-    if (host.view.shards.isSharded) {
+    if (host.shards.isSharded) {
       const outcome = this.#route(command, argv);
       if (outcome !== null) return outcome;
     }
@@ -218,7 +228,11 @@ export class Dispatcher {
       host.statistics.of(command).rejectedCalls++;
       return TAKEN;
     }
-    if (client.subscriptions !== null && client.protocol === 2 && !isForSubscribers(command)) {
+    if (
+      client.subscriptions !== null &&
+      client.protocol === 2 &&
+      !FOR_SUBSCRIBERS.has(command.name)
+    ) {
       return this.#reject(command, argv, subscriberText(command));
     }
     if (
@@ -357,7 +371,7 @@ export class Dispatcher {
   /** Consecutive reads share one clock reading, which costs a fifteenth of a pipelined GET. */
   #read(command: ReadCommand, argv: Argv, lastReadMs: number | undefined): number {
     const client = this.#client;
-    client.readsAtMs = lastReadMs ?? client.host.view.replica.logicalNowMs();
+    client.readsAtMs = lastReadMs ?? client.host.replica.logicalNowMs();
     this.#followsRead = true;
     runCommand(this.#context, command, argv);
     return TAKEN;
@@ -402,12 +416,12 @@ export class Dispatcher {
 
   /**
    * Chooses the time at which a linearizable read runs. If one of its keys has expired by the clock but not by the time
-   * of the last log entry, it first waits for a no-op entry to commit (expiring-keys.ts).
+   * of the last log entry, it first waits for a no-op entry to commit (read-confirmation.ts).
    */
   #fixTime(reading: Reading, lastReadMs: number | undefined): number | null {
     const client = this.#client;
     const agreedMs = client.host.writePath.agreedTimeMs();
-    const nowMs = lastReadMs ?? client.host.view.replica.logicalNowMs();
+    const nowMs = lastReadMs ?? client.host.replica.logicalNowMs();
     this.#isTimeConfirmed = agreedMs >= nowMs || !mayExpire(client);
     if (this.#isTimeConfirmed || !namesExpiring(client, reading, { agreedMs, nowMs })) {
       client.readsAtMs = nowMs;

@@ -19,16 +19,16 @@ import {
   countFailure,
   countRun,
   recordFailure,
-  refusalFor,
   runCommand,
+  runQueued,
+  runTransaction,
   type ConnectionContext,
 } from "./command-runner.ts";
+import { refusalFor } from "./refusals.ts";
 import { Deferred, DeferredQueue, type DeferredKind } from "./deferred-queue.ts";
 import { TAKEN } from "./outcomes.ts";
-import { runQueued, runTransaction } from "./queued-commands.ts";
-import { growthOf } from "./write-growth.ts";
+import { growthOf, WritesInFlight } from "./writes-in-flight.ts";
 import { codeOf } from "../../monitoring/statistics.ts";
-import { WritesInFlight } from "./writes-in-flight.ts";
 import { versionMark } from "./record-marks.ts";
 import { NO_VERSION_MARK } from "../../../engine/replay/older-redis.ts";
 import { stampVersionMark } from "../../../engine/state-machine/transaction-record.ts";
@@ -39,7 +39,7 @@ import {
 } from "../../../engine/commands/registry/request-slot.ts";
 import { slotOfTransaction } from "../../../engine/state-machine/slot-check.ts";
 import type { SubmittedTransaction } from "../transactions/transaction.ts";
-import { PausedRequests } from "./paused-requests.ts";
+import { PausedRequests } from "./slot-routing.ts";
 
 /** Any larger write may be slow, because it can hold tens of thousands of members. */
 const SHORT_WRITE_BYTES_MAX = 128 * 1024;
@@ -429,7 +429,7 @@ export class Pipeline {
 
   /**
    * Returns false after replying with an error. Otherwise the read gets the time of the write's entry, so that it cannot report an
-   * expiry that a later entry prevents (expiring-keys.ts).
+   * expiry that a later entry prevents (read-confirmation.ts).
    */
   #confirmByWrite(): boolean {
     const client = this.#client;
@@ -451,7 +451,7 @@ export class Pipeline {
     // Permissions may have changed since the command arrived.
     const refusal = refusalFor(command, deferredArgv, this.#client, true);
     if (refusal !== null) return this.#client.nextReply().error(refusal);
-    if (this.#client.host.view.shards.isSharded) {
+    if (this.#client.host.shards.isSharded) {
       const slot = slotOfRequest(command, deferredArgv, this.#client.database);
       const rerun = (copy: Buffer): void => this.#runPutAside(copy, 0, copy.length);
       if (this.#isHeldBySlot(slot, bytes.subarray(start, end), rerun)) return undefined;
@@ -460,8 +460,8 @@ export class Pipeline {
   }
 
   #runPutAsideTransaction(bytes: Buffer, start: number, end: number, spelling: number): void {
-    const { view, table } = this.#client.host;
-    if (view.shards.isSharded) {
+    const { table, shards } = this.#client.host;
+    if (shards.isSharded) {
       const slot = slotOfTransaction(table, bytes, start, end);
       const rerun = (copy: Buffer): void =>
         this.#runPutAsideTransaction(copy, 0, copy.length, spelling);

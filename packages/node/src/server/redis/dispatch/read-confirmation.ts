@@ -1,3 +1,76 @@
+import { ValueType, type KeyspaceApi } from "@ferrite/storage";
+import type { CommandSpec } from "../../../engine/commands/command.ts";
+import { withDatabase } from "../../../engine/commands/arguments/database.ts";
+import { extractKeys, onlyKeyIndex } from "../../../engine/commands/registry/key-extraction.ts";
+import { Argv } from "../../../engine/resp/argv.ts";
+import { TransactionReader } from "../../../engine/state-machine/transaction-record.ts";
+import type { ClientStream } from "../client/client-stream.ts";
+import { Transaction } from "../transactions/transaction.ts";
+
+/** One command, or all commands of a transaction. */
+export type Reading = { readonly command: CommandSpec; readonly argv: Argv } | Transaction;
+
+interface Span {
+  readonly agreedMs: number;
+  readonly nowMs: number;
+}
+
+/** These can be shared, because no other connection runs while they are in use. */
+const reader = new TransactionReader();
+const queuedArgv = new Argv();
+
+/** Whether any key or field has an expiry. */
+export function mayExpire(client: ClientStream): boolean {
+  const { keyspace } = client.host.replica;
+  return keyspace.volatileSize > 0 || keyspace.hashes.haveDeadlines;
+}
+
+/**
+ * Detects whether a read names a key that has expired by this node's clock but not by the log's time. A write that renews the key may be in
+ * flight with an earlier timestamp, so a linearizable read must not report the key as gone.
+ *
+ *   last entry applied      PEXPIRE is stamped      expires      GET      PEXPIRE is applied
+ *   ───────┼───────────────────────┼───────────────────┼──────────┼──────────────┼──────────▶
+ *       agreedMs                                                nowMs
+ */
+export function namesExpiring(client: ClientStream, reading: Reading, span: Span): boolean {
+  const { keyspace } = client.host.replica;
+  // Most reads have one key, and this path allocates nothing for them.
+  if (!(reading instanceof Transaction) && client.database === keyspace.database) {
+    const index = onlyKeyIndex(reading.command);
+    if (index > 0) return expires(keyspace, reading.argv, index, span);
+  }
+  const names = (command: CommandSpec, argv: Argv): boolean =>
+    (extractKeys(command, argv) ?? []).some(({ index }) => expires(keyspace, argv, index, span));
+  return withDatabase(keyspace, client.database, () => {
+    if (!(reading instanceof Transaction)) return names(reading.command, reading.argv);
+    const length = reading.write(0, client.database);
+    reader.open(reading.bytes, 0, length);
+    while (reader.nextCommand(queuedArgv)) {
+      if (names(client.host.table.lookup(queuedArgv)!, queuedArgv)) return true;
+    }
+    return false;
+  });
+}
+
+/** Whether the key in argument `index`, or one of its hash fields, expires within the span. */
+function expires(keyspace: KeyspaceApi, argv: Argv, index: number, span: Span): boolean {
+  const { buffer, starts, ends } = argv;
+  const ref = keyspace.find(buffer, starts[index], ends[index], span.agreedMs);
+  if (ref === 0) return false;
+  const expireAtMs = keyspace.expireAtMs(ref);
+  const isDue = expireAtMs !== 0 && expireAtMs <= span.nowMs;
+  if (isDue && keyspace.find(buffer, starts[index], ends[index], span.nowMs) === 0) return true;
+  const { hashes } = keyspace;
+  if (!hashes.haveDeadlines || keyspace.type(ref) !== ValueType.Hash) return false;
+  // A hash with expiring fields is never cold as a whole, and opening a cold one would read it.
+  if (keyspace.cold.isCold(ref)) return false;
+  hashes.open(ref, span.agreedMs);
+  const fields = hashes.length;
+  hashes.open(ref, span.nowMs);
+  return hashes.length !== fields;
+}
+
 /**
  * Which reads of a connection a confirmation by the leader covers: those whose bytes had arrived when it was asked for.
  * So a pipeline of linearizable reads costs one confirmation, and a read never uses one older than itself.
@@ -13,7 +86,7 @@ export class ReadConfirmation {
 
   /**
    * The stream offset of the last request that also had to commit a no-op entry, to confirm that a key has expired
-   * (expiring-keys.ts).
+   * (read-confirmation.ts).
    */
   #timedAt = -1;
 

@@ -5,12 +5,12 @@ import { renamesMark } from "../../../engine/state-machine/command-record.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 
 export function versionMark({ host }: ClientStream, { group }: RunnableCommand): number {
-  return versionMarkFor(host.view.replica.membership.featureLevel(), group);
+  return versionMarkFor(host.replica.membership.featureLevel(), group);
 }
 
 /** The mark that gives a logged script this node's `rename-command` settings, or null if it needs none. */
 export function loggedRenames({ host }: ClientStream): Buffer | null {
   const { renames } = host.table;
-  if (renames === "" || host.view.replica.membership.featureLevel() < LEVEL_0_4) return null;
+  if (renames === "" || host.replica.membership.featureLevel() < LEVEL_0_4) return null;
   return renamesMark(renames);
 }

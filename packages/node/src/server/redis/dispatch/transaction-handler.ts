@@ -3,20 +3,19 @@
  * not wait for the replies of earlier ones.
  *
  *   MULTI   SET a 1   GET b   EXEC  -> a write among them: one record, to the log     (engine/state-machine/transactions-in-apply.ts)
- *    +OK     +QUEUED  +QUEUED    '---> none: run here, as reads are                   (queued-commands.ts)
+ *    +OK     +QUEUED  +QUEUED    '---> none: run here, as reads are                   (command-runner.ts)
  */
 import type { CommandSpec, RunnableCommand } from "../../../engine/commands/command.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import type { ClientStream } from "../client/client-stream.ts";
-import { isConfirmed, letsWritesPass, memoryRefusal, outOfMemory } from "./command-runner.ts";
+import { isConfirmed, letsWritesPass } from "./command-runner.ts";
+import { memoryRefusal, outOfMemory, runsScript, auditRefusal, neverWrites } from "./refusals.ts";
 import { Deferred } from "./deferred-queue.ts";
-import { isGathered, notInTransaction } from "./gathered-read.ts";
-import { runsScript, auditRefusal } from "./audit-refusal.ts";
+import { isGathered, notInTransaction } from "./late-requests.ts";
 import { loggedRenames } from "./record-marks.ts";
 import { PAUSED, TAKEN } from "./outcomes.ts";
-import { neverWrites } from "./never-writes.ts";
 import type { Pipeline } from "./pipeline.ts";
-import { execSpelling } from "../../monitoring/exec-spelling.ts";
+import { execSpelling } from "../../monitoring/monitors.ts";
 import { TOO_LARGE, type Transaction } from "../transactions/transaction.ts";
 import { usableDatabase } from "../../../engine/commands/arguments/database.ts";
 import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
@@ -120,7 +119,7 @@ export class TransactionHandler {
   #count(command: RunnableCommand): void {
     const { host } = this.#parts.client;
     host.statistics.of(command).calls++;
-    host.view.counters.commandsProcessed++;
+    host.counters.commandsProcessed++;
   }
 
   /** Handles a request that was rejected earlier. Any open transaction will fail. */
@@ -175,7 +174,7 @@ export class TransactionHandler {
     const looksAtKeys = transaction.hasReads || transaction.isWatching;
     // In a sharded cluster, its slot could move while it waits behind writes.
     const runsAlone =
-      transaction.changesConnection || transaction.isWatching || host.view.shards.isSharded;
+      transaction.changesConnection || transaction.isWatching || host.shards.isSharded;
     const needsConfirmation = looksAtKeys && client.confirmsReads;
     if (needsConfirmation && !pipeline.confirmsByWrite) {
       const confirmation = this.#parts.confirmation(sizeBytes);
@@ -205,10 +204,10 @@ export class TransactionHandler {
     if (host.pause.isOn && transaction.changesKeys) return PAUSED;
     const scriptsLackMemory = this.#hasScript && outOfMemory(host) !== null;
     // Release 0.3.0 cannot tell the scripts of a transaction that memory is full.
-    const isRefused = scriptsLackMemory && host.view.replica.membership.featureLevel() < LEVEL_0_4;
+    const isRefused = scriptsLackMemory && host.replica.membership.featureLevel() < LEVEL_0_4;
     const refusal = transaction.needsMemory || isRefused ? memoryRefusal(host) : null;
     if (refusal !== null) return this.#refuse(command, argv, refusal);
-    const length = transaction.write(host.view.replica.keyChanges(), client.database);
+    const length = transaction.write(host.replica.keyChanges(), client.database);
     const { changesConnection, searches, hasReads } = transaction;
     const renames = this.#hasScript ? loggedRenames(client) : null;
     const { bytes } = transaction;

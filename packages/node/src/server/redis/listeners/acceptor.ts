@@ -21,18 +21,16 @@ import type { ConnectionHost } from "../client/connection-host.ts";
 import { Connection } from "../connection/connection.ts";
 import { directSocket } from "../sockets/direct-socket.ts";
 import { Listeners, type ListenerKind } from "./listeners.ts";
-import type { ListenAddress } from "./listener.ts";
-import { TlsService, type TlsServiceOptions } from "./tls-service.ts";
+import { TlsService, type TlsServiceOptions, type TlsServiceParts } from "./tls-service.ts";
 import { notePlaintext } from "../client/wrong-protocol.ts";
 
-export interface AcceptorParts {
-  readonly host: ConnectionHost;
-  readonly clients: ConnectedClients;
-  /** Undefined if TLS is not configured. */
-  readonly tls: TlsServiceOptions | undefined;
+export interface AcceptorOptions {
+  /** The certificates for the TLS port. The port opens only if it is also configured. */
+  readonly tls?: TlsServiceOptions;
   /** False: read by "data" events only. */
-  readonly staticReads: boolean;
-  readonly firstClientId: number;
+  readonly staticReads?: boolean;
+  /** 1 when not given. */
+  readonly firstClientId?: number;
 }
 
 /** How a client connected. */
@@ -50,51 +48,31 @@ export interface Manner {
 export class Acceptor {
   readonly #host: ConnectionHost;
   readonly #clients: ConnectedClients;
-  readonly #reader: ClientReader;
-  readonly #tlsService: TlsService | null;
-  readonly #listeners: Listeners;
+  readonly reader: ClientReader;
+  /** Null if TLS is not configured. */
+  readonly tls: TlsService | null;
+  readonly listeners: Listeners;
   #nextClientId: number;
 
-  constructor({ host, clients, tls, staticReads, firstClientId }: AcceptorParts) {
+  constructor(host: ConnectionHost, clients: ConnectedClients, options: AcceptorOptions) {
+    const { tls, staticReads = true, firstClientId = 1 } = options;
     this.#nextClientId = firstClientId;
     this.#host = host;
     this.#clients = clients;
-    this.#reader = new ClientReader(staticReads, host.logger);
-    this.#tlsService = tls === undefined ? null : this.#createTlsService(tls);
-    this.#listeners = new Listeners({
-      logger: host.logger,
-      tls: this.#tlsService,
-      accept: (socket, kind) => this.#accept(socket, kind),
-    });
-  }
-
-  /** See Listeners.open. */
-  open(config: NodeConfig): Promise<readonly ListenAddress[]> {
-    return this.#listeners.open(config);
-  }
-
-  /** Stops accepting connections. Existing ones stay open. */
-  close(): Promise<void> {
-    return this.#listeners.close();
-  }
-
-  /** The addresses of the TLS port, if any. */
-  get tlsAddresses(): readonly ListenAddress[] {
-    return this.#listeners.tlsAddresses;
-  }
-
-  /** Whether plain connections are read into one shared, reused ("static") buffer. */
-  get usesStaticReads(): boolean {
-    return this.#reader.isStatic;
-  }
-
-  /** Whether TLS connections are read into the static buffer. */
-  get usesStaticTlsReads(): boolean {
-    return this.#reader.isTlsStatic;
+    this.reader = new ClientReader(staticReads, host.logger);
+    const serve: TlsServiceParts["serve"] = (socket, ends, clientTls) => {
+      const connection = this.#serve(socket, ends, { tls: clientTls });
+      this.reader.readTls(socket, connection);
+      return connection;
+    };
+    const connections = clients.byId;
+    this.tls = tls === undefined ? null : new TlsService({ ...tls, host, connections, serve });
+    const accept = this.#accept.bind(this);
+    this.listeners = new Listeners({ logger: host.logger, tls: this.tls, accept });
   }
 
   applyConfig(changed: ReadonlySet<keyof NodeConfig>): void {
-    this.#tlsService?.applyConfig(changed);
+    this.tls?.applyConfig(changed);
     if (!changed.has("requireTls")) return;
     for (const connection of this.#clients.byId.values()) {
       connection.mustUseTls = this.#mustUseTls(connection);
@@ -102,11 +80,6 @@ export class Acceptor {
       notePlaintext(this.#host, connection);
       connection.close(true);
     }
-  }
-
-  /** See TlsService.runMaintenance. */
-  runMaintenance(): void {
-    this.#tlsService?.runMaintenance();
   }
 
   /** Applies admission control to a client on an arbitrary stream. Returns null after sending an error if it is rejected. */
@@ -120,7 +93,7 @@ export class Acceptor {
   /** Serves a client over any stream of bytes. */
   attach(stream: ByteStream, ends: ClientEndpoints, manner?: Manner): Connection {
     const connection = this.#serve(stream, ends, manner);
-    this.#reader.readByEvents(stream, connection);
+    this.reader.readByEvents(stream, connection);
     return connection;
   }
 
@@ -129,39 +102,20 @@ export class Acceptor {
     const ends = kind === "unix" ? unixEndpoints(unixPath) : tcpEndpoints(accepted);
     // A client that is gone already has no address.
     if (ends === null) {
-      this.#host.view.counters.connectionsReceived++;
+      this.#host.counters.connectionsReceived++;
       accepted.destroy();
       return;
     }
     const refusal = this.#refusalOf(ends);
     if (refusal !== null) refuseSocket(accepted, refusal);
-    else this.#reader.read(accepted, (stream) => this.#serve(directSocket(stream), ends));
+    else this.reader.read(accepted, (stream) => this.#serve(directSocket(stream), ends));
   }
 
   /** Counts a connection without TLS. Returns the error to send before closing it, or null to accept it. */
   #refusalOf(ends: ClientEndpoints, hasNamedItself = false): Buffer | null {
-    this.#host.view.counters.connectionsReceived++;
+    this.#host.counters.connectionsReceived++;
     const newcomer = { ends, tls: null, hasNamedItself };
     return this.#host.admissionControl.refuse(newcomer);
-  }
-
-  #createTlsService(options: TlsServiceOptions): TlsService {
-    const host = this.#host;
-    return new TlsService(options, {
-      admissionControl: this.#host.admissionControl,
-      statistics: host.tls,
-      counters: host.view.counters,
-      audit: host.audit,
-      logger: host.logger,
-      config: () => host.config(),
-      nowMs: () => host.clock.nowMs(),
-      connections: () => this.#clients.byId,
-      serve: (socket, ends, tls) => {
-        const connection = this.#serve(socket, ends, { tls });
-        this.#reader.readTls(socket, connection);
-        return connection;
-      },
-    });
   }
 
   #serve(
@@ -169,12 +123,8 @@ export class Acceptor {
     ends: ClientEndpoints,
     { tls = null, mayBeDefault = true, isOverHttp = false }: Manner = {},
   ): Connection {
-    const identity = {
-      id: this.#nextClientId++,
-      connectedAtMs: this.#host.clock.nowMs(),
-      ...ends,
-      tls,
-    };
+    const connectedAtMs = this.#host.clock.nowMs();
+    const identity = { id: this.#nextClientId++, connectedAtMs, ...ends, tls };
     const isImplicitDefault: ImplicitDefault = () =>
       mayBeDefault && this.#host.admissionControl.admission(ends.origin) === "implicitDefault";
     const connection = new Connection(identity, stream, this.#host, isImplicitDefault);

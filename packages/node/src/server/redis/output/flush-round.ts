@@ -7,7 +7,65 @@
  * Writing to thousands of clients takes longer than heartbeats can wait. Such a round continues in later iterations and is "behind" until
  * it ends. Meanwhile, work that would produce more output waits (see "Fairness" in packages/node/src/server/redis/DESIGN.md).
  */
-import { InvalidationOrder, type NotifiedClient } from "./invalidation-order.ts";
+
+export interface NotifiedClient {
+  /** Sends the output before the first gate. It processes no requests, because another client's command may be running. */
+  sendNotifications(): void;
+  /** Holds back all further replies. */
+  closeGate(): void;
+  /** Opens the oldest gate. Returns true if an invalidation may have been waiting behind it. */
+  openGate(): boolean;
+}
+
+/**
+ * Invalidations must leave before any later reply, on whichever socket. A client that receives both has them in one stream, whose order
+ * must be kept. So its replies are queued behind a gate (|), which opens after the earlier invalidations ("told") were sent:
+ *
+ *   one      told a | +OK, told b, new b, told c       first what is before the gates,
+ *   other    told a, told b | +OK, told c, new c       then gate after gate, as they were closed
+ */
+export class InvalidationOrder {
+  readonly #reported = new Set<NotifiedClient>();
+  /** One element per gate. Those before `#openedCount` are open. */
+  readonly #gated: NotifiedClient[] = [];
+  #openedCount = 0;
+
+  /** Whether nothing constrains the order of output. */
+  get isEmpty(): boolean {
+    return this.#reported.size === 0 && this.#gated.length === 0;
+  }
+
+  reported(client: NotifiedClient): void {
+    this.#reported.add(client);
+  }
+
+  /**
+   * Called before a reply to a client that may get invalidations. Consecutive replies share a gate, so a pipeline needs no extra writes.
+   */
+  answers(client: NotifiedClient): void {
+    if (this.#gated.at(-1) === client) return;
+    this.#gated.push(client);
+    client.closeGate();
+  }
+
+  /** Writes to at least one client, and continues until the monotonic time `untilMs`. */
+  send(untilMs: number): void {
+    for (const client of this.#reported) {
+      // Delete it first, because sending may add it again.
+      this.#reported.delete(client);
+      client.sendNotifications();
+      if (performance.now() >= untilMs) return;
+    }
+    const gated = this.#gated;
+    while (gated.length > 0) {
+      const client = gated[this.#openedCount++];
+      if (this.#openedCount === gated.length) gated.length = this.#openedCount = 0;
+      if (!client.openGate()) continue;
+      client.sendNotifications();
+      if (performance.now() >= untilMs) return;
+    }
+  }
+}
 
 export interface FlushedClient {
   /** Whether the client is in the list of clients to flush. */
@@ -45,12 +103,12 @@ export class FlushRound {
   readonly #first = new InvalidationOrder();
   readonly #ports: FlushRoundPorts;
   #isScheduled = false;
-  #isBehind = false;
+  isBehind = false;
   /** Whether a late round is between two slices. */
   #isPaused = false;
   readonly #endEvent = (): void => {
     this.#isScheduled = false;
-    if (!this.#isBehind && !this.#sendReplies()) this.#pause();
+    if (!this.isBehind && !this.#sendReplies()) this.#pause();
   };
   readonly #endTurn: () => void = () => this.end();
 
@@ -58,10 +116,7 @@ export class FlushRound {
     this.#ports = ports;
   }
 
-  get isBehind(): boolean {
-    return this.#isBehind;
-  }
-
+  /** Schedules a flush, for replies that were produced outside the connection's own read event. */
   add(client: FlushedClient): void {
     if (client.isDirty) return;
     client.isDirty = true;
@@ -69,12 +124,13 @@ export class FlushRound {
     this.#schedule();
   }
 
+  /** Like `add`, but the client is flushed before all others. */
   addFirst(client: NotifiedClient): void {
     this.#first.reported(client);
     this.#schedule();
   }
 
-  /** See `InvalidationOrder.answers`. */
+  /** Holds the client's next reply until all invalidations queued by the end of that reply have been sent. */
   addGated(client: NotifiedClient): void {
     this.#first.answers(client);
     this.#schedule();
@@ -100,7 +156,7 @@ export class FlushRound {
 
   /** Flushes all pending output, with one socket write per client. */
   end(): void {
-    if (this.#isBehind) return;
+    if (this.isBehind) return;
     this.#isScheduled = false;
     const hasReplied = this.#sendReplies();
     this.#includeListeners();
@@ -154,8 +210,8 @@ export class FlushRound {
     if (this.#isPaused) return;
     this.#isPaused = true;
     this.#ports.defer(() => this.#goOn());
-    if (this.#isBehind) return;
-    this.#isBehind = true;
+    if (this.isBehind) return;
+    this.isBehind = true;
     // If every round were late, subscribers would otherwise starve.
     if (this.#dueListeners === 0) this.#includeListeners();
     this.#ports.fellBehind();
@@ -164,7 +220,7 @@ export class FlushRound {
   #goOn(): void {
     this.#isPaused = false;
     if (!this.#sendReplies() || !this.#sendMessages()) return this.#pause();
-    this.#isBehind = false;
+    this.isBehind = false;
     this.#dueClients = Infinity;
     if (this.#clients.length > 0) this.#schedule();
     this.#planListeners();

@@ -5,25 +5,142 @@
 import type { ChunkPool } from "../../../engine/resp/chunk-pool.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import { ReplyQueue, type HeldReply } from "./reply-queue.ts";
-import type { ByteStream } from "../sockets/byte-stream.ts";
-import { CountingReply } from "./counting-reply.ts";
-import { writeLast } from "../sockets/last-write.ts";
-import { LINE_PLACES_MAX, PUSHED_STEP_BYTES } from "../limits.ts";
-import { PushedMessages } from "./pushed-messages.ts";
-import type { ServerCounters, ErrorCounts } from "../../monitoring/statistics.ts";
+import { writeLast, type ByteStream } from "../sockets/byte-stream.ts";
+import { LINE_PLACES_MAX, PUSHED_STEP_BYTES, type ConnectionLimits } from "../limits.ts";
+import { codeOf, type ServerCounters, type ErrorCounts } from "../../monitoring/statistics.ts";
+import { RespReply, SilentReply } from "../../../engine/resp/encoder.ts";
+import type { ServerView } from "../../commands/server-view.ts";
+
+/** The replies of one client, with its errors counted for INFO stats and errorstats. */
+export class CountingReply extends RespReply {
+  readonly #errors: ErrorCounts;
+  /** The number of error replies on this connection. Compare it before and after a command to detect a failure. */
+  errorCount = 0;
+  /** The code of the last error reply. */
+  lastErrorCode = "";
+
+  constructor(pool: ChunkPool, errors: ErrorCounts, bytesMax: () => number) {
+    super(pool, bytesMax);
+    this.#errors = errors;
+  }
+
+  override error(text: string): void {
+    this.countError(text);
+    super.error(text);
+  }
+
+  countError(text: string): void {
+    this.errorCount++;
+    this.lastErrorCode = codeOf(text);
+    this.#errors.count(this.lastErrorCode);
+  }
+}
+
+/** Discards replies for CLIENT REPLY OFF and SKIP. As in Redis, errors are still counted. */
+export class MutedReply extends SilentReply {
+  readonly #reply: CountingReply;
+
+  constructor(reply: CountingReply) {
+    super();
+    this.#reply = reply;
+  }
+
+  override error(text: string): void {
+    this.#reply.countError(text);
+  }
+}
+
+const NOTHING: Buffer = Buffer.alloc(0);
+
+/** Caches the last view, because subscribers of one channel request the same range in turn. */
+const last = { memory: NOTHING, start: 0, end: 0, view: NOTHING };
+
+/**
+ * One client's pending push messages: complete messages, and ranges of memory shared with other subscribers. Adjacent ranges are merged, so
+ * many messages on one channel cost each subscriber two numbers and no allocation.
+ */
+export class PushedMessages {
+  sizeBytes = 0;
+  #whole: Uint8Array[] = [];
+  /** The range `#memory[#start, #end)` follows the messages in `#whole`. */
+  #memory: Buffer = NOTHING;
+  #start = 0;
+  #end = 0;
+
+  /** `message` must not change afterwards. */
+  add(message: Uint8Array): void {
+    this.#closeRange();
+    this.#whole.push(message);
+    this.sizeBytes += message.length;
+  }
+
+  /** The range must not change afterwards. */
+  addRange(memory: Buffer, start: number, end: number): void {
+    if (memory !== this.#memory || start !== this.#end) {
+      this.#closeRange();
+      this.#memory = memory;
+      this.#start = start;
+    }
+    this.#end = end;
+    this.sizeBytes += end - start;
+  }
+
+  /** Removes and returns the contents if they are a single range. Otherwise returns null without a change. */
+  takeRange(): Buffer | null {
+    if (this.#whole.length > 0 || this.#start === this.#end) return null;
+    const range = viewOf(this.#memory, this.#start, this.#end);
+    this.clear();
+    return range;
+  }
+
+  /** Appends all messages to the reply buffer. */
+  moveTo(reply: RespReply): void {
+    this.#closeRange();
+    const messages = this.#whole;
+    this.clear();
+    for (const message of messages) reply.raw(message);
+  }
+
+  clear(): void {
+    if (this.#whole.length > 0) this.#whole = [];
+    this.#forgetRange();
+    this.sizeBytes = 0;
+  }
+
+  #closeRange(): void {
+    if (this.#start === this.#end) return;
+    this.#whole.push(viewOf(this.#memory, this.#start, this.#end));
+    this.#forgetRange();
+  }
+
+  #forgetRange(): void {
+    this.#memory = NOTHING;
+    this.#start = 0;
+    this.#end = 0;
+  }
+}
+
+function viewOf(memory: Buffer, start: number, end: number): Buffer {
+  if (last.memory !== memory || last.start !== start || last.end !== end) {
+    last.memory = memory;
+    last.start = start;
+    last.end = end;
+    last.view = memory.subarray(start, end);
+  }
+  return last.view;
+}
 
 /** Marks an incomplete write of shared memory, which must not be returned to the pool. */
 const SHARED: Buffer = Buffer.alloc(0);
 
 export interface OutputOptions {
   readonly stream: ByteStream;
-  readonly pool: ChunkPool;
-  readonly counters: ServerCounters;
-  readonly errors: ErrorCounts;
-  /** Collected replies of this size are written even while an earlier write is incomplete. */
-  readonly chunkBytes: number;
+  readonly host: Pick<ServerView, "counters" | "statistics"> & {
+    readonly pool: ChunkPool;
+    readonly limits: ConnectionLimits;
+  };
   /** The hard limit on buffered output. */
-  bytesMax(): number;
+  readonly bytesMax: () => number;
   /** Called when a write has completed. If it returns false, the client is flushed later. */
   maySend(): boolean;
   /** Called when the kernel has accepted a whole write. */
@@ -35,13 +152,12 @@ export interface OutputOptions {
 export class Output {
   readonly reply: CountingReply;
   sentBytes = 0;
+  readonly #options: OutputOptions;
   readonly #stream: ByteStream;
   readonly #pool: ChunkPool;
   readonly #counters: ServerCounters;
+  /** Collected replies of this size are written even while an earlier write is incomplete. */
   readonly #chunkBytes: number;
-  readonly #bytesMax: () => number;
-  readonly #maySend: () => boolean;
-  readonly #joinsEnd: () => boolean;
   /** The buffer of an incomplete write, which must not be reused yet. */
   #sending: Buffer | null = null;
   readonly #onWritten: (error?: Error | null) => void;
@@ -55,14 +171,13 @@ export class Output {
   #overtakesGates = false;
 
   constructor(options: OutputOptions) {
-    this.#bytesMax = () => options.bytesMax();
-    this.#maySend = () => options.maySend();
-    this.#joinsEnd = () => options.joinsEnd();
-    this.reply = new CountingReply(options.pool, options.errors, this.#bytesMax);
+    const { pool, counters, statistics, limits } = options.host;
+    this.#options = options;
+    this.reply = new CountingReply(pool, statistics.errorCounts, options.bytesMax);
     this.#stream = options.stream;
-    this.#pool = options.pool;
-    this.#counters = options.counters;
-    this.#chunkBytes = options.chunkBytes;
+    this.#pool = pool;
+    this.#counters = counters;
+    this.#chunkBytes = limits.outputChunkBytes;
     this.#onWritten = (error) => {
       if (error) return;
       options.taken();
@@ -111,7 +226,7 @@ export class Output {
 
   /**
    * Holds back further replies behind a "gate" until earlier cache invalidations have been sent
-   * (invalidation-order.ts). Call it only between two replies.
+   * (flush-round.ts). Call it only between two replies.
    */
   closeGate(): void {
     const { reply } = this;
@@ -166,7 +281,7 @@ export class Output {
 
   #limitPushed(): void {
     this.#pushedLookBytes = this.#pushed.sizeBytes + PUSHED_STEP_BYTES;
-    if (this.waitingBytes <= this.#bytesMax()) return;
+    if (this.waitingBytes <= this.#options.bytesMax()) return;
     this.reply.hasOverflowed = true;
     this.#dropPushed();
   }
@@ -255,7 +370,7 @@ export class Output {
     this.#counters.writes++;
     this.sentBytes += bytes.length;
     this.#counters.netOutputBytes += bytes.length;
-    if (this.#joinsEnd()) writeLast(this.#stream, bytes, this.#onWritten);
+    if (this.#options.joinsEnd()) writeLast(this.#stream, bytes, this.#onWritten);
     else this.#stream.write(bytes, this.#onWritten);
   }
 
@@ -264,7 +379,7 @@ export class Output {
     if (sent === null || this.#stream.writableLength > 0) return;
     this.#sending = null;
     this.#pool.release(sent);
-    if (this.#maySend()) this.flush();
+    if (this.#options.maySend()) this.flush();
   }
 }
 

@@ -4,7 +4,7 @@
  *   line   +OK | PUBLISH ? | :1 | PUBLISH :3 | +PONG     then what the client's reply gathers
  *                ^ nothing from here on is sent yet
  *
- * A gate (invalidation-order.ts) holds back later replies in the same way.
+ * A gate (flush-round.ts) holds back later replies in the same way.
  */
 import type { Reply } from "../../../engine/resp/reply.ts";
 import { encodeReply } from "../../../engine/resp/encoded-reply.ts";

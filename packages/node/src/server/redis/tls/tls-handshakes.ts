@@ -19,7 +19,7 @@ import {
   tcpEndpoints,
   type ClientEndpoints,
 } from "../../../security/authentication/client-endpoints.ts";
-import { handshakeFailure, type HandshakeFailure } from "../../monitoring/tls-failure.ts";
+import { handshakeFailure, type HandshakeFailure } from "../../monitoring/tls-statistics.ts";
 
 export interface HandshakeParts {
   /** Read on every use. `timeoutMs` is tls-handshake-timeout-ms. */

@@ -8,7 +8,11 @@ export async function networkListener(test: TestServer): Promise<() => Promise<R
   let clients = 0;
   const listener = createServer({ allowHalfOpen: true }, (socket) => {
     const address = `203.0.113.${++clients % 250}:4000`;
-    test.server.admit(socket, { address, localAddress: "203.0.113.254:6379", origin: "remote" });
+    test.server.acceptor.admit(socket, {
+      address,
+      localAddress: "203.0.113.254:6379",
+      origin: "remote",
+    });
   });
   onTestFinished(() => void listener.close());
   await new Promise<void>((resolve) => listener.listen(0, "127.0.0.1", resolve));

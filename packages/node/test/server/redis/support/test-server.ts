@@ -73,7 +73,7 @@ export class TestServer {
 
   /** Port of RESP over TLS. */
   get tlsPort(): number {
-    return this.server.tlsAddresses[0].port;
+    return this.server.acceptor.listeners.tlsAddresses[0].port;
   }
 
   async connectTls(options: ConnectionOptions): Promise<RawClient> {
@@ -122,7 +122,7 @@ export async function openTestServer(options: TestServerOptions = {}): Promise<T
   if (credentials !== undefined) clock.time = Date.now();
   const access = testAccess(table, {
     clients: () => server.clients(),
-    checking: (client, begins) => server.checkingLogin(client, begins),
+    checking: (client, begins) => server.admissionControl.checking(client.id, begins),
     nowMs: () => clock.nowMs(),
     earlyLogins: options.earlyLogins,
     isProtected: () => server.config().protectedMode,
@@ -158,7 +158,7 @@ export async function openTestServer(options: TestServerOptions = {}): Promise<T
   });
   replica.onRoundDone = () => server.flush();
   replica.changes.changeListener = server.keyEvents;
-  access.state.onUsersChanged(() => server.reviewClients());
+  access.state.onUsersChanged(() => server.connected.review());
   const addresses = await server.start();
   return new TestServer({
     server,

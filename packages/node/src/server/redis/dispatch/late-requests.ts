@@ -1,7 +1,4 @@
-/**
- * A read that covers all shards (FT.SEARCH, FT.INFO). The client's node sends the request to every shard, each runs it as the same user
- * over the keys of its own slots, and the client's node merges the parts. The connection takes no other request meanwhile.
- */
+/** Requests that hold up their connection until other shards or an index have done their part. */
 import type { User } from "@ferrite/acl";
 import { KeyspaceError } from "@ferrite/storage";
 import {
@@ -15,6 +12,7 @@ import type {
   GatheredRead,
   ReadCommand,
   RunnableCommand,
+  WriteCommand,
 } from "../../../engine/commands/command.ts";
 import type { CommandTable } from "../../../engine/commands/registry/table.ts";
 import type { CallOutcome } from "../../../cluster/shards/shards-view.ts";
@@ -22,12 +20,21 @@ import type { ShardActor } from "../../../engine/shards/shard-state.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import { Decoder } from "../../../engine/resp/decoder.ts";
 import { LOG_LIMITS } from "../../../engine/resp/limits.ts";
-import { encodeRequest } from "../../../engine/resp/multibulk.ts";
+import { encodeRequest, encodeMultibulk } from "../../../engine/resp/multibulk.ts";
 import { SilentReply } from "../../../engine/resp/silent-reply.ts";
 import type { SearchProgress } from "../../../search/document-index/document-indexes.ts";
 import type { ConnectionHost } from "../client/connection-host.ts";
-import { COMMAND_THREW, commandThrew } from "./command-defect.ts";
-import { lateRefusal, runCommand, type ConnectionContext } from "./command-runner.ts";
+import {
+  COMMAND_THREW,
+  commandThrew,
+  runCommand,
+  countCommand,
+  countFailure,
+  type ConnectionContext,
+} from "./command-runner.ts";
+import { lateRefusal } from "./refusals.ts";
+import { sharedLevel, SHARDS_NOT_UPGRADED } from "../../../engine/commands/shared-level.ts";
+import type { ClientStream } from "../client/client-stream.ts";
 
 const KIND = "read-part";
 /** A shard may wait 10 s for an index that is being built. */
@@ -48,22 +55,24 @@ export function isGathered(
   command: RunnableCommand,
   host: ConnectionHost,
 ): command is GatheredCommand {
-  return (
-    command.kind === "read" && command.acrossShards !== undefined && host.view.shards.isSharded
-  );
+  return command.kind === "read" && command.acrossShards !== undefined && host.shards.isSharded;
 }
 
 export function notInTransaction({ name }: RunnableCommand): string {
   return `ERR ${name.toUpperCase()} covers all shards, so it cannot be part of a transaction`;
 }
 
+/**
+ * A read that covers all shards (FT.SEARCH, FT.INFO). The client's node sends the request to every shard, each runs it as the same user
+ * over the keys of its own slots, and the client's node merges the parts. The connection takes no other request meanwhile.
+ */
 export function runGathered(
   context: ConnectionContext,
   command: GatheredCommand,
   argv: Argv,
 ): void {
   const { client } = context;
-  const { guard, statistics, view, writePath } = client.host;
+  const { guard, statistics, writePath, shards } = client.host;
   const { errorCount } = client;
   // This counts the command, shows it to monitors, and refuses it like any other read.
   runCommand(context, command, argv, { cost: command.cost, run: () => undefined });
@@ -79,7 +88,7 @@ export function runGathered(
   const waiting = client.deferCommand(() => (isGone = true));
   /** Returns the value for a second round, or undefined once it has replied. */
   const answer = (outcome: QueryOutcome): unknown => {
-    const copy = decode(body.request)!;
+    const copy = decodeRequest(body.request)!;
     const refusal = lateRefusal(command, copy, client, body.aclRevision);
     if (refusal !== null) return reply.error(refusal);
     if (!outcome.ok) return reply.error(outcome.errorText);
@@ -95,7 +104,7 @@ export function runGathered(
   };
   const gather = (request: PartRequest): void => {
     const call = { kind: KIND, body: request, timeoutMs: PART_TIMEOUT_MS };
-    queryAllShards(queryPorts(view.shards), call, (outcome) => {
+    queryAllShards(queryPorts(shards), call, (outcome) => {
       if (isGone) return;
       client.beforeAnswer();
       const given = answer(outcome);
@@ -111,9 +120,9 @@ export function runGathered(
 
 /** Makes this node compute its shard's parts for other nodes and for itself. */
 export function serveGatheredReads(host: ConnectionHost, table: CommandTable): void {
-  host.view.shards.calls.serve(KIND, (given, reply) => {
+  host.shards.calls.serve(KIND, (given, reply) => {
     const body = (given ?? {}) as PartRequest;
-    const argv = body.request instanceof Uint8Array ? decode(body.request) : null;
+    const argv = body.request instanceof Uint8Array ? decodeRequest(body.request) : null;
     const command = argv && table.lookup(argv);
     const hasActor = Number.isInteger(body.userId) && Number.isInteger(body.aclRevision);
     if (argv === null || command === null || !hasActor || !isGathered(command, host)) {
@@ -164,18 +173,16 @@ function runPart(
   } catch (error) {
     if (error instanceof KeyspaceError && error.isOfThisNode) throw error;
     host.logger.error({ command: command.name, err: error }, COMMAND_THREW);
-    return failure(
-      `ERR the command failed on shard ${host.view.shards.slots.record!.id}; see its log`,
-    );
+    return failure(`ERR the command failed on shard ${host.shards.slots.record!.id}; see its log`);
   }
   if (reply.errorText !== null) return failure(reply.errorText);
-  return part === undefined ? null : shardPart(host.view.shards.slots, part);
+  return part === undefined ? null : shardPart(host.shards.slots, part);
 }
 
-function readerFor({ guard, view }: ConnectionHost, user: User): Reader {
+function readerFor({ guard, shards }: ConnectionHost, user: User): Reader {
   const searchableKeys: Reader["searchableKeys"] = (command, index) => {
     const mayRead = guard.searchableKeysOf(user, command, index);
-    const { slots } = view.shards;
+    const { slots } = shards;
     if (!slots.hasHiddenKeys) return mayRead;
     return (key) =>
       !slots.hides(Buffer.from(key, "latin1"), 0, key.length) && (mayRead?.(key) ?? true);
@@ -195,7 +202,7 @@ function argumentsOf({ buffer, starts, ends, count }: Argv): Uint8Array[] {
 }
 
 /** Null unless the bytes are exactly one request. */
-function decode(bytes: Uint8Array): Argv | null {
+function decodeRequest(bytes: Uint8Array): Argv | null {
   const request = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   const argv = new Argv();
   const end = new Decoder(LOG_LIMITS).decode(request, 0, request.length, argv);
@@ -204,4 +211,119 @@ function decode(bytes: Uint8Array): Argv | null {
 
 function failure(errorText: string): CallOutcome {
   return { ok: false, errorText, isSent: true };
+}
+
+/**
+ * Runs FUNCTION LOAD, FT.CREATE and the like in a sharded cluster. Shard 0 executes them, and the reply waits until all
+ * shards have the result.
+ * Only when nothing else of the connection is unanswered.
+ */
+export function runSharedWrite(client: ClientStream, command: WriteCommand, argv: Argv): void {
+  const { guard, statistics, watch, tracking, shards } = client.host;
+  const { name } = command;
+  countCommand(client, command);
+  statistics.of(command).calls++;
+  if (watch.monitors.count > 0) watch.show(command, argv, client);
+  if (client.tracking !== null) tracking.ended(client, command);
+  const first = name.split("|").length;
+  const words = Array.from({ length: argv.count - first }, (_, index) =>
+    Buffer.from(argv.bytes(first + index)),
+  );
+  const shared = { name, arguments: words, redisVersion: 700 } as const;
+  const actor = { userId: client.access.user!.id, aclRevision: guard.users().revision };
+  const reply = client.nextReply();
+  // The earlier feature level check covered only this shard. Shard 0 would log the command even if some members cannot
+  // run it.
+  const { slots } = shards;
+  if (slots.isSecondary && (command.needsLevel ?? 0) > sharedLevel(slots.record!.map)) {
+    reply.error(SHARDS_NOT_UPGRADED);
+    countFailure(client, command);
+    return;
+  }
+  let isGone = false;
+  const waiting = client.deferCommand(() => (isGone = true));
+  shards.runShared(shared, actor, (outcome) => {
+    if (isGone) return;
+    client.beforeAnswer();
+    if (!outcome.ok) {
+      reply.error(outcome.errorText);
+      countFailure(client, command);
+    } else if (outcome.text === null) reply.ok();
+    else reply.bulkText(outcome.text);
+    waiting.resume();
+  });
+}
+
+/** Runs a command that may query the index. Returns null if it has replied, or a promise of the data with which to run it again. */
+interface Index {
+  offer(run: () => void, found?: unknown): Promise<unknown> | null;
+}
+
+interface SearchRequest {
+  readonly command: ReadCommand;
+  readonly argv: Argv;
+  readonly index: Index;
+  /** Whether CLIENT CACHING preceded the request. */
+  readonly isCachingGiven: boolean;
+}
+
+/**
+ * A read that may have to wait for an index (VSIM, FT.SEARCH). It runs again when the index has what it asked for. Its connection takes
+ * no other request meanwhile, so that it does not find what the client wrote after it.
+ * Runs the search now, or when the index has candidates.
+ */
+export function runSearch(context: ConnectionContext, command: ReadCommand, argv: Argv): void {
+  const { documents, elements } = context.client.host;
+  const index: Index | null = command.group === "search" ? documents : elements;
+  if (index === null) return runCommand(context, command, argv);
+  const isCachingGiven = context.client.tracking?.isCachingGiven === true;
+  const search = index.offer(() => runCommand(context, command, argv));
+  if (search === null) return;
+  // The arguments are copied, because the read buffer is reused.
+  void answerSearchLater(
+    context,
+    { command, argv: decodeRequest(encodeMultibulk(argv))!, index, isCachingGiven },
+    search,
+  );
+}
+
+async function answerSearchLater(
+  { client }: ConnectionContext,
+  request: SearchRequest,
+  begun: Promise<unknown>,
+): Promise<void> {
+  const { command, argv, index } = request;
+  const { guard, writePath, statistics, tracking, watch } = client.host;
+  const aclRevision = guard.users().revision;
+  const { currentReply: reply, errorCount } = client;
+  let isGone = false;
+  const waiting = client.deferCommand(() => (isGone = true));
+  const run = (): void => {
+    client.beforeAnswer();
+    const refusal = lateRefusal(command, argv, client, aclRevision);
+    if (refusal !== null) return reply.error(refusal);
+    // Keys may have expired while it waited.
+    const nowMs = Math.max(client.readsAtMs ?? 0, client.host.replica.logicalNowMs());
+    const startedMs = watch.begin(client);
+    try {
+      writePath.runRead(command, argv, reply, client, nowMs);
+    } catch (error) {
+      commandThrew(client, command, error);
+    }
+    if (watch.hotKeys.isOn)
+      watch.chargeKeys(command, argv, client, performance.now() - startedMs, 0);
+    if (client.tracking === null) return;
+    // Track the keys again. A change during the wait has already used up the earlier registration.
+    client.tracking.isCachingGiven = request.isCachingGiven;
+    tracking.ran(client, command, argv);
+    tracking.ended(client, command);
+  };
+  for (let search: typeof begun | null = begun; search !== null;) {
+    const found = await search;
+    if (isGone) return;
+    search = index.offer(run, found);
+  }
+  if (client.errorCount !== errorCount) statistics.of(command).failedCalls++;
+  client.flushWhenLarge();
+  waiting.resume();
 }
