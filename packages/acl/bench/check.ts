@@ -5,9 +5,8 @@
  * to compile a user and to restore a table. On a shared machine, compare only interleaved runs.
  */
 import { performance } from "node:perf_hooks";
-import { KeyAccess } from "../src/access-request.ts";
-import type { AccessRequest } from "../src/access-request.ts";
-import type { User } from "../src/api.ts";
+import { KeyAccess, type AccessRequest } from "../src/access-request.ts";
+import type { User } from "../src/compiled-user.ts";
 import type { CommandCatalogue, CommandEntry } from "../src/catalogue.ts";
 import { createUserTable } from "../src/user-table.ts";
 

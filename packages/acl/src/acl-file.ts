@@ -1,16 +1,19 @@
 /**
- * Parses the ACL file: one `user <name> <rules...>` per line, as Redis 7 writes it. It also accepts blank lines, comments (#), repeated
+ * Parses and writes the ACL file: one `user <name> <rules...>` per line, as Redis 7 writes it. It also accepts blank lines, comments (#), repeated
  * spaces and quotes. The result is all users or the errors, never a part of the file. The caller handles the text encoding.
  */
-import type { CommandCatalogue } from "./catalogue.ts";
-import { CatalogueIndex } from "./catalogue-index.ts";
-import { AclError } from "./errors.ts";
+import { CatalogueIndex, type CommandCatalogue } from "./catalogue.ts";
+import { AclError, printableRule, PLAINTEXT_IN_FILE, refuse } from "./errors.ts";
 import { DEFAULT_ACL_LIMITS, type AclLimits } from "./limits.ts";
-import { printableRule, PLAINTEXT_IN_FILE } from "./rule-errors.ts";
-import { mergeSelectorArguments } from "./selector-arguments.ts";
-import { hasSpaceOrNul, splitFileWords } from "./tokens.ts";
-import { DEFAULT_USER_NAME, UserDefinition } from "./user-definition.ts";
-import { applyRules, RefusedRule } from "./user-line.ts";
+import { mergeSelectorArguments, hasSpaceOrNul, splitFileWords, quoteWord } from "./tokens.ts";
+import {
+  DEFAULT_USER_NAME,
+  UserDefinition,
+  applyRules,
+  RefusedRule,
+  type DefinitionOptions,
+} from "./user-definition.ts";
+import type { User } from "./compiled-user.ts";
 
 /** One user of a valid file. */
 export interface AclFileUser {
@@ -39,7 +42,7 @@ export const ACL_FILE_BYTES_MAX: number = 2 * DEFAULT_ACL_LIMITS.tableBytesMax;
 /** Four times the limit for one user, because every byte could be an escape. */
 export const ACL_LINE_BYTES_MAX: number = 4 * DEFAULT_ACL_LIMITS.userBytesMax;
 /** The most errors that are reported for one file. */
-export const ACL_FILE_ERRORS_MAX = 100;
+const ACL_FILE_ERRORS_MAX = 100;
 
 /** The UTF-8 bytes of a no-break space, which looks like a separator but is part of a word. */
 const NO_BREAK_SPACE = "\xc2\xa0";
@@ -53,95 +56,70 @@ export function parseAclFile(
   limits: Partial<AclLimits> = {},
 ): ParsedAclFile {
   if (bytes.length > ACL_FILE_BYTES_MAX) {
-    return failure([wholeFile(`the file is larger than ${ACL_FILE_BYTES_MAX} bytes`)]);
+    return wholeFileError(`the file is larger than ${ACL_FILE_BYTES_MAX} bytes`);
   }
-  const reader = new FileReader(catalogue, { ...DEFAULT_ACL_LIMITS, ...limits });
+  const options: DefinitionOptions = {
+    index: CatalogueIndex.of(catalogue),
+    limits: { ...DEFAULT_ACL_LIMITS, ...limits },
+    passwordForms: "file",
+    isVerbatim: false,
+  };
+  const { usersMax } = options.limits;
+  const users = new Map<string, AclFileUser>();
+  const errors: AclFileError[] = [];
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
-  for (const [position, line] of text.split("\n").entries()) reader.read(line, position + 1);
-  return reader.finish();
-}
-
-class FileReader {
-  readonly #index: CatalogueIndex;
-  readonly #limits: AclLimits;
-  readonly #users = new Map<string, AclFileUser>();
-  readonly #errors: AclFileError[] = [];
-
-  constructor(catalogue: CommandCatalogue, limits: AclLimits) {
-    this.#index = CatalogueIndex.of(catalogue);
-    this.#limits = limits;
-  }
-
-  read(rawLine: string, lineNumber: number): void {
+  for (const [position, rawLine] of text.split("\n").entries()) {
     const line = trimmed(rawLine);
-    if (line === "" || line.startsWith("#") || this.#errors.length >= ACL_FILE_ERRORS_MAX) return;
+    if (line === "" || line.startsWith("#") || errors.length >= ACL_FILE_ERRORS_MAX) continue;
     try {
-      const user = this.#readUser(line, lineNumber);
-      const earlier = this.#users.get(user.name);
-      if (earlier !== undefined) {
-        throw wrong(`this user is defined in line ${earlier.lineNumber} already`);
-      }
-      this.#users.set(user.name, user);
-      if (this.#users.size > this.#limits.usersMax) {
-        throw wrong(`there are at most ${this.#limits.usersMax} users`);
-      }
+      const user = readUser(line, position + 1, options);
+      const first = users.getOrInsert(user.name, user);
+      if (first !== user) throw refuse(`this user is defined in line ${first.lineNumber} already`);
+      if (users.size > usersMax) throw refuse(`there are at most ${usersMax} users`);
     } catch (error) {
       if (!(error instanceof AclError)) throw error;
       const rule = error instanceof RefusedRule ? `'${printableRule(error.rule)}': ` : "";
       const hint = line.includes(NO_BREAK_SPACE) ? NO_BREAK_HINT : "";
-      this.#errors.push({ lineNumber, message: rule + error.message + hint });
+      errors.push({ lineNumber: position + 1, message: rule + error.message + hint });
     }
   }
+  if (errors.length > 0) return { ok: false, errors };
+  // Redis would restore its default user, which allows every client. Require an explicit choice instead.
+  if (!users.has(DEFAULT_USER_NAME)) {
+    return wholeFileError(
+      "there is no line for the default user: add 'user default off' to lock it, or 'user " +
+        "default on nopass ~* &* +@all' to allow all clients",
+    );
+  }
+  return { ok: true, users: [...users.values()] };
+}
 
-  finish(): ParsedAclFile {
-    if (this.#errors.length > 0) return failure(this.#errors);
-    // Redis would restore its default user, which allows every client. Require an explicit choice instead.
-    if (!this.#users.has(DEFAULT_USER_NAME)) {
-      return failure([
-        wholeFile(
-          "there is no line for the default user: add 'user default off' to lock it, or 'user " +
-            "default on nopass ~* &* +@all' to allow all clients",
-        ),
-      ]);
-    }
-    return { ok: true, users: [...this.#users.values()] };
+function readUser(line: string, lineNumber: number, options: DefinitionOptions): AclFileUser {
+  const { limits } = options;
+  if (line.length > ACL_LINE_BYTES_MAX) {
+    throw refuse(`the line is longer than ${ACL_LINE_BYTES_MAX} bytes`);
   }
-
-  #readUser(line: string, lineNumber: number): AclFileUser {
-    if (line.length > ACL_LINE_BYTES_MAX) {
-      throw wrong(`the line is longer than ${ACL_LINE_BYTES_MAX} bytes`);
-    }
-    const words = splitFileWords(line);
-    if (words === undefined) throw wrong("the quotes are not balanced");
-    const [keyword, name, ...rules] = words;
-    if (keyword !== "user" || name === undefined) {
-      throw wrong("the line does not begin with 'user <name>'");
-    }
-    if (hasSpaceOrNul(name)) throw wrong("a user's name holds no spaces and no null characters");
-    if (name.length > this.#limits.nameBytesMax) {
-      throw wrong(`a user's name has at most ${this.#limits.nameBytesMax} bytes`);
-    }
-    const merged = mergeSelectorArguments(rules);
-    if (!merged.ok) throw wrong("a selector's parenthesis is not closed");
-    const needsHashing = merged.rules.some((rule) => FAST_HASH.test(rule));
-    this.#check(name, merged.rules);
-    return { lineNumber, name, rules: merged.rules, needsHashing };
+  const words = splitFileWords(line);
+  if (words === undefined) throw refuse("the quotes are not balanced");
+  const [keyword, name, ...rules] = words;
+  if (keyword !== "user" || name === undefined) {
+    throw refuse("the line does not begin with 'user <name>'");
   }
-
-  #check(name: string, rules: readonly string[]): void {
-    // Report a plaintext password before any other error, and without quoting the rule.
-    if (rules.some((rule) => /^[<>]/.test(rule))) throw wrong(PLAINTEXT_IN_FILE);
-    const definition = new UserDefinition(name, {
-      index: this.#index,
-      limits: this.#limits,
-      passwordForms: "file",
-      isVerbatim: false,
-    });
-    applyRules(definition, rules);
-    if (definition.line().length > this.#limits.userBytesMax) {
-      throw wrong(`the rules of a user have at most ${this.#limits.userBytesMax} bytes`);
-    }
+  if (hasSpaceOrNul(name)) throw refuse("a user's name holds no spaces and no null characters");
+  if (name.length > limits.nameBytesMax) {
+    throw refuse(`a user's name has at most ${limits.nameBytesMax} bytes`);
   }
+  const merged = mergeSelectorArguments(rules);
+  if (!merged.ok) throw refuse("a selector's parenthesis is not closed");
+  const needsHashing = merged.rules.some((rule) => FAST_HASH.test(rule));
+  // Report a plaintext password before any other error, and without quoting the rule.
+  if (merged.rules.some((rule) => /^[<>]/.test(rule))) throw refuse(PLAINTEXT_IN_FILE);
+  const definition = new UserDefinition(name, options);
+  applyRules(definition, merged.rules);
+  if (definition.line().length > limits.userBytesMax) {
+    throw refuse(`the rules of a user have at most ${limits.userBytesMax} bytes`);
+  }
+  return { lineNumber, name, rules: merged.rules, needsHashing };
 }
 
 /** Trims in linear time. A regular expression for trailing spaces would take quadratic time. */
@@ -158,14 +136,48 @@ function isSpace(code: number): boolean {
   return code === 0x20 || (code >= 0x09 && code <= 0x0d);
 }
 
-function wrong(message: string): AclError {
-  return new AclError("INVALID_RULE", message);
+function wholeFileError(message: string): ParsedAclFile {
+  return { ok: false, errors: [{ lineNumber: 0, message }] };
 }
 
-function wholeFile(message: string): AclFileError {
-  return { lineNumber: 0, message };
+/**
+ * Writes the file in a Redis-like format that `parseAclFile` reads back to the same users: a header, then the users in the order of their names.
+ * @param options.generatedAt the time, as the header shows it
+ */
+export function formatAclFile(
+  users: readonly User[],
+  options: { readonly generatedAt: string },
+): Buffer {
+  const lines = users
+    .toSorted((one, other) => (one.name < other.name ? -1 : 1))
+    .map((user) => fileLine(user.describe()));
+  const generatedAt = options.generatedAt.replaceAll(/[\r\n]/g, " ");
+  const header = [
+    "# Ferrite ACL configuration",
+    `# Generated by ACL SAVE at ${generatedAt}`,
+    "# Passwords are hashes: plaintext is refused. The cluster's own users overrule this file.",
+    "",
+  ];
+  return Buffer.from(`${[...header, ...lines].join("\n")}\n`, "latin1");
 }
 
-function failure(errors: readonly AclFileError[]): ParsedAclFile {
-  return { ok: false, errors };
+function fileLine(line: string): string {
+  const [keyword, name, ...words] = line.split(" ");
+  const merged = mergeSelectorArguments(words);
+  if (!merged.ok) throw new Error("invariant: a user's line has an open selector");
+  return [keyword, name, ...merged.rules].map(fileWord).join(" ");
+}
+
+/** Quotes a word only if it would not otherwise survive parsing or a text editor. */
+function fileWord(word: string): string {
+  const isSelector = word.startsWith("(");
+  const holdsQuotes = isSelector ? /["']/.test(word) : /^["']/.test(word);
+  // eslint-disable-next-line no-control-regex -- control characters are what is looked for
+  const isPrintable = !/[\0-\x1f\x7f]/.test(word) && isUtf8(word);
+  return word === "" || holdsQuotes || !isPrintable ? quoteWord(word) : word;
+}
+
+function isUtf8(word: string): boolean {
+  const bytes = Buffer.from(word, "latin1");
+  return Buffer.from(bytes.toString("utf8"), "utf8").equals(bytes);
 }

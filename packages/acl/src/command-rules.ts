@@ -10,8 +10,7 @@
  *   - `-...` before anything was granted, and `+...` before anything was taken away, is not kept.
  * A rule that is redundant only because two categories overlap is kept, because a future command may make it matter.
  */
-import type { CommandEntry } from "./catalogue.ts";
-import type { CatalogueIndex, CommandMask } from "./catalogue-index.ts";
+import type { CommandEntry, CatalogueIndex, CommandMask } from "./catalogue.ts";
 
 export type CommandRule =
   | { readonly kind: "category"; readonly isAllowed: boolean; readonly category: string }
@@ -20,8 +19,8 @@ export type CommandRule =
 
 export class CommandRules {
   readonly #index: CatalogueIndex;
-  #allowsByDefault = false;
-  #rules: readonly CommandRule[] = [];
+  allowsByDefault = false;
+  rules: readonly CommandRule[] = [];
 
   /** Disables simplification, so that restored state does not depend on this release's catalogue. */
   readonly #isVerbatim: boolean;
@@ -33,23 +32,15 @@ export class CommandRules {
 
   clone(): CommandRules {
     const copy = new CommandRules(this.#index, false);
-    copy.#allowsByDefault = this.#allowsByDefault;
-    copy.#rules = this.#rules;
+    copy.allowsByDefault = this.allowsByDefault;
+    copy.rules = this.rules;
     return copy;
-  }
-
-  get allowsByDefault(): boolean {
-    return this.#allowsByDefault;
-  }
-
-  get rules(): readonly CommandRule[] {
-    return this.#rules;
   }
 
   /** `+@all` and `-@all`. */
   setAll(isAllowed: boolean): void {
-    this.#allowsByDefault = isAllowed;
-    this.#rules = [];
+    this.allowsByDefault = isAllowed;
+    this.rules = [];
   }
 
   /** `+@category` and `-@category`, which must exist. */
@@ -57,7 +48,7 @@ export class CommandRules {
     const rule: CommandRule = { kind: "category", isAllowed, category };
     if (this.#append(rule)) return;
     const ids = this.#index.idsOfCategory(category, isAllowed);
-    const kept = this.#rules.filter((earlier) => {
+    const kept = this.rules.filter((earlier) => {
       if (earlier.kind === "category") return earlier.category !== category;
       // Denying a category does not deny AUTH and the like, so a denial by name must stay.
       if (isExplicitDenialOfNoAuth(earlier) && !isAllowed) return true;
@@ -71,7 +62,7 @@ export class CommandRules {
     const rule: CommandRule = { kind: "command", isAllowed, entry };
     if (this.#append(rule)) return;
     const ids = this.#index.idsOf(entry);
-    const kept = this.#rules.filter(
+    const kept = this.rules.filter(
       (earlier) => earlier.kind === "category" || !this.#speaksOnlyOf(earlier, ids),
     );
     const changesNothing = [...ids].every((id) => this.#allows(kept, id) === isAllowed);
@@ -83,39 +74,39 @@ export class CommandRules {
   addFirstArgument(entry: CommandEntry, argument: string): void {
     const rule: CommandRule = { kind: "firstArgument", entry, argument };
     if (this.#append(rule)) return;
-    if (this.#allows(this.#rules, entry.id)) return;
+    if (this.#allows(this.rules, entry.id)) return;
     const folded = argument.toLowerCase();
-    const isThere = this.#rules.some(
+    const isThere = this.rules.some(
       (earlier) =>
         earlier.kind === "firstArgument" &&
         earlier.entry.id === entry.id &&
         earlier.argument.toLowerCase() === folded,
     );
-    if (!isThere) this.#rules = [...this.#rules, rule];
+    if (!isThere) this.rules = [...this.rules, rule];
   }
 
   /** Simplifies to a fixed point, because dropping one rule can make another redundant. The printed rules then parse to themselves. */
   settle(): void {
     if (this.#isVerbatim) return;
-    for (let before = -1; before !== this.#rules.length;) {
-      before = this.#rules.length;
+    for (let before = -1; before !== this.rules.length;) {
+      before = this.rules.length;
       const again = new CommandRules(this.#index, false);
-      again.setAll(this.#allowsByDefault);
-      for (const rule of this.#rules) again.#set(rule);
-      this.#rules = again.#rules;
+      again.setAll(this.allowsByDefault);
+      for (const rule of this.rules) again.#set(rule);
+      this.rules = again.rules;
     }
   }
 
   /** Whether the rules allow the command whatever its arguments are. */
   allows(id: number): boolean {
-    return this.#allows(this.#rules, id);
+    return this.#allows(this.rules, id);
   }
 
   /** All commands that the rules allow whatever their arguments are. */
   mask(): CommandMask {
     const mask = new Uint32Array((this.#index.catalogue.size + 31) >>> 5);
-    if (this.#allowsByDefault) mask.set(this.#index.maskOf(this.#index.all));
-    for (const rule of this.#rules) {
+    if (this.allowsByDefault) mask.set(this.#index.maskOf(this.#index.all));
+    for (const rule of this.rules) {
       if (rule.kind === "firstArgument") continue;
       const ids =
         rule.kind === "category"
@@ -132,7 +123,7 @@ export class CommandRules {
 
   /** Whether the command is denied by name, which is the only way to deny AUTH, HELLO, QUIT and RESET. */
   deniesByName(id: number): boolean {
-    for (const rule of this.#rules.toReversed()) {
+    for (const rule of this.rules.toReversed()) {
       if (!this.#covers(rule, id)) continue;
       if (rule.kind === "command") return !rule.isAllowed;
       if (rule.kind === "category" && rule.isAllowed) return false;
@@ -142,12 +133,12 @@ export class CommandRules {
 
   /** The last rule that covers the command, or undefined if the base decides. */
   decidingRule(id: number): CommandRule | undefined {
-    return this.#rules.findLast((rule) => this.#covers(rule, id));
+    return this.rules.findLast((rule) => this.#covers(rule, id));
   }
 
   /** As ACL LIST and GETUSER print them. */
   tokens(): readonly string[] {
-    return [this.#allowsByDefault ? "+@all" : "-@all", ...this.#rules.map(ruleToken)];
+    return [this.allowsByDefault ? "+@all" : "-@all", ...this.rules.map(ruleToken)];
   }
 
   #set(rule: CommandRule): void {
@@ -157,7 +148,7 @@ export class CommandRules {
   }
 
   #append(rule: CommandRule): boolean {
-    if (this.#isVerbatim) this.#rules = [...this.#rules, rule];
+    if (this.#isVerbatim) this.rules = [...this.rules, rule];
     return this.#isVerbatim;
   }
 
@@ -167,8 +158,7 @@ export class CommandRules {
     ids: ReadonlySet<number>,
   ): boolean {
     if (rule.kind === "firstArgument") return ids.has(rule.entry.id);
-    for (const id of this.#index.idsOf(rule.entry)) if (!ids.has(id)) return false;
-    return true;
+    return this.#index.idsOf(rule.entry).isSubsetOf(ids);
   }
 
   #allows(rules: readonly CommandRule[], id: number): boolean {
@@ -176,7 +166,7 @@ export class CommandRules {
       const rule = rules[index];
       if (rule.kind !== "firstArgument" && this.#covers(rule, id)) return rule.isAllowed;
     }
-    return this.#allowsByDefault && this.#index.all.has(id);
+    return this.allowsByDefault && this.#index.all.has(id);
   }
 
   #covers(rule: CommandRule, id: number): boolean {
@@ -190,18 +180,17 @@ export class CommandRules {
   /** Stores the rules, except for leading ones that only repeat the base. */
   #keep(rules: readonly CommandRule[]): void {
     let hasOpposite = false;
-    this.#rules = rules.filter((rule) => {
+    this.rules = rules.filter((rule) => {
       if (rule.kind === "firstArgument") return true;
-      if (rule.isAllowed !== this.#allowsByDefault) hasOpposite = true;
+      if (rule.isAllowed !== this.allowsByDefault) hasOpposite = true;
       return hasOpposite || isExplicitDenialOfNoAuth(rule) || this.#grantsWithheld(rule);
     });
   }
 
   /** Whether the rule grants by name a command that `+@all` leaves out: a new command under `acl-new-commands deny`. */
   #grantsWithheld(rule: CommandRule): boolean {
-    if (rule.kind !== "command" || !rule.isAllowed || this.#index.withheld.size === 0) return false;
-    for (const id of this.#index.idsOf(rule.entry)) if (this.#index.withheld.has(id)) return true;
-    return false;
+    if (rule.kind !== "command" || !rule.isAllowed) return false;
+    return !this.#index.idsOf(rule.entry).isDisjointFrom(this.#index.withheld);
   }
 }
 

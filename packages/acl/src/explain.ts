@@ -1,9 +1,7 @@
 /** ACL EXPLAIN: reports, for each of a user's selectors, the rules that allow or deny a request. */
 import { KeyAccess, Verdict, ALL_DATABASES, type AccessRequest } from "./access-request.ts";
-import type { User } from "./api.ts";
 import { ruleToken } from "./command-rules.ts";
-import type { CompiledSelector } from "./compiled-selector.ts";
-import { CompiledUser } from "./compiled-user.ts";
+import type { CompiledSelector, User } from "./compiled-user.ts";
 import type { SelectorDefinition } from "./selector-definition.ts";
 import { escapeBytes } from "./tokens.ts";
 
@@ -44,9 +42,7 @@ const VERDICTS: Readonly<Record<Verdict, string>> = {
 
 const ACCESS_WORDS = ["touch", "read", "write", "read and write"] as const;
 
-/** @param user must come from this package's `UserTable` */
 export function explainAccess(user: User, request: AccessRequest): AccessExplanation {
-  if (!(user instanceof CompiledUser)) throw new Error("invariant: a user of another making");
   const verdict = user.check(request);
   const { root, selectors: more } = user.definition;
   const selectors = [root, ...more].map((definition, selector): SelectorExplanation => {

@@ -7,7 +7,7 @@
  * because this package uses no randomness.
  */
 import { createHash, pbkdf2, pbkdf2Sync, timingSafeEqual } from "node:crypto";
-import { AclError } from "./errors.ts";
+import { AclError, refuse, MALFORMED_HASH } from "./errors.ts";
 
 const SCHEME = "pbkdf2-sha256";
 const HASH_BYTES = 32;
@@ -95,4 +95,14 @@ function stretch(digest: Uint8Array, options: HashOptions): Promise<Buffer> {
       else reject(error);
     });
   });
+}
+
+/** Normalises the stored form in a rule. @throws AclError INVALID_RULE */
+export function storedFormOfRule(rule: string): string {
+  try {
+    return formatStoredPassword(parseStoredPassword(rule.slice(1)));
+  } catch (error) {
+    if (error instanceof AclError) throw refuse(MALFORMED_HASH);
+    throw error;
+  }
 }

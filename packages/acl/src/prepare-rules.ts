@@ -2,21 +2,20 @@
  * Converts the arguments of ACL SETUSER into rules that can be replicated, with slow password hashes and absolute times. It works from
  * left to right, because order matters: `>a <a` adds and then removes a password, and `resetpass >a` replaces all.
  */
-import type { User } from "./api.ts";
-import { AclError } from "./errors.ts";
-import { expandExpiry } from "./expiry-rules.ts";
-import { DEFAULT_ACL_LIMITS } from "./limits.ts";
-import { fastDigest, formatStoredPassword, parseStoredPassword } from "./password.ts";
 import {
+  AclError,
   MALFORMED_HASH,
   NO_SUCH_PASSWORD,
   refuse,
   SYNTAX_ERROR,
   modifierError,
   unmatchedParenthesis,
-} from "./rule-errors.ts";
-import { isSelectorRule, mergeSelectorArguments } from "./selector-arguments.ts";
-import { splitSelectorWords } from "./tokens.ts";
+  NOT_A_NUMBER,
+} from "./errors.ts";
+import { DEFAULT_ACL_LIMITS } from "./limits.ts";
+import { fastDigest, storedFormOfRule } from "./password.ts";
+import { isSelectorRule, mergeSelectorArguments, splitSelectorWords } from "./tokens.ts";
+import type { User } from "./compiled-user.ts";
 
 /** The slow or non-deterministic operations of `prepareRules`, which propagates their rejections. */
 export interface PasswordWork {
@@ -103,7 +102,7 @@ class Preparation {
   async #preparePassword(rule: string): Promise<string> {
     const isAdded = rule[0] === ">" || rule[0] === "#";
     const found = rule.slice(1).startsWith("pbkdf2-")
-      ? this.#storedForm(rule.slice(1), isAdded)
+      ? this.#storedForm(rule, isAdded)
       : await this.#find(digestOf(rule));
     if (!isAdded) {
       if (found === undefined) throw refuse(NO_SUCH_PASSWORD);
@@ -119,14 +118,9 @@ class Preparation {
   }
 
   /** The normalised stored form in the rule, or undefined if the rule removes one that the user does not have. */
-  #storedForm(text: string, isAdded: boolean): string | undefined {
-    try {
-      const stored = formatStoredPassword(parseStoredPassword(text));
-      return isAdded || this.#stored.includes(stored) ? stored : undefined;
-    } catch (error) {
-      if (error instanceof AclError) throw refuse(MALFORMED_HASH);
-      throw error;
-    }
+  #storedForm(rule: string, isAdded: boolean): string | undefined {
+    const stored = storedFormOfRule(rule);
+    return isAdded || this.#stored.includes(stored) ? stored : undefined;
   }
 
   async #find(digest: Buffer): Promise<string | undefined> {
@@ -156,4 +150,35 @@ function refuseSecretsInside(rule: string): void {
   if (words === undefined || !words.every((word) => ACCESS_RULE.test(word))) {
     throw refuse(SYNTAX_ERROR);
   }
+}
+
+const MS_PER_SECOND = 1_000;
+const EXPIRY_RULE = /^(?<keyword>expire-at|expire-in)(?:=(?<value>.*))?$/is;
+
+/**
+ * Normalises the expiry rules `expire-at <unix seconds>` and `expire-in <seconds>`, given as two arguments or with "=". Only
+ * `expire-at=<unix seconds>` is replicated, because a change is applied later than it is made. A value of 0 clears the expiry.
+ */
+export function expandExpiry(rules: readonly string[], nowMs: number): PreparedRules {
+  const expanded: string[] = [];
+  for (let index = 0; index < rules.length; index++) {
+    const parts = EXPIRY_RULE.exec(rules[index]);
+    if (parts === null) {
+      expanded.push(rules[index]);
+      continue;
+    }
+    const keyword = parts.groups?.["keyword"] ?? "";
+    const value = parts.groups?.["value"] ?? rules[++index] ?? "";
+    if (!/^[0-9]{1,10}$/.test(value)) {
+      return { ok: false, errorText: modifierError(keyword, NOT_A_NUMBER) };
+    }
+    expanded.push(`expire-at=${secondsOf(keyword, Number(value), nowMs)}`);
+  }
+  return { ok: true, rules: expanded };
+}
+
+/** Rounds up, so that a user never expires earlier than requested. */
+function secondsOf(keyword: string, value: number, nowMs: number): number {
+  const isRelative = keyword.toLowerCase() === "expire-in" && value > 0;
+  return isRelative ? Math.ceil(nowMs / MS_PER_SECOND) + value : value;
 }

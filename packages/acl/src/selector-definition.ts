@@ -1,6 +1,5 @@
 /** A selector before compilation. Rules are applied to it from left to right. */
-import type { CatalogueIndex } from "./catalogue-index.ts";
-import type { CommandEntry } from "./catalogue.ts";
+import type { CatalogueIndex, CommandEntry } from "./catalogue.ts";
 import type { CommandRules } from "./command-rules.ts";
 import { KeyAccess, ALL_DATABASES, DATABASE_COUNT } from "./access-request.ts";
 import type { AclLimits } from "./limits.ts";
@@ -12,14 +11,24 @@ import {
   SYNTAX_ERROR,
   tooManyRules,
   UNKNOWN_COMMAND,
-} from "./rule-errors.ts";
+} from "./errors.ts";
 import { hasSpaceOrNul, quoteWord } from "./tokens.ts";
-import type { SelectorDescription } from "./api.ts";
+
+const ONE_ACCESS: Readonly<Record<string, KeyAccess>> = { R: KeyAccess.Read, W: KeyAccess.Write };
 
 export interface KeyRule {
   readonly pattern: string;
   /** KeyAccess.Read, Write or ReadWrite. */
   readonly access: KeyAccess;
+}
+
+/** One selector as ACL GETUSER prints it. */
+export interface SelectorDescription {
+  readonly commands: string;
+  readonly keys: string;
+  readonly channels: string;
+  /** Absent when all databases are allowed. */
+  readonly databases?: string;
 }
 
 export class SelectorDefinition {
@@ -39,13 +48,10 @@ export class SelectorDefinition {
   }
 
   clone(): SelectorDefinition {
-    const copy = new SelectorDefinition(this.index, this.#limits, this.commands.clone());
-    copy.allowsAllKeys = this.allowsAllKeys;
-    copy.keys = this.keys;
-    copy.allowsAllChannels = this.allowsAllChannels;
-    copy.channels = this.channels;
-    copy.databases = this.databases;
-    return copy;
+    const commands = this.commands.clone();
+    return Object.assign(new SelectorDefinition(this.index, this.#limits, commands), this, {
+      commands,
+    });
   }
 
   get ruleCount(): number {
@@ -67,16 +73,6 @@ export class SelectorDefinition {
     if (this.ruleCount > this.#limits.rulesPerUserMax) {
       throw refuse(tooManyRules(this.#limits.rulesPerUserMax));
     }
-  }
-
-  resetKeys(): void {
-    this.allowsAllKeys = false;
-    this.keys = [];
-  }
-
-  resetChannels(): void {
-    this.allowsAllChannels = false;
-    this.channels = [];
   }
 
   describe(): SelectorDescription {
@@ -133,19 +129,15 @@ export class SelectorDefinition {
     switch (keyword) {
       case "allkeys":
       case "~*":
-        this.resetKeys();
-        this.allowsAllKeys = true;
-        return true;
       case "resetkeys":
-        this.resetKeys();
+        this.allowsAllKeys = keyword !== "resetkeys";
+        this.keys = [];
         return true;
       case "allchannels":
       case "&*":
-        this.resetChannels();
-        this.allowsAllChannels = true;
-        return true;
       case "resetchannels":
-        this.resetChannels();
+        this.allowsAllChannels = keyword !== "resetchannels";
+        this.channels = [];
         return true;
       case "alldbs":
       case "resetdbs":
@@ -170,13 +162,13 @@ export class SelectorDefinition {
     const parts = /^(?:%(?<access>[RW]|RW|WR))?~/i.exec(rule);
     if (parts === null) throw refuse(SYNTAX_ERROR);
     const pattern = this.#checkPattern(rule.slice(parts[0].length));
-    const access = accessOf(parts.groups?.["access"] ?? "RW");
+    const access = ONE_ACCESS[parts.groups?.["access"]?.toUpperCase() ?? ""] ?? KeyAccess.ReadWrite;
     if (!this.keys.some((key) => key.pattern === pattern)) {
       this.keys = [...this.keys, { pattern, access }];
       return;
     }
     this.keys = this.keys.map((key) =>
-      key.pattern === pattern ? { pattern, access: union(key.access, access) } : key,
+      key.pattern === pattern ? { pattern, access: (key.access | access) as KeyAccess } : key,
     );
   }
 
@@ -232,14 +224,4 @@ function readDatabases(list: string): number {
     mask |= 1 << database;
   }
   return mask;
-}
-
-function accessOf(letters: string): KeyAccess {
-  const folded = letters.toUpperCase();
-  if (folded.length === 2) return KeyAccess.ReadWrite;
-  return folded === "R" ? KeyAccess.Read : KeyAccess.Write;
-}
-
-function union(one: KeyAccess, other: KeyAccess): KeyAccess {
-  return one === other ? one : KeyAccess.ReadWrite;
 }

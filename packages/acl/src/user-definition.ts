@@ -1,10 +1,8 @@
 /** A user before compilation. Rules are applied to it from left to right, and the first invalid one throws. */
-import type { CatalogueIndex } from "./catalogue-index.ts";
+import type { CatalogueIndex } from "./catalogue.ts";
 import { CommandRules } from "./command-rules.ts";
-import { AclError } from "./errors.ts";
-import type { AclLimits } from "./limits.ts";
-import { formatStoredPassword, parseStoredPassword } from "./password.ts";
 import {
+  AclError,
   DEFAULT_USER_EXPIRES,
   MALFORMED_HASH,
   NO_SUCH_PASSWORD,
@@ -13,10 +11,16 @@ import {
   refuse,
   SYNTAX_ERROR,
   tooManyRules,
-} from "./rule-errors.ts";
+} from "./errors.ts";
+import type { AclLimits } from "./limits.ts";
 import { SelectorDefinition } from "./selector-definition.ts";
-import { isSelectorRule } from "./selector-arguments.ts";
-import { splitSelectorWords } from "./tokens.ts";
+import {
+  isSelectorRule,
+  splitSelectorWords,
+  mergeSelectorArguments,
+  hasSpaceOrNul,
+} from "./tokens.ts";
+import { storedFormOfRule } from "./password.ts";
 
 export const DEFAULT_USER_NAME = "default";
 
@@ -62,17 +66,7 @@ export class UserDefinition {
 
   /** A copy to which rules can be applied. */
   clone(options: DefinitionOptions): UserDefinition {
-    const copy = new UserDefinition(this.name, options);
-    copy.isEnabled = this.isEnabled;
-    copy.hasNoPassword = this.hasNoPassword;
-    copy.payload = this.payload;
-    copy.passwords = this.passwords;
-    copy.expiresAtSeconds = this.expiresAtSeconds;
-    copy.clientsMax = this.clientsMax;
-    copy.operationsPerSecondMax = this.operationsPerSecondMax;
-    copy.root = this.root.clone();
-    copy.selectors = this.selectors;
-    return copy;
+    return Object.assign(new UserDefinition(this.name, options), this, { root: this.root.clone() });
   }
 
   /** @throws AclError INVALID_RULE with the reason */
@@ -137,23 +131,11 @@ export class UserDefinition {
         this.selectors = [];
         return true;
       case "reset":
-        this.#reset();
+        Object.assign(this, new UserDefinition(this.name, this.#options), { payload: "sanitize" });
         return true;
       default:
         return false;
     }
-  }
-
-  #reset(): void {
-    this.isEnabled = false;
-    this.hasNoPassword = false;
-    this.payload = "sanitize";
-    this.passwords = [];
-    this.expiresAtSeconds = 0;
-    this.clientsMax = 0;
-    this.operationsPerSecondMax = 0;
-    this.root = this.#newSelector();
-    this.selectors = [];
   }
 
   #newSelector(): SelectorDefinition {
@@ -187,14 +169,7 @@ export class UserDefinition {
   /** The value to store for a password rule, or null if the password is not hashed yet and must not be kept. */
   #storedForm(rule: string): string | null {
     const forms = this.#options.passwordForms;
-    if (STORED_RULE.test(rule)) {
-      try {
-        return formatStoredPassword(parseStoredPassword(rule.slice(1)));
-      } catch (error) {
-        if (error instanceof AclError) throw refuse(MALFORMED_HASH);
-        throw error;
-      }
-    }
+    if (STORED_RULE.test(rule)) return storedFormOfRule(rule);
     const isPlain = rule[0] === ">" || rule[0] === "<";
     if (!isPlain && !SHA256_RULE.test(rule)) throw refuse(MALFORMED_HASH);
     if (forms === "stored" || (forms === "file" && (isPlain || rule[0] === "!"))) {
@@ -207,8 +182,8 @@ export class UserDefinition {
     const parts = NUMBER_RULE.exec(rule);
     if (parts === null) return false;
     const [, keyword, digits] = parts;
-    const value = /^[0-9]{1,10}$/.test(digits) ? Number(digits) : Number.NaN;
-    if (Number.isNaN(value)) throw refuse(NOT_A_NUMBER);
+    if (!/^[0-9]{1,10}$/.test(digits)) throw refuse(NOT_A_NUMBER);
+    const value = Number(digits);
     if (keyword === "max-clients") this.clientsMax = value;
     else if (keyword === "ops-per-sec") this.operationsPerSecondMax = value;
     else if (this.name === DEFAULT_USER_NAME && value > 0) throw refuse(DEFAULT_USER_EXPIRES);
@@ -230,4 +205,52 @@ export class UserDefinition {
       throw refuse(`A user has at most ${passwordsPerUserMax} passwords`);
     }
   }
+}
+
+/* A user as one line: "user", the name and the rules, separated by single spaces. ACL LIST and the stored state use this form. */
+
+/** The line of a user with these rules, for `UserTable.replaceAll` and `seed`. */
+export function formatUserLine(name: string, rules: readonly string[]): string {
+  return ["user", name, ...rules].join(" ");
+}
+
+/** @throws AclError INVALID_RULE */
+export function parseUserLine(line: string, options: DefinitionOptions): UserDefinition {
+  const [keyword, name, ...words] = line.split(" ");
+  if (keyword !== "user" || name === undefined) throw refuse("A line begins with 'user <name>'");
+  if (hasSpaceOrNul(name)) throw refuse("Usernames can't contain spaces or null characters");
+  if (name.length > options.limits.nameBytesMax) {
+    throw refuse(`A user's name has at most ${options.limits.nameBytesMax} bytes`);
+  }
+  const merged = mergeSelectorArguments(words);
+  if (!merged.ok) throw refuse(`Unmatched parenthesis in a selector`);
+  const definition = new UserDefinition(name, options);
+  applyRules(definition, merged.rules);
+  return definition;
+}
+
+/** A rule that was refused, and why. */
+export class RefusedRule extends AclError {
+  readonly rule: string;
+
+  constructor(rule: string, reason: string) {
+    super("INVALID_RULE", reason);
+    this.rule = rule;
+  }
+}
+
+/**
+ * Applies rules in which each selector is one string (`mergeSelectorArguments`).
+ * @throws RefusedRule at the first invalid rule
+ */
+export function applyRules(definition: UserDefinition, rules: readonly string[]): void {
+  for (const rule of rules) {
+    try {
+      definition.apply(rule);
+    } catch (error) {
+      if (error instanceof AclError) throw new RefusedRule(rule, error.message);
+      throw error;
+    }
+  }
+  definition.settle();
 }

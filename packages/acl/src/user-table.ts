@@ -1,36 +1,94 @@
-/** The user table. Every method is deterministic, so the same calls produce the same users on every node. */
-import type {
-  ApplyOutcome,
-  KnownCommands,
-  User,
-  UsersChange,
-  UserTable,
-  UserTableRecord,
-} from "./api.ts";
-import type { CommandCatalogue } from "./catalogue.ts";
-import { CatalogueIndex } from "./catalogue-index.ts";
-import { CompiledUser } from "./compiled-user.ts";
-import { AclError } from "./errors.ts";
-import { expandExpiry } from "./expiry-rules.ts";
-import { DEFAULT_ACL_LIMITS, NO_LIMITS, type AclLimits } from "./limits.ts";
-import { fastDigest } from "./password.ts";
+/** The replicated table of users, and its stored form. */
 import {
+  AclError,
   EXPIRED_ALREADY,
   DEFAULT_USER_REMOVED,
   INVALID_USER_NAME,
   modifierError,
   unmatchedParenthesis,
-} from "./rule-errors.ts";
-import { mergeSelectorArguments } from "./selector-arguments.ts";
-import { hasSpaceOrNul } from "./tokens.ts";
+} from "./errors.ts";
+import { CatalogueIndex, type CommandCatalogue } from "./catalogue.ts";
+import { User } from "./compiled-user.ts";
+import { expandExpiry } from "./prepare-rules.ts";
+import { DEFAULT_ACL_LIMITS, NO_LIMITS, type AclLimits } from "./limits.ts";
+import { fastDigest } from "./password.ts";
+import { mergeSelectorArguments, hasSpaceOrNul } from "./tokens.ts";
 import {
   DEFAULT_USER_NAME,
   UserDefinition,
+  applyRules,
+  parseUserLine,
+  RefusedRule,
   type DefinitionOptions,
   type PasswordForms,
 } from "./user-definition.ts";
-import { applyRules, parseUserLine, RefusedRule } from "./user-line.ts";
-import { parseUserTableRecord } from "./user-table-record.ts";
+
+/** Plain data for snapshots, which MessagePack can encode. */
+export interface UserTableRecord {
+  readonly format: 1;
+  readonly revision: number;
+  readonly nextId: number;
+  /** Lines in the form of `describe`, with id, in the order of names. */
+  readonly users: readonly (readonly [id: number, line: string])[];
+  /** Absent until `setCommandPolicy` was called. */
+  readonly commands?: KnownCommands;
+}
+
+/** How rules treat commands that a later release adds. */
+export type NewCommandsPolicy =
+  /** `+@all` and category rules grant them immediately. */
+  | "allow"
+  /** Only rules that name them grant them, until they are added to the known commands. */
+  | "deny";
+
+export interface KnownCommands {
+  readonly policy: NewCommandsPolicy;
+  /** Full names. */
+  readonly known: readonly string[];
+}
+
+/** Validates a stored record as untrusted input. @throws AclError MALFORMED_USERS */
+function parseUserTableRecord(record: unknown): UserTableRecord {
+  if (!isObject(record) || record["format"] !== 1) throw malformed("is not of a known format");
+  const { revision, nextId, users } = record;
+  if (!isCount(revision) || !isCount(nextId) || !Array.isArray(users)) {
+    throw malformed("has no revision, next id or users");
+  }
+  const ids = new Set<number>();
+  const rows = users.map((row: unknown): readonly [number, string] => {
+    if (!Array.isArray(row)) throw malformed("has a user without id and line");
+    const [id, line] = row as readonly unknown[];
+    if (!isCount(id) || typeof line !== "string") throw malformed("has a user without id and line");
+    if (id >= nextId || ids.has(id)) throw malformed("gives an id to two users");
+    ids.add(id);
+    return [id, line];
+  });
+  const read = { format: 1, revision, nextId, users: rows } as const;
+  return record["commands"] === undefined
+    ? read
+    : { ...read, commands: parseKnownCommands(record["commands"]) };
+}
+
+function parseKnownCommands(commands: unknown): KnownCommands {
+  if (!isObject(commands) || !Array.isArray(commands["known"])) throw malformed("has no commands");
+  const policy = commands["policy"];
+  if (policy !== "allow" && policy !== "deny") throw malformed("has an unknown policy");
+  const known = commands["known"].filter((name: unknown) => typeof name === "string");
+  if (known.length !== commands["known"].length) throw malformed("has a command without name");
+  return { policy, known };
+}
+
+function malformed(what: string): AclError {
+  return new AclError("MALFORMED_USERS", `the record of users ${what}`);
+}
+
+function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null;
+}
+
+function isCount(value: unknown): value is number {
+  return typeof value === "number" && Number.isSafeInteger(value) && value >= 0;
+}
 
 /** As in Redis, the default user initially allows every client to do everything. */
 export const DEFAULT_USER_RULES: readonly string[] = ["on", "nopass", "~*", "&*", "+@all"];
@@ -46,8 +104,22 @@ export function createUserTable(
   catalogue: CommandCatalogue,
   limits: Partial<AclLimits> = {},
 ): UserTable {
-  return new Users(catalogue, { ...DEFAULT_ACL_LIMITS, ...limits });
+  return new UserTable(catalogue, { ...DEFAULT_ACL_LIMITS, ...limits });
 }
+
+/** The effect of applying an entry, used to close connections and to write the audit log. */
+export interface UsersChange {
+  readonly revision: number;
+  readonly kind: "set" | "delete" | "replace" | "expire" | "seed" | "policy";
+  /** The added and modified users, each with its previous object. */
+  readonly changed: readonly { readonly before: User | null; readonly after: User }[];
+  readonly removed: readonly User[];
+}
+
+/** The result of applying a change: its effect, or the error reply in Redis' wording, including the error code. */
+export type ApplyOutcome =
+  | { readonly ok: true; readonly change: UsersChange | null; readonly count: number }
+  | { readonly ok: false; readonly errorText: string };
 
 /** A change that is refused, with the text for the client. */
 class Refusal {
@@ -59,40 +131,38 @@ class Refusal {
   }
 }
 
-class Users implements UserTable {
+/**
+ * All users, as part of the replicated state. It is deterministic, and the time comes from the log entry. Passwords must already be
+ * hashed: plaintext (`>`, `<`) and SHA-256 hashes (`#` with 64 digits) are refused.
+ */
+export class UserTable {
   #index: CatalogueIndex;
-  #knownCommands: KnownCommands | null = null;
+  /**
+   * Null until `setCommandPolicy` is called. Until then, `+@all` and category rules grant every command that they
+   * cover.
+   */
+  knownCommands: KnownCommands | null = null;
   readonly #limits: AclLimits;
-  #revision = 0;
+  /** Incremented by every change. It is 0 if the cluster's users have never been changed. */
+  revision = 0;
   #nextId = DEFAULT_USER_ID + 1;
-  #byName = new Map<string, CompiledUser>();
-  #byId = new Map<number, CompiledUser>();
-  #sorted: readonly CompiledUser[] | null = null;
+  #byName = new Map<string, User>();
+  #byId = new Map<number, User>();
+  #sorted: readonly User[] | null = null;
   #lineBytes = 0;
-  #nextExpiryMs = Infinity;
+  /** The earliest `expiresAtMs` of all users, Infinity when none expires. */
+  nextExpiryMs: number = Infinity;
 
   constructor(catalogue: CommandCatalogue, limits: AclLimits) {
     this.#index = CatalogueIndex.of(catalogue);
     this.#limits = limits;
     const definition = new UserDefinition(DEFAULT_USER_NAME, this.#options("stored"));
     applyRules(definition, DEFAULT_USER_RULES);
-    this.#put(new CompiledUser(DEFAULT_USER_ID, definition, this.#index));
-  }
-
-  get revision(): number {
-    return this.#revision;
+    this.#put(new User(DEFAULT_USER_ID, definition, this.#index));
   }
 
   get size(): number {
     return this.#byName.size;
-  }
-
-  get knownCommands(): KnownCommands | null {
-    return this.#knownCommands;
-  }
-
-  get nextExpiryMs(): number {
-    return this.#nextExpiryMs;
   }
 
   get(name: string): User | undefined {
@@ -103,6 +173,7 @@ class Users implements UserTable {
     return this.#byId.get(id);
   }
 
+  /** Sorted bytewise by name. */
   all(): readonly User[] {
     this.#sorted ??= [...this.#byName.values()].toSorted((one, other) =>
       one.name < other.name ? -1 : 1,
@@ -110,6 +181,10 @@ class Users implements UserTable {
     return this.#sorted;
   }
 
+  /**
+   * The error that ACL SETUSER would return for these rules, or null. It accepts plaintext passwords, but checks only their form, and
+   * neither hashes nor stores anything.
+   */
   checkRules(name: string, rules: readonly string[], nowMs: number): string | null {
     const expanded = expandExpiry(rules, nowMs);
     if (!expanded.ok) return expanded.errorText;
@@ -117,13 +192,16 @@ class Users implements UserTable {
     return definition instanceof Refusal ? definition.errorText : null;
   }
 
+  /** ACL SETUSER: applies all rules or none, and creates the user if necessary. */
   setUser(name: string, rules: readonly string[], nowMs: number): ApplyOutcome {
     const definition = this.#define(name, rules, nowMs, "stored");
     if (definition instanceof Refusal) return definition;
     const before = this.#byName.get(name) ?? null;
     const id = before?.id ?? this.#nextId;
-    const after = new CompiledUser(id, definition, this.#index);
-    const refusal = this.#sizeRefusal(after, before);
+    const after = new User(id, definition, this.#index);
+    const bytes = after.describe().length;
+    const total = this.#lineBytes + bytes - (before?.describe().length ?? 0);
+    const refusal = sizeRefusal(this.#limits, bytes, total, this.size + (before === null ? 1 : 0));
     if (refusal !== null) return refusal;
     if (before === null) this.#nextId++;
     this.#remove(before);
@@ -131,6 +209,7 @@ class Users implements UserTable {
     return this.#changed("set", [{ before, after }], [], 1);
   }
 
+  /** ACL DELUSER: `count` is the number of users deleted. Deleting the default user is an error. */
   deleteUsers(names: readonly string[]): ApplyOutcome {
     if (names.includes(DEFAULT_USER_NAME)) return new Refusal(DEFAULT_USER_REMOVED);
     const removed = [...new Set(names.flatMap((name) => this.#byName.get(name) ?? []))];
@@ -139,25 +218,33 @@ class Users implements UserTable {
     return this.#changed("delete", [], removed, removed.length);
   }
 
+  /** ACL LOAD: replaces all users with the lines of a validated file. Existing names keep their IDs. */
   replaceAll(lines: readonly string[], nowMs: number): ApplyOutcome {
     return this.#replace("replace", lines, nowMs);
   }
 
+  /** Like `replaceAll`, but only at revision 0, so that a file never overrides a cluster's own users. */
   seed(lines: readonly string[], nowMs: number): ApplyOutcome {
-    if (this.#revision !== 0) return { ok: true, change: null, count: 0 };
+    if (this.revision !== 0) return { ok: true, change: null, count: 0 };
     return this.#replace("seed", lines, nowMs);
   }
 
+  /** Removes expired users. `change` is null if there are none. */
   expire(nowMs: number): ApplyOutcome {
-    if (nowMs < this.#nextExpiryMs) return { ok: true, change: null, count: 0 };
+    if (nowMs < this.nextExpiryMs) return { ok: true, change: null, count: 0 };
     const removed = [...this.#byName.values()].filter((user) => isExpired(user, nowMs));
     for (const user of removed) this.#remove(user);
     return this.#changed("expire", [], removed, removed.length);
   }
 
+  /**
+   * Sets the known commands and the policy for all others. The names are in the log entry, because nodes on different releases have
+   * different catalogues. To accept new commands, call it again with their names included.
+   */
   setCommandPolicy(commands: KnownCommands): ApplyOutcome {
     const before = [...this.#byName.values()];
-    this.#setKnownCommands(commands);
+    this.knownCommands = { policy: commands.policy, known: commands.known.toSorted() };
+    this.#index = indexFor(this.#index.catalogue, this.knownCommands);
     const changed = before.map((user) => {
       const after = restoreUser(user.id, user.describe(), this.#verbatim());
       this.#byName.set(user.name, after);
@@ -168,8 +255,9 @@ class Users implements UserTable {
     return this.#changed("policy", changed, [], changed.length);
   }
 
+  /** This release's commands that are not among the known ones, for a startup warning. Empty if no policy is set. */
   newCommands(): readonly string[] {
-    const known = this.#knownCommands;
+    const known = this.knownCommands;
     if (known === null) return [];
     const names = new Set(known.known);
     return this.#index.entries
@@ -178,16 +266,17 @@ class Users implements UserTable {
   }
 
   record(): UserTableRecord {
-    const commands = this.#knownCommands;
+    const commands = this.knownCommands;
     return {
       format: 1,
-      revision: this.#revision,
+      revision: this.revision,
       nextId: this.#nextId,
       users: this.all().map((user) => [user.id, user.describe()] as const),
       ...(commands === null ? {} : { commands }),
     };
   }
 
+  /** @throws AclError MALFORMED_USERS if the record is invalid */
   restore(record: unknown): void {
     const { revision, nextId, users, commands } = parseUserTableRecord(record);
     const index = indexFor(this.#index.catalogue, commands ?? null);
@@ -199,14 +288,15 @@ class Users implements UserTable {
     if (!restored.some(({ id, name }) => id === DEFAULT_USER_ID && name === DEFAULT_USER_NAME)) {
       throw new AclError("MALFORMED_USERS", "stored users: the default user is missing");
     }
-    this.#revision = revision;
+    this.revision = revision;
     this.#nextId = nextId;
-    this.#knownCommands = commands ?? null;
+    this.knownCommands = commands ?? null;
     this.#index = index;
     this.#clear();
     for (const user of restored) this.#put(user);
   }
 
+  /** Equal on all nodes that hold the same users. */
   stateHash(): string {
     return fastDigest(Buffer.from(JSON.stringify(this.record()), "utf8")).toString("hex");
   }
@@ -219,11 +309,6 @@ class Users implements UserTable {
   #verbatim(): DefinitionOptions {
     const index = this.#index;
     return { index, limits: NO_LIMITS, passwordForms: "stored", isVerbatim: true };
-  }
-
-  #setKnownCommands({ policy, known }: KnownCommands): void {
-    this.#knownCommands = { policy, known: [...known].toSorted() };
-    this.#index = indexFor(this.#index.catalogue, this.#knownCommands);
   }
 
   /** Returns the definition that these rules would produce, without changing the table. */
@@ -260,13 +345,6 @@ class Users implements UserTable {
     return definition;
   }
 
-  #sizeRefusal(after: CompiledUser, before: CompiledUser | null): Refusal | null {
-    const bytes = after.describe().length;
-    const total = this.#lineBytes + bytes - (before?.describe().length ?? 0);
-    const count = this.#byName.size + (before === null ? 1 : 0);
-    return sizeRefusal(this.#limits, { bytes, total, count });
-  }
-
   #replace(kind: "replace" | "seed", lines: readonly string[], nowMs: number): ApplyOutcome {
     const next = this.#compileLines(lines, nowMs);
     if (next instanceof Refusal) return next;
@@ -284,8 +362,8 @@ class Users implements UserTable {
   }
 
   /** Compiles the lines and assigns IDs, without changing the table. */
-  #compileLines(lines: readonly string[], nowMs: number): Map<string, CompiledUser> | Refusal {
-    const users = new Map<string, CompiledUser>();
+  #compileLines(lines: readonly string[], nowMs: number): Map<string, User> | Refusal {
+    const users = new Map<string, User>();
     let nextId = this.#nextId;
     let total = 0;
     for (const [position, line] of lines.entries()) {
@@ -295,12 +373,12 @@ class Users implements UserTable {
       if (users.has(name))
         return new Refusal(`ERR User ${position + 1} of the list is there twice`);
       const id = this.#byName.get(name)?.id ?? nextId++;
-      const user = new CompiledUser(id, definition, this.#index);
+      const user = new User(id, definition, this.#index);
       if (isExpired(user, nowMs)) continue;
       const bytes = user.describe().length;
       total += bytes;
       users.set(name, user);
-      const refusal = sizeRefusal(this.#limits, { bytes, total, count: users.size });
+      const refusal = sizeRefusal(this.#limits, bytes, total, users.size);
       if (refusal !== null) return refusal;
     }
     if (!users.has(DEFAULT_USER_NAME)) {
@@ -324,27 +402,27 @@ class Users implements UserTable {
     removed: readonly User[],
     count: number,
   ): ApplyOutcome {
-    this.#revision++;
-    return { ok: true, count, change: { revision: this.#revision, kind, changed, removed } };
+    this.revision++;
+    return { ok: true, count, change: { revision: this.revision, kind, changed, removed } };
   }
 
-  #put(user: CompiledUser): void {
+  #put(user: User): void {
     this.#byName.set(user.name, user);
     this.#byId.set(user.id, user);
     this.#lineBytes += user.describe().length;
     this.#sorted = null;
-    if (user.expiresAtMs > 0) this.#nextExpiryMs = Math.min(this.#nextExpiryMs, user.expiresAtMs);
+    if (user.expiresAtMs > 0) this.nextExpiryMs = Math.min(this.nextExpiryMs, user.expiresAtMs);
   }
 
-  #remove(user: CompiledUser | null): void {
+  #remove(user: User | null): void {
     if (user === null) return;
     this.#byName.delete(user.name);
     this.#byId.delete(user.id);
     this.#lineBytes -= user.describe().length;
     this.#sorted = null;
-    if (user.expiresAtMs !== this.#nextExpiryMs) return;
+    if (user.expiresAtMs !== this.nextExpiryMs) return;
     const times = Array.from(this.#byName.values(), ({ expiresAtMs }) => expiresAtMs || Infinity);
-    this.#nextExpiryMs = Math.min(Infinity, ...times);
+    this.nextExpiryMs = Math.min(Infinity, ...times);
   }
 
   #clear(): void {
@@ -352,7 +430,7 @@ class Users implements UserTable {
     this.#byId = new Map();
     this.#sorted = null;
     this.#lineBytes = 0;
-    this.#nextExpiryMs = Infinity;
+    this.nextExpiryMs = Infinity;
   }
 }
 
@@ -368,9 +446,9 @@ function indexFor(catalogue: CommandCatalogue, commands: KnownCommands | null): 
   return new CatalogueIndex(catalogue, new Set(isNew.map(({ id }) => id)));
 }
 
-function restoreUser(id: number, line: string, options: DefinitionOptions): CompiledUser {
+function restoreUser(id: number, line: string, options: DefinitionOptions): User {
   try {
-    return new CompiledUser(id, parseUserLine(line, options), options.index);
+    return new User(id, parseUserLine(line, options), options.index);
   } catch (error) {
     if (!(error instanceof AclError)) throw error;
     const name = JSON.stringify(line.split(" ")[1] ?? "");
@@ -385,13 +463,12 @@ function isExpired(user: User, nowMs: number): boolean {
   return user.expiresAtMs > 0 && user.expiresAtMs <= nowMs;
 }
 
-interface Sizes {
-  readonly bytes: number;
-  readonly total: number;
-  readonly count: number;
-}
-
-function sizeRefusal(limits: AclLimits, { bytes, total, count }: Sizes): Refusal | null {
+function sizeRefusal(
+  limits: AclLimits,
+  bytes: number,
+  total: number,
+  count: number,
+): Refusal | null {
   if (count > limits.usersMax) return new Refusal(`ERR There are at most ${limits.usersMax} users`);
   if (bytes > limits.userBytesMax) {
     return new Refusal(`ERR The rules of a user have at most ${limits.userBytesMax} bytes`);

@@ -1,10 +1,14 @@
 import { describe, expect, it } from "vitest";
-import { ACL_FILE_BYTES_MAX, ACL_LINE_BYTES_MAX, parseAclFile } from "../src/acl-file.ts";
-import type { AclFileUser } from "../src/acl-file.ts";
-import { formatAclFile } from "../src/acl-file-format.ts";
+import {
+  ACL_FILE_BYTES_MAX,
+  ACL_LINE_BYTES_MAX,
+  parseAclFile,
+  formatAclFile,
+  type AclFileUser,
+} from "../src/acl-file.ts";
 import type { AclLimits } from "../src/limits.ts";
 import { createUserTable } from "../src/user-table.ts";
-import { formatUserLine } from "../src/user-line.ts";
+import { formatUserLine } from "../src/user-definition.ts";
 import { testCatalogue } from "./support/catalogue.ts";
 import { storedForm } from "./support/stored-password.ts";
 

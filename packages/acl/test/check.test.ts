@@ -1,10 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { KeyAccess, Verdict } from "../src/access-request.ts";
-import type { User } from "../src/api.ts";
+import type { User } from "../src/compiled-user.ts";
 import { createUserTable } from "../src/user-table.ts";
 import { testCatalogue } from "./support/catalogue.ts";
-import { request } from "./support/requests.ts";
-import type { RequestWords } from "./support/requests.ts";
+import { request, type RequestWords } from "./support/requests.ts";
 
 const catalogue = testCatalogue();
 const { Read, Write, ReadWrite, None } = KeyAccess;

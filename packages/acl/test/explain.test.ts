@@ -2,13 +2,12 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../test/depth.ts";
 import { KeyAccess, Verdict } from "../src/access-request.ts";
-import type { User } from "../src/api.ts";
+import type { User } from "../src/compiled-user.ts";
 import { explainAccess } from "../src/explain.ts";
 import { createUserTable } from "../src/user-table.ts";
 import { requests, rules } from "./support/arbitrary-rules.ts";
 import { testCatalogue } from "./support/catalogue.ts";
-import { request } from "./support/requests.ts";
-import type { RequestWords } from "./support/requests.ts";
+import { request, type RequestWords } from "./support/requests.ts";
 
 const catalogue = testCatalogue();
 
@@ -106,12 +105,5 @@ describe("an explanation", () => {
       },
     );
     await fc.assert(property, { numRuns: scaled(1_500) });
-  });
-
-  it("throws for a user object that this package did not create", () => {
-    const foreignUser: User = { ...userWith([]) };
-    expect(() => explainAccess(foreignUser, request(catalogue, { command: "get" }))).toThrow(
-      "invariant",
-    );
   });
 });

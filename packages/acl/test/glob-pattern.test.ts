@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../test/depth.ts";
-import { ruleGlob } from "../src/compiled-selector.ts";
+import { ruleGlob } from "../src/compiled-user.ts";
 import { redisGlob } from "./support/redis-glob.ts";
 
 function matches(pattern: string, text: string): boolean {

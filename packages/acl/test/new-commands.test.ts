@@ -1,8 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { Verdict } from "../src/access-request.ts";
-import type { UserTable } from "../src/api.ts";
+import { createUserTable, type UserTable } from "../src/user-table.ts";
 import { explainAccess } from "../src/explain.ts";
-import { createUserTable } from "../src/user-table.ts";
 import { commandNames, testCatalogue } from "./support/catalogue.ts";
 import { request } from "./support/requests.ts";
 

@@ -1,16 +1,13 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../test/depth.ts";
-import { createUserTable } from "../src/user-table.ts";
-import type { UserTable } from "../src/api.ts";
-import { parseAclFile } from "../src/acl-file.ts";
-import { formatAclFile } from "../src/acl-file-format.ts";
-import { formatUserLine } from "../src/user-line.ts";
+import { createUserTable, type UserTable } from "../src/user-table.ts";
+import { parseAclFile, formatAclFile } from "../src/acl-file.ts";
+import { formatUserLine } from "../src/user-definition.ts";
 import { splitSelectorWords } from "../src/tokens.ts";
 import { requests, rules } from "./support/arbitrary-rules.ts";
 import { testCatalogue } from "./support/catalogue.ts";
-import { redisDecision } from "./support/redis-decision.ts";
-import type { AcceptedRule } from "./support/redis-decision.ts";
+import { redisDecision, type AcceptedRule } from "./support/redis-decision.ts";
 import { request } from "./support/requests.ts";
 
 const catalogue = testCatalogue();

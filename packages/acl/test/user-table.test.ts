@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { ApplyOutcome, UserTable } from "../src/api.ts";
+import { createUserTable, type ApplyOutcome, type UserTable } from "../src/user-table.ts";
 import type { AclLimits } from "../src/limits.ts";
-import { createUserTable } from "../src/user-table.ts";
 import { testCatalogue } from "./support/catalogue.ts";
 import { storedForm } from "./support/stored-password.ts";
 

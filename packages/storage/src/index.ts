@@ -60,53 +60,69 @@ export type { OpenLogOptions } from "./disk/writer/worker-log-writer.ts";
 export { StorageError } from "./disk/errors.ts";
 export { shortageOf } from "./disk/errors.ts";
 export type { Shortage, StorageErrorCode } from "./disk/errors.ts";
-export * from "./keyspace/api.ts";
+export type {
+  ByteRange,
+  EntryRef,
+  KeyspaceSnapshot,
+  SnapshotBytes,
+  KeyObserver,
+  TouchMemory,
+} from "./keyspace/entries/ports.ts";
+export { segmentsOf } from "./keyspace/cold/cold-segments.ts";
+export type {
+  ColdPlace,
+  ColdRecord,
+  ColdSegment,
+  ColdValues,
+} from "./keyspace/cold/cold-segments.ts";
+export type { UseCounting } from "./keyspace/entries/access-clock.ts";
+export type { KeyPrefetcher } from "./keyspace/entries/key-prefetcher.ts";
+export { ValueType } from "./keyspace/values/value-type.ts";
+export type { SketchType } from "./keyspace/values/strings.ts";
+export type { ListSide } from "./keyspace/values/list/lists.ts";
+export type { MemberList } from "./keyspace/values/member-list.ts";
+export type { ScoresReader, SortedSetWalk } from "./keyspace/values/sorted-set/sorted-set-walk.ts";
+export { WALKED_RATIO } from "./keyspace/pages/tree-walk.ts";
+export type { SetReader } from "./keyspace/values/set/set-reader.ts";
+export { defaultCollectionLimits } from "./keyspace/values/collection-limits.ts";
+export type { LexBound, RankRange } from "./keyspace/values/sorted-set/scored-member.ts";
 export { COLD_VALUE_BYTES_MIN } from "./keyspace/cold/cold-entries.ts";
 export type { PageRange, PageRun, RunLimits } from "./keyspace/cold/cold-pages.ts";
 export type { ColdName, ColdReadCounter } from "./keyspace/cold/cold-returns.ts";
-export { segmentsOf } from "./keyspace/cold/ports.ts";
-export { readStub } from "./keyspace/entries/cold-stub.ts";
-export { copyBytes } from "./keyspace/entries/copy-bytes.ts";
-export { pooledArray } from "./keyspace/values/pooled-array.ts";
-export { sortByWords, type WordOrder } from "./keyspace/values/word-sort.ts";
+export { readStub, DATABASES, PARTITIONS } from "./keyspace/entries/entry-layout.ts";
+export {
+  copyBytes,
+  copyWords,
+  WORD_COPY_BYTES_MAX,
+  wordsOf,
+} from "./keyspace/entries/copy-bytes.ts";
+export { pooledArray, sortByWords, type WordOrder } from "./keyspace/values/word-sort.ts";
 export { compareBytes, wordAt } from "./keyspace/pages/byte-order.ts";
-export { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "./keyspace/entries/words.ts";
-export { defaultCollectionLimits } from "./keyspace/values/collection-limits.ts";
 export { StreamId } from "./keyspace/values/stream/stream-id.ts";
 export { STREAM_ENTRY_BYTES_MAX, type StreamTrim } from "./keyspace/values/stream/stream-rows.ts";
-export type { EntryPlace } from "./keyspace/values/stream/stream-range.ts";
+export type { EntryPlace, Streams } from "./keyspace/values/stream/streams.ts";
 export type { RowReader } from "./keyspace/values/stream/stream-row.ts";
-export type { StreamGroup } from "./keyspace/values/stream/stream-group.ts";
-export type { StreamHead } from "./keyspace/values/stream/stream-head.ts";
+export { addCounters, subtractCounters } from "./keyspace/values/stream/stream-head.ts";
+export type { StreamHead, Counter } from "./keyspace/values/stream/stream-head.ts";
 export { UNKNOWN_READ, type GroupRecord } from "./keyspace/values/stream/group-record.ts";
-export { addCounters, subtractCounters, type Counter } from "./keyspace/values/stream/counter.ts";
 export { SWEPT_FIELDS_MAX } from "./keyspace/values/hash/hashes.ts";
-export { Keyspace } from "./keyspace/keyspace.ts";
+export { Keyspace, type KeyspaceApi, type KeyspaceOptions } from "./keyspace/keyspace.ts";
 export { SnapshotReader as KeyspaceSnapshotReader } from "./keyspace/snapshot-reader.ts";
+export type { SnapshotRecord } from "./keyspace/snapshot-reader.ts";
 export type { Journal, Restorable } from "./keyspace/journal.ts";
 export type { InvalidKey } from "./keyspace/restore-session.ts";
-export type { SnapshotRecord } from "./keyspace/snapshot-reader.ts";
-export { beginStateHash, type KeyspaceHashWalk } from "./keyspace/streamed-state-hash.ts";
-export { CHUNK_BYTES, ChunkSupply, REGION_CHUNKS } from "./keyspace/entries/chunk-supply.ts";
-export { untouchedBytes } from "./keyspace/entries/untouched-memory.ts";
-export type { TouchMemory } from "./keyspace/entries/ports.ts";
+export { beginStateHash, type KeyspaceHashWalk } from "./keyspace/state-hash.ts";
+export {
+  CHUNK_BYTES,
+  ChunkSupply,
+  REGION_CHUNKS,
+  untouchedBytes,
+} from "./keyspace/entries/chunk-supply.ts";
 export { KeyspaceError } from "./keyspace/entries/errors.ts";
-export type { KeyspaceErrorCode } from "./keyspace/entries/errors.ts";
-export {
-  DATABASES,
-  KEY_BYTES_MAX,
-  PARTITIONS,
-  VALUE_BYTES_MAX,
-} from "./keyspace/entries/entry-layout.ts";
-export type { Streams } from "./keyspace/values/stream/streams.ts";
-export {
-  Quantization,
-  vectorBytes,
-  type VectorForm,
-} from "./keyspace/values/vector-set/vector-set-head.ts";
-export type { StoredVector } from "./keyspace/values/vector-set/vector-row.ts";
+export { Quantization, vectorBytes } from "./keyspace/values/vector-set/vector-set-format.ts";
+export type { VectorForm, StoredVector } from "./keyspace/values/vector-set/vector-set-format.ts";
 export type { VectorSets } from "./keyspace/values/vector-set/vector-sets.ts";
-export type { Chunk, ExportOptions, ValueExport } from "./keyspace/transfer/value-export.ts";
+export type { Chunk, ExportOptions, ValueExport } from "./keyspace/transfer/steps.ts";
 export type { KeyGroups } from "./keyspace/key-groups.ts";
 export { OrderedMaps, type MapEntry, type OrderedMap } from "./keyspace/ordered-maps.ts";
 export {

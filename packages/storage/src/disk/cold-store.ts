@@ -1,5 +1,5 @@
 /** The interface to the files of cold values. Each holds one sealed segment and never changes, except for its wrapped key. */
-import type { ColdSegment } from "../keyspace/cold/ports.ts";
+import type { ColdSegment } from "../keyspace/cold/cold-segments.ts";
 
 export interface SegmentRange {
   readonly segment: ColdSegment;

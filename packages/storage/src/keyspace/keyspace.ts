@@ -1,50 +1,45 @@
 /**
- * Implements `KeyspaceApi`. It serves lookups and scans, and delegates changes to the module of each value type. See the "Keyspace" section
- * of packages/storage/DESIGN.md.
+ * The in-memory keyspace. It has no clock or randomness of its own. Keys are byte ranges of the caller's buffer, so a command never
+ * converts a key to a string.
+ *
+ * Every call that depends on expiry takes `nowMs`: the log entry's time in apply, and the node's estimate of the leader's clock in reads.
+ * Reads never remove anything. Only apply removes expired keys, when a write accesses them or an expiry entry names them, so all replicas
+ * hold the same bytes.
+ *
+ * Changes are delegated to the module of each value type. See the "Keyspace" section of packages/storage/DESIGN.md.
  */
-import type {
-  ByteRange,
-  EntryRef,
-  KeyspaceApi,
-  KeyspaceOptions,
-  KeyspaceSnapshot,
-  ValueType,
-} from "./api.ts";
+import type { ByteRange, EntryRef, KeyspaceSnapshot, KeyObserver } from "./entries/ports.ts";
 import { ColdEntries } from "./cold/cold-entries.ts";
-import { ColdSegments, SegmentsInMemory } from "./cold/cold-segments.ts";
-import type { BroughtUse } from "./entries/access-clock.ts";
-import { assertInvariant, KeyspaceError } from "./entries/errors.ts";
+import { ColdSegments, SegmentsInMemory, type ColdValues } from "./cold/cold-segments.ts";
+import { KeyspaceError } from "./entries/errors.ts";
 import { FlushedKeys } from "./entries/flushed-keys.ts";
 import { KeyHasher, type Hasher } from "./entries/hash.ts";
-import type { KeyObserver } from "./entries/key-observer.ts";
 import { KeyPrefetcher } from "./entries/key-prefetcher.ts";
-import { KeyWalks } from "./entries/key-walks.ts";
-import { HAS_PAGES, LiveEntries } from "./entries/live-entries.ts";
+import { KeyspaceReader } from "./keyspace-reader.ts";
+import { HAS_PAGES, LiveEntries, type LiveEntriesOptions } from "./entries/live-entries.ts";
 import { exchangeValue } from "./entries/value-exchange.ts";
-import { Databases } from "./databases.ts";
 import { Journal } from "./journal.ts";
 import { KeyGroups, type GroupOf } from "./key-groups.ts";
-import { RestoreSession, type RestoreOptions } from "./restore-session.ts";
+import {
+  RestoreSession,
+  checkPages,
+  settleRestoredPages,
+  type RestoreOptions,
+} from "./restore-session.ts";
 import { FORMAT_VERSION_WITHOUT_PAGES, formatVersionOf } from "./entries/snapshot-format.ts";
-import { Sizes } from "./sizes.ts";
+import { Sizes, totalBytesOf } from "./sizes.ts";
 import { LargeValues } from "./transfer/large-values.ts";
-import { stateHashOf } from "./entries/state-hash.ts";
+import { stateHashOf } from "./state-hash.ts";
 import { defaultCollectionLimits, type CollectionLimits } from "./values/collection-limits.ts";
-import { CollectionEntries } from "./values/collection-entries.ts";
-import { Collections } from "./values/collections.ts";
+import { CollectionEntries, type PagedValue } from "./values/collection-entries.ts";
+import { Collections, pagedValueOf } from "./values/stored-types.ts";
 import type { Hashes } from "./values/hash/hashes.ts";
 import type { Lists } from "./values/list/lists.ts";
 import type { Sets } from "./values/set/sets.ts";
-import type { Sketches } from "./values/sketches.ts";
+import { CHANGED_STRING_TYPE_BYTE, Strings, type Sketches } from "./values/strings.ts";
 import type { SortedSets } from "./values/sorted-set/sorted-sets.ts";
 import type { Streams } from "./values/stream/streams.ts";
-import { PagedSnapshot } from "./paged-snapshot.ts";
-import { checkPages, settleRestoredPages } from "./page-ownership.ts";
 import { Pages } from "./pages/pages.ts";
-import { CHANGED_STRING_TYPE_BYTE, Strings } from "./values/strings.ts";
-import type { PagedValue } from "./values/paged-value.ts";
-import { pagedValueOf } from "./values/stored-types.ts";
-import { TYPE_MASK, VALUE_TYPE_MAX } from "./values/value-type.ts";
 import type { VectorSets } from "./values/vector-set/vector-sets.ts";
 
 /**
@@ -53,7 +48,21 @@ import type { VectorSets } from "./values/vector-set/vector-sets.ts";
  */
 const DIGESTED_PAGES = 500;
 
-export class Keyspace implements KeyspaceApi {
+export interface KeyspaceOptions extends LiveEntriesOptions {
+  /** Protects the hash against chosen collisions. It is equal on all nodes of a cluster, so a cursor is valid on any node. */
+  readonly hashSeed: number;
+  /** Stores the segments of cold values. By default they stay in memory, and cannot be restored from a snapshot. */
+  readonly coldValues?: ColdValues | undefined;
+}
+
+/** The part of the keyspace that commands may use. */
+export type KeyspaceApi = Omit<
+  Keyspace,
+  "hashSeed" | "observer" | "marksChangedStrings" | "makeRoom" | "groupKeys" | "checkInvariants"
+>;
+
+export class Keyspace extends KeyspaceReader {
+  /** Cluster-wide settings, which only apply may change. */
   readonly limits: CollectionLimits = defaultCollectionLimits();
   readonly lists: Lists;
   readonly sets: Sets;
@@ -67,9 +76,6 @@ export class Keyspace implements KeyspaceApi {
   readonly cold: ColdEntries;
   readonly largeValues: LargeValues;
   readonly journal: Journal;
-  readonly #live: LiveEntries;
-  readonly #databases: Databases;
-  readonly #walks: KeyWalks;
   readonly #flushed: FlushedKeys;
   readonly #pages: Pages;
   readonly #strings: Strings;
@@ -78,24 +84,21 @@ export class Keyspace implements KeyspaceApi {
 
   /** `hasher` is for tests that need collisions. */
   constructor(options: KeyspaceOptions, hasher: Hasher = new KeyHasher(options.hashSeed)) {
-    this.#hashSeed = options.hashSeed;
     const segments = new ColdSegments(options.coldValues ?? new SegmentsInMemory());
-    this.#live = new LiveEntries(hasher, options, segments);
-    this.prefetcher = new KeyPrefetcher(this.#live);
-    this.#walks = new KeyWalks(this.#live);
-    this.#flushed = new FlushedKeys(this.#live);
+    super(new LiveEntries(hasher, options, segments));
+    this.#hashSeed = options.hashSeed;
+    this.prefetcher = new KeyPrefetcher(this.live);
+    this.#flushed = new FlushedKeys(this.live);
     this.#pages = new Pages(options, segments);
-    this.sizes = new Sizes(this.#live, this.#pages, (ref) => this.#pagedOf(ref));
-    this.#strings = new Strings(this.#live);
-    const journal = new Journal(this.#live, this.#pages, () => this.#flushed.recount());
+    this.sizes = new Sizes(this.live, this.#pages, (ref) => this.#pagedOf(ref));
+    this.#strings = new Strings(this.live);
+    const journal = new Journal(this.live, this.#pages, () => this.#flushed.recount());
     this.journal = segments.journal = journal;
-    const entries = new CollectionEntries(this.#live, this.#pages, this.limits);
+    const entries = new CollectionEntries(this.live, this.#pages, this.limits);
     const collections = new Collections(entries, journal);
-    const stores = { live: this.#live, pages: this.#pages, flushed: this.#flushed };
-    this.#databases = new Databases({ ...stores, segments, collections, journal });
     this.cold = new ColdEntries(entries, collections, segments, journal);
     this.largeValues = new LargeValues(entries, collections);
-    this.#live.onPagesGone = (ref) => this.#pagedOf(ref).release(ref);
+    this.live.onPagesGone = (ref) => this.#pagedOf(ref).release(ref);
     this.#collections = collections;
     this.lists = collections.lists;
     this.sets = collections.sets;
@@ -118,49 +121,42 @@ export class Keyspace implements KeyspaceApi {
     if (seed === this.#hashSeed) return;
     this.#requireEmpty();
     this.#hashSeed = seed;
-    this.#live.hasher.reseed?.(seed);
+    this.live.hasher.reseed?.(seed);
   }
 
   set observer(observer: KeyObserver | null) {
-    this.#live.observer = observer;
+    this.live.observer = observer;
   }
 
-  get database(): number {
-    return this.#live.store.entries.database;
-  }
-
-  set database(database: number) {
-    this.#live.store.entries.database = database;
-  }
-
+  /** The number of keys in all databases, including expired keys that are not yet removed. */
   get size(): number {
-    return this.#live.store.index.size - this.#flushed.count;
+    return this.live.store.index.size - this.#flushed.count;
   }
 
+  /** The number of keys with an expiry in all databases. */
   get volatileSize(): number {
-    return this.#live.store.volatile.count - this.#flushed.volatileCount;
+    return this.live.store.volatile.count - this.#flushed.volatileCount;
   }
 
-  sizeOf(database: number): number {
-    return this.#live.store.index.sizeOf(database);
-  }
-
-  volatileSizeOf(database: number): number {
-    return this.#live.store.volatile.countOf(database);
-  }
-
-  /** Counts the index, slabs in use, external values, the expiry table and the memory that a running snapshot retains. */
+  /**
+   * Bytes held for keys, values, index and bookkeeping, including free space in their blocks. Counts the index, slabs in use,
+   * external values, the expiry table and the memory that a running snapshot retains.
+   */
   get usedBytes(): number {
-    return usedBytesOf(this.#live) + usedBytesOf(this.#pages.live);
+    return usedBytesOf(this.live) + usedBytesOf(this.#pages.live);
   }
 
+  /** The bytes of keys, values and the index, without fragmentation. `maxmemory` limits this figure. */
   get dataBytes(): number {
-    return this.#live.store.dataBytes + this.#pages.live.store.dataBytes + this.sizes.extraBytes;
+    return this.live.store.dataBytes + this.#pages.live.store.dataBytes + this.sizes.extraBytes;
   }
 
-  /** Keys and pages have separate arenas. This reports the fuller one. */
+  /**
+   * Bytes of the arena's blocks, each of which holds one entry. Equal on all nodes with the same keys, unlike `usedBytes`. Keys
+   * and pages have separate arenas. This reports the fuller one.
+   */
   get blockBytes(): number {
-    const { arena } = this.#live.store.entries;
+    const { arena } = this.live.store.entries;
     return Math.max(arena.blockBytes, this.#pages.live.store.entries.arena.blockBytes);
   }
 
@@ -168,8 +164,9 @@ export class Keyspace implements KeyspaceApi {
     return this.#pages.madeBytes;
   }
 
+  /** Blocks up to this total size always fit, regardless of earlier allocations. */
   get blockBytesMax(): number {
-    return this.#live.store.entries.arena.blockBytesMax;
+    return this.live.store.entries.arena.blockBytesMax;
   }
 
   /**
@@ -179,107 +176,38 @@ export class Keyspace implements KeyspaceApi {
    */
   makeRoom(freesWaste = true): void {
     if (freesWaste && this.#flushed.count > 0 && !this.journal.isOpen) this.#flushed.freeSome();
-    this.#live.makeRoom();
+    this.live.makeRoom();
     this.#pages.live.makeRoom();
     if (freesWaste && this.#pages.hasBuried) this.#pages.digest(DIGESTED_PAGES);
   }
 
+  /**
+   * Whether flushed keys, or pages (B-tree nodes) of deleted collections, still use memory. Each write frees some of
+   * them.
+   */
   get hasWaste(): boolean {
     return this.#pages.hasBuried || this.#flushed.count > 0;
   }
 
   /** Bytes of chunks taken from the system for entries, used or not (allocator overhead in INFO memory). */
   get reservedBytes(): number {
-    const { arena } = this.#live.store.entries;
+    const { arena } = this.live.store.entries;
     return arena.reservedBytes + this.#pages.live.store.entries.arena.reservedBytes;
   }
 
-  find(buffer: Uint8Array, start: number, end: number, nowMs: number): EntryRef {
-    return this.#live.find(buffer, start, end, nowMs);
-  }
-
-  type(ref: EntryRef): ValueType {
-    const type = this.#live.store.entries.typeByte(ref) & TYPE_MASK;
-    assertInvariant(type <= VALUE_TYPE_MAX, "an entry has an unknown type");
-    return type as ValueType;
-  }
-
-  expireAtMs(ref: EntryRef): number {
-    return this.#live.store.entries.expireAtMs(ref);
-  }
-
-  /** Returns 0 for an entry that has not been accessed since it was restored from a snapshot. */
-  idleSeconds(ref: EntryRef, nowMs: number): number {
-    return this.#live.access.idleSeconds(this.#live.store.entries.accessClock(ref), nowMs);
-  }
-
-  frequency(ref: EntryRef, nowMs: number): number {
-    return this.#live.access.frequency(this.#live.store.entries.accessClock(ref), nowMs);
-  }
-
-  staleness(ref: EntryRef, nowMs: number): number {
-    return this.#live.access.staleness(this.#live.store.entries.accessClock(ref), nowMs);
-  }
-
-  touch(ref: EntryRef, nowMs: number): void {
-    const { store, access } = this.#live;
-    const { entries } = store;
-    // Only an LFU counter depends on the previous value.
-    const previous = access.countsUses ? entries.accessClock(ref) : 0;
-    entries.setAccessClock(ref, access.use(previous, nowMs));
-  }
-
-  bringUse(ref: EntryRef, use: BroughtUse, nowMs: number): void {
-    const { store, access } = this.#live;
-    store.entries.setAccessClock(ref, access.brought(use, nowMs));
-  }
-
-  get countsUses(): boolean {
-    return this.#live.access.countsUses;
-  }
-
-  set countsUses(countsUses: boolean) {
-    this.#live.access.countsUses = countsUses;
-  }
-
-  databaseOf(ref: EntryRef): number {
-    return this.#live.store.entries.databaseOf(ref);
-  }
-
-  keyLength(ref: EntryRef): number {
-    return this.#live.store.entries.keyLength(ref);
-  }
-
-  keyBuffer(ref: EntryRef): Buffer {
-    return this.#live.store.entries.keyBuffer(ref);
-  }
-
-  keyStart(ref: EntryRef): number {
-    return this.#live.store.entries.keyStart(ref);
-  }
-
-  valueLength(ref: EntryRef): number {
-    return this.#live.store.entries.valueLength(ref);
-  }
-
-  valueBuffer(ref: EntryRef): Buffer {
-    return this.#live.store.entries.valueBuffer(ref);
-  }
-
-  valueStart(ref: EntryRef): number {
-    return this.#live.store.entries.valueStart(ref);
-  }
-
+  /** Copies a value of up to `WORD_COPY_BYTES_MAX` bytes to `target[at...]`. */
   copyValue(ref: EntryRef, target: DataView, at: number): void {
     this.#strings.copy(ref, target, at);
   }
 
+  /** Whether the value is the canonical form of a 64-bit integer (OBJECT ENCODING int). */
   isInteger(ref: EntryRef): boolean {
     return this.#strings.isInteger(ref);
   }
 
+  /** Whether the string was last modified in place, which OBJECT ENCODING reports as "raw". */
   isChangedString(ref: EntryRef): boolean {
-    return this.#live.store.entries.typeByte(ref) === CHANGED_STRING_TYPE_BYTE;
+    return this.live.store.entries.typeByte(ref) === CHANGED_STRING_TYPE_BYTE;
   }
 
   /** Whether strings that are modified in place get their own encoding. This stays off until all members support it. */
@@ -287,29 +215,29 @@ export class Keyspace implements KeyspaceApi {
     this.#strings.marksChanges = marks;
   }
 
-  /** Counts the entry's block and external Buffers, its share of the index, and an estimate of its pages. */
+  /**
+   * The entry's size for MEMORY USAGE and OBJECT. `isAgreed` excludes the parts that differ between replicas. Counts the entry's
+   * block and external Buffers, its share of the index, and an estimate of its pages.
+   */
   entryBytes(ref: EntryRef, isAgreed = false): number {
     return this.sizes.sampledBytes(ref, isAgreed);
   }
 
+  /**
+   * Sets a string. `expireAtMs` is a Unix time in ms, 0 for no expiry, or -1 to keep the expiry of an unexpired entry. The value is copied.
+   * It must not lie in this keyspace's memory, unless it belongs to the entry of the same key. If its buffer is empty, the range only
+   * gives the length, and the caller must write the bytes.
+   */
   setString(
     key: ByteRange,
     value: ByteRange,
-    options: { readonly expireAtMs: number; readonly nowMs: number },
+    { expireAtMs, nowMs }: { readonly expireAtMs: number; readonly nowMs: number },
   ): EntryRef {
-    const { expireAtMs, nowMs } = options;
-    return this.#strings.set(
-      key.buffer,
-      key.start,
-      key.end,
-      value.buffer,
-      value.start,
-      value.end,
-      expireAtMs,
-      nowMs,
-    );
+    const { buffer, start, end } = value;
+    return this.#strings.set(key.buffer, key.start, key.end, buffer, start, end, expireAtMs, nowMs);
   }
 
+  /** `setString` without objects, for the hot path. */
   // eslint-disable-next-line max-params -- the hot path of the contract: no objects.
   setStringFast(
     buffer: Uint8Array,
@@ -332,6 +260,13 @@ export class Keyspace implements KeyspaceApi {
     );
   }
 
+  /**
+   * Makes the string of `ref` `length` bytes long and returns the entry (it may have moved): old bytes are kept up to
+   * the smaller length, new ones are zero. The caller then writes in place with `valueBuffer`/`valueStart`
+   * (APPEND, SETRANGE, SETBIT). Must be called before any in-place write, also for the same length: a running
+   * snapshot saves the old image here. `isChange` is false when the caller replaces the whole value. A caller that overwrites
+   * only the existing bytes `[from, to)` can say so, which spares the journal a copy of a long value.
+   */
   resizeString(
     ref: EntryRef,
     length: number,
@@ -342,93 +277,110 @@ export class Keyspace implements KeyspaceApi {
     return this.#strings.resize(ref, length, isChange, from, to);
   }
 
+  /** 0 removes the expiry. May move the entry. */
   setExpireAt(ref: EntryRef, expireAtMs: number): EntryRef {
-    return this.#live.setExpireAt(ref, expireAtMs);
+    return this.live.setExpireAt(ref, expireAtMs);
   }
 
+  /** Returns whether an unexpired key was removed. */
   remove(buffer: Uint8Array, start: number, end: number, nowMs: number): boolean {
-    return this.#live.remove(buffer, start, end, nowMs);
+    return this.live.remove(buffer, start, end, nowMs);
   }
 
+  /** Copies the value and expiry of `ref` to the key `to`, replacing any existing value. */
   copyTo(ref: EntryRef, to: ByteRange, nowMs: number): EntryRef {
-    const copied = this.#live.copyTo(ref, to, nowMs);
-    if (copied !== ref && (this.#live.store.entries.typeByte(copied) & HAS_PAGES) !== 0) {
+    const copied = this.live.copyTo(ref, to, nowMs);
+    if (copied !== ref && (this.live.store.entries.typeByte(copied) & HAS_PAGES) !== 0) {
       this.#pagedOf(copied).separate(copied);
     }
     return copied;
   }
 
+  /** Like `copyTo`, but removes the source key. The cost does not depend on the size of a collection. */
   moveTo(ref: EntryRef, to: ByteRange, nowMs: number): EntryRef {
-    const hasPages = (this.#live.store.entries.typeByte(ref) & HAS_PAGES) !== 0;
+    const hasPages = (this.live.store.entries.typeByte(ref) & HAS_PAGES) !== 0;
     const paged = hasPages ? this.#pagedOf(ref) : null;
     paged?.leaveKey?.(ref);
-    const moved = this.#live.moveTo(ref, to, nowMs);
+    const moved = this.live.moveTo(ref, to, nowMs);
     paged?.takeKey?.(moved);
     return moved;
   }
 
+  /**
+   * Lets `build` create a new value for `key`, whose current entry is `ref` (0 if it has none). If `build` returns false or throws, the old
+   * value is restored. The `KeyObserver` is not notified.
+   */
   exchange(ref: EntryRef, key: ByteRange, build: () => boolean): boolean {
     try {
-      return exchangeValue(this.#live, ref, key, build);
+      return exchangeValue(this.live, ref, key, build);
     } finally {
       // Two hashes with the same earliest deadline share one record in the calendar, which left with the discarded one.
-      const kept = ref === 0 ? 0 : this.#live.find(key.buffer, key.start, key.end, 0);
+      const kept = ref === 0 ? 0 : this.live.find(key.buffer, key.start, key.end, 0);
       if (kept !== 0) this.hashes.paged.ensureListed(kept);
     }
   }
 
+  /** Removes the keys of all databases. */
   clear(): void {
-    this.#databases.clearAll();
+    const { live, journal } = this;
+    const { segments } = this.cold;
+    const pages = this.#pages;
+    // Only the first flush has anything to retain. A later one discards what the request itself has written.
+    if (live.epochs.journal !== null) {
+      journal.retainedBytes += totalBytesOf(live) + totalBytesOf(pages.live);
+      for (const state of [live, pages.live, segments]) journal.preserve(state);
+    }
+    live.clear();
+    segments.clear();
+    pages.clear();
+    this.#flushed.recount();
+    journal.afterCommit(() => this.vectorSets.changeListener?.allRemoved());
   }
 
+  /** Removes the keys of the selected database. If other databases have keys, this scans the whole keyspace. */
   clearDatabase(): void {
-    this.#databases.clear(false);
+    this.#clearDatabase(false);
   }
 
+  /** Takes constant time, and later writes free the memory (`hasWaste`). With 16 flushes pending, it falls back to `clearDatabase`. */
   clearDatabaseLazily(): void {
-    this.#databases.clear(true);
+    this.#clearDatabase(true);
   }
 
+  #clearDatabase(isLazy: boolean): void {
+    const { live, journal } = this;
+    const flushed = this.#flushed;
+    const { entries, index } = live.store;
+    const size = index.sizeOf(entries.database);
+    if (size === index.size - flushed.count) return this.clear();
+    const hidden = isLazy || live.epochs.journal !== null ? flushed.emptyDatabase() : undefined;
+    if (hidden === undefined) {
+      if (size > 0) live.removeAll();
+      return;
+    }
+    this.exchangeDatabases(entries.database, hidden);
+    flushed.recount();
+    if (isLazy || size === 0) return;
+    // After a rollback the hidden database is empty again.
+    journal.afterEnd(() => {
+      live.inDatabase(hidden, () => live.removeAll());
+      flushed.recount();
+    });
+  }
+
+  /** Swaps two databases in a time that does not depend on their sizes. */
   exchangeDatabases(first: number, second: number): void {
-    this.#databases.exchange(first, second);
-  }
-
-  scan(cursor: bigint, count: number, nowMs: number, visit: (ref: EntryRef) => void): bigint {
-    return this.#walks.scan(cursor, count, nowMs, visit);
-  }
-
-  scanAll(cursor: bigint, count: number, nowMs: number, visit: (ref: EntryRef) => void): bigint {
-    return this.#walks.scanAll(cursor, count, nowMs, visit);
+    const { entries } = this.live.store;
+    entries.exchange(first, second);
+    this.journal.onRollBack(() => entries.exchange(first, second));
+    this.hashes.paged.calendar.exchange(first, second);
   }
 
   groupKeys(groupOf: GroupOf): KeyGroups {
-    return new KeyGroups(this.#live, groupOf);
+    return new KeyGroups(this.live, groupOf);
   }
 
-  forEach(nowMs: number, visit: (ref: EntryRef) => void): void {
-    this.#walks.forEach(nowMs, visit);
-  }
-
-  randomKey(random: () => number, nowMs: number): EntryRef {
-    return this.#walks.randomKey(random, nowMs);
-  }
-
-  sampleVolatile(count: number, random: () => number, visit: (ref: EntryRef) => void): void {
-    this.#live.store.volatile.sample(count, random, visit);
-  }
-
-  collectExpired(
-    nowMs: number,
-    budget: { readonly limit: number; readonly examineMax: number },
-    visit: (ref: EntryRef) => void,
-  ): void {
-    this.#live.store.volatile.collectExpired(nowMs, budget, visit);
-  }
-
-  averageTtlMs(nowMs: number, database: number): number {
-    return this.#live.store.volatile.averageTtlMs(nowMs, database);
-  }
-
+  /** Starts a snapshot of the current state. Throws if another snapshot is running. */
   beginSnapshot(): KeyspaceSnapshot {
     if (this.isWalked) {
       throw new KeyspaceError("SNAPSHOT_RUNNING", "a snapshot of the keyspace is being taken");
@@ -441,33 +393,47 @@ export class Keyspace implements KeyspaceApi {
       keysOutsideDatabase0: this.size - this.sizeOf(0),
       pages: this.#pages.count,
     });
-    const keys = this.#live.epochs.begin(this.#live.store, version);
-    return version === FORMAT_VERSION_WITHOUT_PAGES
-      ? keys
-      : new PagedSnapshot(keys, pages.epochs.begin(pages.store, version));
+    const keys = this.live.epochs.begin(this.live.store, version);
+    if (version === FORMAT_VERSION_WITHOUT_PAGES) return keys;
+    // The pages follow the keys. Both parts show the same point in time.
+    const trees = pages.epochs.begin(pages.store, version);
+    let areKeysDone = false;
+    return {
+      step(out, budget) {
+        if (areKeysDone) return trees.step(out, budget);
+        areKeysDone = keys.step(out, budget);
+        return false;
+      },
+      cancel() {
+        keys.cancel();
+        trees.cancel();
+      },
+    };
   }
 
   /** Whether a snapshot or state hash is in progress. Only one can run at a time. */
   get isWalked(): boolean {
-    return this.#live.epochs.isRunning || this.#pages.live.epochs.isRunning;
+    return this.live.epochs.isRunning || this.#pages.live.epochs.isRunning;
   }
 
+  /** Loads a snapshot, whose bytes may be split at any position. The keyspace must be empty. */
   restore(options: RestoreOptions = {}): Pick<RestoreSession, "write" | "end"> {
     this.#requireEmpty();
     return new RestoreSession(options, {
-      keys: this.#live,
+      keys: this.live,
       pages: this.#pages.live,
       segments: this.cold.segments,
       settle: (onInvalid) => {
-        settleRestoredPages(this.#live, this.#pages, this.#collections, onInvalid);
+        settleRestoredPages(this.live, this.#pages, this.#collections, onInvalid);
         this.#flushed.recount();
       },
       clear: () => this.clear(),
     });
   }
 
+  /** A hexadecimal hash of keys, values and expiries that does not depend on the order in which they were written. */
   stateHash(): string {
-    return stateHashOf([this.#live.store, this.#pages.live.store]);
+    return stateHashOf([this.live.store, this.#pages.live.store]);
   }
 
   /**
@@ -475,19 +441,19 @@ export class Keyspace implements KeyspaceApi {
    * everything, so it is meant for tests and drills.
    */
   checkInvariants(): void {
-    for (const live of [this.#live, this.#pages.live]) {
+    for (const live of [this.live, this.#pages.live]) {
       live.store.checkInvariants((ref) => live.hashOf(ref));
     }
-    checkPages(this.#live, this.#pages, this.#collections);
+    checkPages(this.live, this.#pages, this.#collections);
     this.cold.checkInvariants();
   }
 
   #pagedOf(ref: EntryRef): PagedValue {
-    return pagedValueOf(this.#collections, this.#live.store.entries.typeByte(ref));
+    return pagedValueOf(this.#collections, this.live.store.entries.typeByte(ref));
   }
 
   #requireEmpty(): void {
-    if (this.#live.store.index.size > 0 || this.#pages.count > 0 || this.isWalked) {
+    if (this.live.store.index.size > 0 || this.#pages.count > 0 || this.isWalked) {
       throw new KeyspaceError("RESTORE_NOT_EMPTY", "only an empty keyspace can be restored");
     }
   }

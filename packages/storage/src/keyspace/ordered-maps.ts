@@ -4,8 +4,7 @@
  */
 import { PageTree } from "./pages/page-tree.ts";
 import { Pages } from "./pages/pages.ts";
-import { TreeRoot } from "./pages/tree-root.ts";
-import type { TreeShape } from "./pages/tree-shape.ts";
+import { TreeRoot, type TreeShape } from "./pages/tree-root.ts";
 import type { TreeElement } from "./pages/tree-walk.ts";
 
 export type MapEntry = TreeElement;
@@ -33,7 +32,7 @@ export class OrderedMaps {
     this.#hostedBytes = host === undefined ? null : 0;
   }
 
-  /** Falls with every removal, like `KeyspaceApi.dataBytes`. */
+  /** Falls with every removal, like `Keyspace.dataBytes`. */
   get dataBytes(): number {
     return this.#hostedBytes ?? this.#pages.live.store.dataBytes;
   }

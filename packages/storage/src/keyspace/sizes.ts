@@ -1,10 +1,10 @@
 /** The sizes from which the cost of a request is computed. Apply depends on them, so they are equal on all replicas. */
-import { agreedBytes, exactBytes, heldBytes, type EntryMeasure } from "./entries/entry-measure.ts";
+import { agreedBytes, exactBytes, heldBytes, type EntryMeasure } from "./entries/store.ts";
 import { SHARE_BYTES_MAX } from "./entries/hash-index.ts";
 import { HAS_PAGES, type LiveEntries } from "./entries/live-entries.ts";
 import type { EntryRef } from "./entries/ports.ts";
 import type { Pages } from "./pages/pages.ts";
-import type { PagedValue } from "./values/paged-value.ts";
+import type { PagedValue } from "./values/collection-entries.ts";
 
 export class Sizes {
   /** The owner of replicated state outside the keyspace that counts as data, such as compiled scripts. */
@@ -23,7 +23,7 @@ export class Sizes {
     return this.extra.countedBytes;
   }
 
-  /** About `KeyspaceApi.dataBytes`, without the parts that depend on a node's history. */
+  /** About `Keyspace.dataBytes`, without the parts that depend on a node's history. */
   get totalBytes(): number {
     return totalBytesOf(this.#live) + totalBytesOf(this.#pages.live) + this.extraBytes;
   }
@@ -41,7 +41,7 @@ export class Sizes {
     return this.#bytes(ref, exactBytes);
   }
 
-  /** See `KeyspaceApi.entryBytes`. */
+  /** See `Keyspace.entryBytes`. */
   sampledBytes(ref: EntryRef, isAgreed: boolean): number {
     return this.#bytes(ref, isAgreed ? agreedBytes : heldBytes);
   }

@@ -4,44 +4,22 @@
  */
 import { DATABASES, KEY_BYTES_MAX, PARTITIONS, VALUE_BYTES_MAX } from "./entries/entry-layout.ts";
 import { KeyspaceError } from "./entries/errors.ts";
-import {
-  FORMAT_VERSION,
-  FORMAT_VERSION_WITHOUT_COLD_PAGES,
-  FORMAT_VERSION_WITHOUT_COLD_VALUES,
-  FORMAT_VERSION_WITHOUT_PAGES,
-  FORMAT_VERSION_WITHOUT_FLUSHED_KEYS,
-  databaseOfKind,
-  KIND_COLD,
-  KIND_END,
-  KIND_ENTRY,
-  KIND_ENTRY_WITH_EXPIRY,
-  KIND_MASK,
-  MAGIC_BYTES,
-  OFFSET_COUNT_HIGH,
-  OFFSET_COUNT_LOW,
-  OFFSET_EXPIRY,
-  OFFSET_KEY_LENGTH,
-  OFFSET_TYPE,
-  OFFSET_VALUE_LENGTH,
-  RECORD_HEADER_BYTES,
-  RECORD_HEADER_BYTES_MAX,
-  START_BYTES,
-} from "./entries/snapshot-format.ts";
+import * as format from "./entries/snapshot-format.ts";
 
 /** One parsed entry. Its bytes are valid only during the callback. */
-export interface SnapshotRecord {
+export class SnapshotRecord {
   /** Whether the record is a page (a B+ tree node of a large collection) rather than a key. */
-  isPage: boolean;
+  isPage = false;
   /** Whether the record's value is a stub, and the real value is in a segment. */
-  isCold: boolean;
-  database: number;
-  typeByte: number;
+  isCold = false;
+  database = 0;
+  typeByte = 0;
   /** 0 means no expiry. */
-  expireAtMs: number;
-  buffer: Buffer;
-  keyStart: number;
-  keyEnd: number;
-  valueEnd: number;
+  expireAtMs = 0;
+  buffer: Buffer = Buffer.alloc(0);
+  keyStart = 0;
+  keyEnd = 0;
+  valueEnd = 0;
 }
 
 export interface SnapshotReaderOptions {
@@ -57,20 +35,10 @@ const PART_BYTES_MIN = 256;
 
 export class SnapshotReader {
   readonly #options: SnapshotReaderOptions;
-  readonly #record: SnapshotRecord = {
-    isPage: false,
-    isCold: false,
-    database: 0,
-    typeByte: 0,
-    expireAtMs: 0,
-    buffer: Buffer.alloc(0),
-    keyStart: 0,
-    keyEnd: 0,
-    valueEnd: 0,
-  };
-  #state: "start" | "header" | "content" | "end" = "start";
+  readonly #record = new SnapshotRecord();
+  #state: "start" | "kind" | "header" | "content" | "end" = "start";
   /** The number of contiguous bytes that the current state needs. */
-  #needBytes = START_BYTES;
+  #needBytes = format.START_BYTES;
   /** Buffers those bytes when they span several writes. */
   #part: Buffer = Buffer.alloc(0);
   #partBytes = 0;
@@ -92,19 +60,21 @@ export class SnapshotReader {
       if (this.#state === "end") {
         throw malformed("there are bytes behind its end");
       }
-      if (this.#partBytes === 0 && this.#state === "header") {
+      if (this.#partBytes === 0 && this.#state === "kind") {
         at = this.#takeRecords(piece, at);
         if (at === piece.length) return;
       }
       if (this.#partBytes === 0 && piece.length - at >= this.#needBytes) {
         const start = at;
         at += this.#needBytes;
-        at -= this.#take(piece, start);
+        this.#take(piece, start);
         continue;
       }
       at += this.#keepPart(piece, at);
       if (this.#partBytes === this.#needBytes) {
-        this.#takePart();
+        this.#take(this.#part, 0);
+        this.#partBytes = 0;
+        if (this.#part.length > PART_BYTES_MIN) this.#part = Buffer.alloc(0);
       }
     }
   }
@@ -119,9 +89,9 @@ export class SnapshotReader {
   /** The fast path, for records that lie entirely within `piece`. Returns the offset at which it stopped. */
   #takeRecords(piece: Buffer, from: number): number {
     let at = from;
-    while (piece.length - at >= RECORD_HEADER_BYTES_MAX && piece[at] !== KIND_END) {
+    while (piece.length - at >= format.RECORD_HEADER_BYTES_MAX && piece[at] !== format.KIND_END) {
       const headerBytes = this.#takeKind(piece[at]);
-      this.#takeEntryHeader(piece, at, headerBytes === RECORD_HEADER_BYTES_MAX);
+      this.#takeEntryHeader(piece, at, headerBytes);
       at += headerBytes;
       // A record with an empty key and value was consumed together with its header.
       if (this.#state !== "content") continue;
@@ -148,100 +118,70 @@ export class SnapshotReader {
     return length;
   }
 
-  #takePart(): void {
-    const part = this.#part;
-    const partBytes = this.#partBytes;
-    const missing = this.#take(part, 0);
-    // A header that turns out to be longer is kept and completed.
-    this.#partBytes = missing > 0 ? partBytes : 0;
-    if (this.#partBytes === 0 && part.length > PART_BYTES_MIN) {
-      this.#part = Buffer.alloc(0);
-    }
-  }
-
-  /**
-   * Consumes the bytes that the current state needs from `buffer[start...]`. Returns 0, or the number of bytes offered if the header turns
-   * out to be longer. The caller must then offer them again with the rest.
-   */
-  #take(buffer: Buffer, start: number): number {
-    if (this.#state === "start") {
-      this.#takeStart(buffer, start);
-      return 0;
-    }
-    if (this.#state === "content") {
-      this.#takeContent(buffer, start);
-      return 0;
-    }
-    return this.#takeHeader(buffer, start);
+  /** Consumes the bytes that the current state needs from `buffer[start...]`. */
+  #take(buffer: Buffer, start: number): void {
+    if (this.#state === "start") return this.#takeStart(buffer, start);
+    if (this.#state === "content") return this.#takeContent(buffer, start);
+    // The header's first byte, its kind, is already consumed.
+    if (this.#state === "header")
+      return this.#takeEntryHeader(buffer, start - 1, this.#needBytes + 1);
+    if (buffer[start] === format.KIND_END) return this.#takeEnd();
+    this.#needBytes = this.#takeKind(buffer[start]) - 1;
+    this.#state = "header";
   }
 
   #takeStart(buffer: Buffer, start: number): void {
-    for (let place = 0; place < MAGIC_BYTES.length; place += 1) {
-      if (buffer[start + place] !== MAGIC_BYTES[place]) {
-        throw malformed("it does not begin as one");
-      }
+    if (format.MAGIC_BYTES.some((byte, place) => buffer[start + place] !== byte)) {
+      throw malformed("it does not begin as one");
     }
-    const version = buffer[start + MAGIC_BYTES.length];
-    if (version === 0 || version > FORMAT_VERSION) {
-      throw malformed(`it has version ${version}, this program reads up to ${FORMAT_VERSION}`);
+    const version = buffer[start + format.MAGIC_BYTES.length];
+    if (version === 0 || version > format.FORMAT_VERSION) {
+      throw malformed(
+        `it has version ${version}, this program reads up to ${format.FORMAT_VERSION}`,
+      );
     }
-    this.#hasPages = version !== FORMAT_VERSION_WITHOUT_PAGES;
+    this.#hasPages = version !== format.FORMAT_VERSION_WITHOUT_PAGES;
+    const { isPage } = this.#record;
     this.#hasColdValues =
       version >
-      (this.#record.isPage
-        ? FORMAT_VERSION_WITHOUT_COLD_PAGES
-        : FORMAT_VERSION_WITHOUT_COLD_VALUES);
-    if (version < FORMAT_VERSION_WITHOUT_FLUSHED_KEYS || this.#record.isPage)
-      this.#databaseCount = 1;
-    else
-      this.#databaseCount = version > FORMAT_VERSION_WITHOUT_FLUSHED_KEYS ? PARTITIONS : DATABASES;
-    const high = buffer.readUInt32LE(start + OFFSET_COUNT_HIGH);
-    this.#entryCount = high * 2 ** 32 + buffer.readUInt32LE(start + OFFSET_COUNT_LOW);
+      (isPage
+        ? format.FORMAT_VERSION_WITHOUT_COLD_PAGES
+        : format.FORMAT_VERSION_WITHOUT_COLD_VALUES);
+    const databases = version > format.FORMAT_VERSION_WITHOUT_FLUSHED_KEYS ? PARTITIONS : DATABASES;
+    this.#databaseCount =
+      version < format.FORMAT_VERSION_WITHOUT_FLUSHED_KEYS || isPage ? 1 : databases;
+    this.#entryCount = Number(buffer.readBigUInt64LE(start + format.OFFSET_COUNT));
     this.#recordCount = 0;
     this.#options.onStart(this.#entryCount, this.#record.isPage);
-    this.#expectHeader();
+    this.#expectRecord();
   }
 
-  #expectHeader(): void {
-    this.#state = "header";
+  #expectRecord(): void {
+    this.#state = "kind";
     this.#needBytes = 1;
-  }
-
-  #takeHeader(buffer: Buffer, start: number): number {
-    if (buffer[start] === KIND_END) {
-      this.#takeEnd();
-      return 0;
-    }
-    const headerBytes = this.#takeKind(buffer[start]);
-    if (this.#needBytes < headerBytes) {
-      const given = this.#needBytes;
-      this.#needBytes = headerBytes;
-      return given;
-    }
-    this.#takeEntryHeader(buffer, start, headerBytes === RECORD_HEADER_BYTES_MAX);
-    return 0;
   }
 
   /** Returns the length of the header that begins with this byte. */
   #takeKind(byte: number): number {
-    const kind = byte & KIND_MASK;
-    const database = databaseOfKind(byte);
-    const isKnown = kind === KIND_ENTRY || kind === KIND_ENTRY_WITH_EXPIRY;
-    const isCold = (byte & KIND_COLD) !== 0;
+    const kind = byte & format.KIND_MASK;
+    const database = format.databaseOfKind(byte);
+    const isKnown = kind === format.KIND_ENTRY || kind === format.KIND_ENTRY_WITH_EXPIRY;
+    const isCold = (byte & format.KIND_COLD) !== 0;
     if (!isKnown || database >= this.#databaseCount || (isCold && !this.#hasColdValues)) {
       throw malformed(`it has a record of unknown kind ${byte}`);
     }
     this.#record.database = database;
     this.#record.isCold = isCold;
-    return kind === KIND_ENTRY ? RECORD_HEADER_BYTES : RECORD_HEADER_BYTES_MAX;
+    return kind === format.KIND_ENTRY ? format.RECORD_HEADER_BYTES : format.RECORD_HEADER_BYTES_MAX;
   }
 
-  #takeEntryHeader(buffer: Buffer, start: number, hasExpiry: boolean): void {
+  #takeEntryHeader(buffer: Buffer, start: number, headerBytes: number): void {
+    const hasExpiry = headerBytes === format.RECORD_HEADER_BYTES_MAX;
     const record = this.#record;
-    const keyLength = buffer.readUInt32LE(start + OFFSET_KEY_LENGTH);
-    const valueLength = buffer.readUInt32LE(start + OFFSET_VALUE_LENGTH);
-    record.typeByte = buffer[start + OFFSET_TYPE]!;
-    record.expireAtMs = hasExpiry ? buffer.readDoubleLE(start + OFFSET_EXPIRY) : 0;
+    const keyLength = buffer.readUInt32LE(start + format.OFFSET_KEY_LENGTH);
+    const valueLength = buffer.readUInt32LE(start + format.OFFSET_VALUE_LENGTH);
+    record.typeByte = buffer[start + format.OFFSET_TYPE]!;
+    record.expireAtMs = hasExpiry ? buffer.readDoubleLE(start + format.OFFSET_EXPIRY) : 0;
     if (!this.#options.isKnownType(record.typeByte, record.isPage)) {
       throw malformed(`it has a value of unknown type ${record.typeByte}`);
     }
@@ -262,7 +202,7 @@ export class SnapshotReader {
     this.#state = "content";
     this.#needBytes = record.valueEnd;
     if (this.#needBytes === 0) {
-      this.#takeContent(buffer, start);
+      this.#takeContent(buffer, start + headerBytes);
     }
   }
 
@@ -276,7 +216,7 @@ export class SnapshotReader {
       throw malformed("it has a key twice");
     }
     this.#recordCount += 1;
-    this.#expectHeader();
+    this.#expectRecord();
   }
 
   #takeEnd(): void {
@@ -286,7 +226,7 @@ export class SnapshotReader {
     if (this.#hasPages && !this.#record.isPage) {
       this.#record.isPage = true;
       this.#state = "start";
-      this.#needBytes = START_BYTES;
+      this.#needBytes = format.START_BYTES;
       return;
     }
     this.#state = "end";

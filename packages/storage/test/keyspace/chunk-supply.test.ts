@@ -8,8 +8,8 @@ import {
   READY_CHUNKS,
   REGION_CHUNKS,
   SINGLE_CHUNKS_MAX,
+  untouchedBytes,
 } from "../../src/keyspace/entries/chunk-supply.ts";
-import { untouchedBytes } from "../../src/keyspace/entries/untouched-memory.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { removeText, setText } from "./twin.ts";
 

@@ -2,11 +2,11 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
-import type { ColdRecord, ColdValues } from "../../src/keyspace/api.ts";
+import type { ColdRecord, ColdValues } from "../../src/keyspace/cold/cold-segments.ts";
 import { COLD_VALUE_BYTES_MIN } from "../../src/keyspace/cold/cold-entries.ts";
-import { COLD_KEY_BYTES_MAX } from "../../src/keyspace/entries/cold-stub.ts";
+import { COLD_KEY_BYTES_MAX } from "../../src/keyspace/entries/entry-layout.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { beginStateHash } from "../../src/keyspace/streamed-state-hash.ts";
+import { beginStateHash } from "../../src/keyspace/state-hash.ts";
 import { apply, operations, type Operation, type Pair } from "./operations.ts";
 import { CheckedValues, CollectedBytes, finish, snapshotOf } from "./snapshot-taking.ts";
 import { expectSame, findText, removeText, setText, Twin, valueOf } from "./twin.ts";

@@ -13,7 +13,7 @@ import {
   SLACK_BYTES,
   SLACK_PART,
 } from "../../src/keyspace/entries/compaction.ts";
-import { SLAB_BYTES } from "../../src/keyspace/entries/size-classes.ts";
+import { SLAB_BYTES } from "../../src/keyspace/entries/arena.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { CollectedBytes, restored } from "./snapshot-taking.ts";
 import { findText, removeText, setText, valueOf } from "./twin.ts";

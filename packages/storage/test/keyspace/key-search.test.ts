@@ -5,7 +5,7 @@ import { scaled } from "../../../../test/depth.ts";
 import { KeySearch } from "../../src/keyspace/pages/key-search.ts";
 import { PageTree } from "../../src/keyspace/pages/page-tree.ts";
 import { Pages } from "../../src/keyspace/pages/pages.ts";
-import { checkTree } from "../../src/keyspace/pages/tree-check.ts";
+import { checkTree } from "../../src/keyspace/pages/whole-tree.ts";
 import { TreeRoot } from "../../src/keyspace/pages/tree-root.ts";
 import { range } from "./twin.ts";
 

@@ -8,8 +8,7 @@ import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { Pages } from "../../src/keyspace/pages/pages.ts";
 import { CollectionEntries } from "../../src/keyspace/values/collection-entries.ts";
 import { defaultCollectionLimits } from "../../src/keyspace/values/collection-limits.ts";
-import { Lists } from "../../src/keyspace/values/list/lists.ts";
-import type { ListSide } from "../../src/keyspace/values/list/list-writer.ts";
+import { Lists, type ListSide } from "../../src/keyspace/values/list/lists.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
 import { findText, range, textRange } from "./twin.ts";
 

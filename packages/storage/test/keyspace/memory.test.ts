@@ -1,19 +1,19 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
-import { checkArena } from "../../src/keyspace/entries/arena-check.ts";
-import { Arena } from "../../src/keyspace/entries/arena.ts";
-import { CHUNK_BYTES } from "../../src/keyspace/entries/chunk-supply.ts";
-import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/keyspace/entries/entry-layout.ts";
-import { EntryStore } from "../../src/keyspace/entries/entry-store.ts";
-import { Keyspace } from "../../src/keyspace/keyspace.ts";
+import { checkArena } from "../../src/keyspace/entries/store.ts";
 import {
+  Arena,
   BLOCK_BYTES_MAX,
   CLASS_BLOCKS,
   CLASS_BYTES,
   SLAB_BYTES,
   sizeClassOf,
-} from "../../src/keyspace/entries/size-classes.ts";
+} from "../../src/keyspace/entries/arena.ts";
+import { CHUNK_BYTES } from "../../src/keyspace/entries/chunk-supply.ts";
+import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/keyspace/entries/entry-layout.ts";
+import { EntryStore } from "../../src/keyspace/entries/entry-store.ts";
+import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { findText, removeText, setText, textRange, valueOf } from "./twin.ts";
 
 const EMPTY_BYTES = new Keyspace({ hashSeed: 7 }).usedBytes;
@@ -60,7 +60,7 @@ describe("the arena", () => {
             arena.free(address, bytes);
             blocks.delete(address);
           }
-          checkArena(arena.books(), blocks);
+          checkArena(arena, blocks);
         }
         expectDisjoint(blocks);
         for (const [address, bytes] of blocks) {
@@ -77,13 +77,11 @@ describe("the arena", () => {
     const arena = new Arena();
     const one = arena.allocate(100);
     const blocks = new Map([[one, 100]]);
-    checkArena(arena.books(), blocks);
+    checkArena(arena, blocks);
     expect(() => arena.free(one, 1000)).toThrow(/foreign size/u);
     arena.free(one, 100);
     expect(() => arena.free(one, 100)).toThrow(/unused slab/u);
-    expect(() => checkArena(arena.books(), blocks)).toThrow(
-      /never given out|count of blocks is wrong/u,
-    );
+    expect(() => checkArena(arena, blocks)).toThrow(/never given out|count of blocks is wrong/u);
   });
 
   it("throws ARENA_FULL when it is full, and works again after a free", () => {
@@ -98,7 +96,7 @@ describe("the arena", () => {
     expect(addresses).toHaveLength((2 * CHUNK_BYTES) / BLOCK_BYTES_MAX);
     arena.free(addresses.pop()!, BLOCK_BYTES_MAX);
     addresses.push(arena.allocate(BLOCK_BYTES_MAX));
-    checkArena(arena.books(), new Map(addresses.map((address) => [address, BLOCK_BYTES_MAX])));
+    checkArena(arena, new Map(addresses.map((address) => [address, BLOCK_BYTES_MAX])));
   });
 
   it("returns whole chunks to the system", () => {

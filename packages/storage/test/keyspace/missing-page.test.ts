@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { PAGE_ID_BYTES } from "../../src/keyspace/pages/page-id.ts";
+import { PAGE_ID_BYTES } from "../../src/keyspace/pages/tree-root.ts";
 import { SnapshotReader } from "../../src/keyspace/snapshot-reader.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
 import { textRange } from "./twin.ts";

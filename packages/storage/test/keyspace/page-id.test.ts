@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { PAGE_ID_BYTES, readPageId, writePageId } from "../../src/keyspace/pages/page-id.ts";
+import { PAGE_ID_BYTES, readPageId, writePageId } from "../../src/keyspace/pages/tree-root.ts";
 
 describe("A page ID", () => {
   it.each([0, 1, 2 ** 31 - 1, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 32 + 2 ** 31, 2 ** 48 - 1])(

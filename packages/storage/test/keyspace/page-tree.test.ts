@@ -2,18 +2,15 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
-import { heldBytes } from "../../src/keyspace/entries/entry-measure.ts";
+import { heldBytes } from "../../src/keyspace/entries/store.ts";
 import { Pages } from "../../src/keyspace/pages/pages.ts";
 import { PageTree } from "../../src/keyspace/pages/page-tree.ts";
 import { prefixBytes, writePrefix } from "../../src/keyspace/pages/prefixed.ts";
 import { RowTree, type Row } from "../../src/keyspace/pages/row-tree.ts";
-import { checkMetadata } from "../../src/keyspace/page-ownership.ts";
-import { checkTree } from "../../src/keyspace/pages/tree-check.ts";
-import { treeBytes } from "../../src/keyspace/pages/tree-size.ts";
-import { TreeCursor } from "../../src/keyspace/pages/tree-cursor.ts";
-import { TreeRoot } from "../../src/keyspace/pages/tree-root.ts";
-import { TreeWalk, type TreeElement } from "../../src/keyspace/pages/tree-walk.ts";
-import type { TreeShape } from "../../src/keyspace/pages/tree-shape.ts";
+import { checkMetadata } from "../../src/keyspace/restore-session.ts";
+import { checkTree, treeBytes } from "../../src/keyspace/pages/whole-tree.ts";
+import { TreeCursor, TreeWalk, type TreeElement } from "../../src/keyspace/pages/tree-walk.ts";
+import { TreeRoot, type TreeShape } from "../../src/keyspace/pages/tree-root.ts";
 import { range } from "./twin.ts";
 
 /** Small leaves, so that few elements make a tall tree. */
@@ -127,7 +124,9 @@ class Pair {
   #read(direction: "next" | "previous", from: number): Buffer[][] {
     const cursor = new TreeCursor(this.pages, this.shape, this.root);
     const read: Buffer[][] = [];
-    for (cursor.toRank(from); cursor.isAtElement; cursor[direction]()) {
+    const step = (): void =>
+      direction === "next" ? cursor.next() : cursor.toRank(cursor.at.rank - 1);
+    for (cursor.toRank(from); cursor.isAtElement; step()) {
       read.push(this.#copied(cursor.at));
     }
     return read;

@@ -2,7 +2,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
-import type { SetReader } from "../../src/keyspace/api.ts";
+import type { SetReader } from "../../src/keyspace/values/set/set-reader.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
 import { findText, removeText, textRange } from "./twin.ts";

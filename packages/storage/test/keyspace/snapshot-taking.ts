@@ -1,12 +1,7 @@
 /** Taking and reading snapshots in tests. */
 import { crc32 } from "node:zlib";
-import type {
-  ColdPlace,
-  ColdSegment,
-  ColdValues,
-  KeyspaceSnapshot,
-  SnapshotBytes,
-} from "../../src/keyspace/api.ts";
+import type { ColdPlace, ColdSegment, ColdValues } from "../../src/keyspace/cold/cold-segments.ts";
+import type { KeyspaceSnapshot, SnapshotBytes } from "../../src/keyspace/entries/ports.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 
 /** Collects the bytes of all steps of a snapshot. */

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
 import { NARROW_CONTENT_BYTES_MAX } from "../../src/keyspace/entries/entry-layout.ts";
 import type { LiveEntries } from "../../src/keyspace/entries/live-entries.ts";
-import { PAGE_ID_BYTES } from "../../src/keyspace/pages/page-id.ts";
+import { PAGE_ID_BYTES } from "../../src/keyspace/pages/tree-root.ts";
 import { Pages } from "../../src/keyspace/pages/pages.ts";
 
 const PAGES = 12;

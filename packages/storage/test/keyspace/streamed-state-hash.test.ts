@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { beginStateHash } from "../../src/keyspace/streamed-state-hash.ts";
+import { beginStateHash } from "../../src/keyspace/state-hash.ts";
 import { SeededRandom } from "../disk/seeded-random.ts";
 
 const NOW_MS = 1_700_000_000_000;

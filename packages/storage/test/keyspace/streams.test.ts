@@ -2,7 +2,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
-import type { KeyspaceSnapshot } from "../../src/keyspace/api.ts";
+import type { KeyspaceSnapshot } from "../../src/keyspace/entries/ports.ts";
 import { KeyspaceError } from "../../src/keyspace/entries/errors.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { StreamId } from "../../src/keyspace/values/stream/stream-id.ts";

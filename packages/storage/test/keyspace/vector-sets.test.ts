@@ -1,9 +1,12 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
-import type { ByteRange, EntryRef } from "../../src/keyspace/api.ts";
+import type { ByteRange, EntryRef } from "../../src/keyspace/entries/ports.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { Quantization, vectorBytes } from "../../src/keyspace/values/vector-set/vector-set-head.ts";
+import {
+  Quantization,
+  vectorBytes,
+} from "../../src/keyspace/values/vector-set/vector-set-format.ts";
 import { CollectedBytes, finish, restored, snapshotOf } from "./snapshot-taking.ts";
 
 const NOW_MS = 1_800_000_000_000;

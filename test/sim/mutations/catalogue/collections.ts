@@ -8,7 +8,7 @@ const HINCRBY = "packages/node/src/engine/commands/hash/field-writes.ts";
 
 const SOURCE = "Client histories of collections must be checked too";
 /** The line that moves the elements of a packed list into the first page. */
-const SPREAD = '    this.#tree.add(root, "end", moved);\n';
+const SPREAD = '    this.tree.add(root, "end", moved);\n';
 
 export const collections: readonly Mutation[] = [
   {
@@ -22,7 +22,7 @@ export const collections: readonly Mutation[] = [
         find: SPREAD,
         replace:
           "    const start = endAt(moved.buffer, moved.start);\n" +
-          '    this.#tree.add(root, "end", { buffer: moved.buffer, start, end: moved.end, count: moved.count - 1 });\n',
+          '    this.tree.add(root, "end", { buffer: moved.buffer, start, end: moved.end, count: moved.count - 1 });\n',
       },
     ],
     hunts: [inFaults(20)],
@@ -43,8 +43,8 @@ export const collections: readonly Mutation[] = [
     patches: [
       {
         file: LISTS,
-        find: "    this.#tree.add(root, side, fitting);\n",
-        replace: '    this.#tree.add(root, root.count % 50 === 0 ? "start" : side, fitting);\n',
+        find: "    this.tree.add(root, side, fitting);\n",
+        replace: '    this.tree.add(root, root.count % 50 === 0 ? "start" : side, fitting);\n',
       },
     ],
     hunts: [inFaults(20)],

@@ -186,7 +186,7 @@ export const shards: readonly Mutation[] = [
     source: "A value may change while its chunks are sent",
     patches: [
       {
-        file: `${TRANSFER}/tree-changes.ts`,
+        file: `${TRANSFER}/trees-export.ts`,
         find: "    const gaps = this.#gaps;\n    let first = 0;",
         replace:
           "    const gaps = this.#gaps;\n    if (gaps.length === 0) return true;\n    let first = 0;",

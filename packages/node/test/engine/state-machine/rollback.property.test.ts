@@ -6,7 +6,7 @@ import { hash } from "node:crypto";
 import { Keyspace, type ValueExport } from "@ferrite/storage";
 import { afterEach, expect, it, vi } from "vitest";
 import { EntryJournal } from "../../../../storage/src/keyspace/entries/entry-journal.ts";
-import { TreeWatchers } from "../../../../storage/src/keyspace/pages/tree-watcher.ts";
+import { TreeWatchers } from "../../../../storage/src/keyspace/pages/pages.ts";
 import { findText, textRange } from "../../../../storage/test/keyspace/twin.ts";
 import { Prng } from "../../../../../test/compat/prng.ts";
 import { atDepth } from "../../../../../test/depth.ts";

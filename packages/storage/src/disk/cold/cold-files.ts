@@ -1,14 +1,18 @@
 /** The segments of cold values of one node, one file each. The writes and the removal of a segment run in the order of the calls. */
 import { dirname } from "node:path";
 import { crc32 } from "node:zlib";
-import type { ColdSegment } from "../../keyspace/cold/ports.ts";
+import type { ColdSegment } from "../../keyspace/cold/cold-segments.ts";
 import type { ColdStore, SegmentRange } from "../cold-store.ts";
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
 import { checkAtRestKeys, makeEnvelope } from "../encryption/file-envelope.ts";
 import { randomBytesOfThisMachine, type RandomBytes } from "../encryption/random-bytes.ts";
 import { StorageError, systemErrorCode } from "../errors.ts";
-import { NodeCallbackFileSystem, ScheduledFileSystem } from "../files/callback-file-system.ts";
-import type { CallbackFile, CallbackFileSystem } from "../files/callback-file-system.ts";
+import {
+  NodeCallbackFileSystem,
+  ScheduledFileSystem,
+  type CallbackFile,
+  type CallbackFileSystem,
+} from "../files/callback-file-system.ts";
 import { namesIn } from "../files/directory-names.ts";
 import type { FileSystem } from "../files/file-system.ts";
 import {

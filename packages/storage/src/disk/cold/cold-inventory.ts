@@ -1,5 +1,5 @@
 /** Reads the encryption status of a file of cold values without blocking. It needs no keys. */
-import type { ColdSegment } from "../../keyspace/cold/ports.ts";
+import type { ColdSegment } from "../../keyspace/cold/cold-segments.ts";
 import { encryptionOf, type AtRestFile } from "../at-rest-inventory.ts";
 import { systemErrorCode } from "../errors.ts";
 import type { CallbackFileSystem } from "../files/callback-file-system.ts";

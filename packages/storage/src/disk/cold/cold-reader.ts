@@ -1,5 +1,5 @@
 /** Reads ranges of segments. It keeps the most recently used files open, each with the data key from its validated header. */
-import type { ColdSegment } from "../../keyspace/cold/ports.ts";
+import type { ColdSegment } from "../../keyspace/cold/cold-segments.ts";
 import type { SegmentRange } from "../cold-store.ts";
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
 import type { FileKey } from "../encryption/file-envelope.ts";

@@ -1,5 +1,5 @@
 /** Writes the contents of one file of cold values, slice by slice. */
-import type { ColdSegment } from "../../keyspace/cold/ports.ts";
+import type { ColdSegment } from "../../keyspace/cold/cold-segments.ts";
 import type { FileEnvelope } from "../encryption/file-envelope.ts";
 import type { CallbackFile } from "../files/callback-file-system.ts";
 import {

@@ -24,12 +24,22 @@
  * Nonces never repeat, because each file is written once under its own data key. The context covers the name, and thereby the size.
  */
 import { crc32 } from "node:zlib";
-import type { ColdSegment } from "../../keyspace/cold/ports.ts";
-import { beginEncryption, nonceBytes, tagBytes, unseal } from "../encryption/aead.ts";
-import type { AeadParameters } from "../encryption/aead.ts";
+import type { ColdSegment } from "../../keyspace/cold/cold-segments.ts";
+import {
+  beginEncryption,
+  nonceBytes,
+  tagBytes,
+  unseal,
+  type AeadParameters,
+} from "../encryption/aead.ts";
 import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
-import { keySlotsAt, keySlotsEnd, openEnvelope } from "../encryption/file-envelope.ts";
-import type { FileEnvelope, FileKey } from "../encryption/file-envelope.ts";
+import {
+  keySlotsAt,
+  keySlotsEnd,
+  openEnvelope,
+  type FileEnvelope,
+  type FileKey,
+} from "../encryption/file-envelope.ts";
 import { StorageError, notEncrypted } from "../errors.ts";
 import type { FileIdentity } from "../file-identity.ts";
 import { readU16, readU32, writeU16, writeU32 } from "../little-endian.ts";

@@ -1,15 +1,13 @@
 /** Moves values into segments, and says where they are. `LiveEntries` makes a value resident again before it is modified. */
-import { COLD_KEY_BYTES_MAX, type Stub } from "../entries/cold-stub.ts";
+import { COLD_KEY_BYTES_MAX, type Stub } from "../entries/entry-layout.ts";
 import type { LiveEntries } from "../entries/live-entries.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import type { Journal } from "../journal.ts";
 import type { CollectionEntries } from "../values/collection-entries.ts";
-import type { Collections } from "../values/collections.ts";
-import { mayBeCold } from "../values/stored-types.ts";
+import { mayBeCold, type Collections } from "../values/stored-types.ts";
 import { ColdPages } from "./cold-pages.ts";
 import { ColdReturns } from "./cold-returns.ts";
-import type { ColdSegments } from "./cold-segments.ts";
-import type { ColdPlace } from "./ports.ts";
+import type { ColdSegments, ColdPlace } from "./cold-segments.ts";
 
 /** A shorter value would free little more memory than its stub takes. */
 export const COLD_VALUE_BYTES_MIN = 256;
@@ -93,9 +91,7 @@ export class ColdEntries {
   /** Appends an eligible or already cold value to the open segment, and returns its new entry. */
   spill(ref: EntryRef, segmentBytes: number): EntryRef {
     const { segments } = this;
-    const { entries } = this.#live.store;
-    const start = entries.valueStart(ref);
-    const value = entries.valueBuffer(ref).subarray(start, start + entries.valueLength(ref));
+    const value = this.#live.store.entries.valueBytes(ref);
     const cold = this.#live.relocate(ref, segments.append(value, segmentBytes));
     if (segments.openBytes >= segmentBytes) segments.seal();
     return cold;
@@ -104,9 +100,8 @@ export class ColdEntries {
   checkInvariants(): void {
     const stubs: Stub[] = [];
     for (const { index, entries } of [this.#live.store, this.#pagesLive.store]) {
-      index.walk(0, Infinity, (ref) => {
+      index.forEach((ref) => {
         if (entries.wide.isCold(ref)) stubs.push(entries.wide.stubOf(ref));
-        return true;
       });
     }
     this.segments.checkInvariants(stubs);

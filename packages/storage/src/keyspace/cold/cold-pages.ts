@@ -7,19 +7,14 @@
 import { HAS_PAGES } from "../entries/live-entries.ts";
 import { HASH_END } from "../entries/hash.ts";
 import type { EntryRef } from "../entries/ports.ts";
-import { walkLeaves, walkOnward } from "../pages/leaf-walks.ts";
-import { readPageId } from "../pages/page-id.ts";
-import type { Pages, WalkPosition } from "../pages/pages.ts";
+import { walkLeaves, walkOnward } from "../pages/whole-tree.ts";
 import { TreeRoot } from "../pages/tree-root.ts";
-import type { CollectionEntries } from "../values/collection-entries.ts";
-import type { Collections } from "../values/collections.ts";
-import type { TreePlace } from "../values/paged-value.ts";
-import { pagedValueOf } from "../values/stored-types.ts";
+import type { Pages, WalkPosition } from "../pages/pages.ts";
+import type { CollectionEntries, TreePlace } from "../values/collection-entries.ts";
+import { pagedValueOf, type Collections } from "../values/stored-types.ts";
 import { UNFINISHED_TREES } from "../values/unfinished-trees.ts";
 import { TYPE_MASK, ValueType } from "../values/value-type.ts";
-import { isPromotedPage } from "./cold-returns.ts";
-import type { ColdSegments } from "./cold-segments.ts";
-import type { ColdPlace } from "./ports.ts";
+import type { ColdSegments, ColdPlace } from "./cold-segments.ts";
 
 /** A merged leaf still fits into a block of the arena when a write makes it resident. */
 export const MERGED_BYTES_MAX = 16_000;
@@ -28,24 +23,29 @@ export const MERGED_ELEMENTS_MAX = 512;
 /** About this much of each end of a list, and of the end of a stream, does not count as backlog. */
 export const QUEUE_END_BYTES: number = 1024 * 1024;
 
+/** Reads of resident pages are not tracked, so a page counts as popular for this long after its promotion. */
+const PROMOTED_SECONDS = 300;
+
 /** The leaves that hold the positions from `from` up to, but excluding, `to`. */
 export interface PageRange {
   readonly from: number;
   readonly to: number;
 }
 
-export interface PageRun extends PageRange {
+export class PageRun implements PageRange {
+  from = 0;
+  to = 0;
   /** The size of the leaves in the range that can move. */
-  readonly bytes: number;
+  bytes = 0;
   /** These leaves are far from the ends at which a list or stream is used. */
-  readonly isBacklog: boolean;
+  isBacklog = false;
   /** The range has leaves that have returned to memory because they were read often, and the size of those that were passed over. */
-  readonly hasPromoted: boolean;
-  readonly sparedBytes: number;
+  hasPromoted = false;
+  sparedBytes = 0;
   /** The number of leaves that were passed to find the run. */
-  readonly leaves: number;
+  leaves = 0;
   /** The range reaches the end of the value. */
-  readonly isLast: boolean;
+  isLast = false;
 }
 
 /** The sizes of the merged leaves that may move. */
@@ -178,8 +178,7 @@ export class ColdPages {
     if (this.count === 0) return 0;
     const next = index.walk(cursor, count, (page) => {
       if (wide.isCold(page) && segmentIds.has(wide.segmentIdOf(page))) {
-        const id = readPageId(entries.keyBuffer(page), entries.keyStart(page));
-        visit(this.#segments.placeOf(wide.stubOf(page))!, id);
+        visit(this.#segments.placeOf(wide.stubOf(page))!, this.#pages.idOf(page));
       }
       return true;
     });
@@ -189,16 +188,8 @@ export class ColdPages {
   /** Finds the next leaves that can move. */
   findRun(ref: EntryRef, from: number, limits: RunLimits): PageRun {
     const type = this.#entries.live.store.entries.typeByte(ref) & TYPE_MASK;
-    const run = {
-      from,
-      to: from,
-      bytes: 0,
-      leaves: 0,
-      isBacklog: false,
-      isLast: false,
-      hasPromoted: false,
-      sparedBytes: 0,
-    };
+    const run = new PageRun();
+    run.from = run.to = from;
     run.isLast = this.#forEachGroup(ref, from, (group) => {
       if (run.bytes >= limits.runBytes || run.leaves >= limits.leavesMax) return false;
       const mayMove = group.bytes >= limits.bytesMin && group.bytes <= limits.bytesMax;
@@ -253,11 +244,7 @@ export class ColdPages {
   #store(ids: readonly number[], segmentBytes: number): void {
     const pages = this.#pages;
     const { entries } = pages.live.store;
-    const parts = ids.map((id) => {
-      const page = pages.find(id);
-      const start = entries.valueStart(page);
-      return entries.valueBuffer(page).subarray(start, start + entries.valueLength(page));
-    });
+    const parts = ids.map((id) => entries.valueBytes(pages.find(id)));
     const bytes = parts.length === 1 ? parts[0] : Buffer.concat(parts);
     pages.live.relocate(pages.find(ids[0]), this.#segments.append(bytes, segmentBytes));
     if (this.#segments.openBytes >= segmentBytes) this.#segments.seal();
@@ -326,4 +313,10 @@ function isBacklogOf(type: number, { rank, count, treeCount, bytes }: Group): bo
   const distance = type === ValueType.List ? Math.min(rank, later) : later;
   const isQueue = type === ValueType.List || type === ValueType.Stream;
   return isQueue && (distance * bytes) / count >= QUEUE_END_BYTES;
+}
+
+/** Only a promotion sets the access clock of a page. */
+function isPromotedPage(pages: Pages, id: number, nowMs: number): boolean {
+  const { store, access } = pages.live;
+  return access.staleness(store.entries.accessClock(pages.find(id)), nowMs) < PROMOTED_SECONDS;
 }

@@ -2,19 +2,15 @@
  * Follows the values and pages that return from disk. Segments hold no keys, so this names the cold ones that are read often,
  * and those that a write has made resident.
  */
-import { COLD_KEY_BYTES_MAX } from "../entries/cold-stub.ts";
+import { COLD_KEY_BYTES_MAX } from "../entries/entry-layout.ts";
 import type { LiveEntries } from "../entries/live-entries.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import type { Journal } from "../journal.ts";
-import { readPageId } from "../pages/page-id.ts";
+import { readPageId } from "../pages/tree-root.ts";
 import type { Pages } from "../pages/pages.ts";
-import type { ColdSegments } from "./cold-segments.ts";
-import type { ColdPlace } from "./ports.ts";
+import type { ColdSegments, ColdPlace } from "./cold-segments.ts";
 
 const NO_KEY = Buffer.alloc(0);
-/** Reads of resident pages are not tracked, so a page counts as popular for this long after its promotion. */
-const PROMOTED_SECONDS = 300;
-
 /** A page, or a key's value if `page` is 0. */
 export interface ColdName {
   readonly page: number;
@@ -105,12 +101,6 @@ export class ColdReturns {
     const key = Buffer.from(buffer.subarray(start, start + entries.keyLength(ref)));
     return { page: 0, key, database: entries.databaseOf(ref) };
   }
-}
-
-/** Only a promotion sets the access clock of a page. */
-export function isPromotedPage(pages: Pages, id: number, nowMs: number): boolean {
-  const { store, access } = pages.live;
-  return access.staleness(store.entries.accessClock(pages.find(id)), nowMs) < PROMOTED_SECONDS;
 }
 
 function idOf({ page, key, database }: ColdName): string {

@@ -2,16 +2,75 @@
  * The replicated table of segments, and the open segment to which cold values are appended. A sealed segment leaves the
  * table with its last value. Its file is then the node's to delete.
  */
+import type { Stub, StubOwner } from "../entries/entry-layout.ts";
 import { crc32 } from "node:zlib";
-import type { Stub, StubOwner } from "../entries/cold-stub.ts";
 import { assertInvariant } from "../entries/errors.ts";
-import {
-  segmentsOf,
-  type ColdPlace,
-  type ColdRecord,
-  type ColdSegment,
-  type ColdValues,
-} from "./ports.ts";
+
+/* The types through which the keyspace, which does no I/O, reaches the values that are on disk. */
+
+/** A sealed segment: cold values, one after the other. Its bytes are equal on all members and never change. */
+export interface ColdSegment {
+  /** IDs rise from 1 and are never reused in a Raft group. */
+  readonly id: number;
+  readonly sizeBytes: number;
+  /** The CRC-32 of all its bytes. */
+  readonly checksum: number;
+}
+
+/** Where a value is in a sealed segment. */
+export interface ColdPlace extends Stub {
+  readonly segment: ColdSegment;
+}
+
+/** A node's storage for sealed segments. No reply or replicated state depends on its caches. */
+export interface ColdValues {
+  /** Takes over a segment that was just sealed. Its values must be readable from now on. */
+  sealed(segment: ColdSegment, bytes: Buffer): void;
+  /**
+   * Returns a value that matches its checksum. The caller must not modify it. Throws `KeyspaceError` COLD_UNREADABLE if the
+   * value is lost, or if it is not in memory and the running request can wait for it. Otherwise it blocks.
+   */
+  read(place: ColdPlace): Buffer;
+  /**
+   * Announces a read of the running request, so that one wait covers many values. Returns whether that read would throw now.
+   * That differs between nodes, so it may only decide about work that is discarded.
+   */
+  expect?(place: ColdPlace): boolean;
+  /** Starts to read values that later requests will probably need. */
+  prefetch?(places: readonly ColdPlace[]): void;
+}
+
+/** The segments as a snapshot's header holds them. */
+export interface ColdRecord {
+  /** The ID, size and checksum of each sealed segment, in the order of the IDs. */
+  readonly sealed: readonly (readonly [id: number, sizeBytes: number, checksum: number])[];
+  /** The segment that is being filled. It has no file yet, so the snapshot holds its bytes. */
+  readonly openId: number;
+  readonly open: Uint8Array;
+  /** See `ColdSegments.isExhausted`. */
+  readonly isExhausted: boolean;
+}
+
+/** The sealed segments that a snapshot needs. @throws RangeError if the record is invalid */
+export function segmentsOf(record: ColdRecord | null | undefined): readonly ColdSegment[] {
+  if (record === null || record === undefined) return [];
+  let lastId = 0;
+  const segments = record.sealed.map(([id, sizeBytes, checksum]) => {
+    if (![id, sizeBytes, checksum].every(isUint32) || id <= lastId || sizeBytes === 0) {
+      throw new RangeError("a segment is invalid");
+    }
+    lastId = id;
+    return { id, sizeBytes, checksum };
+  });
+  if (!isUint32(record.openId) || record.openId <= lastId || !(record.open instanceof Uint8Array)) {
+    throw new RangeError("the open segment is invalid");
+  }
+  return segments;
+}
+
+function isUint32(value: number): boolean {
+  return value >>> 0 === value;
+}
 
 const NO_BYTES = Buffer.alloc(0);
 
@@ -38,10 +97,11 @@ export class ColdSegments implements StubOwner {
   onRead: ((place: ColdPlace, ref: number, store: object) => void) | null = null;
   readonly #values: ColdValues;
   #sealed = new Map<number, { readonly segment: ColdSegment; liveBytes: number }>();
-  #openId = 1;
+  /** All sealed segments have lower IDs. */
+  openId = 1;
   /** Bytes are only appended, so views of it stay valid. */
   #open: Buffer = NO_BYTES;
-  #openBytes = 0;
+  openBytes = 0;
   #openLiveBytes = 0;
 
   /** While this is open, a segment outlives its last value, because a rollback may restore that. */
@@ -51,15 +111,6 @@ export class ColdSegments implements StubOwner {
     this.#values = values;
   }
 
-  /** All sealed segments have lower IDs. */
-  get openId(): number {
-    return this.#openId;
-  }
-
-  get openBytes(): number {
-    return this.#openBytes;
-  }
-
   /** The sealed segments by their IDs, in ascending order. */
   get sealed(): ReadonlyMap<number, SegmentUse> {
     return this.#sealed;
@@ -67,25 +118,25 @@ export class ColdSegments implements StubOwner {
 
   /** Copies a value into the open segment, which is sealed first if the value would take it beyond `segmentBytes`. */
   append(value: Buffer, segmentBytes: number): Stub {
-    if (this.#openBytes + value.length > segmentBytes) this.seal();
-    const offsetBytes = this.#openBytes;
+    if (this.openBytes + value.length > segmentBytes) this.seal();
+    const offsetBytes = this.openBytes;
     if (offsetBytes + value.length > this.#open.length) {
       const grown = Buffer.allocUnsafeSlow(Math.max(segmentBytes, value.length));
       this.#open.copy(grown, 0, 0, offsetBytes);
       this.#open = grown;
     }
-    this.#openBytes += value.copy(this.#open, offsetBytes);
+    this.openBytes += value.copy(this.#open, offsetBytes);
     this.storedBytes += value.length;
     const checksum = crc32(value);
-    return { lengthBytes: value.length, segmentId: this.#openId, offsetBytes, checksum };
+    return { lengthBytes: value.length, segmentId: this.openId, offsetBytes, checksum };
   }
 
   /** Ends the open segment and hands it to the node, unless none of its values is still in use. */
   seal(): void {
-    if (this.#openBytes === 0) return;
-    const bytes = this.#open.subarray(0, this.#openBytes);
+    if (this.openBytes === 0) return;
+    const bytes = this.#open.subarray(0, this.openBytes);
     const liveBytes = this.#openLiveBytes;
-    const id = this.#openId;
+    const id = this.openId;
     this.#beginNext();
     if (liveBytes === 0) {
       this.storedBytes -= bytes.length;
@@ -98,7 +149,7 @@ export class ColdSegments implements StubOwner {
 
   /** Null for a value in the open segment, which is in memory. */
   placeOf(stub: Stub): ColdPlace | null {
-    if (stub.segmentId === this.#openId) return null;
+    if (stub.segmentId === this.openId) return null;
     const { lengthBytes, segmentId, offsetBytes, checksum } = stub;
     return { lengthBytes, segmentId, offsetBytes, checksum, segment: this.#use(stub).segment };
   }
@@ -130,8 +181,8 @@ export class ColdSegments implements StubOwner {
 
   /** Whether a stub from a snapshot lies within a segment. */
   covers({ segmentId, offsetBytes, lengthBytes }: Stub): boolean {
-    const isOpen = segmentId === this.#openId;
-    const sizeBytes = isOpen ? this.#openBytes : this.#sealed.get(segmentId)?.segment.sizeBytes;
+    const isOpen = segmentId === this.openId;
+    const sizeBytes = isOpen ? this.openBytes : this.#sealed.get(segmentId)?.segment.sizeBytes;
     return lengthBytes > 0 && offsetBytes + lengthBytes <= (sizeBytes ?? 0);
   }
 
@@ -141,20 +192,20 @@ export class ColdSegments implements StubOwner {
       if (liveBytes > segment.sizeBytes) return false;
       this.#dropIfUnused(segment.id);
     }
-    return this.#openLiveBytes <= this.#openBytes;
+    return this.#openLiveBytes <= this.openBytes;
   }
 
   retain(stub: Stub): void {
     this.count++;
     this.liveBytes += stub.lengthBytes;
-    if (stub.segmentId === this.#openId) this.#openLiveBytes += stub.lengthBytes;
+    if (stub.segmentId === this.openId) this.#openLiveBytes += stub.lengthBytes;
     else this.#use(stub).liveBytes += stub.lengthBytes;
   }
 
   release(stub: Stub): void {
     this.count--;
     this.liveBytes -= stub.lengthBytes;
-    if (stub.segmentId === this.#openId) {
+    if (stub.segmentId === this.openId) {
       this.#openLiveBytes -= stub.lengthBytes;
       return;
     }
@@ -171,20 +222,20 @@ export class ColdSegments implements StubOwner {
     const { count, liveBytes, storedBytes, isExhausted } = this;
     const before = [
       this.#sealed,
-      this.#openId,
+      this.openId,
       this.#open,
-      this.#openBytes,
+      this.openBytes,
       this.#openLiveBytes,
     ] as const;
     return () => {
       Object.assign(this, { count, liveBytes, storedBytes, isExhausted });
-      [this.#sealed, this.#openId, this.#open, this.#openBytes, this.#openLiveBytes] = before;
+      [this.#sealed, this.openId, this.#open, this.openBytes, this.#openLiveBytes] = before;
     };
   }
 
   /** All keys were removed. */
   clear(): void {
-    if (this.#openBytes > 0) this.#beginNext();
+    if (this.openBytes > 0) this.#beginNext();
     this.#sealed = new Map();
     this.count = this.liveBytes = this.storedBytes = 0;
     this.isExhausted = false;
@@ -193,13 +244,13 @@ export class ColdSegments implements StubOwner {
   /** Null until tiering is used, so that the state equals that of versions without it. */
   record(): ColdRecord | null {
     const { isExhausted } = this;
-    if (this.#openId === 1 && this.#openBytes === 0 && !isExhausted) return null;
+    if (this.openId === 1 && this.openBytes === 0 && !isExhausted) return null;
     const sealed = Array.from(
       this.#sealed.values(),
       ({ segment }) => [segment.id, segment.sizeBytes, segment.checksum] as const,
     );
-    const open = this.#open.subarray(0, this.#openBytes);
-    return { sealed, openId: this.#openId, open, isExhausted };
+    const open = this.#open.subarray(0, this.openBytes);
+    return { sealed, openId: this.openId, open, isExhausted };
   }
 
   /** A short form of `record`, for the state hash. */
@@ -217,10 +268,10 @@ export class ColdSegments implements StubOwner {
       this.#sealed.set(segment.id, { segment, liveBytes: 0 });
       this.storedBytes += segment.sizeBytes;
     }
-    this.#openId = record?.openId ?? 1;
+    this.openId = record?.openId ?? 1;
     this.#open = record === null ? NO_BYTES : Buffer.from(record.open);
-    this.#openBytes = this.#open.length;
-    this.storedBytes += this.#openBytes;
+    this.openBytes = this.#open.length;
+    this.storedBytes += this.openBytes;
     this.isExhausted = record?.isExhausted === true;
   }
 
@@ -231,8 +282,8 @@ export class ColdSegments implements StubOwner {
       assertInvariant(this.covers(stub), "a stub lies outside its segment");
       live.set(stub.segmentId, (live.get(stub.segmentId) ?? 0) + stub.lengthBytes);
     }
-    let liveBytes = live.get(this.#openId) ?? 0;
-    let storedBytes = this.#openBytes;
+    let liveBytes = live.get(this.openId) ?? 0;
+    let storedBytes = this.openBytes;
     assertInvariant(liveBytes === this.#openLiveBytes, "the open segment is miscounted");
     for (const [id, use] of this.#sealed) {
       assertInvariant(use.liveBytes === live.get(id), "a segment is miscounted");
@@ -251,9 +302,9 @@ export class ColdSegments implements StubOwner {
   }
 
   #beginNext(): void {
-    this.#openId++;
+    this.openId++;
     this.#open = NO_BYTES;
-    this.#openBytes = this.#openLiveBytes = 0;
+    this.openBytes = this.#openLiveBytes = 0;
   }
 
   #use({ segmentId }: Stub): { readonly segment: ColdSegment; liveBytes: number } {

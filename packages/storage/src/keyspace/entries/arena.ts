@@ -20,7 +20,64 @@ import { CHUNK_BYTES, ChunkSupply } from "./chunk-supply.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import { assertInvariant, KeyspaceError } from "./errors.ts";
 import type { TouchMemory } from "./ports.ts";
-import { CLASS_BLOCKS, CLASS_BYTES, CLASS_COUNT, SLAB_BYTES, sizeClassOf } from "./size-classes.ts";
+
+/*
+ * The block sizes of the arena.
+ *
+ * Up to 512 bytes there is one class per 8 bytes, so that a small entry wastes 7 bytes at most. Above, sizes grow by
+ * about an eleventh and are then stretched to the largest size of which equally many fit into a slab, so that no slab
+ * has an unusable tail.
+ */
+
+/** Entries are addressed in units of this many bytes. */
+const UNIT_BYTES = 8;
+/** Blocks of one size class live together in slabs of this size. */
+export const SLAB_BYTES: number = 64 * 1024;
+/** The largest block. Longer values get memory of their own. */
+export const BLOCK_BYTES_MAX: number = 16 * 1024;
+
+const FINE_CLASS_BYTES_MAX = 512;
+const COARSE_GROWTH = 1.09;
+
+function buildSizes(): number[] {
+  const sizes: number[] = [];
+  for (let size = 2 * UNIT_BYTES; size <= FINE_CLASS_BYTES_MAX; size += UNIT_BYTES) {
+    sizes.push(size);
+  }
+  let size = FINE_CLASS_BYTES_MAX;
+  while (size < BLOCK_BYTES_MAX) {
+    const wanted = Math.ceil((size * COARSE_GROWTH) / UNIT_BYTES) * UNIT_BYTES;
+    const perSlab = Math.floor(SLAB_BYTES / wanted);
+    size = Math.floor(SLAB_BYTES / perSlab / UNIT_BYTES) * UNIT_BYTES;
+    sizes.push(size);
+  }
+  return sizes;
+}
+
+/** Bytes of a block, by class. Ascending; the last is `BLOCK_BYTES_MAX`. */
+export const CLASS_BYTES: Uint16Array = Uint16Array.from(buildSizes());
+export const CLASS_COUNT: number = CLASS_BYTES.length;
+/** Blocks in a slab, by class. */
+export const CLASS_BLOCKS: Uint16Array = CLASS_BYTES.map((bytes) => Math.floor(SLAB_BYTES / bytes));
+
+function buildLookup(): Uint8Array {
+  const lookup = new Uint8Array(BLOCK_BYTES_MAX / UNIT_BYTES + 1);
+  let sizeClass = 0;
+  for (let units = 0; units < lookup.length; units += 1) {
+    while (CLASS_BYTES[sizeClass] < units * UNIT_BYTES) {
+      sizeClass += 1;
+    }
+    lookup[units] = sizeClass;
+  }
+  return lookup;
+}
+
+const CLASS_OF_UNITS = buildLookup();
+
+/** The smallest class whose blocks hold `sizeBytes` (at most `BLOCK_BYTES_MAX`). */
+export function sizeClassOf(sizeBytes: number): number {
+  return CLASS_OF_UNITS[(sizeBytes + 7) >>> 3];
+}
 
 /** Address to chunk number. */
 export const CHUNK_SHIFT = 17;
@@ -56,22 +113,10 @@ const FETCHED_BYTES_MAX = 1088;
 const SLAB_METADATA_BYTES = 1 + 2 + 2 + 4 + 4 + 4;
 
 export interface ArenaOptions {
-  /** Chunks that may exist at once; 32,767 (about 32 GiB) when absent. */
+  /** The chunks of 1 MiB that may exist at once, equal on all nodes. The default is 32,767, the addressable 32 GiB. */
   readonly chunksMax?: number | undefined;
+  /** Pre-faults memory before it is used. No reply or limit depends on whether or when that happens. */
   readonly touchMemory?: TouchMemory | undefined;
-}
-
-/** Exposes the arena's private fields of the same names for checking. */
-export interface ArenaBooks {
-  readonly words: readonly ArrayLike<number>[];
-  readonly blockBytes: number;
-  readonly slabsInUse: number;
-  readonly freeSlabs: ArrayLike<number>;
-  readonly freeBlocks: ArrayLike<number>;
-  readonly slabClass: ArrayLike<number>;
-  readonly slabUsed: ArrayLike<number>;
-  readonly slabFresh: ArrayLike<number>;
-  readonly slabFree: ArrayLike<number>;
 }
 
 export class Arena {
@@ -87,27 +132,28 @@ export class Arena {
   readonly #supply: ChunkSupply;
   readonly #chunksMax: number;
   readonly #slabsKeptFree: number;
-  #blockBytes = 0;
+  /** The bytes of allocated blocks. They are equal on all nodes with the same entries. */
+  blockBytes = 0;
   #changedBytes = 0;
   /** One bitmap of unused slabs per chunk. */
-  #freeSlabs: number[] = [0];
+  freeSlabs: number[] = [0];
   /** No chunk with a lower number has a free slab. */
   #lowestOpenChunk = 1;
   #emptyChunks = 0;
   #chunkCount = 0;
-  #slabsInUse = 0;
+  slabsInUse = 0;
 
-  #slabClass: Uint8Array = new Uint8Array(0);
-  #slabUsed: Uint16Array = new Uint16Array(0);
+  slabClass: Uint8Array = new Uint8Array(0);
+  slabUsed: Uint16Array = new Uint16Array(0);
   /** For each slab, the index of the first block that has never been allocated. */
-  #slabFresh: Uint16Array = new Uint16Array(0);
-  #slabFree: Uint32Array = new Uint32Array(0);
+  slabFresh: Uint16Array = new Uint16Array(0);
+  slabFree: Uint32Array = new Uint32Array(0);
   #slabNext: Uint32Array = new Uint32Array(0);
   #slabPrevious: Uint32Array = new Uint32Array(0);
   /** For each class, the first slab with a free block, or 0. */
   readonly #openSlab: Uint32Array = new Uint32Array(CLASS_COUNT);
   /** For each class, the number of free blocks in all its slabs. */
-  readonly #freeBlocks: Uint32Array = new Uint32Array(CLASS_COUNT);
+  readonly freeBlocks: Uint32Array = new Uint32Array(CLASS_COUNT);
 
   constructor(options: ArenaOptions = {}) {
     this.#supply = new ChunkSupply(options.touchMemory);
@@ -119,11 +165,6 @@ export class Arena {
     this.blockBytesMax = Math.floor(full * SLAB_BYTES * SLAB_FILL_MIN);
   }
 
-  /** The bytes of allocated blocks. They are equal on all nodes with the same entries. */
-  get blockBytes(): number {
-    return this.#blockBytes;
-  }
-
   /** Returns the bytes allocated or freed since the last call. */
   takeChangedBytes(): number {
     const bytes = this.#changedBytes;
@@ -133,16 +174,16 @@ export class Arena {
 
   /** Whether the free slabs have fallen below the reserve. */
   get isCrowded(): boolean {
-    return this.#chunksMax * SLABS_PER_CHUNK - this.#slabsInUse < this.#slabsKeptFree;
+    return this.#chunksMax * SLABS_PER_CHUNK - this.slabsInUse < this.#slabsKeptFree;
   }
 
   get bytesFreeInSlabs(): number {
-    return this.#slabsInUse * SLAB_BYTES - this.#blockBytes;
+    return this.slabsInUse * SLAB_BYTES - this.blockBytes;
   }
 
   /** The bytes of unused slabs. */
   get bytesFreeInChunks(): number {
-    return this.#chunkCount * CHUNK_BYTES - this.#slabsInUse * SLAB_BYTES;
+    return this.#chunkCount * CHUNK_BYTES - this.slabsInUse * SLAB_BYTES;
   }
 
   /**
@@ -155,7 +196,7 @@ export class Arena {
 
   /** The bytes of slabs in use, including their bookkeeping. */
   get usedBytes(): number {
-    return this.#slabsInUse * (SLAB_BYTES + SLAB_METADATA_BYTES);
+    return this.slabsInUse * (SLAB_BYTES + SLAB_METADATA_BYTES);
   }
 
   /** Bytes taken from the system. */
@@ -173,20 +214,20 @@ export class Arena {
     if (slab === 0) {
       slab = this.#takeSlab(sizeClass);
     }
-    let address = this.#slabFree[slab];
+    let address = this.slabFree[slab];
     if (address === 0) {
-      const fresh = this.#slabFresh[slab];
-      this.#slabFresh[slab] = fresh + 1;
+      const fresh = this.slabFresh[slab];
+      this.slabFresh[slab] = fresh + 1;
       address = ((slab << SLAB_SHIFT) >>> 0) + ((fresh * CLASS_BYTES[sizeClass]) >>> 3);
     } else {
       const words = this.words[address >>> CHUNK_SHIFT];
-      this.#slabFree[slab] = words[(address & UNIT_MASK) << 1]!;
+      this.slabFree[slab] = words[(address & UNIT_MASK) << 1]!;
     }
-    this.#blockBytes += CLASS_BYTES[sizeClass];
+    this.blockBytes += CLASS_BYTES[sizeClass];
     this.#changedBytes += CLASS_BYTES[sizeClass];
-    this.#freeBlocks[sizeClass] -= 1;
-    const used = this.#slabUsed[slab] + 1;
-    this.#slabUsed[slab] = used;
+    this.freeBlocks[sizeClass] -= 1;
+    const used = this.slabUsed[slab] + 1;
+    this.slabUsed[slab] = used;
     if (used === CLASS_BLOCKS[sizeClass]) {
       this.#close(slab, sizeClass);
     }
@@ -196,14 +237,14 @@ export class Arena {
   /** `sizeBytes` must be in the size class with which the block was allocated. */
   free(address: number, sizeBytes: number): void {
     const slab = address >>> SLAB_SHIFT;
-    const sizeClass = this.#slabClass[slab];
+    const sizeClass = this.slabClass[slab];
     assertInvariant(sizeClass === sizeClassOf(sizeBytes), "a block is freed with a foreign size");
-    const used = this.#slabUsed[slab];
+    const used = this.slabUsed[slab];
     assertInvariant(used > 0, "a block is freed in an unused slab");
-    this.#blockBytes -= CLASS_BYTES[sizeClass];
+    this.blockBytes -= CLASS_BYTES[sizeClass];
     this.#changedBytes += CLASS_BYTES[sizeClass];
-    this.#freeBlocks[sizeClass] += 1;
-    this.#slabUsed[slab] = used - 1;
+    this.freeBlocks[sizeClass] += 1;
+    this.slabUsed[slab] = used - 1;
     if (used === CLASS_BLOCKS[sizeClass]) {
       this.#open(slab, sizeClass);
     }
@@ -212,8 +253,8 @@ export class Arena {
       this.#releaseSlab(slab);
       return;
     }
-    this.words[address >>> CHUNK_SHIFT][(address & UNIT_MASK) << 1] = this.#slabFree[slab]!;
-    this.#slabFree[slab] = address;
+    this.words[address >>> CHUNK_SHIFT][(address & UNIT_MASK) << 1] = this.slabFree[slab]!;
+    this.slabFree[slab] = address;
   }
 
   /**
@@ -222,7 +263,7 @@ export class Arena {
    */
   fetch(address: number): number {
     const words = this.words[address >>> CHUNK_SHIFT];
-    const bytes = CLASS_BYTES[this.#slabClass[address >>> SLAB_SHIFT]];
+    const bytes = CLASS_BYTES[this.slabClass[address >>> SLAB_SHIFT]];
     const first = (address & UNIT_MASK) << 1;
     const last = first + (Math.min(bytes, FETCHED_BYTES_MAX) >>> 2) - 1;
     let sum = words[last] | 0;
@@ -240,14 +281,14 @@ export class Arena {
     let slab = 0;
     let spareSlabsMax = 0;
     for (let sizeClass = 0; sizeClass < CLASS_COUNT; sizeClass += 1) {
-      const spareSlabs = Math.floor(this.#freeBlocks[sizeClass] / CLASS_BLOCKS[sizeClass]);
+      const spareSlabs = Math.floor(this.freeBlocks[sizeClass] / CLASS_BLOCKS[sizeClass]);
       if (spareSlabs <= spareSlabsMax) continue;
       spareSlabsMax = spareSlabs;
       slab = this.#openSlab[sizeClass];
     }
     let emptiest = slab;
     for (let left = SLABS_COMPARED; left > 0 && slab !== 0; left -= 1) {
-      if (this.#slabUsed[slab] < this.#slabUsed[emptiest]) emptiest = slab;
+      if (this.slabUsed[slab] < this.slabUsed[emptiest]) emptiest = slab;
       slab = this.#slabNext[slab];
     }
     return emptiest;
@@ -256,21 +297,20 @@ export class Arena {
   /** Returns the highest slab in use; at least one must be. New slabs are taken from the low end. */
   lastSlab(): number {
     let chunk = this.buffers.length - 1;
-    while (this.buffers[chunk].length === 0 || this.#freeSlabs[chunk] === ALL_SLABS_FREE)
-      chunk -= 1;
-    return chunk * SLABS_PER_CHUNK + 31 - Math.clz32(~this.#freeSlabs[chunk] & ALL_SLABS_FREE);
+    while (this.buffers[chunk].length === 0 || this.freeSlabs[chunk] === ALL_SLABS_FREE) chunk -= 1;
+    return chunk * SLABS_PER_CHUNK + 31 - Math.clz32(~this.freeSlabs[chunk] & ALL_SLABS_FREE);
   }
 
   /** Evacuates a slab by reallocating its blocks, and returns their number. */
   empty(slab: number, moved: BlockMoved): number {
-    const sizeClass = this.#slabClass[slab];
+    const sizeClass = this.slabClass[slab];
     const bytes = CLASS_BYTES[sizeClass];
-    const used = this.#slabUsed[slab];
+    const used = this.slabUsed[slab];
     const first = (slab << SLAB_SHIFT) >>> 0;
     const source = this.buffers[first >>> CHUNK_SHIFT];
     if (used < CLASS_BLOCKS[sizeClass]) this.#close(slab, sizeClass);
     this.#markFreeBlocks(slab);
-    for (let block = 0; block < this.#slabFresh[slab]; block += 1) {
+    for (let block = 0; block < this.slabFresh[slab]; block += 1) {
       const from = first + ((block * bytes) >>> 3);
       if (freeMarks[from & SLAB_MASK] === 1) continue;
       const to = this.allocate(bytes);
@@ -284,16 +324,16 @@ export class Arena {
       );
       moved(from, to);
     }
-    this.#blockBytes -= used * bytes;
-    this.#freeBlocks[sizeClass] += used;
-    this.#slabUsed[slab] = 0;
+    this.blockBytes -= used * bytes;
+    this.freeBlocks[sizeClass] += used;
+    this.slabUsed[slab] = 0;
     this.#releaseSlab(slab);
     return used;
   }
 
   #markFreeBlocks(slab: number): void {
     freeMarks.fill(0);
-    for (let address = this.#slabFree[slab]; address !== 0;) {
+    for (let address = this.slabFree[slab]; address !== 0;) {
       freeMarks[address & SLAB_MASK] = 1;
       address = this.words[address >>> CHUNK_SHIFT][(address & UNIT_MASK) << 1]!;
     }
@@ -306,54 +346,39 @@ export class Arena {
     this.#placeChunk(chunk, this.#supply.exchange(this.buffers[chunk]));
   }
 
-  /** For arena-check.ts. The result is valid until the next mutation. */
-  books(): ArenaBooks {
-    return {
-      words: this.words,
-      blockBytes: this.#blockBytes,
-      slabsInUse: this.#slabsInUse,
-      freeSlabs: this.#freeSlabs,
-      freeBlocks: this.#freeBlocks,
-      slabClass: this.#slabClass,
-      slabUsed: this.#slabUsed,
-      slabFresh: this.#slabFresh,
-      slabFree: this.#slabFree,
-    };
-  }
-
   #takeSlab(sizeClass: number): number {
     let chunk = this.#lowestOpenChunk;
-    while (chunk < this.#freeSlabs.length && this.#freeSlabs[chunk] === 0) {
+    while (chunk < this.freeSlabs.length && this.freeSlabs[chunk] === 0) {
       chunk += 1;
     }
-    if (chunk === this.#freeSlabs.length) {
+    if (chunk === this.freeSlabs.length) {
       chunk = this.#addChunk();
     }
     this.#lowestOpenChunk = chunk;
-    const free = this.#freeSlabs[chunk];
+    const free = this.freeSlabs[chunk];
     if (free === ALL_SLABS_FREE) {
       this.#emptyChunks -= 1;
     }
     const inChunk = 31 - Math.clz32(free & -free);
-    this.#freeSlabs[chunk] = free & (free - 1);
+    this.freeSlabs[chunk] = free & (free - 1);
     const slab = chunk * SLABS_PER_CHUNK + inChunk;
-    this.#slabClass[slab] = sizeClass;
-    this.#slabUsed[slab] = 0;
-    this.#slabFresh[slab] = 0;
-    this.#slabFree[slab] = 0;
-    this.#slabsInUse += 1;
-    this.#freeBlocks[sizeClass] += CLASS_BLOCKS[sizeClass];
+    this.slabClass[slab] = sizeClass;
+    this.slabUsed[slab] = 0;
+    this.slabFresh[slab] = 0;
+    this.slabFree[slab] = 0;
+    this.slabsInUse += 1;
+    this.freeBlocks[sizeClass] += CLASS_BLOCKS[sizeClass];
     this.#open(slab, sizeClass);
     return slab;
   }
 
   #releaseSlab(slab: number): void {
     const chunk = Math.floor(slab / SLABS_PER_CHUNK);
-    const sizeClass = this.#slabClass[slab];
-    this.#slabsInUse -= 1;
-    this.#freeBlocks[sizeClass] -= CLASS_BLOCKS[sizeClass];
-    const free = this.#freeSlabs[chunk] | (1 << (slab % SLABS_PER_CHUNK));
-    this.#freeSlabs[chunk] = free;
+    const sizeClass = this.slabClass[slab];
+    this.slabsInUse -= 1;
+    this.freeBlocks[sizeClass] -= CLASS_BLOCKS[sizeClass];
+    const free = this.freeSlabs[chunk] | (1 << (slab % SLABS_PER_CHUNK));
+    this.freeSlabs[chunk] = free;
     if (chunk < this.#lowestOpenChunk) {
       this.#lowestOpenChunk = chunk;
     }
@@ -372,7 +397,7 @@ export class Arena {
     this.buffers[chunk] = this.buffers[0]!;
     this.words[chunk] = this.words[0]!;
     this.#views[chunk] = this.#views[0]!;
-    this.#freeSlabs[chunk] = 0;
+    this.freeSlabs[chunk] = 0;
     this.#chunkCount -= 1;
   }
 
@@ -388,7 +413,7 @@ export class Arena {
       );
     }
     this.#placeChunk(chunk, this.#supply.take());
-    this.#freeSlabs[chunk] = ALL_SLABS_FREE;
+    this.freeSlabs[chunk] = ALL_SLABS_FREE;
     this.#chunkCount += 1;
     this.#emptyChunks += 1;
     this.#growBooks((chunk + 1) * SLABS_PER_CHUNK);
@@ -402,14 +427,14 @@ export class Arena {
   }
 
   #growBooks(slabs: number): void {
-    if (slabs <= this.#slabClass.length) {
+    if (slabs <= this.slabClass.length) {
       return;
     }
-    const length = Math.max(slabs, this.#slabClass.length * 2);
-    this.#slabClass = grown(this.#slabClass, new Uint8Array(length));
-    this.#slabUsed = grown(this.#slabUsed, new Uint16Array(length));
-    this.#slabFresh = grown(this.#slabFresh, new Uint16Array(length));
-    this.#slabFree = grown(this.#slabFree, new Uint32Array(length));
+    const length = Math.max(slabs, this.slabClass.length * 2);
+    this.slabClass = grown(this.slabClass, new Uint8Array(length));
+    this.slabUsed = grown(this.slabUsed, new Uint16Array(length));
+    this.slabFresh = grown(this.slabFresh, new Uint16Array(length));
+    this.slabFree = grown(this.slabFree, new Uint32Array(length));
     this.#slabNext = grown(this.#slabNext, new Uint32Array(length));
     this.#slabPrevious = grown(this.#slabPrevious, new Uint32Array(length));
   }

@@ -6,7 +6,36 @@
  * already fault in every huge page.
  */
 import type { TouchMemory } from "./ports.ts";
-import { UntouchedPart } from "./untouched-memory.ts";
+
+/*
+ * V8 counts a large buffer (a region, see chunk-supply.ts) in full from allocation to collection, but the OS backs only
+ * the pages that were written. This module tracks the difference per thread, like V8's own figure. It is used only for
+ * reporting.
+ */
+
+let allBytes = 0;
+const collected = new FinalizationRegistry<UntouchedPart>((part) => part.release());
+
+export function untouchedBytes(): number {
+  return allBytes;
+}
+
+/** The untouched bytes of one region, initially all of them. */
+class UntouchedPart {
+  #bytes: number;
+
+  constructor(memory: ArrayBufferLike) {
+    this.#bytes = memory.byteLength;
+    allBytes += this.#bytes;
+    collected.register(memory, this);
+  }
+
+  /** Stops counting `bytes` as untouched. The default, for a collected region, is all remaining bytes. */
+  release(bytes: number = this.#bytes): void {
+    this.#bytes -= bytes;
+    allBytes -= bytes;
+  }
+}
 
 export const CHUNK_BYTES: number = 1024 * 1024;
 /** An arena allocates this many chunks individually before it uses regions. */
@@ -115,27 +144,16 @@ export class ChunkSupply {
   }
 
   #cut(): Buffer {
-    const region = this.#openRegion() ?? this.#addRegion();
+    const region =
+      this.#regions.values().find(({ fresh }) => fresh < REGION_CHUNKS) ?? this.#addRegion();
     region.untouched.release(CHUNK_BYTES);
     return Buffer.from(region.memory, region.fresh++ * CHUNK_BYTES, CHUNK_BYTES);
   }
 
-  #openRegion(): Region | undefined {
-    for (const region of this.#regions.values()) {
-      if (region.fresh < REGION_CHUNKS) return region;
-    }
-    return undefined;
-  }
-
   #addRegion(): Region {
     const memory = Buffer.allocUnsafeSlow(REGION_CHUNKS * CHUNK_BYTES).buffer;
-    const region: Region = {
-      memory,
-      fresh: 0,
-      untouched: new UntouchedPart(memory),
-      taken: 0,
-      ready: [],
-    };
+    const untouched = new UntouchedPart(memory);
+    const region: Region = { memory, fresh: 0, untouched, taken: 0, ready: [] };
     this.#regions.set(memory, region);
     return region;
   }

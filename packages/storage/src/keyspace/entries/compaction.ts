@@ -8,9 +8,8 @@
  * Compaction runs before each write, at a rate proportional to the bytes that writes allocate and free. Otherwise a long script or
  * transaction after FLUSHDB, which cannot be interrupted, would close all holes at once. No reply depends on compaction.
  */
-import type { Arena, BlockMoved } from "./arena.ts";
+import { SLAB_BYTES, type Arena, type BlockMoved } from "./arena.ts";
 import { CHUNK_BYTES } from "./chunk-supply.ts";
-import { SLAB_BYTES } from "./size-classes.ts";
 
 /** The free space tolerated in slabs, and again in chunks. It exceeds what cannot be reclaimed: one slab per class and the slab tails. */
 export const SLACK_BYTES: number = 8 * 1024 * 1024;
@@ -19,7 +18,7 @@ export const SLACK_PART: number = 1 / 32;
 /** The most slabs that one step evacuates. */
 export const COMPACTED_SLABS_MAX = 16;
 /** After this many blocks (a few hundred µs), a step starts no further slab unless addresses are running out. */
-export const MOVED_BLOCKS_MAX = 1024;
+const MOVED_BLOCKS_MAX = 1024;
 /** The bytes that may be moved per byte allocated or freed: one for each level, and one to catch up. */
 export const EARNED_PER_BYTE = 4;
 /** The additional bytes that may be moved per write. */

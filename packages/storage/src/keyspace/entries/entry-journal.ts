@@ -3,7 +3,6 @@
  * kept by key, because entries move. A value in a Buffer of its own is retained instead of copied.
  */
 import { CHUNK_SHIFT, UNIT_MASK } from "./arena.ts";
-import type { Stub } from "./cold-stub.ts";
 import {
   FLAG_EXPIRY,
   FLAG_WIDE,
@@ -15,11 +14,12 @@ import {
   WIDE_INLINE_KEY_BYTES_MAX,
   WORD_CLOCK,
   WORD_LENGTHS,
+  type Stub,
 } from "./entry-layout.ts";
 import type { EntryStore } from "./entry-store.ts";
 import type { EntryRef } from "./ports.ts";
 import type { Store } from "./store.ts";
-import { copyWords, wordsOf } from "./words.ts";
+import { copyWords, wordsOf } from "./copy-bytes.ts";
 
 /** About what V8 needs for an image or a patch, besides its bytes. */
 const RECORD_BYTES = 160;
@@ -164,12 +164,8 @@ export class EntryJournal {
     // All removals come first, so that the arena never holds more than it did before or after the request.
     for (const image of images) {
       entries.database = databases[image.partition];
-      const ref = index.find(
-        this.#hashOf(image),
-        this.#chunks[image.chunk],
-        image.start,
-        image.keyEnd,
-      );
+      const { chunk, start, keyEnd } = image;
+      const ref = index.find(this.#hashOf(image), this.#chunks[chunk], start, keyEnd);
       if (ref !== 0) live.forget(ref);
     }
     entries.database = selected;
@@ -199,10 +195,7 @@ export class EntryJournal {
     this.#stamp = (this.#stamp % STAMP_MAX) + 2;
     if (this.#stamp > 2) return;
     const { index, entries } = this.#live.store;
-    index.walk(0, Infinity, (ref) => {
-      entries.setAccessClock(ref, 0);
-      return true;
-    });
+    index.forEach((ref) => entries.setAccessClock(ref, 0));
   }
 
   #find(entries: EntryStore, ref: EntryRef): Image | undefined {

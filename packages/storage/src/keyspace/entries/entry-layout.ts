@@ -14,12 +14,13 @@
  * Buffer of its own (value id), its key in the block, or in a Buffer of its own when it does not fit either (key id,
  * else 0). Whether an entry is wide depends on its lengths only, so equal contents have equal shapes on every node.
  * A cold entry is wide regardless of its lengths. Its value is on disk, so the value id is 0 and a stub follows the key
- * (cold-stub.ts).
+ *.
  *
  * epoch: the snapshot epoch in which it was last written (see `snapshot-writer.ts`). access clock: see
  * access-clock.ts.
  */
-import { BLOCK_BYTES_MAX } from "./size-classes.ts";
+import { BLOCK_BYTES_MAX } from "./arena.ts";
+import { KeyspaceError } from "./errors.ts";
 
 export const FLAG_EXPIRY = 1;
 export const FLAG_WIDE = 2;
@@ -36,8 +37,8 @@ export const DATABASES = 16;
 export const PARTITIONS = 32;
 
 export const NARROW_HEADER_BYTES = 12;
-export const EXPIRY_BYTES = 12;
-export const WIDE_BYTES = 12;
+const EXPIRY_BYTES = 12;
+const WIDE_BYTES = 12;
 
 /** The maximum combined length of key and value in a narrow entry. */
 export const NARROW_CONTENT_BYTES_MAX: number =
@@ -80,4 +81,71 @@ export interface EntryFields {
   accessClock: number;
   /** 0 means no expiry. */
   expireAtMs: number;
+}
+
+export const STUB_BYTES = 16;
+/** The key and the stub share the entry's block. */
+export const COLD_KEY_BYTES_MAX: number = WIDE_INLINE_KEY_BYTES_MAX - STUB_BYTES;
+
+/**
+ * The stub that a cold entry holds instead of its value, which is in a segment on disk. All numbers are little-endian.
+ *
+ *   | length of the value u32 | segment ID u32 | offset in the segment u32 | CRC-32 of the value u32 |
+ */
+export interface Stub {
+  readonly lengthBytes: number;
+  readonly segmentId: number;
+  readonly offsetBytes: number;
+  readonly checksum: number;
+}
+
+/** Resolves stubs, and counts the bytes that they refer to. */
+export interface StubOwner {
+  /** The result must not be modified. Throws COLD_UNREADABLE. `store` identifies the store that has the entry `ref`. */
+  read(stub: Stub, ref: number, store: object): Buffer;
+  /** An entry with this stub was created. */
+  retain(stub: Stub): void;
+  /** An entry with this stub was destroyed. */
+  release(stub: Stub): void;
+}
+
+export function readStub(buffer: Buffer, at: number): Stub {
+  return {
+    lengthBytes: buffer.readUInt32LE(at),
+    segmentId: stubSegmentId(buffer, at),
+    offsetBytes: buffer.readUInt32LE(at + 8),
+    checksum: buffer.readUInt32LE(at + 12),
+  };
+}
+
+export function stubSegmentId(buffer: Buffer, at: number): number {
+  return buffer.readUInt32LE(at + 4);
+}
+
+export function writeStub(stub: Stub, buffer: Buffer, at: number): void {
+  buffer.writeUInt32LE(stub.lengthBytes, at);
+  buffer.writeUInt32LE(stub.segmentId, at + 4);
+  buffer.writeUInt32LE(stub.offsetBytes, at + 8);
+  buffer.writeUInt32LE(stub.checksum, at + 12);
+}
+
+/** Throws BAD_EXPIRY unless it is 0 (none) or a positive, finite time in Unix ms. */
+export function checkExpiry(expireAtMs: number): void {
+  if (!(expireAtMs >= 0 && expireAtMs < Infinity)) {
+    throw new KeyspaceError("BAD_EXPIRY", `an expiry of ${expireAtMs} ms is not a point in time`);
+  }
+}
+
+/** Throws TOO_LONG. */
+export function checkKeyLength(length: number): void {
+  if (length > KEY_BYTES_MAX) throw tooLong("key", length, KEY_BYTES_MAX);
+}
+
+/** Throws TOO_LONG. */
+export function checkValueLength(length: number): void {
+  if (length > VALUE_BYTES_MAX) throw tooLong("value", length, VALUE_BYTES_MAX);
+}
+
+function tooLong(what: string, length: number, limit: number): KeyspaceError {
+  return new KeyspaceError("TOO_LONG", `a ${what} of ${length} bytes, the limit is ${limit}`);
 }

@@ -4,9 +4,14 @@
  * A reference is the arena address of the entry's block. It stays valid until the entry is destroyed or moved. A narrow
  * entry fits into its block; a wide one keeps its value in an external Buffer (entry-layout.ts).
  */
-import { CHUNK_SHIFT, UNIT_MASK, Arena, CACHE_LINE_WORDS } from "./arena.ts";
-import type { Stub, StubOwner } from "./cold-stub.ts";
-import { copyBytes } from "./copy-bytes.ts";
+import {
+  CHUNK_SHIFT,
+  UNIT_MASK,
+  Arena,
+  CACHE_LINE_WORDS,
+  CLASS_BYTES,
+  sizeClassOf,
+} from "./arena.ts";
 import {
   DATABASES,
   PARTITIONS,
@@ -25,12 +30,13 @@ import {
   WORD_META,
   WORD_WIDE_KEY_ID,
   WORD_WIDE_VALUE_LENGTH,
+  type Stub,
+  type StubOwner,
   type EntryFields,
 } from "./entry-layout.ts";
+import { copyBytes } from "./copy-bytes.ts";
 import { assertInvariant } from "./errors.ts";
-import { ExternalValues } from "./external-values.ts";
-import { CLASS_BYTES, sizeClassOf } from "./size-classes.ts";
-import { WideEntries } from "./wide-entries.ts";
+import { ExternalValues, WideEntries } from "./wide-entries.ts";
 
 export class EntryStore {
   readonly arena: Arena;
@@ -193,6 +199,12 @@ export class EntryStore {
     return (word << 2) + headerBytes(flags) + (words[word + WORD_LENGTHS] & LENGTH_MASK);
   }
 
+  /** A view of the value, which is valid until the entry changes. */
+  valueBytes(ref: number): Buffer {
+    const start = this.valueStart(ref);
+    return this.valueBuffer(ref).subarray(start, start + this.valueLength(ref));
+  }
+
   /** Whether the value lies in a Buffer of its own. */
   isWide(ref: number): boolean {
     return (this.#meta(ref) & FLAG_WIDE) !== 0;
@@ -288,11 +300,6 @@ export class EntryStore {
     return headerBytes(flags) + (lengths & LENGTH_MASK) + (lengths >>> LENGTH_BITS);
   }
 
-  /** The IDs of the entry's external key and value, if any. */
-  externalIds(ref: number): number[] {
-    return this.isWide(ref) ? this.wide.externalIds(ref) : [];
-  }
-
   /** Prefetches the first two cache lines at the entry's address, which may extend into the next block. */
   firstWords(ref: number): number {
     const words = this.arena.words[ref >>> CHUNK_SHIFT];
@@ -354,9 +361,9 @@ export class EntryStore {
     return this.keyBuffer(ref).compare(key, start, end, from, from + this.keyLength(ref));
   }
 
-  /** Copies `source[start, end)` over the value. The ranges may overlap. */
-  writeValue(ref: number, source: Uint8Array, start: number, end: number): void {
-    copyBytes(source, start, end, this.valueBuffer(ref), this.valueStart(ref));
+  /** Copies `source[start, end)` into the value at offset `at`. The ranges may overlap. */
+  writeValue(ref: number, source: Uint8Array, start: number, end: number, at = 0): void {
+    copyBytes(source, start, end, this.valueBuffer(ref), this.valueStart(ref) + at);
   }
 
   /** Changes the value length of a narrow entry in place. Returns false if the entry is wide or would need another size class. */

@@ -62,3 +62,10 @@ export function treeProblem(check: () => unknown): string | null {
     throw error;
   }
 }
+
+/** Returns an assertion that throws TREE_BROKEN, with this subject before its reason. */
+export function treeAssertion(subject: string): (condition: boolean, reason: string) => void {
+  return (condition, reason) => {
+    if (!condition) throw new KeyspaceError("TREE_BROKEN", `${subject} ${reason}`);
+  };
+}

@@ -52,7 +52,7 @@ export class HashIndex implements KeyOrder {
   #directory: IndexSegment[] = [];
   #depth = DEPTH_MIN;
   #shift = HASH_BITS - DEPTH_MIN;
-  #size = 0;
+  size = 0;
   /** The number of entries in each partition, the internal number of a database (entry-store.ts). */
   readonly #sizes: number[] = Array.from({ length: PARTITIONS }, () => 0);
   #segmentBytes = 0;
@@ -72,10 +72,6 @@ export class HashIndex implements KeyOrder {
     }
   }
 
-  get size(): number {
-    return this.#size;
-  }
-
   sizeOf(database: number): number {
     return this.#sizes[this.#entries.partitionOfDatabase(database)];
   }
@@ -86,7 +82,7 @@ export class HashIndex implements KeyOrder {
 
   /** One entry's share of the index. It is capped because the initial segments are mostly empty. */
   get bytesPerEntry(): number {
-    return Math.min(this.usedBytes / this.#size, SHARE_BYTES_MAX);
+    return Math.min(this.usedBytes / this.size, SHARE_BYTES_MAX);
   }
 
   /** The entry with this key, or 0. */
@@ -180,7 +176,7 @@ export class HashIndex implements KeyOrder {
         continue;
       }
       if (segment.insertAt(at, hash, reference)) {
-        this.#size += 1;
+        this.size += 1;
         this.#sizes[this.#entries.partitionOf(reference)] += 1;
         return;
       }
@@ -195,7 +191,7 @@ export class HashIndex implements KeyOrder {
     assertInvariant(at >= 0, "an entry to remove is not in the index");
     segment.removeAt(at);
     this.#replaceRecent(reference, 0);
-    this.#size -= 1;
+    this.size -= 1;
     this.#sizes[this.#entries.partitionOf(reference)] -= 1;
     if (segment.count <= MERGE_COUNT && this.#mergeUpwards(segment)) {
       return;
@@ -220,7 +216,7 @@ export class HashIndex implements KeyOrder {
       segment.removeWhere(goes);
       const removed = before - segment.count;
       if (removed === 0) continue;
-      this.#size -= removed;
+      this.size -= removed;
       this.#sizes[partition] -= removed;
       this.#rebuild(segment);
     }
@@ -283,6 +279,14 @@ export class HashIndex implements KeyOrder {
     return HASH_END;
   }
 
+  /** Visits all entries in order. `visit` must not change the index. */
+  forEach(visit: (reference: number) => void): void {
+    this.walk(0, Infinity, (reference) => {
+      visit(reference);
+      return true;
+    });
+  }
+
   /** Orders entries by key, then by partition. */
   compareEntries(left: number, right: number): number {
     const entries = this.#entries;
@@ -309,7 +313,7 @@ export class HashIndex implements KeyOrder {
       place += span;
     }
     assertInvariant(bytes === this.#segmentBytes, "the bytes of segments are counted wrong");
-    assertInvariant(references.length === this.#size, "the size of the index is wrong");
+    assertInvariant(references.length === this.size, "the size of the index is wrong");
     for (const [partition, size] of this.#sizes.entries()) {
       const there = references.filter((ref) => this.#entries.partitionOf(ref) === partition).length;
       assertInvariant(there === size, "the size of a database is wrong");
@@ -355,7 +359,7 @@ export class HashIndex implements KeyOrder {
       this.#split(segment);
     } else {
       // In a bulk load, entries cluster at the low end of a segment below its final size, which lengthens every probe.
-      const isBacked = this.#segmentBytes < this.#size * EXPECTED_BYTES_PER_ENTRY;
+      const isBacked = this.#segmentBytes < this.size * EXPECTED_BYTES_PER_ENTRY;
       const countMax = isBacked ? Infinity : segment.count * EXPECTED_GROWTH;
       const expected = Math.min(this.#expectedCount, countMax);
       this.#rebuild(segment, capacityFor(Math.max(segment.count, expected)));
@@ -391,7 +395,7 @@ export class HashIndex implements KeyOrder {
       return true;
     }
     const longer = this.#directory.length * 2;
-    return this.#depth < DEPTH_MAX && longer <= Math.max(DIRECTORY_FREE_LENGTH, this.#size * 2);
+    return this.#depth < DEPTH_MAX && longer <= Math.max(DIRECTORY_FREE_LENGTH, this.size * 2);
   }
 
   #split(segment: IndexSegment): void {

@@ -15,7 +15,7 @@ export interface KeyOrder {
   compareEntries(left: number, right: number): number;
 }
 
-export const SEGMENT_CAPACITY_MIN = 16;
+const SEGMENT_CAPACITY_MIN = 16;
 /** A segment is rebuilt above this load factor. */
 const LOAD_MAX = 0.85;
 /** A segment is rebuilt below this load factor. */

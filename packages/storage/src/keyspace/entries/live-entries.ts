@@ -4,23 +4,30 @@
  */
 import { AccessClock, type UseCounting } from "./access-clock.ts";
 import { Compaction } from "./compaction.ts";
-import type { ByteRange, EntryRef } from "./ports.ts";
+import type { ByteRange, EntryRef, KeyObserver } from "./ports.ts";
 import type { ArenaOptions } from "./arena.ts";
-import { COLD_KEY_BYTES_MAX, type Stub, type StubOwner } from "./cold-stub.ts";
+import {
+  COLD_KEY_BYTES_MAX,
+  NARROW_CONTENT_BYTES_MAX,
+  checkExpiry,
+  checkKeyLength,
+  checkValueLength,
+  type Stub,
+  type StubOwner,
+  type EntryFields,
+} from "./entry-layout.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import { CurrentRequest } from "./current-request.ts";
-import { type EntryFields, NARROW_CONTENT_BYTES_MAX } from "./entry-layout.ts";
 import type { Hasher } from "./hash.ts";
-import type { KeyObserver } from "./key-observer.ts";
-import { checkExpiry, checkKeyLength, checkValueLength } from "./limit-checks.ts";
 import { spliceNarrow } from "./narrow-splice.ts";
-import { SnapshotEpochs } from "./snapshot-epochs.ts";
+import { SnapshotEpochs } from "./snapshot-writer.ts";
 import { Store } from "./store.ts";
 
 /** Set in the type byte of large collections, whose elements are in pages: B-tree nodes that are stored separately. */
 export const HAS_PAGES = 0x80;
 
 export interface LiveEntriesOptions extends ArenaOptions {
+  /** The LFU parameters, which may change at any time. The defaults are those of Redis. */
   readonly useCounting?: Readonly<UseCounting> | undefined;
 }
 
@@ -119,7 +126,7 @@ export class LiveEntries {
     return made;
   }
 
-  /** See KeyspaceApi.find. */
+  /** See Keyspace.find. */
   find(buffer: Uint8Array, start: number, end: number, nowMs: number): EntryRef {
     const { store } = this;
     const ref = store.index.find(this.request.hash(buffer, start, end), buffer, start, end);
@@ -132,12 +139,8 @@ export class LiveEntries {
   announceOverdue(ref: EntryRef, fields: number): void {
     const { entries } = this.store;
     const start = entries.keyStart(ref);
-    this.observer?.keyOverdue(
-      entries.keyBuffer(ref),
-      start,
-      start + entries.keyLength(ref),
-      fields,
-    );
+    const end = start + entries.keyLength(ref);
+    this.observer?.keyOverdue(entries.keyBuffer(ref), start, end, fields);
   }
 
   /** Notifies the observer that a key is about to get a value. `old` is its current entry, or 0. */
@@ -268,7 +271,7 @@ export class LiveEntries {
     return result < length ? this.resizeValue(room, result) : room;
   }
 
-  /** See KeyspaceApi.setExpireAt. */
+  /** See Keyspace.setExpireAt. */
   setExpireAt(ref: EntryRef, expireAtMs: number): EntryRef {
     checkExpiry(expireAtMs);
     const store = this.store;
@@ -294,7 +297,7 @@ export class LiveEntries {
     return moved;
   }
 
-  /** See KeyspaceApi.remove. */
+  /** See Keyspace.remove. */
   remove(buffer: Uint8Array, start: number, end: number, nowMs: number): boolean {
     const store = this.store;
     const hash = this.request.hash(buffer, start, end);
@@ -370,18 +373,12 @@ export class LiveEntries {
     const hash = this.hashOf(ref);
     epochs.preserve(store, ref, hash);
     index.remove(hash, ref);
-    const fields = {
-      database: entries.database,
-      typeByte: entries.typeByte(ref),
-      epoch: epochs.current,
-      accessClock: entries.accessClock(ref),
-      expireAtMs: 0,
-    };
+    const fields = { ...entries.fieldsOf(ref, 0), epoch: epochs.current };
     const moved = entries.moveWide(ref, fields, key, 0, key.length);
     this.putInPlace(this.hashOf(moved), 0, moved);
   }
 
-  /** See KeyspaceApi.copyTo. With `takesStub`, the copy of a cold entry shares its stub, so the original must be removed. */
+  /** See Keyspace.copyTo. With `takesStub`, the copy of a cold entry shares its stub, so the original must be removed. */
   copyTo(ref: EntryRef, to: ByteRange, nowMs: number, takesStub = false): EntryRef {
     checkKeyLength(to.end - to.start);
     const store = this.store;
@@ -404,15 +401,8 @@ export class LiveEntries {
     const expireAtMs = entries.expireAtMs(ref);
     // A cold value is read first, because that may fail.
     const bytes = takesStub ? null : entries.valueBuffer(ref);
-    const made = this.make(
-      entries.typeByte(ref),
-      to.buffer,
-      to.start,
-      to.end,
-      value,
-      expireAtMs,
-      nowMs,
-    );
+    const typeByte = entries.typeByte(ref);
+    const made = this.make(typeByte, to.buffer, to.start, to.end, value, expireAtMs, nowMs);
     const valueStart = entries.valueStart(ref);
     if (bytes !== null) entries.writeValue(made, bytes, valueStart, valueStart + length);
     if (replaced !== 0) {

@@ -3,8 +3,8 @@
  * narrow if it fits into one block of the arena, and otherwise wide. Each byte is moved only once, even if the entry
  * changes its size class.
  */
-import { CHUNK_SHIFT, UNIT_MASK, type Arena } from "./arena.ts";
-import { copyBytes } from "./copy-bytes.ts";
+import { CHUNK_SHIFT, UNIT_MASK, sizeClassOf, type Arena } from "./arena.ts";
+import { copyBytes, copyWords } from "./copy-bytes.ts";
 import {
   FLAG_WIDE,
   headerBytes,
@@ -13,8 +13,6 @@ import {
   NARROW_CONTENT_BYTES_MAX,
   WORD_LENGTHS,
 } from "./entry-layout.ts";
-import { sizeClassOf } from "./size-classes.ts";
-import { copyWords } from "./words.ts";
 
 /** A native copy is faster for longer ranges. */
 const WORD_MOVED_BYTES_MAX = 256;

@@ -8,7 +8,7 @@
  * Version 1 holds only keys. Version 2 adds a second section of the same form, after the end mark, for the pages of collections. Version 3
  * also allows keys in databases other than 0.
  * Version 4 also has flushed keys that are not freed yet, in the hidden databases 16 to 31.
- * Version 5 also has cold entries, whose value is a stub (cold-stub.ts). The segments that they name are restored first.
+ * Version 5 also has cold entries, whose value is a stub (entry-layout.ts). The segments that they name are restored first.
  * Version 6 also has cold pages, which are leaves.
  * From feature level 10, stream heads and consumers may be longer in any version; older releases refuse such a snapshot by its level.
  *
@@ -21,7 +21,7 @@ export const FORMAT_VERSION = 6;
 export const FORMAT_VERSION_WITHOUT_COLD_PAGES = 5;
 export const FORMAT_VERSION_WITHOUT_COLD_VALUES = 4;
 export const FORMAT_VERSION_WITHOUT_FLUSHED_KEYS = 3;
-export const FORMAT_VERSION_OF_ONE_DATABASE = 2;
+const FORMAT_VERSION_OF_ONE_DATABASE = 2;
 export const FORMAT_VERSION_WITHOUT_PAGES = 1;
 export const START_BYTES = 12;
 
@@ -40,11 +40,10 @@ export function databaseOfKind(kind: number): number {
 }
 
 export const RECORD_HEADER_BYTES = 10;
-export const RECORD_EXPIRY_BYTES = 8;
+const RECORD_EXPIRY_BYTES = 8;
 export const RECORD_HEADER_BYTES_MAX: number = RECORD_HEADER_BYTES + RECORD_EXPIRY_BYTES;
 
-export const OFFSET_COUNT_LOW = 4;
-export const OFFSET_COUNT_HIGH = 8;
+export const OFFSET_COUNT = 4;
 export const OFFSET_TYPE = 1;
 export const OFFSET_KEY_LENGTH = 2;
 export const OFFSET_VALUE_LENGTH = 6;

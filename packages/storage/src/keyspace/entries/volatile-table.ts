@@ -28,17 +28,13 @@ interface Page {
 export class VolatileTable {
   readonly #entries: EntryStore;
   readonly #pages: Page[] = [];
-  #count = 0;
+  count = 0;
   /** The number of keys with an expiry in each partition, the internal number of a database (entry-store.ts). */
   readonly #counts: number[] = Array.from({ length: PARTITIONS }, () => 0);
   #rotation = 0;
 
   constructor(entries: EntryStore) {
     this.#entries = entries;
-  }
-
-  get count(): number {
-    return this.#count;
   }
 
   countOf(database: number): number {
@@ -51,14 +47,14 @@ export class VolatileTable {
 
   /** The entry must have an expiry and must not be in the table yet. */
   add(reference: number, expireAtMs: number): void {
-    const place = this.#count;
+    const place = this.count;
     if (place >>> PAGE_SHIFT === this.#pages.length) {
       this.#pages.push({
         references: new Uint32Array(PAGE_PLACES),
         seconds: new Uint32Array(PAGE_PLACES),
       });
     }
-    this.#count += 1;
+    this.count += 1;
     this.#counts[this.#entries.partitionOf(reference)] += 1;
     this.set(place, reference, expireAtMs);
     this.#entries.setVolatilePlace(reference, place);
@@ -72,9 +68,9 @@ export class VolatileTable {
   }
 
   remove(place: number): void {
-    assertInvariant(place < this.#count, "a place beyond the end of the volatile table");
-    const last = this.#count - 1;
-    this.#count = last;
+    assertInvariant(place < this.count, "a place beyond the end of the volatile table");
+    const last = this.count - 1;
+    this.count = last;
     const to = this.#pages[place >>> PAGE_SHIFT];
     this.#counts[this.#entries.partitionOf(to.references[place & PAGE_MASK])] -= 1;
     if (place !== last) {
@@ -85,7 +81,7 @@ export class VolatileTable {
       this.#entries.setVolatilePlace(reference, place);
     }
     // Half a page of slack avoids repeatedly adding and dropping a page at a boundary.
-    const needed = this.#count === 0 ? 0 : this.#count + PAGE_PLACES / 2;
+    const needed = this.count === 0 ? 0 : this.count + PAGE_PLACES / 2;
     while ((this.#pages.length - 1) * PAGE_PLACES >= needed && this.#pages.length > 0) {
       this.#pages.pop();
     }
@@ -101,9 +97,9 @@ export class VolatileTable {
     visit: (reference: number) => void,
   ): void {
     const nowSeconds = toSeconds(nowMs);
-    let examine = Math.min(budget.examineMax, this.#count);
+    let examine = Math.min(budget.examineMax, this.count);
     let left = budget.limit;
-    let place = this.#rotation < this.#count ? this.#rotation : 0;
+    let place = this.#rotation < this.count ? this.#rotation : 0;
     for (; examine > 0 && left > 0; examine -= 1) {
       const page = this.#pages[place >>> PAGE_SHIFT];
       if (page.seconds[place & PAGE_MASK] <= nowSeconds) {
@@ -113,16 +109,16 @@ export class VolatileTable {
           left -= 1;
         }
       }
-      place = place + 1 === this.#count ? 0 : place + 1;
+      place = place + 1 === this.count ? 0 : place + 1;
     }
     this.#rotation = place;
   }
 
   /** Samples `count` entries with replacement, or visits each once if there are at most `count`. */
   sample(count: number, random: () => number, visit: (reference: number) => void): void {
-    const isAll = count >= this.#count;
-    for (let drawn = 0; drawn < Math.min(count, this.#count); drawn += 1) {
-      const place = isAll ? drawn : Math.floor(random() * this.#count);
+    const isAll = count >= this.count;
+    for (let drawn = 0; drawn < Math.min(count, this.count); drawn += 1) {
+      const place = isAll ? drawn : Math.floor(random() * this.count);
       const reference = this.#pages[place >>> PAGE_SHIFT].references[place & PAGE_MASK];
       if (!this.#entries.isFlushed(reference)) visit(reference);
     }
@@ -131,10 +127,10 @@ export class VolatileTable {
   /** The mean TTL of about 256 unexpired keys of a database, sampled evenly over the table. Returns 0 if the sample has none. */
   averageTtlMs(nowMs: number, database: number): number {
     const ofSample = Math.floor(this.countOf(database) / TTL_SAMPLE);
-    const step = Math.max(1, ofSample, Math.ceil(this.#count / TTL_PLACES_MAX));
+    const step = Math.max(1, ofSample, Math.ceil(this.count / TTL_PLACES_MAX));
     let sumMs = 0;
     let living = 0;
-    for (let place = 0; place < this.#count; place += step) {
+    for (let place = 0; place < this.count; place += step) {
       const reference = this.#pages[place >>> PAGE_SHIFT].references[place & PAGE_MASK];
       if (this.#entries.databaseOf(reference) !== database) continue;
       const leftMs = this.#entries.expireAtMs(reference) - nowMs;
@@ -155,16 +151,16 @@ export class VolatileTable {
       }
       withExpiry += 1;
       const place = this.#entries.volatilePlace(reference);
-      assertInvariant(place < this.#count, "an entry's volatile place does not exist");
+      assertInvariant(place < this.count, "an entry's volatile place does not exist");
       const page = this.#pages[place >>> PAGE_SHIFT];
       const index = place & PAGE_MASK;
       assertInvariant(page.references[index] === reference, "a volatile place holds another");
       const seconds = toSeconds(this.#entries.expireAtMs(reference));
       assertInvariant(page.seconds[index] === seconds, "a volatile place has another expiry");
     }
-    assertInvariant(withExpiry === this.#count, "the count of volatile keys is wrong");
+    assertInvariant(withExpiry === this.count, "the count of volatile keys is wrong");
     const counted = this.#counts.reduce((sum, count) => sum + count, 0);
-    assertInvariant(counted === this.#count, "the count of volatile keys of a database is wrong");
+    assertInvariant(counted === this.count, "the count of volatile keys of a database is wrong");
   }
 }
 

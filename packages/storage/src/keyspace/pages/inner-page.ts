@@ -7,7 +7,7 @@
  * separator is ignored. Trees without keys have empty separators.
  */
 import { copyBytes } from "../entries/copy-bytes.ts";
-import { PAGE_ID_BYTES, readPageId, writePageId } from "./page-id.ts";
+import { PAGE_ID_BYTES, readPageId, writePageId } from "./tree-root.ts";
 import { endAt, prefixBytes, writePrefix } from "./prefixed.ts";
 
 const COUNT_OFFSET: number = PAGE_ID_BYTES;

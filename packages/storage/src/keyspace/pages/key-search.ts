@@ -6,7 +6,7 @@
  */
 import type { EntryStore } from "../entries/entry-store.ts";
 import type { EntryRef } from "../entries/ports.ts";
-import { wordsOf } from "../entries/words.ts";
+import { wordsOf } from "../entries/copy-bytes.ts";
 import { compareBytes, headOf, wordAt } from "./byte-order.ts";
 import { endAt, SHORT_BYTES_MAX, startAt } from "./prefixed.ts";
 

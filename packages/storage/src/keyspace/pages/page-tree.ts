@@ -5,7 +5,6 @@
  * Key and value arguments must not point into this keyspace's memory.
  */
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
-import { copyBytes } from "../entries/copy-bytes.ts";
 import {
   addToInnerCount,
   innerBytes,
@@ -16,36 +15,36 @@ import {
   writeInner,
   type InnerChild,
 } from "./inner-page.ts";
-import { writePageId } from "./page-id.ts";
+import { writePageId, INNER_BYTES_MAX, type TreeRoot, type TreeShape } from "./tree-root.ts";
 import type { Pages } from "./pages.ts";
 import { prefixBytes, stringBytes, writePrefix, writeString } from "./prefixed.ts";
-import { LeafCut, separatorBetween } from "./leaf-cut.ts";
-import { addLeafBeside, growthAt, holdsOneLongElement, writeElement } from "./leaf-insert.ts";
-import { copyPages } from "./tree-copy.ts";
+import {
+  separatorBetween,
+  addLeafBeside,
+  growthAt,
+  holdsOneLongElement,
+  writeElement,
+  leafCut,
+  innerCut,
+  type Growth,
+} from "./leaf-cut.ts";
+import { copyPages } from "./whole-tree.ts";
 import { TreePath } from "./tree-path.ts";
-import type { TreeRoot } from "./tree-root.ts";
-import { INNER_BYTES_MAX, type TreeShape } from "./tree-shape.ts";
 
 const NO_BYTES = Buffer.alloc(0);
 /** A leaf below this fraction of its limit merges with a neighbour if together they fill at most `JOINED_PART`. */
 const SPARSE_PART = 0.25;
 const JOINED_PART = 0.75;
 
-/** Where an element was added. A tree that grows only at one end keeps its pages full. */
-export type Growth = "start" | "middle" | "end";
-
 export class PageTree {
   readonly shape: TreeShape;
   /** The cursor, as positioned by the last `find` or `seek`. */
   readonly at: TreePath;
-  readonly #pages: Pages;
-  readonly #cut: LeafCut;
-
+  protected readonly pages: Pages;
   constructor(pages: Pages, shape: TreeShape) {
-    this.#pages = pages;
+    this.pages = pages;
     this.shape = shape;
     this.at = new TreePath(pages, shape);
-    this.#cut = new LeafCut(this.at);
   }
 
   /** Returns whether the key exists. If so, `at` points to it; otherwise `at.rank` is its insertion rank. */
@@ -84,7 +83,7 @@ export class PageTree {
   /** Inserts or updates a key, and returns true if it is new. `value` is null in a "key" tree. */
   put(root: TreeRoot, key: ByteRange, value: ByteRange | null): boolean {
     if (!this.find(root, key.buffer, key.start, key.end)) {
-      this.#insert(root, key, value);
+      this.addKey(root, key, value);
       return true;
     }
     if (value !== null) {
@@ -93,24 +92,15 @@ export class PageTree {
     return false;
   }
 
-  /** Inserts a key at the position where the preceding `find` failed to find it. */
-  addKey(root: TreeRoot, key: ByteRange, value: ByteRange | null): void {
-    this.#insert(root, key, value);
-  }
-
   /** Replaces the value of the element at the cursor. */
   replace(root: TreeRoot, value: ByteRange): void {
     const { at, shape } = this;
-    this.#pages.watchers.of(root)?.splicing(root, at.rank, 1, 1);
-    const { entries } = this.#pages.live.store;
+    this.pages.watchers.of(root)?.splicing(root, at.rank, 1, 1);
+    const { entries } = this.pages.live.store;
     const from = shape.element === "pair" ? at.keyEnd : entries.valueStart(at.leafRef) + at.offset;
     const offset = from - entries.valueStart(at.leafRef);
-    const leaf = this.#pages.live.splice(
-      at.leafRef,
-      offset,
-      at.valueEnd - from,
-      stringBytes(value),
-    );
+    const removed = at.valueEnd - from;
+    const leaf = this.pages.live.splice(at.leafRef, offset, removed, stringBytes(value));
     writeString(entries.valueBuffer(leaf), entries.valueStart(leaf) + offset, value);
     if (at.leafCount > 1 && entries.valueLength(leaf) > shape.leafBytesMax) {
       this.splitLeaf(root, at.rank, "middle");
@@ -123,8 +113,8 @@ export class PageTree {
    */
   spliceValue(root: TreeRoot, offset: number, removed: number, added: ByteRange): void {
     const { at } = this;
-    this.#pages.watchers.of(root)?.splicing(root, at.rank, 1, 1);
-    const { live } = this.#pages;
+    this.pages.watchers.of(root)?.splicing(root, at.rank, 1, 1);
+    const { live } = this.pages;
     const { entries } = live.store;
     const start = entries.valueStart(at.leafRef);
     const prefix = at.keyEnd - start;
@@ -133,8 +123,7 @@ export class PageTree {
     const length = at.valueEnd - at.valueStart;
     const result = length - removed + addedBytes;
     let leaf = live.splice(at.leafRef, place, removed, addedBytes);
-    const into = entries.valueStart(leaf) + place;
-    copyBytes(added.buffer, added.start, added.end, entries.valueBuffer(leaf), into);
+    entries.writeValue(leaf, added.buffer, added.start, added.end, place);
     if (prefixBytes(length) !== prefixBytes(result)) {
       leaf = live.splice(leaf, prefix, prefixBytes(length), prefixBytes(result));
     }
@@ -153,7 +142,7 @@ export class PageTree {
 
   /** Removes the element at the cursor. */
   removeFound(root: TreeRoot): void {
-    this.#pages.watchers.of(root)?.splicing(root, this.at.rank, 1, 0);
+    this.pages.watchers.of(root)?.splicing(root, this.at.rank, 1, 0);
     if (this.at.leafCount === 1) this.#removeWhole(root, 1);
     else this.#removeFromLeaf(root, 1);
   }
@@ -161,7 +150,7 @@ export class PageTree {
   /** Removes up to `count` elements, starting at `rank`. */
   remove(root: TreeRoot, rank: number, count: number): void {
     let left = Math.min(count, root.count - rank);
-    if (left > 0) this.#pages.watchers.of(root)?.splicing(root, rank, left, 0);
+    if (left > 0) this.pages.watchers.of(root)?.splicing(root, rank, left, 0);
     while (left > 0) {
       this.at.toUnreadLeaf(root, rank);
       const whole = this.at.leafRank === rank ? this.#removeWhole(root, left) : 0;
@@ -173,7 +162,7 @@ export class PageTree {
   /** Empties the tree. Its pages are freed incrementally (`Pages.bury`). */
   free(root: TreeRoot): void {
     if (root.count > 0) {
-      this.#pages.bury(root.id, root.height);
+      this.pages.bury(root.id, root.height);
     }
     root.clear();
   }
@@ -181,7 +170,7 @@ export class PageTree {
   /** Points `root` to a deep copy of its pages. */
   copy(root: TreeRoot): void {
     if (root.count > 0) {
-      root.id = copyPages(this.#pages, root.id, root.height);
+      root.id = copyPages(this.pages, root.id, root.height);
     }
   }
 
@@ -191,29 +180,29 @@ export class PageTree {
     this.#absorb(root, this.at.offsets[1], leaves);
   }
 
-  /** Inserts at the cursor. */
-  #insert(root: TreeRoot, first: ByteRange, second: ByteRange | null): void {
+  /** Inserts a key at the position where the preceding `find` failed to find it. */
+  addKey(root: TreeRoot, first: ByteRange, second: ByteRange | null): void {
     const added = stringBytes(first) + (second === null ? 0 : stringBytes(second));
-    const { entries } = this.#pages.live.store;
+    const { entries } = this.pages.live.store;
     if (root.count === 0) {
-      root.id = this.#pages.make(added);
+      root.id = this.pages.make(added);
       root.height = 0;
       root.count = 1;
-      const leaf = this.#pages.find(root.id);
+      const leaf = this.pages.find(root.id);
       writeElement(entries.valueBuffer(leaf), entries.valueStart(leaf), first, second);
       return;
     }
     const { at } = this;
-    this.#pages.watchers.of(root)?.splicing(root, at.rank, 0, 1, first);
-    if (holdsOneLongElement(this.#pages, at, this.shape)) {
+    this.pages.watchers.of(root)?.splicing(root, at.rank, 0, 1, first);
+    if (holdsOneLongElement(this.pages, at, this.shape)) {
       const { rank } = at;
       this.addToCounts(root, 1, 1);
-      const [left, right] = addLeafBeside(this.#pages, at, first, second);
+      const [left, right] = addLeafBeside(this.pages, at, first, second);
       this.addSibling(root, 1, left, right, growthAt(rank, root.count - 1));
       at.toRank(root, rank);
       return;
     }
-    const leaf = this.#pages.live.splice(at.leafRef, at.offset, 0, added);
+    const leaf = this.pages.live.splice(at.leafRef, at.offset, 0, added);
     writeElement(entries.valueBuffer(leaf), entries.valueStart(leaf) + at.offset, first, second);
     this.addToCounts(root, 1, 1);
     if (entries.valueLength(leaf) > this.shape.leafBytesMax) {
@@ -229,14 +218,14 @@ export class PageTree {
     root.count += change;
     const { refs, ids, offsets } = this.at;
     for (let height = fromHeight; height <= root.height; height += 1) {
-      this.#pages.addToCount(refs[height], ids[height], offsets[height], change);
+      this.pages.addToCount(refs[height], ids[height], offsets[height], change);
     }
   }
 
   /** Returns the path's inner page at this height, prepared for a write in place. */
   #ownInner(height: number): EntryRef {
-    const page = this.#pages.find(this.at.ids[height]);
-    this.#pages.live.prepareWrite(page);
+    const page = this.pages.find(this.at.ids[height]);
+    this.pages.live.prepareWrite(page);
     return page;
   }
 
@@ -249,15 +238,17 @@ export class PageTree {
   /** Splits the current leaf if it is too long. Returns true if one of the halves may still be too long. */
   #splitHere(root: TreeRoot, growth: Growth): boolean {
     const { at, shape } = this;
-    const length = this.#pages.live.store.entries.valueLength(at.leafRef);
+    const length = this.pages.live.store.entries.valueLength(at.leafRef);
     if (length <= shape.leafBytesMax || at.leafCount === 1) return false;
-    const cut = this.#cut.find(length, growth);
-    const separator = shape.element === "value" ? NO_BYTES : separatorBetween(at.buffer, cut);
+    const cut = leafCut(at, length, growth);
+    const separator =
+      shape.element === "value" ? NO_BYTES : separatorBetween(at.buffer, cut.before, cut.behind);
     const right = this.#cutOff(at.leafId, cut.offset);
+    const left = { id: at.leafId, count: cut.place, separator: NO_BYTES };
     this.addSibling(
       root,
       1,
-      { id: at.leafId, count: cut.place, separator: NO_BYTES },
+      left,
       { id: right, count: at.leafCount - cut.place, separator },
       growth,
     );
@@ -266,14 +257,14 @@ export class PageTree {
 
   /** Moves a page's bytes from `offset` onward to a new page, and returns its number. */
   #cutOff(id: number, offset: number): number {
-    const { live } = this.#pages;
+    const { live } = this.pages;
     const { entries } = live.store;
-    const moved = entries.valueLength(this.#pages.find(id)) - offset;
-    const right = this.#pages.make(moved);
-    const left = this.#pages.find(id);
+    const moved = entries.valueLength(this.pages.find(id)) - offset;
+    const right = this.pages.make(moved);
+    const left = this.pages.find(id);
     const start = entries.valueStart(left) + offset;
-    entries.writeValue(this.#pages.find(right), entries.valueBuffer(left), start, start + moved);
-    live.onCarried?.(left, this.#pages.find(right));
+    entries.writeValue(this.pages.find(right), entries.valueBuffer(left), start, start + moved);
+    live.onCarried?.(left, this.pages.find(right));
     live.splice(left, offset, moved, 0);
     return right;
   }
@@ -286,13 +277,13 @@ export class PageTree {
     right: InnerChild,
     growth: Growth,
   ): void {
-    const { entries } = this.#pages.live.store;
+    const { entries } = this.pages.live.store;
     if (height > root.height) {
       const leftBytes = innerBytes(0);
-      const id = this.#pages.make(leftBytes + innerBytes(right.separator.length));
-      this.#pages.watchers.setRootId(root, id);
+      const id = this.pages.make(leftBytes + innerBytes(right.separator.length));
+      this.pages.watchers.setRootId(root, id);
       root.height = height;
-      const top = this.#pages.find(root.id);
+      const top = this.pages.find(root.id);
       const start = entries.valueStart(top);
       writeInner(entries.valueBuffer(top), start, left);
       writeInner(entries.valueBuffer(top), start + leftBytes, right);
@@ -304,7 +295,7 @@ export class PageTree {
     writePageId(entries.valueBuffer(page), child, left.id);
     setInnerCount(entries.valueBuffer(page), child, left.count);
     const behind = innerEnd(entries.valueBuffer(page), child) - start;
-    const longer = this.#pages.live.splice(page, behind, 0, innerBytes(right.separator.length));
+    const longer = this.pages.live.splice(page, behind, 0, innerBytes(right.separator.length));
     writeInner(entries.valueBuffer(longer), entries.valueStart(longer) + behind, right);
     if (entries.valueLength(longer) > INNER_BYTES_MAX) {
       this.#splitInner(root, height, growth);
@@ -313,23 +304,17 @@ export class PageTree {
 
   #splitInner(root: TreeRoot, height: number, growth: Growth): void {
     const id = this.at.ids[height];
-    const { entries } = this.#pages.live.store;
-    const page = this.#pages.find(id);
-    const cut = this.#cut.findInner(
-      entries.valueBuffer(page),
-      entries.valueStart(page),
-      entries.valueLength(page),
-      growth,
-    );
+    const { entries } = this.pages.live.store;
+    const page = this.pages.find(id);
+    const cut = innerCut(entries.valueBytes(page), growth);
     if (cut === null) return;
-    const right = this.#cutOff(id, cut.offset);
-    this.addSibling(
-      root,
-      height + 1,
-      { id, count: cut.countBefore, separator: NO_BYTES },
-      { id: right, count: cut.countBehind, separator: cut.separator },
-      growth,
-    );
+    const left = { id, count: cut.countBefore, separator: NO_BYTES };
+    const right = {
+      id: this.#cutOff(id, cut.offset),
+      count: cut.countBehind,
+      separator: cut.separator,
+    };
+    this.addSibling(root, height + 1, left, right, growth);
   }
 
   /** Removes the largest subtree of at most `count` elements that begins with the current leaf. Returns their number, which may be 0. */
@@ -353,17 +338,14 @@ export class PageTree {
   /** Removes the path's child at this height with its subtree. */
   #removeChild(root: TreeRoot, height: number): void {
     const { at } = this;
-    const { live } = this.#pages;
+    const { live } = this.pages;
     this.addToCounts(root, height, -at.counts[height]);
     const { entries } = live.store;
-    const from = this.#pages.find(at.ids[height]);
+    const from = this.pages.find(at.ids[height]);
     const start = entries.valueStart(from);
-    this.#pages.bury(
-      innerPageId(entries.valueBuffer(from), start + at.offsets[height]),
-      height - 1,
-    );
+    this.pages.bury(innerPageId(entries.valueBuffer(from), start + at.offsets[height]), height - 1);
     for (let above = height; above <= root.height; above += 1) {
-      const page = this.#pages.find(at.ids[above]);
+      const page = this.pages.find(at.ids[above]);
       const first = entries.valueStart(page);
       const child = first + at.offsets[above];
       const bytes = innerEnd(entries.valueBuffer(page), child) - child;
@@ -372,7 +354,7 @@ export class PageTree {
         break;
       }
       // The page has no other child, so it is removed too.
-      this.#pages.free(at.ids[above]);
+      this.pages.free(at.ids[above]);
     }
     this.#lower(root);
   }
@@ -381,7 +363,7 @@ export class PageTree {
   #removeFromLeaf(root: TreeRoot, countMax: number): number {
     const { at } = this;
     const count = Math.min(countMax, at.leafCount - at.place);
-    const { live } = this.#pages;
+    const { live } = this.pages;
     const { entries } = live.store;
     const start = entries.valueStart(at.leafRef) + at.offset;
     let end = start;
@@ -403,8 +385,8 @@ export class PageTree {
 
   /** Merges the current leaf with an adjacent sibling if the result is small enough. */
   #joinLeaf(root: TreeRoot): void {
-    const { entries } = this.#pages.live.store;
-    const page = this.#pages.find(this.at.ids[1]);
+    const { entries } = this.pages.live.store;
+    const page = this.pages.find(this.at.ids[1]);
     const buffer = entries.valueBuffer(page);
     const start = entries.valueStart(page);
     const end = start + entries.valueLength(page);
@@ -424,38 +406,32 @@ export class PageTree {
   }
 
   #mayJoin(buffer: Uint8Array, left: number, right: number): boolean {
-    const { entries } = this.#pages.live.store;
+    const { entries } = this.pages.live.store;
     const bytes =
-      entries.valueLength(this.#pages.find(innerPageId(buffer, left))) +
-      entries.valueLength(this.#pages.find(innerPageId(buffer, right)));
+      entries.valueLength(this.pages.find(innerPageId(buffer, left))) +
+      entries.valueLength(this.pages.find(innerPageId(buffer, right)));
     return bytes <= this.shape.leafBytesMax * JOINED_PART;
   }
 
   /** Merges two leaves, given by the offsets of their records in the parent page. */
   #join(root: TreeRoot, left: number, right: number): void {
-    const { live } = this.#pages;
+    const { live } = this.pages;
     const { entries } = live.store;
-    const page = this.#pages.find(this.at.ids[1]);
+    const page = this.pages.find(this.at.ids[1]);
     const leftId = innerPageId(entries.valueBuffer(page), entries.valueStart(page) + left);
     const rightId = innerPageId(entries.valueBuffer(page), entries.valueStart(page) + right);
-    const length = entries.valueLength(this.#pages.find(leftId));
-    const added = entries.valueLength(this.#pages.find(rightId));
-    const joined = live.splice(this.#pages.find(leftId), length, 0, added);
-    const from = this.#pages.find(rightId);
+    const length = entries.valueLength(this.pages.find(leftId));
+    const added = entries.valueLength(this.pages.find(rightId));
+    const joined = live.splice(this.pages.find(leftId), length, 0, added);
+    const from = this.pages.find(rightId);
     const fromStart = entries.valueStart(from);
-    copyBytes(
-      entries.valueBuffer(from),
-      fromStart,
-      fromStart + added,
-      entries.valueBuffer(joined),
-      entries.valueStart(joined) + length,
-    );
+    entries.writeValue(joined, entries.valueBuffer(from), fromStart, fromStart + added, length);
     this.#absorb(root, left, 1);
   }
 
   /** `absorbLeaves` for the child at offset `left` of the path's lowest inner page. */
   #absorb(root: TreeRoot, left: number, leaves: number): void {
-    const { entries } = this.#pages.live.store;
+    const { entries } = this.pages.live.store;
     const page = this.#ownInner(1);
     const buffer = entries.valueBuffer(page);
     const start = entries.valueStart(page);
@@ -463,23 +439,23 @@ export class PageTree {
     let end = first;
     for (let freed = 0; freed < leaves; freed += 1, end = innerEnd(buffer, end)) {
       addToInnerCount(buffer, start + left, innerCount(buffer, end));
-      this.#pages.free(innerPageId(buffer, end));
+      this.pages.free(innerPageId(buffer, end));
     }
-    this.#pages.live.splice(page, first - start, end - first, 0);
+    this.pages.live.splice(page, first - start, end - first, 0);
     this.#lower(root);
   }
 
   /** Replaces the root with its child for as long as it has only one. */
   #lower(root: TreeRoot): void {
-    const { entries } = this.#pages.live.store;
+    const { entries } = this.pages.live.store;
     while (root.height > 0) {
-      const top = this.#pages.find(root.id);
+      const top = this.pages.find(root.id);
       const buffer = entries.valueBuffer(top);
       const start = entries.valueStart(top);
       if (innerEnd(buffer, start) < start + entries.valueLength(top)) return;
       const child = innerPageId(buffer, start);
-      this.#pages.free(root.id);
-      this.#pages.watchers.setRootId(root, child);
+      this.pages.free(root.id);
+      this.pages.watchers.setRootId(root, child);
       root.height -= 1;
     }
   }

@@ -6,16 +6,89 @@
  *
  *   | next number 48 bits | ( page 48 bits | height ) ... |
  */
+import type { ByteRange, EntryRef } from "../entries/ports.ts";
+import { PAGE_ID_BYTES, readPageId, writePageId, type TreeRoot } from "./tree-root.ts";
 import type { ArenaOptions } from "../entries/arena.ts";
-import type { StubOwner } from "../entries/cold-stub.ts";
-import { PARTITIONS } from "../entries/entry-layout.ts";
+import { PARTITIONS, type StubOwner } from "../entries/entry-layout.ts";
 import { assertInvariant } from "../entries/errors.ts";
-import type { Hasher } from "../entries/hash.ts";
 import { LiveEntries } from "../entries/live-entries.ts";
-import type { EntryRef } from "../entries/ports.ts";
 import { addToInnerCount, innerEnd, innerPageId } from "./inner-page.ts";
-import { PAGE_ID_BYTES, readPageId, writePageId } from "./page-id.ts";
-import { TreeWatchers } from "./tree-watcher.ts";
+
+/**
+ * Observes the changes of one tree, identified by its root page. Page numbers are never reused, so a root other than `rootId` means a
+ * different tree. A watcher may read pages but must not change them.
+ */
+export interface TreeWatcher {
+  /**
+   * The number of the tree's root page, which `TreeWatchers` keeps current. It is -1 once the watcher no longer follows
+   * any tree.
+   */
+  rootId: number;
+  /** Called when the watcher is detached other than by `remove`. */
+  lost(): void;
+  /** `added` elements are about to replace `removed` elements at `rank`. A new key is in `key`. */
+  splicing(root: TreeRoot, rank: number, removed: number, added: number, key?: ByteRange): void;
+}
+
+export class TreeWatchers {
+  readonly #byRootId = new Map<number, TreeWatcher>();
+
+  /** The watchers that have been notified of a change since `forgetNotified`. */
+  #notified: Set<TreeWatcher> | null = null;
+
+  /** Returns the watcher to notify of a change. */
+  of(root: TreeRoot): TreeWatcher | undefined {
+    const watcher = this.#byRootId.size === 0 ? undefined : this.#byRootId.get(root.id);
+    if (watcher !== undefined) (this.#notified ??= new Set()).add(watcher);
+    return watcher;
+  }
+
+  forgetNotified(): void {
+    this.#notified = null;
+  }
+
+  /** Detaches the watchers whose changes have been rolled back. They send their trees again. */
+  dropNotified(): void {
+    for (const watcher of this.#notified ?? []) this.#drop(watcher);
+    this.#notified = null;
+  }
+
+  /** A tree has one watcher at most. An empty tree, whose `rootId` is 0, needs none. */
+  add(watcher: TreeWatcher, rootId: number): void {
+    this.remove(watcher);
+    watcher.rootId = rootId;
+    if (rootId === 0) return;
+    const former = this.#byRootId.get(rootId);
+    if (former !== undefined) this.#drop(former);
+    this.#byRootId.set(rootId, watcher);
+  }
+
+  remove(watcher: TreeWatcher): void {
+    this.#byRootId.delete(watcher.rootId);
+    watcher.rootId = -1;
+    this.#notified?.delete(watcher);
+  }
+
+  /** Detaches all watchers, because page numbers restart after the store is cleared. */
+  clear(): void {
+    for (const watcher of this.#byRootId.values()) this.#drop(watcher);
+  }
+
+  #drop(watcher: TreeWatcher): void {
+    this.remove(watcher);
+    watcher.lost();
+  }
+
+  /** Changes a tree's root page and updates its watcher. */
+  setRootId(root: TreeRoot, id: number): void {
+    const watcher = this.of(root);
+    if (watcher !== undefined) {
+      this.add(watcher, id);
+      this.#notified!.add(watcher);
+    }
+    root.id = id;
+  }
+}
 
 /** No key's value has this type. */
 export const PAGE_TYPE_BYTE = 0x0f;
@@ -67,7 +140,7 @@ export class Pages {
 
   /** Without `stubs`, no page may be cold. */
   constructor(options: ArenaOptions, stubs?: StubOwner) {
-    this.live = new LiveEntries(new PageHasher(), options, stubs);
+    this.live = new LiveEntries({ hash: hashPageId }, options, stubs);
   }
 
   get count(): number {
@@ -207,11 +280,8 @@ export class Pages {
     const { entries } = this.live.store;
     for (let at = 0; at < 3 * this.#notedCount; at += 3) {
       const ref = this.find(this.#noted[at]);
-      addToInnerCount(
-        entries.valueBuffer(ref),
-        entries.valueStart(ref) + this.#noted[at + 1],
-        -this.#noted[at + 2],
-      );
+      const child = entries.valueStart(ref) + this.#noted[at + 1];
+      addToInnerCount(entries.valueBuffer(ref), child, -this.#noted[at + 2]);
     }
     this.changes += 1;
     this.#mayHaveBuried = true;
@@ -227,9 +297,8 @@ export class Pages {
     let nextId = hasNumber ? readPageId(entries.valueBuffer(old), entries.valueStart(old)) : 1;
     for (const id of ids) nextId = Math.max(nextId, id + 1);
     const others: EntryRef[] = [];
-    index.walk(0, Infinity, (ref) => {
-      if (!ids.has(readPageId(entries.keyBuffer(ref), entries.keyStart(ref)))) others.push(ref);
-      return true;
+    index.forEach((ref) => {
+      if (!ids.has(this.idOf(ref))) others.push(ref);
     });
     for (const ref of others) this.live.removeEntry(ref);
     this.changes += 1;
@@ -280,6 +349,11 @@ export class Pages {
     return children;
   }
 
+  idOf(ref: EntryRef): number {
+    const { entries } = this.live.store;
+    return readPageId(entries.keyBuffer(ref), entries.keyStart(ref));
+  }
+
   /** Returns the metadata page, prepared for a write in place. */
   #openBooks(): EntryRef {
     const there = this.lookup(BOOKS);
@@ -302,12 +376,6 @@ export class Pages {
 }
 
 /** Clients cannot choose page numbers, so an unkeyed hash is sufficient. */
-class PageHasher implements Hasher {
-  hash(buffer: Uint8Array, start: number): number {
-    return hashPageId(buffer, start);
-  }
-}
-
 function hashPageId(buffer: Uint8Array, at: number): number {
   const low = buffer[at] | (buffer[at + 1] << 8) | (buffer[at + 2] << 16) | (buffer[at + 3] << 24);
   return hashOf(low, buffer[at + 4] | (buffer[at + 5] << 8));

@@ -4,13 +4,10 @@
  *
  * A row must not point into this keyspace's memory, and must fit in a leaf unless it has only one element.
  */
-import { copyBytes } from "../entries/copy-bytes.ts";
 import type { ByteRange } from "../entries/ports.ts";
 import { PageTree } from "./page-tree.ts";
-import type { Pages } from "./pages.ts";
 import { endAt } from "./prefixed.ts";
 import type { TreeRoot } from "./tree-root.ts";
-import type { TreeShape } from "./tree-shape.ts";
 
 const NO_BYTES = Buffer.alloc(0);
 const REJOINED_BYTES_MAX = 8000;
@@ -21,13 +18,6 @@ export interface Row extends ByteRange {
 }
 
 export class RowTree extends PageTree {
-  readonly #pages: Pages;
-
-  constructor(pages: Pages, shape: TreeShape & { readonly element: "value" }) {
-    super(pages, shape);
-    this.#pages = pages;
-  }
-
   /** Appends or prepends a row. */
   add(root: TreeRoot, side: "start" | "end", row: Row): void {
     const { buffer, start, end, count } = row;
@@ -38,9 +28,9 @@ export class RowTree extends PageTree {
       return;
     }
     const { at, shape } = this;
-    this.#pages.watchers.of(root)?.splicing(root, side === "end" ? root.count : 0, 0, count);
+    this.pages.watchers.of(root)?.splicing(root, side === "end" ? root.count : 0, 0, count);
     at.toRank(root, side === "end" ? root.count : 0);
-    const { entries } = this.#pages.live.store;
+    const { entries } = this.pages.live.store;
     const room = shape.leafBytesMax - entries.valueLength(at.leafRef);
     if (end - start <= room) {
       this.#put(root, buffer, start, end, count);
@@ -48,7 +38,7 @@ export class RowTree extends PageTree {
     }
     // A short cold leaf becomes resident, so that it is merged with the new one when they move to disk.
     if (entries.valueLength(at.leafRef) <= REJOINED_BYTES_MAX)
-      at.leafRef = this.#pages.live.resident(at.leafRef);
+      at.leafRef = this.pages.live.resident(at.leafRef);
     // Fill the existing leaf as far as possible, and put the rest into a new leaf.
     const wanted = side === "end" ? room : end - start - room;
     let cut = start;
@@ -74,7 +64,7 @@ export class RowTree extends PageTree {
       this.add(root, rank === 0 ? "start" : "end", row);
       return;
     }
-    this.#pages.watchers.of(root)?.splicing(root, rank, 0, row.count);
+    this.pages.watchers.of(root)?.splicing(root, rank, 0, row.count);
     this.at.toRank(root, rank);
     this.#put(root, row.buffer, row.start, row.end, row.count);
     this.#splitLong(root, rank);
@@ -83,29 +73,35 @@ export class RowTree extends PageTree {
   /** Replaces the element at this rank, which must exist, with a row of one element. */
   replaceAt(root: TreeRoot, rank: number, row: Row): void {
     const { at } = this;
-    this.#pages.watchers.of(root)?.splicing(root, rank, 1, 1);
+    this.pages.watchers.of(root)?.splicing(root, rank, 1, 1);
     at.toRank(root, rank);
-    const { live } = this.#pages;
+    const { live } = this.pages;
     const old = at.leafStart + at.offset;
     const removed = at.behind(at.buffer, old) - old;
     const leaf = live.splice(at.leafRef, at.offset, removed, row.end - row.start);
-    this.#write(leaf, at.offset, row);
+    live.store.entries.writeValue(leaf, row.buffer, row.start, row.end, at.offset);
     this.#splitLong(root, rank);
   }
 
   /** Replaces the contents of the current leaf with `kept`, which must not be empty. */
   thin(root: TreeRoot, kept: Row): void {
     const { at } = this;
-    this.#pages.watchers.of(root)?.splicing(root, at.leafRank, at.leafCount, kept.count);
+    this.pages.watchers.of(root)?.splicing(root, at.leafRank, at.leafCount, kept.count);
     const bytes = kept.end - kept.start;
-    this.#write(this.#pages.live.resizeValue(at.leafRef, bytes), 0, kept);
+    const { live } = this.pages;
+    live.store.entries.writeValue(
+      live.resizeValue(at.leafRef, bytes),
+      kept.buffer,
+      kept.start,
+      kept.end,
+    );
     this.addToCounts(root, 1, kept.count - at.leafCount);
     this.joinSparse(root, bytes);
   }
 
   #splitLong(root: TreeRoot, rank: number): void {
-    const { entries } = this.#pages.live.store;
-    if (entries.valueLength(this.#pages.find(this.at.leafId)) > this.shape.leafBytesMax) {
+    const { entries } = this.pages.live.store;
+    if (entries.valueLength(this.pages.find(this.at.leafId)) > this.shape.leafBytesMax) {
       this.splitLeaf(root, rank, "middle");
     }
   }
@@ -113,22 +109,15 @@ export class RowTree extends PageTree {
   /** Inserts at the cursor. */
   #put(root: TreeRoot, buffer: Uint8Array, start: number, end: number, count: number): void {
     const { at } = this;
-    const { live } = this.#pages;
+    const { live } = this.pages;
     const leaf = live.splice(at.leafRef, at.offset, 0, end - start);
-    const { entries } = live.store;
-    const to = entries.valueStart(leaf) + at.offset;
-    copyBytes(buffer, start, end, entries.valueBuffer(leaf), to);
+    live.store.entries.writeValue(leaf, buffer, start, end, at.offset);
     this.addToCounts(root, 1, count);
   }
 
-  #write(leaf: number, offset: number, { buffer, start, end }: Row): void {
-    const { entries } = this.#pages.live.store;
-    copyBytes(buffer, start, end, entries.valueBuffer(leaf), entries.valueStart(leaf) + offset);
-  }
-
   #makeLeaf(buffer: Uint8Array, start: number, end: number): number {
-    const id = this.#pages.make(end - start);
-    this.#pages.live.store.entries.writeValue(this.#pages.find(id), buffer, start, end);
+    const id = this.pages.make(end - start);
+    this.pages.live.store.entries.writeValue(this.pages.find(id), buffer, start, end);
     return id;
   }
 

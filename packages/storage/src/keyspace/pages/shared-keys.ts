@@ -5,6 +5,7 @@
 import { compareBytes } from "./byte-order.ts";
 import { endAt, SHORT_BYTES_MAX, startAt } from "./prefixed.ts";
 import type { TreeWalk } from "./tree-walk.ts";
+import { viewOf } from "../entries/copy-bytes.ts";
 
 const HASH_BYTES = 4;
 const WORD_BYTES = 4;
@@ -21,11 +22,6 @@ class LeafKeys {
   places: Int32Array = new Int32Array(KEYS + 1);
   next = 0;
   count = 0;
-
-  clear(): void {
-    this.next = 0;
-    this.count = 0;
-  }
 
   /** Loads the next leaf if this one is exhausted. Returns false at the end of the tree. */
   fill(walk: TreeWalk): boolean {
@@ -59,10 +55,6 @@ class LeafKeys {
     this.hashes = new Int32Array(Math.ceil(most));
     this.places = new Int32Array(this.hashes.length + 1);
   }
-}
-
-function viewOf({ buffer, byteOffset, length }: Buffer): DataView {
-  return new DataView(buffer, byteOffset, length);
 }
 
 /** Compares two keys whose hashes are known to be equal. */
@@ -112,8 +104,8 @@ export class SharedKeys {
   begin(walk: TreeWalk, other: TreeWalk): void {
     this.#walk = walk;
     this.#otherWalk = other;
-    this.#one.clear();
-    this.#other.clear();
+    this.#one.next = this.#one.count = 0;
+    this.#other.next = this.#other.count = 0;
     this.#next = 0;
     this.#count = 0;
   }

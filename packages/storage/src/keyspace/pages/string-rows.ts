@@ -2,11 +2,15 @@
  * Passes a sequence of length-prefixed strings (prefixed.ts) to a sink. For a reply, one loop writes short strings as RESP bulk strings
  * directly into its buffer, which takes half the time of a call per string.
  */
-import { copyBytes } from "../entries/copy-bytes.ts";
-import { copyWords, wordsOf } from "../entries/words.ts";
-import { DIGITS_TEXT_BYTES_MAX, halvesInUse, unpackHalves } from "./digits.ts";
+import { copyBytes, copyWords, wordsOf } from "../entries/copy-bytes.ts";
+import {
+  DIGITS_TEXT_BYTES_MAX,
+  halvesInUse,
+  unpackHalves,
+  isStemmed,
+  STEM_BYTES_MAX,
+} from "./digits.ts";
 import { DIGITS_MARK_MIN, DIGITS_MARKED_BYTES, endAt, startAt } from "./prefixed.ts";
-import { isStemmed, STEM_BYTES_MAX } from "./stemmed-digits.ts";
 
 /** Receives elements one by one, as a reply does. The bytes are valid only during the call. */
 export interface ElementSink {
@@ -34,7 +38,7 @@ const HEADS: Int32Array = Int32Array.from({ length: SHORT_BULK_BYTES_MAX + 1 }, 
 export class StringRows {
   readonly #skippedBytes: number;
   /**
-   * The stem (the prefix that a list's elements share, see stemmed-digits.ts), followed by space for an element's
+   * The stem (the prefix that a list's elements share, see digits.ts), followed by space for an element's
    * digits.
    */
   readonly #stemmed: Buffer = Buffer.alloc(STEM_BYTES_MAX + DIGITS_TEXT_BYTES_MAX);
@@ -48,7 +52,7 @@ export class StringRows {
     this.#skippedBytes = skippedBytes;
   }
 
-  /** Sets the stem for subsequent reads (stemmed-digits.ts). */
+  /** Sets the stem for subsequent reads (digits.ts). */
   useStem(buffer: Buffer, start: number, end: number): void {
     this.#stemBytes = end - start;
     copyBytes(buffer, start, end, this.#stemmed, 0);

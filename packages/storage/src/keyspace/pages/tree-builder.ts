@@ -3,9 +3,8 @@ import type { ByteRange } from "../entries/ports.ts";
 import { innerBytes, writeInner, type InnerChild } from "./inner-page.ts";
 import { separatorBetween } from "./leaf-cut.ts";
 import type { Pages } from "./pages.ts";
-import { endAt, startAt, stringBytes, writeString } from "./prefixed.ts";
-import { TreeRoot } from "./tree-root.ts";
-import { INNER_BYTES_MAX, type TreeShape } from "./tree-shape.ts";
+import { stringBytes, writeString } from "./prefixed.ts";
+import { TreeRoot, INNER_BYTES_MAX, type TreeShape } from "./tree-root.ts";
 
 /** Leaves free space, because a full page would be split by its first insertion. */
 const FILLED_PART = 0.75;
@@ -60,12 +59,7 @@ export class TreeBuilder {
   #cutBefore(at: number, end: number): void {
     const leaf = this.#leaf;
     this.#writeLeaf();
-    this.#separator = separatorBetween(leaf, {
-      beforeStart: startAt(leaf, this.#last),
-      beforeEnd: endAt(leaf, this.#last),
-      behindStart: startAt(leaf, at),
-      behindEnd: endAt(leaf, at),
-    });
+    this.#separator = separatorBetween(leaf, this.#last, at);
     leaf.copyWithin(0, at, end);
     this.#last = 0;
     this.#length = end - at;

@@ -9,8 +9,7 @@ import { innerBytes, innerCount, innerEnd, innerPageId, INNER_HEAD_BYTES } from 
 import { KeySearch } from "./key-search.ts";
 import type { Pages } from "./pages.ts";
 import { endAt, lengthAt, passStrings, startAt } from "./prefixed.ts";
-import type { TreeRoot } from "./tree-root.ts";
-import type { TreeShape } from "./tree-shape.ts";
+import type { TreeRoot, TreeShape } from "./tree-root.ts";
 
 const NO_BYTES = Buffer.alloc(0);
 
@@ -185,12 +184,6 @@ export class TreePath {
     if (rank >= root.count) return false;
     this.toRank(root, rank);
     return true;
-  }
-
-  /** Moves to an element of this leaf whose offset is known. */
-  standAt(offset: number, place: number): void {
-    const { leafStart } = this;
-    this.#stand(leafStart, leafStart + offset, place);
   }
 
   /** Returns the offset just past the element at `at`. */

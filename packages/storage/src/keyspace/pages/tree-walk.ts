@@ -1,12 +1,11 @@
-/** A fast forward-only iterator over a tree, for commands that return a whole collection. It is valid until the next change. */
+/** Iterates over the elements of a tree. */
 import type { EntryRef } from "../entries/ports.ts";
 import { compareBytes, headOf } from "./byte-order.ts";
 import { innerCount, innerEnd, innerPageId } from "./inner-page.ts";
 import type { Pages } from "./pages.ts";
 import { endAt, lengthAt, SHORT_BYTES_MAX, startAt } from "./prefixed.ts";
 import { TreePath } from "./tree-path.ts";
-import type { TreeRoot } from "./tree-root.ts";
-import type { TreeShape } from "./tree-shape.ts";
+import type { TreeRoot, TreeShape } from "./tree-root.ts";
 
 /** The location of an element. The value range is meaningless in trees without values. */
 export interface TreeElement {
@@ -20,7 +19,10 @@ export interface TreeElement {
 /** If one tree is this many times larger than another, elements are looked up in it instead of merging the two. */
 export const WALKED_RATIO = 8;
 
-/** Exposes the current element through its own fields. */
+/**
+ * A fast forward-only iterator over a tree, for commands that return a whole collection. It is valid until the next change. Exposes
+ * the current element through its own fields.
+ */
 export class TreeWalk implements TreeElement {
   buffer: Buffer = Buffer.alloc(0);
   keyStart = 0;
@@ -158,5 +160,40 @@ export class TreeWalk implements TreeElement {
     this.#children = entries.valueBuffer(page);
     this.#nextChild = innerEnd(this.#children, start + this.#path.offsets[1]);
     this.#childrenEnd = start + entries.valueLength(page);
+  }
+}
+
+/** A cursor that can be positioned by rank or key. It is valid until the next change. */
+export class TreeCursor {
+  /** The current position, valid while `isAtElement`. */
+  readonly at: TreePath;
+  isAtElement = false;
+  readonly #root: TreeRoot;
+  constructor(pages: Pages, shape: TreeShape, root: TreeRoot) {
+    this.at = new TreePath(pages, shape);
+    this.#root = root;
+  }
+
+  toRank(rank: number): void {
+    this.isAtElement = rank >= 0 && rank < this.#root.count;
+    if (this.isAtElement) {
+      this.at.toRank(this.#root, rank);
+    }
+  }
+
+  /** Moves to the first key at or after this one. */
+  toKey(key: Uint8Array, start: number, end: number): void {
+    this.isAtElement = this.#root.count > 0;
+    if (!this.isAtElement) return;
+    this.at.toKey(this.#root, key, start, end);
+    if (this.at.place === this.at.leafCount) {
+      this.toRank(this.at.rank);
+    }
+  }
+
+  next(): void {
+    if (!this.at.nextInLeaf()) {
+      this.toRank(this.at.rank);
+    }
   }
 }

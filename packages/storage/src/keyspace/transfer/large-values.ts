@@ -1,19 +1,33 @@
 /** Copies values of any size between keyspaces. See "Large values in chunks" in packages/storage/DESIGN.md. */
 import { VALUE_BYTES_MAX } from "../entries/entry-layout.ts";
-import { HAS_PAGES } from "../entries/live-entries.ts";
+import { HAS_PAGES, type LiveEntries } from "../entries/live-entries.ts";
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
-import { TREE_ROOT_BYTES } from "../pages/tree-root.ts";
-import type { CollectionEntries } from "../values/collection-entries.ts";
-import type { Collections } from "../values/collections.ts";
-import { rootIn } from "../values/paged-value.ts";
-import { isKnownType, isWellPacked, pagedValueOf } from "../values/stored-types.ts";
+import { TREE_ROOT_BYTES, type TreeRoot } from "../pages/tree-root.ts";
+import { rootIn, type CollectionEntries, type TreePlace } from "../values/collection-entries.ts";
+import {
+  isKnownType,
+  isWellPacked,
+  pagedValueOf,
+  type Collections,
+} from "../values/stored-types.ts";
 import { UNFINISHED_BYTES, UNFINISHED_TREES, UnfinishedTrees } from "../values/unfinished-trees.ts";
 import { TYPE_MASK } from "../values/value-type.ts";
-import { BytesExport } from "./bytes-export.ts";
-import { demand, readSteps, StepKind, type Step } from "./steps.ts";
+import {
+  demand,
+  readSteps,
+  StepKind,
+  encodeStep,
+  NO_INNER_TREE,
+  type Step,
+  type ExportOptions,
+  type ValueExport,
+  type Chunk,
+} from "./steps.ts";
 import { TreesExport } from "./trees-export.ts";
-import { TreesImport } from "./trees-import.ts";
-import type { ExportOptions, ValueExport } from "./value-export.ts";
+import { KeyspaceError } from "../entries/errors.ts";
+import { countStrings, endAt, startAt } from "../pages/prefixed.ts";
+import { RowTree } from "../pages/row-tree.ts";
+import { HASH_PREFIX_BYTES } from "../values/hashed-tree.ts";
 
 /** An upper bound on the size of a key's entry if its elements are in pages (B+ tree nodes). */
 const PAGED_ENTRY_BYTES_MAX = 256;
@@ -129,4 +143,214 @@ export class LargeValues {
 
 function isFinishedType(typeByte: number): boolean {
   return isKnownType(typeByte) && typeByte !== UNFINISHED_BYTES && typeByte !== UNFINISHED_TREES;
+}
+
+const BLOCKS_PER_CHUNK = 8;
+/** One call compares this many blocks at most. */
+const COMPARED_BLOCKS_MAX = 128;
+
+/**
+ * Exports a value that is one run of bytes rather than a tree. Commands write into such a value in place, so the export
+ * makes repeated passes over it and sends the blocks whose digests have changed.
+ */
+class BytesExport implements ValueExport {
+  readonly #live: LiveEntries;
+  readonly #options: ExportOptions;
+  /** The digests of the blocks that the receiver has. */
+  readonly #digests: string[] = [];
+  #hasBegun = false;
+  /** Whether the value may have changed since the latest pass began. */
+  #isChanged = true;
+  #nextBlock = 0;
+  /** The number of blocks in the current pass, or 0 between passes. */
+  #blockCount = 0;
+
+  constructor(live: LiveEntries, options: ExportOptions) {
+    this.#live = live;
+    this.#options = options;
+  }
+
+  suits(ref: EntryRef): boolean {
+    return (this.#live.store.entries.typeByte(ref) & HAS_PAGES) === 0;
+  }
+
+  markChanged(): void {
+    this.#isChanged = true;
+  }
+
+  nextChunk(ref: EntryRef, finishes: boolean): Chunk {
+    const { entries } = this.#live.store;
+    const { chunkBytes, digest } = this.#options;
+    const blockBytes = Math.ceil(chunkBytes / BLOCKS_PER_CHUNK);
+    const length = entries.valueLength(ref);
+    const value = entries.valueBytes(ref);
+    const capacityBytes = length + entries.idleBytes(ref);
+    const steps = this.#hasBegun ? [] : [encodeStep(StepKind.BeginBytes)];
+    this.#hasBegun = true;
+    if (this.#blockCount === 0 && this.#isChanged) {
+      this.#isChanged = false;
+      this.#blockCount = Infinity;
+    }
+    // The pass never extends past a short block, because that would leave a hole at the receiver.
+    this.#blockCount = Math.min(this.#blockCount, Math.ceil(length / blockBytes));
+    const end = Math.min(this.#blockCount, this.#nextBlock + COMPARED_BLOCKS_MAX);
+    const isIdle = this.#nextBlock >= end;
+    let costBytes = 0;
+    for (; this.#nextBlock < end && costBytes < chunkBytes; this.#nextBlock++) {
+      const first = this.#nextBlock * blockBytes;
+      const payload = value.subarray(first, first + blockBytes);
+      const current = digest(payload);
+      if (current === this.#digests[this.#nextBlock]) continue;
+      this.#digests[this.#nextBlock] = current;
+      steps.push(encodeStep(StepKind.Write, { first, second: capacityBytes, payload }));
+      costBytes += steps.at(-1)!.length;
+    }
+    const endsPass = this.#nextBlock >= this.#blockCount;
+    if (endsPass) this.#nextBlock = this.#blockCount = 0;
+    const isCurrent = endsPass && !this.#isChanged;
+    if (isCurrent && finishes) {
+      steps.push(encodeStep(StepKind.Finish, { first: entries.typeByte(ref), second: length }));
+    }
+    return { steps, costBytes, endsPass, isCurrent, isIdle };
+  }
+
+  close(): void {}
+}
+
+/**
+ * Applies the sender's steps (steps.ts) to the B+ trees of a large collection that is being imported. Each step is
+ * validated first, so the trees stay intact if one is refused.
+ */
+class TreesImport {
+  readonly #entries: CollectionEntries;
+  readonly #unfinished: UnfinishedTrees;
+
+  constructor(entries: CollectionEntries, unfinished: UnfinishedTrees) {
+    this.#entries = entries;
+    this.#unfinished = unfinished;
+  }
+
+  /** Throws IMPORT_MALFORMED. */
+  apply(ref: EntryRef, step: Step): void {
+    this.#entries.live.prepareWrite(ref);
+    const value = this.#entries.bytesOf(ref);
+    if (step.kind === StepKind.Part) return this.#addPart(ref, value, step);
+    const place = this.#unfinished.layoutOf(value[0])!.at(step.tree);
+    demand(place !== undefined, "a step names an unknown tree");
+    return changeRoot(value, place, (root) => {
+      if (step.innerTree === NO_INNER_TREE) return this.#change(place, root, step);
+      const inner = place.inner?.at(step.innerTree);
+      const element = elementOf(place, root, wholeOf(step.parent));
+      demand(inner !== undefined && element !== null, "a step names an unknown tree");
+      const store = (): void => void place.tree.put(root, wholeOf(step.parent), wholeOf(element));
+      try {
+        changeRoot(element, inner, (innerRoot) => this.#change(inner, innerRoot, step));
+      } catch (error) {
+        // After any other error, the trees are unusable until the rollback.
+        if (error instanceof KeyspaceError && error.code === "IMPORT_MALFORMED") store();
+        throw error;
+      }
+      return store();
+    });
+  }
+
+  #addPart(ref: EntryRef, value: Buffer, { first: isLast, payload }: Step): void {
+    const { parts } = this.#unfinished;
+    const { tree } = parts;
+    const received: Buffer[] = [];
+    let whole = null as Buffer | null;
+    changeRoot(value, parts, (root) => {
+      const number = Buffer.alloc(4);
+      number.writeUInt32BE(root.count);
+      if (isLast === 0) return void tree.put(root, wholeOf(number), wholeOf(payload));
+      for (let rank = 0; rank < root.count; rank++) {
+        tree.seek(root, rank);
+        received.push(tree.at.buffer.subarray(tree.at.valueStart, tree.at.valueEnd));
+      }
+      whole = Buffer.concat([...received, payload]);
+      return tree.free(root);
+    });
+    for (const step of whole === null ? [] : readSteps(whole)) {
+      demand(step.kind !== StepKind.Part, "a part has parts");
+      this.apply(ref, step);
+    }
+  }
+
+  #change(place: TreePlace, root: TreeRoot, { kind, first, second, payload }: Step): void {
+    const { tree } = place;
+    if (kind === StepKind.Clear) return this.#unfinished.free(place, root);
+    if (!(tree instanceof RowTree)) {
+      demand(kind === StepKind.Put || kind === StepKind.Delete, "a step does not suit its tree");
+      if (kind === StepKind.Put) return this.#put(place, root, payload);
+      const key = this.#ownKey(place, payload);
+      const element = place.inner === undefined ? null : elementOf(place, root, key);
+      for (const inner of element === null ? [] : place.inner!) {
+        inner.tree.free(rootIn(element!, inner));
+      }
+      return void tree.delete(root, key.buffer, key.start, key.end);
+    }
+    demand(first + second <= root.count, "a step lies behind the end of its list");
+    if (kind === StepKind.Remove) return tree.remove(root, first, second);
+    const count = countStrings(payload, 0, payload.length, true);
+    demand(kind === StepKind.Insert && count > 0, "a step does not suit its tree");
+    return tree.insert(root, first, { ...wholeOf(payload), count });
+  }
+
+  #put(place: TreePlace, root: TreeRoot, elements: Buffer): void {
+    const { tree, inner } = place;
+    const isPair = tree.shape.element === "pair";
+    const strings = countStrings(elements, 0, elements.length);
+    demand(strings > 0 && !(isPair && strings % 2 === 1), "an element is cut off");
+    let at = 0;
+    const next = (): Buffer => elements.subarray(startAt(elements, at), (at = endAt(elements, at)));
+    while (at < elements.length) {
+      const key = this.#ownKey(place, next());
+      let value = isPair ? next() : null;
+      const { valueBytes = value?.length } = tree.shape;
+      demand(value?.length === valueBytes, "an element has a wrong length");
+      if (inner !== undefined) value = withRootsOf(elementOf(place, root, key), value!, inner);
+      tree.put(root, key, value === null ? null : wholeOf(value));
+    }
+  }
+
+  /** Keyspaces have different hash seeds, so a hash in a key is recomputed. */
+  #ownKey({ tree: { shape } }: TreePlace, key: Buffer): ByteRange {
+    const { keyBytesMin = 0, hashOffset } = shape;
+    demand(key.length >= keyBytesMin, "a key is cut off");
+    if (hashOffset === undefined) return wholeOf(key);
+    const own = Buffer.from(key);
+    const hash = this.#entries.live.hasher.hash(key, hashOffset + HASH_PREFIX_BYTES, key.length);
+    own.writeUInt32BE(hash, hashOffset);
+    return wholeOf(own);
+  }
+}
+
+/** A copy of the value of a key. */
+function elementOf({ tree }: TreePlace, root: TreeRoot, key: ByteRange): Buffer | null {
+  if (!tree.find(root, key.buffer, key.start, key.end)) return null;
+  return Buffer.from(tree.at.buffer.subarray(tree.at.valueStart, tree.at.valueEnd));
+}
+
+/** The sender's element with the receiver's inner trees, which are empty in a new element. */
+function withRootsOf(own: Buffer | null, sent: Buffer, inner: readonly TreePlace[]): Buffer {
+  const element = Buffer.from(sent);
+  for (const { offset } of inner) {
+    demand(offset + TREE_ROOT_BYTES <= element.length, "an element is cut off");
+    if (own === null) element.fill(0, offset, offset + TREE_ROOT_BYTES);
+    else own.copy(element, offset, offset, offset + TREE_ROOT_BYTES);
+  }
+  return element;
+}
+
+function changeRoot(value: Buffer, place: TreePlace, change: (root: TreeRoot) => void): void {
+  const root = rootIn(value, place);
+  try {
+    change(root);
+  } finally {
+    root.write(value, place.offset);
+  }
+}
+
+function wholeOf(buffer: Buffer): ByteRange {
+  return { buffer, start: 0, end: buffer.length };
 }

@@ -40,3 +40,13 @@ function isWithinLimit(buffer: Uint8Array, first: number, negative: boolean): bo
   }
   return buffer[first + DIGITS_MAX - 1] <= DIGIT_0 + (negative ? 8 : 7);
 }
+
+/** The value of a canonical integer of at most 15 characters, which a double represents exactly. */
+export function smallIntegerAt(buffer: Uint8Array, start: number, end: number): number {
+  const isNegative = buffer[start] === MINUS;
+  let value = 0;
+  for (let at = isNegative ? start + 1 : start; at < end; at += 1) {
+    value = value * 10 + buffer[at] - DIGIT_0;
+  }
+  return isNegative ? -value : value;
+}

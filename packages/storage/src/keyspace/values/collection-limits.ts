@@ -1,46 +1,35 @@
 /**
  * The limits of packed encodings, which correspond to Redis' listpacks, and of stream rows, which correspond to its
  * stream nodes. They are cluster-wide, because apply must give the same result on every node. The names in parentheses
- * are the settings.
+ * are the settings, and the values are the defaults of Redis 7.0.
  */
-export interface CollectionLimits {
+const DEFAULTS = {
   /** Fields of a packed hash (hash-max-listpack-entries). */
-  hashPackedEntriesMax: number;
+  hashPackedEntriesMax: 512,
   /** Bytes of a packed hash's longest field or value (hash-max-listpack-value). */
-  hashPackedValueBytesMax: number;
+  hashPackedValueBytesMax: 64,
   /** Members of a set of integers (set-max-intset-entries). */
-  setIntegersMax: number;
+  setIntegersMax: 512,
   /** Members of a packed set (set-max-listpack-entries). */
-  setPackedEntriesMax: number;
+  setPackedEntriesMax: 128,
   /** Bytes of a packed set's longest member (set-max-listpack-value). */
-  setPackedValueBytesMax: number;
+  setPackedValueBytesMax: 64,
   /** Members of a packed sorted set (zset-max-listpack-entries). */
-  sortedSetPackedEntriesMax: number;
+  sortedSetPackedEntriesMax: 128,
   /** Bytes of a packed sorted set's longest member (zset-max-listpack-value). */
-  sortedSetPackedValueBytesMax: number;
+  sortedSetPackedValueBytesMax: 64,
   /** -1 to -5 select leaves of 1 to 16 KiB in a list's tree, and other values act like -2 (list-max-listpack-size). */
-  listPackedSize: number;
+  listPackedSize: -2,
   /** Bytes of a stream row, or 0 for no limit (stream-node-max-bytes). */
-  streamNodeBytesMax: number;
+  streamNodeBytesMax: 4096,
   /** Entries of a stream row, or 0 for no limit (stream-node-max-entries). */
-  streamNodeEntriesMax: number;
+  streamNodeEntriesMax: 100,
   /** Bytes of a sparse HyperLogLog (hll-sparse-max-bytes). */
-  hllSparseBytesMax: number;
-}
+  hllSparseBytesMax: 3000,
+};
 
-/** The defaults of Redis 7.0. */
+export type CollectionLimits = typeof DEFAULTS;
+
 export function defaultCollectionLimits(): CollectionLimits {
-  return {
-    hashPackedEntriesMax: 512,
-    hashPackedValueBytesMax: 64,
-    setIntegersMax: 512,
-    setPackedEntriesMax: 128,
-    setPackedValueBytesMax: 64,
-    sortedSetPackedEntriesMax: 128,
-    sortedSetPackedValueBytesMax: 64,
-    listPackedSize: -2,
-    streamNodeBytesMax: 4096,
-    streamNodeEntriesMax: 100,
-    hllSparseBytesMax: 3000,
-  };
+  return { ...DEFAULTS };
 }

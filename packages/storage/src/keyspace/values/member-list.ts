@@ -3,13 +3,12 @@
  * keyspace. Each member has a score, and a hash field also has a value. Members are in insertion order until they are sorted, after which
  * none may be added. All data is outside V8's heap, which may be smaller than a collection.
  */
-import { copyBytes } from "../entries/copy-bytes.ts";
+import { copyBytes, viewOf } from "../entries/copy-bytes.ts";
 import type { Hasher } from "../entries/hash.ts";
 import type { ByteRange } from "../entries/ports.ts";
 import { compareBytes, wordAt } from "../pages/byte-order.ts";
-import { pooledArray } from "./pooled-array.ts";
+import { pooledArray, sortByWords } from "./word-sort.ts";
 import { SCORE_WORDS, scoreWord } from "./score-bytes.ts";
-import { sortByWords } from "./word-sort.ts";
 
 /** The initial size of the buffer, for each member that is expected. */
 const ROOM_BYTES = 16;
@@ -124,7 +123,7 @@ export class MemberList implements ByteRange {
     this.#isByScore = true;
   }
 
-  /** Sorts in the order of a large set (`hashed-key.ts`). */
+  /** Sorts in the order of a large set (`hashed-tree.ts`). */
   sortByHash(): void {
     this.#sorted = sortByWords(this.count, {
       wordOf: (number, depth) =>
@@ -198,10 +197,6 @@ export class MemberList implements ByteRange {
     }
     this.#slots = slots;
   }
-}
-
-function viewOf({ buffer, byteOffset, length }: Buffer): DataView {
-  return new DataView(buffer, byteOffset, length);
 }
 
 /** The added part is left untouched, so it takes no physical memory yet. */

@@ -2,21 +2,59 @@
  * The storage half of the value type registry: how the keyspace stores each type. The keyspace itself sizes, copies, frees, hashes and
  * saves the bytes of an entry and hashes and saves its pages. The other half is `engine/commands/value-types.ts` in the node package.
  */
+import type { Journal } from "../journal.ts";
+import {
+  ENCODING_PACKED,
+  ENCODING_PAGED,
+  type CollectionEntries,
+  type PagedValue,
+} from "./collection-entries.ts";
+import { Hashes } from "./hash/hashes.ts";
+import { Lists } from "./list/lists.ts";
+import { Sets } from "./set/sets.ts";
+import { Sketches, CHANGED_STRING_TYPE_BYTE, STRING_TYPE_BYTE } from "./strings.ts";
+import { SortedSets } from "./sorted-set/sorted-sets.ts";
+import { Streams } from "./stream/streams.ts";
+import { UnfinishedTrees, UNFINISHED_BYTES } from "./unfinished-trees.ts";
+import { ValueType, TYPE_MASK } from "./value-type.ts";
+import { VectorSets } from "./vector-set/vector-sets.ts";
 import { assertInvariant } from "../entries/errors.ts";
 import { compareBytes } from "../pages/byte-order.ts";
 import { countStrings, endAt, startAt } from "../pages/prefixed.ts";
-import { ENCODING_PACKED, ENCODING_PAGED } from "./collection-entries.ts";
-import type { Collections } from "./collections.ts";
 import { EXPIRING_HASH } from "./hash/hash-pages.ts";
-import type { PagedValue } from "./paged-value.ts";
-import { INTEGER_ENCODINGS, widthOfEncoding } from "./set/set-layout.ts";
-import { CHANGED_STRING_TYPE_BYTE, STRING_TYPE_BYTE } from "./strings.ts";
-import { UNFINISHED_BYTES } from "./unfinished-trees.ts";
-import { TYPE_MASK, ValueType } from "./value-type.ts";
-import { Int64 } from "./set/int64.ts";
-import { areIntegersInOrder } from "./set/integer-row.ts";
+import { INTEGER_ENCODINGS, widthOfEncoding, Int64, areIntegersInOrder } from "./set/set-reader.ts";
 import { PACKED_HEAD_BYTES } from "./list/list-elements.ts";
 import { SCORE_BYTES } from "./score-bytes.ts";
+
+/** The modules that read and change the values of each type other than strings. */
+export class Collections {
+  readonly lists: Lists;
+  readonly sets: Sets;
+  readonly sortedSets: SortedSets;
+  readonly hashes: Hashes;
+  readonly streams: Streams;
+  readonly sketches: Sketches;
+  readonly vectorSets: VectorSets;
+  readonly unfinished: UnfinishedTrees;
+
+  constructor(entries: CollectionEntries, journal: Journal) {
+    this.lists = new Lists(entries);
+    this.sets = new Sets(entries);
+    this.sortedSets = new SortedSets(entries);
+    this.hashes = new Hashes(entries);
+    this.streams = new Streams(entries);
+    this.sketches = new Sketches(entries);
+    this.vectorSets = new VectorSets(entries, journal);
+    this.unfinished = new UnfinishedTrees(entries, [
+      [ValueType.List, this.lists.paged],
+      [ValueType.Set, this.sets.paged],
+      [ValueType.SortedSet, this.sortedSets.paged],
+      [ValueType.Hash, this.hashes.paged],
+      [ValueType.Stream, this.streams.paged],
+      [ValueType.VectorSet, this.vectorSets.paged],
+    ]);
+  }
+}
 
 interface StoredType {
   /**

@@ -1,11 +1,16 @@
-/** Strings: values that are plain bytes. */
-import type { EntryRef } from "../entries/ports.ts";
+/** Values that are plain bytes to the keyspace: strings, probabilistic structures and JSON documents. */
+import type { EntryRef, ByteRange } from "../entries/ports.ts";
 import { ValueType } from "./value-type.ts";
 import { isCanonicalInteger, INTEGER_TEXT_BYTES_MAX } from "./canonical-integer.ts";
-import { ENCODING_RAW } from "../entries/entry-layout.ts";
-import { checkExpiry, checkKeyLength, checkValueLength } from "../entries/limit-checks.ts";
+import {
+  ENCODING_RAW,
+  checkExpiry,
+  checkKeyLength,
+  checkValueLength,
+} from "../entries/entry-layout.ts";
 import type { LiveEntries } from "../entries/live-entries.ts";
-import { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "../entries/words.ts";
+import { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "../entries/copy-bytes.ts";
+import type { CollectionEntries } from "./collection-entries.ts";
 
 export const STRING_TYPE_BYTE: number = (ENCODING_RAW << 4) | ValueType.String;
 /** A string that was modified in place. Redis reports its OBJECT ENCODING as "raw" regardless of its length. */
@@ -13,6 +18,7 @@ export const CHANGED_STRING_TYPE_BYTE: number = (1 << 4) | ValueType.String;
 /** The `expireAtMs` argument that keeps the expiry of an unexpired entry. */
 const KEEP_EXPIRY = -1;
 
+/** Strings: values that are plain bytes. */
 export class Strings {
   /** False while any member of the cluster does not support `CHANGED_STRING_TYPE_BYTE`. */
   marksChanges = true;
@@ -22,7 +28,7 @@ export class Strings {
     this.#live = live;
   }
 
-  /** See KeyspaceApi.setString. */
+  /** See Keyspace.setString. */
   // eslint-disable-next-line max-params -- on the hot path: no objects.
   set(
     key: Uint8Array,
@@ -96,7 +102,7 @@ export class Strings {
     else if (value.length > 0) entries.writeValue(ref, value, start, end);
   }
 
-  /** See KeyspaceApi.copyValue. */
+  /** See Keyspace.copyValue. */
   copy(ref: EntryRef, target: DataView, at: number): void {
     const { entries } = this.#live.store;
     const source = entries.isWide(ref)
@@ -105,7 +111,7 @@ export class Strings {
     copyWords(source, entries.valueStart(ref), entries.valueLength(ref), target, at);
   }
 
-  /** See KeyspaceApi.resizeString. */
+  /** See Keyspace.resizeString. */
   resize(ref: EntryRef, length: number, isChange: boolean, from?: number, to?: number): EntryRef {
     const { entries } = this.#live.store;
     const oldLength = entries.valueLength(ref);
@@ -119,7 +125,7 @@ export class Strings {
     return moved;
   }
 
-  /** See KeyspaceApi.isInteger. */
+  /** See Keyspace.isInteger. */
   isInteger(ref: EntryRef): boolean {
     const entries = this.#live.store.entries;
     const length = entries.valueLength(ref);
@@ -128,5 +134,44 @@ export class Strings {
     }
     const start = entries.valueStart(ref);
     return isCanonicalInteger(entries.valueBuffer(ref), start, start + length);
+  }
+}
+
+export type SketchType = Extract<ValueType, 6 | 7 | 8 | 9 | 10 | 12>;
+
+/**
+ * Probabilistic structures and JSON documents: a value is bytes that only the commands of its type understand. They are stored like
+ * those of a string, and are read and written in place.
+ */
+export class Sketches {
+  readonly #entries: CollectionEntries;
+
+  constructor(entries: CollectionEntries) {
+    this.#entries = entries;
+  }
+
+  /** Replaces the key's value with `length` zero bytes and no expiry. */
+  make(key: ByteRange, type: SketchType, length: number, nowMs: number): EntryRef {
+    const made = this.#entries.make(key, type, length, nowMs);
+    this.#clear(made, 0, length);
+    return made;
+  }
+
+  /**
+   * Resizes the value, padding it with zeros, and returns the entry, which may have moved. Call it before any write in place, even with an
+   * unchanged length, so that a running snapshot can save the old image. See `Keyspace.resizeString` for `from` and `to`.
+   */
+  resize(ref: EntryRef, length: number, from?: number, to?: number): EntryRef {
+    const { live } = this.#entries;
+    const oldLength = live.store.entries.valueLength(ref);
+    const resized = live.resizeValue(ref, length, from, to);
+    if (length > oldLength) this.#clear(resized, oldLength, length);
+    return resized;
+  }
+
+  #clear(ref: EntryRef, from: number, to: number): void {
+    const { entries } = this.#entries.live.store;
+    const start = entries.valueStart(ref);
+    entries.valueBuffer(ref).fill(0, start + from, start + to);
   }
 }

@@ -4,15 +4,22 @@
  *
  *   | the type that it will have | root of the parts of a long step | one root for each tree of that type |
  */
-import type { EntryMeasure } from "../entries/entry-measure.ts";
+import type { EntryMeasure } from "../entries/store.ts";
 import { KeyspaceError } from "../entries/errors.ts";
 import type { EntryRef } from "../entries/ports.ts";
 import { PageTree } from "../pages/page-tree.ts";
-import { checkTree } from "../pages/tree-check.ts";
+import { checkTree } from "../pages/whole-tree.ts";
 import { TREE_ROOT_BYTES, type TreeRoot } from "../pages/tree-root.ts";
-import { treeBytes } from "../pages/tree-size.ts";
-import { ENCODING_PAGED, type CollectionEntries } from "./collection-entries.ts";
-import { rootIn, type PagedValue, type TreePlace } from "./paged-value.ts";
+import {
+  ENCODING_PAGED,
+  rootIn,
+  bytesOfTrees,
+  sumOverTrees,
+  innerTreesOf,
+  type CollectionEntries,
+  type PagedValue,
+  type TreePlace,
+} from "./collection-entries.ts";
 import { ValueType } from "./value-type.ts";
 
 export const UNFINISHED_TREES: number = (ENCODING_PAGED << 4) | ValueType.String;
@@ -69,38 +76,16 @@ export class UnfinishedTrees implements PagedValue {
     if (layout === undefined || value.length !== UnfinishedTrees.lengthOf(layout)) {
       throw new KeyspaceError("TREE_BROKEN", "the entry of an unfinished value is cut");
     }
-    return this.#sum(value, ({ tree }, root) => checkTree(this.#entries.pages, tree.shape, root));
+    return sumOverTrees(value, this.#placesIn(value), ({ tree }, root) =>
+      checkTree(this.#entries.pages, tree.shape, root),
+    );
   }
 
   bytes(ref: EntryRef, measure: EntryMeasure): number {
-    return this.#sum(this.#entries.bytesOf(ref), ({ tree }, root) =>
-      treeBytes(this.#entries.pages, tree.shape, root, measure),
-    );
+    return bytesOfTrees(this.#entries, ref, this.#placesIn(this.#entries.bytesOf(ref)), measure);
   }
 
   #placesIn(value: Buffer): readonly TreePlace[] {
     return [this.parts, ...this.layoutOf(value[0])!];
-  }
-
-  #sum(value: Buffer, measure: (place: TreePlace, root: TreeRoot) => number): number {
-    let sum = 0;
-    for (const place of this.#placesIn(value)) {
-      const root = rootIn(value, place);
-      sum += measure(place, root);
-      for (const [inner, innerRoot] of innerTreesOf(place, root)) sum += measure(inner, innerRoot);
-    }
-    return sum;
-  }
-}
-
-function* innerTreesOf(
-  { tree, inner }: TreePlace,
-  root: TreeRoot,
-): Generator<readonly [TreePlace, TreeRoot]> {
-  if (inner === undefined) return;
-  for (let rank = 0; rank < root.count; rank++) {
-    tree.seek(root, rank);
-    const element = tree.at.buffer.subarray(tree.at.valueStart, tree.at.valueEnd);
-    yield* inner.map((place) => [place, rootIn(element, place)] as const);
   }
 }

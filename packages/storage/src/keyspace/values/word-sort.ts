@@ -2,7 +2,6 @@
  * A radix sort for items whose order mostly follows from a few 32-bit words, such as a score or the first bytes of a string. It is
  * several times faster than a sort that calls a function for each comparison.
  */
-import { pooledArray } from "./pooled-array.ts";
 
 /** The order of the items 0, 1, 2 and so on. */
 export interface WordOrder {
@@ -128,4 +127,15 @@ class WordSort {
       items[target] = spare[2 * at + 1];
     }
   }
+}
+
+interface ArrayType<Elements> {
+  new (buffer: ArrayBufferLike, byteOffset: number, length: number): Elements;
+  readonly BYTES_PER_ELEMENT: number;
+}
+
+/** A typed array with undefined contents. A short one is cut from the pool of Buffers, which is much cheaper than memory of its own. */
+export function pooledArray<Elements>(type: ArrayType<Elements>, length: number): Elements {
+  const { buffer, byteOffset } = Buffer.allocUnsafe(length * type.BYTES_PER_ELEMENT);
+  return new type(buffer, byteOffset, length);
 }

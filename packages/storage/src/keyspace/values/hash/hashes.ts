@@ -18,16 +18,19 @@ import {
   writeString,
 } from "../../pages/prefixed.ts";
 import { StringRows, type ElementSink } from "../../pages/string-rows.ts";
-import { TreeCursor } from "../../pages/tree-cursor.ts";
+import { TreeCursor, TreeWalk, type TreeElement } from "../../pages/tree-walk.ts";
 import { TREE_ROOT_BYTES, TreeRoot } from "../../pages/tree-root.ts";
-import { TreeWalk, type TreeElement } from "../../pages/tree-walk.ts";
 import { ENCODING_PACKED, type CollectionEntries } from "../collection-entries.ts";
 import { FieldDeadlines } from "./field-deadlines.ts";
-import { scanByHash } from "../hash-order-scan.ts";
-import { FirstFields } from "./first-fields.ts";
-import { EXPIRING_HASH, HASH_SHAPE, HashPages, PACKED_HASH, PAGED_HASH } from "./hash-pages.ts";
-import { HASH_PREFIX_BYTES, HashedKey } from "../hashed-key.ts";
-import { buildHashedTree } from "../hashed-tree.ts";
+import { scanByHash, HASH_PREFIX_BYTES, HashedKey, buildHashedTree } from "../hashed-tree.ts";
+import {
+  FirstFields,
+  EXPIRING_HASH,
+  HASH_SHAPE,
+  HashPages,
+  PACKED_HASH,
+  PAGED_HASH,
+} from "./hash-pages.ts";
 import type { MemberList } from "../member-list.ts";
 import type { FieldsAndValues } from "../stream/row-writer.ts";
 
@@ -52,11 +55,6 @@ export class Hashes {
   readonly #tree: PageTree;
   readonly #name: HashedKey;
   readonly #firstFields: FirstFields;
-  readonly #value: { buffer: Buffer; start: number; end: number } = {
-    ...NO_RANGE,
-    buffer: NO_BYTES,
-  };
-
   /** The open hash, or 0 if the key does not exist. */
   #ref: EntryRef = 0;
   #key: ByteRange = NO_RANGE;
@@ -371,21 +369,16 @@ export class Hashes {
 
   /** Converts the open hash to a tree. */
   #spread(): void {
-    const { live } = this.#entries;
-    const { entries } = live.store;
     let packed = NO_BYTES;
     if (this.#ref === 0) {
       this.#ref = this.#entries.make(this.#key, PAGED_HASH, TREE_ROOT_BYTES, this.#nowMs);
     } else {
-      const start = entries.valueStart(this.#ref);
-      const end = start + entries.valueLength(this.#ref);
-      packed = Buffer.from(entries.valueBuffer(this.#ref).subarray(start, end));
+      packed = Buffer.from(this.#entries.bytesOf(this.#ref));
       this.#ref = this.#entries.reshape(this.#ref, PAGED_HASH, TREE_ROOT_BYTES);
     }
     this.#isPaged = true;
     this.#root.clear();
-    const value = this.#value;
-    value.buffer = packed;
+    const value = { buffer: packed, start: 0, end: 0 };
     for (let at = 0; at < packed.length; at = value.end) {
       const field = startAt(packed, at);
       const fieldEnd = field + lengthAt(packed, at);
@@ -393,7 +386,6 @@ export class Hashes {
       value.end = value.start + lengthAt(packed, fieldEnd);
       this.#tree.put(this.#root, this.#name.set(packed, field, fieldEnd), value);
     }
-    value.buffer = NO_BYTES;
     this.paged.plain.write(this.#ref, 0, this.#root);
   }
 

@@ -1,19 +1,227 @@
-/** Reads one set by member, by rank or in sequence. It is valid until the next change. */
+/** The encodings of sets, and the reader that hides their differences. */
+import { endAt, startAt, lengthAt } from "../../pages/prefixed.ts";
+import { startsWith } from "../../pages/byte-order.ts";
+import { ENCODING_PACKED, ENCODING_PAGED, type CollectionEntries } from "../collection-entries.ts";
+import { HASH_PREFIX_BYTES, scanByHash, hashAt, HashedKey } from "../hashed-tree.ts";
+import { ValueType } from "../value-type.ts";
+import { TreeRoot, type TreeShape } from "../../pages/tree-root.ts";
+import {
+  INTEGER_TEXT_BYTES_MAX,
+  isCanonicalInteger,
+  smallIntegerAt,
+} from "../canonical-integer.ts";
 import type { EntryRef } from "../../entries/ports.ts";
 import { PageTree } from "../../pages/page-tree.ts";
-import { endAt, lengthAt, startAt } from "../../pages/prefixed.ts";
 import { SharedKeys } from "../../pages/shared-keys.ts";
-import { TreeCursor } from "../../pages/tree-cursor.ts";
-import { TreeRoot } from "../../pages/tree-root.ts";
-import { TreeWalk, WALKED_RATIO } from "../../pages/tree-walk.ts";
-import { INTEGER_TEXT_BYTES_MAX } from "../canonical-integer.ts";
-import type { CollectionEntries } from "../collection-entries.ts";
-import { scanByHash } from "../hash-order-scan.ts";
-import { HASH_PREFIX_BYTES, hashAt, HashedKey } from "../hashed-key.ts";
-import { Int64 } from "./int64.ts";
-import { findInteger, readInteger } from "./integer-row.ts";
-import { findPacked, layoutOf, SET_SHAPE, widthOfEncoding, type SetLayout } from "./set-layout.ts";
+import { TreeCursor, TreeWalk, WALKED_RATIO, type TreeElement } from "../../pages/tree-walk.ts";
 
+/*
+ * How the members of a set lie in memory.
+ *
+ *   integers  | the numbers in rising order, see set-reader.ts |     while there are no others and they are few
+ *   packed    | members in the order in which they came |             while few and short
+ *   tree      | the root of a tree of members by hash |
+ */
+
+export type SetLayout = "integers" | "packed" | "tree";
+
+export const SET_SHAPE: TreeShape = {
+  element: "key",
+  keyBytesMin: HASH_PREFIX_BYTES,
+  hashOffset: 0,
+  leafBytesMax: 1000,
+  mayBeCold: true,
+};
+
+/** Encodings of integers, by the bytes that each takes. */
+const ENCODING_BY_WIDTH: Readonly<Record<number, number>> = { 2: 2, 4: 3, 8: 4 };
+export const INTEGER_ENCODINGS: readonly number[] = Object.values(ENCODING_BY_WIDTH);
+const WIDTHS = [0, 0, 2, 4, 8];
+
+export const PACKED_SET: number = (ENCODING_PACKED << 4) | ValueType.Set;
+export const PAGED_SET: number = (ENCODING_PAGED << 4) | ValueType.Set;
+
+export function integerSetOf(width: number): number {
+  return (ENCODING_BY_WIDTH[width] << 4) | ValueType.Set;
+}
+
+export function layoutOf(encoding: number): SetLayout {
+  if (encoding === ENCODING_PAGED) return "tree";
+  return encoding === ENCODING_PACKED ? "packed" : "integers";
+}
+
+/** Bytes of each integer; 0 for an encoding of something else. */
+export function widthOfEncoding(encoding: number): number {
+  return WIDTHS[encoding] ?? 0;
+}
+
+/** Returns the offset of a member's length prefix in a packed set, or -1. */
+export function findPacked(
+  buffer: Uint8Array,
+  from: number,
+  to: number,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): number {
+  const length = end - start;
+  for (let at = from, next = from; at < to; at = next) {
+    const member = startAt(buffer, at);
+    next = endAt(buffer, at);
+    if (next - member === length && startsWith(buffer, member, bytes, start, end)) return at;
+  }
+  return -1;
+}
+
+const TWO_32 = 0x100000000;
+/** A double represents an integer of up to this many characters exactly, including the sign. */
+const SMALL_TEXT_BYTES_MAX = 15;
+const MINUS = 0x2d;
+const DIGIT_0 = 0x30;
+/** The bound on the high half of integers between -2^53 and 2^53. */
+const SAFE_HIGH = 0x200000;
+
+/** A mutable 64-bit integer in two halves, which is exact and avoids an allocation per value. Its text form is Redis' canonical one. */
+export class Int64 {
+  /** Signed. */
+  high = 0;
+  /** The low 32 bits, as a signed number. */
+  low = 0;
+
+  /** Parses `bytes[start, end)`. Returns false if it is not a canonical integer. */
+  read(bytes: Uint8Array, start: number, end: number): boolean {
+    if (end - start > INTEGER_TEXT_BYTES_MAX || !isCanonicalInteger(bytes, start, end))
+      return false;
+    if (end - start > SMALL_TEXT_BYTES_MAX) {
+      const value = BigInt(String.fromCharCode(...bytes.subarray(start, end)));
+      this.high = Number(value >> 32n);
+      this.low = Number(BigInt.asIntN(32, value));
+      return true;
+    }
+    const value = smallIntegerAt(bytes, start, end);
+    this.high = Math.floor(value / TWO_32);
+    this.low = value | 0;
+    return true;
+  }
+
+  /** Writes the decimal form (at most 20 bytes) and returns its end offset. */
+  write(buffer: Buffer, at: number): number {
+    const { high, low } = this;
+    if (high >= SAFE_HIGH || high < -SAFE_HIGH) {
+      const value = (BigInt(high) << 32n) | BigInt(low >>> 0);
+      return at + buffer.write(value.toString(), at, "latin1");
+    }
+    let rest = high * TWO_32 + (low >>> 0);
+    let from = at;
+    if (rest < 0) {
+      buffer[from] = MINUS;
+      from += 1;
+      rest = -rest;
+    }
+    let end = from + 1;
+    for (let bound = 10; rest >= bound; bound *= 10) end += 1;
+    for (let digit = end - 1; digit >= from; digit -= 1) {
+      const next = Math.floor(rest / 10);
+      buffer[digit] = DIGIT_0 + (rest - next * 10);
+      rest = next;
+    }
+    return end;
+  }
+}
+
+/* The intset encoding: distinct integers in ascending order, little-endian, all as wide as the widest needs (2, 4 or 8 bytes). */
+
+const WIDTH_MAX = 8;
+
+/** The bytes that an integer needs. */
+export function widthOf({ high, low }: Int64): number {
+  if (high !== low >> 31) return WIDTH_MAX;
+  return low === (low << 16) >> 16 ? 2 : 4;
+}
+
+export function readInteger(buffer: Uint8Array, at: number, width: number, into: Int64): void {
+  if (width === 2) {
+    into.low = ((buffer[at] | (buffer[at + 1] << 8)) << 16) >> 16;
+  } else {
+    into.low = readWord(buffer, at);
+  }
+  into.high = width === WIDTH_MAX ? readWord(buffer, at + 4) : into.low >> 31;
+}
+
+export function writeInteger(buffer: Uint8Array, at: number, width: number, value: Int64): void {
+  writeHalf(buffer, at, value.low);
+  if (width === 2) return;
+  writeHalf(buffer, at + 2, value.low >> 16);
+  if (width === 4) return;
+  writeHalf(buffer, at + 4, value.high);
+  writeHalf(buffer, at + 6, value.high >> 16);
+}
+
+/** Returns the index of an integer in `buffer[start, end)`, or -1 minus its insertion point. `probe` is scratch space. */
+export function findInteger(
+  buffer: Uint8Array,
+  start: number,
+  end: number,
+  width: number,
+  value: Int64,
+  probe: Int64,
+): number {
+  let low = 0;
+  let high = (end - start) / width - 1;
+  while (low <= high) {
+    const middle = (low + high) >>> 1;
+    readInteger(buffer, start + middle * width, width, probe);
+    const order = orderOf(probe, value);
+    if (order === 0) return middle;
+    if (order < 0) low = middle + 1;
+    else high = middle - 1;
+  }
+  return -1 - low;
+}
+
+/** Whether the bytes are complete integers in strictly ascending order. The last argument is scratch space. */
+export function areIntegersInOrder(
+  buffer: Uint8Array,
+  start: number,
+  end: number,
+  width: number,
+  [before, integer]: readonly [Int64, Int64],
+): boolean {
+  if ((end - start) % width !== 0) return false;
+  readInteger(buffer, start, width, before);
+  for (let at = start + width; at < end; at += width) {
+    readInteger(buffer, at, width, integer);
+    if (orderOf(before, integer) >= 0) return false;
+    before.high = integer.high;
+    before.low = integer.low;
+  }
+  return true;
+}
+
+/** Re-encodes the integers with a larger width. */
+export function widened(row: Uint8Array, width: number, wider: number, integer: Int64): Buffer {
+  const result = Buffer.allocUnsafeSlow((row.length / width) * wider);
+  for (let from = 0, to = 0; from < row.length; from += width, to += wider) {
+    readInteger(row, from, width, integer);
+    writeInteger(result, to, wider, integer);
+  }
+  return result;
+}
+
+function orderOf(left: Int64, right: Int64): number {
+  return left.high - right.high || (left.low >>> 0) - (right.low >>> 0);
+}
+
+function readWord(buffer: Uint8Array, at: number): number {
+  return buffer[at] | (buffer[at + 1] << 8) | (buffer[at + 2] << 16) | (buffer[at + 3] << 24);
+}
+
+function writeHalf(buffer: Uint8Array, at: number, half: number): void {
+  buffer[at] = half;
+  buffer[at + 1] = half >>> 8;
+}
+
+/** Reads one set by member, by rank or in sequence. It is valid until the next change. */
 export class SetReader {
   /** The location of the current member. */
   buffer: Buffer;
@@ -188,11 +396,7 @@ export class SetReader {
     return findInteger(this.#row, this.#from, this.#to, this.#width, integer, this.#probe) >= 0;
   }
 
-  #stand(at: {
-    readonly buffer: Buffer;
-    readonly keyStart: number;
-    readonly keyEnd: number;
-  }): true {
+  #stand(at: Pick<TreeElement, "buffer" | "keyStart" | "keyEnd">): true {
     this.buffer = at.buffer;
     this.start = at.keyStart + HASH_PREFIX_BYTES;
     this.end = at.keyEnd;

@@ -1,4 +1,4 @@
-/** Sets. `open` returns a reader, and `edit` selects the set that `add` and `delete` modify. set-layout.ts describes the encodings. */
+/** Sets. `open` returns a reader, and `edit` selects the set that `add` and `delete` modify. set-reader.ts describes the encodings. */
 import { NARROW_CONTENT_BYTES_MAX } from "../../entries/entry-layout.ts";
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
 import { PageTree } from "../../pages/page-tree.ts";
@@ -13,14 +13,14 @@ import {
 import type { ElementSink } from "../../pages/string-rows.ts";
 import { TREE_ROOT_BYTES, TreeRoot } from "../../pages/tree-root.ts";
 import { INTEGER_TEXT_BYTES_MAX } from "../canonical-integer.ts";
-import type { CollectionEntries } from "../collection-entries.ts";
-import { HASH_PREFIX_BYTES, HashedKey } from "../hashed-key.ts";
-import { buildHashedTree } from "../hashed-tree.ts";
-import { Int64 } from "./int64.ts";
-import { findInteger, widened, widthOf, writeInteger } from "./integer-row.ts";
-import { MemberList } from "../member-list.ts";
-import { TreesInValue, type PagedValue } from "../paged-value.ts";
+import { TreesInValue, type CollectionEntries } from "../collection-entries.ts";
+import { HASH_PREFIX_BYTES, HashedKey, buildHashedTree } from "../hashed-tree.ts";
 import {
+  Int64,
+  findInteger,
+  widened,
+  widthOf,
+  writeInteger,
   findPacked,
   integerSetOf,
   layoutOf,
@@ -28,16 +28,16 @@ import {
   PAGED_SET,
   SET_SHAPE,
   widthOfEncoding,
+  SetReader,
   type SetLayout,
-} from "./set-layout.ts";
-import { SetReader } from "./set-reader.ts";
+} from "./set-reader.ts";
+import { MemberList } from "../member-list.ts";
 
 const NO_BYTES = Buffer.alloc(0);
 
 export class Sets {
-  readonly paged: PagedValue;
+  readonly paged: TreesInValue;
   readonly #entries: CollectionEntries;
-  readonly #trees: TreesInValue;
   readonly #tree: PageTree;
   readonly #root: TreeRoot = new TreeRoot();
   readonly #name: HashedKey;
@@ -55,10 +55,9 @@ export class Sets {
   constructor(entries: CollectionEntries) {
     this.#entries = entries;
     this.#tree = new PageTree(entries.pages, SET_SHAPE);
-    this.#trees = new TreesInValue(entries, [this.#tree]);
+    this.paged = new TreesInValue(entries, [this.#tree]);
     this.#name = new HashedKey(entries.live.hasher);
     this.#own = new SetReader(entries);
-    this.paged = this.#trees;
   }
 
   /** Opens a set for reading; `ref` 0 stands for an empty set. Sets that are read at the same time need different `place` numbers. */
@@ -74,7 +73,7 @@ export class Sets {
     this.#ref = ref;
     if (ref === 0) return;
     this.#layout = layoutOf(this.#entries.encoding(ref));
-    if (this.#layout === "tree") this.#trees.read(ref, 0, this.#root);
+    if (this.#layout === "tree") this.paged.read(ref, 0, this.#root);
   }
 
   /** Creates an empty member list. Sorted sets and hashes use it too. */
@@ -91,7 +90,7 @@ export class Sets {
       return false;
     const ref = entries.make(key, PAGED_SET, TREE_ROOT_BYTES, nowMs);
     const root = buildHashedTree(entries, SET_SHAPE, members, () => null);
-    this.#trees.write(ref, 0, root);
+    this.paged.write(ref, 0, root);
     return true;
   }
 
@@ -142,7 +141,7 @@ export class Sets {
     if (this.#layout === "packed") return this.#addPacked(member);
     const name = this.#name.set(member.buffer, member.start, member.end);
     const isNew = this.#tree.put(this.#root, name, null);
-    if (isNew) this.#trees.write(this.#ref, 0, this.#root);
+    if (isNew) this.paged.write(this.#ref, 0, this.#root);
     return isNew;
   }
 
@@ -152,7 +151,7 @@ export class Sets {
     if (this.#layout === "tree") {
       const name = this.#name.set(bytes, start, end);
       if (!this.#tree.delete(this.#root, name.buffer, name.start, name.end)) return false;
-      this.#trees.write(this.#ref, 0, this.#root);
+      this.paged.write(this.#ref, 0, this.#root);
       this.#removeEmpty();
       return true;
     }
@@ -179,7 +178,7 @@ export class Sets {
       this.#tree.seek(this.#root, rank);
       sink?.bulkRange(at.buffer, at.keyStart + HASH_PREFIX_BYTES, at.keyEnd);
       this.#tree.removeFound(this.#root);
-      this.#trees.write(this.#ref, 0, this.#root);
+      this.paged.write(this.#ref, 0, this.#root);
       this.#removeEmpty();
       return this.#ref;
     }
@@ -209,15 +208,11 @@ export class Sets {
       const width = widthOf(this.#integer);
       this.#ref = this.#entries.make(this.#key, integerSetOf(width), width, this.#nowMs);
       this.#layout = "integers";
-      writeInteger(
-        entries.valueBuffer(this.#ref),
-        entries.valueStart(this.#ref),
-        width,
-        this.#integer,
-      );
+      const at = entries.valueStart(this.#ref);
+      writeInteger(entries.valueBuffer(this.#ref), at, width, this.#integer);
       return;
     }
-    const isShort = member.end - member.start <= this.#entries.limits.setPackedValueBytesMax;
+    const isShort = member.end - member.start <= limits.setPackedValueBytesMax;
     const bytes = isShort ? stringBytes(member) : TREE_ROOT_BYTES;
     this.#ref = this.#entries.make(this.#key, isShort ? PACKED_SET : PAGED_SET, bytes, this.#nowMs);
     this.#layout = isShort ? "packed" : "tree";
@@ -227,7 +222,7 @@ export class Sets {
     }
     this.#root.clear();
     this.#tree.put(this.#root, this.#name.set(member.buffer, member.start, member.end), null);
-    this.#trees.write(this.#ref, 0, this.#root);
+    this.paged.write(this.#ref, 0, this.#root);
   }
 
   #addInteger(member: ByteRange): boolean {
@@ -263,7 +258,7 @@ export class Sets {
   }
 
   #addPacked(member: ByteRange): boolean {
-    const { live } = this.#entries;
+    const { live, limits } = this.#entries;
     const { entries } = live.store;
     const row = entries.valueBuffer(this.#ref);
     const from = entries.valueStart(this.#ref);
@@ -273,8 +268,8 @@ export class Sets {
     let count = 1;
     for (let at = from; at < to; at = endAt(row, at)) count += 1;
     if (
-      count > this.#entries.limits.setPackedEntriesMax ||
-      member.end - member.start > this.#entries.limits.setPackedValueBytesMax
+      count > limits.setPackedEntriesMax ||
+      member.end - member.start > limits.setPackedValueBytesMax
     ) {
       this.#spread(Buffer.from(row.subarray(from, to)));
       return this.add(member);
@@ -287,15 +282,13 @@ export class Sets {
   /** Converts an intset to the packed encoding if another member of `nextLength` bytes fits there, and otherwise to a tree. */
   #relay(nextLength: number): void {
     const reader = this.#own.open(this.#ref);
+    const { limits } = this.#entries;
     const count = reader.length;
     const texts = Buffer.allocUnsafeSlow(count * (INTEGER_TEXT_BYTES_MAX + 1));
     let end = 0;
     while (reader.next()) end = writeString(texts, end, reader);
     const packed = texts.subarray(0, end);
-    if (
-      count >= this.#entries.limits.setPackedEntriesMax ||
-      nextLength > this.#entries.limits.setPackedValueBytesMax
-    )
+    if (count >= limits.setPackedEntriesMax || nextLength > limits.setPackedValueBytesMax)
       this.#spread(packed);
     else {
       this.#replace(PACKED_SET, packed);
@@ -312,7 +305,7 @@ export class Sets {
     }
     this.#ref = this.#entries.reshape(this.#ref, PAGED_SET, TREE_ROOT_BYTES);
     this.#layout = "tree";
-    this.#trees.write(this.#ref, 0, this.#root);
+    this.paged.write(this.#ref, 0, this.#root);
   }
 
   #replace(typeByte: number, value: Buffer): void {

@@ -8,20 +8,15 @@ import { PageTree } from "../../pages/page-tree.ts";
 import { lengthAt, startAt } from "../../pages/prefixed.ts";
 import type { ElementSink } from "../../pages/string-rows.ts";
 import { TreeBuilder } from "../../pages/tree-builder.ts";
-import { TreeCursor } from "../../pages/tree-cursor.ts";
+import { TreeCursor, TreeWalk } from "../../pages/tree-walk.ts";
 import { TreePath } from "../../pages/tree-path.ts";
 import { TREE_ROOT_BYTES, TreeRoot } from "../../pages/tree-root.ts";
-import { TreeWalk } from "../../pages/tree-walk.ts";
-import type { CollectionEntries } from "../collection-entries.ts";
-import { scanByHash } from "../hash-order-scan.ts";
-import { HASH_PREFIX_BYTES, HashedKey } from "../hashed-key.ts";
-import { buildHashedTree } from "../hashed-tree.ts";
+import { TreesInValue, type CollectionEntries } from "../collection-entries.ts";
+import { scanByHash, HASH_PREFIX_BYTES, HashedKey, buildHashedTree } from "../hashed-tree.ts";
 import type { MemberList } from "../member-list.ts";
-import { TreesInValue } from "../paged-value.ts";
 import { type RankRange, ScoredMember } from "./scored-member.ts";
 import { readScore, SCORE_BYTES, writeScore } from "../score-bytes.ts";
-import { ScoresReader } from "./scores-reader.ts";
-import type { RowOf } from "./sorted-set-walk.ts";
+import { ScoresReader, type RowOf } from "./sorted-set-walk.ts";
 
 /** The indexes of the two roots in the value. */
 const SCORES = 0;
@@ -29,6 +24,8 @@ const ORDER = 1;
 export const SORTED_SET_ROOTS_BYTES: number = 2 * TREE_ROOT_BYTES;
 
 const LEAF_BYTES_MAX = 1000;
+
+export type MemberVisitor = (buffer: Buffer, start: number, end: number, score: number) => void;
 
 export class PagedSortedSets {
   readonly trees: TreesInValue;
@@ -74,12 +71,8 @@ export class PagedSortedSets {
     const path = this.#leaves;
     return (rank) => {
       path.toLeaf(root, rank);
-      return {
-        buffer: path.buffer,
-        start: path.leafStart,
-        rank: path.leafRank,
-        count: path.leafCount,
-      };
+      const { buffer, leafStart, leafRank, leafCount } = path;
+      return { buffer, start: leafStart, rank: leafRank, count: leafCount };
     };
   }
 
@@ -221,13 +214,8 @@ export class PagedSortedSets {
     return new ScoresReader(new TreeWalk(this.#entries.pages, this.#scores.shape, root));
   }
 
-  /** See hash-order-scan.ts. */
-  scan(
-    ref: EntryRef,
-    cursor: number,
-    count: number,
-    visit: (buffer: Buffer, start: number, end: number, score: number) => void,
-  ): number {
+  /** See hashed-tree.ts. */
+  scan(ref: EntryRef, cursor: number, count: number, visit: MemberVisitor): number {
     const root = this.trees.read(ref, SCORES, new TreeRoot());
     const members = new TreeCursor(this.#entries.pages, this.#scores.shape, root);
     return scanByHash(members, cursor, count, () => {

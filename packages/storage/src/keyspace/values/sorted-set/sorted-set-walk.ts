@@ -2,6 +2,9 @@
 import { endAt, lengthAt, passStrings, SHORT_BYTES_MAX, startAt } from "../../pages/prefixed.ts";
 import { StringRows, type ElementSink } from "../../pages/string-rows.ts";
 import { readScore, SCORE_BYTES } from "../score-bytes.ts";
+import type { ByteRange } from "../../entries/ports.ts";
+import type { TreeWalk } from "../../pages/tree-walk.ts";
+import { HASH_PREFIX_BYTES, hashAt } from "../hashed-tree.ts";
 
 /** A contiguous sequence of members: a packed set or a leaf. */
 export interface MemberRow {
@@ -25,7 +28,7 @@ export class SortedSetWalk {
   start = 0;
   end = 0;
   readonly #rowOf: RowOf;
-  readonly #isReverse: boolean;
+  readonly isReverse: boolean;
   #rank: number;
   #left: number;
   /** The number of unread members in the row, and the offset of the next one. */
@@ -39,7 +42,7 @@ export class SortedSetWalk {
     this.#rowOf = rowOf;
     this.#rank = rank;
     this.#left = count;
-    this.#isReverse = isReverse;
+    this.isReverse = isReverse;
   }
 
   get score(): number {
@@ -52,7 +55,7 @@ export class SortedSetWalk {
     if (this.#leftInRow === 0) this.#enterRow();
     this.#left -= 1;
     this.#leftInRow -= 1;
-    const at = this.#isReverse ? this.#offsets[this.#leftInRow] : this.#at;
+    const at = this.isReverse ? this.#offsets[this.#leftInRow] : this.#at;
     const mark = this.buffer[at];
     const from = mark <= SHORT_BYTES_MAX ? at + 1 : startAt(this.buffer, at);
     this.end = from + (mark <= SHORT_BYTES_MAX ? mark : lengthAt(this.buffer, at));
@@ -71,16 +74,12 @@ export class SortedSetWalk {
     }
   }
 
-  get isReverse(): boolean {
-    return this.#isReverse;
-  }
-
   #enterRow(): void {
     const row = this.#rowOf(this.#rank);
     const place = this.#rank - row.rank;
     this.buffer = row.buffer;
     let at = row.start;
-    if (this.#isReverse) {
+    if (this.isReverse) {
       this.#offsets = [];
       for (let passed = 0; passed <= place; passed += 1) {
         this.#offsets.push(at);
@@ -93,5 +92,48 @@ export class SortedSetWalk {
     this.#at = passStrings(row.buffer, at, place);
     this.#leftInRow = row.count - place;
     this.#rank = row.rank + row.count;
+  }
+}
+
+/**
+ * Iterates over a large sorted set in hash order, which all large sets share. It is valid until the next change. Use either `next`
+ * or `scoreOfThat` on one reader, not both.
+ */
+export class ScoresReader implements ByteRange {
+  /** The location of the current member. */
+  buffer: Buffer;
+  start = 0;
+  end = 0;
+  readonly #walk: TreeWalk;
+
+  constructor(walk: TreeWalk) {
+    this.#walk = walk;
+    this.buffer = walk.buffer;
+  }
+
+  /** See `Member`. */
+  get storedHash(): number {
+    return hashAt(this.buffer, this.#walk.keyStart);
+  }
+
+  get score(): number {
+    return readScore(this.buffer, this.#walk.valueStart);
+  }
+
+  /** Advances to the next member. Returns false at the end. */
+  next(): boolean {
+    const walk = this.#walk;
+    if (!walk.next()) return false;
+    this.buffer = walk.buffer;
+    this.start = walk.keyStart + HASH_PREFIX_BYTES;
+    this.end = walk.keyEnd;
+    return true;
+  }
+
+  /** Returns this set's score for the current member of `other`, or NaN. `other` must only move forwards. */
+  scoreOfThat(other: ScoresReader): number {
+    const walk = this.#walk;
+    const isThere = walk.nextIs(other.buffer, other.start - HASH_PREFIX_BYTES, other.end);
+    return isThere ? readScore(walk.buffer, walk.valueStart) : NaN;
   }
 }

@@ -1,19 +1,43 @@
 /** Sorted sets. A small one is packed in score order. A large one has two trees: by member hash, and by score and member. */
 import { NARROW_CONTENT_BYTES_MAX } from "../../entries/entry-layout.ts";
 import type { ByteRange, EntryRef } from "../../entries/ports.ts";
-import { prefixBytes, writeString } from "../../pages/prefixed.ts";
+import {
+  prefixBytes,
+  writeString,
+  countStrings,
+  endAt,
+  passStrings,
+  startAt,
+  stringBytes,
+} from "../../pages/prefixed.ts";
 import type { ElementSink } from "../../pages/string-rows.ts";
-import { ENCODING_PACKED, ENCODING_PAGED, type CollectionEntries } from "../collection-entries.ts";
-import type { LexBound, LexRange } from "./lex-range.ts";
+import {
+  ENCODING_PACKED,
+  ENCODING_PAGED,
+  type CollectionEntries,
+  type PagedValue,
+} from "../collection-entries.ts";
+import {
+  ScoredMember,
+  isAboveMin,
+  isBelowMax,
+  isNeverMet,
+  type LexBound,
+  type LexRange,
+  type RankRange,
+} from "./scored-member.ts";
 import type { MemberList } from "../member-list.ts";
-import { PackedSortedSets } from "./packed-sorted-sets.ts";
-import { PagedSortedSets, SORTED_SET_ROOTS_BYTES } from "./paged-sorted-sets.ts";
-import type { PagedValue } from "../paged-value.ts";
-import { SCORE_BYTES } from "../score-bytes.ts";
-import { type RankRange, ScoredMember } from "./scored-member.ts";
-import type { ScoresReader } from "./scores-reader.ts";
-import { SortedSetWalk } from "./sorted-set-walk.ts";
+import {
+  PagedSortedSets,
+  SORTED_SET_ROOTS_BYTES,
+  type MemberVisitor,
+} from "./paged-sorted-sets.ts";
+import { SCORE_BYTES, readScore } from "../score-bytes.ts";
+import { SortedSetWalk, type ScoresReader, type RowOf } from "./sorted-set-walk.ts";
 import { ValueType } from "../value-type.ts";
+import { copyBytes } from "../../entries/copy-bytes.ts";
+import { startsWith } from "../../pages/byte-order.ts";
+import { KeySearch } from "../../pages/key-search.ts";
 
 const PACKED_TYPE_BYTE: number = (ENCODING_PACKED << 4) | ValueType.SortedSet;
 const PAGED_TYPE_BYTE: number = (ENCODING_PAGED << 4) | ValueType.SortedSet;
@@ -179,12 +203,7 @@ export class SortedSets {
   }
 
   /** Visits some members from the cursor, or all members of a packed set. Returns the next cursor, or 0 at the end. */
-  scan(
-    ref: EntryRef,
-    cursor: number,
-    count: number,
-    visit: (buffer: Buffer, start: number, end: number, score: number) => void,
-  ): number {
+  scan(ref: EntryRef, cursor: number, count: number, visit: MemberVisitor): number {
     if (!this.isPacked(ref)) return this.#large.scan(ref, cursor, count, visit);
     const walk = this.walk(ref, 0, this.length(ref), false);
     while (walk.next()) visit(walk.buffer, walk.start, walk.end, walk.score);
@@ -203,13 +222,171 @@ export class SortedSets {
   }
 
   #promote(ref: EntryRef): EntryRef {
-    const { entries } = this.#entries.live.store;
-    const start = entries.valueStart(ref);
-    const row = Buffer.from(
-      entries.valueBuffer(ref).subarray(start, start + entries.valueLength(ref)),
-    );
+    const row = Buffer.from(this.#entries.bytesOf(ref));
     const promoted = this.#entries.reshape(ref, PAGED_TYPE_BYTE, SORTED_SET_ROOTS_BYTES);
     this.#large.fill(promoted, row);
     return promoted;
+  }
+}
+
+/**
+ * Small sorted sets, stored in the key's entry as a sorted sequence of scored members (`scored-member.ts`). The format is that of a leaf in
+ * a large set's order tree.
+ */
+class PackedSortedSets {
+  /** The rank of the member that `find` found, or the set's size if it found none. */
+  rank = 0;
+  readonly #entries: CollectionEntries;
+  readonly #search: KeySearch = new KeySearch();
+  /** The offset of that member in the value. */
+  #offset = 0;
+
+  constructor(entries: CollectionEntries) {
+    this.#entries = entries;
+  }
+
+  length(ref: EntryRef): number {
+    const { entries } = this.#entries.live.store;
+    const start = entries.valueStart(ref);
+    return countStrings(entries.valueBuffer(ref), start, start + entries.valueLength(ref));
+  }
+
+  /** Exposes the whole set as one row for `SortedSetWalk`. */
+  rows(ref: EntryRef): RowOf {
+    const { entries } = this.#entries.live.store;
+    const buffer = entries.valueBuffer(ref);
+    const row = { buffer, start: entries.valueStart(ref), rank: 0, count: Infinity };
+    return () => row;
+  }
+
+  /** The score of a member, or NaN. */
+  find(ref: EntryRef, bytes: Uint8Array, start: number, end: number): number {
+    const { entries } = this.#entries.live.store;
+    const buffer = entries.valueBuffer(ref);
+    const first = entries.valueStart(ref);
+    const last = first + entries.valueLength(ref);
+    const length = SCORE_BYTES + end - start;
+    let at = first;
+    let score = NaN;
+    let rank = 0;
+    while (at < last) {
+      const to = endAt(buffer, at);
+      const from = startAt(buffer, at);
+      if (to - from === length && startsWith(buffer, from + SCORE_BYTES, bytes, start, end)) {
+        score = readScore(buffer, from);
+        break;
+      }
+      at = to;
+      rank += 1;
+    }
+    this.rank = rank;
+    this.#offset = at - first;
+    return score;
+  }
+
+  /** Counts the scored members that sort before these bytes. */
+  rankOf(ref: EntryRef, { buffer, start, end }: ByteRange): number {
+    this.#seek(ref, buffer, start, end);
+    return this.rank;
+  }
+
+  add(ref: EntryRef, member: ScoredMember): EntryRef {
+    this.#seek(ref, member.buffer, 0, member.end);
+    const added = this.#entries.live.splice(ref, this.#offset, 0, stringBytes(member));
+    this.#write(added, this.#offset, member);
+    return added;
+  }
+
+  /** Changes the score of the member last found, and shifts the members between its old and new positions. */
+  change(entry: EntryRef, member: ScoredMember): EntryRef {
+    const { live } = this.#entries;
+    const ref = live.resident(entry);
+    const { entries } = live.store;
+    const from = this.#offset;
+    this.#seek(ref, member.buffer, 0, member.end);
+    const to = this.#offset;
+    live.prepareWrite(ref);
+    const buffer = entries.valueBuffer(ref);
+    const start = entries.valueStart(ref);
+    const size = stringBytes(member);
+    if (to > from) {
+      copyBytes(buffer, start + from + size, start + to, buffer, start + from);
+      this.#write(ref, to - size, member);
+    } else {
+      copyBytes(buffer, start + to, start + from, buffer, start + to + size);
+      this.#write(ref, to, member);
+    }
+    return ref;
+  }
+
+  /** Removes the member last found. Returns the entry, or 0 if the set became empty and was deleted. */
+  removeFound(ref: EntryRef): EntryRef {
+    return this.#cut(ref, this.#offset, 1);
+  }
+
+  removeRange(ref: EntryRef, { from, to }: RankRange): EntryRef {
+    const { entries } = this.#entries.live.store;
+    const start = entries.valueStart(ref);
+    return this.#cut(ref, passStrings(entries.valueBuffer(ref), start, from) - start, to - from);
+  }
+
+  /**
+   * A lexicographic range is meaningful only if all scores are equal. Otherwise this matches Redis: the range starts at the first member
+   * that satisfies the near bound, and continues while members satisfy the far bound.
+   */
+  lexRange(ref: EntryRef, range: LexRange, isReverse: boolean): RankRange {
+    const { entries } = this.#entries.live.store;
+    const buffer = entries.valueBuffer(ref);
+    const first = entries.valueStart(ref);
+    const last = first + entries.valueLength(ref);
+    const offsets: number[] = [];
+    for (let at = first; at < last; at = endAt(buffer, at)) offsets.push(at);
+    const count = offsets.length;
+    const isIn = (place: number, isMin: boolean): boolean => {
+      const at = offsets[place];
+      const member = startAt(buffer, at) + SCORE_BYTES;
+      return isMin
+        ? isAboveMin(range.min, buffer, member, endAt(buffer, at))
+        : isBelowMax(range.max, buffer, member, endAt(buffer, at));
+    };
+    if (isNeverMet(range) || !isIn(count - 1, true) || !isIn(0, false)) return { from: 0, to: 0 };
+    if (isReverse) {
+      let to = count;
+      while (to > 0 && !isIn(to - 1, false)) to -= 1;
+      let from = to;
+      while (from > 0 && isIn(from - 1, true)) from -= 1;
+      return { from, to };
+    }
+    let from = 0;
+    while (from < count && !isIn(from, true)) from += 1;
+    let to = from;
+    while (to < count && isIn(to, false)) to += 1;
+    return { from, to };
+  }
+
+  /** Moves to the first scored member at or after these bytes. */
+  #seek(ref: EntryRef, bytes: Uint8Array, start: number, end: number): void {
+    const search = this.#search.open(this.#entries.live.store.entries, ref);
+    search.seek(bytes, start, end);
+    this.#offset = search.run(search.first, false, 0) - search.first;
+    this.rank = search.passed;
+  }
+
+  #write(ref: EntryRef, offset: number, member: ScoredMember): void {
+    const { entries } = this.#entries.live.store;
+    writeString(entries.valueBuffer(ref), entries.valueStart(ref) + offset, member);
+  }
+
+  #cut(ref: EntryRef, offset: number, count: number): EntryRef {
+    const { live } = this.#entries;
+    const { entries } = live.store;
+    const buffer = entries.valueBuffer(ref);
+    const start = entries.valueStart(ref) + offset;
+    const end = passStrings(buffer, start, count);
+    if (end - start < entries.valueLength(ref)) {
+      return live.splice(ref, offset, end - start, 0);
+    }
+    this.#entries.remove(ref);
+    return 0;
   }
 }

@@ -25,12 +25,7 @@ const NO_BYTES = Buffer.alloc(0);
 /** The limit per added ID. It exceeds one, so expired IDs cannot pile up. */
 const EXPIRED_IDS_REMOVED_MAX = 2;
 
-export interface IdempotencySummary {
-  readonly durationSeconds: number;
-  readonly idsPerProducerMax: number;
-  readonly added: number;
-  readonly duplicates: number;
-}
+export type IdempotencySummary = Readonly<typeof DEFAULTS>;
 
 export interface IdempotentProducer {
   readonly name: Buffer;
@@ -38,12 +33,7 @@ export interface IdempotentProducer {
   readonly ids: { readonly id: Buffer; readonly entryId: Buffer }[];
 }
 
-const DEFAULTS: IdempotencySummary = {
-  durationSeconds: 100,
-  idsPerProducerMax: 100,
-  added: 0,
-  duplicates: 0,
-};
+const DEFAULTS = { durationSeconds: 100, idsPerProducerMax: 100, added: 0, duplicates: 0 };
 
 export class IdempotentIds {
   readonly #tree: PageTree;
@@ -80,8 +70,7 @@ export class IdempotentIds {
     for (let rank = this.#rank(BY_AGE, oldestStamp(this.summary(), nowMs)); rank < end; rank += 1) {
       const names = this.#get(BY_AGE, this.#stampAt(rank))!;
       const name = names.subarray(2, 2 + names.readUInt16BE(0));
-      const producer = producers.get(name.toString("latin1")) ?? { name, ids: [] };
-      producers.set(name.toString("latin1"), producer);
+      const producer = producers.getOrInsert(name.toString("latin1"), { name, ids: [] });
       const entryId = this.#get(BY_ID, names)!.subarray(STAMP_BYTES);
       producer.ids.push({ id: names.subarray(2 + name.length), entryId });
     }
@@ -92,7 +81,6 @@ export class IdempotentIds {
   reset(durationSeconds: number, idsPerProducerMax: number): void {
     const summary = this.summary();
     this.#tree.free(this.#root);
-    this.#root.clear();
     this.#save({ ...summary, durationSeconds, idsPerProducerMax });
   }
 

@@ -3,12 +3,9 @@
  * writes their new roots back.
  */
 import type { ByteRange } from "../../entries/ports.ts";
-import { PAGE_ID_BYTES, readPageId, writePageId } from "../../pages/page-id.ts";
-import { ConsumerRecord } from "./consumer-record.ts";
-import { GroupRecord } from "./group-record.ts";
-import type { Counter } from "./counter.ts";
-import { NO_CONSUMER, PendingRecord } from "./pending-record.ts";
-import type { StreamHead } from "./stream-head.ts";
+import { PAGE_ID_BYTES, readPageId, writePageId } from "../../pages/tree-root.ts";
+import { ConsumerRecord, GroupRecord, NO_CONSUMER, PendingRecord } from "./group-record.ts";
+import type { Counter, StreamHead } from "./stream-head.ts";
 import { STREAM_ID_BYTES, StreamId } from "./stream-id.ts";
 import type { StreamTrees } from "./stream-trees.ts";
 
@@ -92,11 +89,8 @@ export class StreamGroup {
       consumers.replace(record.consumers, consumer.set(consumer.number, nowMs, activeAtMs));
       return false;
     }
-    consumers.put(
-      record.consumers,
-      name,
-      consumer.set(record.nextConsumer, nowMs, isActive ? nowMs : -1),
-    );
+    consumer.set(record.nextConsumer, nowMs, isActive ? nowMs : -1);
+    consumers.put(record.consumers, name, consumer);
     names.put(record.names, this.#numberKey(consumer.number), name);
     record.nextConsumer += 1;
     return true;

@@ -10,12 +10,54 @@
 import { ENCODING_PAGED } from "../collection-entries.ts";
 import type { EntryRef } from "../../entries/ports.ts";
 import type { LiveEntries } from "../../entries/live-entries.ts";
-import { wordsOf } from "../../entries/words.ts";
-import { PAGE_ID_BYTES, readPageId, writePageId } from "../../pages/page-id.ts";
-import { TREE_ROOT_BYTES, TreeRoot } from "../../pages/tree-root.ts";
-import { COUNTER_BYTES, readCounter, writeCounter, type Counter } from "./counter.ts";
+import { wordsOf } from "../../entries/copy-bytes.ts";
+import {
+  PAGE_ID_BYTES,
+  readPageId,
+  writePageId,
+  TREE_ROOT_BYTES,
+  TreeRoot,
+} from "../../pages/tree-root.ts";
 import { STREAM_ID_BYTES, StreamId } from "./stream-id.ts";
 import { ValueType } from "../value-type.ts";
+
+/** A signed 64-bit counter. It is a number while that is exact, as it is in practice, and a BigInt otherwise. */
+export type Counter = number | bigint;
+
+export const COUNTER_BYTES = 8;
+const TWO_32 = 0x100000000;
+/** The bound on the high word of integers that a number represents exactly. */
+const SAFE_HIGH_MAX = 0x200000;
+
+export function readCounter(buffer: Buffer, at: number): Counter {
+  const high = buffer.readInt32LE(at + 4);
+  return high >= -SAFE_HIGH_MAX && high < SAFE_HIGH_MAX
+    ? high * TWO_32 + buffer.readUInt32LE(at)
+    : buffer.readBigInt64LE(at);
+}
+
+export function writeCounter(buffer: Buffer, at: number, value: Counter): void {
+  if (typeof value === "bigint") {
+    buffer.writeBigInt64LE(value, at);
+    return;
+  }
+  buffer.writeInt32LE(Math.floor(value / TWO_32), at + 4);
+  buffer.writeUInt32LE(value >>> 0, at);
+}
+
+/** Wraps around, as Redis' counters do. */
+export function addCounters(left: Counter, right: Counter): Counter {
+  if (typeof left === "number" && typeof right === "number") {
+    const sum = left + right;
+    if (Number.isSafeInteger(sum)) return sum;
+  }
+  const wrapped = BigInt.asIntN(64, BigInt(left) + BigInt(right));
+  return Number.isSafeInteger(Number(wrapped)) ? Number(wrapped) : wrapped;
+}
+
+export function subtractCounters(left: Counter, right: Counter): Counter {
+  return addCounters(left, -right);
+}
 
 export const STREAM_TYPE_BYTE: number = (ENCODING_PAGED << 4) | ValueType.Stream;
 

@@ -12,14 +12,18 @@
  * A stem is a prefix that the values of a field share, such as "job:" in "job:1041".
  *
  * head = kind * 81 + time bytes * 9 + sequence number bytes. Field counts are encoded like lengths (`prefixed.ts`). Short digit strings are
- * packed (`digits.ts`), as are values of shared fields that consist of the first entry's stem and digits (`stemmed-digits.ts`). Deleted
+ * packed (`digits.ts`), as are values of shared fields that consist of the first entry's stem and digits (`digits.ts`). Deleted
  * entries keep their IDs, because Redis trims by the last ID of a node even if it is deleted.
  */
-import { copyBytes } from "../../entries/copy-bytes.ts";
-import { wordsOf } from "../../entries/words.ts";
-import { DIGITS_TEXT_BYTES_MAX, halvesInUse, unpackHalves } from "../../pages/digits.ts";
+import { copyBytes, wordsOf } from "../../entries/copy-bytes.ts";
+import {
+  DIGITS_TEXT_BYTES_MAX,
+  halvesInUse,
+  unpackHalves,
+  isStemmed,
+  STEM_BYTES_MAX,
+} from "../../pages/digits.ts";
 import { DIGITS_MARK_MIN, endAt, lengthAt, startAt } from "../../pages/prefixed.ts";
-import { isStemmed, STEM_BYTES_MAX } from "../../pages/stemmed-digits.ts";
 import { STREAM_ID_BYTES, STREAM_ID_HALF_BYTES, StreamId } from "./stream-id.ts";
 
 export const KIND_SHARED = 0;

@@ -6,10 +6,8 @@ import { NARROW_CONTENT_BYTES_MAX } from "../../entries/entry-layout.ts";
 import { compareBytes } from "../../pages/byte-order.ts";
 import { lengthAt, startAt } from "../../pages/prefixed.ts";
 import type { CollectionLimits } from "../collection-limits.ts";
-import { addCounters } from "./counter.ts";
-import { RowSize } from "./row-size.ts";
-import { RowWriter, type FieldsAndValues } from "./row-writer.ts";
-import type { StreamHead } from "./stream-head.ts";
+import { addCounters, type StreamHead } from "./stream-head.ts";
+import { RowSize, RowWriter, type FieldsAndValues, type EntryContent } from "./row-writer.ts";
 import { StreamId } from "./stream-id.ts";
 import { RowReader } from "./stream-row.ts";
 import type { StreamTrees } from "./stream-trees.ts";
@@ -60,16 +58,14 @@ export class StreamRows {
     if (last >= 0) this.#seekRow(last);
     if (last >= 0 && this.#fits(bytesOf(source, from, to))) {
       const hasOwnFields = !this.#hasFieldsOfRow(source, from, to);
-      writer.addEntry(this.#first, id, { source, from, to, hasOwnFields });
-      size.addEntry(this.#first, id, source, { from, to, hasOwnFields });
+      this.#addEntry(this.#first, id, { source, from, to, hasOwnFields });
       this.#extendRow();
     } else {
       writer.addFields(source, from, to);
       writer.addStems(source, from, to);
-      writer.addEntry(id, id, { source, from, to, hasOwnFields: false });
       size.clear();
       size.addFields(source, from, to);
-      size.addEntry(id, id, source, { from, to, hasOwnFields: false });
+      this.#addEntry(id, id, { source, from, to, hasOwnFields: false });
       rows.put(head.rows, id, writer);
       sizes.put(head.sizes, id, size.write());
     }
@@ -86,9 +82,7 @@ export class StreamRows {
     const bytesMax = writer.end + bytes + (count + 1) * OVERHEAD_BYTES_MAX;
     if (count > 0 && bytesMax <= this.#bufferBytesMax && this.#fits(bytes)) {
       const hasOwnFields = !this.#hasFieldsOfRow(source, 0, count);
-      const content = { source, from: 0, to: count, hasOwnFields };
-      writer.addEntry(this.#first, id, content);
-      this.#size.addEntry(this.#first, id, source, content);
+      this.#addEntry(this.#first, id, { source, from: 0, to: count, hasOwnFields });
       this.#countAdded(id);
       return;
     }
@@ -118,6 +112,12 @@ export class StreamRows {
     const { rows, sizes } = this.#trees;
     sizes.replace(this.#head.sizes, this.#size.write());
     rows.spliceValue(this.#head.rows, rows.at.valueEnd - rows.at.valueStart, 0, this.#writer);
+  }
+
+  /** Encodes an entry of the row that begins with `first`, and counts it. */
+  #addEntry(first: StreamId, id: StreamId, content: EntryContent): void {
+    this.#writer.addEntry(first, id, content);
+    this.#size.addEntry(first, id, content);
   }
 
   #countAdded(id: StreamId): void {

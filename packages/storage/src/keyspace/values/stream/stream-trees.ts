@@ -1,22 +1,48 @@
 /** Frees, copies, measures and validates the trees of streams and their consumer groups. */
-import type { EntryMeasure } from "../../entries/entry-measure.ts";
-import { KeyspaceError } from "../../entries/errors.ts";
+import type { EntryMeasure } from "../../entries/store.ts";
+import { treeAssertion, treeProblem } from "../../entries/errors.ts";
 import type { EntryRef } from "../../entries/ports.ts";
 import { PageTree } from "../../pages/page-tree.ts";
-import { checkTree } from "../../pages/tree-check.ts";
-import { PAGE_ID_BYTES, readPageId } from "../../pages/page-id.ts";
-import type { TreeRoot } from "../../pages/tree-root.ts";
-import { treeBytes } from "../../pages/tree-size.ts";
-import type { CollectionEntries } from "../collection-entries.ts";
-import { CONSUMER_LENGTHS } from "./consumer-record.ts";
-import { GROUP_RECORD_BYTES, GroupRecord, OFFSET_ROOTS } from "./group-record.ts";
-import { placesOf, type PagedValue, type TreePlace } from "../paged-value.ts";
-import { isPendingLength, NO_CONSUMER } from "./pending-record.ts";
-import { ROW_SIZE_BYTES } from "./row-size.ts";
-import { STREAM_HEAD_BYTES, StreamHead, LONG_STREAM_HEAD_BYTES } from "./stream-head.ts";
-import { STREAM_ID_BYTES } from "./stream-id.ts";
-import { RowCheck } from "./row-check.ts";
+import { checkTree } from "../../pages/whole-tree.ts";
+import { PAGE_ID_BYTES, readPageId, TreeRoot, type TreeShape } from "../../pages/tree-root.ts";
+import {
+  placesOf,
+  bytesOfTrees,
+  type CollectionEntries,
+  type PagedValue,
+  type TreePlace,
+} from "../collection-entries.ts";
+import {
+  CONSUMER_LENGTHS,
+  GROUP_RECORD_BYTES,
+  GroupRecord,
+  OFFSET_ROOTS,
+  isPendingLength,
+  NO_CONSUMER,
+} from "./group-record.ts";
+import { ROW_SIZE_BYTES, RowSize } from "./row-writer.ts";
+import {
+  STREAM_HEAD_BYTES,
+  StreamHead,
+  LONG_STREAM_HEAD_BYTES,
+  STREAM_TYPE_BYTE,
+} from "./stream-head.ts";
+import { STREAM_ID_BYTES, STREAM_ID_HALF_BYTES, StreamId } from "./stream-id.ts";
 import { IdempotentIds } from "./idempotent-ids.ts";
+import { DIGITS_MARK_MIN, endAt, lengthAt, startAt } from "../../pages/prefixed.ts";
+import { STEM_BYTES_MAX } from "../../pages/digits.ts";
+import {
+  KIND_DELETED,
+  KIND_OWN,
+  KIND_SHARED,
+  KIND_STEP,
+  RowReader,
+  STEMS_MARK,
+  TIME_STEP,
+} from "./stream-row.ts";
+import type { Pages } from "../../pages/pages.ts";
+
+const demand = treeAssertion("the pages of a collection:");
 
 /** Gives each row (a run of consecutive entries) its own leaf, because rows grow one entry at a time. */
 const ROW_LEAF_BYTES = 1;
@@ -124,7 +150,7 @@ export class StreamTrees implements PagedValue {
     const pages =
       checkTree(this.#entries.pages, this.rows.shape, head.rows) +
       this.#checkPairs(this.sizes, head.sizes, STREAM_ID_BYTES, [ROW_SIZE_BYTES]);
-    new RowCheck(this.rows, this.sizes, head).run();
+    checkRows(this.rows, this.sizes, head);
     return pages;
   }
 
@@ -149,20 +175,7 @@ export class StreamTrees implements PagedValue {
   }
 
   bytes(ref: EntryRef, measure: EntryMeasure): number {
-    const { pages, live } = this.#entries;
-    const head = this.#head.read(live, ref);
-    let bytes =
-      treeBytes(pages, this.rows.shape, head.rows, measure) +
-      treeBytes(pages, this.sizes.shape, head.sizes, measure) +
-      treeBytes(pages, this.idempotentIds.shape, head.idempotentIds, measure) +
-      treeBytes(pages, this.groups.shape, head.groups, measure);
-    for (let rank = 0; rank < head.groups.count; rank += 1) {
-      const { roots } = this.#readGroup(head.groups, rank);
-      this.#ofGroup.forEach((tree, place) => {
-        bytes += treeBytes(pages, tree.shape, roots[place], measure);
-      });
-    }
-    return bytes;
+    return bytesOfTrees(this.#entries, ref, this.layout, measure);
   }
 
   /** Validates a tree and its fixed key and value lengths. Returns the number of its pages. */
@@ -191,6 +204,166 @@ export class StreamTrees implements PagedValue {
   }
 }
 
-function demand(condition: boolean, reason: string): asserts condition {
-  if (!condition) throw new KeyspaceError("TREE_BROKEN", `the pages of a collection: ${reason}`);
+const demandOfRows = treeAssertion("the entries of a stream:");
+
+/**
+ * Validates a stream's rows (runs of consecutive entries, see stream-row.ts) and their counters. Used after a restore and in tests.
+ * Throws TREE_BROKEN.
+ */
+function checkRows(rows: PageTree, sizes: PageTree, head: StreamHead): void {
+  demandOfRows(head.rows.count === head.sizes.count, "rows are not counted");
+  const reader = new RowReader();
+  const size = new RowSize();
+  const before = new StreamId();
+  let total = 0;
+  for (let rank = 0; rank < head.rows.count; rank += 1, total += size.entries) {
+    sizes.seek(head.sizes, rank);
+    const { at } = sizes;
+    size.read(at.buffer, at.valueStart);
+    rows.at.toUnreadLeaf(head.rows, rank);
+    if (rows.at.isLeafCold) continue;
+    rows.at.toRankInLeaf(head.rows, rank);
+    const { buffer, keyStart, keyEnd, valueStart, valueEnd } = rows.at;
+    const isSame = at.buffer.compare(buffer, keyStart, keyEnd, at.keyStart, at.keyEnd) === 0;
+    demandOfRows(isSame, "a row is not counted");
+    checkStrings(buffer, valueStart, valueEnd);
+    reader.open(buffer, keyStart, valueStart, valueEnd);
+    let deleted = 0;
+    let entries = 0;
+    while (reader.next()) {
+      if (reader.isDeleted) {
+        deleted += 1;
+        continue;
+      }
+      demandOfRows(before.compare(reader.id) < 0, "an entry is out of order");
+      before.copyOf(reader.id);
+      demandOfRows(
+        total + entries > 0 || head.firstId.compare(reader.id) === 0,
+        "another is first",
+      );
+      entries += 1;
+    }
+    demandOfRows(entries === size.entries && deleted === size.deleted, "a row is counted wrongly");
+  }
+  demandOfRows(total === head.length, "entries are counted wrongly");
+  demandOfRows(total > 0 || head.firstId.isFirst, "an empty stream has a first entry");
+  demandOfRows(before.compare(head.lastId) <= 0, "an entry comes behind the last one");
+}
+
+/** Throws unless the row consists of complete entries, so that `RowReader` can read it safely. */
+function checkStrings(buffer: Buffer, start: number, end: number): void {
+  const count = countAt(buffer, start, end);
+  let at = skipStrings(buffer, startAt(buffer, start), end, count);
+  if (at < end && buffer[at] === STEMS_MARK) at = skipStems(buffer, at + 1, end, count);
+  while (at < end) {
+    const kind = Math.floor(buffer[at] / KIND_STEP);
+    const lengths = buffer[at] % KIND_STEP;
+    const timeBytes = Math.floor(lengths / TIME_STEP);
+    demandOfRows(
+      kind <= KIND_DELETED && timeBytes <= STREAM_ID_HALF_BYTES,
+      "an entry is of no kind",
+    );
+    at += 1 + timeBytes + (lengths % TIME_STEP);
+    if (kind === KIND_SHARED) at = skipStrings(buffer, at, end, count);
+    if (kind === KIND_OWN) {
+      const strings = 2 * countAt(buffer, at, end);
+      at = skipStrings(buffer, startAt(buffer, at), end, strings);
+    }
+  }
+  demandOfRows(at === end, "a row is cut");
+}
+
+function countAt(buffer: Buffer, at: number, end: number): number {
+  demandOfRows(
+    at < end && buffer[at] < DIGITS_MARK_MIN && startAt(buffer, at) <= end,
+    "a row is cut",
+  );
+  return lengthAt(buffer, at);
+}
+
+function skipStems(buffer: Buffer, start: number, end: number, count: number): number {
+  let at = start;
+  for (let left = count; left > 0; left -= 1) {
+    demandOfRows(at < end && buffer[at] <= STEM_BYTES_MAX, "a stem is cut or too long");
+    at += 1 + buffer[at];
+  }
+  return at;
+}
+
+function skipStrings(buffer: Buffer, start: number, end: number, count: number): number {
+  let at = start;
+  for (let left = count; left > 0; left -= 1) {
+    demandOfRows(at < end && startAt(buffer, at) <= end, "a row is cut");
+    at = endAt(buffer, at);
+  }
+  demandOfRows(at <= end, "a row is cut");
+  return at;
+}
+
+/**
+ * Repairs streams in snapshots from earlier releases. There, an XTRIM that removed only a first row (a run of entries) in which all
+ * entries were already deleted did not write back the stream's head, its metadata. Such a stale head counts one row too many, and
+ * may name a root page that was replaced by its only child. No entries are lost. Returns false if no stream needed repair or one
+ * cannot be repaired. The caller must validate everything again afterwards.
+ */
+export function repairStaleStreams(
+  { live, pages }: CollectionEntries,
+  trees: StreamTrees,
+): boolean {
+  const { entries, index } = live.store;
+  const stale: StreamHead[] = [];
+  const unclaimed = new Set<number>();
+  pages.live.store.index.forEach((ref) => unclaimed.add(pages.idOf(ref)));
+  index.forEach((ref) => {
+    if (entries.typeByte(ref) !== STREAM_TYPE_BYTE) return;
+    if (entries.valueLength(ref) !== STREAM_HEAD_BYTES) return;
+    const head = new StreamHead().read(live, ref);
+    if (!isWhole(() => trees.checkEntries(head))) stale.push(head);
+    else for (const { id, height } of [head.rows, head.sizes]) claim(pages, id, height, unclaimed);
+  });
+  for (const head of stale) {
+    const meant = new StreamHead().read(live, head.ref);
+    const sizeRoots = possibleRoots(pages, trees.sizes.shape, head.sizes, unclaimed);
+    const fitting = possibleRoots(pages, trees.rows.shape, head.rows, unclaimed)
+      .flatMap((rows) => sizeRoots.map((sizes) => ({ rows, sizes })))
+      .filter((roots) => isWhole(() => trees.checkEntries(withRoots(meant, roots))));
+    // If several candidates fit, the others belong to other streams, and the right one cannot be identified.
+    if (fitting.length !== 1) return false;
+    withRoots(meant, fitting[0]).write(live);
+  }
+  return stale.length > 0;
+}
+
+/** Returns the intact trees with one element fewer that `stale` may have become. */
+function possibleRoots(
+  pages: Pages,
+  shape: TreeShape,
+  stale: TreeRoot,
+  unclaimed: ReadonlySet<number>,
+): TreeRoot[] {
+  if (stale.count <= 1) return stale.count === 1 ? [new TreeRoot()] : [];
+  const isThere = pages.lookup(stale.id) !== 0;
+  const ids = isThere ? [stale.id] : [...unclaimed];
+  const heights = isThere ? [stale.height] : Array.from({ length: stale.height }, (_, at) => at);
+  return ids.flatMap((id) =>
+    heights
+      .map((height) => Object.assign(new TreeRoot(), { id, height, count: stale.count - 1 }))
+      .filter((root) => isWhole(() => checkTree(pages, shape, root))),
+  );
+}
+
+function withRoots(head: StreamHead, roots: { rows: TreeRoot; sizes: TreeRoot }): StreamHead {
+  Object.assign(head.rows, roots.rows);
+  Object.assign(head.sizes, roots.sizes);
+  return head;
+}
+
+/** Excludes the pages of an intact tree from the candidates, because a copy of the stale stream could otherwise match too. */
+function claim(pages: Pages, id: number, height: number, unclaimed: Set<number>): void {
+  if (id === 0 || !unclaimed.delete(id) || height === 0) return;
+  for (const child of pages.childrenOf(id)) claim(pages, child, height - 1, unclaimed);
+}
+
+function isWhole(check: () => unknown): boolean {
+  return treeProblem(check) === null;
 }

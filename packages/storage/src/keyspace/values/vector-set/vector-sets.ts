@@ -4,26 +4,115 @@
  * An ID always refers to the same vector, because an element whose vector changes gets a new, higher ID. So an external index only has to
  * read the new IDs, and a lookup of a stale ID finds nothing.
  *
- * `open` selects a set, and later calls operate on it. `find`, `toId`, `seek` and `next` move to an element, whose location is valid until
+ * `open` selects a set and loads its head into this object. Later calls operate on that set. `find`, `toId`, `seek` and `next` move to an element, whose location is valid until
  * the next change.
  */
-import type { ByteRange, EntryRef } from "../../entries/ports.ts";
-import { startAt, lengthAt } from "../../pages/prefixed.ts";
-import { TreeCursor } from "../../pages/tree-cursor.ts";
-import type { TreeElement } from "../../pages/tree-walk.ts";
-import type { Journal } from "../../journal.ts";
-import { ENCODING_PAGED, type CollectionEntries } from "../collection-entries.ts";
-import type { PagedValue } from "../paged-value.ts";
-import { ValueType } from "../value-type.ts";
-import { ROW_HEAD_BYTES, RowKey, rowIdAt, VectorRow, type StoredVector } from "./vector-row.ts";
+import { treeAssertion } from "../../entries/errors.ts";
+import type { EntryRef, ByteRange } from "../../entries/ports.ts";
+import { startsWith } from "../../pages/byte-order.ts";
+import { PageTree } from "../../pages/page-tree.ts";
+import { endAt, lengthAt, startAt } from "../../pages/prefixed.ts";
+import { checkTree } from "../../pages/whole-tree.ts";
+import { TreeCursor, type TreeElement } from "../../pages/tree-walk.ts";
+import { ENCODING_PAGED, TreesInValue, type CollectionEntries } from "../collection-entries.ts";
 import {
+  ROW_HEAD_BYTES,
+  ROW_ID_BYTES,
+  rowIdAt,
+  Quantization,
   VECTOR_SET_HEAD_BYTES,
   vectorBytes,
   VectorSetHead,
-  type Quantization,
+  RowKey,
+  VectorRow,
+  type StoredVector,
   type VectorForm,
-} from "./vector-set-head.ts";
-import { VectorSetTrees } from "./vector-set-trees.ts";
+} from "./vector-set-format.ts";
+import type { Journal } from "../../journal.ts";
+import { ValueType } from "../value-type.ts";
+
+const demand = treeAssertion("the pages of a vector set:");
+
+const NAME_LEAF_BYTES = 1000;
+/**
+ * Leaves are large, because rows (elements with their vectors) are long and a nearest-neighbour search reads them
+ * sequentially.
+ */
+const ROW_LEAF_BYTES = 8000;
+
+/** Frees, copies, measures and validates the trees of vector sets. */
+class VectorSetTrees extends TreesInValue {
+  readonly names: PageTree;
+  readonly rows: PageTree;
+  readonly #entries: CollectionEntries;
+  readonly #head: VectorSetHead = new VectorSetHead();
+
+  constructor(entries: CollectionEntries) {
+    const { pages } = entries;
+    const names = new PageTree(pages, {
+      element: "pair",
+      valueBytes: ROW_ID_BYTES,
+      leafBytesMax: NAME_LEAF_BYTES,
+    });
+    const rows = new PageTree(pages, {
+      element: "pair",
+      keyBytesMin: ROW_ID_BYTES,
+      leafBytesMax: ROW_LEAF_BYTES,
+    });
+    super(entries, [names, rows]);
+    this.#entries = entries;
+    this.names = names;
+    this.rows = rows;
+  }
+
+  /** Gives an imported or copied set a `uid` of its own: a page number, because those are never reused. */
+  imported(ref: EntryRef): void {
+    const { live } = this.#entries;
+    const head = this.#head.read(live, ref);
+    head.uid = head.rows.id;
+    head.write(live);
+  }
+
+  override separate(ref: EntryRef): void {
+    super.separate(ref);
+    this.imported(ref);
+  }
+
+  override check(ref: EntryRef): number {
+    const { live, pages } = this.#entries;
+    demand(live.store.entries.valueLength(ref) === VECTOR_SET_HEAD_BYTES, "its head is cut");
+    const head = this.#head.read(live, ref);
+    demand(head.quantization <= Quantization.Bit && head.dimensions > 0, "its form is unknown");
+    demand(head.names.count === head.rows.count && head.rows.count > 0, "it counts wrongly");
+    const count =
+      checkTree(pages, this.names.shape, head.names) + checkTree(pages, this.rows.shape, head.rows);
+    this.#checkRows(head);
+    return count;
+  }
+
+  /** Verifies that each row is complete and that its name maps to its ID. */
+  #checkRows(head: VectorSetHead): void {
+    const rows = new TreeCursor(this.#entries.pages, this.rows.shape, head.rows);
+    const vector = ROW_HEAD_BYTES + vectorBytes(head);
+    let attributes = 0;
+    let id = 0;
+    for (rows.toRank(0); rows.isAtElement; rows.next()) {
+      const { buffer, keyStart, keyEnd, valueStart, valueEnd } = rows.at;
+      demand(keyEnd - keyStart === ROW_ID_BYTES, "an id is cut");
+      const name = valueStart + vector;
+      demand(name < valueEnd && endAt(buffer, name) <= valueEnd, "an element is cut");
+      const start = startAt(buffer, name);
+      demand(
+        this.names.find(head.names, buffer, start, start + lengthAt(buffer, name)) &&
+          startsWith(this.names.at.buffer, this.names.at.valueStart, buffer, keyStart, keyEnd),
+        "a name leads to another element",
+      );
+      if (endAt(buffer, name) < valueEnd) attributes += 1;
+      id = rowIdAt(buffer, keyStart);
+    }
+    demand(id <= head.newestId && attributes === head.attributes, "it counts wrongly");
+  }
+}
 
 const TYPE_BYTE: number = (ENCODING_PAGED << 4) | ValueType.VectorSet;
 const NO_BYTES = Buffer.alloc(0);
@@ -37,9 +126,9 @@ export interface ElementListener {
   allRemoved(): void;
 }
 
-export class VectorSets implements VectorForm {
+export class VectorSets extends VectorSetHead {
   changeListener: ElementListener | null = null;
-  readonly paged: PagedValue;
+  readonly paged: VectorSetTrees;
 
   /** The ID and location of the current element. */
   id = 0;
@@ -53,8 +142,6 @@ export class VectorSets implements VectorForm {
   attributeEnd = 0;
 
   readonly #entries: CollectionEntries;
-  readonly #trees: VectorSetTrees;
-  readonly #head: VectorSetHead = new VectorSetHead();
   readonly #walk: TreeCursor;
   readonly #names: TreeCursor;
   readonly #key: RowKey = new RowKey();
@@ -64,60 +151,29 @@ export class VectorSets implements VectorForm {
   readonly #journal: Journal;
 
   constructor(entries: CollectionEntries, journal: Journal) {
+    super();
     this.#journal = journal;
     this.#entries = entries;
-    this.#trees = new VectorSetTrees(entries);
-    this.paged = this.#trees;
-    this.#walk = new TreeCursor(entries.pages, this.#trees.rows.shape, this.#head.rows);
-    this.#names = new TreeCursor(entries.pages, this.#trees.names.shape, this.#head.names);
+    this.paged = new VectorSetTrees(entries);
+    this.#walk = new TreeCursor(entries.pages, this.paged.rows.shape, this.rows);
+    this.#names = new TreeCursor(entries.pages, this.paged.names.shape, this.names);
   }
 
   open(ref: EntryRef): void {
-    this.#head.read(this.#entries.live, ref);
-    this.#vectorBytes = vectorBytes(this.#head);
+    this.read(this.#entries.live, ref);
+    this.#vectorBytes = vectorBytes(this);
   }
 
   /** Replaces the key's value with an empty set and opens it. The caller must add an element immediately. */
   make(key: ByteRange, form: VectorForm, nowMs: number): void {
-    this.#head.begin(form);
-    this.#head.ref = this.#entries.make(key, TYPE_BYTE, VECTOR_SET_HEAD_BYTES, nowMs);
-    this.#head.write(this.#entries.live);
+    this.clear(form);
+    this.ref = this.#entries.make(key, TYPE_BYTE, VECTOR_SET_HEAD_BYTES, nowMs);
+    this.write(this.#entries.live);
     this.#vectorBytes = vectorBytes(form);
   }
 
-  get quantization(): Quantization {
-    return this.#head.quantization;
-  }
-
-  get links(): number {
-    return this.#head.links;
-  }
-
-  get dimensions(): number {
-    return this.#head.dimensions;
-  }
-
-  get inputDimensions(): number {
-    return this.#head.inputDimensions;
-  }
-
   get count(): number {
-    return this.#head.rows.count;
-  }
-
-  /** The number of elements with an attribute. */
-  get attributes(): number {
-    return this.#head.attributes;
-  }
-
-  /** Differs for every set, including copies. Values are reused only after the keyspace is cleared. */
-  get uid(): number {
-    return this.#head.uid;
-  }
-
-  /** The highest ID assigned so far. */
-  get newestId(): number {
-    return this.#head.newestId;
+    return this.rows.count;
   }
 
   /** The Euclidean norm of the current vector before normalization. */
@@ -131,21 +187,21 @@ export class VectorSets implements VectorForm {
   }
 
   find(name: Uint8Array, start: number, end: number): boolean {
-    const { names } = this.#trees;
-    if (!names.find(this.#head.names, name, start, end)) return false;
+    const { names } = this.paged;
+    if (!names.find(this.names, name, start, end)) return false;
     return this.toId(rowIdAt(names.at.buffer, names.at.valueStart));
   }
 
   toId(id: number): boolean {
-    const { rows } = this.#trees;
+    const { rows } = this.paged;
     const { buffer, start, end } = this.#key.set(id);
-    return rows.find(this.#head.rows, buffer, start, end) && this.#stand(rows.at);
+    return rows.find(this.rows, buffer, start, end) && this.#stand(rows.at);
   }
 
   /** Moves to the element at this rank in insertion order. It must exist. */
   seek(rank: number): void {
-    this.#trees.rows.seek(this.#head.rows, rank);
-    this.#stand(this.#trees.rows.at);
+    this.paged.rows.seek(this.rows, rank);
+    this.#stand(this.paged.rows.at);
   }
 
   /** Moves to before the first element with an ID of at least `fromId`. */
@@ -176,49 +232,46 @@ export class VectorSets implements VectorForm {
 
   /** Sets an element's vector and attribute, and returns true if it is new. A null attribute keeps the existing one. */
   put(name: ByteRange, vector: StoredVector, attribute: ByteRange | null): boolean {
-    const head = this.#head;
-    const { names, rows } = this.#trees;
+    const { names, rows } = this.paged;
     const isNew = !this.find(name.buffer, name.start, name.end);
     let kept = attribute ?? NO_RANGE;
     if (!isNew) {
       if (attribute === null) kept = this.#copyAttribute();
-      if (this.attributeStart < this.attributeEnd) head.attributes -= 1;
-      rows.removeFound(head.rows);
-      this.#reportRemoval(head.uid, this.id);
+      if (this.attributeStart < this.attributeEnd) this.attributes -= 1;
+      rows.removeFound(this.rows);
+      this.#reportRemoval(this.uid, this.id);
     }
-    if (kept.start < kept.end) head.attributes += 1;
-    head.newestId += 1;
-    const key = this.#key.set(head.newestId);
-    rows.put(head.rows, key, this.#row.set(vector, name, kept));
-    names.put(head.names, name, key);
+    if (kept.start < kept.end) this.attributes += 1;
+    this.newestId += 1;
+    const key = this.#key.set(this.newestId);
+    rows.put(this.rows, key, this.#row.set(vector, name, kept));
+    names.put(this.names, name, key);
     // The numbers of tree pages are never reused, so the first root's number is a unique ID.
-    if (head.uid === 0) head.uid = head.rows.id;
-    head.write(this.#entries.live);
+    if (this.uid === 0) this.uid = this.rows.id;
+    this.write(this.#entries.live);
     return isNew;
   }
 
   /** Replaces the attribute of the element last found. An empty range removes it. */
   setAttribute(attribute: ByteRange): void {
-    const head = this.#head;
     const length = this.attributeEnd - this.attributeStart;
-    if (length > 0) head.attributes -= 1;
-    if (attribute.start < attribute.end) head.attributes += 1;
-    const { rows } = this.#trees;
+    if (length > 0) this.attributes -= 1;
+    if (attribute.start < attribute.end) this.attributes += 1;
+    const { rows } = this.paged;
     const offset = this.attributeStart - rows.at.valueStart;
-    rows.spliceValue(head.rows, offset, length, attribute);
-    head.write(this.#entries.live);
+    rows.spliceValue(this.rows, offset, length, attribute);
+    this.write(this.#entries.live);
   }
 
   /** Returns whether the element existed. Removing the last element removes the key. */
   delete(name: Uint8Array, start: number, end: number): boolean {
     if (!this.find(name, start, end)) return false;
-    const head = this.#head;
-    if (this.attributeStart < this.attributeEnd) head.attributes -= 1;
-    this.#trees.rows.removeFound(head.rows);
-    this.#reportRemoval(head.uid, this.id);
-    this.#trees.names.delete(head.names, name, start, end);
-    head.write(this.#entries.live);
-    if (head.rows.count === 0) this.#entries.remove(head.ref);
+    if (this.attributeStart < this.attributeEnd) this.attributes -= 1;
+    this.paged.rows.removeFound(this.rows);
+    this.#reportRemoval(this.uid, this.id);
+    this.paged.names.delete(this.names, name, start, end);
+    this.write(this.#entries.live);
+    if (this.rows.count === 0) this.#entries.remove(this.ref);
     return true;
   }
 
