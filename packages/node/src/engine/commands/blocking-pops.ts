@@ -1,9 +1,8 @@
 /** The pops from several keys that lists and sorted sets share, such as BLPOP and ZMPOP. */
 import type { EntryRef, ListSide, ValueType } from "@ferrite/storage";
-import type { KeyContext, WriteContext, CommandArgument } from "./command.ts";
+import type { KeyContext, WriteContext } from "./command.ts";
 import { findOfType, OTHER_TYPE } from "./lookup.ts";
 import type { WaitTarget } from "./wait-queues.ts";
-import { arg, KEY, multiple, oneOf, optional, word } from "./builders.ts";
 import { integerAt } from "./arguments/integer.ts";
 import { SYNTAX_ERROR } from "./error-texts.ts";
 import type { Argv } from "../resp/argv.ts";
@@ -81,14 +80,8 @@ export function parseMultiPop(argv: Argv, index: number, { sides }: Popped): Mul
   return where + 3 === argv.count ? { keyCount, side, count } : SYNTAX_ERROR;
 }
 
-export function multiPopArguments({ sides }: Popped): CommandArgument[] {
-  const where = oneOf("where", word(sides[0]), word(sides[1]));
-  return [
-    arg("numkeys", "integer"),
-    multiple(KEY),
-    where,
-    optional(arg("count", "integer", "COUNT")),
-  ];
+export function multiPopArguments({ sides }: Popped): string {
+  return `numkeys:integer key... <where: ${sides.join(" | ")}> [COUNT count:integer]`;
 }
 
 /** Replies with the key and the popped elements. */

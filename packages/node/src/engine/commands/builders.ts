@@ -1,4 +1,4 @@
-/** Builders that declare commands, their key specifications and their arguments. */
+/** Builders that declare commands and their key specifications. */
 import type { Reply } from "../resp/reply.ts";
 import {
   ACL_CATEGORIES,
@@ -16,6 +16,7 @@ import {
   type PromptCommand,
 } from "./command.ts";
 import { basicCost } from "./costs.ts";
+import { parseSyntax } from "./syntax.ts";
 
 /** The fields that a declaration may omit. `categories` names only the ones that the group and the flags do not imply. */
 type Defaulted =
@@ -27,13 +28,20 @@ type Defaulted =
   | "complexity"
   | "cost";
 
+/** `syntax` gives the `arguments` in the notation of `syntax.ts`. */
+interface WithSyntax {
+  readonly syntax?: string;
+}
+
 type Declared<Command, Given> = Command extends unknown
   ? Omit<Command, "kind" | "name" | "group" | Defaulted | (Given & string)> &
+      WithSyntax &
       Partial<Pick<Command, keyof Command & (Defaulted | Given)>>
   : never;
 
 /** The group of related commands, and the other fields that they have in common. */
 export type SharedFacts = Pick<CommandFacts, "group"> &
+  WithSyntax &
   Partial<Omit<WriteCommand, "kind" | "name" | "run" | "waits">>;
 
 export interface Builder<Command> {
@@ -51,11 +59,9 @@ export function builderOf<Command extends CommandSpec>(kind: Command["kind"]): B
       ...(typeof shared === "string" ? { group: shared } : shared),
       ...own,
     };
-    const {
-      group,
-      arguments: parts = [],
-      keySpecs = parts[0] === KEY ? (USUAL_KEY[kind] ?? []) : [],
-    } = facts;
+    const { group, syntax = "", arguments: parts = parseSyntax(syntax) } = facts;
+    const startsWithKey = parts[0]?.name === "key" && !parts[0].flags && parts[0].type === "key";
+    const { keySpecs = startsWithKey ? (USUAL_KEY[kind] ?? []) : [] } = facts;
     const { categories = group === "generic" && kind !== "container" ? ["keyspace"] : [] } = facts;
     // Only the commands that a script calls determine whether it reads or writes.
     const access = keySpecs.length > 0 && group !== "scripting" ? ACCESS_FLAG[kind] : undefined;
@@ -79,7 +85,7 @@ export function builderOf<Command extends CommandSpec>(kind: Command["kind"]): B
 
 const ACCESS_FLAG: Partial<Record<string, CommandFlag>> = { read: "readonly", write: "write" };
 
-/** For a command whose first argument is `KEY`. A write needs both read and write permission unless it declares less. */
+/** For a command whose first argument is `key`. A write needs both read and write permission unless it declares less. */
 const USUAL_KEY: Partial<Record<string, readonly KeySpec[]>> = {
   read: [keyAt(1, "RO", "access")],
   write: [keyAt(1, "RW", "access", "update")],
@@ -163,59 +169,13 @@ function categoriesOf(
   return ACL_CATEGORIES.filter((category) => all.has(category));
 }
 
-export const KEY: CommandArgument = { name: "key", type: "key", keySpecIndex: 0 };
-
-/** A key that the key specification at `keySpecIndex` locates. */
-export function keyArg(name: string, keySpecIndex: number): CommandArgument {
-  return { name, type: "key", keySpecIndex };
-}
-
-/** An argument with a value, after the keyword `token` if that is given. */
-export function arg(name: string, type: CommandArgument["type"], token?: string): CommandArgument {
-  return token === undefined ? { name, type } : { name, type, token };
-}
-
-/** A keyword without a value. */
-export function word(token: string, name: string = token.toLowerCase()): CommandArgument {
-  return { name, type: "pure-token", token };
-}
-
-export function oneOf(name: string, ...choices: readonly CommandArgument[]): CommandArgument {
-  return { name, type: "oneof", arguments: choices };
-}
-
-export function block(name: string, ...parts: readonly CommandArgument[]): CommandArgument {
-  return { name, type: "block", arguments: parts };
-}
-
-export function optional(argument: CommandArgument): CommandArgument {
-  return { ...argument, flags: ["optional", ...(argument.flags ?? [])] };
-}
-
-export function multiple(argument: CommandArgument): CommandArgument {
-  return { ...argument, flags: ["multiple"] };
-}
-
-/** Puts the keyword `token` before an argument. */
-export function after(token: string, argument: CommandArgument): CommandArgument {
-  return { ...argument, token };
-}
-
-export const LIMIT_OPTION: CommandArgument = optional(
-  after("LIMIT", block("limit", arg("offset", "integer"), arg("count", "integer"))),
-);
+export const LIMIT_OPTION = "[LIMIT <limit: offset:integer count:integer>]";
 
 /** A choice of the four ways to give an expiry, and of the keyword `token`. */
-export function expirationOption(token: string): CommandArgument {
-  return optional(
-    oneOf(
-      "expiration",
-      arg("seconds", "integer", "EX"),
-      arg("milliseconds", "integer", "PX"),
-      arg("unix-time-seconds", "unix-time", "EXAT"),
-      arg("unix-time-milliseconds", "unix-time", "PXAT"),
-      word(token),
-    ),
+export function expirationOption(token: string): string {
+  return (
+    "[expiration: EX seconds:integer | PX milliseconds:integer | " +
+    `EXAT unix-time-seconds:unix-time | PXAT unix-time-milliseconds:unix-time | ${token}]`
   );
 }
 

@@ -1,7 +1,7 @@
 /** The shared implementation of HSCAN, SSCAN and ZSCAN. */
 import { ValueType, type ByteRange, type EntryRef } from "@ferrite/storage";
 import { ByteStrings } from "./algorithms/byte-strings.ts";
-import type { KeyContext, ReadCommand, CommandArgument } from "./command.ts";
+import type { KeyContext } from "./command.ts";
 import { matchesWithEffort } from "./effort.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "./lookup.ts";
 import {
@@ -13,13 +13,9 @@ import {
 import { COPY_NS, collectionScanCost } from "./costs.ts";
 import { FEATURE_LEVEL_MAX } from "../feature-level.ts";
 import { hasRedis8Options } from "../replay/level-rules.ts";
-import { arg, KEY, optional } from "./builders.ts";
+import type { SharedFacts } from "./builders.ts";
 
-export const SCAN_ARGUMENTS: readonly CommandArgument[] = [
-  arg("cursor", "integer"),
-  optional(arg("pattern", "pattern", "MATCH")),
-  optional(arg("count", "integer", "COUNT")),
-];
+export const SCAN_ARGUMENTS = "cursor:integer [MATCH pattern:pattern] [COUNT count:integer]";
 
 /** How the commands that take a pattern differ from Redis. */
 export const LONG_PATTERNS =
@@ -78,13 +74,12 @@ function extraOption(
 }
 
 /** The facts that HSCAN, SSCAN and ZSCAN share. */
-export const COLLECTION_SCAN: Pick<
-  ReadCommand,
-  "differs" | "since" | "arguments" | "tips" | "cost"
+export const COLLECTION_SCAN: Required<
+  Pick<SharedFacts, "differs" | "since" | "syntax" | "tips" | "cost">
 > = {
   differs: LONG_PATTERNS,
   since: "2.8.0",
-  arguments: [KEY, ...SCAN_ARGUMENTS],
+  syntax: `key ${SCAN_ARGUMENTS}`,
   tips: ["nondeterministic_output"],
   cost: collectionScanCost,
 };

@@ -5,7 +5,7 @@
 import { LEVEL_0_4 } from "../feature-level.ts";
 import { Argv } from "../resp/argv.ts";
 import { parseSmallInteger } from "./arguments/integer.ts";
-import { arg, block, container, multiple, read, stateless, write } from "./builders.ts";
+import { container, read, stateless, write } from "./builders.ts";
 import type {
   CommandFacts,
   ContainerCommand,
@@ -23,7 +23,6 @@ export const BEFORE_EXPIRY_MS = 1;
 /** The commands of APPLY follow its ID, lane and sequence number. */
 const FIRST_COMMAND = 5;
 
-const ID = arg("id", "string");
 const IMPORT = { group: "ferrite", since: "0.4.0", needsLevel: LEVEL_0_4 } as const;
 const SHARED = {
   flags: ["write", "noscript"],
@@ -35,7 +34,7 @@ const SHARED = {
 const begin: WriteCommand = write("ferrite.import|begin", IMPORT, {
   ...SHARED,
   summary: "Begins an import, during which expired keys are hidden but not removed",
-  arguments: [ID],
+  syntax: "id",
 });
 
 const apply: WriteCommand = write("ferrite.import|apply", IMPORT, {
@@ -44,18 +43,13 @@ const apply: WriteCommand = write("ferrite.import|apply", IMPORT, {
   complexity: "Depends on the commands",
   arity: -FIRST_COMMAND,
   flags: ["write", "denyoom", "noscript"],
-  arguments: [
-    ID,
-    arg("lane", "integer"),
-    arg("sequence", "integer"),
-    multiple(block("command", arg("count", "integer"), multiple(arg("word", "string")))),
-  ],
+  syntax: "id lane:integer sequence:integer <command: count:integer word...>...",
 });
 
 const end: WriteCommand = write("ferrite.import|end", IMPORT, {
   ...SHARED,
   summary: "Ends an import, and returns the number of keys that were evicted during it",
-  arguments: [ID],
+  syntax: "id",
 });
 
 const scanAll: ReadCommand = read("ferrite.import|scan", IMPORT, {

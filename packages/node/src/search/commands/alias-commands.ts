@@ -1,5 +1,5 @@
 /** Aliases of search indexes. A change needs the permission of FT.CREATE for the alias's old index and for its new one. */
-import { write, arg, type SharedFacts } from "../../engine/commands/builders.ts";
+import { write, type SharedFacts } from "../../engine/commands/builders.ts";
 import { KeyAccess } from "@ferrite/acl";
 import { LEVEL_0_3 } from "../../engine/feature-level.ts";
 import { SearchError } from "../../engine/search/errors.ts";
@@ -8,7 +8,6 @@ import type { WriteCommand, WriteContext } from "../../engine/commands/command.t
 import { READ_NS } from "../../engine/commands/costs.ts";
 import {
   argumentBytes,
-  INDEX_ARGUMENT,
   namedIndex,
   refusing,
   requireAccess,
@@ -16,12 +15,10 @@ import {
   SEARCH_WRITE,
 } from "./search-command.ts";
 
-const ALIAS_ARGUMENT = arg("alias", "string");
-
 const FACTS = {
   ...SEARCH_WRITE,
   needsLevel: LEVEL_0_3,
-  arguments: [ALIAS_ARGUMENT, INDEX_ARGUMENT],
+  syntax: "alias index",
   cost: (estimate) => {
     const bytes = argumentBytes(estimate.argv);
     estimate.work(30_000 + bytes * 4 * READ_NS);
@@ -37,7 +34,7 @@ export const aliasCommands: readonly WriteCommand[] = [
   write("ft.aliasdel", FACTS, {
     summary: "Deletes an alias of a search index",
     flags: ["write", "noscript"],
-    arguments: [ALIAS_ARGUMENT],
+    syntax: "alias",
     run: refusing(runDelete),
   }),
   write("ft.aliasupdate", FACTS, {

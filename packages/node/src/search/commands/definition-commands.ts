@@ -1,21 +1,12 @@
 /** The commands that create, extend and delete an index. */
-import {
-  write,
-  optional,
-  word,
-  arg,
-  block,
-  multiple,
-  oneOf,
-  after,
-} from "../../engine/commands/builders.ts";
+import { write } from "../../engine/commands/builders.ts";
 import { Buffer } from "node:buffer";
 import { KeyAccess } from "@ferrite/acl";
 import { ValueType } from "@ferrite/storage";
 import { byteString } from "../../engine/resp/byte-strings.ts";
 import { SearchError, unsupported } from "../../engine/search/errors.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
-import type { WriteCommand, WriteContext, CommandArgument } from "../../engine/commands/command.ts";
+import type { WriteCommand, WriteContext } from "../../engine/commands/command.ts";
 import { coldReadNs, READ_NS, SEEK_NS } from "../../engine/commands/costs.ts";
 import { SYNTAX_ERROR } from "../../engine/commands/error-texts.ts";
 import { DECLARED_BYTE_NS } from "../../engine/commands/json/request.ts";
@@ -24,31 +15,20 @@ import { LEVEL_0_4, LEVEL_0_3 } from "../../engine/feature-level.ts";
 import { DOCUMENT_LIMITS, DocumentReader, InvalidDocument } from "./document-reader.ts";
 import { KeyEvent } from "../../engine/commands/key-event.ts";
 import {
-  INDEX_ARGUMENT,
   namedIndex,
   refusing,
   requireAccess,
   argumentsFrom,
   isLegacyCluster,
   requireUpgraded,
-  clause,
   argumentBytes,
   SEARCH_WRITE,
-  listOf,
 } from "./search-command.ts";
 import { DEFINITION_BYTES_MAX } from "../../engine/search/definition-parser.ts";
 import type { Cost } from "../../engine/commands/views/budget-view.ts";
 import { comparePrefix } from "../../engine/search/terms.ts";
 
-const FIELDS_ARGUMENT: CommandArgument = multiple(
-  block(
-    "field",
-    arg("identifier", "string"),
-    optional(arg("alias", "string", "AS")),
-    arg("type", "string"),
-    optional(multiple(arg("option", "string"))),
-  ),
-);
+const FIELDS_ARGUMENT = "<field: identifier [AS alias] type [option...]>...";
 
 /** The cost of a command whose arguments are a definition, or a part of one. */
 const definitionCost: Cost = (estimate) => {
@@ -58,23 +38,15 @@ const definitionCost: Cost = (estimate) => {
   estimate.temporary(bytes + estimate.argv.count * 32 + parsedBytes * 64);
 };
 
-/** FT.CREATE index [ON HASH | JSON] [PREFIX count prefix ...] [SCORE score] [STOPWORDS count word ...] SCHEMA field ... */
 export const ftCreate: WriteCommand = write("ft.create", SEARCH_WRITE, {
   summary: "Creates a search index over hashes or JSON documents",
   differs:
     "only `TAG`, `TEXT`, `NUMERIC`, `GEO` and `VECTOR` fields exist; see [search](../using/search.md) for the options",
   complexity: "O(N) where N is the length of the definition; each node then builds the index",
-  arguments: [
-    INDEX_ARGUMENT,
-    optional(after("ON", oneOf("data_type", word("HASH"), word("JSON")))),
-    optional(after("PREFIX", block("prefixes", ...listOf("prefix")))),
-    optional(arg("default_language", "string", "LANGUAGE")),
-    optional(arg("default_score", "double", "SCORE")),
-    optional(arg("score_field", "string", "SCORE_FIELD")),
-    clause("STOPWORDS", arg("count", "integer"), optional(multiple(arg("stopword", "string")))),
-    word("SCHEMA"),
-    FIELDS_ARGUMENT,
-  ],
+  syntax:
+    "index [ON <data_type: HASH | JSON>] [PREFIX <prefixes: count:integer prefix...>] " +
+    "[LANGUAGE default_language] [SCORE default_score:double] [SCORE_FIELD score_field] " +
+    `[STOPWORDS <stopwords: count:integer [stopword...]>] <SCHEMA> ${FIELDS_ARGUMENT}`,
   cost: definitionCost,
   run: refusing(runCreate),
 });
@@ -88,14 +60,13 @@ function runCreate(context: WriteContext): void {
   reply.ok();
 }
 
-/** FT.ALTER index SCHEMA ADD field ... */
 export const ftAlter: WriteCommand = write("ft.alter", SEARCH_WRITE, {
   needsLevel: LEVEL_0_3,
   summary: "Adds fields to a search index",
   differs: "searches wait until the index has been built again, and `SKIPINITIALSCAN` is refused",
   complexity: "O(N) where N is the length of the definition; each node then builds the index",
   arity: -5,
-  arguments: [INDEX_ARGUMENT, word("SCHEMA"), word("ADD"), FIELDS_ARGUMENT],
+  syntax: `index <SCHEMA> <ADD> ${FIELDS_ARGUMENT}`,
   cost: (estimate) => {
     definitionCost(estimate);
     // The whole definition is hashed again.
@@ -123,13 +94,12 @@ const PREFIX_NS = 20;
 /** The overhead per key in the list of documents. */
 const LISTED_BYTES = 64;
 
-/** FT.DROPINDEX index [DD] */
 export const ftDropindex: WriteCommand = write("ft.dropindex", SEARCH_WRITE, {
   summary: "Deletes a search index, and with DD its documents",
   complexity: "O(1), or with DD O(N) where N is the number of keys",
   flags: ["write", "noscript"],
   categories: ["dangerous"],
-  arguments: [INDEX_ARGUMENT, optional(word("DD", "delete_documents"))],
+  syntax: "index [DD(delete_documents)]",
   cost: (estimate) => {
     const { argv, keyspace } = estimate;
     estimate.work(10_000);

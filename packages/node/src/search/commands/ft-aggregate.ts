@@ -1,4 +1,4 @@
-import { read, arg, optional, word } from "../../engine/commands/builders.ts";
+import { read } from "../../engine/commands/builders.ts";
 import {
   parseAggregate,
   type ParsedAggregate,
@@ -15,7 +15,6 @@ import {
   argumentsFrom,
   chargeQuery,
   documentsOf,
-  INDEX_ARGUMENT,
   readableIndex,
   queryCost,
   resultOf,
@@ -24,22 +23,14 @@ import {
 } from "./search-command.ts";
 import { scoredPart } from "./shard-statistics.ts";
 
-/** FT.AGGREGATE index query [ADDSCORES] [LOAD ...] [GROUPBY ... | APPLY ... | FILTER ... | SORTBY ... | LIMIT ...] ... */
 export const ftAggregate: ReadCommand = read("ft.aggregate", SEARCH_READ, {
   summary: "Groups, transforms and sorts the documents of a search index that match a query",
   differs:
     "a cursor returns all rows in its first batch; see [aggregation](../using/aggregation.md)",
   complexity: "O(N) where N is the number of matches",
-  arguments: [
-    INDEX_ARGUMENT,
-    arg("query", "string"),
-    optional(word("VERBATIM")),
-    optional(word("ADDSCORES")),
-    optional(arg("scorer", "string", "SCORER")),
-    optional(word("WITHCURSOR")),
-    ...PIPELINE_ARGUMENTS,
-    optional(arg("dialect", "integer", "DIALECT")),
-  ],
+  syntax:
+    "index query [VERBATIM] [ADDSCORES] [SCORER scorer] [WITHCURSOR] " +
+    `${PIPELINE_ARGUMENTS} [DIALECT dialect:integer]`,
   cost: withPipeline(queryCost),
   ...pipelineRuns((context) => new Aggregation(context)),
 });

@@ -1,4 +1,4 @@
-import { read, arg, oneOf, optional, word } from "../../engine/commands/builders.ts";
+import { read } from "../../engine/commands/builders.ts";
 import {
   HYBRID_DISTANCE,
   parseHybrid,
@@ -18,12 +18,9 @@ import {
   chargeQuery,
   costOfQueries,
   documentsOf,
-  INDEX_ARGUMENT,
   readableIndex,
   resultOf,
   SEARCH_READ,
-  clause,
-  listOf,
 } from "./search-command.ts";
 import { scoredPart } from "./shard-statistics.ts";
 
@@ -34,26 +31,17 @@ const COMBINED = 2;
 /** In a shard's state, the time of its searches follows the two rankings. */
 const ELAPSED = 2;
 
-/** FT.HYBRID index SEARCH query ... VSIM @field vector [KNN ... | RANGE ...] [FILTER query] [COMBINE RRF ... | LINEAR ...] [step ...] */
 export const ftHybrid: ReadCommand = read("ft.hybrid", SEARCH_READ, {
   since: "8.4.0",
   summary: "Combines the rankings of a text search and a vector search",
   differs: "there is no cursor; see [aggregation](../using/aggregation.md)",
   complexity: "O(N) where N is the number of matches, or of vectors that are compared",
-  arguments: [
-    INDEX_ARGUMENT,
-    arg("query", "string", "SEARCH"),
-    optional(arg("scorer", "string", "SCORER")),
-    optional(arg("text_score", "string", "YIELD_SCORE_AS")),
-    arg("field", "string", "VSIM"),
-    arg("vector", "string"),
-    clause("KNN", ...listOf("name_or_value")),
-    clause("RANGE", ...listOf("name_or_value")),
-    optional(arg("filter", "string", "FILTER")),
-    optional(arg("vector_score", "string", "YIELD_SCORE_AS")),
-    clause("COMBINE", oneOf("method", word("RRF"), word("LINEAR")), ...listOf("name_or_value")),
-    ...PIPELINE_ARGUMENTS,
-  ],
+  syntax:
+    "index SEARCH query [SCORER scorer] [YIELD_SCORE_AS text_score] VSIM field vector " +
+    "[KNN <knn: count:integer name_or_value...>] " +
+    "[RANGE <range: count:integer name_or_value...>] [FILTER filter] [YIELD_SCORE_AS vector_score] " +
+    "[COMBINE <combine: <method: RRF | LINEAR> count:integer name_or_value...>] " +
+    PIPELINE_ARGUMENTS,
   cost: withPipeline(
     costOfQueries((argv) => {
       let bytes = 0;

@@ -9,7 +9,6 @@ import {
   checkedParts,
   definitionDigest,
   documentsOf,
-  INDEX_ARGUMENT,
   readableIndex,
   refusing,
   replyBytes,
@@ -23,13 +22,12 @@ import { LEGACY_INDEXES_MAX } from "../../engine/commands/search-indexes.ts";
 const NAME_NS = 300;
 const FIELD_NS = 10_000;
 
-/** FT.INFO index */
 export const ftInfo: ReadCommand = read("ft.info", SEARCH_READ, {
   summary: "Returns the definition and the state of a search index",
   differs:
     "statistics of mechanisms that Ferrite lacks are 0, and the others describe the node that replies, or one node of each shard",
   complexity: "O(N) where N is the length of the definition",
-  arguments: [INDEX_ARGUMENT],
+  syntax: "index",
   tips: ["nondeterministic_output"],
   cost: (estimate) => estimate.work(DEFINITION_BYTES_MAX * 20),
   run: refusing(runInfo),
@@ -37,7 +35,6 @@ export const ftInfo: ReadCommand = read("ft.info", SEARCH_READ, {
   acrossShards: { part: refusing(infoPart), merge: refusing(mergeInfo) },
 });
 
-/** FT._LIST */
 export const ftList: ReadCommand = read("ft._list", SEARCH_READ, {
   summary: "Lists the search indexes",
   complexity: "O(N) where N is the number of indexes",

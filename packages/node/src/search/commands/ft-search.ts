@@ -1,4 +1,4 @@
-import { read, arg, oneOf, optional, word, LIMIT_OPTION } from "../../engine/commands/builders.ts";
+import { read, LIMIT_OPTION } from "../../engine/commands/builders.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import { parseSearch, type ParsedSearch } from "../../engine/search/search-parser.ts";
 import type { KeyContext, ReadCommand } from "../../engine/commands/command.ts";
@@ -7,44 +7,26 @@ import {
   argumentsFrom,
   chargeQuery,
   documentsOf,
-  INDEX_ARGUMENT,
   readableIndex,
   queryCost,
   refusing,
   requireUnsharded,
   resultOf,
-  clause,
   SEARCH_READ,
-  listOf,
 } from "./search-command.ts";
 import { partOf, partRequest, writeMerged } from "./search-parts.ts";
 import { scoredPart, summedStatistics } from "./shard-statistics.ts";
 
-/** FT.SEARCH index query [NOCONTENT] [RETURN count field ...] [SORTBY field [ASC | DESC]] [LIMIT offset count] [PARAMS count ...] */
 export const ftSearch: ReadCommand = read("ft.search", SEARCH_READ, {
   summary: "Finds the documents of a search index that match a query",
   differs: "there is no highlighting; see [search](../using/search.md)",
   complexity: "O(N) where N is the number of matches, or of vectors that are compared",
-  arguments: [
-    INDEX_ARGUMENT,
-    arg("query", "string"),
-    optional(word("NOCONTENT")),
-    optional(word("VERBATIM")),
-    optional(word("NOSTOPWORDS")),
-    optional(word("WITHSCORES")),
-    optional(word("WITHSORTKEYS")),
-    clause("INKEYS", ...listOf("key")),
-    clause("INFIELDS", ...listOf("field")),
-    optional(arg("slop", "integer", "SLOP")),
-    optional(word("INORDER")),
-    optional(arg("language", "string", "LANGUAGE")),
-    optional(arg("scorer", "string", "SCORER")),
-    clause("RETURN", ...listOf("field")),
-    clause("SORTBY", arg("field", "string"), optional(oneOf("order", word("ASC"), word("DESC")))),
-    LIMIT_OPTION,
-    clause("PARAMS", ...listOf("name_or_value")),
-    optional(arg("dialect", "integer", "DIALECT")),
-  ],
+  syntax:
+    "index query [NOCONTENT] [VERBATIM] [NOSTOPWORDS] [WITHSCORES] [WITHSORTKEYS] " +
+    "[INKEYS <inkeys: count:integer key:string...>] [INFIELDS <infields: count:integer field...>] " +
+    "[SLOP slop:integer] [INORDER] [LANGUAGE language] [SCORER scorer] " +
+    "[RETURN <return: count:integer field...>] [SORTBY <sortby: field [order: ASC | DESC]>] " +
+    `${LIMIT_OPTION} [PARAMS <params: count:integer name_or_value...>] [DIALECT dialect:integer]`,
   cost: queryCost,
   run: refusing(runSearch),
   searches: true,

@@ -1,41 +1,22 @@
 /** Declarations that FT.AGGREGATE and FT.HYBRID share. */
 import { LEVEL_0_3 } from "../../engine/feature-level.ts";
-import { arg, optional, LIMIT_OPTION } from "../../engine/commands/builders.ts";
-import type { CommandArgument, KeyContext, ReadCommand } from "../../engine/commands/command.ts";
+import { LIMIT_OPTION } from "../../engine/commands/builders.ts";
+import type { KeyContext, ReadCommand } from "../../engine/commands/command.ts";
 import type { Cost } from "../../engine/commands/views/budget-view.ts";
 import { isValue, type Value } from "./aggregate/values.ts";
-import {
-  checkedParts,
-  definitionDigest,
-  clause,
-  requireUnsharded,
-  refusing,
-  listOf,
-} from "./search-command.ts";
+import { checkedParts, definitionDigest, requireUnsharded, refusing } from "./search-command.ts";
 import { summedStatistics } from "./shard-statistics.ts";
 
 /** The cost of looking up one name in the largest schema. */
 const NAME_NS = 3000;
 const NAME_BYTES = 256;
 
-export const PIPELINE_ARGUMENTS: readonly CommandArgument[] = [
-  clause("LOAD", ...listOf("field")),
-  clause(
-    "GROUPBY",
-    ...listOf("property"),
-    clause(
-      "REDUCE",
-      arg("function", "string"),
-      ...listOf("argument"),
-      optional(arg("name", "string", "AS")),
-    ),
-  ),
-  clause("APPLY", arg("expression", "string"), arg("name", "string", "AS")),
-  optional(arg("condition", "string", "FILTER")),
-  clause("SORTBY", ...listOf("property_or_order"), optional(arg("max", "integer", "MAX"))),
-  LIMIT_OPTION,
-  clause("PARAMS", ...listOf("name_or_value")),
-];
+export const PIPELINE_ARGUMENTS: string =
+  "[LOAD <load: count:integer field...>] [GROUPBY <groupby: count:integer property... " +
+  "[REDUCE <reduce: function count:integer argument... [AS name]>]>] " +
+  "[APPLY <apply: expression AS name>] [FILTER condition] " +
+  "[SORTBY <sortby: count:integer property_or_order... [MAX max:integer]>] " +
+  `${LIMIT_OPTION} [PARAMS <params: count:integer name_or_value...>]`;
 
 /** Adds the cost of resolving names. Expressions, rows and the reply are charged while the command runs. */
 export function withPipeline(cost: Cost): Cost {

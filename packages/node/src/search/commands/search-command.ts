@@ -8,20 +8,8 @@ import type { Reply } from "../../engine/resp/reply.ts";
 import { SearchError } from "../../engine/search/errors.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import { sharedLevel, SHARDS_NOT_UPGRADED } from "../../engine/commands/shared-level.ts";
-import {
-  arg,
-  block,
-  multiple,
-  optional,
-  after,
-  type SharedFacts,
-} from "../../engine/commands/builders.ts";
-import type {
-  CommandArgument,
-  CommandFacts,
-  KeyContext,
-  WriteContext,
-} from "../../engine/commands/command.ts";
+import { type SharedFacts } from "../../engine/commands/builders.ts";
+import type { CommandFacts, KeyContext, WriteContext } from "../../engine/commands/command.ts";
 import type { ParsedQuery } from "../../engine/search/query-parser.ts";
 import { QUERY_BYTES_MAX } from "../../engine/search/query-scanner.ts";
 import { READ_NS } from "../../engine/commands/costs.ts";
@@ -51,17 +39,6 @@ export const SEARCH_WRITE: SearchFacts = {
   ...SEARCH_FACTS,
   flags: ["write", "denyoom", "noscript"],
 };
-
-/** An optional keyword and the arguments that follow it. */
-export function clause(token: string, ...parts: CommandArgument[]): CommandArgument {
-  return optional(after(token, block(token.toLowerCase(), ...parts)));
-}
-
-export function listOf(name: string): CommandArgument[] {
-  return [arg("count", "integer"), multiple(arg(name, "string"))];
-}
-
-export const INDEX_ARGUMENT: CommandArgument = arg("index", "string");
 
 /** Turns a SearchError or JsonError into an error reply. `run` must throw before it replies or changes anything. */
 export function refusing<Context extends KeyContext, More extends unknown[], Result>(

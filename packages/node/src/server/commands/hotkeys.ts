@@ -1,7 +1,7 @@
 /** HOTKEYS and its subcommands. */
 import { LEVEL_0_3 } from "../../engine/feature-level.ts";
 import { joinSlots, SLOT_COUNT, SLOT_LAST, type SlotRanges } from "../../engine/shards/slots.ts";
-import { arg, block, container, multiple, optional, word } from "../../engine/commands/builders.ts";
+import { container } from "../../engine/commands/builders.ts";
 import { edge } from "./edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../engine/commands/command.ts";
 import type { HotKeysReport, HotKey, HotKeysOptions } from "../monitoring/hot-keys.ts";
@@ -123,26 +123,16 @@ const FACTS = {
   tips: ["request_policy:special"],
 } as const;
 
-/** HOTKEYS START METRICS count [CPU] [NET] [COUNT k] [DURATION seconds] [SAMPLE ratio] [SLOTS count slot [slot ...]] */
 const hotkeysStart: EdgeCommand = edge("hotkeys|start", "server", {
   ...FACTS,
   summary: "Starts to measure the load on each key",
   differs:
     "each node measures the requests of its own clients. The time of a write excludes replication",
   arity: -2,
-  arguments: [
-    {
-      ...block("metrics", arg("count", "integer"), optional(word("CPU")), optional(word("NET"))),
-      token: "METRICS",
-    },
-    optional(arg("k", "integer", "COUNT")),
-    optional(arg("seconds", "integer", "DURATION")),
-    optional(arg("ratio", "integer", "SAMPLE")),
-    optional({
-      ...block("slots", arg("count", "integer"), multiple(arg("slot", "integer"))),
-      token: "SLOTS",
-    }),
-  ],
+  syntax:
+    "METRICS <metrics: count:integer [CPU] [NET]> [COUNT k:integer] " +
+    "[DURATION seconds:integer] [SAMPLE ratio:integer] [SLOTS <slots: count:integer " +
+    "slot:integer...>]",
   run({ argv, reply, server }) {
     const { hotKeys } = server.watch;
     if (hotKeys.isActive) return reply.error("ERR hotkey tracking session already in progress");
@@ -153,7 +143,6 @@ const hotkeysStart: EdgeCommand = edge("hotkeys|start", "server", {
   },
 });
 
-/** HOTKEYS STOP */
 const hotkeysStop: EdgeCommand = edge("hotkeys|stop", "server", {
   ...FACTS,
   summary: "Stops measuring and keeps the results",
@@ -165,7 +154,6 @@ const hotkeysStop: EdgeCommand = edge("hotkeys|stop", "server", {
   },
 });
 
-/** HOTKEYS RESET */
 const hotkeysReset: EdgeCommand = edge("hotkeys|reset", "server", {
   ...FACTS,
   summary: "Discards the results of a stopped measurement",
@@ -179,7 +167,6 @@ const hotkeysReset: EdgeCommand = edge("hotkeys|reset", "server", {
   },
 });
 
-/** HOTKEYS GET */
 const hotkeysGet: EdgeCommand = edge("hotkeys|get", "server", {
   ...FACTS,
   summary: "Returns the keys with the most execution time and network traffic",
@@ -244,7 +231,6 @@ const hotkeysHelp: EdgeCommand = helpCommand(
   ],
 );
 
-/** HOTKEYS GET | HELP | RESET | START | STOP */
 export const hotkeys: ContainerCommand = container("hotkeys", "server", {
   summary: "A container for commands that find the most used keys",
   since: "8.6.0",

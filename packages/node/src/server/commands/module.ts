@@ -1,5 +1,5 @@
 /** MODULE and its subcommands. */
-import { arg, block, container, multiple, optional } from "../../engine/commands/builders.ts";
+import { container } from "../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "./edge-command.ts";
 import { BUILT_IN_MODULES } from "./built-in-modules.ts";
 import type { ContainerCommand, EdgeCommand } from "../../engine/commands/command.ts";
@@ -15,7 +15,6 @@ function refuseModule({ reply, server }: EdgeContext): void {
   reply.error("ERR Error loading the extension. Please check the server logs.");
 }
 
-/** MODULE LIST */
 const moduleList: EdgeCommand = edge("module|list", "server", {
   summary: "Lists the loaded modules",
   differs:
@@ -31,41 +30,30 @@ const moduleList: EdgeCommand = edge("module|list", "server", {
   },
 });
 
-/** MODULE LOAD */
 const moduleLoad: EdgeCommand = edge("module|load", "server", {
   summary: "Loads a module",
   differs: "always returns an error, because Ferrite does not load modules",
   since: "4.0.0",
   flags: ["admin", "noscript", "no_async_loading"],
-  arguments: [arg("path", "string"), optional(multiple(arg("arg", "string")))],
+  syntax: "path [arg...]",
   run: refuseModule,
 });
 
-/** MODULE LOADEX */
 const moduleLoadex: EdgeCommand = edge("module|loadex", "server", {
   summary: "Loads a module with its settings",
   differs: "always returns an error, because Ferrite does not load modules",
   since: "7.0.0",
   flags: ["admin", "noscript", "no_async_loading"],
-  arguments: [
-    arg("path", "string"),
-    {
-      ...block("configs", arg("name", "string"), arg("value", "string")),
-      token: "CONFIG",
-      flags: ["optional", "multiple", "multiple_token"],
-    },
-    { ...optional(multiple(arg("args", "string"))), token: "ARGS" },
-  ],
+  syntax: "path [<CONFIG <configs: name value>>...] [ARGS args...]",
   run: refuseModule,
 });
 
-/** MODULE UNLOAD */
 const moduleUnload: EdgeCommand = edge("module|unload", "server", {
   summary: "Unloads a module",
   differs: "always returns an error, because Ferrite does not load modules",
   since: "4.0.0",
   flags: ["admin", "noscript", "no_async_loading"],
-  arguments: [arg("name", "string")],
+  syntax: "name",
   run: ({ reply }) => reply.error("ERR Error unloading module: no such module with that name"),
 });
 
@@ -75,7 +63,6 @@ const moduleHelp: EdgeCommand = helpCommand("module", { group: "server", since: 
   "    Return a list of loaded modules.",
 ]);
 
-/** MODULE HELP | LIST | LOAD | LOADEX | UNLOAD */
 export const module: ContainerCommand = container("module", "server", {
   summary: "A container for commands about modules",
   since: "4.0.0",

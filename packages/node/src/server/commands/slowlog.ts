@@ -1,6 +1,6 @@
 /** SLOWLOG and its subcommands. */
 import { parseInt64 } from "../../engine/commands/arguments/integer.ts";
-import { arg, container, optional } from "../../engine/commands/builders.ts";
+import { container } from "../../engine/commands/builders.ts";
 import { edge } from "./edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../engine/commands/command.ts";
 import { subcommandSyntaxText } from "../../engine/commands/registry/refusal.ts";
@@ -9,7 +9,6 @@ import { helpCommand } from "../../engine/commands/registry/help.ts";
 
 const COUNT_DEFAULT = 10;
 
-/** SLOWLOG GET [count] */
 const slowlogGet: EdgeCommand = edge("slowlog|get", "server", {
   summary: "Returns the entries of the slow log",
   differs:
@@ -18,7 +17,7 @@ const slowlogGet: EdgeCommand = edge("slowlog|get", "server", {
   complexity: "O(N) where N is the number of commands shown",
   since: "2.2.12",
   flags: ["admin", "loading", "stale"],
-  arguments: [optional(arg("count", "integer"))],
+  syntax: "[count:integer]",
   history: [["4.0.0", "Added the client address and name."]],
   tips: ["request_policy:all_nodes", "nondeterministic_output"],
   skipsAudit: true,
@@ -39,7 +38,6 @@ const slowlogGet: EdgeCommand = edge("slowlog|get", "server", {
   },
 });
 
-/** SLOWLOG LEN */
 const slowlogLen: EdgeCommand = edge("slowlog|len", "server", {
   summary: "Returns the number of entries in the slow log",
   since: "2.2.12",
@@ -49,7 +47,6 @@ const slowlogLen: EdgeCommand = edge("slowlog|len", "server", {
   run: ({ reply, server }) => reply.integer(server.watch.slowLog.length),
 });
 
-/** SLOWLOG RESET */
 const slowlogReset: EdgeCommand = edge("slowlog|reset", "server", {
   summary: "Empties the slow log",
   since: "2.2.12",
@@ -73,7 +70,6 @@ const slowlogHelp: EdgeCommand = helpCommand("slowlog", { group: "server", since
   "    Reset the slowlog.",
 ]);
 
-/** SLOWLOG GET | HELP | LEN | RESET */
 export const slowlog: ContainerCommand = container("slowlog", "server", {
   summary: "A container for slow log commands",
   since: "2.2.12",

@@ -1,5 +1,5 @@
 /** MULTI, EXEC, DISCARD, WATCH and UNWATCH. */
-import { KEY, keyRange, multiple } from "../../engine/commands/builders.ts";
+import { builderOf, keyRange } from "../../engine/commands/builders.ts";
 import { edge } from "./edge-command.ts";
 import type {
   EdgeCommand,
@@ -7,50 +7,30 @@ import type {
   CommandSpec,
 } from "../../engine/commands/command.ts";
 
-export const multi: TransactionCommand = {
-  kind: "transaction",
-  name: "multi",
-  summary: "Starts a transaction",
-  complexity: "O(1)",
-  since: "1.2.0",
-  group: "transactions",
-  arity: 1,
-  flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-  categories: ["fast", "transaction"],
-  keySpecs: [],
-  arguments: [],
-};
+const control = builderOf<TransactionCommand>("transaction");
 
-export const exec: TransactionCommand = {
-  kind: "transaction",
-  name: "exec",
+export const multi: TransactionCommand = control("multi", "transactions", {
+  summary: "Starts a transaction",
+  since: "1.2.0",
+  flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
+});
+
+export const exec: TransactionCommand = control("exec", "transactions", {
   summary: "Runs the queued commands atomically, unless a watched key has changed",
   differs:
     "asynchronous commands cannot be queued (`AUTH`, `CONFIG SET`, user and membership " +
     "changes); a transaction is limited to 64 MiB",
   complexity: "Depends on the queued commands",
   since: "1.2.0",
-  group: "transactions",
-  arity: 1,
   flags: ["noscript", "loading", "stale", "skip_slowlog"],
-  categories: ["slow", "transaction"],
-  keySpecs: [],
-  arguments: [],
-};
+});
 
-export const discard: TransactionCommand = {
-  kind: "transaction",
-  name: "discard",
+export const discard: TransactionCommand = control("discard", "transactions", {
   summary: "Discards the queued commands and unwatches all keys",
   complexity: "O(N) where N is the number of commands that were queued",
   since: "2.0.0",
-  group: "transactions",
-  arity: 1,
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-  categories: ["fast", "transaction"],
-  keySpecs: [],
-  arguments: [],
-};
+});
 
 export const watch: EdgeCommand = edge("watch", "transactions", {
   summary: "Watches keys and aborts the next transaction if any of them changes",
@@ -58,7 +38,7 @@ export const watch: EdgeCommand = edge("watch", "transactions", {
   since: "2.2.0",
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
   keySpecs: [keyRange(1, -1, "RO")],
-  arguments: [multiple(KEY)],
+  syntax: "key...",
   // WATCH reads whether the keys exist, and earlier writes must not count as changes.
   isConfirmed: true,
   run({ argv, reply, client }) {

@@ -1,18 +1,6 @@
 /** BITFIELD and BITFIELD_RO. */
 import type { Argv } from "../../resp/argv.ts";
-import {
-  after,
-  arg,
-  block,
-  KEY,
-  keyAt,
-  multiple,
-  oneOf,
-  optional,
-  read,
-  word,
-  write,
-} from "../builders.ts";
+import { keyAt, read, write } from "../builders.ts";
 import type { KeyFlag, ReadCommand, WriteCommand, KeyContext } from "../command.ts";
 import { STRING_TOO_LONG } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -113,16 +101,13 @@ function runWide(
   return kind === "set" ? old : value;
 }
 
-const FIELD = [arg("encoding", "string"), arg("offset", "integer")];
-const GET = after("GET", block("get-block", ...FIELD));
-const SET = after("SET", block("set-block", ...FIELD, arg("value", "integer")));
-const INCRBY = after("INCRBY", block("incrby-block", ...FIELD, arg("increment", "integer")));
-const CHANGE = oneOf("write-operation", SET, INCRBY);
-const OVERFLOW = optional(
-  after("OVERFLOW", oneOf("overflow-block", word("WRAP"), word("SAT"), word("FAIL"))),
-);
+const FIELD = "encoding offset:integer";
+const GET = `GET <get-block: ${FIELD}>`;
+const SET = `SET <set-block: ${FIELD} value:integer>`;
+const INCRBY = `INCRBY <incrby-block: ${FIELD} increment:integer>`;
+const CHANGE = `<write-operation: ${SET} | ${INCRBY}>`;
+const OVERFLOW = "[OVERFLOW <overflow-block: WRAP | SAT | FAIL>]";
 
-/** BITFIELD key [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value | INCRBY encoding offset increment> [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value | INCRBY encoding offset increment> ...]] */
 export const bitfield: WriteCommand = write("bitfield", "bitmap", {
   summary: "Reads, sets and increments integers of any width inside a string",
   differs:
@@ -137,7 +122,7 @@ export const bitfield: WriteCommand = write("bitfield", "bitmap", {
       ...keyAt(1, "RW", "access", "update", "variable_flags"),
     },
   ],
-  arguments: [KEY, optional(multiple(oneOf("operation", GET, block("write", OVERFLOW, CHANGE))))],
+  syntax: `key [<operation: ${GET} | <write: ${OVERFLOW} ${CHANGE}>>...]`,
   keyFlagsOf: keyFlags,
   grows: { lengthOf: farthestChangedByte },
   cost: growthCost(farthestChangedByte),
@@ -183,13 +168,12 @@ function keyFlags(argv: Argv): readonly KeyFlag[] {
   return READS;
 }
 
-/** BITFIELD_RO key [GET encoding offset [GET encoding offset ...]] */
 export const bitfieldRo: ReadCommand = read("bitfield_ro", "bitmap", {
   summary: "Returns integers of any width inside a string",
   complexity: "O(1) for each operation",
   since: "6.0.0",
   flags: ["fast"],
-  arguments: [KEY, { ...GET, flags: ["optional", "multiple", "multiple_token"] }],
+  syntax: `key [<${GET}>...]`,
   run(context) {
     const operations = readFieldOperations(context);
     if (operations === null) return;

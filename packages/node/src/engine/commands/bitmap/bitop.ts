@@ -1,5 +1,5 @@
 import type { ByteRange } from "@ferrite/storage";
-import { keyArg, keyAt, keyRange, multiple, oneOf, word, write } from "../builders.ts";
+import { keyAt, keyRange, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -14,21 +14,13 @@ const ALL_OPERATIONS = [...OPERATIONS, "diff", "diff1", "andor", "one"] as const
 const AGAINST_OTHERS: ReadonlySet<BitOperation> = new Set(["diff", "diff1", "andor"]);
 const NO_BYTES: ByteRange = { buffer: Buffer.alloc(0), start: 0, end: 0 };
 
-/** BITOP operation destkey key [key ...] */
 export const bitop: WriteCommand = write("bitop", "bitmap", {
   summary: "Combines strings bit by bit with AND, OR, XOR or NOT and stores the result",
   complexity: "O(N) where N is the number of bytes in the longest string",
   since: "2.6.0",
   flags: ["denyoom"],
   keySpecs: [keyAt(2, "OW", "update"), keyRange(3, -1, "RO", "access")],
-  arguments: [
-    oneOf(
-      "operation",
-      ...["AND", "OR", "XOR", "NOT", "DIFF", "DIFF1", "ANDOR", "ONE"].map((token) => word(token)),
-    ),
-    keyArg("destkey", 0),
-    multiple(keyArg("key", 1)),
-  ],
+  syntax: "<operation: AND | OR | XOR | NOT | DIFF | DIFF1 | ANDOR | ONE> destkey:key key...",
   grows: "byCopies",
   cost: bitopCost,
   run: runBitop,

@@ -1,5 +1,5 @@
 /** BITCOUNT and BITPOS, which scan a range of a string. */
-import { arg, block, KEY, oneOf, optional, read, word } from "../builders.ts";
+import { read } from "../builders.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { ReadCommand, KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -10,14 +10,13 @@ import { countOnes, onesOf } from "./ones.ts";
 import { bitScanCost } from "./costs.ts";
 import { findBit } from "./first-bit.ts";
 
-const UNIT = { ...optional(oneOf("unit", word("BYTE"), word("BIT"))), since: "7.0.0" };
+const UNIT = "[unit: BYTE | BIT]@7.0.0";
 
-/** BITCOUNT key [start end [BYTE | BIT]] */
 export const bitcount: ReadCommand = read("bitcount", "bitmap", {
   summary: "Returns the number of bits that are 1 in a string or in a part of it",
   complexity: "O(N) where N is the number of bytes scanned",
   since: "2.6.0",
-  arguments: [KEY, optional(block("range", arg("start", "integer"), arg("end", "integer"), UNIT))],
+  syntax: `key [range: start:integer end:integer ${UNIT}]`,
   history: [["7.0.0", "Added the `BIT` and `BYTE` range units."]],
   cost: bitScanCost(2),
   run(context) {
@@ -61,18 +60,11 @@ function countBits(buffer: Uint8Array, start: number, from: number, to: number):
   return countOnes(buffer, firstByte, lastByte + 1) - onesOf(before) - onesOf(behind);
 }
 
-const END = block("end-unit-block", arg("end", "integer"), UNIT);
-
-/** BITPOS key bit [start [end [BYTE | BIT]]] */
 export const bitpos: ReadCommand = read("bitpos", "bitmap", {
   summary: "Finds the first bit that is 0 or 1",
   complexity: "O(N) where N is the number of bytes scanned",
   since: "2.8.7",
-  arguments: [
-    KEY,
-    arg("bit", "integer"),
-    optional(block("range", arg("start", "integer"), optional(END))),
-  ],
+  syntax: `key bit:integer [range: start:integer [end-unit-block: end:integer ${UNIT}]]`,
   history: [["7.0.0", "Added the `BIT` and `BYTE` range units."]],
   cost: bitScanCost(3),
   run(context) {

@@ -1,6 +1,6 @@
 /** GETBIT and SETBIT. */
 import { parseSmallInteger, integerAt } from "../arguments/integer.ts";
-import { arg, KEY, read, write } from "../builders.ts";
+import { read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { growthCost } from "../string/costs.ts";
@@ -13,12 +13,11 @@ import {
 } from "../string/value.ts";
 import { NO_OFFSET, readBitOffset } from "./bit-offset.ts";
 
-/** GETBIT key offset */
 export const getbit: ReadCommand = read("getbit", "bitmap", {
   summary: "Returns one bit of a string",
   since: "2.2.0",
   flags: ["fast"],
-  arguments: [KEY, arg("offset", "integer")],
+  syntax: "key offset:integer",
   run(context) {
     const offset = readBitOffset(context, 2);
     if (offset === NO_OFFSET) return;
@@ -32,13 +31,12 @@ export const getbit: ReadCommand = read("getbit", "bitmap", {
   },
 });
 
-/** SETBIT key offset value */
 export const setbit: WriteCommand = write("setbit", "bitmap", {
   summary: "Sets one bit of a string and returns its previous value",
   differs: FIXED_STRING_LIMIT,
   since: "2.2.0",
   flags: ["denyoom"],
-  arguments: [KEY, arg("offset", "integer"), arg("value", "integer")],
+  syntax: "key offset:integer value:integer",
   grows: { lengthOf: (argv) => parseSmallInteger(argv.buffer, argv.starts[2], argv.ends[2]) >>> 3 },
   cost: growthCost((argv) => integerAt(argv, 2) / 8),
   run(context) {

@@ -1,6 +1,6 @@
 /** BF.SCANDUMP and BF.LOADCHUNK, which copy a Bloom filter in chunks. */
 import { ValueType } from "@ferrite/storage";
-import { arg, KEY, read, write } from "../builders.ts";
+import { read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
@@ -87,14 +87,13 @@ function readPart(view: DataView, at: number): BloomPart | null {
   return isSound ? { bytes, items, errorRate, hashes, capacity } : null;
 }
 
-/** BF.SCANDUMP key iterator */
 export const bfScandump: ReadCommand = read("bf.scandump", "probabilistic", {
   summary: "Serializes a Bloom filter in chunks for BF.LOADCHUNK",
   complexity: "O(N) for N bytes in the chunk",
   since: "1.0.0",
   flags: ["fast"],
   categories: ["slow"],
-  arguments: [KEY, arg("iterator", "integer")],
+  syntax: "key iterator:integer",
   cost: bloomCost,
   /** The iterator is 0 for the header, and after that one more than the number of filter bytes returned so far. */
   run(context) {
@@ -119,14 +118,13 @@ export const bfScandump: ReadCommand = read("bf.scandump", "probabilistic", {
 
 const PIECE_BYTES_MAX = 16 * 1024 * 1024;
 
-/** BF.LOADCHUNK key iterator data */
 export const bfLoadchunk: WriteCommand = write("bf.loadchunk", "probabilistic", {
   summary: "Restores a Bloom filter chunk returned by BF.SCANDUMP",
   complexity: "O(N) for N bytes in the chunk",
   since: "1.0.0",
   flags: ["denyoom"],
   keySpecs: GROWN_KEY,
-  arguments: [KEY, arg("iterator", "integer"), arg("data", "string")],
+  syntax: "key iterator:integer data",
   cost: loadChunkCost,
   run(context) {
     const { argv, reply } = context;

@@ -3,7 +3,7 @@ import { ValueType } from "@ferrite/storage";
 import { formatGeneral } from "../../lua/numbers/format-number.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { arg, KEY, oneOf, optional, read, word, write } from "../builders.ts";
+import { read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
@@ -18,7 +18,6 @@ import { integerAt } from "../arguments/integer.ts";
 const ARGUMENTS_MAX = 7;
 const OPTIONS_AT = 4;
 
-/** BF.RESERVE key error_rate capacity [EXPANSION expansion] [NONSCALING] */
 export const bfReserve: WriteCommand = write("bf.reserve", "probabilistic", {
   summary: "Creates an empty Bloom filter",
   differs: "a filter is limited to 64 MiB",
@@ -26,13 +25,7 @@ export const bfReserve: WriteCommand = write("bf.reserve", "probabilistic", {
   flags: ["denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  arguments: [
-    KEY,
-    arg("error_rate", "double"),
-    arg("capacity", "integer"),
-    optional(arg("expansion", "integer", "EXPANSION")),
-    optional(word("NONSCALING")),
-  ],
+  syntax: "key error_rate:double capacity:integer [EXPANSION expansion:integer] [NONSCALING]",
   grows: "anyhow",
   cost: bloomReserveCost,
   run(context) {
@@ -67,12 +60,11 @@ function readSettings(argv: Argv): BloomSettings | string {
   return { capacity, errorRate, expansion, isFixed: expansion === 0 };
 }
 
-/** BF.CARD key */
 export const bfCard: ReadCommand = read("bf.card", "probabilistic", {
   summary: "Returns the number of unique items added to a Bloom filter",
   since: "2.4.4",
   flags: ["fast"],
-  arguments: [KEY],
+  syntax: "key",
   cost: bloomCost,
   run(context) {
     const ref = findOfTypeToRead(context, 1, ValueType.Bloom);
@@ -81,24 +73,11 @@ export const bfCard: ReadCommand = read("bf.card", "probabilistic", {
   },
 });
 
-/** BF.INFO key [CAPACITY | SIZE | FILTERS | ITEMS | EXPANSION] */
 export const bfInfo: ReadCommand = read("bf.info", "probabilistic", {
   summary: "Returns information about a Bloom filter",
   since: "1.0.0",
   flags: ["fast"],
-  arguments: [
-    KEY,
-    optional(
-      oneOf(
-        "single_value",
-        word("CAPACITY"),
-        word("SIZE"),
-        word("FILTERS"),
-        word("ITEMS"),
-        word("EXPANSION"),
-      ),
-    ),
-  ],
+  syntax: "key [single_value: CAPACITY | SIZE | FILTERS | ITEMS | EXPANSION]",
   cost: bloomCost,
   run(context) {
     const { argv, reply } = context;
@@ -169,7 +148,7 @@ export const bfDebug: ReadCommand = read("bf.debug", "probabilistic", {
   complexity: "O(N) where N is the number of parts",
   since: "1.0.0",
   flags: ["fast"],
-  arguments: [KEY],
+  syntax: "key",
   cost: bloomCost,
   run(context) {
     const { reply } = context;

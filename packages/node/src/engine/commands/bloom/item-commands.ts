@@ -1,7 +1,7 @@
 /** The commands that add items to a Bloom filter and test for them. */
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { arg, KEY, multiple, optional, read, word, write, type SharedFacts } from "../builders.ts";
+import { read, write, type SharedFacts } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { wrongArityText } from "../registry/refusal.ts";
@@ -40,11 +40,10 @@ const ADDITION = {
   cost: bloomCost,
 } satisfies SharedFacts;
 
-/** BF.ADD key item */
 export const bfAdd: WriteCommand = write("bf.add", ADDITION, {
   summary: "Adds an item to a Bloom filter, creating the filter if needed",
   complexity: "O(K) for K hashes",
-  arguments: [KEY, arg("item", "string")],
+  syntax: "key item",
   run(context) {
     const { argv, reply } = context;
     const filter = filterToFill(context, DEFAULTS);
@@ -55,34 +54,25 @@ export const bfAdd: WriteCommand = write("bf.add", ADDITION, {
   },
 });
 
-/** BF.MADD key item [item ...] */
 export const bfMadd: WriteCommand = write("bf.madd", ADDITION, {
   summary: "Adds items to a Bloom filter, creating the filter if needed",
   complexity: "O(K*N) for K hashes, N items",
-  arguments: [KEY, multiple(arg("item", "string"))],
+  syntax: "key item...",
   run(context) {
     const filter = filterToFill(context, DEFAULTS);
     if (filter !== null) addItems(context, filter, 2, "bf.madd");
   },
 });
 
-/** BF.INSERT key [CAPACITY capacity] [ERROR error] [EXPANSION expansion] [NOCREATE] [NONSCALING] ITEMS item [item ...] */
 export const bfInsert: WriteCommand = write("bf.insert", "probabilistic", {
   summary: "Adds items to a Bloom filter, creating it with the given options if needed",
   complexity: "O(K*N) for K hashes, N items",
   since: "1.0.0",
   flags: ["denyoom"],
   keySpecs: GROWN_KEY,
-  arguments: [
-    KEY,
-    optional(arg("capacity", "integer", "CAPACITY")),
-    optional(arg("error", "double", "ERROR")),
-    optional(arg("expansion", "integer", "EXPANSION")),
-    optional(word("NOCREATE")),
-    optional(word("NONSCALING")),
-    word("ITEMS"),
-    multiple(arg("item", "string")),
-  ],
+  syntax:
+    "key [CAPACITY capacity:integer] [ERROR error:double] [EXPANSION expansion:integer] " +
+    "[NOCREATE] [NONSCALING] <ITEMS> item...",
   grows: "whenNew",
   cost: bloomInsertCost,
   run(context) {
@@ -138,13 +128,12 @@ function readValue(
   return isError ? "Bad error rate" : `Bad ${name}`;
 }
 
-/** BF.EXISTS key item */
 export const bfExists: ReadCommand = read("bf.exists", "probabilistic", {
   summary: "Checks whether an item may have been added to a Bloom filter",
   complexity: "O(K) for K hashes",
   since: "1.0.0",
   flags: ["fast"],
-  arguments: [KEY, arg("item", "string")],
+  syntax: "key item",
   cost: bloomCost,
   run(context) {
     const { argv, reply } = context;
@@ -153,13 +142,12 @@ export const bfExists: ReadCommand = read("bf.exists", "probabilistic", {
   },
 });
 
-/** BF.MEXISTS key item [item ...] */
 export const bfMexists: ReadCommand = read("bf.mexists", "probabilistic", {
   summary: "Checks whether each item may have been added to a Bloom filter",
   complexity: "O(K*N) for K hashes, N items",
   since: "1.0.0",
   flags: ["fast"],
-  arguments: [KEY, multiple(arg("item", "string"))],
+  syntax: "key item...",
   cost: bloomCost,
   run(context) {
     const { argv, reply } = context;

@@ -2,17 +2,7 @@
 import { log10 } from "../../lua/numbers/elementary.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { parseInteger, integerAt } from "../arguments/integer.ts";
-import {
-  arg,
-  block,
-  KEY,
-  keyArg,
-  multiple,
-  optional,
-  read,
-  write,
-  type SharedFacts,
-} from "../builders.ts";
+import { read, write, type SharedFacts } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext, KeyContext } from "../command.ts";
 import { endOfKeys } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -53,10 +43,9 @@ const CREATION = {
   grows: "anyhow",
 } satisfies SharedFacts;
 
-/** CMS.INITBYDIM key width depth */
 export const cmsInitbydim: WriteCommand = write("cms.initbydim", CREATION, {
   summary: "Creates a count-min sketch with the given width and depth",
-  arguments: [KEY, arg("width", "integer"), arg("depth", "integer")],
+  syntax: "key width:integer depth:integer",
   cost: dimensionsCost,
   run(context) {
     const { argv } = context;
@@ -69,10 +58,9 @@ export const cmsInitbydim: WriteCommand = write("cms.initbydim", CREATION, {
   },
 });
 
-/** CMS.INITBYPROB key error probability */
 export const cmsInitbyprob: WriteCommand = write("cms.initbyprob", CREATION, {
   summary: "Creates a count-min sketch for the given error tolerance",
-  arguments: [KEY, arg("error", "double"), arg("probability", "double")],
+  syntax: "key error:double probability:double",
   cost: probabilityCost,
   run(context) {
     const { argv } = context;
@@ -94,13 +82,12 @@ function depthFor(probability: number): number {
 
 const COUNT_MIN = { group: "probabilistic", since: "2.0.0" } as const;
 
-/** CMS.INCRBY key item increment [item increment ...] */
 export const cmsIncrby: WriteCommand = write("cms.incrby", COUNT_MIN, {
   summary: "Increments the counts of items",
   complexity: "O(N*D) for N items, D rows",
   flags: ["denyoom"],
   categories: ["fast"],
-  arguments: [KEY, multiple(block("items", arg("item", "string"), arg("increment", "integer")))],
+  syntax: "key <items: item increment:integer>...",
   cost: countMinCost,
   run(context) {
     const { argv, reply } = context;
@@ -132,12 +119,11 @@ function readIncrements(argv: Argv): readonly (number | bigint)[] | string {
   return increments;
 }
 
-/** CMS.QUERY key item [item ...] */
 export const cmsQuery: ReadCommand = read("cms.query", COUNT_MIN, {
   summary: "Returns the estimated counts of items, which are never below the true counts",
   complexity: "O(N*D) for N items, D rows",
   flags: ["fast"],
-  arguments: [KEY, multiple(arg("item", "string"))],
+  syntax: "key item...",
   cost: countMinCost,
   run(context) {
     const { argv, reply } = context;
@@ -150,11 +136,10 @@ export const cmsQuery: ReadCommand = read("cms.query", COUNT_MIN, {
   },
 });
 
-/** CMS.INFO key */
 export const cmsInfo: ReadCommand = read("cms.info", COUNT_MIN, {
   summary: "Returns information about a count-min sketch",
   flags: ["fast"],
-  arguments: [KEY],
+  syntax: "key",
   run(context) {
     const { reply } = context;
     const sketch = requireSketch(context, 1);
@@ -163,18 +148,12 @@ export const cmsInfo: ReadCommand = read("cms.info", COUNT_MIN, {
   },
 });
 
-/** CMS.MERGE destination numkeys source [source ...] [WEIGHTS weight [weight ...]] */
 export const cmsMerge: WriteCommand = write("cms.merge", COUNT_MIN, {
   summary: "Merges count-min sketches of equal dimensions into a weighted sum",
   complexity: "O(N*M) for N sketches of M cells",
   flags: ["denyoom", "movablekeys"],
   keySpecs: MERGED_KEYS,
-  arguments: [
-    keyArg("destination", 0),
-    arg("numkeys", "integer"),
-    multiple(keyArg("source", 1)),
-    optional(multiple(arg("weight", "integer", "WEIGHTS"))),
-  ],
+  syntax: "destination:key numkeys:integer source:key... [WEIGHTS weight:integer...]",
   cost: countMinMergeCost,
   run(context) {
     const { argv, reply } = context;

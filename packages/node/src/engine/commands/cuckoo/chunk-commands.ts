@@ -1,6 +1,6 @@
 /** CF.SCANDUMP and CF.LOADCHUNK, which copy a cuckoo filter in chunks. */
 import { ValueType } from "@ferrite/storage";
-import { arg, KEY, read, write } from "../builders.ts";
+import { read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
@@ -52,14 +52,13 @@ function loadHead(context: WriteContext, bytes: Uint8Array): boolean {
   return isSound && CuckooFilter.make(context, settings, { parts, items, deleted }) !== null;
 }
 
-/** CF.SCANDUMP key iterator */
 export const cfScandump: ReadCommand = read("cf.scandump", "probabilistic", {
   summary: "Serializes a cuckoo filter in chunks for CF.LOADCHUNK",
   complexity: "O(N) for N bytes in the chunk",
   since: "1.0.0",
   flags: ["fast"],
   categories: ["slow"],
-  arguments: [KEY, arg("iterator", "integer")],
+  syntax: "key iterator:integer",
   /** The iterator is 0 for the header, and after that one more than the number of slots returned so far. */
   run(context) {
     const { argv, reply } = context;
@@ -87,14 +86,13 @@ export const cfScandump: ReadCommand = read("cf.scandump", "probabilistic", {
 
 const PIECE_BYTES_MAX = 16 * 1024 * 1024;
 
-/** CF.LOADCHUNK key iterator data */
 export const cfLoadchunk: WriteCommand = write("cf.loadchunk", "probabilistic", {
   summary: "Restores a cuckoo filter chunk returned by CF.SCANDUMP",
   complexity: "O(N) for N bytes in the chunk",
   since: "1.0.0",
   flags: ["denyoom"],
   keySpecs: GROWN_KEY,
-  arguments: [KEY, arg("iterator", "integer"), arg("data", "string")],
+  syntax: "key iterator:integer data",
   cost: loadChunkCost,
   run(context) {
     const { argv, reply } = context;

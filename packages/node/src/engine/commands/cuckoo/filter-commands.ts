@@ -1,7 +1,7 @@
 /** The commands that create and describe a cuckoo filter. */
 import { ValueType } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
-import { arg, KEY, optional, read, write } from "../builders.ts";
+import { read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
@@ -14,7 +14,6 @@ import { CuckooFilter, type CuckooSettings } from "./cuckoo-filter.ts";
 import { DEFAULTS, settingsFor, requireFilter } from "./found-filter.ts";
 import { integerAt } from "../arguments/integer.ts";
 
-/** CF.RESERVE key capacity [BUCKETSIZE bucketsize] [MAXITERATIONS maxiterations] [EXPANSION expansion] */
 export const cfReserve: WriteCommand = write("cf.reserve", "probabilistic", {
   summary: "Creates an empty cuckoo filter",
   differs: "a filter is limited to 64 MiB",
@@ -22,13 +21,9 @@ export const cfReserve: WriteCommand = write("cf.reserve", "probabilistic", {
   flags: ["denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  arguments: [
-    KEY,
-    arg("capacity", "integer"),
-    optional(arg("bucketsize", "integer", "BUCKETSIZE")),
-    optional(arg("maxiterations", "integer", "MAXITERATIONS")),
-    optional(arg("expansion", "integer", "EXPANSION")),
-  ],
+  syntax:
+    "key capacity:integer [BUCKETSIZE bucketsize:integer] " +
+    "[MAXITERATIONS maxiterations:integer] [EXPANSION expansion:integer]",
   grows: "anyhow",
   cost: cuckooReserveCost,
   run(context) {
@@ -90,12 +85,11 @@ function readOption(argv: Argv, { word, absent, min, max }: Option): number | st
   return value > max ? `${word} parameter needs to be at most ${max}` : value;
 }
 
-/** CF.INFO key */
 export const cfInfo: ReadCommand = read("cf.info", "probabilistic", {
   summary: "Returns information about a cuckoo filter",
   since: "1.0.0",
   flags: ["fast"],
-  arguments: [KEY],
+  syntax: "key",
   run(context) {
     const filter = requireFilter(context);
     if (filter === null) return;
@@ -122,7 +116,7 @@ export const cfDebug: ReadCommand = read("cf.debug", "probabilistic", {
   summary: "Returns information about a cuckoo filter in one line",
   since: "1.0.0",
   flags: ["fast"],
-  arguments: [KEY],
+  syntax: "key",
   run(context) {
     const filter = requireFilter(context);
     if (filter === null) return;

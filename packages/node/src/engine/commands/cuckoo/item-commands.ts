@@ -1,13 +1,7 @@
 /** The commands that add, count and delete the items of a cuckoo filter. */
 import { ValueType } from "@ferrite/storage";
-import { arg, KEY, multiple, read, write, optional, word, type SharedFacts } from "../builders.ts";
-import type {
-  ReadCommand,
-  WriteCommand,
-  CommandArgument,
-  CommandSpec,
-  WriteContext,
-} from "../command.ts";
+import { read, write, type SharedFacts } from "../builders.ts";
+import type { ReadCommand, WriteCommand, CommandSpec, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
 import { GROWN_KEY, REDUCED_KEY } from "../sketch/key-specs.ts";
@@ -18,13 +12,7 @@ import type { Argv } from "../../resp/argv.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { integerAt } from "../arguments/integer.ts";
 
-const INSERT_ARGUMENTS: readonly CommandArgument[] = [
-  KEY,
-  optional(arg("capacity", "integer", "CAPACITY")),
-  optional(word("NOCREATE")),
-  word("ITEMS"),
-  multiple(arg("item", "string")),
-];
+const INSERT_ARGUMENTS = "key [CAPACITY capacity:integer] [NOCREATE] <ITEMS> item...";
 
 interface Options {
   readonly capacity: number;
@@ -84,11 +72,10 @@ const ADDITION = {
   flags: ["denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  arguments: [KEY, arg("item", "string")],
+  syntax: "key item",
   cost: cuckooInsertCost,
 } satisfies SharedFacts;
 
-/** CF.ADD key item */
 export const cfAdd: WriteCommand = write("cf.add", ADDITION, {
   summary: "Adds an item to a cuckoo filter, creating the filter if needed",
   run(context) {
@@ -102,7 +89,6 @@ export const cfAdd: WriteCommand = write("cf.add", ADDITION, {
   },
 });
 
-/** CF.ADDNX key item */
 export const cfAddnx: WriteCommand = write("cf.addnx", ADDITION, {
   summary: "Adds an item to a cuckoo filter unless it appears to exist",
   run(context) {
@@ -123,18 +109,16 @@ const INSERTION = {
   since: "1.0.0",
   flags: ["denyoom"],
   keySpecs: GROWN_KEY,
-  arguments: INSERT_ARGUMENTS,
+  syntax: INSERT_ARGUMENTS,
   grows: "whenNew",
   cost: cuckooInsertCost,
 } satisfies SharedFacts;
 
-/** CF.INSERT key [CAPACITY capacity] [NOCREATE] ITEMS item [item ...] */
 export const cfInsert: WriteCommand = write("cf.insert", INSERTION, {
   summary: "Adds items to a cuckoo filter, creating it with the given capacity if needed",
   run: (context) => insertItems(context, cfInsert, false),
 });
 
-/** CF.INSERTNX key [CAPACITY capacity] [NOCREATE] ITEMS item [item ...] */
 export const cfInsertnx: WriteCommand = write("cf.insertnx", INSERTION, {
   summary: "Adds items to a cuckoo filter unless they appear to exist",
   run: (context) => insertItems(context, cfInsertnx, true),
@@ -147,11 +131,10 @@ const LOOKUP = {
   cost: cuckooLookupCost,
 } satisfies SharedFacts;
 
-/** CF.EXISTS key item */
 export const cfExists: ReadCommand = read("cf.exists", LOOKUP, {
   summary: "Checks whether an item may be in a cuckoo filter",
   complexity: "O(K) for K sub-filters",
-  arguments: [KEY, arg("item", "string")],
+  syntax: "key item",
   run(context) {
     const { argv, reply } = context;
     const filter = findFilter(context);
@@ -159,11 +142,10 @@ export const cfExists: ReadCommand = read("cf.exists", LOOKUP, {
   },
 });
 
-/** CF.MEXISTS key item [item ...] */
 export const cfMexists: ReadCommand = read("cf.mexists", LOOKUP, {
   summary: "Checks whether each item may be in a cuckoo filter",
   complexity: "O(K*N) for K sub-filters, N items",
-  arguments: [KEY, multiple(arg("item", "string"))],
+  syntax: "key item...",
   run(context) {
     const { argv, reply } = context;
     const filter = findFilter(context);
@@ -176,11 +158,10 @@ export const cfMexists: ReadCommand = read("cf.mexists", LOOKUP, {
   },
 });
 
-/** CF.COUNT key item */
 export const cfCount: ReadCommand = read("cf.count", LOOKUP, {
   summary: "Returns the estimated count of an item in a cuckoo filter",
   complexity: "O(K) for K sub-filters",
-  arguments: [KEY, arg("item", "string")],
+  syntax: "key item",
   run(context) {
     const { argv, reply } = context;
     const filter = findFilter(context);
@@ -188,14 +169,13 @@ export const cfCount: ReadCommand = read("cf.count", LOOKUP, {
   },
 });
 
-/** CF.DEL key item */
 export const cfDel: WriteCommand = write("cf.del", "probabilistic", {
   summary: "Deletes one occurrence of an item from a cuckoo filter",
   complexity: "O(K) for K sub-filters",
   since: "1.0.0",
   categories: ["fast"],
   keySpecs: REDUCED_KEY,
-  arguments: [KEY, arg("item", "string")],
+  syntax: "key item",
   cost: cuckooDeleteCost,
   run(context) {
     const { argv, keyspace, reply } = context;

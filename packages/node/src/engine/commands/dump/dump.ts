@@ -3,7 +3,7 @@ import { LEVEL_0_4 } from "../../feature-level.ts";
 import { payloadFooter } from "../../rdb/payload.ts";
 import { ANY_REDIS } from "../../rdb/target.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
-import { KEY, read } from "../builders.ts";
+import { read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyToRead } from "../lookup.ts";
 import { VALUE_TYPES } from "../value-types.ts";
@@ -14,12 +14,11 @@ import type { Estimate } from "../views/budget-view.ts";
 const DUMPED_ID_NS = 15_000;
 const DUMPED_ID_BYTES = 512;
 
-/** DUMP key */
 export const dump: ReadCommand = read("dump", "generic", {
   summary: "Serializes the value of a key for RESTORE",
   complexity: "O(1) to find the key and O(N*M) to pack it: N elements of M bytes on average",
   since: "2.6.0",
-  arguments: [KEY],
+  syntax: "key",
   tips: ["nondeterministic_output"],
   cost: dumpCost,
   run(context) {

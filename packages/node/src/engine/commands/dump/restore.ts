@@ -5,7 +5,7 @@ import { unpackedLengthMax } from "../../rdb/unpacked-length.ts";
 import { ValueInput } from "../../rdb/value-input.ts";
 import { readValue } from "../../rdb/value-reader.ts";
 import type { Argv } from "../../resp/argv.ts";
-import { arg, KEY, keyAt, optional, word, write } from "../builders.ts";
+import { keyAt, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -18,7 +18,6 @@ import { isReadableAt, checksFooterAsRelease03 } from "./payload-version.ts";
 import { READ_NS, unpackingCharge } from "../costs.ts";
 import { type Estimate, OverBudget } from "../views/budget-view.ts";
 
-/** RESTORE key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency] */
 export const restore: WriteCommand = write("restore", "generic", {
   summary: "Creates a key from a value serialized by DUMP",
   complexity:
@@ -27,15 +26,9 @@ export const restore: WriteCommand = write("restore", "generic", {
   flags: ["denyoom"],
   categories: ["keyspace", "dangerous"],
   keySpecs: [keyAt(1, "OW", "update")],
-  arguments: [
-    KEY,
-    arg("ttl", "integer"),
-    arg("serialized-value", "string"),
-    { ...optional(word("REPLACE")), since: "3.0.0" },
-    { ...optional(word("ABSTTL")), since: "5.0.0" },
-    { ...optional(arg("seconds", "integer", "IDLETIME")), since: "5.0.0" },
-    { ...optional(arg("frequency", "integer", "FREQ")), since: "5.0.0" },
-  ],
+  syntax:
+    "key ttl:integer serialized-value [REPLACE]@3.0.0 [ABSTTL]@5.0.0 " +
+    "[IDLETIME seconds:integer]@5.0.0 [FREQ frequency:integer]@5.0.0",
   history: [
     ["3.0.0", "Added the `REPLACE` option."],
     ["5.0.0", "Added the `ABSTTL` option."],

@@ -1,4 +1,4 @@
-import { arg, KEY, optional, write } from "../builders.ts";
+import { write } from "../builders.ts";
 import type { WriteCommand } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -7,7 +7,6 @@ import { isArgument, positiveArgument } from "./own-key.ts";
 
 const KEEP_EXPIRY = -1;
 
-/** CAS key expected new [EX seconds] */
 export const cas: WriteCommand = write("cas", "ferrite", {
   summary:
     "Sets a string if it has the expected value. Returns 1 if set, 0 if not, or nil if the key " +
@@ -16,12 +15,7 @@ export const cas: WriteCommand = write("cas", "ferrite", {
   since: "1.0.0",
   flags: ["denyoom", "fast"],
   categories: ["string"],
-  arguments: [
-    KEY,
-    arg("expected", "string"),
-    arg("new", "string"),
-    optional(arg("seconds", "integer", "EX")),
-  ],
+  syntax: "key expected new [EX seconds:integer]",
   run(context) {
     const { argv, reply, nowMs } = context;
     let expireAtMs = KEEP_EXPIRY;

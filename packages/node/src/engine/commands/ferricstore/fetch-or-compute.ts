@@ -2,7 +2,7 @@
 import type { EntryRef } from "@ferrite/storage";
 import { nameIn } from "../arguments/database.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
-import { arg, KEY, keyAt, optional, write } from "../builders.ts";
+import { keyAt, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { COMPUTE_MS } from "../computations.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -26,7 +26,7 @@ export const fetchOrCompute: WriteCommand = write("fetch_or_compute", FERRICSTOR
     "the cluster and blocks the others",
   flags: ["noscript", "blocking"],
   keySpecs: [keyAt(1, "RW", "access", "insert")],
-  arguments: [KEY, arg("milliseconds", "integer"), optional(arg("hint", "string"))],
+  syntax: "key milliseconds:integer [hint]",
   cost: valueCost,
   run(context) {
     const { argv, computations, keyspace, line, nowMs, reply } = context;
@@ -81,7 +81,6 @@ function replyCompute({ argv, reply }: WriteContext): void {
   else reply.bulkText("");
 }
 
-/** FETCH_OR_COMPUTE_RESULT key value milliseconds */
 export const fetchOrComputeResult: WriteCommand = write("fetch_or_compute_result", FERRICSTORE, {
   summary:
     "Stores a computed value with a TTL in milliseconds (0 for none) and unblocks the waiting " +
@@ -89,7 +88,7 @@ export const fetchOrComputeResult: WriteCommand = write("fetch_or_compute_result
   complexity: "O(N) where N is the number of blocked clients",
   flags: ["denyoom"],
   keySpecs: [keyAt(1, "OW", "update")],
-  arguments: [KEY, arg("value", "string"), arg("milliseconds", "integer")],
+  syntax: "key value milliseconds:integer",
   run(context) {
     const { argv, computations, keyspace, nowMs, reply } = context;
     const milliseconds = parseSmallInteger(argv.buffer, argv.starts[3], argv.ends[3]);
@@ -105,12 +104,11 @@ export const fetchOrComputeResult: WriteCommand = write("fetch_or_compute_result
 /** The message is sent to every waiting client, and is stored until the next computation. */
 const ERROR_BYTES_MAX = 1024;
 
-/** FETCH_OR_COMPUTE_ERROR key message */
 export const fetchOrComputeError: WriteCommand = write("fetch_or_compute_error", FERRICSTORE, {
   summary: "Reports a failed computation to all clients waiting for the value",
   complexity: "O(N) where N is the number of blocked clients",
   keySpecs: [keyAt(1, "OW", "update")],
-  arguments: [KEY, arg("message", "string")],
+  syntax: "key message",
   run(context) {
     const { argv, computations, keyspace, nowMs, reply } = context;
     // A RESP error is a single line.

@@ -1,5 +1,5 @@
 import { ValueType } from "@ferrite/storage";
-import { KEY, read, keyAt } from "../builders.ts";
+import { read, keyAt } from "../builders.ts";
 import type { ReadCommand } from "../command.ts";
 import { keyBytes } from "../key-bytes.ts";
 import { findKeyUntouched } from "../lookup.ts";
@@ -14,7 +14,7 @@ function keyInfoCalled(name: string): ReadCommand {
     flags: ["fast"],
     categories: ["keyspace"],
     keySpecs: [keyAt(1, "RO")],
-    arguments: [KEY],
+    syntax: "key",
     cost: measuringCost(1),
     run(context) {
       const { keyspace, nowMs, reply } = context;

@@ -1,6 +1,6 @@
 /** The lock commands of FerricStore. A lock is an expiring string whose value is its owner. */
 import type { EntryRef } from "@ferrite/storage";
-import { arg, KEY, keyAt, optional, word, write } from "../builders.ts";
+import { keyAt, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { NOT_AN_INTEGER, refused, SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -26,17 +26,11 @@ function lockEndMs(context: WriteContext, index: number): number | null {
 
 const FERRICSTORE = { group: "ferrite", since: "1.0.0", categories: ["string"] } as const;
 
-/** LOCK key owner milliseconds [FENCING] */
 export const lock: WriteCommand = write("lock", FERRICSTORE, {
   summary:
     "Acquires or extends a lock with a TTL. With `FENCING`, returns an increasing fencing token",
   flags: ["denyoom", "fast"],
-  arguments: [
-    KEY,
-    arg("owner", "string"),
-    arg("milliseconds", "integer"),
-    optional(word("FENCING")),
-  ],
+  syntax: "key owner milliseconds:integer [FENCING]",
   run(context) {
     const { argv, reply } = context;
     const isFenced = argv.count === 5 && argv.isWord(4, "FENCING");
@@ -56,14 +50,13 @@ export const lock: WriteCommand = write("lock", FERRICSTORE, {
   },
 });
 
-/** UNLOCK key owner */
 export const unlock: WriteCommand = write("unlock", FERRICSTORE, {
   summary:
     "Releases a lock. Returns 1, even if the lock is not held, or an error if another owner " +
     "holds it",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
-  arguments: [KEY, arg("owner", "string")],
+  syntax: "key owner",
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
     const ref = ownLock(context);
@@ -78,11 +71,10 @@ export const unlock: WriteCommand = write("unlock", FERRICSTORE, {
 
 const NOT_HELD = "DISTLOCK lock does not exist or has expired";
 
-/** EXTEND key owner milliseconds */
 export const extend: WriteCommand = write("extend", FERRICSTORE, {
   summary: "Sets a new time to live on a lock that the caller holds",
   flags: ["fast"],
-  arguments: [KEY, arg("owner", "string"), arg("milliseconds", "integer")],
+  syntax: "key owner milliseconds:integer",
   run(context) {
     const { keyspace, reply } = context;
     const endMs = lockEndMs(context, 3);

@@ -5,7 +5,7 @@
  *   |<---- before ---->|<---- present ---->|
  *               |<--- sliding window -->| now
  */
-import { arg, KEY, optional, write } from "../builders.ts";
+import { write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING } from "../string/value.ts";
@@ -20,7 +20,6 @@ interface Windows {
   readonly before: number;
 }
 
-/** RATELIMIT.ADD key window-milliseconds max [count] */
 export const ratelimitAdd: WriteCommand = write("ratelimit.add", "ferrite", {
   summary:
     "Applies a sliding-window rate limit. Returns `allowed` or `denied`, the current count, the " +
@@ -28,12 +27,7 @@ export const ratelimitAdd: WriteCommand = write("ratelimit.add", "ferrite", {
   since: "1.0.0",
   flags: ["denyoom", "fast"],
   categories: ["string"],
-  arguments: [
-    KEY,
-    arg("window-milliseconds", "integer"),
-    arg("max", "integer"),
-    optional(arg("count", "integer")),
-  ],
+  syntax: "key window-milliseconds:integer max:integer [count:integer]",
   run(context) {
     const { argv, reply, nowMs } = context;
     const windowMs = positiveArgument(context, 2);

@@ -2,7 +2,7 @@
 import { ALL_DATABASES } from "@ferrite/acl";
 import { LEVEL_0_4 } from "../../feature-level.ts";
 import { databaseBit, readDatabase, usableDatabase } from "../arguments/database.ts";
-import { arg, oneOf, optional, read, word, write, type SharedFacts } from "../builders.ts";
+import { read, write, type SharedFacts } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { flushCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -49,15 +49,7 @@ const FLUSH = {
   since: "1.0.0",
   flags: ["write"],
   categories: ["keyspace", "dangerous"],
-  arguments: [
-    optional(
-      oneOf(
-        "flush-type",
-        { ...word("ASYNC"), since: "4.0.0" },
-        { ...word("SYNC"), since: "6.2.0" },
-      ),
-    ),
-  ],
+  syntax: "[flush-type: ASYNC@4.0.0 | SYNC@6.2.0]",
   history: [
     ["4.0.0", "Added the `ASYNC` option."],
     ["6.2.0", "Added the `SYNC` option."],
@@ -66,27 +58,24 @@ const FLUSH = {
   cost: flushCost,
 } satisfies SharedFacts;
 
-/** FLUSHDB [ASYNC | SYNC] */
 export const flushdb: WriteCommand = write("flushdb", FLUSH, {
   summary: "Deletes all keys of the database",
   run: (context) => flushKeyspace(context, context.keyspace.database),
 });
 
-/** FLUSHALL [ASYNC | SYNC] */
 export const flushall: WriteCommand = write("flushall", FLUSH, {
   summary: "Deletes all keys",
   databasesOf: () => ALL_DATABASES,
   run: (context) => flushKeyspace(context, null),
 });
 
-/** SWAPDB index1 index2 */
 export const swapdb: WriteCommand = write("swapdb", "server", {
   summary: "Swaps two databases",
   since: "4.0.0",
   flags: ["write", "fast"],
   categories: ["keyspace", "dangerous"],
   databasesOf: (argv) => databaseBit(argv, 1) | databaseBit(argv, 2),
-  arguments: [arg("index1", "integer"), arg("index2", "integer")],
+  syntax: "index1:integer index2:integer",
   cost: (estimate) => estimate.work(30_000),
   run(context) {
     const { argv, keyspace, reply } = context;

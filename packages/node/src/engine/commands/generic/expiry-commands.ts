@@ -1,15 +1,5 @@
 /** The commands that set, remove and report the expiry of a key. */
-import {
-  arg,
-  KEY,
-  keyAt,
-  oneOf,
-  optional,
-  read,
-  word,
-  write,
-  type SharedFacts,
-} from "../builders.ts";
+import { keyAt, read, write, type SharedFacts } from "../builders.ts";
 import type { ReadCommand, WriteCommand, KeyContext, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey, findKeyUntouched } from "../lookup.ts";
@@ -82,10 +72,7 @@ function allows(conditions: Conditions, oldMs: number, newMs: number): boolean {
   return !(conditions.lt && expires && newMs >= oldMs);
 }
 
-const CONDITION = {
-  ...optional(oneOf("condition", word("NX"), word("XX"), word("GT"), word("LT"))),
-  since: "7.0.0",
-};
+const CONDITION = "[condition: NX | XX | GT | LT]@7.0.0";
 
 const EXPIRE = {
   group: "generic",
@@ -94,45 +81,40 @@ const EXPIRE = {
   history: [["7.0.0", "Added the `NX`, `XX`, `GT` and `LT` options."]],
 } satisfies SharedFacts;
 
-/** EXPIRE key seconds [NX | XX | GT | LT] */
 export const expire: WriteCommand = write("expire", EXPIRE, {
   summary: "Sets the time to live of a key in seconds",
   since: "1.0.0",
-  arguments: [KEY, arg("seconds", "integer"), CONDITION],
+  syntax: `key seconds:integer ${CONDITION}`,
   run: (context) => setExpiry(context, { unit: "seconds", origin: "now" }, "expire"),
 });
 
-/** PEXPIRE key milliseconds [NX | XX | GT | LT] */
 export const pexpire: WriteCommand = write("pexpire", EXPIRE, {
   summary: "Sets the time to live of a key in milliseconds",
   since: "2.6.0",
-  arguments: [KEY, arg("milliseconds", "integer"), CONDITION],
+  syntax: `key milliseconds:integer ${CONDITION}`,
   run: (context) => setExpiry(context, { unit: "milliseconds", origin: "now" }, "pexpire"),
 });
 
-/** EXPIREAT key unix-time-seconds [NX | XX | GT | LT] */
 export const expireat: WriteCommand = write("expireat", EXPIRE, {
   summary: "Sets the expiration time of a key to a Unix time in seconds",
   since: "1.2.0",
-  arguments: [KEY, arg("unix-time-seconds", "unix-time"), CONDITION],
+  syntax: `key unix-time-seconds:unix-time ${CONDITION}`,
   run: (context) => setExpiry(context, { unit: "seconds", origin: "epoch" }, "expireat"),
 });
 
-/** PEXPIREAT key unix-time-milliseconds [NX | XX | GT | LT] */
 export const pexpireat: WriteCommand = write("pexpireat", EXPIRE, {
   summary: "Sets the expiration time of a key to a Unix time in milliseconds",
   since: "2.6.0",
-  arguments: [KEY, arg("unix-time-milliseconds", "unix-time"), CONDITION],
+  syntax: `key unix-time-milliseconds:unix-time ${CONDITION}`,
   run: (context) => setExpiry(context, { unit: "milliseconds", origin: "epoch" }, "pexpireat"),
 });
 
-/** PERSIST key */
 export const persist: WriteCommand = write("persist", "generic", {
   summary: "Removes the expiration time of a key",
   since: "2.2.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [KEY],
+  syntax: "key",
   run(context) {
     const { keyspace, reply } = context;
     const ref = findKey(context, 1);
@@ -145,43 +127,39 @@ export const persist: WriteCommand = write("persist", "generic", {
   },
 });
 
-/** TTL key */
 export const ttl: ReadCommand = read("ttl", "generic", {
   summary: "Returns the time to live of a key in seconds",
   since: "1.0.0",
   flags: ["fast"],
-  arguments: [KEY],
+  syntax: "key",
   history: [["2.8.0", "Returns -2 if the key does not exist."]],
   tips: ["nondeterministic_output"],
   run: (context) => replyExpiry(context, { unit: "seconds", origin: "now" }),
 });
 
-/** PTTL key */
 export const pttl: ReadCommand = read("pttl", "generic", {
   summary: "Returns the time to live of a key in milliseconds",
   since: "2.6.0",
   flags: ["fast"],
-  arguments: [KEY],
+  syntax: "key",
   history: [["2.8.0", "Returns -2 if the key does not exist."]],
   tips: ["nondeterministic_output"],
   run: (context) => replyExpiry(context, { unit: "milliseconds", origin: "now" }),
 });
 
-/** EXPIRETIME key */
 export const expiretime: ReadCommand = read("expiretime", "generic", {
   summary: "Returns the expiration time of a key as a Unix time in seconds",
   since: "7.0.0",
   flags: ["fast"],
-  arguments: [KEY],
+  syntax: "key",
   run: (context) => replyExpiry(context, { unit: "seconds", origin: "epoch" }),
 });
 
-/** PEXPIRETIME key */
 export const pexpiretime: ReadCommand = read("pexpiretime", "generic", {
   summary: "Returns the expiration time of a key as a Unix time in milliseconds",
   since: "7.0.0",
   flags: ["fast"],
-  arguments: [KEY],
+  syntax: "key",
   run: (context) => replyExpiry(context, { unit: "milliseconds", origin: "epoch" }),
 });
 

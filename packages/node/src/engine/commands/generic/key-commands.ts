@@ -1,5 +1,5 @@
 /** The commands that test for keys of any type and delete them. */
-import { KEY, keyAt, keyRange, multiple, read, write, type SharedFacts } from "../builders.ts";
+import { keyAt, keyRange, read, write, type SharedFacts } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKeyUntouched } from "../lookup.ts";
@@ -22,11 +22,10 @@ const KEY_COUNT = {
   complexity: "O(N) where N is the number of keys given",
   flags: ["fast"],
   keySpecs: [keyRange(1, -1, "RO")],
-  arguments: [multiple(KEY)],
+  syntax: "key...",
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
 } satisfies SharedFacts;
 
-/** EXISTS key [key ...] */
 export const exists: ReadCommand = read("exists", KEY_COUNT, {
   summary: "Returns how many of the given keys exist",
   since: "1.0.0",
@@ -41,20 +40,18 @@ export const exists: ReadCommand = read("exists", KEY_COUNT, {
   },
 });
 
-/** TYPE key */
 export const type: ReadCommand = read("type", "generic", {
   summary: "Returns the type of the value stored at a key",
   since: "1.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
-  arguments: [KEY],
+  syntax: "key",
   run(context) {
     const ref = findKeyUntouched(context, 1);
     context.reply.simple(ref === 0 ? "none" : typeName(context.keyspace.type(ref)));
   },
 });
 
-/** TOUCH key [key ...] */
 export const touch: ReadCommand = read("touch", KEY_COUNT, {
   summary: "Updates the last access time of keys and returns how many exist",
   since: "3.2.1",
@@ -72,25 +69,23 @@ export const touch: ReadCommand = read("touch", KEY_COUNT, {
   },
 });
 
-/** DEL key [key ...] */
 export const del: WriteCommand = write("del", "generic", {
   summary: "Deletes keys",
   complexity: "O(N) where N is the number of keys, and O(M) more for each collection of M elements",
   since: "1.0.0",
   keySpecs: [keyRange(1, -1, "RM", "delete")],
-  arguments: [multiple(KEY)],
+  syntax: "key...",
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
   run: removeKeys,
 });
 
-/** UNLINK key [key ...] */
 export const unlink: WriteCommand = write("unlink", "generic", {
   summary: "Deletes keys and reclaims their memory incrementally",
   complexity: "O(1) for each key, plus O(N) to reclaim its memory",
   since: "4.0.0",
   flags: ["fast"],
   keySpecs: [keyRange(1, -1, "RM", "delete")],
-  arguments: [multiple(KEY)],
+  syntax: "key...",
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
   run: removeKeys,
 });

@@ -1,6 +1,6 @@
 /** The commands that rename, copy and move a key. */
 import { databaseBit, usableDatabase, withDatabase } from "../arguments/database.ts";
-import { arg, KEY, keyArg, keyAt, optional, word, write } from "../builders.ts";
+import { keyAt, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { addCopyEffort } from "../effort.ts";
 import { NO_SUCH_KEY, SYNTAX_ERROR } from "../error-texts.ts";
@@ -32,25 +32,23 @@ function moveKey(
   return "moved";
 }
 
-/** RENAME key newkey */
 export const rename: WriteCommand = write("rename", "generic", {
   summary: "Renames a key, overwriting the destination",
   since: "1.0.0",
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "OW", "update")],
-  arguments: [KEY, keyArg("newkey", 1)],
+  syntax: "key newkey:key",
   cost: moveCost,
   run(context) {
     if (moveKey(context, { replace: true }) !== "missing") context.reply.ok();
   },
 });
 
-/** RENAMENX key newkey */
 export const renamenx: WriteCommand = write("renamenx", "generic", {
   summary: "Renames a key if the new name does not exist",
   since: "1.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "OW", "insert")],
-  arguments: [KEY, keyArg("newkey", 1)],
+  syntax: "key newkey:key",
   history: [["3.2.0", "Renaming a key to its own name is no longer an error."]],
   cost: moveCost,
   run(context) {
@@ -59,7 +57,6 @@ export const renamenx: WriteCommand = write("renamenx", "generic", {
   },
 });
 
-/** COPY source destination [DB destination-db] [REPLACE] */
 export const copy: WriteCommand = write("copy", "generic", {
   summary: "Copies the value of a key to another key",
   complexity: "O(1) for a string, O(N) for a collection of N elements",
@@ -71,12 +68,7 @@ export const copy: WriteCommand = write("copy", "generic", {
     return used;
   },
   keySpecs: [keyAt(1, "RO", "access"), keyAt(2, "OW", "update")],
-  arguments: [
-    keyArg("source", 0),
-    keyArg("destination", 1),
-    optional(arg("destination-db", "integer", "DB")),
-    optional(word("REPLACE")),
-  ],
+  syntax: "source:key destination:key [DB destination-db:integer] [REPLACE]",
   grows: "byCopies",
   cost: copyCost,
   run(context) {
@@ -121,13 +113,12 @@ function parseOptions({ argv, keyspace, featureLevel }: WriteContext): CopyOptio
   return { replace, database };
 }
 
-/** MOVE key database */
 export const move: WriteCommand = write("move", "generic", {
   summary: "Moves a key to another database",
   since: "1.0.0",
   flags: ["fast"],
   databasesOf: (argv, selected) => selected | databaseBit(argv, 2),
-  arguments: [KEY, arg("db", "integer")],
+  syntax: "key db:integer",
   cost: moveCost,
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;

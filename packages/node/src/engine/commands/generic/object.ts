@@ -1,5 +1,5 @@
 /** OBJECT and its subcommands. */
-import { container, KEY, keyAt, read, type SharedFacts } from "../builders.ts";
+import { container, keyAt, read, type SharedFacts } from "../builders.ts";
 import type { ContainerCommand, ReadCommand } from "../command.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { replyHelp } from "../registry/help.ts";
@@ -8,11 +8,10 @@ import { VALUE_TYPES } from "../value-types.ts";
 const INSPECTION = {
   group: "generic",
   keySpecs: [keyAt(2, "RO")],
-  arguments: [KEY],
+  syntax: "key",
   tips: ["nondeterministic_output"],
 } satisfies SharedFacts;
 
-/** OBJECT ENCODING key */
 const objectEncoding: ReadCommand = read("object|encoding", INSPECTION, {
   summary: "Returns the internal encoding of a value",
   differs: "the name can differ, because values are laid out differently",
@@ -29,7 +28,6 @@ const objectEncoding: ReadCommand = read("object|encoding", INSPECTION, {
 const AFTER_A_CHANGE: string =
   "Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.";
 
-/** OBJECT IDLETIME key */
 const objectIdletime: ReadCommand = read("object|idletime", INSPECTION, {
   summary: "Returns the number of seconds since a key was last accessed",
   differs:
@@ -50,7 +48,6 @@ const objectIdletime: ReadCommand = read("object|idletime", INSPECTION, {
   },
 });
 
-/** OBJECT FREQ key */
 const objectFreq: ReadCommand = read("object|freq", INSPECTION, {
   summary: "Returns the logarithmic access frequency counter of a key",
   differs:
@@ -71,7 +68,6 @@ const objectFreq: ReadCommand = read("object|freq", INSPECTION, {
   },
 });
 
-/** OBJECT REFCOUNT key */
 const objectRefcount: ReadCommand = read("object|refcount", INSPECTION, {
   summary: "Returns the reference count of a value",
   since: "2.2.3",
@@ -81,7 +77,6 @@ const objectRefcount: ReadCommand = read("object|refcount", INSPECTION, {
   },
 });
 
-/** OBJECT HELP */
 const objectHelp: ReadCommand = read("object|help", "generic", {
   summary: "Returns help text for the subcommands",
   since: "6.2.0",
@@ -104,7 +99,6 @@ const objectHelp: ReadCommand = read("object|help", "generic", {
   },
 });
 
-/** OBJECT ENCODING | FREQ | HELP | IDLETIME | REFCOUNT */
 export const object: ContainerCommand = container("object", "generic", {
   summary: "A container for object introspection commands",
   since: "2.2.3",

@@ -3,7 +3,7 @@ import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import type { EntryRef } from "@ferrite/storage";
 import { INVALID_CURSOR, parseCursor, parseScanOptions } from "../arguments/scan-options.ts";
 import { LONG_PATTERNS, SCAN_ARGUMENTS } from "../collection-scan.ts";
-import { arg, optional, read } from "../builders.ts";
+import { read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { WALK_NS } from "../costs.ts";
 import { matchesWithEffort } from "../effort.ts";
@@ -39,7 +39,6 @@ function isHidden({ keyspace, slots }: KeyContext, ref: EntryRef): boolean {
   return slots.hides(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
 }
 
-/** KEYS pattern */
 export const keys: ReadCommand = read("keys", "generic", {
   summary: "Lists the keys that match a pattern",
   differs: LONG_PATTERNS,
@@ -49,7 +48,7 @@ export const keys: ReadCommand = read("keys", "generic", {
   since: "1.0.0",
   flags: ["readonly"],
   categories: ["keyspace", "dangerous"],
-  arguments: [arg("pattern", "pattern")],
+  syntax: "pattern:pattern",
   tips: ["request_policy:all_shards", "nondeterministic_output_order"],
   cost: keysCost,
   run(context) {
@@ -70,14 +69,13 @@ export const keys: ReadCommand = read("keys", "generic", {
 /** The memory per matching key, including the garbage from the list's growth. */
 const FOUND_BYTES = 16;
 
-/** SCAN cursor [MATCH pattern] [COUNT count] [TYPE type] */
 export const scan: ReadCommand = read("scan", "generic", {
   summary: "Iterates over keys with a cursor",
   differs: LONG_PATTERNS,
   complexity: "O(1) per call, O(N) for all keys",
   since: "2.8.0",
   flags: ["readonly"],
-  arguments: [...SCAN_ARGUMENTS, { ...optional(arg("type", "string", "TYPE")), since: "6.0.0" }],
+  syntax: `${SCAN_ARGUMENTS} [TYPE type]@6.0.0`,
   history: [["6.0.0", "Added the `TYPE` option."]],
   tips: ["nondeterministic_output", "request_policy:special", "response_policy:special"],
   cost: scanCost,
@@ -101,7 +99,6 @@ export const scan: ReadCommand = read("scan", "generic", {
   },
 });
 
-/** RANDOMKEY */
 export const randomkey: ReadCommand = read("randomkey", "generic", {
   summary: "Returns a random key",
   since: "1.0.0",

@@ -1,6 +1,6 @@
 /** SORT and SORT_RO. */
-import { arg, KEY, keyAt, LIMIT_OPTION, oneOf, optional, read, word, write } from "../builders.ts";
-import type { ReadCommand, WriteCommand, CommandArgument, KeySpec } from "../command.ts";
+import { keyAt, LIMIT_OPTION, read, write } from "../builders.ts";
+import type { ReadCommand, WriteCommand, KeySpec } from "../command.ts";
 import { sortCost } from "./costs.ts";
 import { sortElements } from "./sort-elements.ts";
 import { sortDestination, unnamedSortKeys } from "./sort-options.ts";
@@ -12,21 +12,10 @@ const PATTERN_KEYS: KeySpec = {
   findKeys: { kind: "unknown" },
 };
 
-const SORT_ARGUMENTS: readonly CommandArgument[] = [
-  KEY,
-  { ...optional(arg("by-pattern", "pattern", "BY")), displayText: "pattern", keySpecIndex: 1 },
-  LIMIT_OPTION,
-  {
-    ...arg("get-pattern", "pattern", "GET"),
-    displayText: "pattern",
-    keySpecIndex: 1,
-    flags: ["optional", "multiple", "multiple_token"],
-  },
-  optional(oneOf("order", word("ASC"), word("DESC"))),
-  optional(word("ALPHA", "sorting")),
-];
+const SORT_ARGUMENTS =
+  `key [BY by-pattern(pattern):pattern#1] ${LIMIT_OPTION} ` +
+  "[<GET get-pattern(pattern):pattern#1>...] [order: ASC | DESC] [ALPHA(sorting)]";
 
-/** SORT key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] [ALPHA] [STORE destination] */
 export const sort: WriteCommand = write("sort", "generic", {
   summary: "Sorts the elements of a list, set or sorted set, and can store the result",
   complexity: "O(N+M*log(M)) for N elements of which M are returned; O(N) without sorting",
@@ -43,10 +32,7 @@ export const sort: WriteCommand = write("sort", "generic", {
       findKeys: { kind: "unknown" },
     },
   ],
-  arguments: [
-    ...SORT_ARGUMENTS,
-    { name: "destination", type: "key", keySpecIndex: 2, token: "STORE", flags: ["optional"] },
-  ],
+  syntax: `${SORT_ARGUMENTS} [STORE destination:key#2]`,
   furtherKeysOf: sortDestination,
   unnamedKeysOf: unnamedSortKeys,
   grows: "byCopies",
@@ -54,7 +40,6 @@ export const sort: WriteCommand = write("sort", "generic", {
   run: (context) => sortElements(context, context),
 });
 
-/** SORT_RO key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] [ALPHA] */
 export const sortRo: ReadCommand = read("sort_ro", "generic", {
   summary: "Returns the sorted elements of a list, set or sorted set",
   complexity: "O(N+M*log(M)) for N elements of which M are returned; O(N) without sorting",
@@ -62,7 +47,7 @@ export const sortRo: ReadCommand = read("sort_ro", "generic", {
   flags: ["movablekeys"],
   categories: ["set", "sortedset", "list", "dangerous"],
   keySpecs: [keyAt(1, "RO", "access"), PATTERN_KEYS],
-  arguments: SORT_ARGUMENTS,
+  syntax: SORT_ARGUMENTS,
   unnamedKeysOf: unnamedSortKeys,
   cost: sortCost,
   run: (context) => sortElements(context, null),

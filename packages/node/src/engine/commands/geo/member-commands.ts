@@ -1,18 +1,7 @@
 /** The commands that add geo members and report their positions. */
 import { ValueType } from "@ferrite/storage";
 import { formatFixed } from "../../resp/double.ts";
-import {
-  arg,
-  block,
-  KEY,
-  keyAt,
-  multiple,
-  oneOf,
-  optional,
-  read,
-  word,
-  write,
-} from "../builders.ts";
+import { keyAt, read, write } from "../builders.ts";
 import type { KeyContext, ReadCommand, WriteCommand } from "../command.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -39,20 +28,14 @@ function forEachPosition(context: KeyContext, reply: (position: Position | null)
 
 const GEO = { group: "geo", since: "3.2.0" } as const;
 
-/** GEOADD key [NX | XX] [CH] longitude latitude member [longitude latitude member ...] */
 export const geoadd: WriteCommand = write("geoadd", GEO, {
   summary: "Adds or updates members of a geospatial index",
   complexity: "O(log(N)) for each member in an index of N",
   flags: ["denyoom"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    { ...optional(oneOf("condition", word("NX"), word("XX"))), since: "6.2.0" },
-    { ...optional(word("CH", "change")), since: "6.2.0" },
-    multiple(
-      block("data", arg("longitude", "double"), arg("latitude", "double"), arg("member", "string")),
-    ),
-  ],
+  syntax:
+    "key [condition: NX | XX]@6.2.0 [CH(change)]@6.2.0 <data: longitude:double " +
+    "latitude:double member>...",
   history: [["6.2.0", "Added the `NX`, `XX` and `CH` options."]],
   cost: costPerArgument(SEEK_NS),
   run(context) {
@@ -71,11 +54,10 @@ export const geoadd: WriteCommand = write("geoadd", GEO, {
   },
 });
 
-/** GEOPOS key member [member ...] */
 export const geopos: ReadCommand = read("geopos", GEO, {
   summary: "Returns the longitude and latitude of members",
   complexity: "O(N) where N is the number of members given",
-  arguments: [KEY, optional(multiple(arg("member", "string")))],
+  syntax: "key [member...]",
   cost: costPerArgument(3 * SEEK_NS),
   run(context) {
     const { reply } = context;
@@ -86,16 +68,10 @@ export const geopos: ReadCommand = read("geopos", GEO, {
   },
 });
 
-/** GEODIST key member1 member2 [M | KM | FT | MI] */
 export const geodist: ReadCommand = read("geodist", GEO, {
   summary: "Returns the distance between two members",
   complexity: "O(log(N))",
-  arguments: [
-    KEY,
-    arg("member1", "string"),
-    arg("member2", "string"),
-    optional(oneOf("unit", word("M"), word("KM"), word("FT"), word("MI"))),
-  ],
+  syntax: "key member1 member2 [unit: M | KM | FT | MI]",
   cost: costPerArgument(SEEK_NS),
   run(context) {
     const { argv, keyspace, reply } = context;
@@ -114,11 +90,10 @@ export const geodist: ReadCommand = read("geodist", GEO, {
   },
 });
 
-/** GEOHASH key member [member ...] */
 export const geohash: ReadCommand = read("geohash", GEO, {
   summary: "Returns the geohash strings of members",
   complexity: "O(log(N)) for each member",
-  arguments: [KEY, optional(multiple(arg("member", "string")))],
+  syntax: "key [member...]",
   cost: costPerArgument(SEEK_NS),
   run(context) {
     const { reply } = context;

@@ -4,18 +4,7 @@ import { invalidExpireTime, NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.
 import { parseInteger } from "../arguments/integer.ts";
 import { DEADLINE_MS_MAX, FIELDS } from "./named-fields.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
-import {
-  expirationOption,
-  KEY,
-  keyAt,
-  write,
-  arg,
-  block,
-  multiple,
-  oneOf,
-  optional,
-  word,
-} from "../builders.ts";
+import { expirationOption, keyAt, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { reportElementRemoval } from "../removal-events.ts";
@@ -126,14 +115,13 @@ function readTime(
   return Number(value) * unitMs + (isFromNow ? nowMs : 0);
 }
 
-/** HGETEX key [EX s | PX ms | EXAT s | PXAT ms | PERSIST] FIELDS numfields field [field ...] */
 export const hgetex: WriteCommand = write("hgetex", "hash", {
   summary: "Returns fields of a hash and optionally sets their expiration time",
   complexity: "O(N) where N is the number of fields given",
   since: "8.0.0",
   flags: ["fast"],
   keySpecs: [{ notes: "An option can change the expiry", ...keyAt(1, "RW", "access", "update") }],
-  arguments: [KEY, expirationOption("PERSIST"), FIELDS],
+  syntax: `key ${expirationOption("PERSIST")} ${FIELDS}`,
   cost: costPerArgument(3 * SEEK_NS),
   run(context) {
     if (!openHashToWrite(context)) return;
@@ -170,7 +158,6 @@ const HGETEX_SYNTAX: FieldSyntax = {
 };
 const field = new ArgumentRange();
 
-/** HSETEX key [NX | XX] [FNX | FXX] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL] FIELDS numfields field value [field value ...] */
 export const hsetex: WriteCommand = write("hsetex", "hash", {
   summary: "Sets fields of a hash and optionally their expiration time",
   differs: "also accepts `NX` and `XX` from Valkey, which test whether the key exists",
@@ -178,19 +165,9 @@ export const hsetex: WriteCommand = write("hsetex", "hash", {
   since: "8.0.0",
   flags: ["denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    optional(oneOf("condition", word("FNX"), word("FXX"))),
-    expirationOption("KEEPTTL"),
-    {
-      ...block(
-        "fields",
-        arg("numfields", "integer"),
-        multiple(block("data", arg("field", "string"), arg("value", "string"))),
-      ),
-      token: "FIELDS",
-    },
-  ],
+  syntax:
+    `key [condition: FNX | FXX] ${expirationOption("KEEPTTL")} ` +
+    "FIELDS <fields: numfields:integer <data: field value>...>",
   cost: costPerArgument(SEEK_NS),
   /** Sets all of the fields, or none when the condition does not hold for one of them. */
   run(context) {

@@ -1,6 +1,6 @@
 /** The commands that set, remove and report the expiry of hash fields. */
 import { ArgumentRange } from "../arguments/argument-range.ts";
-import { arg, KEY, keyAt, oneOf, optional, read, word, write } from "../builders.ts";
+import { keyAt, read, write } from "../builders.ts";
 import type {
   CommandSpec,
   ReadCommand,
@@ -133,25 +133,21 @@ function expireCommand(name: string, form: ExpiryForm): WriteCommand {
     since: "7.4.0",
     flags: ["denyoom", "fast"],
     keySpecs: [keyAt(1, "RW", "update")],
-    arguments: [
-      KEY,
-      origin === "now" ? arg(unit, "integer") : arg(`unix-time-${unit}`, "unix-time"),
-      optional(oneOf("condition", word("NX"), word("XX"), word("GT"), word("LT"))),
-      FIELDS,
-    ],
+    syntax:
+      `key ${origin === "now" ? `${unit}:integer` : `unix-time-${unit}:unix-time`} ` +
+      `[condition: NX | XX | GT | LT] ${FIELDS}`,
     cost: costPerArgument(3 * SEEK_NS),
     run: (context) => expireFields(context, form, name),
   });
 }
 
-/** HPERSIST key FIELDS numfields field [field ...] */
 const hpersist: WriteCommand = write("hpersist", "hash", {
   summary: "Removes the expiration time of hash fields",
   complexity: "O(N) where N is the number of fields given",
   since: "7.4.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [KEY, FIELDS],
+  syntax: `key ${FIELDS}`,
   cost: costPerArgument(3 * SEEK_NS),
   run(context) {
     if (!openHashToWrite(context)) return;
@@ -178,7 +174,7 @@ function ttlCommand(name: string, form: ExpiryForm): ReadCommand {
     complexity: "O(N) where N is the number of fields given",
     since: "7.4.0",
     flags: ["fast"],
-    arguments: [KEY, FIELDS],
+    syntax: `key ${FIELDS}`,
     tips: form.origin === "now" ? ["nondeterministic_output"] : [],
     cost: seekCost,
     run: (context) => replyFieldExpiry(context, form),

@@ -1,7 +1,7 @@
 /** The commands that set, increment and delete fields of a hash. */
 import { ArgumentRange, integerRange, textRange } from "../arguments/argument-range.ts";
 import { INT64_MAX, INT64_MIN, parseInteger } from "../arguments/integer.ts";
-import { arg, block, KEY, keyAt, multiple, write, type SharedFacts } from "../builders.ts";
+import { keyAt, write, type SharedFacts } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { costPerArgument, SEEK_NS, seekCost } from "../costs.ts";
 import { NOT_A_FLOAT, NOT_AN_INTEGER, refused } from "../error-texts.ts";
@@ -19,12 +19,11 @@ const FIELD_WRITE = {
   cost: seekCost,
 } satisfies SharedFacts;
 
-/** HSET key field value [field value ...] */
 export const hset: WriteCommand = write("hset", FIELD_WRITE, {
   summary: "Sets fields of a hash and returns how many are new",
   complexity: "O(1) for each field",
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [KEY, multiple(block("data", arg("field", "string"), arg("value", "string")))],
+  syntax: "key <data: field value>...",
   history: [["4.0.0", "Accepts multiple fields with their values."]],
   run(context) {
     const added = setFields(context, "hset");
@@ -32,12 +31,11 @@ export const hset: WriteCommand = write("hset", FIELD_WRITE, {
   },
 });
 
-/** HMSET key field value [field value ...] */
 export const hmset: WriteCommand = write("hmset", FIELD_WRITE, {
   summary: "Sets several fields of a hash and returns OK",
   complexity: "O(N) where N is the number of fields given",
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [KEY, multiple(block("data", arg("field", "string"), arg("value", "string")))],
+  syntax: "key <data: field value>...",
   deprecatedSince: "4.0.0",
   replacedBy: "`HSET` with multiple field-value pairs",
   run(context) {
@@ -45,11 +43,10 @@ export const hmset: WriteCommand = write("hmset", FIELD_WRITE, {
   },
 });
 
-/** HSETNX key field value */
 export const hsetnx: WriteCommand = write("hsetnx", FIELD_WRITE, {
   summary: "Sets a field of a hash unless it exists",
   keySpecs: [keyAt(1, "RW", "insert")],
-  arguments: [KEY, arg("field", "string"), arg("value", "string")],
+  syntax: "key field value",
   run(context) {
     if (!openHashToWrite(context)) return;
     const { argv, keyspace, reply } = context;
@@ -64,14 +61,13 @@ export const hsetnx: WriteCommand = write("hsetnx", FIELD_WRITE, {
 const field = new ArgumentRange();
 const value = new ArgumentRange();
 
-/** HDEL key field [field ...] */
 export const hdel: WriteCommand = write("hdel", "hash", {
   summary: "Removes fields from a hash",
   complexity: "O(N) where N is the number of fields given",
   since: "2.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, multiple(arg("field", "string"))],
+  syntax: "key field...",
   history: [["2.4.0", "Accepts multiple fields."]],
   cost: seekCost,
   run(context) {
@@ -87,14 +83,13 @@ export const hdel: WriteCommand = write("hdel", "hash", {
   },
 });
 
-/** HGETDEL key FIELDS numfields field [field ...] */
 export const hgetdel: WriteCommand = write("hgetdel", "hash", {
   summary: "Returns and deletes fields of a hash",
   complexity: "O(N) where N is the number of fields given",
   since: "8.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
-  arguments: [KEY, FIELDS],
+  syntax: `key ${FIELDS}`,
   cost: costPerArgument(2 * SEEK_NS),
   run(context) {
     if (!openHashToWrite(context)) return;
@@ -112,10 +107,9 @@ export const hgetdel: WriteCommand = write("hgetdel", "hash", {
   },
 });
 
-/** HINCRBY key field increment */
 export const hincrby: WriteCommand = write("hincrby", FIELD_WRITE, {
   summary: "Increments a hash field by a given integer",
-  arguments: [KEY, arg("field", "string"), arg("increment", "integer")],
+  syntax: "key field increment:integer",
   run(context) {
     const { argv, keyspace, reply } = context;
     const by = parseInteger(argv.buffer, argv.starts[3], argv.ends[3]);
@@ -141,12 +135,11 @@ function add(left: number | bigint, right: number | bigint): number | bigint | n
   return sum > INT64_MAX || sum < INT64_MIN ? null : sum;
 }
 
-/** HINCRBYFLOAT key field increment */
 export const hincrbyfloat: WriteCommand = write("hincrbyfloat", "hash", {
   summary: "Increments a hash field by a given decimal number",
   since: "2.6.0",
   flags: ["denyoom", "fast"],
-  arguments: [KEY, arg("field", "string"), arg("increment", "double")],
+  syntax: "key field increment:double",
   cost: costPerArgument(3 * SEEK_NS),
   run(context) {
     const { argv, keyspace, reply } = context;

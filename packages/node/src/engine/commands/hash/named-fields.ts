@@ -1,16 +1,12 @@
 /** Parses `FIELDS numfields field [field ...]`, and replies for each field. */
-import type { KeyContext, CommandArgument } from "../command.ts";
+import type { KeyContext } from "../command.ts";
 import { parseInteger } from "../arguments/integer.ts";
-import { arg, block, multiple } from "../builders.ts";
 import { refused } from "../error-texts.ts";
 
 /** The latest deadline of a field, in Unix ms: as in Redis, in the year 4199. */
 export const DEADLINE_MS_MAX: number = 2 ** 46 - 1;
 
-export const FIELDS: CommandArgument = {
-  ...block("fields", arg("numfields", "integer"), multiple(arg("field", "string"))),
-  token: "FIELDS",
-};
+export const FIELDS = "FIELDS <fields: numfields:integer field...>";
 
 const NO_FIELD = -2;
 /** The reply for a field without expiry. */

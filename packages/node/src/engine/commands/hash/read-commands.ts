@@ -1,15 +1,5 @@
 /** The commands that read a hash. */
-import {
-  arg,
-  KEY,
-  keyAt,
-  multiple,
-  read,
-  block,
-  optional,
-  word,
-  type SharedFacts,
-} from "../builders.ts";
+import { keyAt, read, type SharedFacts } from "../builders.ts";
 import type { ReadCommand, KeyContext } from "../command.ts";
 import { seekCost, costPerElement, drawCost, WALK_NS } from "../costs.ts";
 import { openHashToRead, replyValueOf } from "./open-hash.ts";
@@ -26,22 +16,20 @@ const FIELD_READ = {
   cost: seekCost,
 } satisfies SharedFacts;
 
-/** HGET key field */
 export const hget: ReadCommand = read("hget", FIELD_READ, {
   summary: "Returns a field of a hash",
   since: "2.0.0",
-  arguments: [KEY, arg("field", "string")],
+  syntax: "key field",
   run(context) {
     if (openHashToRead(context)) replyValueOf(context, 2);
   },
 });
 
-/** HMGET key field [field ...] */
 export const hmget: ReadCommand = read("hmget", FIELD_READ, {
   summary: "Returns several fields of a hash",
   complexity: "O(N) where N is the number of fields given",
   since: "2.0.0",
-  arguments: [KEY, multiple(arg("field", "string"))],
+  syntax: "key field...",
   run(context) {
     if (!openHashToRead(context)) return;
     const { argv, reply } = context;
@@ -50,12 +38,11 @@ export const hmget: ReadCommand = read("hmget", FIELD_READ, {
   },
 });
 
-/** HEXISTS key field */
 export const hexists: ReadCommand = read("hexists", FIELD_READ, {
   summary: "Checks whether a hash has a field",
   since: "2.0.0",
   keySpecs: [keyAt(1, "RO")],
-  arguments: [KEY, arg("field", "string")],
+  syntax: "key field",
   run(context) {
     if (!openHashToRead(context)) return;
     const { argv, keyspace, reply } = context;
@@ -63,12 +50,11 @@ export const hexists: ReadCommand = read("hexists", FIELD_READ, {
   },
 });
 
-/** HSTRLEN key field */
 export const hstrlen: ReadCommand = read("hstrlen", FIELD_READ, {
   summary: "Returns the length of a field's value in bytes",
   since: "3.2.0",
   keySpecs: [keyAt(1, "RO")],
-  arguments: [KEY, arg("field", "string")],
+  syntax: "key field",
   run(context) {
     if (!openHashToRead(context)) return;
     const { argv, keyspace, reply } = context;
@@ -78,13 +64,12 @@ export const hstrlen: ReadCommand = read("hstrlen", FIELD_READ, {
   },
 });
 
-/** HLEN key */
 export const hlen: ReadCommand = read("hlen", "hash", {
   summary: "Returns the number of fields of a hash",
   since: "2.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
-  arguments: [KEY],
+  syntax: "key",
   run(context) {
     if (openHashToRead(context)) context.reply.integer(context.keyspace.hashes.length);
   },
@@ -94,12 +79,11 @@ const LISTING = {
   group: "hash",
   complexity: "O(N) where N is the size of the hash",
   since: "2.0.0",
-  arguments: [KEY],
+  syntax: "key",
   tips: ["nondeterministic_output_order"],
   cost: costPerElement(WALK_NS),
 } satisfies SharedFacts;
 
-/** HGETALL key */
 export const hgetall: ReadCommand = read("hgetall", LISTING, {
   summary: "Returns all fields of a hash with their values",
   run(context) {
@@ -120,7 +104,6 @@ export const hgetall: ReadCommand = read("hgetall", LISTING, {
 
 const row = new BulkRow();
 
-/** HKEYS key */
 export const hkeys: ReadCommand = read("hkeys", LISTING, {
   summary: "Lists the fields of a hash",
   run(context) {
@@ -134,7 +117,6 @@ export const hkeys: ReadCommand = read("hkeys", LISTING, {
   },
 });
 
-/** HVALS key */
 export const hvals: ReadCommand = read("hvals", LISTING, {
   summary: "Lists the values of a hash",
   run(context) {
@@ -148,12 +130,11 @@ export const hvals: ReadCommand = read("hvals", LISTING, {
   },
 });
 
-/** HSCAN key cursor [MATCH pattern] [COUNT count] [NOVALUES] */
 export const hscan: ReadCommand = read("hscan", "hash", {
   summary: "Iterates over the fields of a hash with a cursor",
   ...COLLECTION_SCAN,
   complexity: "O(1) per call, O(N) for the whole hash",
-  arguments: [...COLLECTION_SCAN.arguments, optional(word("NOVALUES"))],
+  syntax: `${COLLECTION_SCAN.syntax} [NOVALUES]`,
   run(context) {
     const { hashes } = context.keyspace;
     scanCollection(context, ValueType.Hash, (ref, range, add) => {
@@ -169,16 +150,12 @@ export const hscan: ReadCommand = read("hscan", "hash", {
 /** The largest count that WITHVALUES accepts, so that twice the count fits in 63 bits. */
 const PAIRS_MAX = INT64_MAX / 2n;
 
-/** HRANDFIELD key [count [WITHVALUES]] */
 export const hrandfield: ReadCommand = read("hrandfield", "hash", {
   summary: "Returns random fields of a hash",
   differs: "a count below -1,048,576 is rejected to limit the size of the reply",
   complexity: "O(N) where N is the number of fields returned",
   since: "6.2.0",
-  arguments: [
-    KEY,
-    optional(block("options", arg("count", "integer"), optional(word("WITHVALUES")))),
-  ],
+  syntax: "key [options: count:integer [WITHVALUES]]",
   tips: ["nondeterministic_output"],
   cost: drawCost,
   run(context) {

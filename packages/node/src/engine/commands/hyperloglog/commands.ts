@@ -1,5 +1,5 @@
 /** PFADD, PFCOUNT and PFMERGE. */
-import { arg, KEY, keyArg, keyAt, keyRange, multiple, optional, read, write } from "../builders.ts";
+import { keyAt, keyRange, read, write } from "../builders.ts";
 import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { costPerArgument, registersCost, SEEK_NS } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -19,14 +19,13 @@ import {
   requireHyperLogLog,
 } from "./value.ts";
 
-/** PFADD key [element [element ...]] */
 export const pfadd: WriteCommand = write("pfadd", "hyperloglog", {
   summary: "Adds elements to a HyperLogLog",
   complexity: "O(1) for each element",
   since: "2.8.9",
   flags: ["denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
-  arguments: [KEY, optional(multiple(arg("element", "string")))],
+  syntax: "key [element...]",
   cost: costPerArgument(SEEK_NS),
   run(context) {
     const ref = requireHyperLogLog(context, findString(context, 1));
@@ -89,7 +88,6 @@ const REGISTER_VALUES = 64;
 /** It carries no state between commands. */
 const union = new RegisterUnion();
 
-/** PFCOUNT key [key ...] */
 export const pfcount: ReadCommand = read("pfcount", "hyperloglog", {
   summary: "Returns the estimated cardinality of the union of HyperLogLogs",
   differs: "does not cache the estimate in the value, because reads never modify data",
@@ -102,7 +100,7 @@ export const pfcount: ReadCommand = read("pfcount", "hyperloglog", {
       notes: "Reads, and may write: the estimate is kept inside the value",
     },
   ],
-  arguments: [multiple(KEY)],
+  syntax: "key...",
   cost: registersCost,
   run(context) {
     if (context.argv.count === 2) countOne(context);
@@ -139,17 +137,13 @@ function countUnion(context: KeyContext): void {
   reply.integer(estimateFrom(histogram));
 }
 
-/** PFMERGE destkey sourcekey [sourcekey ...] */
 export const pfmerge: WriteCommand = write("pfmerge", "hyperloglog", {
   summary: "Merges HyperLogLogs into one",
   complexity: "O(N) where N is the number of keys merged, with a large constant",
   since: "2.8.9",
   flags: ["denyoom"],
   keySpecs: [keyAt(1, "RW", "access", "insert"), keyRange(2, -1, "RO", "access")],
-  arguments: [
-    keyArg("destkey", 0),
-    { name: "sourcekey", type: "key", keySpecIndex: 1, flags: ["optional", "multiple"] },
-  ],
+  syntax: "destkey:key [sourcekey:key...]",
   cost: registersCost,
   run(context) {
     const { argv, reply } = context;

@@ -1,5 +1,5 @@
 /** PFDEBUG and PFSELFTEST. */
-import { arg, KEY, keyAt, write, stateless } from "../builders.ts";
+import { keyAt, write, stateless } from "../builders.ts";
 import type { KeyContext, WriteCommand, WriteContext, EdgeCommand } from "../command.ts";
 import { findString } from "../string/value.ts";
 import { readRegister, countDense, writeRegister } from "./dense-registers.ts";
@@ -13,14 +13,13 @@ import { hashElement, rankOf, registerOf } from "./element-hash.ts";
 import { estimateFrom } from "./estimate.ts";
 import { refused } from "../error-texts.ts";
 
-/** PFDEBUG subcommand key */
 export const pfdebug: WriteCommand = write("pfdebug", "hyperloglog", {
   summary: "Inspects the internals of a HyperLogLog",
   complexity: "N/A",
   since: "2.8.9",
   flags: ["denyoom", "admin"],
   keySpecs: [keyAt(2, "RW", "access")],
-  arguments: [arg("subcommand", "string"), KEY],
+  syntax: "subcommand key",
   docFlags: ["syscmd"],
   cost: registersCost,
   run(context) {
@@ -74,7 +73,6 @@ function decode(context: KeyContext, ref: number): void {
   reply.bulkText(runs.join(" "));
 }
 
-/** PFSELFTEST */
 export const pfselftest: EdgeCommand = stateless("pfselftest", "hyperloglog", {
   summary: "Runs the HyperLogLog self-test",
   differs: "runs a shorter test to avoid blocking other clients",

@@ -2,18 +2,12 @@
 import { printJson, type JsonValue } from "../../json/index.ts";
 import { clampIndex } from "../../json/select.ts";
 import { isEqual } from "../../json/value.ts";
-import { arg, block, KEY, optional } from "../builders.ts";
-import type { CommandArgument, CommandSpec } from "../command.ts";
-import { JSON_VALUE, jsonRead, jsonWrite, OPTIONAL_PATH, PATH, type Result } from "./definition.ts";
+import type { CommandSpec } from "../command.ts";
+import { jsonRead, jsonWrite, type Result } from "./definition.ts";
 import { editEach, editResult, readEach, type Kind } from "./matches.ts";
 import { missingPath, Refusal, type JsonWrite } from "./request.ts";
 
 const ARRAY: Kind<JsonValue[]> = { name: "array", includes: (value) => Array.isArray(value) };
-
-const VALUES: CommandArgument = { ...JSON_VALUE, flags: ["multiple"] };
-const INDEX: CommandArgument = arg("index", "integer");
-const START: CommandArgument = arg("start", "integer");
-const STOP: CommandArgument = arg("stop", "integer");
 
 /** Resolves an element's index, clamped to the array. */
 function nearestIndex(index: number, length: number): number {
@@ -52,13 +46,13 @@ function insert(request: JsonWrite, first: number, index: number | null): Result
 
 const arrappend = jsonWrite("json.arrappend", {
   summary: "Appends values to the arrays at a path",
-  arguments: [KEY, PATH, VALUES],
+  syntax: "key path json_value...",
   run: (request) => insert(request, 3, null),
 });
 
 const arrinsert = jsonWrite("json.arrinsert", {
   summary: "Inserts values before an index in the arrays at a path",
-  arguments: [KEY, PATH, INDEX, VALUES],
+  syntax: "key path index:integer json_value...",
   run: (request) => insert(request, 4, request.integer(3)),
 });
 
@@ -66,7 +60,7 @@ const arrpop = jsonWrite("json.arrpop", {
   summary: "Removes and returns one element of each array at a path",
   differs: "the FORMAT option is refused",
   flags: [],
-  arguments: [KEY, optional(block("position", PATH, { ...INDEX, flags: ["optional"] }))],
+  syntax: "key [position: path [index:integer]]",
   run(request) {
     if (request.argv.count > 3) request.refuseUnsupported(2);
     request.expectEnd(4);
@@ -82,7 +76,7 @@ const arrpop = jsonWrite("json.arrpop", {
 const arrtrim = jsonWrite("json.arrtrim", {
   summary: "Keeps only a range of the elements of the arrays at a path",
   flags: [],
-  arguments: [KEY, PATH, START, STOP],
+  syntax: "key path start:integer stop:integer",
   run(request) {
     const [start, stop] = [request.integer(3), request.integer(4)];
     return editArrays(request, (elements) => {
@@ -96,7 +90,7 @@ const arrtrim = jsonWrite("json.arrtrim", {
 
 const arrlen = jsonRead("json.arrlen", {
   summary: "Returns the lengths of the arrays at a path",
-  arguments: [KEY, OPTIONAL_PATH],
+  syntax: "key [path]",
   run(request) {
     request.expectEnd(3);
     return readEach(request, request.path(2), ARRAY, (elements) => elements.length);
@@ -105,12 +99,7 @@ const arrlen = jsonRead("json.arrlen", {
 
 const arrindex = jsonRead("json.arrindex", {
   summary: "Returns the first index of a value in the arrays at a path",
-  arguments: [
-    KEY,
-    PATH,
-    JSON_VALUE,
-    optional(block("range", START, { ...STOP, flags: ["optional"] })),
-  ],
+  syntax: "key path json_value [range: start:integer [stop:integer]]",
   run(request) {
     request.expectEnd(6);
     const path = request.path(2);

@@ -7,8 +7,8 @@ import { isInteger, numberOf, type JsonNumber } from "../../json/value.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { INT64_MAX } from "../arguments/integer.ts";
-import { arg, read, write, type SharedFacts } from "../builders.ts";
-import type { CommandArgument, CommandFacts, ReadCommand, WriteCommand } from "../command.ts";
+import { read, write, type SharedFacts } from "../builders.ts";
+import type { CommandFacts, ReadCommand, WriteCommand } from "../command.ts";
 import type { Estimate } from "../views/budget-view.ts";
 import { DECLARED_BYTE_NS, JsonRequest, JsonWrite, refusalText } from "./request.ts";
 
@@ -22,10 +22,6 @@ export type Result =
   | Result[];
 
 export const OK: Result = { simple: "OK" };
-
-export const PATH: CommandArgument = arg("path", "string");
-export const OPTIONAL_PATH: CommandArgument = { ...PATH, flags: ["optional"] };
-export const JSON_VALUE: CommandArgument = arg("json_value", "string");
 
 interface Facts<Request> extends Partial<SharedFacts> {
   readonly summary: string;

@@ -4,12 +4,12 @@ import { printJson, selectValues, type JsonPath, type JsonValue } from "../../js
 import { BYTES_PER_STEP, type Charge } from "../../json/limits.ts";
 import { COMPACT, printReply, type Layout } from "../../json/printer.ts";
 import { isNumber, typeNameOf, type JsonObject } from "../../json/value.ts";
-import { arg, container, KEY, keyAt, keyRange, optional, read } from "../builders.ts";
+import { container, keyAt, keyRange, read } from "../builders.ts";
 import type { CommandSpec } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findKeyToRead } from "../lookup.ts";
 import { replyHelp } from "../registry/help.ts";
-import { JSON_FACTS, jsonRead, OPTIONAL_PATH, PATH, type Result } from "./definition.ts";
+import { JSON_FACTS, jsonRead, type Result } from "./definition.ts";
 import { readEach, readValues, REPLY_STEPS, type Kind } from "./matches.ts";
 import { missingPath, Refusal, type JsonRequest } from "./request.ts";
 import { storedText } from "./stored-document.ts";
@@ -25,11 +25,7 @@ const OBJECT: Kind<JsonObject> = { name: "object", includes: (value) => value in
 const get = jsonRead("json.get", {
   summary: "Returns the values at one or more paths as JSON text",
   differs: "the FORMAT option is refused",
-  arguments: [
-    KEY,
-    ...LAYOUT_OPTIONS.map((name) => optional(arg(name, "string", name.toUpperCase()))),
-    { ...PATH, flags: ["optional", "multiple"] },
-  ],
+  syntax: "key [INDENT indent] [NEWLINE newline] [SPACE space] [path...]",
   run(request) {
     const { layout, paths } = getOptions(request);
     const text = request.text(1);
@@ -89,7 +85,7 @@ function textAt(request: JsonRequest, text: Buffer, path: JsonPath, layout: Layo
 const mget = jsonRead("json.mget", {
   summary: "Returns the values at one path in several keys",
   keySpecs: [keyRange(1, -2, "RO", "access")],
-  arguments: [{ ...KEY, flags: ["multiple"] }, PATH],
+  syntax: "key... path",
   run(request) {
     const { argv, keyspace } = request.context;
     const path = request.path(argv.count - 1);
@@ -123,7 +119,7 @@ function describeEach(
 
 const type = jsonRead("json.type", {
   summary: "Returns the JSON types of the values at a path",
-  arguments: [KEY, OPTIONAL_PATH],
+  syntax: "key [path]",
   run(request) {
     const path = onlyPath(request);
     const names = readValues(request, path)?.map(typeNameOf);
@@ -134,7 +130,7 @@ const type = jsonRead("json.type", {
 
 const resp = jsonRead("json.resp", {
   summary: "Returns the values at a path as RESP types",
-  arguments: [KEY, OPTIONAL_PATH],
+  syntax: "key [path]",
   run: (request) =>
     describeEach(request, onlyPath(request), 1, (value) => respOf(value, request.charge)),
 });
@@ -152,7 +148,7 @@ function respOf(value: JsonValue, charge: Charge): Result {
 
 const objkeys = jsonRead("json.objkeys", {
   summary: "Returns the member names of the objects at a path",
-  arguments: [KEY, OPTIONAL_PATH],
+  syntax: "key [path]",
   run: (request) =>
     readEach(request, onlyPath(request), OBJECT, (members) =>
       Array.from(members.keys(), (name) => respOf(name, request.charge)),
@@ -161,7 +157,7 @@ const objkeys = jsonRead("json.objkeys", {
 
 const objlen = jsonRead("json.objlen", {
   summary: "Returns the number of members of the objects at a path",
-  arguments: [KEY, OPTIONAL_PATH],
+  syntax: "key [path]",
   run: (request) => readEach(request, onlyPath(request), OBJECT, (members) => members.size),
 });
 
@@ -169,7 +165,7 @@ const debugMemory = jsonRead("json.debug|memory", {
   summary: "Returns the size in bytes of the values at a path",
   differs: "the size is that of the compact text, which is how Ferrite stores a document",
   keySpecs: [keyAt(2, "RO", "access")],
-  arguments: [KEY, OPTIONAL_PATH],
+  syntax: "key [path]",
   run(request) {
     const path = onlyPath(request, 2);
     const sizes = describeEach(

@@ -9,9 +9,8 @@ import {
   isNumber,
   type JsonNumber,
 } from "../../json/value.ts";
-import { arg, KEY } from "../builders.ts";
 import type { CommandSpec } from "../command.ts";
-import { JSON_VALUE, jsonRead, jsonWrite, OPTIONAL_PATH, PATH, type Result } from "./definition.ts";
+import { jsonRead, jsonWrite, type Result } from "./definition.ts";
 import { editEach, editResult, readEach, type Kind } from "./matches.ts";
 import { missingPath, Refusal, type JsonWrite } from "./request.ts";
 
@@ -53,23 +52,23 @@ function runArithmetic(request: JsonWrite, operation: Operation): Result {
   return request.context.reply.protocol === 3 ? numbers : text;
 }
 
-const ARITHMETIC = [KEY, PATH, arg("number", "double")];
+const ARITHMETIC = "key path number:double";
 
 const numincrby = jsonWrite("json.numincrby", {
   summary: "Adds to the numbers at a path",
-  arguments: ARITHMETIC,
+  syntax: ARITHMETIC,
   run: (request) => runArithmetic(request, "add"),
 });
 
 const nummultby = jsonWrite("json.nummultby", {
   summary: "Multiplies the numbers at a path",
-  arguments: ARITHMETIC,
+  syntax: ARITHMETIC,
   run: (request) => runArithmetic(request, "multiply"),
 });
 
 const strappend = jsonWrite("json.strappend", {
   summary: "Appends a JSON string to the strings at a path",
-  arguments: [KEY, OPTIONAL_PATH, JSON_VALUE],
+  syntax: "key [path] json_value",
   run(request) {
     request.expectEnd(4);
     const { count } = request.argv;
@@ -89,7 +88,7 @@ const strappend = jsonWrite("json.strappend", {
 
 const strlen = jsonRead("json.strlen", {
   summary: "Returns the lengths in bytes of the strings at a path",
-  arguments: [KEY, OPTIONAL_PATH],
+  syntax: "key [path]",
   run(request) {
     request.expectEnd(3);
     return readEach(request, request.path(2), STRING, (value) => value.length);
@@ -98,7 +97,7 @@ const strlen = jsonRead("json.strlen", {
 
 const toggle = jsonWrite("json.toggle", {
   summary: "Negates the booleans at a path",
-  arguments: [KEY, PATH],
+  syntax: "key path",
   run(request) {
     const path = request.path(2);
     const results = editEach(request, path, BOOLEAN, (value, editor, match) => {

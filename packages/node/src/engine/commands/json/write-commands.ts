@@ -1,20 +1,11 @@
 /** The commands that set, merge, delete and clear values of any type. */
 import type { Editor } from "../../json/edits.ts";
 import { numberOf, type JsonPath, type JsonValue } from "../../json/index.ts";
-import { block, KEY, keyAt, multiple, oneOf, optional, word } from "../builders.ts";
+import { keyAt } from "../builders.ts";
 import type { CommandSpec } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import type { Estimate } from "../views/budget-view.ts";
-import {
-  addEditCost,
-  isRootAt,
-  JSON_VALUE,
-  jsonWrite,
-  OK,
-  OPTIONAL_PATH,
-  PATH,
-  type Result,
-} from "./definition.ts";
+import { addEditCost, isRootAt, jsonWrite, OK, type Result } from "./definition.ts";
 import { Refusal, type JsonWrite } from "./request.ts";
 
 type Mode = "always" | "NX" | "XX" | "merge";
@@ -60,7 +51,7 @@ function addReplacementCost(estimate: Estimate, index: number): void {
 const set = jsonWrite("json.set", {
   summary: "Sets the values at a path, or creates a document",
   differs: "the FORMAT and FPHA options are refused",
-  arguments: [KEY, PATH, JSON_VALUE, optional(oneOf("condition", word("NX"), word("XX")))],
+  syntax: "key path json_value [condition: NX | XX]",
   cost: (estimate) => addReplacementCost(estimate, 1),
   run(request) {
     const { argv } = request;
@@ -80,7 +71,7 @@ const mset: CommandSpec = jsonWrite("json.mset", {
       findKeys: { kind: "range", lastKey: -1, keyStep: 3, limit: 0 },
     },
   ],
-  arguments: [multiple(block("triplet", KEY, PATH, JSON_VALUE))],
+  syntax: "<triplet: key path json_value>...",
   cost: (estimate) => {
     for (let at = 1; at < estimate.argv.count; at += 3) addReplacementCost(estimate, at);
   },
@@ -95,7 +86,7 @@ const mset: CommandSpec = jsonWrite("json.mset", {
 const merge = jsonWrite("json.merge", {
   summary: "Applies a merge patch to the values at a path",
   arity: -4,
-  arguments: [KEY, PATH, JSON_VALUE],
+  syntax: "key path json_value",
   run(request) {
     request.expectEnd(4);
     return write(request, 1, "merge") ? OK : null;
@@ -116,7 +107,7 @@ function runDelete(request: JsonWrite): Result {
   return count;
 }
 
-const REMOVAL = { flags: [], arguments: [KEY, OPTIONAL_PATH] } as const;
+const REMOVAL = { flags: [], syntax: "key [path]" } as const;
 
 const DELETION = {
   ...REMOVAL,

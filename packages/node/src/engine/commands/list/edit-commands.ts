@@ -1,7 +1,7 @@
 /** The commands that change the inside of a list. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
 import { INT64_MIN, NOT_NEGATABLE, integerAt } from "../arguments/integer.ts";
-import { arg, KEY, keyAt, oneOf, word, write } from "../builders.ts";
+import { keyAt, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { seekCost } from "../costs.ts";
 import { NO_SUCH_KEY, NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -11,14 +11,13 @@ import { reportElementRemoval } from "../removal-events.ts";
 import { listSearchCost, listTrimCost } from "./costs.ts";
 import { rankOf, spanOf } from "./ranks.ts";
 
-/** LSET key index element */
 export const lset: WriteCommand = write("lset", "list", {
   summary: "Replaces the element at an index of a list",
   complexity: "O(N) where N is the length of the list; O(1) at both ends",
   since: "1.0.0",
   flags: ["denyoom"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [KEY, arg("index", "integer"), arg("element", "string")],
+  syntax: "key index:integer element",
   cost: seekCost,
   run(context) {
     const { argv, keyspace, reply } = context;
@@ -37,19 +36,13 @@ export const lset: WriteCommand = write("lset", "list", {
   },
 });
 
-/** LINSERT key <BEFORE | AFTER> pivot element */
 export const linsert: WriteCommand = write("linsert", "list", {
   summary: "Inserts an element before or after another element of a list",
   complexity: "O(N) where N is the number of elements before the pivot",
   since: "2.2.0",
   flags: ["denyoom"],
   keySpecs: [keyAt(1, "RW", "insert")],
-  arguments: [
-    KEY,
-    oneOf("where", word("BEFORE"), word("AFTER")),
-    arg("pivot", "string"),
-    arg("element", "string"),
-  ],
+  syntax: "key <where: BEFORE | AFTER> pivot element",
   cost: listSearchCost(3),
   run(context) {
     const { argv, keyspace, reply } = context;
@@ -81,13 +74,12 @@ function rankOfPivot({ argv, keyspace }: WriteContext, ref: EntryRef): number {
 
 const INT64_MIN_TEXT = String(INT64_MIN);
 
-/** LREM key count element */
 export const lrem: WriteCommand = write("lrem", "list", {
   summary: "Removes elements of a list that equal a value",
   complexity: "O(N+M) for a list of N from which M are removed",
   since: "1.0.0",
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, arg("count", "integer"), arg("element", "string")],
+  syntax: "key count:integer element",
   cost: listSearchCost(3),
   run(context) {
     const { argv, keyspace, reply } = context;
@@ -108,13 +100,12 @@ export const lrem: WriteCommand = write("lrem", "list", {
   },
 });
 
-/** LTRIM key start stop */
 export const ltrim: WriteCommand = write("ltrim", "list", {
   summary: "Keeps the elements between two indexes of a list and removes the rest",
   complexity: "O(N) where N is the number of elements removed",
   since: "1.0.0",
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, arg("start", "integer"), arg("stop", "integer")],
+  syntax: "key start:integer stop:integer",
   cost: listTrimCost,
   run(context) {
     const { argv, keyspace, reply } = context;

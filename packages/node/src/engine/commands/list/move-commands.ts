@@ -1,6 +1,6 @@
 /** The commands that move an element between lists, with their blocking forms. */
 import { ValueType, copyBytes, type ListSide, type EntryRef } from "@ferrite/storage";
-import { arg, keyArg, keyAt, oneOf, word, write, type SharedFacts } from "../builders.ts";
+import { keyAt, write, type SharedFacts } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { seekCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -83,17 +83,11 @@ const MOVE = {
   cost: seekCost,
 } satisfies SharedFacts;
 
-/** LMOVE source destination <LEFT | RIGHT> <LEFT | RIGHT> */
 export const lmove: WriteCommand = write("lmove", MOVE, {
   summary: "Moves an element from an end of one list to an end of another",
   since: "6.2.0",
   flags: ["denyoom"],
-  arguments: [
-    keyArg("source", 0),
-    keyArg("destination", 1),
-    oneOf("wherefrom", word("LEFT"), word("RIGHT")),
-    oneOf("whereto", word("LEFT"), word("RIGHT")),
-  ],
+  syntax: "source:key destination:key <wherefrom: LEFT | RIGHT> <whereto: LEFT | RIGHT>",
   run(context) {
     const from = sideOf(context.argv, 3);
     const to = sideOf(context.argv, 4);
@@ -102,31 +96,24 @@ export const lmove: WriteCommand = write("lmove", MOVE, {
   },
 });
 
-/** RPOPLPUSH source destination */
 export const rpoplpush: WriteCommand = write("rpoplpush", MOVE, {
   summary: "Moves the last element of a list to the head of another",
   since: "1.2.0",
   flags: ["denyoom"],
-  arguments: [keyArg("source", 0), keyArg("destination", 1)],
+  syntax: "source:key destination:key",
   deprecatedSince: "6.2.0",
   replacedBy: "`LMOVE` with the `RIGHT` and `LEFT` arguments",
   run: (context) => moveElement(context, "end", "start"),
 });
 
-/** BLMOVE source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout */
 export const blmove: WriteCommand = write("blmove", MOVE, {
   summary:
     "Moves an element from an end of one list to an end of another, blocking until one is " +
     "available",
   since: "6.2.0",
   flags: ["denyoom", "blocking"],
-  arguments: [
-    keyArg("source", 0),
-    keyArg("destination", 1),
-    oneOf("wherefrom", word("LEFT"), word("RIGHT")),
-    oneOf("whereto", word("LEFT"), word("RIGHT")),
-    arg("timeout", "double"),
-  ],
+  syntax:
+    "source:key destination:key <wherefrom: LEFT | RIGHT> <whereto: LEFT | RIGHT> timeout:double",
   run(context) {
     const from = sideOf(context.argv, 3);
     const to = sideOf(context.argv, 4);
@@ -142,13 +129,12 @@ export const blmove: WriteCommand = write("blmove", MOVE, {
 
 const TIMEOUT_AT = 5;
 
-/** BRPOPLPUSH source destination timeout */
 export const brpoplpush: WriteCommand = write("brpoplpush", MOVE, {
   summary:
     "Moves the last element of a list to the head of another, blocking until one is available",
   since: "2.2.0",
   flags: ["denyoom", "blocking"],
-  arguments: [keyArg("source", 0), keyArg("destination", 1), arg("timeout", "double")],
+  syntax: "source:key destination:key timeout:double",
   history: [["6.0.0", "The timeout can be fractional."]],
   deprecatedSince: "6.2.0",
   replacedBy: "`BLMOVE` with the `RIGHT` and `LEFT` arguments",

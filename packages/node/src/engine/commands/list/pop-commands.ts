@@ -1,16 +1,6 @@
 /** The commands that take elements from an end of a list, with their blocking forms. */
 import { ValueType, type EntryRef, type ListSide } from "@ferrite/storage";
-import {
-  arg,
-  countedKeys,
-  KEY,
-  keyAt,
-  keyRange,
-  multiple,
-  optional,
-  write,
-  type SharedFacts,
-} from "../builders.ts";
+import { countedKeys, keyAt, keyRange, write, type SharedFacts } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { multiPopCost, popCost, WALK_NS } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -87,31 +77,28 @@ const POP = {
   since: "1.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
-  arguments: [KEY, { ...optional(arg("count", "integer")), since: "6.2.0" }],
+  syntax: "key [count:integer]@6.2.0",
   history: [["6.2.0", "Added the `count` argument."]],
   cost: popCost(WALK_NS),
 } satisfies SharedFacts;
 
-/** LPOP key [count] */
 export const lpop: WriteCommand = write("lpop", POP, {
   summary: "Removes and returns elements from the head of a list",
   run: (context) => popElements(context, "start"),
 });
 
-/** RPOP key [count] */
 export const rpop: WriteCommand = write("rpop", POP, {
   summary: "Removes and returns elements from the tail of a list",
   run: (context) => popElements(context, "end"),
 });
 
-/** LMPOP numkeys key [key ...] <LEFT | RIGHT> [COUNT count] */
 export const lmpop: WriteCommand = write("lmpop", "list", {
   summary: "Removes and returns elements from the first non-empty list",
   complexity: "O(N+M) for N keys and M elements popped",
   since: "7.0.0",
   flags: ["movablekeys"],
   keySpecs: [countedKeys(1, "RW", "access", "delete")],
-  arguments: multiPopArguments(LISTS),
+  syntax: multiPopArguments(LISTS),
   cost: multiPopCost(1, WALK_NS),
   run: (context) => multiPop(context, LISTS),
 });
@@ -122,11 +109,10 @@ const BLOCKING_POP = {
   since: "2.0.0",
   flags: ["blocking"],
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
-  arguments: [multiple(KEY), arg("timeout", "double")],
+  syntax: "key... timeout:double",
   history: [["6.0.0", "The timeout can be fractional."]],
 } satisfies SharedFacts;
 
-/** BLPOP key [key ...] timeout */
 export const blpop: WriteCommand = write("blpop", BLOCKING_POP, {
   summary:
     "Removes and returns the first element of the first non-empty list, blocking until one is " +
@@ -134,7 +120,6 @@ export const blpop: WriteCommand = write("blpop", BLOCKING_POP, {
   ...blockingPop("start"),
 });
 
-/** BRPOP key [key ...] timeout */
 export const brpop: WriteCommand = write("brpop", BLOCKING_POP, {
   summary:
     "Removes and returns the last element of the first non-empty list, blocking until one is " +
@@ -142,7 +127,6 @@ export const brpop: WriteCommand = write("brpop", BLOCKING_POP, {
   ...blockingPop("end"),
 });
 
-/** BLMPOP timeout numkeys key [key ...] <LEFT | RIGHT> [COUNT count] */
 export const blmpop: WriteCommand = write("blmpop", "list", {
   summary:
     "Removes and returns elements from the first non-empty list, blocking until one is " +
@@ -151,7 +135,7 @@ export const blmpop: WriteCommand = write("blmpop", "list", {
   since: "7.0.0",
   flags: ["blocking", "movablekeys"],
   keySpecs: [countedKeys(2, "RW", "access", "delete")],
-  arguments: [arg("timeout", "double"), ...multiPopArguments(LISTS)],
+  syntax: `timeout:double ${multiPopArguments(LISTS)}`,
   cost: multiPopCost(2, WALK_NS),
   run: (context) => multiPopOrWait(context, LISTS),
   waits: waitsForElements(

@@ -1,6 +1,6 @@
 /** The commands that add elements at an end of a list. */
 import { ValueType, type ListSide } from "@ferrite/storage";
-import { arg, KEY, keyAt, multiple, write, type SharedFacts } from "../builders.ts";
+import { keyAt, write, type SharedFacts } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
@@ -29,10 +29,9 @@ const PUSH = {
   complexity: "O(1) for each element",
   flags: ["denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
-  arguments: [KEY, multiple(arg("element", "string"))],
+  syntax: "key element...",
 } satisfies SharedFacts;
 
-/** LPUSH key element [element ...] */
 export const lpush: WriteCommand = write("lpush", PUSH, {
   summary: "Adds elements at the head of a list",
   since: "1.0.0",
@@ -40,7 +39,6 @@ export const lpush: WriteCommand = write("lpush", PUSH, {
   run: (context) => pushElements(context, "start", true),
 });
 
-/** RPUSH key element [element ...] */
 export const rpush: WriteCommand = write("rpush", PUSH, {
   summary: "Adds elements at the tail of a list",
   since: "1.0.0",
@@ -48,7 +46,6 @@ export const rpush: WriteCommand = write("rpush", PUSH, {
   run: (context) => pushElements(context, "end", true),
 });
 
-/** LPUSHX key element [element ...] */
 export const lpushx: WriteCommand = write("lpushx", PUSH, {
   summary: "Adds elements at the head of a list only if it exists",
   since: "2.2.0",
@@ -56,7 +53,6 @@ export const lpushx: WriteCommand = write("lpushx", PUSH, {
   run: (context) => pushElements(context, "start", false),
 });
 
-/** RPUSHX key element [element ...] */
 export const rpushx: WriteCommand = write("rpushx", PUSH, {
   summary: "Adds elements at the tail of a list only if it exists",
   since: "2.2.0",

@@ -1,7 +1,7 @@
 /** The commands that read a list. */
 import { ValueType } from "@ferrite/storage";
 import { INT64_MIN, NOT_NEGATABLE, integerAt } from "../arguments/integer.ts";
-import { arg, KEY, keyAt, optional, read } from "../builders.ts";
+import { keyAt, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { seekCost } from "../costs.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -9,13 +9,12 @@ import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { listRangeCost, listSearchCost } from "./costs.ts";
 import { rankOf, spanOf } from "./ranks.ts";
 
-/** LLEN key */
 export const llen: ReadCommand = read("llen", "list", {
   summary: "Returns the number of elements of a list",
   since: "1.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
-  arguments: [KEY],
+  syntax: "key",
   run(context) {
     const { keyspace, reply } = context;
     const ref = findOfTypeToRead(context, 1, ValueType.List);
@@ -23,13 +22,12 @@ export const llen: ReadCommand = read("llen", "list", {
   },
 });
 
-/** LINDEX key index */
 export const lindex: ReadCommand = read("lindex", "list", {
   summary: "Returns the element at an index of a list",
   complexity:
     "O(N) where N is the number of elements between it and the nearer end; O(1) at both ends",
   since: "1.0.0",
-  arguments: [KEY, arg("index", "integer")],
+  syntax: "key index:integer",
   cost: seekCost,
   run(context) {
     const { argv, keyspace, reply } = context;
@@ -46,12 +44,11 @@ export const lindex: ReadCommand = read("lindex", "list", {
   },
 });
 
-/** LRANGE key start stop */
 export const lrange: ReadCommand = read("lrange", "list", {
   summary: "Returns the elements between two indexes of a list",
   complexity: "O(S+N) for N elements that begin S away from the nearer end",
   since: "1.0.0",
-  arguments: [KEY, arg("start", "integer"), arg("stop", "integer")],
+  syntax: "key start:integer stop:integer",
   cost: listRangeCost,
   run(context) {
     const { argv, keyspace, reply } = context;
@@ -67,18 +64,11 @@ export const lrange: ReadCommand = read("lrange", "list", {
   },
 });
 
-/** LPOS key element [RANK rank] [COUNT num-matches] [MAXLEN len] */
 export const lpos: ReadCommand = read("lpos", "list", {
   summary: "Finds the indexes of equal elements in a list",
   complexity: "O(N) where N is the number of elements compared, which `MAXLEN` limits",
   since: "6.0.6",
-  arguments: [
-    KEY,
-    arg("element", "string"),
-    optional(arg("rank", "integer", "RANK")),
-    optional(arg("num-matches", "integer", "COUNT")),
-    optional(arg("len", "integer", "MAXLEN")),
-  ],
+  syntax: "key element [RANK rank:integer] [COUNT num-matches:integer] [MAXLEN len:integer]",
   cost: listSearchCost(2),
   run(context) {
     const { argv, keyspace, reply } = context;

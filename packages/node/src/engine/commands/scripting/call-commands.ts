@@ -11,7 +11,7 @@ import {
   textAsRead,
   textOnlyRead,
 } from "./run-script.ts";
-import { write, arg, countedKeys, KEY, multiple, optional, type SharedFacts } from "../builders.ts";
+import { write, countedKeys, type SharedFacts } from "../builders.ts";
 import { scriptCost } from "../costs.ts";
 
 /** `argument` is the name of the first argument. The read-only forms have other key flags and the `readonly` flag. */
@@ -40,16 +40,10 @@ function callFacts(
         ...(argument === "sha1" ? {} : { notes: "Nobody knows what it does to its keys." }),
       },
     ],
-    arguments: [
-      arg(argument, "string"),
-      arg("numkeys", "integer"),
-      optional(multiple(KEY)),
-      optional(multiple(arg("arg", "string"))),
-    ],
+    syntax: `${argument} numkeys:integer [key...] [arg...]`,
   };
 }
 
-/** EVAL script numkeys [key ...] [arg ...] */
 export const evalCommand: WriteCommand = write("eval", callFacts("script", "RW"), {
   summary: "Runs a Lua script",
   differs:
@@ -61,7 +55,6 @@ export const evalCommand: WriteCommand = write("eval", callFacts("script", "RW")
   asRead: textAsRead,
 });
 
-/** EVAL_RO script numkeys [key ...] [arg ...] */
 export const evalRo: WriteCommand = write("eval_ro", callFacts("script", "RO"), {
   summary: "Runs a read-only Lua script",
   since: "7.0.0",
@@ -69,7 +62,6 @@ export const evalRo: WriteCommand = write("eval_ro", callFacts("script", "RO"), 
   asRead: textOnlyRead,
 });
 
-/** EVALSHA sha1 numkeys [key ...] [arg ...] */
 export const evalsha: WriteCommand = write("evalsha", callFacts("sha1", "RW"), {
   summary: "Runs a cached Lua script by its SHA-1 digest",
   since: "2.6.0",
@@ -77,7 +69,6 @@ export const evalsha: WriteCommand = write("evalsha", callFacts("sha1", "RW"), {
   asRead: hashAsRead,
 });
 
-/** EVALSHA_RO sha1 numkeys [key ...] [arg ...] */
 export const evalshaRo: WriteCommand = write("evalsha_ro", callFacts("sha1", "RO"), {
   summary: "Runs a cached read-only Lua script by its SHA-1 digest",
   since: "7.0.0",
@@ -85,7 +76,6 @@ export const evalshaRo: WriteCommand = write("evalsha_ro", callFacts("sha1", "RO
   asRead: hashOnlyRead,
 });
 
-/** FCALL function numkeys [key ...] [arg ...] */
 export const fcall: WriteCommand = write("fcall", callFacts("function", "RW"), {
   summary: "Calls a function of a library",
   differs:
@@ -95,7 +85,6 @@ export const fcall: WriteCommand = write("fcall", callFacts("function", "RW"), {
   asRead: functionAsRead,
 });
 
-/** FCALL_RO function numkeys [key ...] [arg ...] */
 export const fcallRo: WriteCommand = write("fcall_ro", callFacts("function", "RO"), {
   summary: "Calls a read-only function",
   since: "7.0.0",

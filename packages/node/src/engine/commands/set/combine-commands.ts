@@ -11,19 +11,7 @@ import { ArgumentRange } from "../arguments/argument-range.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { BulkRow } from "../bulk-row.ts";
 import { combinationCost } from "../combination-costs.ts";
-import {
-  arg,
-  countedKeys,
-  KEY,
-  keyArg,
-  keyAt,
-  keyRange,
-  multiple,
-  optional,
-  read,
-  write,
-  type SharedFacts,
-} from "../builders.ts";
+import { countedKeys, keyAt, keyRange, read, write, type SharedFacts } from "../builders.ts";
 import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -175,11 +163,10 @@ const COMBINATION = {
   group: "set",
   since: "1.0.0",
   keySpecs: [keyRange(1, -1, "RO", "access")],
-  arguments: [multiple(KEY)],
+  syntax: "key...",
   tips: ["nondeterministic_output_order"],
 } satisfies SharedFacts;
 
-/** SUNION key [key ...] */
 export const sunion: ReadCommand = read("sunion", COMBINATION, {
   summary: "Returns the union of sets",
   complexity: "O(N) where N is the number of members of all sets",
@@ -191,11 +178,10 @@ const STORED_COMBINATION = {
   group: "set",
   since: "1.0.0",
   flags: ["denyoom"],
-  arguments: [keyArg("destination", 0), multiple(keyArg("key", 1))],
+  syntax: "destination:key key...",
   grows: "byCopies",
 } satisfies SharedFacts;
 
-/** SUNIONSTORE destination key [key ...] */
 export const sunionstore: WriteCommand = write("sunionstore", STORED_COMBINATION, {
   summary: "Stores the union of sets",
   complexity: "O(N) where N is the number of members of all sets",
@@ -204,7 +190,6 @@ export const sunionstore: WriteCommand = write("sunionstore", STORED_COMBINATION
   run: (context) => storeMembers(context, "sunionstore", (take) => walkAll(context, 2, take)),
 });
 
-/** SINTER key [key ...] */
 export const sinter: ReadCommand = read("sinter", COMBINATION, {
   summary: "Returns the intersection of sets",
   complexity: "O(N*M) in the worst case, for M sets of which the smallest has N members",
@@ -214,7 +199,6 @@ export const sinter: ReadCommand = read("sinter", COMBINATION, {
   },
 });
 
-/** SINTERSTORE destination key [key ...] */
 export const sinterstore: WriteCommand = write("sinterstore", STORED_COMBINATION, {
   summary: "Stores the intersection of sets",
   complexity: "O(N*M) in the worst case, for M sets of which the smallest has N members",
@@ -225,14 +209,13 @@ export const sinterstore: WriteCommand = write("sinterstore", STORED_COMBINATION
   },
 });
 
-/** SINTERCARD numkeys key [key ...] [LIMIT limit] */
 export const sintercard: ReadCommand = read("sintercard", "set", {
   summary: "Returns the size of the intersection of sets, up to a limit",
   complexity: "O(N*M) in the worst case, for M sets of which the smallest has N members",
   since: "7.0.0",
   flags: ["movablekeys"],
   keySpecs: [countedKeys(1, "RO", "access")],
-  arguments: [arg("numkeys", "integer"), multiple(KEY), optional(arg("limit", "integer", "LIMIT"))],
+  syntax: "numkeys:integer key... [LIMIT limit:integer]",
   cost: combinationCost("intersection", "count"),
   run(context) {
     const { argv, reply } = context;
@@ -265,7 +248,6 @@ function readLimit({ argv }: KeyContext, first: number): number | string {
   return limit;
 }
 
-/** SDIFF key [key ...] */
 export const sdiff: ReadCommand = read("sdiff", COMBINATION, {
   summary: "Returns the difference of sets",
   complexity: "O(N) where N is the number of members of all sets",
@@ -273,7 +255,6 @@ export const sdiff: ReadCommand = read("sdiff", COMBINATION, {
   run: (context) => replyFound(context, (take) => subtract(context, 1, take)),
 });
 
-/** SDIFFSTORE destination key [key ...] */
 export const sdiffstore: WriteCommand = write("sdiffstore", STORED_COMBINATION, {
   summary: "Stores the difference of sets",
   complexity: "O(N) where N is the number of members of all sets",

@@ -1,33 +1,31 @@
 /** The commands that read one set. */
 import { ValueType } from "@ferrite/storage";
 import { scanCollection, COLLECTION_SCAN } from "../collection-scan.ts";
-import { arg, KEY, keyAt, multiple, optional, read } from "../builders.ts";
+import { keyAt, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { costPerElement, drawCost, seekCost, WALK_NS } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
 import { openSetToRead, replyMembers } from "./open-set.ts";
 
-/** SCARD key */
 export const scard: ReadCommand = read("scard", "set", {
   summary: "Returns the number of members of a set",
   since: "1.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
-  arguments: [KEY],
+  syntax: "key",
   run(context) {
     const set = openSetToRead(context, 1);
     if (set !== null) context.reply.integer(set.length);
   },
 });
 
-/** SISMEMBER key member */
 export const sismember: ReadCommand = read("sismember", "set", {
   summary: "Checks whether a set has a member",
   since: "1.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
-  arguments: [KEY, arg("member", "string")],
+  syntax: "key member",
   cost: seekCost,
   run(context) {
     const { argv, reply } = context;
@@ -36,13 +34,12 @@ export const sismember: ReadCommand = read("sismember", "set", {
   },
 });
 
-/** SMISMEMBER key member [member ...] */
 export const smismember: ReadCommand = read("smismember", "set", {
   summary: "Checks whether each of several members belongs to a set",
   complexity: "O(N) where N is the number of members given",
   since: "6.2.0",
   flags: ["fast"],
-  arguments: [KEY, multiple(arg("member", "string"))],
+  syntax: "key member...",
   cost: seekCost,
   run(context) {
     const { argv, reply } = context;
@@ -55,12 +52,11 @@ export const smismember: ReadCommand = read("smismember", "set", {
   },
 });
 
-/** SMEMBERS key */
 export const smembers: ReadCommand = read("smembers", "set", {
   summary: "Lists the members of a set",
   complexity: "O(N) where N is the number of members of the set",
   since: "1.0.0",
-  arguments: [KEY],
+  syntax: "key",
   tips: ["nondeterministic_output_order"],
   cost: costPerElement(WALK_NS),
   run(context) {
@@ -69,7 +65,6 @@ export const smembers: ReadCommand = read("smembers", "set", {
   },
 });
 
-/** SSCAN key cursor [MATCH pattern] [COUNT count] */
 export const sscan: ReadCommand = read("sscan", "set", {
   summary: "Iterates over the members of a set with a cursor",
   ...COLLECTION_SCAN,
@@ -82,13 +77,12 @@ export const sscan: ReadCommand = read("sscan", "set", {
   },
 });
 
-/** SRANDMEMBER key [count] */
 export const srandmember: ReadCommand = read("srandmember", "set", {
   summary: "Returns random members of a set",
   differs: "a count below -1,048,576 is rejected to limit the size of the reply",
   complexity: "O(1) without `count`; otherwise O(N) for N members returned",
   since: "1.0.0",
-  arguments: [KEY, { ...optional(arg("count", "integer")), since: "2.6.0" }],
+  syntax: "key [count:integer]@2.6.0",
   history: [["2.6.0", "Added the `count` argument."]],
   tips: ["nondeterministic_output"],
   cost: drawCost,

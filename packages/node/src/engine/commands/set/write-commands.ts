@@ -2,7 +2,7 @@
 import { ValueType } from "@ferrite/storage";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { parseInteger } from "../arguments/integer.ts";
-import { arg, KEY, keyArg, keyAt, multiple, optional, write } from "../builders.ts";
+import { keyAt, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { popCost, SEEK_NS, seekCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -15,13 +15,12 @@ import { openSetToWrite, replyMembers } from "./open-set.ts";
 
 const SET = { group: "set", since: "1.0.0" } as const;
 
-/** SADD key member [member ...] */
 export const sadd: WriteCommand = write("sadd", SET, {
   summary: "Adds members to a set",
   complexity: "O(1) for each member",
   flags: ["denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
-  arguments: [KEY, multiple(arg("member", "string"))],
+  syntax: "key member...",
   history: [["2.4.0", "Accepts multiple members."]],
   cost: seekCost,
   run(context) {
@@ -42,13 +41,12 @@ export const sadd: WriteCommand = write("sadd", SET, {
 
 const member = new ArgumentRange();
 
-/** SREM key member [member ...] */
 export const srem: WriteCommand = write("srem", SET, {
   summary: "Removes members from a set",
   complexity: "O(N) where N is the number of members given",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, multiple(arg("member", "string"))],
+  syntax: "key member...",
   history: [["2.4.0", "Accepts multiple members."]],
   cost: seekCost,
   run(context) {
@@ -64,13 +62,12 @@ export const srem: WriteCommand = write("srem", SET, {
   },
 });
 
-/** SPOP key [count] */
 export const spop: WriteCommand = write("spop", SET, {
   summary: "Removes and returns random members of a set",
   complexity: "O(1) without `count`; otherwise O(N) for N members returned",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
-  arguments: [KEY, { ...optional(arg("count", "integer")), since: "3.2.0" }],
+  syntax: "key [count:integer]@3.2.0",
   history: [["3.2.0", "Added the `count` argument."]],
   tips: ["nondeterministic_output"],
   cost: popCost(SEEK_NS),
@@ -129,12 +126,11 @@ function popSeveral(context: WriteContext): void {
   if (count > 0) reportElementRemoval(context, 1, KeyEvent.Set, "spop", false);
 }
 
-/** SMOVE source destination member */
 export const smove: WriteCommand = write("smove", SET, {
   summary: "Moves a member from one set to another",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "RW", "insert")],
-  arguments: [keyArg("source", 0), keyArg("destination", 1), arg("member", "string")],
+  syntax: "source:key destination:key member",
   cost: seekCost,
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;

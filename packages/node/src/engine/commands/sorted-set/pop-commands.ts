@@ -1,17 +1,7 @@
 /** The commands that take the lowest or highest members of a sorted set, with their blocking forms. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
-import {
-  arg,
-  countedKeys,
-  KEY,
-  keyAt,
-  keyRange,
-  multiple,
-  optional,
-  write,
-  type SharedFacts,
-} from "../builders.ts";
+import { countedKeys, keyAt, keyRange, write, type SharedFacts } from "../builders.ts";
 import type { WaitingWrite, WriteCommand, WriteContext } from "../command.ts";
 import { multiPopCost, popCost, SEEK_NS, seekCost } from "../costs.ts";
 import { SORTED_SET_QUEUE } from "../wait-queues.ts";
@@ -121,30 +111,27 @@ const POP = {
   since: "5.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
-  arguments: [KEY, optional(arg("count", "integer"))],
+  syntax: "key [count:integer]",
   cost: popCost(SEEK_NS),
 } satisfies SharedFacts;
 
-/** ZPOPMIN key [count] */
 export const zpopmin: WriteCommand = write("zpopmin", POP, {
   summary: "Removes and returns the members with the lowest scores",
   run: (context) => popFromKey(context, "lowest"),
 });
 
-/** ZPOPMAX key [count] */
 export const zpopmax: WriteCommand = write("zpopmax", POP, {
   summary: "Removes and returns the members with the highest scores",
   run: (context) => popFromKey(context, "highest"),
 });
 
-/** ZMPOP numkeys key [key ...] <MIN | MAX> [COUNT count] */
 export const zmpop: WriteCommand = write("zmpop", "sorted-set", {
   summary: "Removes and returns the lowest or highest members of the first non-empty sorted set",
   complexity: "O(K) + O(M*log(N)) for K keys and M members popped from a sorted set of N",
   since: "7.0.0",
   flags: ["movablekeys"],
   keySpecs: [countedKeys(1, "RW", "access", "delete")],
-  arguments: multiPopArguments(SORTED_SETS),
+  syntax: multiPopArguments(SORTED_SETS),
   cost: multiPopCost(1, SEEK_NS),
   run: (context) => multiPop(context, SORTED_SETS),
 });
@@ -155,12 +142,11 @@ const BLOCKING_POP = {
   since: "5.0.0",
   flags: ["blocking", "fast"],
   keySpecs: [keyRange(1, -2, "RW", "access", "delete")],
-  arguments: [multiple(KEY), arg("timeout", "double")],
+  syntax: "key... timeout:double",
   history: [["6.0.0", "The timeout can be fractional."]],
   cost: seekCost,
 } satisfies SharedFacts;
 
-/** BZPOPMIN key [key ...] timeout */
 export const bzpopmin: WriteCommand = write("bzpopmin", BLOCKING_POP, {
   summary:
     "Removes and returns the member with the lowest score of the first non-empty sorted set, " +
@@ -168,7 +154,6 @@ export const bzpopmin: WriteCommand = write("bzpopmin", BLOCKING_POP, {
   ...blockingPop("lowest"),
 });
 
-/** BZPOPMAX key [key ...] timeout */
 export const bzpopmax: WriteCommand = write("bzpopmax", BLOCKING_POP, {
   summary:
     "Removes and returns the member with the highest score of the first non-empty sorted set, " +
@@ -176,7 +161,6 @@ export const bzpopmax: WriteCommand = write("bzpopmax", BLOCKING_POP, {
   ...blockingPop("highest"),
 });
 
-/** BZMPOP timeout numkeys key [key ...] <MIN | MAX> [COUNT count] */
 export const bzmpop: WriteCommand = write("bzmpop", "sorted-set", {
   summary:
     "Removes and returns the lowest or highest members of the first non-empty sorted set, " +
@@ -185,7 +169,7 @@ export const bzmpop: WriteCommand = write("bzmpop", "sorted-set", {
   since: "7.0.0",
   flags: ["blocking", "movablekeys"],
   keySpecs: [countedKeys(2, "RW", "access", "delete")],
-  arguments: [arg("timeout", "double"), ...multiPopArguments(SORTED_SETS)],
+  syntax: `timeout:double ${multiPopArguments(SORTED_SETS)}`,
   cost: multiPopCost(2, SEEK_NS),
   run: (context) => multiPopOrWait(context, SORTED_SETS),
   waits: waitsForMembers(() => 1, serveMultiPop(SORTED_SETS)),

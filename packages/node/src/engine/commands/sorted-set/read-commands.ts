@@ -4,17 +4,7 @@ import { integerRange, textRange } from "../arguments/argument-range.ts";
 import { formatDouble, formatScore } from "../../resp/double.ts";
 import { INT64_MAX } from "../arguments/integer.ts";
 import { scanCollection, COLLECTION_SCAN } from "../collection-scan.ts";
-import {
-  arg,
-  block,
-  KEY,
-  keyAt,
-  multiple,
-  optional,
-  read,
-  word,
-  type SharedFacts,
-} from "../builders.ts";
+import { keyAt, read, type SharedFacts } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { drawCost, seekCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -50,13 +40,12 @@ function replyScore({ argv, keyspace, reply }: KeyContext, ref: EntryRef, index:
   else reply.double(score);
 }
 
-/** ZCARD key */
 export const zcard: ReadCommand = read("zcard", "sorted-set", {
   summary: "Returns the number of members of a sorted set",
   since: "1.2.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
-  arguments: [KEY],
+  syntax: "key",
   run(context) {
     const { keyspace, reply } = context;
     const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
@@ -64,12 +53,11 @@ export const zcard: ReadCommand = read("zcard", "sorted-set", {
   },
 });
 
-/** ZSCORE key member */
 export const zscore: ReadCommand = read("zscore", "sorted-set", {
   summary: "Returns the score of a member",
   since: "1.2.0",
   flags: ["fast"],
-  arguments: [KEY, arg("member", "string")],
+  syntax: "key member",
   cost: seekCost,
   run(context) {
     const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
@@ -77,13 +65,12 @@ export const zscore: ReadCommand = read("zscore", "sorted-set", {
   },
 });
 
-/** ZMSCORE key member [member ...] */
 export const zmscore: ReadCommand = read("zmscore", "sorted-set", {
   summary: "Returns the scores of several members",
   complexity: "O(N) where N is the number of members given",
   since: "6.2.0",
   flags: ["fast"],
-  arguments: [KEY, multiple(arg("member", "string"))],
+  syntax: "key member...",
   cost: seekCost,
   run(context) {
     const { argv, reply } = context;
@@ -99,24 +86,21 @@ const RANK = {
   complexity: "O(log(N))",
   since: "2.0.0",
   flags: ["fast"],
-  arguments: [KEY, arg("member", "string"), optional(word("WITHSCORE"))],
+  syntax: "key member [WITHSCORE]",
   history: [["7.2.0", "`WITHSCORE`."]],
   cost: seekCost,
 } satisfies SharedFacts;
 
-/** ZRANK key member [WITHSCORE] */
 export const zrank: ReadCommand = read("zrank", RANK, {
   summary: "Returns the rank of a member, by ascending score",
   run: (context) => replyRank(context, zrank),
 });
 
-/** ZREVRANK key member [WITHSCORE] */
 export const zrevrank: ReadCommand = read("zrevrank", RANK, {
   summary: "Returns the rank of a member, by descending score",
   run: (context) => replyRank(context, zrevrank),
 });
 
-/** ZSCAN key cursor [MATCH pattern] [COUNT count] */
 export const zscan: ReadCommand = read("zscan", "sorted-set", {
   summary: "Iterates over the members and scores of a sorted set with a cursor",
   ...COLLECTION_SCAN,
@@ -144,16 +128,12 @@ function olderPackedScore(score: number): string {
   return isWhole ? BigInt(score).toString() : formatDouble(score);
 }
 
-/** ZRANDMEMBER key [count [WITHSCORES]] */
 export const zrandmember: ReadCommand = read("zrandmember", "sorted-set", {
   summary: "Returns random members of a sorted set",
   differs: "a count below -1,048,576 is rejected to limit the size of the reply",
   complexity: "O(N) where N is the number of members returned",
   since: "6.2.0",
-  arguments: [
-    KEY,
-    optional(block("options", arg("count", "integer"), optional(word("WITHSCORES")))),
-  ],
+  syntax: "key [options: count:integer [WITHSCORES]]",
   tips: ["nondeterministic_output"],
   cost: drawCost,
   run(context) {

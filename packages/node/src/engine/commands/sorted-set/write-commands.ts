@@ -1,6 +1,6 @@
 /** The commands that add, increment and remove the members of a sorted set. */
 import { ValueType } from "@ferrite/storage";
-import { arg, block, KEY, keyAt, multiple, oneOf, optional, word, write } from "../builders.ts";
+import { keyAt, write } from "../builders.ts";
 import type { WriteCommand } from "../command.ts";
 import { costPerArgument, SEEK_NS, seekCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -8,7 +8,6 @@ import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { reportElementRemoval } from "../removal-events.ts";
 import { addMembers } from "./add-members.ts";
 
-/** ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member [score member ...] */
 export const zadd: WriteCommand = write("zadd", "sorted-set", {
   summary: "Adds members to a sorted set or updates their scores",
   differs: "stores the score -0 as 0; Redis keeps the sign in large sorted sets",
@@ -16,14 +15,9 @@ export const zadd: WriteCommand = write("zadd", "sorted-set", {
   since: "1.2.0",
   flags: ["denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    { ...optional(oneOf("condition", word("NX"), word("XX"))), since: "3.0.2" },
-    { ...optional(oneOf("comparison", word("GT"), word("LT"))), since: "6.2.0" },
-    { ...optional(word("CH", "change")), since: "3.0.2" },
-    { ...optional(word("INCR", "increment")), since: "3.0.2" },
-    multiple(block("data", arg("score", "double"), arg("member", "string"))),
-  ],
+  syntax:
+    "key [condition: NX | XX]@3.0.2 [comparison: GT | LT]@6.2.0 [CH(change)]@3.0.2 " +
+    "[INCR(increment)]@3.0.2 <data: score:double member>...",
   history: [
     ["2.4.0", "Accepts multiple members."],
     ["3.0.2", "Added the `XX`, `NX`, `CH` and `INCR` options."],
@@ -33,25 +27,23 @@ export const zadd: WriteCommand = write("zadd", "sorted-set", {
   run: (context) => addMembers(context, false),
 });
 
-/** ZINCRBY key increment member */
 export const zincrby: WriteCommand = write("zincrby", "sorted-set", {
   summary: "Increments the score of a member",
   complexity: "O(log(N)) where N is the number of members of the sorted set",
   since: "1.2.0",
   flags: ["denyoom", "fast"],
-  arguments: [KEY, arg("increment", "integer"), arg("member", "string")],
+  syntax: "key increment:integer member",
   cost: seekCost,
   run: (context) => addMembers(context, true),
 });
 
-/** ZREM key member [member ...] */
 export const zrem: WriteCommand = write("zrem", "sorted-set", {
   summary: "Removes members from a sorted set",
   complexity: "O(M*log(N)) for M members out of N",
   since: "1.2.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, multiple(arg("member", "string"))],
+  syntax: "key member...",
   history: [["2.4.0", "Accepts multiple members."]],
   cost: costPerArgument(SEEK_NS),
   run(context) {

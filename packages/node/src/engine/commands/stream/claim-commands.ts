@@ -1,6 +1,6 @@
 /** XCLAIM and XAUTOCLAIM. */
 import { StreamId, type Counter } from "@ferrite/storage";
-import { arg, KEY, keyAt, multiple, optional, word, write } from "../builders.ts";
+import { keyAt, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { OTHER_TYPE } from "../lookup.ts";
@@ -16,30 +16,17 @@ import { namedEntriesCost, autoClaimCost } from "./costs.ts";
 import { addEffort } from "../effort.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 
-const CLAIM_ARGUMENTS = [
-  KEY,
-  arg("group", "string"),
-  arg("consumer", "string"),
-  arg("min-idle-time", "string"),
-];
+const CLAIM_ARGUMENTS = "key group consumer min-idle-time";
 
-/** XCLAIM key group consumer min-idle-time id [id ...] [IDLE ms] [TIME unix-time-milliseconds] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id] */
 export const xclaim: WriteCommand = write("xclaim", "stream", {
   summary: "Transfers pending entries to a consumer",
   complexity: "O(log N) where N is the number of pending entries of the group",
   since: "5.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    ...CLAIM_ARGUMENTS,
-    multiple(arg("id", "string")),
-    optional(arg("ms", "integer", "IDLE")),
-    optional(arg("unix-time-milliseconds", "unix-time", "TIME")),
-    optional(arg("count", "integer", "RETRYCOUNT")),
-    optional(word("FORCE")),
-    optional(word("JUSTID")),
-    optional(arg("lastid", "string", "LASTID")),
-  ],
+  syntax:
+    `${CLAIM_ARGUMENTS} id... [IDLE ms:integer] [TIME unix-time-milliseconds:unix-time] ` +
+    "[RETRYCOUNT count:integer] [FORCE] [JUSTID] [LASTID lastid]",
   tips: ["nondeterministic_output"],
   cost: namedEntriesCost(5, true),
   run: runXclaim,
@@ -155,19 +142,13 @@ function readValue(
   return null;
 }
 
-/** XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID] */
 export const xautoclaim: WriteCommand = write("xautoclaim", "stream", {
   summary: "Transfers idle pending entries to a consumer",
   complexity: "O(1) if COUNT is small",
   since: "6.2.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [
-    ...CLAIM_ARGUMENTS,
-    arg("start", "string"),
-    optional(arg("count", "integer", "COUNT")),
-    optional(word("JUSTID")),
-  ],
+  syntax: `${CLAIM_ARGUMENTS} start [COUNT count:integer] [JUSTID]`,
   history: [["7.0.0", "Also returns the pending IDs that were deleted from the stream."]],
   tips: ["nondeterministic_output"],
   cost: autoClaimCost,

@@ -1,7 +1,7 @@
 /** The commands that acknowledge, delete and trim the entries of a stream. */
 import { StreamId } from "@ferrite/storage";
 import { LEVEL_0_2 } from "../../feature-level.ts";
-import { arg, block, KEY, keyAt, multiple, write, type SharedFacts } from "../builders.ts";
+import { keyAt, write, type SharedFacts } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -97,14 +97,13 @@ function readOptions(argv: Argv, from: number): Options | string {
   return options;
 }
 
-/** XACK key group id [id ...] */
 export const xack: WriteCommand = write("xack", "stream", {
   summary: "Acknowledges entries, removing them from the pending list of a consumer group",
   complexity: "O(1) for each ID",
   since: "5.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [KEY, arg("group", "string"), multiple(arg("id", "string"))],
+  syntax: "key group id...",
   cost: costPerArgument(SEEK_NS),
   run(context) {
     const { argv, keyspace, reply } = context;
@@ -134,22 +133,20 @@ const DELETION = {
   cost: deletionCost,
 } satisfies SharedFacts;
 
-/** XACKDEL key group [KEEPREF | DELREF | ACKED] IDS numids id [id ...] */
 export const xackdel: WriteCommand = write("xackdel", DELETION, {
   summary: "Acknowledges entries for a consumer group and deletes them from the stream",
   keySpecs: [keyAt(1, "RW", "update", "delete")],
-  arguments: [KEY, arg("group", "string"), POLICY_ARGUMENT, IDS_ARGUMENT],
+  syntax: `key group ${POLICY_ARGUMENT} ${IDS_ARGUMENT}`,
   run: (context) => deleteEntries(context, true),
 });
 
-/** XDEL key id [id ...] */
 export const xdel: WriteCommand = write("xdel", "stream", {
   summary: "Deletes entries from a stream by ID and returns the number deleted",
   complexity: "O(1) for each ID",
   since: "5.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, multiple(arg("id", "string"))],
+  syntax: "key id...",
   cost: namedEntriesCost(2, false),
   run(context) {
     const { argv, keyspace, reply } = context;
@@ -170,21 +167,19 @@ export const xdel: WriteCommand = write("xdel", "stream", {
   },
 });
 
-/** XDELEX key [KEEPREF | DELREF | ACKED] IDS numids id [id ...] */
 export const xdelex: WriteCommand = write("xdelex", DELETION, {
   summary: "Deletes stream entries, with a choice of how to treat references from consumer groups",
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, POLICY_ARGUMENT, IDS_ARGUMENT],
+  syntax: `key ${POLICY_ARGUMENT} ${IDS_ARGUMENT}`,
   run: (context) => deleteEntries(context, false),
 });
 
-/** XTRIM key <MAXLEN | MINID> [= | ~] threshold [LIMIT count] [KEEPREF | DELREF | ACKED] */
 export const xtrim: WriteCommand = write("xtrim", "stream", {
   summary: "Removes the oldest entries of a stream",
   complexity: "O(N) where N is the number of entries removed, with a small constant",
   since: "5.0.0",
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, block("trim", ...TRIM_ARGUMENTS, POLICY_ARGUMENT)],
+  syntax: `key <trim: ${TRIM_ARGUMENTS} ${POLICY_ARGUMENT}>`,
   history: [
     ["6.2.0", "Added the `MINID` and `LIMIT` options."],
     ["8.2.0", "Added the `KEEPREF`, `DELREF` and `ACKED` options."],

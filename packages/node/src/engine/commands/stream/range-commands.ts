@@ -1,5 +1,5 @@
 /** XLEN, XRANGE and XREVRANGE. */
-import { arg, KEY, keyAt, optional, read } from "../builders.ts";
+import { keyAt, read } from "../builders.ts";
 import type { ReadCommand, KeyContext } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { streamRangeCost } from "./costs.ts";
@@ -10,13 +10,12 @@ import { parseInteger } from "../arguments/integer.ts";
 import { parseRangeEnd, parseRangeStart } from "./parse-stream-id.ts";
 import { replyBackwards, replyForwards } from "./reply-entry.ts";
 
-/** XLEN key */
 export const xlen: ReadCommand = read("xlen", "stream", {
   summary: "Returns the number of entries of a stream",
   since: "5.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
-  arguments: [KEY],
+  syntax: "key",
   run(context) {
     const ref = openStreamToRead(context, 1);
     if (ref === OTHER_TYPE) return;
@@ -24,33 +23,21 @@ export const xlen: ReadCommand = read("xlen", "stream", {
   },
 });
 
-/** XRANGE key start end [COUNT count] */
 export const xrange: ReadCommand = read("xrange", "stream", {
   summary: "Returns the entries between two IDs",
   complexity: "O(N) where N is the number of entries returned",
   since: "5.0.0",
-  arguments: [
-    KEY,
-    arg("start", "string"),
-    arg("end", "string"),
-    optional(arg("count", "integer", "COUNT")),
-  ],
+  syntax: "key start end [COUNT count:integer]",
   history: [["6.2.0", "Added exclusive ranges with `(`."]],
   cost: streamRangeCost(2, 3),
   run: (context) => runRange(context, false),
 });
 
-/** XREVRANGE key end start [COUNT count] */
 export const xrevrange: ReadCommand = read("xrevrange", "stream", {
   summary: "Returns the entries between two IDs, the latest first",
   complexity: "O(N) where N is the number of entries returned",
   since: "5.0.0",
-  arguments: [
-    KEY,
-    arg("end", "string"),
-    arg("start", "string"),
-    optional(arg("count", "integer", "COUNT")),
-  ],
+  syntax: "key end start [COUNT count:integer]",
   history: [["6.2.0", "Added exclusive ranges with `(`."]],
   cost: streamRangeCost(3, 2),
   run: (context) => runRange(context, true),

@@ -1,16 +1,12 @@
 /** KEEPREF, DELREF and ACKED: how the removal of an entry of the open stream treats the consumer groups that refer to it. */
 import { StreamId, type Streams, type StreamTrim } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
-import { arg, block, multiple, oneOf, optional, word } from "../builders.ts";
-import type { CommandArgument } from "../command.ts";
 import { IdList } from "./id-list.ts";
 
 const POLICIES = ["KEEPREF", "DELREF", "ACKED"] as const;
 export type ReferencePolicy = (typeof POLICIES)[number];
 
-export const POLICY_ARGUMENT: CommandArgument = optional(
-  oneOf("condition", ...POLICIES.map((token) => word(token))),
-);
+export const POLICY_ARGUMENT: string = `[condition: ${POLICIES.join(" | ")}]`;
 
 const LAST_ID = new StreamId().toLast();
 const slowest = new StreamId();
@@ -74,7 +70,4 @@ export function trimStream(
   return removed.count;
 }
 
-export const IDS_ARGUMENT: CommandArgument = {
-  ...block("ids", arg("numids", "integer"), multiple(arg("id", "string"))),
-  token: "IDS",
-};
+export const IDS_ARGUMENT = "IDS <ids: numids:integer id...>";

@@ -1,20 +1,16 @@
 /** Parses the options of XADD and XTRIM, and the ID of a new entry. */
 import { StreamId, type StreamTrim } from "@ferrite/storage";
-import type { KeyContext, WriteContext, CommandArgument } from "../command.ts";
+import type { KeyContext, WriteContext } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { INVALID_ID, readId, readNewId } from "./parse-stream-id.ts";
 import { FEATURE_LEVEL_MAX } from "../../feature-level.ts";
 import { policyAt, type ReferencePolicy } from "./references.ts";
 import { hasRedis8Options } from "../../replay/level-rules.ts";
-import { arg, oneOf, optional, word } from "../builders.ts";
 
-export const TRIM_ARGUMENTS: readonly CommandArgument[] = [
-  oneOf("strategy", word("MAXLEN"), { ...word("MINID"), since: "6.2.0" }),
-  optional(oneOf("operator", word("=", "equal"), word("~", "approximately"))),
-  arg("threshold", "string"),
-  { ...optional(arg("count", "integer", "LIMIT")), since: "6.2.0" },
-];
+export const TRIM_ARGUMENTS: string =
+  "<strategy: MAXLEN | MINID@6.2.0> [operator: =(equal) | ~(approximately)] threshold " +
+  "[LIMIT count:integer]@6.2.0";
 
 /** The most rows that an approximate trim without LIMIT removes, which bounds its duration. */
 const ROWS_TRIMMED = 100;

@@ -1,16 +1,5 @@
 import { STREAM_ENTRY_BYTES_MAX } from "@ferrite/storage";
-import {
-  after,
-  arg,
-  block,
-  KEY,
-  keyAt,
-  multiple,
-  oneOf,
-  optional,
-  word,
-  write,
-} from "../builders.ts";
+import { keyAt, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
@@ -24,7 +13,6 @@ import { POLICY_ARGUMENT, trimStream } from "./references.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { MurmurHash64 } from "../algorithms/murmur-hash.ts";
 
-/** XADD key [NOMKSTREAM] [KEEPREF | DELREF | ACKED] [IDMPAUTO pid | IDMP pid iid] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] <* | id> field value [field value ...] */
 export const xadd: WriteCommand = write("xadd", "stream", {
   summary: "Appends an entry to a stream, and can trim the stream",
   differs: "an entry is limited to 400 MiB, and a producer ID or idempotent ID to 1,024 bytes",
@@ -34,24 +22,10 @@ export const xadd: WriteCommand = write("xadd", "stream", {
   keySpecs: [
     { notes: "Trimming removes entries, so it counts as an update", ...keyAt(1, "RW", "update") },
   ],
-  arguments: [
-    KEY,
-    { ...optional(word("NOMKSTREAM")), since: "6.2.0" },
-    POLICY_ARGUMENT,
-    {
-      ...optional(
-        oneOf(
-          "idmp",
-          arg("pid", "string", "IDMPAUTO"),
-          after("IDMP", block("idmp", arg("pid", "string"), arg("iid", "string"))),
-        ),
-      ),
-      since: "8.6.0",
-    },
-    optional(block("trim", ...TRIM_ARGUMENTS)),
-    oneOf("id-selector", word("*", "auto-id"), arg("id", "string")),
-    multiple(block("data", arg("field", "string"), arg("value", "string"))),
-  ],
+  syntax:
+    `key [NOMKSTREAM]@6.2.0 ${POLICY_ARGUMENT} [idmp: IDMPAUTO pid | ` +
+    `IDMP <idmp: pid iid>]@8.6.0 [trim: ${TRIM_ARGUMENTS}] <id-selector: *(auto-id) | id> ` +
+    "<data: field value>...",
   history: [
     ["6.2.0", "Added the `NOMKSTREAM`, `MINID` and `LIMIT` options."],
     ["7.0.0", "Added the `<ms>-*` ID form, for which the server generates the sequence number."],

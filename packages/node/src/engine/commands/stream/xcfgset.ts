@@ -1,5 +1,5 @@
 import { LEVEL_0_2 } from "../../feature-level.ts";
-import { arg, KEY, keyAt, optional, write } from "../builders.ts";
+import { keyAt, write } from "../builders.ts";
 import type { WriteCommand } from "../command.ts";
 import { integerAt } from "../arguments/integer.ts";
 import { NO_SUCH_KEY, NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -7,7 +7,6 @@ import { OTHER_TYPE } from "../lookup.ts";
 import { idempotencyResetCost } from "./costs.ts";
 import { openStream } from "./open-stream.ts";
 
-/** XCFGSET key [IDMP-DURATION seconds] [IDMP-MAXSIZE count] */
 export const xcfgset: WriteCommand = write("xcfgset", "stream", {
   summary: "Sets how many idempotent IDs a stream remembers, and for how long",
   complexity: "O(N) for the N idempotent IDs that a change discards",
@@ -15,11 +14,7 @@ export const xcfgset: WriteCommand = write("xcfgset", "stream", {
   needsLevel: LEVEL_0_2,
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    optional(arg("idmp-duration", "integer", "IDMP-DURATION")),
-    optional(arg("idmp-maxsize", "integer", "IDMP-MAXSIZE")),
-  ],
+  syntax: "key [IDMP-DURATION idmp-duration:integer] [IDMP-MAXSIZE idmp-maxsize:integer]",
   cost: idempotencyResetCost,
   run(context) {
     const { argv, keyspace, reply } = context;

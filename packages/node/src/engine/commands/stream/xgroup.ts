@@ -1,7 +1,7 @@
 /** XGROUP and its subcommands. */
 import { StreamId, UNKNOWN_READ, type EntryRef, type Counter } from "@ferrite/storage";
 import { ArgumentRange } from "../arguments/argument-range.ts";
-import { arg, container, KEY, keyAt, oneOf, optional, read, word, write } from "../builders.ts";
+import { container, keyAt, read, write } from "../builders.ts";
 import type {
   ContainerCommand,
   ReadCommand,
@@ -75,19 +75,14 @@ function entriesReadOf(
   return !olderRedis?.acceptsAnyEntriesRead && entriesRead > added ? added : entriesRead;
 }
 
-/** XGROUP CREATE key groupname <id | $> [MKSTREAM] [ENTRIESREAD entries_read] */
 const xgroupCreate: WriteCommand = write("xgroup|create", "stream", {
   summary: "Creates a consumer group",
   since: "5.0.0",
   flags: ["denyoom"],
   keySpecs: [keyAt(2, "RW", "insert")],
-  arguments: [
-    KEY,
-    arg("group", "string"),
-    oneOf("id-selector", arg("id", "string"), word("$", "new-id")),
-    optional(word("MKSTREAM")),
-    { ...optional(arg("entriesread", "integer", "ENTRIESREAD")), displayText: "entries-read" },
-  ],
+  syntax:
+    "key group <id-selector: id | $(new-id)> [MKSTREAM] " +
+    "[ENTRIESREAD entriesread(entries-read):integer]",
   history: [["7.0.0", "Added the `ENTRIESREAD` option."]],
   cost: costPerArgument(SEEK_NS),
   run(context) {
@@ -122,17 +117,11 @@ const ARGUMENTS_MAX = 8;
 
 const id = new StreamId();
 
-/** XGROUP SETID key groupname <id | $> [ENTRIESREAD entries_read] */
 const xgroupSetid: WriteCommand = write("xgroup|setid", "stream", {
   summary: "Sets the last-delivered ID of a consumer group",
   since: "5.0.0",
   keySpecs: [keyAt(2, "RW", "update")],
-  arguments: [
-    KEY,
-    arg("group", "string"),
-    oneOf("id-selector", arg("id", "string"), word("$", "new-id")),
-    { ...optional(arg("entriesread", "integer", "ENTRIESREAD")), displayText: "entries-read" },
-  ],
+  syntax: "key group <id-selector: id | $(new-id)> [ENTRIESREAD entriesread(entries-read):integer]",
   history: [["7.0.0", "Added the `ENTRIESREAD` option."]],
   cost: costPerArgument(SEEK_NS),
   run(context) {
@@ -154,13 +143,12 @@ const xgroupSetid: WriteCommand = write("xgroup|setid", "stream", {
   },
 });
 
-/** XGROUP DESTROY key groupname */
 const xgroupDestroy: WriteCommand = write("xgroup|destroy", "stream", {
   summary: "Removes a consumer group",
   complexity: "O(N) where N is the number of pending entries of the group",
   since: "5.0.0",
   keySpecs: [keyAt(2, "RW", "delete")],
-  arguments: [KEY, arg("group", "string")],
+  syntax: "key group",
   cost: costPerArgument(SEEK_NS),
   run(context) {
     const { argv, keyspace, reply } = context;
@@ -176,13 +164,12 @@ const xgroupDestroy: WriteCommand = write("xgroup|destroy", "stream", {
   },
 });
 
-/** XGROUP CREATECONSUMER key groupname consumername */
 const xgroupCreateconsumer: WriteCommand = write("xgroup|createconsumer", "stream", {
   summary: "Creates a consumer in a group",
   since: "6.2.0",
   flags: ["denyoom"],
   keySpecs: [keyAt(2, "RW", "insert")],
-  arguments: [KEY, arg("group", "string"), arg("consumer", "string")],
+  syntax: "key group consumer",
   cost: costPerArgument(SEEK_NS),
   run(context) {
     const { argv, keyspace, reply } = context;
@@ -198,12 +185,11 @@ const xgroupCreateconsumer: WriteCommand = write("xgroup|createconsumer", "strea
   },
 });
 
-/** XGROUP DELCONSUMER key groupname consumername */
 const xgroupDelconsumer: WriteCommand = write("xgroup|delconsumer", "stream", {
   summary: "Removes a consumer with its pending entries",
   since: "5.0.0",
   keySpecs: [keyAt(2, "RW", "delete")],
-  arguments: [KEY, arg("group", "string"), arg("consumer", "string")],
+  syntax: "key group consumer",
   cost: consumerRemovalCost,
   run(context) {
     const { argv, keyspace, reply } = context;
@@ -221,7 +207,6 @@ const xgroupDelconsumer: WriteCommand = write("xgroup|delconsumer", "stream", {
   },
 });
 
-/** XGROUP HELP */
 const xgroupHelp: ReadCommand = read("xgroup|help", "stream", {
   summary: "Returns help text for the subcommands",
   since: "5.0.0",
@@ -246,7 +231,6 @@ const xgroupHelp: ReadCommand = read("xgroup|help", "stream", {
   },
 });
 
-/** XGROUP CREATE | CREATECONSUMER | DELCONSUMER | DESTROY | HELP | SETID */
 export const xgroup: ContainerCommand = container("xgroup", "stream", {
   summary: "A container for commands that manage consumer groups",
   since: "5.0.0",

@@ -7,7 +7,7 @@ import {
   type StreamHead,
 } from "@ferrite/storage";
 import { parseInteger } from "../arguments/integer.ts";
-import { arg, block, container, KEY, keyAt, optional, read, word } from "../builders.ts";
+import { container, keyAt, read } from "../builders.ts";
 import type { ContainerCommand, KeyContext, ReadCommand } from "../command.ts";
 import { addEffort } from "../effort.ts";
 import { NOT_AN_INTEGER, NO_SUCH_KEY } from "../error-texts.ts";
@@ -121,14 +121,10 @@ function replyProgress(reply: Reply, head: StreamHead, record: GroupRecord): voi
 
 const STREAM = { group: "stream", since: "5.0.0" } as const;
 
-/** XINFO STREAM key [FULL [COUNT count]] */
 const xinfoStream: ReadCommand = read("xinfo|stream", STREAM, {
   summary: "Returns information about a stream",
   keySpecs: [keyAt(2, "RO", "access")],
-  arguments: [
-    KEY,
-    optional(block("full-block", word("FULL"), optional(arg("count", "integer", "COUNT")))),
-  ],
+  syntax: "key [full-block: FULL [COUNT count:integer]]",
   history: [
     ["6.0.0", "Added the `FULL` option."],
     [
@@ -249,11 +245,10 @@ function replyAll(context: KeyContext, most: number): void {
   for (let rank = 0; rank < head.groups.count; rank += 1) replyGroupInFull(context, rank, most);
 }
 
-/** XINFO GROUPS key */
 const xinfoGroups: ReadCommand = read("xinfo|groups", STREAM, {
   summary: "Returns information about the consumer groups of a stream",
   keySpecs: [keyAt(2, "RO", "access")],
-  arguments: [KEY],
+  syntax: "key",
   history: [["7.0.0", "Added the `entries-read` and `lag` fields."]],
   cost: groupsInfoCost,
   run(context) {
@@ -276,12 +271,11 @@ const xinfoGroups: ReadCommand = read("xinfo|groups", STREAM, {
   },
 });
 
-/** XINFO CONSUMERS key groupname */
 const xinfoConsumers: ReadCommand = read("xinfo|consumers", STREAM, {
   summary: "Returns information about the consumers of a group",
   history: [["7.2.0", "Added the `inactive` field."]],
   keySpecs: [keyAt(2, "RO", "access")],
-  arguments: [KEY, arg("group", "string")],
+  syntax: "key group",
   tips: ["nondeterministic_output"],
   cost: consumersInfoCost,
   run(context) {
@@ -309,7 +303,6 @@ const xinfoConsumers: ReadCommand = read("xinfo|consumers", STREAM, {
   },
 });
 
-/** XINFO HELP */
 const xinfoHelp: ReadCommand = read("xinfo|help", STREAM, {
   summary: "Returns help text for the subcommands",
   flags: ["loading", "stale"],
@@ -325,7 +318,6 @@ const xinfoHelp: ReadCommand = read("xinfo|help", STREAM, {
   },
 });
 
-/** XINFO CONSUMERS | GROUPS | HELP | STREAM */
 export const xinfo: ContainerCommand = container("xinfo", "stream", {
   summary: "A container for commands that describe streams",
   since: "5.0.0",

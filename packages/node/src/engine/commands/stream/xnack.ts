@@ -2,7 +2,7 @@ import { StreamId, subtractCounters, type Counter } from "@ferrite/storage";
 import { LEVEL_0_4 } from "../../feature-level.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { INT64_MAX, parseInteger, integerAt } from "../arguments/integer.ts";
-import { arg, KEY, keyAt, oneOf, optional, word, write } from "../builders.ts";
+import { keyAt, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { NOT_AN_INTEGER } from "../error-texts.ts";
 import { ENTRIES_RELEASED, KeyEvent } from "../key-event.ts";
@@ -13,7 +13,6 @@ import { IDS_ARGUMENT } from "./references.ts";
 import { closeGroup, noGroup, openGroup, openStream } from "./open-stream.ts";
 import { parseId, areIds } from "./parse-stream-id.ts";
 
-/** XNACK key group <SILENT | FAIL | FATAL> IDS numids id [id ...] [RETRYCOUNT count] [FORCE] */
 export const xnack: WriteCommand = write("xnack", "stream", {
   summary: "Releases pending entries, so that any consumer can claim them at once",
   complexity: "O(1) for each ID",
@@ -21,14 +20,7 @@ export const xnack: WriteCommand = write("xnack", "stream", {
   needsLevel: LEVEL_0_4,
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    arg("group", "string"),
-    oneOf("mode", word("SILENT"), word("FAIL"), word("FATAL")),
-    IDS_ARGUMENT,
-    optional(arg("count", "integer", "RETRYCOUNT")),
-    optional(word("FORCE")),
-  ],
+  syntax: `key group <mode: SILENT | FAIL | FATAL> ${IDS_ARGUMENT} [RETRYCOUNT count:integer] [FORCE]`,
   cost: releaseCost,
   run: runXnack,
 });

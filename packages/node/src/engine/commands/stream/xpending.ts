@@ -1,5 +1,5 @@
 import { StreamId } from "@ferrite/storage";
-import { arg, block, KEY, optional, read } from "../builders.ts";
+import { read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { addEffort } from "../effort.ts";
@@ -12,27 +12,14 @@ import { replyId } from "./stream-id-text.ts";
 import { pendingCost } from "./costs.ts";
 import { integerAt } from "../arguments/integer.ts";
 
-/** XPENDING key group [[IDLE min-idle-time] start end count [consumer]] */
 export const xpending: ReadCommand = read("xpending", "stream", {
   summary: "Returns the pending entries of a consumer group",
   complexity:
     "O(N) in the entries returned and, for the summary, the consumers; O(M) for M entries " +
     "scanned with `IDLE`",
   since: "5.0.0",
-  arguments: [
-    KEY,
-    arg("group", "string"),
-    optional(
-      block(
-        "filters",
-        { ...optional(arg("min-idle-time", "integer", "IDLE")), since: "6.2.0" },
-        arg("start", "string"),
-        arg("end", "string"),
-        arg("count", "integer"),
-        optional(arg("consumer", "string")),
-      ),
-    ),
-  ],
+  syntax:
+    "key group [filters: [IDLE min-idle-time:integer]@6.2.0 start end count:integer [consumer]]",
   history: [["6.2.0", "Added the `IDLE` option and exclusive ranges."]],
   tips: ["nondeterministic_output"],
   cost: pendingCost,

@@ -1,5 +1,5 @@
 import { StreamId, ValueType, type KeyspaceApi } from "@ferrite/storage";
-import { arg, block, KEY, multiple, optional, read } from "../builders.ts";
+import { read } from "../builders.ts";
 import type { AwaitedRead, KeyContext, ReadCommand } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { STREAM_QUEUE } from "../wait-queues.ts";
@@ -61,7 +61,6 @@ function readBeforeLastEntry({ streams }: KeyspaceApi, id: StreamId): boolean {
   return id.decrement();
 }
 
-/** XREAD [COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...] */
 export const xread: ReadCommand = read("xread", "stream", {
   summary:
     "Returns the stream entries after the given IDs, optionally blocking until there are some",
@@ -75,11 +74,7 @@ export const xread: ReadCommand = read("xread", "stream", {
       findKeys: { kind: "range", lastKey: -1, keyStep: 1, limit: 2 },
     },
   ],
-  arguments: [
-    optional(arg("count", "integer", "COUNT")),
-    optional(arg("milliseconds", "integer", "BLOCK")),
-    { ...block("streams", multiple(KEY), multiple(arg("id", "string"))), token: "STREAMS" },
-  ],
+  syntax: "[COUNT count:integer] [BLOCK milliseconds:integer] STREAMS <streams: key... id...>",
   cost: streamReadCost,
   run(context) {
     const { keyspace, reply } = context;

@@ -1,5 +1,5 @@
 import { StreamId, ValueType } from "@ferrite/storage";
-import { after, arg, block, KEY, multiple, optional, word, write } from "../builders.ts";
+import { write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { groupQueue } from "../wait-queues.ts";
@@ -75,7 +75,6 @@ function serveConsumer(context: WriteContext, index: number): void {
   });
 }
 
-/** XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] STREAMS key [key ...] id [id ...] */
 export const xreadgroup: WriteCommand = write("xreadgroup", "stream", {
   summary: "Returns new or pending entries for a consumer in a group, optionally blocking",
   differs: "`CLAIM` scans all pending entries of the group",
@@ -89,14 +88,9 @@ export const xreadgroup: WriteCommand = write("xreadgroup", "stream", {
       findKeys: { kind: "range", lastKey: -1, keyStep: 1, limit: 2 },
     },
   ],
-  arguments: [
-    after("GROUP", block("group-block", arg("group", "string"), arg("consumer", "string"))),
-    optional(arg("count", "integer", "COUNT")),
-    optional(arg("milliseconds", "integer", "BLOCK")),
-    optional(arg("min-idle-time", "integer", "CLAIM")),
-    optional(word("NOACK")),
-    { ...block("streams", multiple(KEY), multiple(arg("id", "string"))), token: "STREAMS" },
-  ],
+  syntax:
+    "GROUP <group-block: group consumer> [COUNT count:integer] [BLOCK milliseconds:integer] " +
+    "[CLAIM min-idle-time:integer] [NOACK] STREAMS <streams: key... id...>",
   cost: groupReadCost,
   run: runXreadgroup,
   waits: {

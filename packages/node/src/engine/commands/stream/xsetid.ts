@@ -1,5 +1,5 @@
 import { StreamId, type Counter } from "@ferrite/storage";
-import { arg, KEY, keyAt, optional, write } from "../builders.ts";
+import { keyAt, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { NO_SUCH_KEY, NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -9,18 +9,13 @@ import { openStream } from "./open-stream.ts";
 import { INVALID_ID, parseId, readId } from "./parse-stream-id.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
 
-/** XSETID key last-id [ENTRIESADDED entries_added] [MAXDELETEDID max_deleted_entry_id] */
 export const xsetid: WriteCommand = write("xsetid", "stream", {
   summary: "Sets the last ID of a stream, for replication",
   since: "5.0.0",
   flags: ["denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [
-    KEY,
-    arg("last-id", "string"),
-    { ...optional(arg("entries-added", "integer", "ENTRIESADDED")), since: "7.0.0" },
-    { ...optional(arg("max-deleted-id", "string", "MAXDELETEDID")), since: "7.0.0" },
-  ],
+  syntax:
+    "key last-id [ENTRIESADDED entries-added:integer]@7.0.0 [MAXDELETEDID max-deleted-id]@7.0.0",
   history: [["7.0.0", "Added the `ENTRIESADDED` and `MAXDELETEDID` options."]],
   cost: costPerArgument(SEEK_NS),
   run(context) {

@@ -2,8 +2,7 @@
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 import { xxh3 } from "../algorithms/xxh3.ts";
-import { arg } from "../builders.ts";
-import type { CommandArgument, KeyContext } from "../command.ts";
+import type { KeyContext } from "../command.ts";
 import type { Cost } from "../views/budget-view.ts";
 import { valueCost } from "./costs.ts";
 import { refused } from "../error-texts.ts";
@@ -14,10 +13,9 @@ export type Comparison = (typeof COMPARISONS)[number];
 const DIGEST_DIGITS = 16;
 const DIGEST_NS_PER_BYTE = 20;
 
-export const COMPARISON_ARGUMENTS: readonly CommandArgument[] = COMPARISONS.map((token) =>
-  token.startsWith("IFD")
-    ? arg(`${token.toLowerCase()}-digest`, "integer", token)
-    : arg(`${token.toLowerCase()}-value`, "string", token),
+export const COMPARISON_ARGUMENTS: readonly string[] = COMPARISONS.map(
+  (token) =>
+    `${token} ${token.toLowerCase()}-${token.startsWith("IFD") ? "digest:integer" : "value"}`,
 );
 
 export function comparisonAt(argv: Argv, index: number): Comparison | undefined {

@@ -6,7 +6,7 @@ import {
   parseInt64,
   parseSmallInteger,
 } from "../arguments/integer.ts";
-import { arg, KEY, write, type SharedFacts } from "../builders.ts";
+import { write, type SharedFacts } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
 import { NOT_A_FLOAT, NOT_AN_INTEGER } from "../error-texts.ts";
@@ -60,24 +60,21 @@ const COUNTER = {
   flags: ["denyoom", "fast"],
 } satisfies SharedFacts;
 
-/** INCR key */
 export const incr: WriteCommand = write("incr", COUNTER, {
   summary: "Increments an integer by one",
-  arguments: [KEY],
+  syntax: "key",
   run: (context) => increment(context, 1),
 });
 
-/** DECR key */
 export const decr: WriteCommand = write("decr", COUNTER, {
   summary: "Decrements an integer by one",
-  arguments: [KEY],
+  syntax: "key",
   run: (context) => increment(context, -1),
 });
 
-/** INCRBY key increment */
 export const incrby: WriteCommand = write("incrby", COUNTER, {
   summary: "Increments an integer by a given amount",
-  arguments: [KEY, arg("increment", "integer")],
+  syntax: "key increment:integer",
   run(context) {
     const { argv } = context;
     const by = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
@@ -86,10 +83,9 @@ export const incrby: WriteCommand = write("incrby", COUNTER, {
   },
 });
 
-/** DECRBY key decrement */
 export const decrby: WriteCommand = write("decrby", COUNTER, {
   summary: "Decrements an integer by a given amount",
-  arguments: [KEY, arg("decrement", "integer")],
+  syntax: "key decrement:integer",
   run(context) {
     const { argv, reply } = context;
     const by = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
@@ -100,12 +96,11 @@ export const decrby: WriteCommand = write("decrby", COUNTER, {
   },
 });
 
-/** INCRBYFLOAT key increment */
 export const incrbyfloat: WriteCommand = write("incrbyfloat", "string", {
   summary: "Increments a floating-point number by a given amount",
   since: "2.6.0",
   flags: ["denyoom", "fast"],
-  arguments: [KEY, arg("increment", "double")],
+  syntax: "key increment:double",
   cost: costPerArgument(3 * SEEK_NS),
   run(context) {
     const { argv, keyspace, reply } = context;

@@ -1,7 +1,7 @@
 /** DIGEST, and the commands that delete a string only if it has a given value. */
 import { ValueType } from "@ferrite/storage";
 import { LEVEL_0_2 } from "../../feature-level.ts";
-import { arg, KEY, keyAt, oneOf, optional, read, write } from "../builders.ts";
+import { keyAt, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
@@ -16,14 +16,13 @@ import {
 } from "./comparison.ts";
 import { findString, findStringToRead, NOT_A_STRING } from "./value.ts";
 
-/** DIGEST key */
 export const digest: ReadCommand = read("digest", "string", {
   summary: "Returns the XXH3 hash of a string, for `IFDEQ` and `IFDNE`",
   complexity: "O(N) where N is the length of the value",
   since: "8.4.0",
   needsLevel: LEVEL_0_2,
   flags: ["fast"],
-  arguments: [KEY],
+  syntax: "key",
   cost: digestCost,
   run: (context) => {
     const ref = findStringToRead(context, 1);
@@ -32,7 +31,6 @@ export const digest: ReadCommand = read("digest", "string", {
   },
 });
 
-/** DELEX key [IFEQ value | IFNE value | IFDEQ digest | IFDNE digest] */
 export const delex: WriteCommand = write("delex", "string", {
   summary: "Deletes a key if its value meets a condition",
   complexity: "O(N) where N is the length of the value",
@@ -40,7 +38,7 @@ export const delex: WriteCommand = write("delex", "string", {
   needsLevel: LEVEL_0_2,
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "delete", "variable_flags")],
-  arguments: [KEY, optional(oneOf("condition", ...COMPARISON_ARGUMENTS))],
+  syntax: `key [condition: ${COMPARISON_ARGUMENTS.join(" | ")}]`,
   keyFlagsOf: (argv) => [argv.count > 2 ? "RW" : "RM", "delete"],
   cost: conditionCost,
   run(context) {
@@ -76,7 +74,7 @@ export const delifeq: WriteCommand = write("delifeq", "string", {
   needsLevel: LEVEL_0_2,
   flags: ["fast"],
   keySpecs: [keyAt(1, "RM", "delete")],
-  arguments: [KEY, arg("value", "string")],
+  syntax: "key value",
   run: (context) => {
     const ref = findString(context, 1);
     if (ref !== NOT_A_STRING) deleteIf(context, meets(context, ref, "IFEQ", 2));

@@ -1,7 +1,7 @@
 /** The commands that return whole strings. */
 import { ValueType } from "@ferrite/storage";
 import { INVALID_EXPIRY } from "../arguments/expire-time.ts";
-import { arg, expirationOption, KEY, keyAt, keyRange, multiple, read, write } from "../builders.ts";
+import { expirationOption, keyAt, keyRange, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -10,26 +10,24 @@ import { valueCost } from "./costs.ts";
 import { parseSetOptions, readExpiry } from "./set-options.ts";
 import { findStringToRead, NOT_A_STRING, replyValue, storeArgument } from "./value.ts";
 
-/** GET key */
 export const get: ReadCommand = read("get", "string", {
   summary: "Returns the string value of a key",
   since: "1.0.0",
   flags: ["fast"],
-  arguments: [KEY],
+  syntax: "key",
   run(context) {
     const ref = findStringToRead(context, 1);
     if (ref !== NOT_A_STRING) replyValue(context, ref);
   },
 });
 
-/** MGET key [key ...] */
 export const mget: ReadCommand = read("mget", "string", {
   summary: "Returns several strings",
   complexity: "O(N) where N is the number of keys given",
   since: "1.0.0",
   flags: ["fast"],
   keySpecs: [keyRange(1, -1, "RO", "access")],
-  arguments: [multiple(KEY)],
+  syntax: "key...",
   tips: ["request_policy:multi_shard"],
   /** Keys of other types count as missing: MGET never fails. */
   run(context) {
@@ -42,13 +40,12 @@ export const mget: ReadCommand = read("mget", "string", {
   },
 });
 
-/** GETDEL key */
 export const getdel: WriteCommand = write("getdel", "string", {
   summary: "Returns a string and deletes its key",
   since: "6.2.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
-  arguments: [KEY],
+  syntax: "key",
   cost: valueCost,
   run(context) {
     const ref = findStringToRead(context, 1);
@@ -61,7 +58,6 @@ export const getdel: WriteCommand = write("getdel", "string", {
   },
 });
 
-/** GETEX key [EX s | PX ms | EXAT s | PXAT ms | PERSIST] */
 export const getex: WriteCommand = write("getex", "string", {
   summary: "Returns a string and optionally changes its expiration time",
   since: "6.2.0",
@@ -72,7 +68,7 @@ export const getex: WriteCommand = write("getex", "string", {
       ...keyAt(1, "RW", "access", "update"),
     },
   ],
-  arguments: [KEY, expirationOption("PERSIST")],
+  syntax: `key ${expirationOption("PERSIST")}`,
   cost: valueCost,
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
@@ -102,12 +98,11 @@ export const getex: WriteCommand = write("getex", "string", {
   },
 });
 
-/** GETSET key value */
 export const getset: WriteCommand = write("getset", "string", {
   summary: "Sets a string and returns its previous value",
   since: "1.0.0",
   flags: ["denyoom", "fast"],
-  arguments: [KEY, arg("value", "string")],
+  syntax: "key value",
   deprecatedSince: "6.2.0",
   replacedBy: "`SET` with the `!GET` argument",
   cost: valueCost,

@@ -3,7 +3,7 @@ import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { INVALID_EXPIRY, type ExpiryForm } from "../arguments/expire-time.ts";
 import { INT64_MAX, INT64_MIN, parseInt64 } from "../arguments/integer.ts";
-import { arg, expirationOption, KEY, oneOf, optional, word, write } from "../builders.ts";
+import { expirationOption, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -18,29 +18,26 @@ import {
   negated,
   type ExtendedFloat,
 } from "./extended-float.ts";
+import { parseSyntax } from "../syntax.ts";
 import { expiryOption, readExpiry } from "./set-options.ts";
 import { findString, NOT_A_STRING, storeText } from "./value.ts";
 
-/** INCREX key [BYFLOAT n | BYINT n] [SATURATE] [LBOUND n] [UBOUND n] [EX s | PX ms | EXAT s | PXAT ms | PERSIST] [ENX] */
+const SUMMARIES: Readonly<Record<string, { summary: string }>> = {
+  saturate: { summary: "Stops at the bound instead of refusing the increment" },
+  lowerbound: { summary: "The lowest allowed result" },
+  upperbound: { summary: "The highest allowed result" },
+  enx: { summary: "Sets the expiry only if the key has none" },
+};
+
 export const increx: WriteCommand = write("increx", "string", {
   summary: "Increments a number within bounds and optionally sets its expiration time",
   since: "8.8.0",
   needsLevel: LEVEL_0_4,
   flags: ["denyoom", "fast"],
-  arguments: [
-    KEY,
-    optional(
-      oneOf("increment", arg("float", "double", "BYFLOAT"), arg("integer", "integer", "BYINT")),
-    ),
-    {
-      ...optional(word("SATURATE")),
-      summary: "Stops at the bound instead of refusing the increment",
-    },
-    { ...optional(arg("lowerbound", "string", "LBOUND")), summary: "The lowest allowed result" },
-    { ...optional(arg("upperbound", "string", "UBOUND")), summary: "The highest allowed result" },
-    expirationOption("PERSIST"),
-    { ...optional(word("ENX")), summary: "Sets the expiry only if the key has none" },
-  ],
+  arguments: parseSyntax(
+    "key [increment: BYFLOAT float:double | BYINT integer:integer] [SATURATE] " +
+      `[LBOUND lowerbound] [UBOUND upperbound] ${expirationOption("PERSIST")} [ENX]`,
+  ).map((argument) => ({ ...argument, ...SUMMARIES[argument.name] })),
   cost: costPerArgument(3 * SEEK_NS),
   run(context) {
     const options = readOptions(context.argv);

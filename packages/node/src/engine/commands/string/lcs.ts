@@ -1,6 +1,6 @@
 import { ValueType } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
-import { arg, keyArg, keyRange, optional, read, word } from "../builders.ts";
+import { keyRange, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
@@ -125,20 +125,12 @@ function isSet(bits: Uint32Array, at: number): boolean {
 /** The size of a cell in Redis's table. Inputs that Redis rejects as too large get the same error here. */
 const CELL_BYTES = 4;
 
-/** LCS key1 key2 [LEN] [IDX] [MINMATCHLEN length] [WITHMATCHLEN] */
 export const lcs: ReadCommand = read("lcs", "string", {
   summary: "Finds the longest common subsequence of two strings",
   complexity: "O(N*M) for strings of N and M bytes",
   since: "7.0.0",
   keySpecs: [keyRange(1, 1, "RO", "access")],
-  arguments: [
-    keyArg("key1", 0),
-    keyArg("key2", 0),
-    optional(word("LEN")),
-    optional(word("IDX")),
-    optional(arg("min-match-len", "integer", "MINMATCHLEN")),
-    optional(word("WITHMATCHLEN")),
-  ],
+  syntax: "key1:key key2:key#0 [LEN] [IDX] [MINMATCHLEN min-match-len:integer] [WITHMATCHLEN]",
   cost: lcsCost,
   run(context) {
     const { reply } = context;

@@ -1,6 +1,6 @@
 /** The commands on the length and the parts of a string. */
 import { parseInteger, parseSmallInteger, integerAt } from "../arguments/integer.ts";
-import { arg, KEY, keyAt, read, write } from "../builders.ts";
+import { keyAt, read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, STRING_TOO_LONG } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -15,13 +15,12 @@ import {
   FIXED_STRING_LIMIT,
 } from "./value.ts";
 
-/** STRLEN key */
 export const strlen: ReadCommand = read("strlen", "string", {
   summary: "Returns the length of a string in bytes",
   since: "2.2.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
-  arguments: [KEY],
+  syntax: "key",
   run(context) {
     const ref = findStringToRead(context, 1);
     if (ref === NOT_A_STRING) return;
@@ -29,12 +28,11 @@ export const strlen: ReadCommand = read("strlen", "string", {
   },
 });
 
-/** GETRANGE key start end */
 export const getrange: ReadCommand = read("getrange", "string", {
   summary: "Returns a part of a string",
   complexity: "O(N) where N is the number of bytes returned",
   since: "2.4.0",
-  arguments: [KEY, arg("start", "integer"), arg("end", "integer")],
+  syntax: "key start:integer end:integer",
   run: getRange,
 });
 
@@ -43,13 +41,12 @@ export const substr: ReadCommand = read("substr", "string", {
   summary: "Returns a part of a string",
   complexity: "O(N) where N is the number of bytes returned",
   since: "1.0.0",
-  arguments: [KEY, arg("start", "integer"), arg("end", "integer")],
+  syntax: "key start:integer end:integer",
   deprecatedSince: "2.0.0",
   replacedBy: "`GETRANGE`",
   run: getRange,
 });
 
-/** SETRANGE key offset value */
 export const setrange: WriteCommand = write("setrange", "string", {
   summary: "Overwrites a part of a string",
   differs: FIXED_STRING_LIMIT,
@@ -57,7 +54,7 @@ export const setrange: WriteCommand = write("setrange", "string", {
   since: "2.2.0",
   flags: ["denyoom"],
   keySpecs: [keyAt(1, "RW", "update")],
-  arguments: [KEY, arg("offset", "integer"), arg("value", "string")],
+  syntax: "key offset:integer value",
   grows: { lengthOf: (argv) => parseSmallInteger(argv.buffer, argv.starts[2], argv.ends[2]) },
   cost: growthCost((argv) => integerAt(argv, 2)),
   run(context) {
@@ -81,7 +78,6 @@ export const setrange: WriteCommand = write("setrange", "string", {
   },
 });
 
-/** APPEND key value */
 export const append: WriteCommand = write("append", "string", {
   summary: "Appends bytes to a string",
   differs: FIXED_STRING_LIMIT,
@@ -89,7 +85,7 @@ export const append: WriteCommand = write("append", "string", {
   since: "2.0.0",
   flags: ["denyoom", "fast"],
   keySpecs: [keyAt(1, "RW", "insert")],
-  arguments: [KEY, arg("value", "string")],
+  syntax: "key value",
   cost: appendCost,
   run(context) {
     const { argv, keyspace, reply } = context;

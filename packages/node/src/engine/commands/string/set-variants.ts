@@ -1,18 +1,7 @@
 /** The older variants of SET, and those for several keys. */
 import { LEVEL_0_2 } from "../../feature-level.ts";
 import { INVALID_EXPIRY, type ExpiryForm } from "../arguments/expire-time.ts";
-import {
-  arg,
-  block,
-  expirationOption,
-  KEY,
-  keyAt,
-  multiple,
-  oneOf,
-  optional,
-  word,
-  write,
-} from "../builders.ts";
+import { expirationOption, keyAt, write } from "../builders.ts";
 import type { WriteCommand, WriteContext, KeySpec } from "../command.ts";
 import { integerAt } from "../arguments/integer.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -25,7 +14,6 @@ import { storeArgument } from "./value.ts";
 
 const EVERY_OTHER: KeySpec["findKeys"] = { kind: "range", lastKey: -1, keyStep: 2, limit: 0 };
 
-/** SETNX key value */
 export const setnx: WriteCommand = write("setnx", "string", {
   summary: "Sets a string unless the key exists",
   since: "1.0.0",
@@ -33,7 +21,7 @@ export const setnx: WriteCommand = write("setnx", "string", {
   replacedBy: "`SET` with the `NX` argument",
   flags: ["denyoom", "fast"],
   keySpecs: [keyAt(1, "OW", "insert")],
-  arguments: [KEY, arg("value", "string")],
+  syntax: "key value",
   run(context) {
     if (findKey(context, 1) !== 0) return context.reply.integer(0);
     storeArgument(context, { key: 1, value: 2 }, 0);
@@ -42,7 +30,6 @@ export const setnx: WriteCommand = write("setnx", "string", {
   },
 });
 
-/** SETEX key seconds value */
 export const setex: WriteCommand = write("setex", "string", {
   summary: "Sets a string that expires after a given number of seconds",
   since: "2.0.0",
@@ -50,11 +37,10 @@ export const setex: WriteCommand = write("setex", "string", {
   replacedBy: "`SET` with the `EX` argument",
   flags: ["denyoom"],
   keySpecs: [keyAt(1, "OW", "update")],
-  arguments: [KEY, arg("seconds", "integer"), arg("value", "string")],
+  syntax: "key seconds:integer value",
   run: setExpiring("setex", { unit: "seconds", origin: "now" }),
 });
 
-/** PSETEX key milliseconds value */
 export const psetex: WriteCommand = write("psetex", "string", {
   summary: "Sets a string that expires after a given number of milliseconds",
   since: "2.6.0",
@@ -62,18 +48,17 @@ export const psetex: WriteCommand = write("psetex", "string", {
   replacedBy: "`SET` with the `PX` argument",
   flags: ["denyoom"],
   keySpecs: [keyAt(1, "OW", "update")],
-  arguments: [KEY, arg("milliseconds", "integer"), arg("value", "string")],
+  syntax: "key milliseconds:integer value",
   run: setExpiring("psetex", { unit: "milliseconds", origin: "now" }),
 });
 
-/** MSET key value [key value ...] */
 export const mset: WriteCommand = write("mset", "string", {
   summary: "Sets several strings",
   complexity: "O(N) where N is the number of keys given",
   since: "1.0.1",
   flags: ["denyoom"],
   keySpecs: [{ ...keyAt(1, "OW", "update"), findKeys: EVERY_OTHER }],
-  arguments: [multiple(block("data", KEY, arg("value", "string")))],
+  syntax: "<data: key value>...",
   tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
   run(context) {
     if (context.argv.count % 2 === 0) return context.reply.error(wrongArityText(mset));
@@ -82,14 +67,13 @@ export const mset: WriteCommand = write("mset", "string", {
   },
 });
 
-/** MSETNX key value [key value ...] */
 export const msetnx: WriteCommand = write("msetnx", "string", {
   summary: "Sets several strings if none of the keys exists",
   complexity: "O(N) where N is the number of keys given",
   since: "1.0.1",
   flags: ["denyoom"],
   keySpecs: [{ ...keyAt(1, "OW", "insert"), findKeys: EVERY_OTHER }],
-  arguments: [multiple(block("data", KEY, arg("value", "string")))],
+  syntax: "<data: key value>...",
   /** Sets no key if any of them exists. */
   run(context) {
     const { argv, reply } = context;
@@ -102,7 +86,6 @@ export const msetnx: WriteCommand = write("msetnx", "string", {
   },
 });
 
-/** MSETEX numkeys key value [key value ...] [NX | XX] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL] */
 export const msetex: WriteCommand = write("msetex", "string", {
   summary: "Sets several strings with one condition and expiration",
   complexity: "O(N) where N is the number of keys given",
@@ -116,12 +99,7 @@ export const msetex: WriteCommand = write("msetex", "string", {
       findKeys: { kind: "keynum", keyNumberIndex: 0, firstKey: 1, keyStep: 2 },
     },
   ],
-  arguments: [
-    arg("numkeys", "integer"),
-    ...msetnx.arguments,
-    optional(oneOf("condition", word("NX"), word("XX"))),
-    expirationOption("KEEPTTL"),
-  ],
+  syntax: `numkeys:integer <data: key value>... [condition: NX | XX] ${expirationOption("KEEPTTL")}`,
   tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
   run(context) {
     const { argv, reply } = context;

@@ -1,5 +1,5 @@
 import type { Argv } from "../../resp/argv.ts";
-import { arg, KEY, keyAt, oneOf, optional, word, write } from "../builders.ts";
+import { keyAt, write } from "../builders.ts";
 import type { KeyFlag, WriteCommand, WriteContext } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { INVALID_EXPIRY } from "../arguments/expire-time.ts";
@@ -14,7 +14,6 @@ const NO_EXPIRY = 0;
 const KEEP_EXPIRY = -1;
 const KEY_AND_VALUE = { key: 1, value: 2 } as const;
 
-/** SET key value [NX | XX | IFEQ v | IFNE v | IFDEQ digest | IFDNE digest] [GET] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL] */
 export const set: WriteCommand = write("set", "string", {
   summary: "Sets the string value of a key, with optional conditions and expiration",
   since: "1.0.0",
@@ -25,32 +24,12 @@ export const set: WriteCommand = write("set", "string", {
       ...keyAt(1, "RW", "access", "update", "variable_flags"),
     },
   ],
-  arguments: [
-    KEY,
-    arg("value", "string"),
-    {
-      ...optional(
-        oneOf(
-          "condition",
-          word("NX"),
-          word("XX"),
-          ...COMPARISON_ARGUMENTS.map((each) => ({ ...each, since: "8.4.0" })),
-        ),
-      ),
-      since: "2.6.12",
-    },
-    { ...optional(word("GET")), since: "6.2.0" },
-    optional(
-      oneOf(
-        "expiration",
-        { ...arg("seconds", "integer", "EX"), since: "2.6.12" },
-        { ...arg("milliseconds", "integer", "PX"), since: "2.6.12" },
-        { ...arg("unix-time-seconds", "unix-time", "EXAT"), since: "6.2.0" },
-        { ...arg("unix-time-milliseconds", "unix-time", "PXAT"), since: "6.2.0" },
-        { ...word("KEEPTTL"), since: "6.0.0" },
-      ),
-    ),
-  ],
+  syntax:
+    "key value [condition: NX | XX | " +
+    `${COMPARISON_ARGUMENTS.map((each) => `${each}@8.4.0`).join(" | ")}]@2.6.12 [GET]@6.2.0 ` +
+    "[expiration: EX seconds:integer@2.6.12 | PX milliseconds:integer@2.6.12 | " +
+    "EXAT unix-time-seconds:unix-time@6.2.0 | PXAT unix-time-milliseconds:unix-time@6.2.0 | " +
+    "KEEPTTL@6.0.0]",
   history: [
     ["2.6.12", "Added the `EX`, `PX`, `NX` and `XX` options."],
     ["6.0.0", "Added the `KEEPTTL` option."],

@@ -1,5 +1,5 @@
 /** The commands that query a t-digest. */
-import { arg, KEY, multiple, read, type SharedFacts } from "../builders.ts";
+import { read, type SharedFacts } from "../builders.ts";
 import type { ReadCommand, KeyContext } from "../command.ts";
 import { readNumber, replyCounts } from "../sketch/options.ts";
 import { digestQueryCost } from "./costs.ts";
@@ -69,10 +69,9 @@ const SUMMARY = {
   group: "probabilistic",
   since: "2.4.0",
   flags: ["fast"],
-  arguments: [KEY],
+  syntax: "key",
 } satisfies SharedFacts;
 
-/** TDIGEST.INFO key */
 export const tdigestInfo: ReadCommand = read("tdigest.info", SUMMARY, {
   summary: "Returns information about a t-digest",
   differs: "reads do not merge nodes, because reads never modify data",
@@ -97,7 +96,6 @@ export const tdigestInfo: ReadCommand = read("tdigest.info", SUMMARY, {
 const DIGEST_BYTES = 80;
 const NODE_BYTES = 16;
 
-/** TDIGEST.MIN key */
 export const tdigestMin: ReadCommand = read("tdigest.min", SUMMARY, {
   summary: "Returns the smallest value of a t-digest",
   run(context) {
@@ -106,7 +104,6 @@ export const tdigestMin: ReadCommand = read("tdigest.min", SUMMARY, {
   },
 });
 
-/** TDIGEST.MAX key */
 export const tdigestMax: ReadCommand = read("tdigest.max", SUMMARY, {
   summary: "Returns the largest value of a t-digest",
   run(context) {
@@ -121,11 +118,10 @@ const QUERY = {
   cost: digestQueryCost,
 } satisfies SharedFacts;
 
-/** TDIGEST.QUANTILE key quantile [quantile ...] */
 export const tdigestQuantile: ReadCommand = read("tdigest.quantile", QUERY, {
   summary: "Estimates the values at the given quantiles",
   complexity: "O(N*M) for N quantiles, M centroids",
-  arguments: [KEY, multiple(arg("quantile", "double"))],
+  syntax: "key quantile:double...",
   run(context) {
     const { argv, reply } = context;
     const digest = requireDigest(context);
@@ -141,11 +137,10 @@ export const tdigestQuantile: ReadCommand = read("tdigest.quantile", QUERY, {
   },
 });
 
-/** TDIGEST.CDF key value [value ...] */
 export const tdigestCdf: ReadCommand = read("tdigest.cdf", QUERY, {
   summary: "Estimates the fraction of observations below each given value",
   complexity: "O(N*M) for N values, M centroids",
-  arguments: [KEY, multiple(arg("value", "double"))],
+  syntax: "key value:double...",
   run(context) {
     const { argv, reply } = context;
     const digest = requireDigest(context);
@@ -160,43 +155,38 @@ export const tdigestCdf: ReadCommand = read("tdigest.cdf", QUERY, {
   },
 });
 
-/** TDIGEST.RANK key value [value ...] */
 export const tdigestRank: ReadCommand = read("tdigest.rank", QUERY, {
   summary: "Estimates the rank of each given value",
   complexity: "O(N*M) for N arguments, M centroids",
-  arguments: [KEY, multiple(arg("value", "double"))],
+  syntax: "key value:double...",
   run: (context) => replyRanks(context, false),
 });
 
-/** TDIGEST.REVRANK key value [value ...] */
 export const tdigestRevrank: ReadCommand = read("tdigest.revrank", QUERY, {
   summary: "Estimates the reverse rank of each given value",
   complexity: "O(N*M) for N arguments, M centroids",
-  arguments: [KEY, multiple(arg("value", "double"))],
+  syntax: "key value:double...",
   run: (context) => replyRanks(context, true),
 });
 
-/** TDIGEST.BYRANK key rank [rank ...] */
 export const tdigestByrank: ReadCommand = read("tdigest.byrank", QUERY, {
   summary: "Estimates the values at the given ranks, in ascending order",
   complexity: "O(N*M) for N arguments, M centroids",
-  arguments: [KEY, multiple(arg("rank", "integer"))],
+  syntax: "key rank:integer...",
   run: (context) => replyRanked(context, false),
 });
 
-/** TDIGEST.BYREVRANK key reverse_rank [reverse_rank ...] */
 export const tdigestByrevrank: ReadCommand = read("tdigest.byrevrank", QUERY, {
   summary: "Estimates the values at the given ranks, in descending order",
   complexity: "O(N*M) for N arguments, M centroids",
-  arguments: [KEY, multiple(arg("reverse_rank", "integer"))],
+  syntax: "key reverse_rank:integer...",
   run: (context) => replyRanked(context, true),
 });
 
-/** TDIGEST.TRIMMED_MEAN key low_cut_quantile high_cut_quantile */
 export const tdigestTrimmedMean: ReadCommand = read("tdigest.trimmed_mean", QUERY, {
   summary: "Estimates the mean of the values between two quantiles",
   complexity: "O(N) for N centroids",
-  arguments: [KEY, arg("low_cut_quantile", "double"), arg("high_cut_quantile", "double")],
+  syntax: "key low_cut_quantile:double high_cut_quantile:double",
   run(context) {
     const { argv, reply } = context;
     const digest = requireDigest(context);

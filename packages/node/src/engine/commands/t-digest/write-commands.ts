@@ -1,7 +1,7 @@
 /** The commands that create and change a t-digest. */
 import { ValueType } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
-import { arg, KEY, keyArg, multiple, optional, word, write } from "../builders.ts";
+import { write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
@@ -23,14 +23,13 @@ import { integerAt } from "../arguments/integer.ts";
 
 const T_DIGEST = { group: "probabilistic", since: "2.4.0" } as const;
 
-/** TDIGEST.CREATE key [COMPRESSION compression] */
 export const tdigestCreate: WriteCommand = write("tdigest.create", T_DIGEST, {
   summary: "Creates an empty t-digest",
   differs: "a digest is limited to 64 MiB",
   flags: ["denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  arguments: [KEY, optional(arg("compression", "integer", "COMPRESSION"))],
+  syntax: "key [COMPRESSION compression:integer]",
   grows: "anyhow",
   cost: digestCreateCost,
   run(context) {
@@ -55,14 +54,13 @@ function compressionOf(argv: Argv): number | string {
   return argv.isWord(2, "COMPRESSION") ? readCompression(argv, 3) : "ERR T-Digest: wrong keyword";
 }
 
-/** TDIGEST.ADD key value [value ...] */
 export const tdigestAdd: WriteCommand = write("tdigest.add", T_DIGEST, {
   summary: "Adds values to a t-digest",
   complexity: "O(N) for N values",
   flags: ["denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  arguments: [KEY, multiple(arg("value", "double"))],
+  syntax: "key value:double...",
   cost: digestAddCost,
   run(context) {
     const { argv, reply } = context;
@@ -82,12 +80,11 @@ export const tdigestAdd: WriteCommand = write("tdigest.add", T_DIGEST, {
   },
 });
 
-/** TDIGEST.RESET key */
 export const tdigestReset: WriteCommand = write("tdigest.reset", T_DIGEST, {
   summary: "Empties a t-digest",
   categories: ["fast"],
   keySpecs: REDUCED_KEY,
-  arguments: [KEY],
+  syntax: "key",
   run(context) {
     const digest = requireDigestToChange(context);
     if (digest === null) return;
@@ -97,20 +94,14 @@ export const tdigestReset: WriteCommand = write("tdigest.reset", T_DIGEST, {
   },
 });
 
-/** TDIGEST.MERGE destination numkeys source [source ...] [COMPRESSION compression] [OVERRIDE] */
 export const tdigestMerge: WriteCommand = write("tdigest.merge", T_DIGEST, {
   summary: "Merges t-digests into a new or existing t-digest",
   differs: "a digest is limited to 64 MiB",
   complexity: "O(N*M) for N digests of M centroids",
   flags: ["denyoom", "movablekeys"],
   keySpecs: MERGED_KEYS,
-  arguments: [
-    keyArg("destination", 0),
-    arg("numkeys", "integer"),
-    multiple(keyArg("source", 1)),
-    optional(arg("compression", "integer", "COMPRESSION")),
-    optional(word("OVERRIDE")),
-  ],
+  syntax:
+    "destination:key numkeys:integer source:key... [COMPRESSION compression:integer] [OVERRIDE]",
   cost: digestMergeCost,
   run: runMerge,
 });

@@ -1,6 +1,6 @@
 /** The commands on top-k sketches. */
 import type { Argv } from "../../resp/argv.ts";
-import { arg, block, KEY, multiple, optional, read, word, write } from "../builders.ts";
+import { read, write } from "../builders.ts";
 import type { ReadCommand, WriteCommand, KeyContext, WriteContext } from "../command.ts";
 import { integerAt } from "../arguments/integer.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -55,20 +55,13 @@ const topKReserveCost: Cost = creationCost(
 
 const TOP_K = { group: "probabilistic", since: "2.0.0" } as const;
 
-/** TOPK.RESERVE key topk [width depth decay] */
 export const topkReserve: WriteCommand = write("topk.reserve", TOP_K, {
   summary: "Creates an empty top-k list",
   differs: "a top-k list is limited to 64 MiB, including its items",
   flags: ["denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
-  arguments: [
-    KEY,
-    arg("topk", "integer"),
-    optional(
-      block("params", arg("width", "integer"), arg("depth", "integer"), arg("decay", "double")),
-    ),
-  ],
+  syntax: "key topk:integer [params: width:integer depth:integer decay:double]",
   grows: "anyhow",
   cost: topKReserveCost,
   run(context) {
@@ -108,12 +101,11 @@ function isCount(value: number): boolean {
   return value >= 1 && value <= COUNT_MAX;
 }
 
-/** TOPK.ADD key item [item ...] */
 export const topkAdd: WriteCommand = write("topk.add", TOP_K, {
   summary: "Adds items to a top-k list and returns the items that were expelled",
   complexity: "O(N*(D+K)) for N items, D rows, K items that are kept",
   flags: ["denyoom"],
-  arguments: [KEY, multiple(arg("item", "string"))],
+  syntax: "key item...",
   cost: topKCost,
   run(context) {
     const { argv, reply } = context;
@@ -125,12 +117,11 @@ export const topkAdd: WriteCommand = write("topk.add", TOP_K, {
   },
 });
 
-/** TOPK.INCRBY key item increment [item increment ...] */
 export const topkIncrby: WriteCommand = write("topk.incrby", TOP_K, {
   summary: "Increments the counts of items in a top-k list",
   complexity: "O(N*(D*I+K)) for N items, D rows, increments of I, K items that are kept",
   flags: ["denyoom"],
-  arguments: [KEY, multiple(block("items", arg("item", "string"), arg("increment", "integer")))],
+  syntax: "key <items: item increment:integer>...",
   cost: topKIncrementCost,
   run(context) {
     const { argv, reply } = context;
@@ -158,12 +149,11 @@ const INCREMENT_MAX = 100_000;
 /** RedisBloom's text contains these spaces. */
 const WRONG_INCREMENT = `TopK: increment must be an integer greater or equal to 0${" ".repeat(28)}and smaller or equal to 100,000`;
 
-/** TOPK.QUERY key item [item ...] */
 export const topkQuery: ReadCommand = read("topk.query", TOP_K, {
   summary: "Checks whether each item is in a top-k list",
   complexity: "O(N*K) for N items, K items that are kept",
   flags: ["fast"],
-  arguments: [KEY, multiple(arg("item", "string"))],
+  syntax: "key item...",
   cost: topKCost,
   run(context) {
     const { argv, reply } = context;
@@ -174,12 +164,11 @@ export const topkQuery: ReadCommand = read("topk.query", TOP_K, {
   },
 });
 
-/** TOPK.COUNT key item [item ...] */
 export const topkCount: ReadCommand = read("topk.count", TOP_K, {
   summary: "Returns the estimated counts of items",
   complexity: "O(N*(D+K)) for N items, D rows, K items that are kept",
   flags: ["fast"],
-  arguments: [KEY, multiple(arg("item", "string"))],
+  syntax: "key item...",
   cost: topKCost,
   run(context) {
     const { argv, reply } = context;
@@ -190,11 +179,10 @@ export const topkCount: ReadCommand = read("topk.count", TOP_K, {
   },
 });
 
-/** TOPK.LIST key [WITHCOUNT] */
 export const topkList: ReadCommand = read("topk.list", TOP_K, {
   summary: "Lists the items in a top-k list",
   complexity: "O(K*log(K)) for K items that are kept",
-  arguments: [KEY, optional(word("WITHCOUNT"))],
+  syntax: "key [WITHCOUNT]",
   cost: topKListCost,
   run(context) {
     const { argv, reply } = context;
@@ -212,11 +200,10 @@ export const topkList: ReadCommand = read("topk.list", TOP_K, {
   },
 });
 
-/** TOPK.INFO key */
 export const topkInfo: ReadCommand = read("topk.info", TOP_K, {
   summary: "Returns information about a top-k list",
   flags: ["fast"],
-  arguments: [KEY],
+  syntax: "key",
   run(context) {
     const { reply } = context;
     const topK = requireTopK(context);

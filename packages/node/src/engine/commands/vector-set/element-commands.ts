@@ -3,7 +3,7 @@ import { Quantization } from "@ferrite/storage";
 import { readStoredVector } from "../../rdb/stored-vector.ts";
 import { shortDecimal } from "../../resp/short-decimal.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
-import { arg, KEY, optional, read, word, write } from "../builders.ts";
+import { read, write } from "../builders.ts";
 import type { KeyContext, ReadCommand, WriteCommand } from "../command.ts";
 import { costPerArgument, SEEK_NS, seekCost } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -19,12 +19,11 @@ import {
 import { vectorCost } from "./scan-cost.ts";
 import { attributeProblem } from "./vadd.ts";
 
-/** VISMEMBER key element */
 export const vismember: ReadCommand = read("vismember", "vector-set", {
   summary: "Checks whether an element is in a vector set",
   complexity: "O(log(N)) for N elements",
   since: "8.2.0",
-  arguments: [KEY, arg("element", "string")],
+  syntax: "key element",
   cost: seekCost,
   run(context) {
     const found = openSetToRead(context);
@@ -32,13 +31,12 @@ export const vismember: ReadCommand = read("vismember", "vector-set", {
   },
 });
 
-/** VEMB key element [RAW] */
 export const vemb: ReadCommand = read("vemb", "vector-set", {
   summary: "Returns the vector of an element at its stored precision",
   complexity: "O(log(N) + D): N elements of D numbers",
   since: "8.0.0",
   flags: ["fast"],
-  arguments: [KEY, arg("element", "string"), optional(word("RAW"))],
+  syntax: "key element [RAW]",
   cost: vectorCost,
   run(context) {
     const { argv, reply } = context;
@@ -72,13 +70,12 @@ function replyRaw({ keyspace, reply }: KeyContext): void {
   if (hasRange) reply.decimal(shortDecimal(range));
 }
 
-/** VGETATTR key element */
 export const vgetattr: ReadCommand = read("vgetattr", "vector-set", {
   summary: "Returns the attribute of an element",
   complexity: "O(log(N)) for N elements",
   since: "8.0.0",
   flags: ["fast"],
-  arguments: [KEY, arg("element", "string")],
+  syntax: "key element",
   cost: seekCost,
   run(context) {
     const found = openSetToRead(context);
@@ -88,14 +85,13 @@ export const vgetattr: ReadCommand = read("vgetattr", "vector-set", {
   },
 });
 
-/** VSETATTR key element json */
 export const vsetattr: WriteCommand = write("vsetattr", "vector-set", {
   summary: "Sets the attribute of an element; an empty string removes it",
   differs: "an attribute is limited to 1 MiB",
   complexity: "O(log(N)) for N elements",
   since: "8.0.0",
   flags: ["fast"],
-  arguments: [KEY, arg("element", "string"), arg("json", "string")],
+  syntax: "key element json",
   cost: costPerArgument(SEEK_NS),
   run(context) {
     const { argv, keyspace, reply } = context;
@@ -114,13 +110,12 @@ export const vsetattr: WriteCommand = write("vsetattr", "vector-set", {
 
 const attribute = new ArgumentRange();
 
-/** VREM key element */
 export const vrem: WriteCommand = write("vrem", "vector-set", {
   summary: "Removes an element from a vector set",
   complexity: "O(log(N)) for N elements",
   since: "8.0.0",
   keySpecs: REDUCED_KEY,
-  arguments: [KEY, arg("element", "string")],
+  syntax: "key element",
   cost: costPerArgument(SEEK_NS),
   run(context) {
     const { argv, keyspace, reply } = context;

@@ -1,5 +1,5 @@
 /** The commands that describe, sample and list a vector set. */
-import { KEY, read, arg, optional, type SharedFacts } from "../builders.ts";
+import { read, type SharedFacts } from "../builders.ts";
 import type { ReadCommand, KeyContext } from "../command.ts";
 import { openSetToRead, quantizationName } from "./found-set.ts";
 import type { Argv } from "../../resp/argv.ts";
@@ -13,10 +13,9 @@ const DESCRIPTION = {
   group: "vector-set",
   since: "8.0.0",
   flags: ["fast"],
-  arguments: [KEY],
+  syntax: "key",
 } satisfies SharedFacts;
 
-/** VCARD key */
 export const vcard: ReadCommand = read("vcard", DESCRIPTION, {
   summary: "Returns the number of elements of a vector set",
   run(context) {
@@ -26,7 +25,6 @@ export const vcard: ReadCommand = read("vcard", DESCRIPTION, {
   },
 });
 
-/** VDIM key */
 export const vdim: ReadCommand = read("vdim", DESCRIPTION, {
   summary: "Returns the dimension of the vectors in a vector set",
   run(context) {
@@ -36,7 +34,6 @@ export const vdim: ReadCommand = read("vdim", DESCRIPTION, {
   },
 });
 
-/** VINFO key */
 export const vinfo: ReadCommand = read("vinfo", DESCRIPTION, {
   summary: "Returns information about a vector set",
   differs: "`max-level` is 0: the value itself has no graph",
@@ -66,13 +63,12 @@ export const vinfo: ReadCommand = read("vinfo", DESCRIPTION, {
   },
 });
 
-/** VRANDMEMBER key [count] */
 export const vrandmember: ReadCommand = read("vrandmember", "vector-set", {
   summary: "Returns random elements of a vector set",
   differs: "a count below -1,048,576 is rejected to limit the size of the reply",
   complexity: "O(log(N)) for each element returned",
   since: "8.0.0",
-  arguments: [KEY, optional(arg("count", "integer"))],
+  syntax: "key [count:integer]",
   tips: ["nondeterministic_output"],
   cost: drawCost,
   run(context) {
@@ -112,12 +108,11 @@ function replySeveral(context: KeyContext): void {
   });
 }
 
-/** VRANGE key start end [count] */
 export const vrange: ReadCommand = read("vrange", "vector-set", {
   summary: "Returns elements of a vector set in lexicographical order",
   complexity: "O(log(N) + M): N elements, of which M are returned",
   since: "8.4.0",
-  arguments: [KEY, arg("start", "string"), arg("end", "string"), optional(arg("count", "integer"))],
+  syntax: "key start end [count:integer]",
   run(context) {
     const { argv, reply } = context;
     const range = readRange(argv);

@@ -1,7 +1,7 @@
 import { type VectorForm, Quantization } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
-import { arg, KEY, oneOf, optional, word, write } from "../builders.ts";
+import { write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -22,7 +22,6 @@ import { INVALID_VECTOR, RequestVector } from "./request-vector.ts";
 import { VectorCode } from "./vector-code.ts";
 import { vectorCost } from "./scan-cost.ts";
 
-/** VADD key [REDUCE dim] FP32 | VALUES vector element [CAS] [NOQUANT | Q8 | BIN] [EF ef] [SETATTR json] [M links] */
 export const vadd: WriteCommand = write("vadd", "vector-set", {
   summary: "Adds an element to a vector set or updates its vector",
   differs:
@@ -32,18 +31,10 @@ export const vadd: WriteCommand = write("vadd", "vector-set", {
   since: "8.0.0",
   flags: ["denyoom"],
   keySpecs: GROWN_KEY,
-  arguments: [
-    KEY,
-    optional(arg("dim", "integer", "REDUCE")),
-    oneOf("format", word("FP32"), word("VALUES")),
-    arg("vector", "string"),
-    arg("element", "string"),
-    optional(word("CAS")),
-    optional(oneOf("quant_type", word("NOQUANT"), word("BIN"), word("Q8"))),
-    optional(arg("build-exploration-factor", "integer", "EF")),
-    optional(arg("attributes", "string", "SETATTR")),
-    optional(arg("numlinks", "integer", "M")),
-  ],
+  syntax:
+    "key [REDUCE dim:integer] <format: FP32 | VALUES> vector element [CAS] " +
+    "[quant_type: NOQUANT | BIN | Q8] [EF build-exploration-factor:integer] " +
+    "[SETATTR attributes] [M numlinks:integer]",
   cost: vectorCost,
   run: runVadd,
 });

@@ -1,5 +1,5 @@
 import { readStoredVector } from "../../rdb/stored-vector.ts";
-import { arg, KEY, optional, read, word } from "../builders.ts";
+import { read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { findElement, openSetToRead } from "./found-set.ts";
@@ -12,7 +12,6 @@ import { vectorSearchCost } from "./scan-cost.ts";
 /** The defaults of VSIM. */
 const AS_VSIM = { explored: 0, isExact: false } as const;
 
-/** VLINKS key element [WITHSCORES] */
 export const vlinks: ReadCommand = read("vlinks", "vector-set", {
   summary: "Returns the neighbours of an element",
   differs:
@@ -20,7 +19,7 @@ export const vlinks: ReadCommand = read("vlinks", "vector-set", {
     "number that Redis would link",
   complexity: "O(N*D) for N elements of D numbers",
   since: "8.0.0",
-  arguments: [KEY, arg("element", "string"), optional(word("WITHSCORES"))],
+  syntax: "key element [WITHSCORES]",
   cost: vectorSearchCost,
   run: runVlinks,
   searches: true,

@@ -1,5 +1,5 @@
 import { readStoredVector } from "../../rdb/stored-vector.ts";
-import { arg, KEY, oneOf, optional, read, word } from "../builders.ts";
+import { read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import type { BestElements } from "./best-elements.ts";
 import { findElement, openSetToRead, replyAttribute } from "./found-set.ts";
@@ -25,20 +25,11 @@ export const vsim: ReadCommand = read("vsim", "vector-set", {
     "and `NOTHREAD` have no effect; transactions and scripts scan the whole set",
   complexity: "O(N*D) for N elements of D numbers",
   since: "8.0.0",
-  arguments: [
-    KEY,
-    oneOf("format", word("ELE"), word("FP32"), word("VALUES")),
-    arg("vector_or_element", "string"),
-    optional(word("WITHSCORES")),
-    optional(word("WITHATTRIBS")),
-    optional(arg("count", "integer", "COUNT")),
-    optional(arg("max_distance", "double", "EPSILON")),
-    optional(arg("search-exploration-factor", "integer", "EF")),
-    optional(arg("expression", "string", "FILTER")),
-    optional(arg("max-filtering-effort", "integer", "FILTER-EF")),
-    optional(word("TRUTH")),
-    optional(word("NOTHREAD")),
-  ],
+  syntax:
+    "key <format: ELE | FP32 | VALUES> vector_or_element [WITHSCORES] [WITHATTRIBS] " +
+    "[COUNT count:integer] [EPSILON max_distance:double] " +
+    "[EF search-exploration-factor:integer] [FILTER expression] " +
+    "[FILTER-EF max-filtering-effort:integer] [TRUTH] [NOTHREAD]",
   cost: vectorSearchCost,
   run(context) {
     const { argv, keyspace, reply } = context;

@@ -1,7 +1,7 @@
 /** The ACL container, and its subcommands CAT, GENPASS, WHOAMI and HELP. */
 import type { CommandCatalogue, CommandEntry } from "@ferrite/acl";
 import { parseInteger } from "../../../engine/commands/arguments/integer.ts";
-import { arg, container, optional } from "../../../engine/commands/builders.ts";
+import { container } from "../../../engine/commands/builders.ts";
 import { edge } from "../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../engine/commands/command.ts";
 import { NOT_AN_INTEGER } from "../../../engine/commands/error-texts.ts";
@@ -19,13 +19,12 @@ import { aclDryrun, aclExplain, aclLog } from "./permission-commands.ts";
 import { bytesOf, replyValue } from "../replies.ts";
 import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
-/** ACL CAT [categoryname] */
 const aclCat: EdgeCommand = edge("acl|cat", "server", {
   summary: "Lists the categories of commands, or the commands of one",
   complexity: "O(1): their number is fixed",
   since: "6.0.0",
   flags: ["noscript", "loading", "stale"],
-  arguments: [optional(arg("category", "string"))],
+  syntax: "[category]",
   run({ argv, reply, server }) {
     const { catalogue } = server.access;
     if (argv.count === 2) return replyValue(reply, catalogue.categories);
@@ -55,12 +54,11 @@ const OUT_OF_RANGE =
   "ERR ACL GENPASS argument must be the number of bits for the output password, " +
   `a positive number up to ${BITS_MAX}`;
 
-/** ACL GENPASS [bits] */
 const aclGenpass: EdgeCommand = edge("acl|genpass", "server", {
   summary: "Generates a random password",
   since: "6.0.0",
   flags: ["noscript", "loading", "stale"],
-  arguments: [optional(arg("bits", "integer"))],
+  syntax: "[bits:integer]",
   run({ argv, reply, server }) {
     if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "ACL"));
     let bits: number | bigint = BITS_DEFAULT;
@@ -76,7 +74,6 @@ const aclGenpass: EdgeCommand = edge("acl|genpass", "server", {
   },
 });
 
-/** ACL WHOAMI */
 const aclWhoami: EdgeCommand = edge("acl|whoami", "server", {
   summary: "Returns the username of the connection",
   since: "6.0.0",
@@ -116,7 +113,6 @@ const aclHelp: EdgeCommand = helpCommand("acl", { group: "server", since: "6.0.0
   "    Return the current connection username.",
 ]);
 
-/** ACL */
 export const acl: ContainerCommand = container("acl", "server", {
   summary: "A container for commands that manage users and their rules",
   since: "6.0.0",

@@ -2,7 +2,6 @@
 import { Verdict, type CommandCatalogue } from "@ferrite/acl";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { parseInteger } from "../../../engine/commands/arguments/integer.ts";
-import { arg, multiple, oneOf, optional, word } from "../../../engine/commands/builders.ts";
 import { edge } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { NOT_AN_INTEGER } from "../../../engine/commands/error-texts.ts";
@@ -26,15 +25,10 @@ function commandName(catalogue: CommandCatalogue, words: readonly Buffer[]): str
 }
 
 const QUOTED_REQUEST = {
-  arguments: [
-    arg("username", "string"),
-    arg("command", "string"),
-    optional(multiple(arg("arg", "string"))),
-  ],
+  syntax: "username command [arg...]",
   secretsOf: secretsOfQuoted(3),
 };
 
-/** ACL DRYRUN username command [arg ...] */
 export const aclDryrun: EdgeCommand = edge("acl|dryrun", "server", {
   ...QUOTED_REQUEST,
   summary: "Checks whether a user may run a command, without running it",
@@ -124,7 +118,7 @@ export const aclLog: EdgeCommand = edge("acl|log", "server", {
   since: "6.0.0",
   history: [["7.2.0", "Added the ID and the timestamps of an entry."]],
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [optional(oneOf("operation", arg("count", "integer"), word("RESET")))],
+  syntax: "[operation: count:integer | RESET]",
   run({ argv, reply, server }) {
     const { log } = server.access;
     if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "ACL"));

@@ -1,6 +1,5 @@
 /** The ACL subcommands that change, list, save and load users. */
 import type { SelectorDescription } from "@ferrite/acl";
-import { arg, multiple, optional } from "../../../engine/commands/builders.ts";
 import { edge, type LaterContext, type LateAnswer } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { secretsFrom } from "../../../engine/commands/secret-arguments.ts";
@@ -35,7 +34,7 @@ export const aclSetuser: EdgeCommand = edge("acl|setuser", "server", {
   since: "6.0.0",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [arg("username", "string"), optional(multiple(arg("rule", "string")))],
+  syntax: "username [rule...]",
   history: [
     ["6.2.0", "Added channel patterns."],
     ["7.0.0", "Added selectors and separate read and write permissions."],
@@ -72,7 +71,7 @@ export const aclDeluser: EdgeCommand = edge("acl|deluser", "server", {
   since: "6.0.0",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [multiple(arg("username", "string"))],
+  syntax: "username...",
   skipsAudit: true,
   run(context) {
     const { argv, reply } = context;
@@ -95,7 +94,7 @@ export const aclGetuser: EdgeCommand = edge("acl|getuser", "server", {
   complexity: "O(N) where N is the number of rules and passwords of the user",
   since: "6.0.0",
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [arg("username", "string")],
+  syntax: "username",
   history: [
     ["6.2.0", "Added channel patterns."],
     ["7.0.0", "Added selectors; patterns are returned in rule syntax."],

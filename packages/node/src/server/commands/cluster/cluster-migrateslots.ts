@@ -1,6 +1,5 @@
 import { LEVEL_0_2 } from "../../../engine/feature-level.ts";
 import { joinSlots, SLOT_LAST } from "../../../engine/shards/slots.ts";
-import { arg, block, multiple } from "../../../engine/commands/builders.ts";
 import { edge } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { proposeShardChange } from "../ferrite/shard/subcommands.ts";
@@ -9,7 +8,6 @@ import { toolNodeId } from "./topology.ts";
 
 const SYNTAX = "ERR syntax error: expected SLOTSRANGE start end [start end ...] NODE node-id";
 
-/** CLUSTER MIGRATESLOTS SLOTSRANGE start end [start end ...] NODE node-id */
 export const clusterMigrateslots: EdgeCommand = edge("cluster|migrateslots", "cluster", {
   answersLater: true,
   summary: "Starts to move ranges of slots to the shard of a node",
@@ -18,13 +16,7 @@ export const clusterMigrateslots: EdgeCommand = edge("cluster|migrateslots", "cl
   since: "9.0.0",
   needsLevel: LEVEL_0_2,
   flags: ["admin", "noscript", "stale"],
-  arguments: [
-    {
-      ...multiple(block("range", arg("start-slot", "integer"), arg("end-slot", "integer"))),
-      token: "SLOTSRANGE",
-    },
-    arg("node-id", "string", "NODE"),
-  ],
+  syntax: "SLOTSRANGE <range: start-slot:integer end-slot:integer>... NODE node-id",
   run(context) {
     const { argv, reply, server } = context;
     const nodeAt = argv.count - 2;

@@ -20,7 +20,6 @@ import {
 import { clusterMigrateslots } from "./cluster-migrateslots.ts";
 import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
-/** ASKING */
 const asking: EdgeCommand = edge("asking", "cluster", {
   summary: "Signals that the next command follows an ASK redirect",
   differs:
@@ -31,7 +30,6 @@ const asking: EdgeCommand = edge("asking", "cluster", {
   run: ({ reply }) => reply.ok(),
 });
 
-/** READONLY */
 const readonly: EdgeCommand = edge("readonly", "cluster", {
   summary: "Allows reads from a replica",
   differs: "has no effect and always returns `OK`, because every node serves all keys of its shard",
@@ -41,7 +39,6 @@ const readonly: EdgeCommand = edge("readonly", "cluster", {
   run: ({ reply }) => reply.ok(),
 });
 
-/** READWRITE */
 const readwrite: EdgeCommand = edge("readwrite", "cluster", {
   summary: "Reverts READONLY for the connection",
   differs: "has no effect and always returns `OK`, because every node serves all keys of its shard",

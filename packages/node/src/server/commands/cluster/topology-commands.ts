@@ -2,7 +2,6 @@
 import { LEVEL_0_2 } from "../../../engine/feature-level.ts";
 import { countSlots, slotOf } from "../../../engine/shards/slots.ts";
 import { splitAddress } from "../../../engine/commands/arguments/host-and-port.ts";
-import { arg } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { unlessProbing } from "../presentation.ts";
@@ -51,7 +50,6 @@ function infoLines(context: EdgeContext): readonly (readonly [string, string | n
   ];
 }
 
-/** CLUSTER MYID */
 export const clusterMyid: EdgeCommand = edge("cluster|myid", "cluster", {
   summary: "Returns the ID of this node",
   since: "3.0.0",
@@ -59,7 +57,6 @@ export const clusterMyid: EdgeCommand = edge("cluster|myid", "cluster", {
   run: ({ reply, server }) => reply.bulkText(toolNodeId(server.replica.nodeId)),
 });
 
-/** CLUSTER MYSHARDID */
 export const clusterMyshardid: EdgeCommand = edge("cluster|myshardid", "cluster", {
   summary: "Returns the ID of this node's shard",
   since: "7.2.0",
@@ -69,7 +66,6 @@ export const clusterMyshardid: EdgeCommand = edge("cluster|myshardid", "cluster"
   run: ({ reply, server }) => reply.bulkText(toolNodeId(server.replica.clusterId)),
 });
 
-/** CLUSTER NODES */
 export const clusterNodes: EdgeCommand = edge("cluster|nodes", "cluster", {
   summary: "Returns the cluster configuration, one line per node",
   differs: "a shard's leader is the master of its slots, and the other members are its replicas",
@@ -85,33 +81,30 @@ export const clusterNodes: EdgeCommand = edge("cluster|nodes", "cluster", {
   }),
 });
 
-/** CLUSTER REPLICAS node-id */
 export const clusterReplicas: EdgeCommand = edge("cluster|replicas", "cluster", {
   summary: "Returns information about the replicas of a node",
   differs: "a shard's other members are the replicas of its leader",
   complexity: "O(N) where N is the number of nodes",
   since: "5.0.0",
   flags: ["admin", "stale"],
-  arguments: [arg("node-id", "string")],
+  syntax: "node-id",
   tips: ["nondeterministic_output"],
   run: replyReplicas,
 });
 
-/** CLUSTER SLAVES node-id */
 export const clusterSlaves: EdgeCommand = edge("cluster|slaves", "cluster", {
   summary: "Returns information about the replicas of a node",
   differs: "a shard's other members are the replicas of its leader",
   complexity: "O(N) where N is the number of nodes",
   since: "3.0.0",
   flags: ["admin", "stale"],
-  arguments: [arg("node-id", "string")],
+  syntax: "node-id",
   tips: ["nondeterministic_output"],
   deprecatedSince: "5.0.0",
   replacedBy: "`CLUSTER REPLICAS`",
   run: replyReplicas,
 });
 
-/** CLUSTER SHARDS */
 export const clusterShards: EdgeCommand = edge("cluster|shards", "cluster", {
   summary: "Returns the mapping of hash slots to shards",
   differs: "an unsharded cluster is one shard that contains all nodes",
@@ -183,12 +176,11 @@ function slotNode(node: ListedNode): ReplyValue {
   return [host, port, toolNodeId(node.id), zoneOf(node)];
 }
 
-/** CLUSTER KEYSLOT key */
 export const clusterKeyslot: EdgeCommand = edge("cluster|keyslot", "cluster", {
   summary: "Returns the slot of a key",
   complexity: "O(N) where N is the number of bytes in the key",
   since: "3.0.0",
   flags: ["stale"],
-  arguments: [arg("key", "string")],
+  syntax: "key:string",
   run: ({ argv, reply }) => reply.integer(slotOf(argv.bytes(2))),
 });

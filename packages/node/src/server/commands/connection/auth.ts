@@ -1,11 +1,9 @@
-import { arg, optional } from "../../../engine/commands/builders.ts";
 import { edge, type LaterContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
 import { secretsFrom } from "../../../engine/commands/secret-arguments.ts";
 import { answerLater } from "../replies.ts";
 
-/** AUTH [username] password */
 export const auth: EdgeCommand = edge("auth", "connection", {
   answersLater: true,
   summary: "Authenticates the connection",
@@ -14,10 +12,7 @@ export const auth: EdgeCommand = edge("auth", "connection", {
   complexity: "O(N) where N is the number of passwords of the user",
   since: "1.0.0",
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
-  arguments: [
-    { ...optional(arg("username", "string")), since: "6.0.0" },
-    arg("password", "string"),
-  ],
+  syntax: "[username]@6.0.0 password",
   secretsOf: secretsFrom(1),
   history: [["6.0.0", "Added the username argument."]],
   run(context) {

@@ -1,6 +1,5 @@
 /** PING, ECHO, SELECT, RESET and QUIT. */
 import { databaseBit, usableDatabase } from "../../../engine/commands/arguments/database.ts";
-import { arg, optional } from "../../../engine/commands/builders.ts";
 import { edge } from "../edge-command.ts";
 import type { EdgeCommand, KeyContext, WriteContext } from "../../../engine/commands/command.ts";
 import { wrongArityText } from "../../../engine/commands/registry/refusal.ts";
@@ -11,7 +10,7 @@ export const ping: EdgeCommand = edge("ping", "connection", {
   differs: "returns an error while the node cannot serve requests, as `/readyz` does",
   since: "1.0.0",
   flags: ["fast"],
-  arguments: [optional(arg("message", "string"))],
+  syntax: "[message]",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   run: ({ argv, reply, client, server }) => {
     if (argv.count > 2) return reply.error(wrongArityText(ping));
@@ -34,12 +33,11 @@ function answer({ argv, reply }: Pick<KeyContext, "argv" | "reply">): void {
   else reply.simple("PONG");
 }
 
-/** ECHO message */
 export const echo: EdgeCommand = edge("echo", "connection", {
   summary: "Returns the given string",
   since: "1.0.0",
   flags: ["loading", "stale", "fast"],
-  arguments: [arg("message", "string")],
+  syntax: "message",
   run: runEcho,
   runInScript: runEcho,
 });
@@ -48,13 +46,12 @@ function runEcho({ argv, reply }: Pick<KeyContext, "argv" | "reply">): void {
   reply.bulkRange(argv.buffer, argv.starts[1], argv.ends[1]);
 }
 
-/** SELECT index */
 export const select: EdgeCommand = edge("select", "connection", {
   summary: "Selects a database",
   since: "1.0.0",
   flags: ["loading", "stale", "fast"],
   databasesOf: (argv) => databaseBit(argv, 1),
-  arguments: [arg("index", "integer")],
+  syntax: "index:integer",
   run({ argv, client, reply }) {
     const database = usableDatabase(argv, 1);
     if (typeof database === "string") return reply.error(database);
@@ -97,7 +94,6 @@ export const reset: EdgeCommand = edge("reset", "connection", {
   },
 });
 
-/** QUIT */
 export const quit: EdgeCommand = edge("quit", "connection", {
   summary: "Closes the connection",
   differs: "closes the connection also after `CLIENT REPLY OFF`; Redis leaves it open",

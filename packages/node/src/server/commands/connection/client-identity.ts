@@ -1,7 +1,6 @@
 /** The CLIENT subcommands that name and describe connections. */
 import { LEVEL_0_2 } from "../../../engine/feature-level.ts";
 import { parseInteger } from "../../../engine/commands/arguments/integer.ts";
-import { arg, multiple, oneOf, optional, word } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { quotedArgument, syntaxErrorText } from "../../../engine/commands/registry/refusal.ts";
@@ -9,7 +8,6 @@ import type { ClientView } from "../../../security/client/client-view.ts";
 import { clientLine } from "../../../security/client/client-line.ts";
 import { clientTypeOf, readClientType, unknownClientType } from "./client-kill.ts";
 
-/** CLIENT ID */
 export const clientId: EdgeCommand = edge("client|id", "connection", {
   summary: "Returns the ID of the connection",
   since: "5.0.0",
@@ -17,7 +15,6 @@ export const clientId: EdgeCommand = edge("client|id", "connection", {
   run: ({ reply, client }) => reply.integer(client.id),
 });
 
-/** CLIENT GETNAME */
 export const clientGetname: EdgeCommand = edge("client|getname", "connection", {
   summary: "Returns the name of this connection",
   since: "2.6.9",
@@ -34,7 +31,7 @@ export const clientSetname: EdgeCommand = edge("client|setname", "connection", {
   since: "2.6.9",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   flags: ["noscript", "loading", "stale"],
-  arguments: [arg("connection-name", "string")],
+  syntax: "connection-name",
   run: ({ argv, reply, client }) => {
     const name = argv.latin1(2);
     if (!isPrintable(name)) return reply.error(INVALID_CLIENT_NAME);
@@ -48,9 +45,7 @@ export const clientSetinfo: EdgeCommand = edge("client|setinfo", "connection", {
   summary: "Sets the name or version of the client library",
   since: "7.2.0",
   flags: ["noscript", "loading", "stale"],
-  arguments: [
-    oneOf("attr", arg("libname", "string", "LIB-NAME"), arg("libver", "string", "LIB-VER")),
-  ],
+  syntax: "<attr: LIB-NAME libname | LIB-VER libver>",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run({ argv, reply, client }) {
     const isName = argv.isWord(2, "LIB-NAME");
@@ -75,11 +70,10 @@ export const clientCapa: EdgeCommand = edge("client|capa", "connection", {
   needsLevel: LEVEL_0_2,
   flags: ["noscript", "loading", "stale", "allow_busy"],
   differs: "has no effect, because every node accepts writes and none redirects",
-  arguments: [multiple(arg("capability", "string"))],
+  syntax: "capability...",
   run: ({ reply }) => reply.ok(),
 });
 
-/** CLIENT INFO */
 export const clientInfo: EdgeCommand = edge("client|info", "connection", {
   summary: "Returns information about this connection",
   since: "6.2.0",
@@ -89,26 +83,14 @@ export const clientInfo: EdgeCommand = edge("client|info", "connection", {
     reply.verbatim("txt", Buffer.from(`${clientLine(client, server.nowMs())}\n`, "latin1")),
 });
 
-/** CLIENT LIST [TYPE type | ID id [id ...]] */
 export const clientList: EdgeCommand = edge("client|list", "connection", {
   summary: "Returns information about all connections",
   complexity: "O(N) where N is the number of connections",
   since: "2.4.0",
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [
-    {
-      ...optional(
-        oneOf("client-type", word("NORMAL"), word("MASTER"), word("REPLICA"), word("PUBSUB")),
-      ),
-      token: "TYPE",
-      since: "5.0.0",
-    },
-    {
-      ...optional(multiple(arg("client-id", "integer"))),
-      token: "ID",
-      since: "6.2.0",
-    },
-  ],
+  syntax:
+    "[TYPE <client-type: NORMAL | MASTER | REPLICA | PUBSUB>]@5.0.0 " +
+    "[ID client-id:integer...]@6.2.0",
   history: [
     ["2.8.12", "Added the `id` field."],
     ["5.0.0", "Added the `TYPE` filter."],

@@ -1,4 +1,3 @@
-import { arg, multiple, oneOf, optional, word } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import type { ClientView } from "../../../security/client/client-view.ts";
@@ -43,37 +42,11 @@ export const clientKill: EdgeCommand = edge("client|kill", "connection", {
   since: "2.4.0",
   arity: -3,
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [
-    oneOf(
-      "filter",
-      { ...arg("old-format", "string"), displayText: "ip:port", deprecatedSince: "2.8.12" },
-      multiple(
-        oneOf(
-          "new-format",
-          { ...optional(arg("client-id", "integer", "ID")), since: "2.8.12" },
-          {
-            ...optional(
-              oneOf(
-                "client-type",
-                word("NORMAL"),
-                { ...word("MASTER"), since: "3.2.0" },
-                word("SLAVE"),
-                { ...word("REPLICA"), since: "5.0.0" },
-                word("PUBSUB"),
-              ),
-            ),
-            token: "TYPE",
-            since: "2.8.12",
-          },
-          optional(arg("username", "string", "USER")),
-          { ...optional(arg("addr", "string", "ADDR")), displayText: "ip:port" },
-          { ...optional(arg("laddr", "string", "LADDR")), displayText: "ip:port", since: "6.2.0" },
-          { ...optional(oneOf("skipme", word("YES"), word("NO"))), token: "SKIPME" },
-          { ...optional(arg("maxage", "integer", "MAXAGE")), since: "7.4.0" },
-        ),
-      ),
-    ),
-  ],
+  syntax:
+    "<filter: old-format(ip:port)!2.8.12 | <new-format: [ID client-id:integer]@2.8.12 | " +
+    "[TYPE <client-type: NORMAL | MASTER@3.2.0 | SLAVE | REPLICA@5.0.0 | PUBSUB>]@2.8.12 | " +
+    "[USER username] | [ADDR addr(ip:port)] | [LADDR laddr(ip:port)]@6.2.0 | " +
+    "[SKIPME <skipme: YES | NO>] | [MAXAGE maxage:integer]@7.4.0>...>",
   history: [
     ["2.8.12", "Added filters as an alternative to an address."],
     ["2.8.12", "Added the `ID` filter."],

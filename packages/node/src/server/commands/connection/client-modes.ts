@@ -1,10 +1,8 @@
 /** The CLIENT subcommands that change how the server treats this connection. */
-import { oneOf, word } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
 
-/** CLIENT NO-EVICT ON|OFF */
 export const clientNoEvict: EdgeCommand = edge("client|no-evict", "connection", {
   summary: "Exempts the connection from client eviction",
   differs:
@@ -12,7 +10,7 @@ export const clientNoEvict: EdgeCommand = edge("client|no-evict", "connection", 
     "memory",
   since: "7.0.0",
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [oneOf("enabled", word("ON"), word("OFF"))],
+  syntax: "<enabled: ON | OFF>",
   run: (context) => switchMode(context, "noEvict"),
 });
 
@@ -22,7 +20,7 @@ export const clientNoTouch: EdgeCommand = edge("client|no-touch", "connection", 
   differs: "applies only to reads; writes still count as key accesses",
   since: "7.2.0",
   flags: ["noscript", "loading", "stale"],
-  arguments: [oneOf("enabled", word("ON"), word("OFF"))],
+  syntax: "<enabled: ON | OFF>",
   run: (context) => switchMode(context, "noTouch"),
 });
 
@@ -33,12 +31,11 @@ function switchMode({ argv, reply, client }: EdgeContext, mode: "noEvict" | "noT
   reply.ok();
 }
 
-/** CLIENT REPLY ON|OFF|SKIP */
 export const clientReply: EdgeCommand = edge("client|reply", "connection", {
   summary: "Turns replies to the connection on or off",
   since: "3.2.0",
   flags: ["noscript", "loading", "stale"],
-  arguments: [oneOf("action", word("ON"), word("OFF"), word("SKIP"))],
+  syntax: "<action: ON | OFF | SKIP>",
   run(context) {
     const { argv, client } = context;
     if (argv.isWord(2, "ON")) {

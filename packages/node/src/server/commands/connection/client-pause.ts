@@ -1,21 +1,16 @@
 /** The CLIENT subcommands that pause and release other clients. */
 import { parseInt64, parseInteger } from "../../../engine/commands/arguments/integer.ts";
-import { arg, oneOf, optional, word } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext, type LaterContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { NOT_AN_INTEGER } from "../../../engine/commands/error-texts.ts";
 import { subcommandSyntaxText } from "../../../engine/commands/registry/refusal.ts";
 
-/** CLIENT PAUSE timeout [WRITE | ALL] */
 export const clientPause: EdgeCommand = edge("client|pause", "connection", {
   summary: "Suspends command processing on all nodes for a given time",
   differs: "`CLIENT UNPAUSE` is served during the pause",
   since: "3.0.0",
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [
-    arg("timeout", "integer"),
-    { ...optional(oneOf("mode", word("WRITE"), word("ALL"))), since: "6.2.0" },
-  ],
+  syntax: "timeout:integer [mode: WRITE | ALL]@6.2.0",
   history: [["6.2.0", "Added the `WRITE` mode."]],
   run(context) {
     const { argv, reply, server } = context;
@@ -43,7 +38,6 @@ function okWhenDone(context: EdgeContext): () => void {
   return () => answer((reply) => reply.ok());
 }
 
-/** CLIENT UNPAUSE */
 export const clientUnpause: EdgeCommand = edge("client|unpause", "connection", {
   summary: "Resumes command processing on all nodes",
   complexity: "O(N) where N is the number of paused connections",
@@ -55,16 +49,12 @@ export const clientUnpause: EdgeCommand = edge("client|unpause", "connection", {
   },
 });
 
-/** CLIENT UNBLOCK client-id [TIMEOUT | ERROR] */
 export const clientUnblock: EdgeCommand = edge("client|unblock", "connection", {
   answersLater: false,
   summary: "Unblocks a client that is waiting in a blocking command",
   since: "5.0.0",
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [
-    arg("client-id", "integer"),
-    optional(oneOf("unblock-type", word("TIMEOUT"), word("ERROR"))),
-  ],
+  syntax: "client-id:integer [unblock-type: TIMEOUT | ERROR]",
   run: runUnblock,
 });
 

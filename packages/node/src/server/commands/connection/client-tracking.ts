@@ -1,7 +1,6 @@
 /** The CLIENT subcommands of client-side caching. */
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { parseInt64 } from "../../../engine/commands/arguments/integer.ts";
-import { arg, oneOf, optional, word } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
@@ -13,7 +12,6 @@ import type {
 } from "../../../security/client/client-view.ts";
 import { bytesOf, replyValue, setOf } from "../replies.ts";
 
-/** CLIENT TRACKING ON|OFF [REDIRECT id] [PREFIX prefix ...] [BCAST] [OPTIN] [OPTOUT] [NOLOOP] */
 export const clientTracking: EdgeCommand = edge("client|tracking", "connection", {
   summary: "Controls invalidation messages for client-side caching",
   differs:
@@ -22,15 +20,9 @@ export const clientTracking: EdgeCommand = edge("client|tracking", "connection",
   complexity: "O(1), and O(N) in the prefixes",
   since: "6.0.0",
   flags: ["noscript", "loading", "stale"],
-  arguments: [
-    oneOf("status", word("ON"), word("OFF")),
-    optional(arg("client-id", "integer", "REDIRECT")),
-    { ...arg("prefix", "string", "PREFIX"), flags: ["optional", "multiple", "multiple_token"] },
-    optional(word("BCAST")),
-    optional(word("OPTIN")),
-    optional(word("OPTOUT")),
-    optional(word("NOLOOP")),
-  ],
+  syntax:
+    "<status: ON | OFF> [REDIRECT client-id:integer] [<PREFIX prefix>...] [BCAST] [OPTIN] " +
+    "[OPTOUT] [NOLOOP]",
   run(context) {
     const { argv, reply, client, server } = context;
     const asked = readOptions(context);
@@ -150,7 +142,6 @@ function overlapText(prefix: string, other: string): string {
   return `ERR Prefix '${prefix}' overlaps with ${other}. Prefixes for a single client must not overlap.`;
 }
 
-/** CLIENT TRACKINGINFO */
 export const clientTrackinginfo: EdgeCommand = edge("client|trackinginfo", "connection", {
   summary: "Returns the client-side caching settings of the connection",
   since: "6.2.0",
@@ -182,12 +173,11 @@ function flagsOf(tracking: ClientTracking): readonly string[] {
 const NOT_TRACKING =
   "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled";
 
-/** CLIENT CACHING YES|NO */
 export const clientCaching: EdgeCommand = edge("client|caching", "connection", {
   summary: "Sets whether the keys that the next command reads are tracked",
   since: "6.0.0",
   flags: ["noscript", "loading", "stale"],
-  arguments: [oneOf("mode", word("YES"), word("NO"))],
+  syntax: "<mode: YES | NO>",
   run: ({ argv, reply, client: { tracking } }) => {
     if (tracking === null) return reply.error(NOT_TRACKING);
     const isYes = argv.isWord(2, "YES");
@@ -202,7 +192,6 @@ export const clientCaching: EdgeCommand = edge("client|caching", "connection", {
   },
 });
 
-/** CLIENT GETREDIR */
 export const clientGetredir: EdgeCommand = edge("client|getredir", "connection", {
   summary: "Returns the ID of the client that receives this connection's invalidation messages",
   since: "6.0.0",

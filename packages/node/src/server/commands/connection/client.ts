@@ -69,7 +69,6 @@ const clientHelp: EdgeCommand = helpCommand("client", { group: "connection", sin
   "    Do not count accesses of this connection as use of keys.",
 ]);
 
-/** CLIENT */
 export const client: ContainerCommand = container("client", "connection", {
   summary: "A container for commands about connections",
   since: "2.4.0",

@@ -1,5 +1,4 @@
 import { presentedRole } from "../presentation.ts";
-import { arg, block, optional } from "../../../engine/commands/builders.ts";
 import { edge, type LaterContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
@@ -19,7 +18,6 @@ const LOGIN_FIRST =
   "AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol " +
   "version at the same time";
 
-/** HELLO [protover [AUTH username password] [SETNAME clientname]] */
 export const hello: EdgeCommand = edge("hello", "connection", {
   // Only a request with a version and `AUTH username password` can wait for a login.
   answersLater: (argv) => argv.count > 4,
@@ -27,19 +25,7 @@ export const hello: EdgeCommand = edge("hello", "connection", {
   differs: "failed `AUTH` attempts are throttled, as with the `AUTH` command",
   since: "6.0.0",
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
-  arguments: [
-    optional(
-      block(
-        "arguments",
-        arg("protover", "integer"),
-        {
-          ...optional(block("auth", arg("username", "string"), arg("password", "string"))),
-          token: "AUTH",
-        },
-        optional(arg("clientname", "string", "SETNAME")),
-      ),
-    ),
-  ],
+  syntax: "[arguments: protover:integer [AUTH <auth: username password>] [SETNAME clientname]]",
   secretsOf: secretsAfterAuth,
   history: [["6.2.0", "The protocol version became optional."]],
   run(context: LaterContext) {

@@ -99,7 +99,6 @@ const atRestHelp: EdgeCommand = helpCommand(
   ],
 );
 
-/** FERRITE.ATREST */
 export const ferriteAtRest: ContainerCommand = container("ferrite.atrest", "ferrite", {
   summary: "A container for commands about encryption at rest on this node",
   since: "0.1.0",

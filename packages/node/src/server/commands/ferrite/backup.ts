@@ -2,7 +2,7 @@
 import type { SnapshotMeta } from "@ferrite/raft";
 import { LEVEL_0_2 } from "../../../engine/feature-level.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
-import { arg, container, optional, word } from "../../../engine/commands/builders.ts";
+import { container } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../engine/commands/command.ts";
 import { SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
@@ -50,7 +50,7 @@ const backupBegin: EdgeCommand = edge("ferrite.backup|begin", "ferrite", {
   since: "0.1.0",
   flags: ["admin", "noscript", "stale"],
   readsAllKeys: true,
-  arguments: [optional(word("STALE")), optional(word("SEGMENTS"))],
+  syntax: "[STALE] [SEGMENTS]",
   tips: ["nondeterministic_output"],
   run(context) {
     const { argv, server, reply } = context;
@@ -90,7 +90,7 @@ const backupRead: EdgeCommand = edge("ferrite.backup|read", "ferrite", {
   since: "0.1.0",
   flags: ["admin", "noscript", "stale"],
   readsAllKeys: true,
-  arguments: [arg("backup", "string"), arg("offset", "integer"), arg("length", "integer")],
+  syntax: "backup offset:integer length:integer",
   tips: ["nondeterministic_output"],
   skipsAudit: true,
   run(context) {
@@ -115,7 +115,7 @@ const backupEnd: EdgeCommand = edge("ferrite.backup|end", "ferrite", {
   summary: "Releases a backup snapshot or stops following the log",
   since: "0.1.0",
   flags: ["admin", "noscript", "stale"],
-  arguments: [arg("backup", "string")],
+  syntax: "backup",
   skipsAudit: true,
   run: ({ argv, reply, server }) => {
     server.replica.backups.end(argv.latin1(2));
@@ -134,7 +134,7 @@ const backupLog: EdgeCommand = edge("ferrite.backup|log", "ferrite", {
   since: "0.1.0",
   flags: ["admin", "noscript", "stale"],
   readsAllKeys: true,
-  arguments: [arg("backup", "string"), arg("index", "integer")],
+  syntax: "backup index:integer",
   tips: ["nondeterministic_output"],
   skipsAudit: true,
   run(context) {
@@ -184,7 +184,7 @@ const backupStored: EdgeCommand = edge("ferrite.backup|stored", "ferrite", {
   since: "0.2.0",
   needsLevel: LEVEL_0_2,
   flags: ["admin", "noscript", "stale"],
-  arguments: [arg("backup", "string"), optional(arg("interval", "integer"))],
+  syntax: "backup [interval:integer]",
   skipsAudit: true,
   run(context) {
     const { argv, reply, server } = context;

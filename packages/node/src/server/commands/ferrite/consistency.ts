@@ -4,7 +4,6 @@ import {
   READ_BOUND_MS_MAX,
   READ_BOUND_MS_MIN,
 } from "../../../engine/commands/arguments/consistency-levels.ts";
-import { arg, block, oneOf, optional, word } from "../../../engine/commands/builders.ts";
 import { edge } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { parseSmallInteger } from "../../../engine/commands/arguments/integer.ts";
@@ -14,24 +13,13 @@ const BOUND =
   `ERR the staleness bound must be from ${READ_BOUND_MS_MIN} to ${READ_BOUND_MS_MAX} ` +
   "milliseconds";
 
-/** FERRITE.CONSISTENCY [session | linearizable | lease | bounded [ms] | local] */
 export const ferriteConsistency: EdgeCommand = edge("ferrite.consistency", "ferrite", {
   summary: "Sets or returns the read consistency level of the connection",
   since: "0.1.0",
   flags: ["loading", "stale", "fast"],
   categories: ["connection"],
-  arguments: [
-    optional(
-      oneOf(
-        "level",
-        word("SESSION"),
-        word("LINEARIZABLE"),
-        word("LEASE"),
-        block("bounded", word("BOUNDED"), optional(arg("milliseconds", "integer"))),
-        word("LOCAL"),
-      ),
-    ),
-  ],
+  syntax:
+    "[level: SESSION | LINEARIZABLE | LEASE | <bounded: BOUNDED [milliseconds:integer]> | LOCAL]",
   run({ argv, reply, client, server }) {
     if (argv.count === 1) {
       const { consistency, readBoundMs } = client;

@@ -1,18 +1,16 @@
-import { optional, word } from "../../../engine/commands/builders.ts";
 import { edge } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { answerLater, replyValue } from "../replies.ts";
 
 const SYNTAX = "ERR syntax: FERRITE.DOCTOR [SECURITY]";
 
-/** FERRITE.DOCTOR [SECURITY] */
 export const ferriteDoctor: EdgeCommand = edge("ferrite.doctor", "ferrite", {
   answersLater: true,
   summary: "Checks this node, its host and its configuration for problems",
   complexity: "O(1), plus a few synchronous disk writes",
   since: "0.1.0",
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [optional(word("SECURITY"))],
+  syntax: "[SECURITY]",
   tips: ["nondeterministic_output"],
   run(context) {
     const { argv, reply, server } = context;

@@ -4,7 +4,6 @@ import type { GossipRow } from "../../../cluster/replica/members/gossip-view.ts"
 import type { MemberLiveness } from "../../../cluster/replica/members/liveness-view.ts";
 import { replyValue, type ReplyValue } from "../replies.ts";
 
-/** FERRITE.GOSSIP */
 export const ferriteGossip: EdgeCommand = edge("ferrite.gossip", "ferrite", {
   summary: "Returns the gossip state of each member, including its view of the others",
   complexity: "O(N) where N is the number of members",

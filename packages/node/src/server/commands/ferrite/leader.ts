@@ -1,5 +1,4 @@
 /** FERRITE.LEADER and its subcommands. */
-import { arg, optional } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext, type LaterContext } from "../edge-command.ts";
 import type {
   CommandFacts,
@@ -31,7 +30,7 @@ const leaderTransfer: EdgeCommand = edge("ferrite.leader|transfer", "ferrite", {
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   flags: ["admin", "noscript", "stale"],
-  arguments: [optional(arg("name", "string"))],
+  syntax: "[name]",
   run(context) {
     const { argv, reply, server } = context;
     if (argv.count > 3) return reply.error("ERR syntax error");
@@ -111,7 +110,6 @@ const FACTS: CommandFacts = {
   arguments: [],
 };
 
-/** FERRITE.LEADER */
 export const ferriteLeader: ContainerCommand = {
   ...FACTS,
   kind: "container",

@@ -65,7 +65,6 @@ const FACTS: CommandFacts = {
   arguments: [],
 };
 
-/** FERRITE.STATE */
 export const ferriteState: ContainerCommand = {
   ...FACTS,
   kind: "container",

@@ -8,7 +8,6 @@ import { certificateDaysLeft } from "../../../engine/commands/certificate-days.t
 import { mapOf, replyValue, type ReplyFields, type ReplyValue } from "../replies.ts";
 import { changeFacts } from "./member/member-change.ts";
 
-/** FERRITE.STATUS */
 export const ferriteStatus: EdgeCommand = edge("ferrite.status", "ferrite", {
   summary: "Returns information about this node and the members of its cluster",
   complexity: "O(N) where N is the number of members",

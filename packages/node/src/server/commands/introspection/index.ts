@@ -6,7 +6,6 @@ import type {
   CommandSpec,
 } from "../../../engine/commands/command.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
-import { arg, multiple, optional, oneOf } from "../../../engine/commands/builders.ts";
 import { secretsOfQuoted } from "../../../engine/commands/secret-arguments.ts";
 import { replyValue, wordSet } from "../replies.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
@@ -38,19 +37,7 @@ export function commandList(table: TableView): EdgeCommand {
     since: "7.0.0",
     flags: ["loading", "stale"],
     categories: ["connection"],
-    arguments: [
-      {
-        ...optional(
-          oneOf(
-            "filterby",
-            arg("module-name", "string", "MODULE"),
-            arg("category", "string", "ACLCAT"),
-            arg("pattern", "pattern", "PATTERN"),
-          ),
-        ),
-        token: "FILTERBY",
-      },
-    ],
+    syntax: "[FILTERBY <filterby: MODULE module-name | ACLCAT category | PATTERN pattern:pattern>]",
     tips: ["nondeterministic_output_order"],
     run: (context) => runList(context, table),
   });
@@ -125,7 +112,7 @@ function commandInfo(table: TableView): EdgeCommand {
     since: "2.8.13",
     flags: ["loading", "stale"],
     categories: ["connection"],
-    arguments: [optional(multiple(arg("command-name", "string")))],
+    syntax: "[command-name...]",
     history: [["7.0.0", "Describes all commands if no name is given."]],
     tips: ["nondeterministic_output_order"],
     run: (context) => runInfo(context, table),
@@ -176,7 +163,7 @@ function commandGetkeysandflags(table: TableView): EdgeCommand {
     summary: "Returns the keys of a request and their access flags",
     complexity: "O(N) where N is the number of words of the request",
     since: "7.0.0",
-    arguments: [arg("command", "string"), optional(multiple(arg("arg", "string")))],
+    syntax: "command [arg...]",
     flags: ["loading", "stale"],
     categories: ["connection"],
     secretsOf: secretsOfQuoted(2),
@@ -190,7 +177,7 @@ function commandGetkeys(table: TableView): EdgeCommand {
     summary: "Finds the keys of a request",
     complexity: "O(N) where N is the number of words of the request",
     since: "2.8.13",
-    arguments: [arg("command", "string"), optional(multiple(arg("arg", "string")))],
+    syntax: "command [arg...]",
     flags: ["loading", "stale"],
     categories: ["connection"],
     secretsOf: secretsOfQuoted(2),
@@ -207,7 +194,7 @@ function commandDocs(table: TableView): EdgeCommand {
     since: "7.0.0",
     flags: ["loading", "stale"],
     categories: ["connection"],
-    arguments: [optional(multiple(arg("command-name", "string")))],
+    syntax: "[command-name...]",
     tips: ["nondeterministic_output_order"],
     run: (context) => runDocs(context, table),
   });

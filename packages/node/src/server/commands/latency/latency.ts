@@ -1,5 +1,5 @@
 /** LATENCY and its subcommands. */
-import { arg, container, multiple, optional } from "../../../engine/commands/builders.ts";
+import { container } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../engine/commands/command.ts";
 import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
@@ -8,7 +8,6 @@ import { delayGraph, delayReport } from "./delay-graph.ts";
 import { mapOf, replyValue } from "../replies.ts";
 import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
-/** LATENCY LATEST */
 const latencyLatest: EdgeCommand = edge("latency|latest", "server", {
   summary: "Returns the latest latency sample of each event",
   since: "2.8.13",
@@ -24,12 +23,11 @@ const latencyLatest: EdgeCommand = edge("latency|latest", "server", {
   },
 });
 
-/** LATENCY HISTORY event */
 const latencyHistory: EdgeCommand = edge("latency|history", "server", {
   summary: "Returns the latency samples of an event",
   since: "2.8.13",
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [arg("event", "string")],
+  syntax: "event",
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
   run({ argv, reply, server }) {
     const name = argv.latin1(2);
@@ -42,7 +40,6 @@ const latencyHistory: EdgeCommand = edge("latency|history", "server", {
   },
 });
 
-/** LATENCY HISTOGRAM [command ...] */
 const latencyHistogram: EdgeCommand = edge("latency|histogram", "server", {
   summary: "Returns the latency distribution of commands",
   differs:
@@ -51,7 +48,7 @@ const latencyHistogram: EdgeCommand = edge("latency|histogram", "server", {
   complexity: "O(N) where N is the number of commands shown",
   since: "7.0.0",
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [optional(multiple(arg("command", "string")))],
+  syntax: "[command...]",
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
   skipsAudit: true,
   run({ argv, reply, server }) {
@@ -80,12 +77,11 @@ function asked(
   return chosen;
 }
 
-/** LATENCY GRAPH event */
 const latencyGraph: EdgeCommand = edge("latency|graph", "server", {
   summary: "Returns a latency graph for an event",
   since: "2.8.13",
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [arg("event", "string")],
+  syntax: "event",
   tips: ["nondeterministic_output", "request_policy:all_nodes", "response_policy:special"],
   run({ argv, reply, server }) {
     const name = argv.latin1(2);
@@ -97,7 +93,6 @@ const latencyGraph: EdgeCommand = edge("latency|graph", "server", {
   },
 });
 
-/** LATENCY DOCTOR */
 const latencyDoctor: EdgeCommand = edge("latency|doctor", "server", {
   summary: "Returns a human-readable latency analysis report",
   differs: "the report uses Ferrite's own wording",
@@ -111,12 +106,11 @@ const latencyDoctor: EdgeCommand = edge("latency|doctor", "server", {
   },
 });
 
-/** LATENCY RESET [event ...] */
 const latencyReset: EdgeCommand = edge("latency|reset", "server", {
   summary: "Resets the recorded latency samples",
   since: "2.8.13",
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [optional(multiple(arg("event", "string")))],
+  syntax: "[event...]",
   tips: ["request_policy:all_nodes", "response_policy:agg_sum"],
   run({ argv, reply, server }) {
     const { latency } = server.watch;
@@ -144,7 +138,6 @@ const latencyHelp: EdgeCommand = helpCommand("latency", { group: "server", since
   "    If no commands are specified then all histograms are replied.",
 ]);
 
-/** LATENCY DOCTOR | GRAPH | HELP | HISTOGRAM | HISTORY | LATEST | RESET */
 export const latency: ContainerCommand = container("latency", "server", {
   summary: "A container for latency diagnostics commands",
   since: "2.8.13",

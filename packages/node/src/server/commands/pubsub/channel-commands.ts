@@ -3,7 +3,7 @@ import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import type { Journal } from "@ferrite/storage";
 import type { Publication, SubscriptionKind } from "../../../engine/commands/views/pubsub-view.ts";
 import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
-import { arg, keyRange, multiple, optional } from "../../../engine/commands/builders.ts";
+import { keyRange } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand, KeySpec, ScriptContext } from "../../../engine/commands/command.ts";
 import { encodeReply } from "../../../engine/resp/encoded-reply.ts";
@@ -148,7 +148,6 @@ const ONE_SHARD_CHANNEL: KeySpec = {
   findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
 };
 
-/** PUBLISH channel message */
 export const publish: EdgeCommand = edge("publish", "pubsub", {
   summary: "Publishes a message to the subscribers of a channel on all nodes",
   complexity: "O(N+M) for N subscribers and M subscribed patterns",
@@ -156,12 +155,11 @@ export const publish: EdgeCommand = edge("publish", "pubsub", {
   flags: ["pubsub", "loading", "stale", "fast"],
   mayReplicate: true,
   channels: { first: 1, last: 1, arePatterns: false },
-  arguments: [arg("channel", "string"), arg("message", "string")],
+  syntax: "channel message",
   run: (context) => runPublish(context, false),
   runInScript: (context) => publishInScript(context, false),
 });
 
-/** SPUBLISH shardchannel message */
 export const spublish: EdgeCommand = edge("spublish", "pubsub", {
   summary: "Publishes a message to a shard channel",
   complexity: "O(N) where N is the number of receivers",
@@ -170,23 +168,21 @@ export const spublish: EdgeCommand = edge("spublish", "pubsub", {
   mayReplicate: true,
   keySpecs: [ONE_SHARD_CHANNEL],
   channels: { first: 1, last: 1, arePatterns: false },
-  arguments: [arg("shardchannel", "string"), arg("message", "string")],
+  syntax: "shardchannel message",
   run: (context) => runPublish(context, true),
   runInScript: (context) => publishInScript(context, true),
 });
 
-/** SUBSCRIBE channel [channel ...] */
 export const subscribe: EdgeCommand = edge("subscribe", "pubsub", {
   summary: "Subscribes to channels",
   complexity: "O(N) where N is the number of channels",
   since: "2.0.0",
   flags: ["pubsub", "noscript", "loading", "stale"],
   channels: { first: 1, last: -1, arePatterns: false },
-  arguments: [multiple(arg("channel", "string"))],
+  syntax: "channel...",
   run: (context) => runSubscribe(context, "channel"),
 });
 
-/** PSUBSCRIBE pattern [pattern ...] */
 export const psubscribe: EdgeCommand = edge("psubscribe", "pubsub", {
   summary: "Subscribes to all channels that match patterns",
   differs: `patterns have at most ${GLOB_BYTES_MAX} bytes`,
@@ -194,11 +190,10 @@ export const psubscribe: EdgeCommand = edge("psubscribe", "pubsub", {
   since: "2.0.0",
   flags: ["pubsub", "noscript", "loading", "stale"],
   channels: { first: 1, last: -1, arePatterns: true },
-  arguments: [multiple(arg("pattern", "pattern"))],
+  syntax: "pattern:pattern...",
   run: (context) => runSubscribe(context, "pattern"),
 });
 
-/** SSUBSCRIBE shardchannel [shardchannel ...] */
 export const ssubscribe: EdgeCommand = edge("ssubscribe", "pubsub", {
   summary: "Subscribes to shard channels",
   complexity: "O(N) where N is the number of channels",
@@ -206,37 +201,34 @@ export const ssubscribe: EdgeCommand = edge("ssubscribe", "pubsub", {
   flags: ["pubsub", "noscript", "loading", "stale"],
   keySpecs: [SHARD_CHANNELS],
   channels: { first: 1, last: -1, arePatterns: false },
-  arguments: [multiple(arg("shardchannel", "string"))],
+  syntax: "shardchannel...",
   run: (context) => runSubscribe(context, "shard"),
 });
 
-/** UNSUBSCRIBE [channel [channel ...]] */
 export const unsubscribe: EdgeCommand = edge("unsubscribe", "pubsub", {
   summary: "Unsubscribes from the given channels, or from all channels",
   complexity: "O(N) where N is the number of channels",
   since: "2.0.0",
   flags: ["pubsub", "noscript", "loading", "stale"],
-  arguments: [optional(multiple(arg("channel", "string")))],
+  syntax: "[channel...]",
   run: (context) => runUnsubscribe(context, "channel"),
 });
 
-/** PUNSUBSCRIBE [pattern [pattern ...]] */
 export const punsubscribe: EdgeCommand = edge("punsubscribe", "pubsub", {
   summary: "Unsubscribes from the given patterns, or from all patterns",
   complexity: "O(N) where N is the number of patterns",
   since: "2.0.0",
   flags: ["pubsub", "noscript", "loading", "stale"],
-  arguments: [optional(multiple(arg("pattern", "pattern")))],
+  syntax: "[pattern:pattern...]",
   run: (context) => runUnsubscribe(context, "pattern"),
 });
 
-/** SUNSUBSCRIBE [shardchannel [shardchannel ...]] */
 export const sunsubscribe: EdgeCommand = edge("sunsubscribe", "pubsub", {
   summary: "Unsubscribes from the given shard channels, or from all of them",
   complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
   flags: ["pubsub", "noscript", "loading", "stale"],
   keySpecs: [SHARD_CHANNELS],
-  arguments: [optional(multiple(arg("shardchannel", "string")))],
+  syntax: "[shardchannel...]",
   run: (context) => runUnsubscribe(context, "shard"),
 });

@@ -3,7 +3,7 @@ import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
-import { arg, container, multiple, optional } from "../../../engine/commands/builders.ts";
+import { container } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type {
   ContainerCommand,
@@ -19,13 +19,12 @@ function wrongCountText(argv: Argv): string {
   return `ERR unknown subcommand or wrong number of arguments for '${quotedArgument(argv, 1)}'. Try PUBSUB HELP.`;
 }
 
-/** PUBSUB CHANNELS [pattern] */
 const pubsubChannels: EdgeCommand = edge("pubsub|channels", "pubsub", {
   summary: "Lists the active channels on all nodes",
   complexity: "O(N) where N is the number of channels",
   since: "2.8.0",
   flags: ["pubsub", "loading", "stale"],
-  arguments: [optional(arg("pattern", "pattern"))],
+  syntax: "[pattern:pattern]",
   run: (context) => runChannels(context, "channel"),
   scriptsNeedLevel: LEVEL_0_4,
   runInScript: (context) => channelsInScript(context, "channel"),
@@ -69,13 +68,12 @@ function replyNames(reply: Reply, names: readonly string[]): void {
   for (const name of names) reply.bulk(Buffer.from(name, "latin1"));
 }
 
-/** PUBSUB SHARDCHANNELS [pattern] */
 const pubsubShardchannels: EdgeCommand = edge("pubsub|shardchannels", "pubsub", {
   summary: "Lists the active shard channels on all nodes",
   complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
   flags: ["pubsub", "loading", "stale"],
-  arguments: [optional(arg("pattern", "pattern"))],
+  syntax: "[pattern:pattern]",
   run: (context) => runChannels(context, "shard"),
   scriptsNeedLevel: LEVEL_0_4,
   runInScript: (context) => channelsInScript(context, "shard"),
@@ -85,7 +83,6 @@ const COUNTS_DIFFER: string =
   "outside scripts and transactions, only its own node counts a subscriber of ioredis's " +
   "`Cluster`, as in Redis Cluster";
 
-/** PUBSUB NUMSUB [channel [channel ...]] */
 const pubsubNumsub: EdgeCommand = edge("pubsub|numsub", "pubsub", {
   summary:
     "Returns the number of subscribers of each channel on all nodes, excluding pattern " +
@@ -94,7 +91,7 @@ const pubsubNumsub: EdgeCommand = edge("pubsub|numsub", "pubsub", {
   complexity: "O(N) where N is the number of channels",
   since: "2.8.0",
   flags: ["pubsub", "loading", "stale"],
-  arguments: [optional(multiple(arg("channel", "string")))],
+  syntax: "[channel...]",
   run: (context) => runNumsub(context, "channel"),
   scriptsNeedLevel: LEVEL_0_4,
   runInScript: (context) => numsubInScript(context, "channel"),
@@ -127,20 +124,18 @@ function runNumsub(context: EdgeContext, kind: SubscriptionKind): void {
   );
 }
 
-/** PUBSUB SHARDNUMSUB [shardchannel [shardchannel ...]] */
 const pubsubShardnumsub: EdgeCommand = edge("pubsub|shardnumsub", "pubsub", {
   summary: "Returns the number of subscribers of each shard channel on all nodes",
   differs: COUNTS_DIFFER,
   complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
   flags: ["pubsub", "loading", "stale"],
-  arguments: [optional(multiple(arg("shardchannel", "string")))],
+  syntax: "[shardchannel...]",
   run: (context) => runNumsub(context, "shard"),
   scriptsNeedLevel: LEVEL_0_4,
   runInScript: (context) => numsubInScript(context, "shard"),
 });
 
-/** PUBSUB NUMPAT */
 const pubsubNumpat: EdgeCommand = edge("pubsub|numpat", "pubsub", {
   summary: "Returns the number of subscribed patterns on all nodes",
   complexity: "O(N) where N is the number of patterns",
@@ -172,7 +167,6 @@ const pubsubHelp: EdgeCommand = helpCommand("pubsub", { group: "pubsub", since: 
   "    Return the number of subscribers for the specified shard level channel(s)",
 ]);
 
-/** PUBSUB */
 export const pubsub: ContainerCommand = container("pubsub", "pubsub", {
   summary: "A container for Pub/Sub introspection commands",
   since: "2.8.0",

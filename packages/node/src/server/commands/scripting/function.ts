@@ -3,7 +3,7 @@ import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import { checksFooterAsRelease03 } from "../../../engine/commands/dump/payload-version.ts";
 import { dumpLibraries, readLibraries } from "../../../engine/rdb/libraries.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
-import { arg, container, oneOf, optional, word, write } from "../../../engine/commands/builders.ts";
+import { container, write } from "../../../engine/commands/builders.ts";
 import { edge } from "../edge-command.ts";
 import type {
   ContainerCommand,
@@ -17,13 +17,12 @@ import { SCRIPT_FLAGS } from "../../../engine/commands/scripting/script-flags.ts
 import { bytesOf, replyValue, wordSet, type ReplyValue } from "../replies.ts";
 import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
-/** FUNCTION LOAD [REPLACE] function-code */
 const functionLoad: WriteCommand = write("function|load", "scripting", {
   summary: "Loads a function library",
   complexity: "O(N) where N is the length of the code",
   since: "7.0.0",
   flags: ["write", "denyoom", "noscript"],
-  arguments: [optional(word("REPLACE")), arg("function-code", "string")],
+  syntax: "[REPLACE] function-code",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   cost: scriptCost,
   run: ({ argv, reply, scripts, budget, slots }) => {
@@ -42,12 +41,11 @@ const functionLoad: WriteCommand = write("function|load", "scripting", {
   },
 });
 
-/** FUNCTION DELETE library-name */
 const functionDelete: WriteCommand = write("function|delete", "scripting", {
   summary: "Deletes a library with its functions",
   since: "7.0.0",
   flags: ["write", "noscript"],
-  arguments: [arg("library-name", "string")],
+  syntax: "library-name",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   run: ({ argv, reply, scripts, slots }) => {
     // Cluster clients send the command to every shard, and the first call deletes it for all of them.
@@ -62,7 +60,7 @@ const functionFlush: WriteCommand = write("function|flush", "scripting", {
   complexity: "O(N) where N is the number of functions",
   since: "7.0.0",
   flags: ["write", "noscript"],
-  arguments: [optional(oneOf("flush-type", word("ASYNC"), word("SYNC")))],
+  syntax: "[flush-type: ASYNC | SYNC]",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   run: ({ argv, reply, scripts }) => {
     if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "FUNCTION"));
@@ -74,16 +72,12 @@ const functionFlush: WriteCommand = write("function|flush", "scripting", {
   },
 });
 
-/** FUNCTION LIST [LIBRARYNAME library-name-pattern] [WITHCODE] */
 const functionList: EdgeCommand = edge("function|list", "scripting", {
   summary: "Lists the libraries and their functions",
   complexity: "O(N) where N is the number of functions",
   since: "7.0.0",
   flags: ["noscript"],
-  arguments: [
-    optional(arg("library-name-pattern", "string", "LIBRARYNAME")),
-    optional(word("WITHCODE")),
-  ],
+  syntax: "[LIBRARYNAME library-name-pattern] [WITHCODE]",
   tips: ["nondeterministic_output_order"],
   isConfirmed: true,
   run({ argv, reply, server }) {
@@ -142,7 +136,6 @@ function libraryFacts({ name, code, functions }: Library, withCode: boolean): Re
   };
 }
 
-/** FUNCTION DUMP */
 const functionDump: EdgeCommand = edge("function|dump", "scripting", {
   summary: "Serializes all libraries for FUNCTION RESTORE",
   complexity: "O(N) where N is the length of their code",
@@ -154,16 +147,12 @@ const functionDump: EdgeCommand = edge("function|dump", "scripting", {
   },
 });
 
-/** FUNCTION RESTORE serialized-value [FLUSH | APPEND | REPLACE] */
 const functionRestore: WriteCommand = write("function|restore", "scripting", {
   summary: "Restores libraries serialized by FUNCTION DUMP",
   complexity: "O(N) where N is the length of their code",
   since: "7.0.0",
   flags: ["write", "denyoom", "noscript"],
-  arguments: [
-    arg("serialized-value", "string"),
-    optional(oneOf("policy", word("FLUSH"), word("APPEND"), word("REPLACE"))),
-  ],
+  syntax: "serialized-value [policy: FLUSH | APPEND | REPLACE]",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   cost: scriptCost,
   run(context) {
@@ -260,7 +249,6 @@ const functionHelp: EdgeCommand = helpCommand("function", { group: "scripting", 
   "      in case of functions name collision with another library).",
 ]);
 
-/** FUNCTION DELETE | DUMP | FLUSH | HELP | KILL | LIST | LOAD | RESTORE | STATS */
 export const functionCommand: ContainerCommand = container("function", "scripting", {
   summary: "A container for commands about libraries of functions",
   since: "7.0.0",

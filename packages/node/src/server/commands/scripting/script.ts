@@ -1,14 +1,6 @@
 /** SCRIPT and its subcommands. */
 import { LEVEL_0_2 } from "../../../engine/feature-level.ts";
-import {
-  arg,
-  container,
-  multiple,
-  oneOf,
-  optional,
-  word,
-  write,
-} from "../../../engine/commands/builders.ts";
+import { container, write } from "../../../engine/commands/builders.ts";
 import { edge } from "../edge-command.ts";
 import type {
   ContainerCommand,
@@ -19,13 +11,12 @@ import { scriptCost } from "../../../engine/commands/costs.ts";
 import { hashOf } from "../../../engine/commands/scripting/run-script.ts";
 import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
-/** SCRIPT LOAD script */
 const scriptLoad: WriteCommand = write("script|load", "scripting", {
   summary: "Loads a script into the cluster's script cache without running it",
   complexity: "O(N) where N is the length of the script",
   since: "2.6.0",
   flags: ["noscript", "stale"],
-  arguments: [arg("script", "string")],
+  syntax: "script",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   cost: scriptCost,
   run: ({ argv, reply, scripts, budget }) => {
@@ -35,13 +26,12 @@ const scriptLoad: WriteCommand = write("script|load", "scripting", {
   },
 });
 
-/** SCRIPT EXISTS sha1 [sha1 ...] */
 const scriptExists: EdgeCommand = edge("script|exists", "scripting", {
   summary: "Checks whether scripts exist in the script cache",
   complexity: "O(N) where N is the number of scripts given",
   since: "2.6.0",
   flags: ["noscript"],
-  arguments: [multiple(arg("sha1", "string"))],
+  syntax: "sha1...",
   tips: ["request_policy:all_shards", "response_policy:agg_logical_and"],
   isConfirmed: true,
   run: ({ argv, reply, server }) => {
@@ -59,7 +49,7 @@ const scriptShow: EdgeCommand = edge("script|show", "scripting", {
   since: "8.0.0",
   needsLevel: LEVEL_0_2,
   flags: ["noscript"],
-  arguments: [arg("sha1", "string")],
+  syntax: "sha1",
   isConfirmed: true,
   run: ({ argv, reply, server }) => {
     const script = server.replica.scripts.cache.byHash(hashOf(argv, 2));
@@ -74,7 +64,7 @@ const scriptFlush: WriteCommand = write("script|flush", "scripting", {
   complexity: "O(N) where N is the number of scripts",
   since: "2.6.0",
   flags: ["noscript"],
-  arguments: [{ ...optional(oneOf("flush-type", word("ASYNC"), word("SYNC"))), since: "6.2.0" }],
+  syntax: "[flush-type: ASYNC | SYNC]@6.2.0",
   history: [["6.2.0", "Added the `ASYNC` and `SYNC` options."]],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run: ({ argv, reply, scripts }) => {
@@ -106,7 +96,7 @@ const scriptDebug: EdgeCommand = edge("script|debug", "scripting", {
   differs: "there is no debugger: `YES` and `SYNC` are rejected",
   since: "3.2.0",
   flags: ["noscript"],
-  arguments: [oneOf("mode", word("YES"), word("SYNC"), word("NO"))],
+  syntax: "<mode: YES | SYNC | NO>",
   run: ({ argv, reply }) => {
     if (argv.isWord(2, "NO")) reply.ok();
     else if (argv.isWord(2, "YES") || argv.isWord(2, "SYNC")) reply.error(NO_DEBUGGER);
@@ -131,7 +121,6 @@ const scriptHelp: EdgeCommand = helpCommand("script", { group: "scripting", sinc
   "    Load a script into the scripts cache without executing it.",
 ]);
 
-/** SCRIPT DEBUG | EXISTS | FLUSH | HELP | KILL | LOAD | SHOW */
 export const script: ContainerCommand = container("script", "scripting", {
   summary: "A container for script cache commands",
   since: "2.6.0",

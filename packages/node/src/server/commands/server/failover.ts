@@ -3,7 +3,6 @@
  * a node that lacks acknowledged writes cannot become leader.
  */
 import type { LeadershipOutcome } from "../../../cluster/replica/members/transfer-requests.ts";
-import { arg, block, optional, word } from "../../../engine/commands/builders.ts";
 import { edge, type LaterContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
@@ -43,16 +42,7 @@ export const failover: EdgeCommand = edge("failover", "server", {
     "writes cannot become leader",
   since: "6.2.0",
   flags: ["admin", "noscript", "stale"],
-  arguments: [
-    {
-      ...optional(
-        block("target", arg("host", "string"), arg("port", "integer"), optional(word("FORCE"))),
-      ),
-      token: "TO",
-    },
-    optional(word("ABORT")),
-    optional(arg("milliseconds", "integer", "TIMEOUT")),
-  ],
+  syntax: "[TO <target: host port:integer [FORCE]>] [ABORT] [TIMEOUT milliseconds:integer]",
   run(context) {
     const { argv, reply, server } = context;
     const { leadership } = server.replica;

@@ -1,10 +1,8 @@
-import { arg, optional } from "../../../engine/commands/builders.ts";
 import { edge } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { NOT_AN_INTEGER } from "../../../engine/commands/error-texts.ts";
 import { parseSmallInteger } from "../../../engine/commands/arguments/integer.ts";
 
-/** LOLWUT [VERSION version] [columns [rows [distance]]] */
 export const lolwut: EdgeCommand = edge("lolwut", "server", {
   summary: "Displays computer art and the version",
   differs:
@@ -13,7 +11,7 @@ export const lolwut: EdgeCommand = edge("lolwut", "server", {
   complexity: "",
   since: "5.0.0",
   flags: ["readonly", "fast"],
-  arguments: [optional(arg("version", "integer", "VERSION"))],
+  syntax: "[VERSION version:integer]",
   run({ argv, reply, server }) {
     const hasVersion = argv.count > 2 && argv.isWord(1, "VERSION");
     const numbers: number[] = [];

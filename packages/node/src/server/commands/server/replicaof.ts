@@ -1,16 +1,9 @@
 /** REPLICAOF and its older name SLAVEOF. */
-import { arg, block, oneOf, word } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
-import type { CommandArgument, EdgeCommand } from "../../../engine/commands/command.ts";
+import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { presentedRole } from "../presentation.ts";
 
-const REPLICAOF_ARGUMENTS: readonly CommandArgument[] = [
-  oneOf(
-    "args",
-    block("host-port", arg("host", "string"), arg("port", "integer")),
-    block("no-one", word("NO"), word("ONE")),
-  ),
-];
+const REPLICAOF_ARGUMENTS = "<args: <host-port: host port:integer> | <no-one: NO ONE>>";
 
 const REPLICAOF_DIFFERS: string =
   "accepts only `NO ONE`, and only where `ROLE` reports a master; use `FAILOVER` to transfer " +
@@ -22,7 +15,7 @@ export const replicaof: EdgeCommand = edge("replicaof", "server", {
   differs: REPLICAOF_DIFFERS,
   since: "5.0.0",
   flags: ["admin", "noscript", "stale", "no_async_loading"],
-  arguments: REPLICAOF_ARGUMENTS,
+  syntax: REPLICAOF_ARGUMENTS,
   run: runReplicaof,
 });
 
@@ -44,7 +37,7 @@ export const slaveof: EdgeCommand = edge("slaveof", "server", {
   differs: REPLICAOF_DIFFERS,
   since: "1.0.0",
   flags: ["admin", "noscript", "stale", "no_async_loading"],
-  arguments: REPLICAOF_ARGUMENTS,
+  syntax: REPLICAOF_ARGUMENTS,
   deprecatedSince: "5.0.0",
   replacedBy: "`REPLICAOF`",
   run: runReplicaof,

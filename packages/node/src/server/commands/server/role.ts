@@ -5,7 +5,6 @@ import { splitAddress } from "../../../engine/commands/arguments/host-and-port.t
 import { presentedRole } from "../presentation.ts";
 import { replyValue } from "../replies.ts";
 
-/** ROLE */
 export const role: EdgeCommand = edge("role", "server", {
   summary: "Returns the replication role of this node and its peers",
   differs:

@@ -1,5 +1,4 @@
 /** The commands that ask for a snapshot or report the last one. */
-import { optional, word } from "../../../engine/commands/builders.ts";
 import { edge } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { syntaxErrorText } from "../../../engine/commands/registry/refusal.ts";
@@ -22,12 +21,11 @@ export const save: EdgeCommand = edge("save", "server", {
   },
 });
 
-/** BGSAVE [SCHEDULE] */
 export const bgsave: EdgeCommand = edge("bgsave", "server", {
   summary: "Writes a snapshot in the background",
   since: "1.0.0",
   flags: ["admin", "noscript", "no_async_loading"],
-  arguments: [{ ...optional(word("SCHEDULE")), since: "3.2.2" }],
+  syntax: "[SCHEDULE]@3.2.2",
   history: [["3.2.2", "Added the `SCHEDULE` option."]],
   /** As in Redis, SCHEDULE does not queue behind a running snapshot. */
   run({ argv, reply, server }) {
@@ -53,7 +51,6 @@ export const bgrewriteaof: EdgeCommand = edge("bgrewriteaof", "server", {
   },
 });
 
-/** LASTSAVE */
 export const lastsave: EdgeCommand = edge("lastsave", "server", {
   summary: "Returns the Unix time of the last snapshot",
   differs: "returns the node's start time until it writes a snapshot",

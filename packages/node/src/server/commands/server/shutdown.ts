@@ -1,4 +1,3 @@
-import { oneOf, optional, word } from "../../../engine/commands/builders.ts";
 import { edge, type LaterContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { staysBlocked } from "../../../security/client/client-view.ts";
@@ -19,12 +18,7 @@ export const shutdown: EdgeCommand = edge("shutdown", "server", {
   complexity: "O(1), and O(N) in the keys with `SAVE`",
   since: "1.0.0",
   flags: ["admin", "noscript", "loading", "stale", "no_multi", "allow_busy"],
-  arguments: [
-    optional(oneOf("save-selector", word("NOSAVE"), word("SAVE"))),
-    { ...optional(word("NOW")), since: "7.0.0" },
-    { ...optional(word("FORCE")), since: "7.0.0" },
-    { ...optional(word("ABORT")), since: "7.0.0" },
-  ],
+  syntax: "[save-selector: NOSAVE | SAVE] [NOW]@7.0.0 [FORCE]@7.0.0 [ABORT]@7.0.0",
   history: [["7.0.0", "`NOW`, `FORCE` and `ABORT`."]],
   run(context) {
     const { reply, server } = context;

@@ -8,7 +8,6 @@ import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../engine/commands/error-tex
 import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
 import type { ClientView } from "../../../security/client/client-view.ts";
 import type { ReplicaHandshake, SyncRequest } from "../../../cluster/replica/replica-view.ts";
-import { arg } from "../../../engine/commands/builders.ts";
 
 const SYNC_REQUEST = [Buffer.from("sync")];
 const HOST = /^[\w.:-]{1,255}$/;
@@ -51,7 +50,7 @@ export const psync: EdgeCommand = edge("psync", SHARED, {
   needsLevel: LEVEL_0_4,
   arity: -3,
   flags: sync.flags,
-  arguments: [arg("replicationid", "string"), arg("offset", "integer")],
+  syntax: "replicationid offset:integer",
   readsAllKeys: true,
   answersLater: true,
   run(context: LaterContext): void {

@@ -1,4 +1,3 @@
-import { arg } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import type { CopiesRequest } from "../../../cluster/replica/writes/copy-counts.ts";
@@ -23,7 +22,7 @@ export const wait: EdgeCommand = edge("wait", "generic", {
   since: "3.0.0",
   flags: ["noscript", "blocking"],
   categories: ["connection"],
-  arguments: [arg("numreplicas", "integer"), arg("timeout", "integer")],
+  syntax: "numreplicas:integer timeout:integer",
   tips: ["request_policy:all_shards", "response_policy:agg_min"],
   run(context) {
     const request = readRequest(context);

@@ -1,4 +1,3 @@
-import { arg } from "../../../engine/commands/builders.ts";
 import { edge, type LaterContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { NOT_AN_INTEGER, UNBLOCKED } from "../../../engine/commands/error-texts.ts";
@@ -14,7 +13,7 @@ export const waitaof: EdgeCommand = edge("waitaof", "generic", {
   since: "7.2.0",
   flags: ["noscript", "blocking"],
   categories: ["connection"],
-  arguments: [arg("numlocal", "integer"), arg("numreplicas", "integer"), arg("timeout", "integer")],
+  syntax: "numlocal:integer numreplicas:integer timeout:integer",
   tips: ["request_policy:all_shards", "response_policy:agg_min"],
   run: runWaitaof,
 });

@@ -1,26 +1,7 @@
 /** The union, intersection and difference of sorted sets. */
 import { combinationCost } from "../../combination-costs.ts";
-import {
-  arg,
-  countedKeys,
-  KEY,
-  keyArg,
-  keyAt,
-  multiple,
-  oneOf,
-  optional,
-  read,
-  word,
-  write,
-  type SharedFacts,
-} from "../../builders.ts";
-import type {
-  CommandArgument,
-  ReadCommand,
-  WriteCommand,
-  KeyContext,
-  WriteContext,
-} from "../../command.ts";
+import { countedKeys, keyAt, read, write, type SharedFacts } from "../../builders.ts";
+import type { ReadCommand, WriteCommand, KeyContext, WriteContext } from "../../command.ts";
 import {
   readCombination,
   zeroForNaN,
@@ -121,29 +102,17 @@ function inOrder(context: KeyContext, request: CombinationRequest, combine: Comb
 
 const HISTORY = [["8.8.0", "Added the `COUNT` aggregate."]] as const;
 
-const AGGREGATE: CommandArgument = {
-  ...optional(
-    oneOf("aggregate", word("SUM"), word("MIN"), word("MAX"), { ...word("COUNT"), since: "8.8.0" }),
-  ),
-  token: "AGGREGATE",
-};
+const AGGREGATE = "[AGGREGATE <aggregate: SUM | MIN | MAX | COUNT@8.8.0>]";
 
 const WEIGHTED = {
   group: "sorted-set",
   since: "6.2.0",
   flags: ["movablekeys"],
   keySpecs: [countedKeys(1, "RO", "access")],
-  arguments: [
-    arg("numkeys", "integer"),
-    multiple(KEY),
-    optional(multiple(arg("weight", "integer", "WEIGHTS"))),
-    AGGREGATE,
-    optional(word("WITHSCORES")),
-  ],
+  syntax: `numkeys:integer key... [WEIGHTS weight:integer...] ${AGGREGATE} [WITHSCORES]`,
   history: HISTORY,
 } satisfies SharedFacts;
 
-/** ZUNION numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] [WITHSCORES] */
 export const zunion: ReadCommand = read("zunion", WEIGHTED, {
   summary: "Returns the union of sorted sets",
   complexity: "O(N)+O(M*log(M)) for N members in all sorted sets, M in the result",
@@ -156,18 +125,11 @@ const STORED_WEIGHTED = {
   since: "2.0.0",
   flags: ["denyoom", "movablekeys"],
   keySpecs: [keyAt(1, "OW", "update"), countedKeys(2, "RO", "access")],
-  arguments: [
-    keyArg("destination", 0),
-    arg("numkeys", "integer"),
-    multiple(keyArg("key", 1)),
-    optional(multiple(arg("weight", "integer", "WEIGHTS"))),
-    AGGREGATE,
-  ],
+  syntax: `destination:key numkeys:integer key... [WEIGHTS weight:integer...] ${AGGREGATE}`,
   history: HISTORY,
   grows: "byCopies",
 } satisfies SharedFacts;
 
-/** ZUNIONSTORE destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] */
 export const zunionstore: WriteCommand = write("zunionstore", STORED_WEIGHTED, {
   summary: "Stores the union of sorted sets",
   complexity: "O(N)+O(M log(M)): N members in all sorted sets, M in the result",
@@ -175,7 +137,6 @@ export const zunionstore: WriteCommand = write("zunionstore", STORED_WEIGHTED, {
   run: (context) => storeCombination(context, "zunionstore", unite),
 });
 
-/** ZINTER numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] [WITHSCORES] */
 export const zinter: ReadCommand = read("zinter", WEIGHTED, {
   summary: "Returns the intersection of sorted sets",
   complexity:
@@ -185,7 +146,6 @@ export const zinter: ReadCommand = read("zinter", WEIGHTED, {
   run: (context) => replyCombination(context, "zinter", intersect),
 });
 
-/** ZINTERSTORE destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] */
 export const zinterstore: WriteCommand = write("zinterstore", STORED_WEIGHTED, {
   summary: "Stores the intersection of sorted sets",
   complexity:
@@ -195,14 +155,13 @@ export const zinterstore: WriteCommand = write("zinterstore", STORED_WEIGHTED, {
   run: (context) => storeCombination(context, "zinterstore", intersect),
 });
 
-/** ZINTERCARD numkeys key [key ...] [LIMIT limit] */
 export const zintercard: ReadCommand = read("zintercard", "sorted-set", {
   summary: "Returns the size of the intersection of sorted sets, up to a limit",
   complexity: "O(N*K) in the worst case: K sorted sets, the smallest with N members",
   since: "7.0.0",
   flags: ["movablekeys"],
   keySpecs: [countedKeys(1, "RO", "access")],
-  arguments: [arg("numkeys", "integer"), multiple(KEY), optional(arg("limit", "integer", "LIMIT"))],
+  syntax: "numkeys:integer key... [LIMIT limit:integer]",
   cost: combinationCost("intersection", "count"),
   run(context) {
     const form = { hasWeights: false, hasScores: false, hasLimit: true };
@@ -214,7 +173,6 @@ export const zintercard: ReadCommand = read("zintercard", "sorted-set", {
   },
 });
 
-/** ZDIFF numkeys key [key ...] [WITHSCORES] */
 export const zdiff: ReadCommand = read("zdiff", "sorted-set", {
   summary: "Returns the difference of sorted sets",
   complexity:
@@ -223,12 +181,11 @@ export const zdiff: ReadCommand = read("zdiff", "sorted-set", {
   since: "6.2.0",
   flags: ["movablekeys"],
   keySpecs: [countedKeys(1, "RO", "access")],
-  arguments: [arg("numkeys", "integer"), multiple(KEY), optional(word("WITHSCORES"))],
+  syntax: "numkeys:integer key... [WITHSCORES]",
   cost: combinationCost("difference", "sorted"),
   run: (context) => replyCombination(context, "zdiff", subtract),
 });
 
-/** ZDIFFSTORE destination numkeys key [key ...] */
 export const zdiffstore: WriteCommand = write("zdiffstore", "sorted-set", {
   summary: "Stores the difference of sorted sets",
   complexity:
@@ -237,7 +194,7 @@ export const zdiffstore: WriteCommand = write("zdiffstore", "sorted-set", {
   since: "6.2.0",
   flags: ["denyoom", "movablekeys"],
   keySpecs: [keyAt(1, "OW", "update"), countedKeys(2, "RO", "access")],
-  arguments: [keyArg("destination", 0), arg("numkeys", "integer"), multiple(keyArg("key", 1))],
+  syntax: "destination:key numkeys:integer key...",
   grows: "byCopies",
   cost: combinationCost("difference", "storedSorted"),
   run: (context) => storeCombination(context, "zdiffstore", subtract),

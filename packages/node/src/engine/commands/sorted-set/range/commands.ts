@@ -12,19 +12,7 @@ import {
   type RangeForm,
   type FindRange,
 } from "./range-request.ts";
-import {
-  arg,
-  KEY,
-  keyAt,
-  read,
-  write,
-  keyArg,
-  LIMIT_OPTION,
-  oneOf,
-  optional,
-  word,
-  type SharedFacts,
-} from "../../builders.ts";
+import { keyAt, read, write, LIMIT_OPTION, type SharedFacts } from "../../builders.ts";
 import type { KeyContext, ReadCommand, WriteCommand, WriteContext } from "../../command.ts";
 import { KeyEvent } from "../../key-event.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../../lookup.ts";
@@ -94,95 +82,74 @@ function removeRange(context: WriteContext, find: FindRange | string, event: str
   reply.integer(Math.max(range.to - range.from, 0));
 }
 
-/** ZCOUNT key min max */
 export const zcount: ReadCommand = read("zcount", "sorted-set", {
   summary: "Returns the number of members whose scores are within a range",
   complexity: "O(log(N)) where N is the number of members of the sorted set",
   since: "2.0.0",
   flags: ["fast"],
-  arguments: [KEY, arg("min", "double"), arg("max", "double")],
+  syntax: "key min:double max:double",
   cost: seekCost,
   run: (context) => countRange(context, parseScores(context.argv, 2, 3)),
 });
 
-/** ZLEXCOUNT key min max */
 export const zlexcount: ReadCommand = read("zlexcount", "sorted-set", {
   summary: "Returns the number of members of a sorted set within a lexicographical range",
   complexity: "O(log(N)) where N is the number of members of the sorted set",
   since: "2.8.9",
   flags: ["fast"],
-  arguments: [KEY, arg("min", "string"), arg("max", "string")],
+  syntax: "key min max",
   cost: seekCost,
   run: (context) => countRange(context, parseNames(context.argv, 2, 3)),
 });
 
-/** ZREMRANGEBYRANK key start stop */
 export const zremrangebyrank: WriteCommand = write("zremrangebyrank", "sorted-set", {
   summary: "Removes the members between two indexes",
   complexity: "O(log(N)+M) for M members out of N",
   since: "2.0.0",
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, arg("start", "integer"), arg("stop", "integer")],
+  syntax: "key start:integer stop:integer",
   cost: rangeRemovalCost({ order: "rank" }),
   run: (context) => removeRange(context, parseRanks(context.argv, 2, 3), "zremrangebyrank"),
 });
 
-/** ZREMRANGEBYSCORE key min max */
 export const zremrangebyscore: WriteCommand = write("zremrangebyscore", "sorted-set", {
   summary: "Removes the members whose scores are within a range",
   complexity: "O(log(N)+M) for M members out of N",
   since: "1.2.0",
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, arg("min", "double"), arg("max", "double")],
+  syntax: "key min:double max:double",
   cost: rangeRemovalCost({ order: "score" }),
   run: (context) => removeRange(context, parseScores(context.argv, 2, 3), "zremrangebyscore"),
 });
 
-/** ZREMRANGEBYLEX key min max */
 export const zremrangebylex: WriteCommand = write("zremrangebylex", "sorted-set", {
   summary: "Removes the members within a lexicographical range",
   complexity: "O(log(N)+M) for M members out of N",
   since: "2.8.9",
   keySpecs: [keyAt(1, "RW", "delete")],
-  arguments: [KEY, arg("min", "string"), arg("max", "string")],
+  syntax: "key min max",
   cost: rangeRemovalCost({ order: "name" }),
   run: (context) => removeRange(context, parseNames(context.argv, 2, 3), "zremrangebylex"),
 });
 
-/** ZRANGE key start stop [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES] */
 export const zrange: ReadCommand = read("zrange", "sorted-set", {
   summary: "Returns a range of a sorted set by index, by score or in lexicographical order",
   complexity: "O(log(N)+M) for M members out of N",
   since: "1.2.0",
-  arguments: [
-    KEY,
-    arg("start", "string"),
-    arg("stop", "string"),
-    { ...optional(oneOf("sortby", word("BYSCORE"), word("BYLEX"))), since: "6.2.0" },
-    { ...optional(word("REV")), since: "6.2.0" },
-    { ...LIMIT_OPTION, since: "6.2.0" },
-    optional(word("WITHSCORES")),
-  ],
+  syntax:
+    `key start stop [sortby: BYSCORE | BYLEX]@6.2.0 [REV]@6.2.0 ${LIMIT_OPTION}@6.2.0 ` +
+    "[WITHSCORES]",
   history: [["6.2.0", "Added the `BYSCORE`, `BYLEX`, `REV` and `LIMIT` options."]],
   ...reading({}),
 });
 
-/** ZRANGESTORE dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count] */
 export const zrangestore: WriteCommand = write("zrangestore", "sorted-set", {
   summary: "Stores a range of a sorted set in another key",
   complexity: "O(log(N)+M) for M members out of N",
   since: "6.2.0",
   flags: ["denyoom"],
   keySpecs: [keyAt(1, "OW", "update"), keyAt(2, "RO", "access")],
-  arguments: [
-    keyArg("dst", 0),
-    keyArg("src", 1),
-    arg("min", "string"),
-    arg("max", "string"),
-    optional(oneOf("sortby", word("BYSCORE"), word("BYLEX"))),
-    optional(word("REV")),
-    LIMIT_OPTION,
-  ],
+  syntax: `dst:key src:key min max [sortby: BYSCORE | BYLEX] [REV] ${LIMIT_OPTION}`,
   grows: "byCopies",
   cost: rangeStoreCost,
   run(context) {
@@ -205,61 +172,44 @@ const OLDER_RANGE = {
   deprecatedSince: "6.2.0",
 } satisfies SharedFacts;
 
-/** ZRANGEBYSCORE key min max [WITHSCORES] [LIMIT offset count] */
 export const zrangebyscore: ReadCommand = read("zrangebyscore", OLDER_RANGE, {
   summary: "Returns the members whose scores are within a range",
   since: "1.0.5",
-  arguments: [
-    KEY,
-    arg("min", "double"),
-    arg("max", "double"),
-    { ...optional(word("WITHSCORES")), since: "2.0.0" },
-    LIMIT_OPTION,
-  ],
+  syntax: `key min:double max:double [WITHSCORES]@2.0.0 ${LIMIT_OPTION}`,
   history: [["2.0.0", "Added the `WITHSCORES` option."]],
   replacedBy: "`ZRANGE` with the `BYSCORE` argument",
   ...reading({ order: "score", isReverse: false }),
 });
 
-/** ZRANGEBYLEX key min max [LIMIT offset count] */
 export const zrangebylex: ReadCommand = read("zrangebylex", OLDER_RANGE, {
   summary: "Returns the members within a lexicographical range",
   since: "2.8.9",
-  arguments: [KEY, arg("min", "string"), arg("max", "string"), LIMIT_OPTION],
+  syntax: `key min max ${LIMIT_OPTION}`,
   replacedBy: "`ZRANGE` with the `BYLEX` argument",
   ...reading({ order: "name", isReverse: false }),
 });
 
-/** ZREVRANGE key start stop [WITHSCORES] */
 export const zrevrange: ReadCommand = read("zrevrange", OLDER_RANGE, {
   summary: "Returns a range of a sorted set by index, from the highest score down",
   since: "1.2.0",
-  arguments: [KEY, arg("start", "integer"), arg("stop", "integer"), optional(word("WITHSCORES"))],
+  syntax: "key start:integer stop:integer [WITHSCORES]",
   replacedBy: "`ZRANGE` with the `REV` argument",
   ...reading({ order: "rank", isReverse: true }),
 });
 
-/** ZREVRANGEBYSCORE key max min [WITHSCORES] [LIMIT offset count] */
 export const zrevrangebyscore: ReadCommand = read("zrevrangebyscore", OLDER_RANGE, {
   summary: "Returns the members whose scores are within a range, from the highest down",
   since: "2.2.0",
-  arguments: [
-    KEY,
-    arg("max", "double"),
-    arg("min", "double"),
-    optional(word("WITHSCORES")),
-    LIMIT_OPTION,
-  ],
+  syntax: `key max:double min:double [WITHSCORES] ${LIMIT_OPTION}`,
   history: [["2.1.6", "Added exclusive ranges with `(`."]],
   replacedBy: "`ZRANGE` with the `REV` and `BYSCORE` arguments",
   ...reading({ order: "score", isReverse: true }),
 });
 
-/** ZREVRANGEBYLEX key max min [LIMIT offset count] */
 export const zrevrangebylex: ReadCommand = read("zrevrangebylex", OLDER_RANGE, {
   summary: "Returns the members within a lexicographical range, from the last to the first",
   since: "2.8.9",
-  arguments: [KEY, arg("max", "string"), arg("min", "string"), LIMIT_OPTION],
+  syntax: `key max min ${LIMIT_OPTION}`,
   replacedBy: "`ZRANGE` with the `REV` and `BYLEX` arguments",
   ...reading({ order: "name", isReverse: true }),
 });

@@ -1,5 +1,5 @@
 /** FERRITE.AUDIT and its subcommands. */
-import { arg, container, optional } from "../../../../engine/commands/builders.ts";
+import { container } from "../../../../engine/commands/builders.ts";
 import { edge } from "../../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../../engine/commands/command.ts";
 import { SYNTAX_ERROR } from "../../../../engine/commands/error-texts.ts";
@@ -9,7 +9,6 @@ import { COUNT_DEFAULT, COUNT_RANGE, readCount, replyPage, SEQUENCE_RANGE } from
 import { replyValue, type ReplyValue } from "../../replies.ts";
 import { helpCommand } from "../../../../engine/commands/registry/help.ts";
 
-/** FERRITE.AUDIT STATUS */
 const auditStatus: EdgeCommand = edge("ferrite.audit|status", "ferrite", {
   summary: "Returns the status of this node's audit log and the anchors of all nodes",
   complexity: "O(N) where N is the number of nodes",
@@ -61,7 +60,7 @@ const auditRecent: EdgeCommand = edge("ferrite.audit|recent", "ferrite", {
   complexity: "O(N) where N is the number of records returned",
   since: "0.1.0",
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [arg("count", "integer")],
+  syntax: "count:integer",
   tips: ["nondeterministic_output"],
   skipsAudit: true,
   run(context) {
@@ -78,7 +77,7 @@ const auditSince: EdgeCommand = edge("ferrite.audit|since", "ferrite", {
   complexity: "O(N) where N is the number of records returned",
   since: "0.1.0",
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [arg("sequence", "integer"), optional(arg("count", "integer", "COUNT"))],
+  syntax: "sequence:integer [COUNT count:integer]",
   tips: ["nondeterministic_output"],
   skipsAudit: true,
   run(context) {
@@ -106,7 +105,7 @@ const auditFollow: EdgeCommand = edge("ferrite.audit|follow", "ferrite", {
   complexity: "O(N) where N is the number of records returned",
   since: "0.1.0",
   flags: ["admin", "noscript", "blocking", "loading", "stale"],
-  arguments: [arg("sequence", "integer"), optional(arg("timeout-ms", "integer"))],
+  syntax: "sequence:integer [timeout-ms:integer]",
   tips: ["nondeterministic_output"],
   // Each call would create a record for the next call to return.
   skipsAudit: true,
@@ -137,7 +136,6 @@ const auditHelp: EdgeCommand = helpCommand("ferrite.audit", { group: "ferrite", 
   "    Return the head of the hash chain, its anchors, and the status of files and receivers.",
 ]);
 
-/** FERRITE.AUDIT */
 export const ferriteAudit: ContainerCommand = container("ferrite.audit", "ferrite", {
   summary: "A container for commands that read the audit log of this node",
   since: "0.1.0",

@@ -1,6 +1,6 @@
 /** FERRITE.MEMBER and its subcommands. */
 import { parseSmallInteger } from "../../../../engine/commands/arguments/integer.ts";
-import { arg, container, optional, word } from "../../../../engine/commands/builders.ts";
+import { container } from "../../../../engine/commands/builders.ts";
 import { edge } from "../../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../../engine/commands/command.ts";
 import { NOT_AN_INTEGER } from "../../../../engine/commands/error-texts.ts";
@@ -59,12 +59,7 @@ const memberAdd: EdgeCommand = edge("ferrite.member|add", "ferrite", {
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   flags: ["admin", "noscript", "stale"],
-  arguments: [
-    arg("name", "string"),
-    optional(arg("address", "string", "ADDRESS")),
-    optional(word("LEARNER")),
-    optional(arg("milliseconds", "integer", "WAIT")),
-  ],
+  syntax: "name [ADDRESS address] [LEARNER] [WAIT milliseconds:integer]",
   run(context) {
     const name = readName(context, 2);
     if (name === null) return;
@@ -97,7 +92,7 @@ const memberRemove: EdgeCommand = edge("ferrite.member|remove", "ferrite", {
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   flags: ["admin", "noscript", "stale"],
-  arguments: [arg("name", "string"), optional(arg("milliseconds", "integer", "WAIT"))],
+  syntax: "name [WAIT milliseconds:integer]",
   run: (context) => runMemberChange(context, "remove"),
 });
 
@@ -111,11 +106,7 @@ const memberReplace: EdgeCommand = edge("ferrite.member|replace", "ferrite", {
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   flags: ["admin", "noscript", "stale"],
-  arguments: [
-    arg("name", "string"),
-    optional(arg("newcomer", "string", "BY")),
-    optional(arg("milliseconds", "integer", "WAIT")),
-  ],
+  syntax: "name [BY newcomer] [WAIT milliseconds:integer]",
   run(context) {
     const name = readName(context, 2);
     if (name === null) return;
@@ -140,18 +131,17 @@ const memberPromote: EdgeCommand = edge("ferrite.member|promote", "ferrite", {
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   flags: ["admin", "noscript", "stale"],
-  arguments: [arg("name", "string"), optional(arg("milliseconds", "integer", "WAIT"))],
+  syntax: "name [WAIT milliseconds:integer]",
   run: (context) => runMemberChange(context, "promote"),
 });
 
-/** FERRITE.MEMBER DEMOTE name [WAIT ms] */
 const memberDemote: EdgeCommand = edge("ferrite.member|demote", "ferrite", {
   answersLater: true,
   summary: "Demotes a voter to a learner",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   flags: ["admin", "noscript", "stale"],
-  arguments: [arg("name", "string"), optional(arg("milliseconds", "integer", "WAIT"))],
+  syntax: "name [WAIT milliseconds:integer]",
   run: (context) => runMemberChange(context, "demote"),
 });
 
@@ -167,7 +157,7 @@ const memberPriority: EdgeCommand = edge("ferrite.member|priority", "ferrite", {
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
   flags: ["admin", "noscript", "stale"],
-  arguments: [arg("name", "string"), arg("priority", "integer")],
+  syntax: "name priority:integer",
   run(context) {
     const name = readName(context, 2);
     if (name === null) return;
@@ -213,7 +203,6 @@ const memberHelp: EdgeCommand = helpCommand(
   ],
 );
 
-/** FERRITE.MEMBER */
 export const ferriteMember: ContainerCommand = container("ferrite.member", "ferrite", {
   summary: "A container for commands about the members of the cluster",
   since: "0.1.0",

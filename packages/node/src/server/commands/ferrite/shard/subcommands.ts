@@ -10,8 +10,7 @@ import {
   type Shard,
   type SlotMove,
 } from "../../../../engine/shards/slot-map.ts";
-import { arg, multiple, optional, word } from "../../../../engine/commands/builders.ts";
-import type { CommandArgument, EdgeCommand } from "../../../../engine/commands/command.ts";
+import type { EdgeCommand } from "../../../../engine/commands/command.ts";
 import { edge, type LaterContext } from "../../edge-command.ts";
 import { readName, readOptions, USER_GONE } from "../member/member-change.ts";
 import { answerLater, okOrError, replyValue, type ReplyValue } from "../../replies.ts";
@@ -76,8 +75,6 @@ function shardFacts(shard: Shard): ReplyValue {
 }
 
 const NOT_AN_ID = `ERR the shard ID must be a whole number from 0 to ${SHARDS_MAX - 1}`;
-const ID: CommandArgument = arg("id", "integer");
-const DRY_RUN: CommandArgument = optional(word("DRYRUN"));
 
 const CHANGE = {
   complexity: "O(N) where N is the number of shards and slot ranges",
@@ -87,48 +84,43 @@ const CHANGE = {
   flags: ["admin", "noscript", "stale"],
 } as const;
 
-/** FERRITE.SHARD ADD [ENDSENTINEL] id name [name ...] */
 export const shardAdd: EdgeCommand = edge("ferrite.shard|add", CHANGE, {
   answersLater: true,
   summary: "Invites a group of nodes to join as a shard",
-  arguments: [optional(word("ENDSENTINEL")), ID, multiple(arg("name", "string"))],
+  syntax: "[ENDSENTINEL] id:integer name...",
   run: runAdd,
 });
 
-/** FERRITE.SHARD REBALANCE [DRYRUN] */
 export const shardRebalance: EdgeCommand = edge("ferrite.shard|rebalance", CHANGE, {
   answersLater: true,
   summary: "Starts to divide the slots evenly among the shards",
-  arguments: [DRY_RUN],
+  syntax: "[DRYRUN]",
   run: (context: LaterContext) => plan(context, { kind: "rebalance" }, 2),
 });
 
-/** FERRITE.SHARD REMOVE id [DRYRUN] */
 export const shardRemove: EdgeCommand = edge("ferrite.shard|remove", CHANGE, {
   answersLater: true,
   summary: "Starts to move a shard's slots to the other shards, and then removes it",
-  arguments: [ID, DRY_RUN],
+  syntax: "id:integer [DRYRUN]",
   run: (context: LaterContext) => {
     const id = readId(context);
     if (id !== null) plan(context, { kind: "remove", id }, 3);
   },
 });
 
-/** FERRITE.SHARD CANCEL */
 export const shardCancel: EdgeCommand = edge("ferrite.shard|cancel", CHANGE, {
   answersLater: true,
   summary: "Cancels the planned moves of slots",
   run: (context: LaterContext) => proposeShardChange(context, { kind: "cancel" }),
 });
 
-/** FERRITE.SHARD REPAIR revision [DRYRUN] */
 export const shardRepair: EdgeCommand = edge("ferrite.shard|repair", CHANGE, {
   answersLater: true,
   summary:
     "Gives up shards that a repair waits for, and serves lost slots again without their keys",
   since: "0.3.0",
   needsLevel: LEVEL_0_3,
-  arguments: [arg("revision", "integer"), DRY_RUN],
+  syntax: "revision:integer [DRYRUN]",
   run: (context: LaterContext) => {
     const text = context.argv.latin1(2);
     if (/^\d{1,15}$/.test(text)) plan(context, { kind: "repair", revision: Number(text) }, 3);

@@ -1,4 +1,3 @@
-import { arg, block, multiple } from "../../../../engine/commands/builders.ts";
 import { edge, type LaterContext } from "../../edge-command.ts";
 import type { EdgeCommand } from "../../../../engine/commands/command.ts";
 import type { Reply } from "../../../../engine/resp/reply.ts";
@@ -17,7 +16,6 @@ import { answerLater } from "../../replies.ts";
 /** Matches the part of a quoted name that Redis omits from an error: from a zero byte to the closing quote. */
 const REST_OF_NAME = /^([^\0]*)\0.*?(?='(?:\) - |$))/s;
 
-/** CONFIG SET parameter value [parameter value ...] */
 export const configSet: EdgeCommand = edge("config|set", "server", {
   answersLater: true,
   summary: "Changes settings",
@@ -28,7 +26,7 @@ export const configSet: EdgeCommand = edge("config|set", "server", {
   complexity: "O(N) where N is the number of settings given",
   since: "2.0.0",
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [multiple(block("data", arg("parameter", "string"), arg("value", "string")))],
+  syntax: "<data: parameter value>...",
   secretsOf: secretSettings,
   history: [["7.0.0", "Accepts multiple settings at once."]],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],

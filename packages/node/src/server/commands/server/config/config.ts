@@ -1,19 +1,18 @@
 /** CONFIG and its subcommands, apart from SET. */
-import { arg, container, multiple } from "../../../../engine/commands/builders.ts";
+import { container } from "../../../../engine/commands/builders.ts";
 import { edge } from "../../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../../engine/commands/command.ts";
 import { configSet } from "./config-set.ts";
 import { answerLater } from "../../replies.ts";
 import { helpCommand } from "../../../../engine/commands/registry/help.ts";
 
-/** CONFIG GET pattern [pattern ...] */
 const configGet: EdgeCommand = edge("config|get", "server", {
   summary: "Returns settings",
   differs: "secrets are `(redacted)`",
   complexity: "O(N) where N is the number of names given",
   since: "2.0.0",
   flags: ["admin", "noscript", "loading", "stale"],
-  arguments: [multiple(arg("parameter", "string"))],
+  syntax: "parameter...",
   history: [["7.0.0", "Accepts multiple patterns."]],
   run: ({ argv, reply, server }) => {
     const patterns: string[] = [];
@@ -27,7 +26,6 @@ const configGet: EdgeCommand = edge("config|get", "server", {
   },
 });
 
-/** CONFIG REWRITE */
 const configRewrite: EdgeCommand = edge("config|rewrite", "server", {
   answersLater: true,
   summary: "Writes the current settings to the configuration file",
@@ -46,7 +44,6 @@ const configRewrite: EdgeCommand = edge("config|rewrite", "server", {
   },
 });
 
-/** CONFIG RESETSTAT */
 const configResetstat: EdgeCommand = edge("config|resetstat", "server", {
   summary: "Resets the statistics reported by INFO",
   since: "2.0.0",
@@ -69,7 +66,6 @@ const configHelp: EdgeCommand = helpCommand("config", { group: "server", since: 
   "    Rewrite the configuration file.",
 ]);
 
-/** CONFIG */
 export const config: ContainerCommand = container("config", "server", {
   summary: "A container for commands that read and change settings",
   since: "2.0.0",

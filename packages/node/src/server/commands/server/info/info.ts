@@ -1,5 +1,4 @@
 import { NameSet } from "../../../../engine/commands/registry/name-map.ts";
-import { arg, multiple, optional } from "../../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../../edge-command.ts";
 import type { EdgeCommand } from "../../../../engine/commands/command.ts";
 import { presentedRole } from "../../presentation.ts";
@@ -10,7 +9,6 @@ import { PrintedSection } from "./printed-section.ts";
 
 const printedSections = new Map<string, PrintedSection>();
 
-/** INFO [section [section ...]] */
 export const info: EdgeCommand = edge("info", "server", {
   summary: "Returns server information and statistics",
   differs:
@@ -19,7 +17,7 @@ export const info: EdgeCommand = edge("info", "server", {
   since: "1.0.0",
   flags: ["loading", "stale"],
   categories: ["dangerous"],
-  arguments: [optional(multiple(arg("section", "string")))],
+  syntax: "[section...]",
   history: [["7.0.0", "Accepts multiple sections."]],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   skipsAudit: true,

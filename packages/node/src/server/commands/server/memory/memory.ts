@@ -1,14 +1,7 @@
 /** MEMORY and its subcommands. */
 import type { Argv } from "../../../../engine/resp/argv.ts";
 import { parseInteger } from "../../../../engine/commands/arguments/integer.ts";
-import {
-  arg,
-  container,
-  KEY,
-  keyAt,
-  optional,
-  read,
-} from "../../../../engine/commands/builders.ts";
+import { container, keyAt, read } from "../../../../engine/commands/builders.ts";
 import { edge } from "../../edge-command.ts";
 import type {
   ContainerCommand,
@@ -35,7 +28,7 @@ const memoryUsage: ReadCommand = read("memory|usage", "server", {
   since: "4.0.0",
   flags: ["readonly"],
   keySpecs: [keyAt(2, "RO")],
-  arguments: [KEY, optional(arg("count", "integer", "SAMPLES"))],
+  syntax: "key [SAMPLES count:integer]",
   cost: measuringCost(2),
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
@@ -59,7 +52,6 @@ function checkOptions(argv: Argv): string | null {
   return null;
 }
 
-/** MEMORY STATS */
 const memoryStats: EdgeCommand = edge("memory|stats", "server", {
   summary: "Returns a breakdown of memory usage",
   differs: "returns only the fields that apply to Ferrite; `INFO memory` has more",
@@ -84,7 +76,6 @@ const memoryStats: EdgeCommand = edge("memory|stats", "server", {
   },
 });
 
-/** MEMORY DOCTOR */
 const memoryDoctor: EdgeCommand = edge("memory|doctor", "server", {
   summary: "Reports memory problems on this node",
   differs: "the report uses Ferrite's own wording; `FERRITE.DOCTOR` runs broader checks",
@@ -96,7 +87,6 @@ const memoryDoctor: EdgeCommand = edge("memory|doctor", "server", {
   },
 });
 
-/** MEMORY MALLOC-STATS */
 const memoryMallocStats: EdgeCommand = edge("memory|malloc-stats", "server", {
   summary: "Returns memory allocation statistics",
   differs:
@@ -141,7 +131,6 @@ const memoryHelp: EdgeCommand = helpCommand("memory", { group: "server", since: 
   "    sampled up to <count> times (default: 5, 0 means sample all).",
 ]);
 
-/** MEMORY DOCTOR | HELP | MALLOC-STATS | PURGE | STATS | USAGE */
 export const memory: ContainerCommand = container("memory", "server", {
   summary: "A container for commands about memory",
   since: "4.0.0",
