@@ -1,4 +1,5 @@
 /** The main entry point of the node package: starting a node, and its configuration. */
+export type { Validated } from "./platform/files/validated.ts";
 export * from "./config/index.ts";
 export { createLogger, type LoggerOptions, type LogLevel } from "./platform/logging/logger.ts";
 export type { NodeAddresses } from "./app/startup/serve-node.ts";

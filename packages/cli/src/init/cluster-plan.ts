@@ -5,43 +5,30 @@ import { z } from "zod";
 import { alternativeNameOf, checkNodeName } from "../certs/subject-names.ts";
 import { CliError } from "../errors.ts";
 import { CLIENT_AUTHORITY, PEER_AUTHORITY, PLAN_FILE, SECRETS } from "./folder-layout.ts";
-
-export interface Machine {
-  readonly name: string;
-  readonly address: string;
-  /** Further names that its certificate for clients covers. */
-  readonly hosts: readonly string[];
-  readonly region: string;
-  readonly shard: number;
-  /** Whether it forms its shard's Raft group. The others join by invitation. */
-  readonly isFounder: boolean;
-}
-
-export interface ClusterPlan {
-  readonly token: string;
-  /** The `user` lines, with password hashes. */
-  readonly users: readonly string[];
-  readonly backups: string;
-  readonly machines: readonly Machine[];
-}
+import type { Validated } from "@ferrite/node";
 
 const REGION_DEFAULT = "main";
 const PLAN_BYTES_MAX: number = 1024 * 1024;
 
-const PLAN: z.ZodType<ClusterPlan> = z.object({
+export type Machine = Validated<typeof MACHINE>;
+const MACHINE = z.object({
+  name: z.hostname(),
+  address: z.string(),
+  /** Further names that its certificate for clients covers. */
+  hosts: z.array(z.string()),
+  region: z.string(),
+  shard: z.int().nonnegative(),
+  /** Whether it forms its shard's Raft group. The others join by invitation. */
+  isFounder: z.boolean(),
+});
+
+export type ClusterPlan = Validated<typeof PLAN>;
+const PLAN = z.object({
   token: z.string(),
+  /** The `user` lines, with password hashes. */
   users: z.array(z.string()),
   backups: z.string(),
-  machines: z.array(
-    z.object({
-      name: z.hostname(),
-      address: z.string(),
-      hosts: z.array(z.string()),
-      region: z.string(),
-      shard: z.int().nonnegative(),
-      isFounder: z.boolean(),
-    }),
-  ),
+  machines: z.array(MACHINE),
 });
 
 /** @throws CliError damaged */

@@ -2,50 +2,30 @@
  * The table of all settings, with the name, kind, default and description of each. Flags, environment variables, the
  * file, CONFIG GET, CONFIG SET and docs/reference/configuration.md all use it.
  */
-import type { AgreedField, AgreedSettings } from "../engine/commands/agreed-settings.ts";
 import { AGREED_SETTINGS } from "./table/agreed-settings.ts";
-import { AT_REST_SETTINGS, type AtRestConfig } from "./table/at-rest-settings.ts";
-import { AUDIT_SETTINGS, type AuditSettings } from "./table/audit-settings.ts";
-import { CLIENT_SETTINGS, type ClientConfig } from "./table/client-settings.ts";
-import { CLUSTER_SETTINGS, type ClusterConfig } from "./table/cluster-settings.ts";
-import { NODE_SETTINGS, type GeneralConfig } from "./table/node-settings.ts";
-import {
-  OBSERVABILITY_SETTINGS,
-  type ObservabilityConfig,
-} from "./table/observability-settings.ts";
-import { PEER_TLS_SETTINGS, type PeerTlsConfig } from "./table/peer-tls-settings.ts";
-import { READ_WRITE_SETTINGS, type ReadWriteConfig } from "./table/read-write-settings.ts";
-import { SECURITY_SETTINGS, type SecurityConfig } from "./table/security-settings.ts";
-import { SENTINEL_SETTINGS, type SentinelConfig } from "./table/sentinel-settings.ts";
-import { DISCOVERY_SETTINGS, type DiscoveryConfig } from "./table/discovery-settings.ts";
-import { SHARD_SETTINGS, type ShardConfig } from "./table/shard-settings.ts";
-import type { Setting, SettingGroup, SettingTable } from "./table/setting.ts";
-import { STORAGE_SETTINGS, type StorageConfig } from "./table/storage-settings.ts";
-import { TLS_SETTINGS, type ClientTlsConfig } from "./table/tls-settings.ts";
+import { AT_REST_SETTINGS } from "./table/at-rest-settings.ts";
+import { AUDIT_SETTINGS } from "./table/audit-settings.ts";
+import { CLIENT_SETTINGS } from "./table/client-settings.ts";
+import { CLUSTER_SETTINGS } from "./table/cluster-settings.ts";
+import { NODE_SETTINGS } from "./table/node-settings.ts";
+import { OBSERVABILITY_SETTINGS } from "./table/observability-settings.ts";
+import { PEER_TLS_SETTINGS } from "./table/peer-tls-settings.ts";
+import { READ_WRITE_SETTINGS } from "./table/read-write-settings.ts";
+import { SECURITY_SETTINGS } from "./table/security-settings.ts";
+import { SENTINEL_SETTINGS } from "./table/sentinel-settings.ts";
+import { DISCOVERY_SETTINGS } from "./table/discovery-settings.ts";
+import { SHARD_SETTINGS } from "./table/shard-settings.ts";
+import type { Setting, SettingGroup, SettingTable, ValuesOf } from "./table/setting.ts";
+import { STORAGE_SETTINGS } from "./table/storage-settings.ts";
+import { TLS_SETTINGS } from "./table/tls-settings.ts";
 
 /** The parsed settings, before omitted values are derived from the others. */
-export interface SettingValues
-  extends
-    Pick<AgreedSettings, AgreedField>,
-    AtRestConfig,
-    AuditSettings,
-    ClientConfig,
-    ClusterConfig,
-    DiscoveryConfig,
-    GeneralConfig,
-    ObservabilityConfig,
-    PeerTlsConfig,
-    ReadWriteConfig,
-    SecurityConfig,
-    SentinelConfig,
-    ShardConfig,
-    StorageConfig,
-    ClientTlsConfig {}
+export type SettingValues = ValuesOf<typeof TABLE>;
 
 export type SettingField = keyof SettingValues;
 export type { Setting, SettingGroup };
 
-export const SETTINGS: SettingTable<SettingValues> = {
+const TABLE = {
   ...NODE_SETTINGS,
   ...CLIENT_SETTINGS,
   ...SENTINEL_SETTINGS,
@@ -62,6 +42,8 @@ export const SETTINGS: SettingTable<SettingValues> = {
   ...AT_REST_SETTINGS,
   ...OBSERVABILITY_SETTINGS,
 };
+
+export const SETTINGS: SettingTable<SettingValues> = TABLE;
 
 /** All fields, in the order of the table. */
 export const SETTING_FIELDS: readonly SettingField[] = Object.keys(SETTINGS) as SettingField[];

@@ -6,10 +6,10 @@
  * Numbers are little-endian. Every frame's tag covers these bytes, so a changed header is detected too.
  */
 import { createHash } from "node:crypto";
-import type { Configuration } from "@ferrite/raft";
 import { z } from "zod";
 import { BackupError } from "../export/errors.ts";
 import { FRAME_BYTES } from "./frames.ts";
+import type { Validated } from "../../platform/files/validated.ts";
 
 export const BACKUP_MAGIC: Buffer = Buffer.from("FERRITEB");
 const FORMAT = 1;
@@ -18,79 +18,11 @@ const FORMAT_WITH_SEGMENTS = 2;
 /** Ample for a configuration of a few dozen members. */
 export const HEADER_BYTES_MAX: number = 256 * 1024;
 
-const count: z.ZodType<number> = z.int().min(0);
-const ids: z.ZodType<readonly string[]> = z.array(z.uuid());
+const count = z.int().min(0);
+const ids = z.array(z.uuid());
 
-export interface BackupEncryption {
-  readonly cipher: "aes-256-gcm";
-  readonly kdf: "scrypt" | "scrypt-hkdf";
-  readonly cost: number;
-  readonly salt: string;
-  /** A short HMAC under the derived key, which distinguishes a wrong key from a corrupt file. */
-  readonly check: string;
-}
-
-/** A sharded cluster's backup is a set of files, one for each shard. */
-export interface BackupShard {
-  readonly id: number;
-  /** A random ID that all files of the set have. */
-  readonly set: string;
-  /** The shards of the set. */
-  readonly ids: readonly number[];
-}
-
-/** The segments of cold values that a backup's snapshot names. */
-export interface BackupSegments {
-  readonly segments: number;
-  readonly sizeBytes: number;
-  /** Whether they follow the snapshot in the body. Otherwise they are separate files (backup-segments.ts). */
-  readonly isInline: boolean;
-}
-
-export interface BackupHeader {
-  /**
-   * "state": all keys and users at `index`. "log": the entries from `firstIndex` to `index`. "segment": the segment of
-   * cold values whose ID is `index`.
-   */
-  readonly kind: "state" | "log" | "segment";
-  readonly clusterId: string;
-  /** The node that the backup was read from. */
-  readonly node: string;
-  readonly version: string;
-  readonly firstIndex: number;
-  readonly index: number;
-  readonly term: number;
-  /** Cluster time of the newest write, in Unix ms. */
-  readonly timeMs: number;
-  /** Cluster time of the oldest write. Equals `timeMs` for "state". */
-  readonly firstTimeMs: number;
-  /** Creation time in Unix ms. */
-  readonly createdMs: number;
-  /** The number of keys; 0 for "log". */
-  readonly keys: number;
-  readonly users: number;
-  readonly featureLevel: number;
-  /** Size of the uncompressed body, without inline segments. */
-  readonly sizeBytes: number;
-  /** Absent if the snapshot names no segment. */
-  readonly cold?: BackupSegments | undefined;
-  readonly configuration: Configuration;
-  /** Set in the state backup of a cluster that is encrypted at rest, since release 0.4.0. */
-  readonly isEncryptedAtRest?: boolean | undefined;
-  /** Absent for an unsharded cluster. */
-  readonly shard?: BackupShard | undefined;
-  readonly compression: "zstd" | "gzip" | "none";
-  /**
-   * If set, each frame holds this many bytes of the body and is compressed alone, so a corrupt frame leaves the others
-   * readable. The frames still form one valid compressed stream.
-   */
-  readonly blockBytes?: number | undefined;
-  readonly encryption: BackupEncryption | null;
-  /** Makes each header unique, so that a frame is not valid in any other backup. */
-  readonly nonce: string;
-}
-
-const encryptionSchema: z.ZodType<BackupEncryption> = z.object({
+export type BackupEncryption = Validated<typeof encryptionSchema>;
+const encryptionSchema = z.object({
   cipher: z.literal("aes-256-gcm"),
   kdf: z.enum(["scrypt", "scrypt-hkdf"]),
   /** Bounded, because scrypt makes the reader allocate 1 KiB per unit. */
@@ -99,36 +31,75 @@ const encryptionSchema: z.ZodType<BackupEncryption> = z.object({
     .min(2 ** 14)
     .max(2 ** 20),
   salt: z.base64(),
+  /** A short HMAC under the derived key, which distinguishes a wrong key from a corrupt file. */
   check: z.base64(),
 });
 
-const headerSchema: z.ZodType<BackupHeader> = z.object({
+/** A sharded cluster's backup is a set of files, one for each shard. */
+export type BackupShard = Validated<typeof shardSchema>;
+const shardSchema = z.object({
+  id: count,
+  /** A random ID that all files of the set have. */
+  set: z.uuid(),
+  /** The shards of the set. */
+  ids: z.array(count),
+});
+
+/** The segments of cold values that a backup's snapshot names. */
+export type BackupSegments = Validated<typeof segmentsSchema>;
+const segmentsSchema = z.object({
+  segments: count,
+  sizeBytes: count,
+  /** Whether they follow the snapshot in the body. Otherwise they are separate files (backup-segments.ts). */
+  isInline: z.boolean(),
+});
+
+export type BackupHeader = Validated<typeof headerSchema>;
+const headerSchema = z.object({
+  /**
+   * "state": all keys and users at `index`. "log": the entries from `firstIndex` to `index`. "segment": the segment of
+   * cold values whose ID is `index`.
+   */
   kind: z.enum(["state", "log", "segment"]),
   clusterId: z.uuid(),
+  /** The node that the backup was read from. */
   node: z.string(),
   version: z.string(),
   firstIndex: count,
   index: count,
   term: count,
+  /** Cluster time of the newest write, in Unix ms. */
   timeMs: z.number(),
+  /** Cluster time of the oldest write. Equals `timeMs` for "state". */
   firstTimeMs: z.number(),
+  /** Creation time in Unix ms. */
   createdMs: z.number(),
+  /** The number of keys; 0 for "log". */
   keys: count,
   users: count,
   featureLevel: count,
+  /** Size of the uncompressed body, without inline segments. */
   sizeBytes: count,
-  cold: z.object({ segments: count, sizeBytes: count, isInline: z.boolean() }).optional(),
+  /** Absent if the snapshot names no segment. */
+  cold: segmentsSchema.optional(),
   configuration: z.object({
     voters: ids,
     votersOutgoing: ids,
     learners: ids,
     learnersNext: ids,
   }),
+  /** Set in the state backup of a cluster that is encrypted at rest, since release 0.4.0. */
   isEncryptedAtRest: z.boolean().optional(),
-  shard: z.object({ id: count, set: z.uuid(), ids: z.array(count) }).optional(),
+  /** Absent for an unsharded cluster. */
+  shard: shardSchema.optional(),
   compression: z.enum(["zstd", "gzip", "none"]),
+  /**
+   * If set, each frame holds this many bytes of the body and is compressed alone, so a corrupt frame leaves the others
+   * readable. The frames still form one valid compressed stream.
+   */
   blockBytes: z.int().min(1024).max(FRAME_BYTES).optional(),
   encryption: encryptionSchema.nullable(),
+  /** Makes each header unique, so that a frame is not valid in any other backup. */
   nonce: z.base64(),
 });
 

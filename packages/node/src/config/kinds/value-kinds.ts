@@ -157,7 +157,7 @@ export const yesNoAuto: ValueKind<boolean | "auto"> = {
 };
 
 /** One of `words`. `aliases` maps further spellings to them. */
-export function choice<T extends string>(
+export function choice<const T extends string>(
   words: readonly T[],
   aliases: Readonly<Record<string, T>> = {},
 ): ValueKind<T> {

@@ -1,5 +1,5 @@
 /** The settings of encryption at rest, and their value kinds. */
-import { HOUR_MS, settingGroup, type SettingTable } from "./setting.ts";
+import { HOUR_MS, settingGroup, type ValuesOf } from "./setting.ts";
 import { path, integer, yesNo, accept, refuse, type ValueKind } from "../kinds/value-kinds.ts";
 import { parseKeyText } from "../key-text.ts";
 
@@ -66,22 +66,7 @@ export const vaultName: ValueKind<string> = {
   print: (value) => value,
 };
 
-export interface AtRestConfig {
-  readonly atRestEncryption: boolean;
-  readonly atRestKeyFile: string | null;
-  readonly atRestKey: string;
-  /** Has no trailing slash. */
-  readonly atRestVaultAddress: string | null;
-  readonly atRestVaultTransitKey: string;
-  readonly atRestVaultMount: string;
-  readonly atRestVaultTokenFile: string | null;
-  readonly atRestVaultNamespace: string;
-  readonly atRestVaultCaCertFile: string | null;
-  readonly atRestVaultTimeoutMs: number;
-  readonly atRestVaultWaitMs: number;
-}
-
-export const AT_REST_SETTINGS: SettingTable<AtRestConfig> = settingGroup("storage", {
+export const AT_REST_SETTINGS = settingGroup("storage", {
   atRestEncryption: {
     name: "at-rest-encryption",
     kind: yesNo,
@@ -111,6 +96,7 @@ export const AT_REST_SETTINGS: SettingTable<AtRestConfig> = settingGroup("storag
       "other users of the machine can see flags.",
     secret: true,
   },
+  /** Has no trailing slash. */
   atRestVaultAddress: {
     name: "at-rest-vault-address",
     kind: vaultAddress,
@@ -231,3 +217,5 @@ export function atRestWarnings(config: AtRestConfig): string[] {
     "there is a key-encryption key, but at-rest-encryption is no: nothing is encrypted on disk",
   ];
 }
+
+export type AtRestConfig = ValuesOf<typeof AT_REST_SETTINGS>;

@@ -1,36 +1,13 @@
 /** The settings of the audit log. */
 import { webUrl } from "../kinds/network-kinds.ts";
-import { MEBIBYTE, GIBIBYTE, HOUR_MS, settingGroup, type SettingTable } from "./setting.ts";
+import { MEBIBYTE, GIBIBYTE, HOUR_MS, settingGroup, type ValuesOf } from "./setting.ts";
 import { path, bytes, choice, integer, password, yesNo } from "../kinds/value-kinds.ts";
 
 export type AuditKeyPolicy = "none" | "hash" | "names";
 export type AuditSyncPolicy = "always" | "interval" | "no";
 export type AuditFailurePolicy = "drop" | "block";
 
-export interface AuditSettings {
-  readonly auditEnabled: boolean;
-  readonly auditKeys: AuditKeyPolicy;
-  readonly auditKeyFile: string | null;
-  readonly auditOnFailure: AuditFailurePolicy;
-  readonly auditFsync: AuditSyncPolicy;
-  readonly auditFileBytes: number;
-  readonly auditKeepFiles: number;
-  readonly auditAnchorIntervalMs: number;
-  readonly auditRingEntries: number;
-  readonly auditQueueBytesMax: number;
-  readonly auditRepeatLimit: number;
-  readonly auditStdout: boolean;
-  readonly auditSyslog: string | null;
-  readonly auditSyslogCaCertFile: string | null;
-  readonly auditSyslogCertFile: string | null;
-  readonly auditSyslogKeyFile: string | null;
-  readonly auditOtlpUrl: string | null;
-  readonly auditOtlpAuthorization: string;
-  readonly auditWebhookUrl: string | null;
-  readonly auditWebhookAuthorization: string;
-}
-
-export const AUDIT_SETTINGS: SettingTable<AuditSettings> = settingGroup("audit", {
+export const AUDIT_SETTINGS = settingGroup("audit", {
   auditEnabled: {
     name: "audit",
     kind: yesNo,
@@ -183,3 +160,5 @@ export const AUDIT_SETTINGS: SettingTable<AuditSettings> = settingGroup("audit",
     secret: true,
   },
 });
+
+export type AuditSettings = ValuesOf<typeof AUDIT_SETTINGS>;

@@ -1,7 +1,7 @@
 /** The settings of the client port, client limits, memory and notifications. */
 import { REDIS_VERSION } from "../../engine/commands/redis-version.ts";
-import { bindAddresses, hostPort, listenPort, type BindAddress } from "../kinds/network-kinds.ts";
-import { outputBufferLimits, type OutputBufferLimits } from "../kinds/output-buffer-kind.ts";
+import { bindAddresses, hostPort, listenPort } from "../kinds/network-kinds.ts";
+import { outputBufferLimits } from "../kinds/output-buffer-kind.ts";
 import {
   bytes,
   integer,
@@ -10,38 +10,14 @@ import {
   eventClasses,
   versionNumber,
 } from "../kinds/value-kinds.ts";
-import { MEBIBYTE, GIBIBYTE, settingGroup, type SettingTable } from "./setting.ts";
+import { MEBIBYTE, GIBIBYTE, settingGroup } from "./setting.ts";
 
 const INT_MAX = 2147483647;
 const SECONDS_MAX = INT_MAX;
 /** Redis allows more, but documents that 10 samples are close to exact. */
 const SAMPLES_MAX = 64;
 
-export interface ClientConfig {
-  readonly bind: readonly BindAddress[];
-  /** Null (written `0`) is no port; 0 (written `auto`) picks a free one. */
-  readonly port: number | null;
-  readonly clientAnnounce: string | null;
-  readonly requirepass: string;
-  readonly maxClients: number;
-  readonly maxClientsReserved: number;
-  readonly idleTimeoutSeconds: number;
-  readonly cutOffClientTimeoutMs: number;
-  readonly tcpKeepaliveSeconds: number;
-  readonly protoMaxBulkBytes: number;
-  readonly clientQueryBufferBytesMax: number;
-  readonly clientOutputBufferLimits: OutputBufferLimits;
-  readonly maxMemoryBytes: number;
-  readonly maxMemorySamples: number;
-  readonly lfuLogFactor: number;
-  readonly lfuDecayMinutes: number;
-  readonly announcedRedisVersion: string;
-  /** The bits of engine/commands/key-event.ts. */
-  readonly notifyKeyspaceEvents: number;
-  readonly trackingKeysMax: number;
-}
-
-export const CLIENT_SETTINGS: SettingTable<ClientConfig> = settingGroup("clients", {
+export const CLIENT_SETTINGS = settingGroup("clients", {
   bind: {
     name: "bind",
     kind: bindAddresses,
@@ -51,6 +27,7 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = settingGroup("clients
       "marks an address as optional.",
     common: true,
   },
+  /** Null (written `0`) is no port; 0 (written `auto`) picks a free one. */
   port: {
     name: "port",
     kind: listenPort("none", "0"),
@@ -208,6 +185,7 @@ export const CLIENT_SETTINGS: SettingTable<ClientConfig> = settingGroup("clients
       "It changes no other reply, and scripts do not see it.",
     live: true,
   },
+  /** The bits of engine/commands/key-event.ts. */
   notifyKeyspaceEvents: {
     name: "notify-keyspace-events",
     kind: eventClasses,

@@ -2,28 +2,13 @@
 import { PRIORITY_DEFAULT, PRIORITY_MAX } from "../../engine/membership/limits.ts";
 import { hostPort, optionalListenAddress, derivedPort, peerList } from "../kinds/network-kinds.ts";
 import { bytes, choice, integer, password } from "../kinds/value-kinds.ts";
-import { MEBIBYTE, GIBIBYTE, HOUR_MS, settingGroup, type SettingTable } from "./setting.ts";
+import { MEBIBYTE, GIBIBYTE, HOUR_MS, settingGroup } from "./setting.ts";
 
 /** An upper bound for the batch, entry and frame headers around one write between nodes. */
 export const PEER_FRAME_OVERHEAD_BYTES: number = 1024 ** 2;
 
-export interface ClusterConfig {
+export const CLUSTER_SETTINGS = settingGroup("cluster", {
   /** Null means the node's own address; see cluster/transport/listen-address.ts. */
-  readonly peerBind: string | null;
-  readonly peerPort: number | null | "derived";
-  readonly peerAnnounce: string | null;
-  readonly peers: readonly { readonly name: string; readonly address: string }[];
-  readonly clusterToken: string;
-  readonly heartbeatIntervalMs: number;
-  readonly electionTimeoutMs: number;
-  readonly diskStallTimeoutMs: number;
-  readonly memberJoin: "invited" | "auto";
-  readonly memberPriority: number;
-  readonly stateCheckIntervalMs: number;
-  readonly peerFrameBytesMax: number;
-}
-
-export const CLUSTER_SETTINGS: SettingTable<ClusterConfig> = settingGroup("cluster", {
   peerBind: {
     name: "peer-bind",
     kind: optionalListenAddress,

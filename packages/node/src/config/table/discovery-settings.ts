@@ -1,6 +1,6 @@
 /** The settings of discovery, joining and gossip, and their value kinds. */
 import { path, accept, integer, refuse, type ValueKind } from "../kinds/value-kinds.ts";
-import { settingGroup, type SettingTable } from "./setting.ts";
+import { settingGroup } from "./setting.ts";
 import { derivedPort, hostPort, isNodeName, splitList } from "../kinds/network-kinds.ts";
 import { formatSeed, parseSeed, type Seed } from "../seed.ts";
 import { isIP } from "node:net";
@@ -83,20 +83,7 @@ export const joinToken: ValueKind<string> = {
   print: (value) => value,
 };
 
-export interface DiscoveryConfig {
-  readonly seeds: readonly Seed[];
-  readonly seedsFile: string | null;
-  readonly seedsDnsServers: readonly string[];
-  /** A count or a list of names. For null, see founders.ts. */
-  readonly expectedMembers: number | readonly string[] | null;
-  readonly joinToken: string;
-  /** "derived" means 7946, or a free port if that one is taken. */
-  readonly gossipPort: number | null | "derived";
-  /** Null means the host of `peerAnnounce` and the port that was bound. */
-  readonly gossipAnnounce: string | null;
-}
-
-export const DISCOVERY_SETTINGS: SettingTable<DiscoveryConfig> = settingGroup("cluster", {
+export const DISCOVERY_SETTINGS = settingGroup("cluster", {
   seeds: {
     name: "seeds",
     kind: seedList,
@@ -123,6 +110,7 @@ export const DISCOVERY_SETTINGS: SettingTable<DiscoveryConfig> = settingGroup("c
     defaultMeaning: "the system's DNS servers",
     about: "DNS servers for resolving seed names, such as `127.0.0.1:8600` for Consul.",
   },
+  /** A count or a list of names. For null, see founders.ts. */
   expectedMembers: {
     name: "expected-members",
     kind: expectedMembers,
@@ -144,6 +132,7 @@ export const DISCOVERY_SETTINGS: SettingTable<DiscoveryConfig> = settingGroup("c
     live: true,
     secret: true,
   },
+  /** "derived" means 7946, or a free port if that one is taken. */
   gossipPort: {
     name: "gossip-port",
     kind: derivedPort,
@@ -153,6 +142,7 @@ export const DISCOVERY_SETTINGS: SettingTable<DiscoveryConfig> = settingGroup("c
       "port. `no` disables both; a failed member is then detected only through its peer " +
       "connections. A single-node cluster without `peer-tls-cert-file` does not open it.",
   },
+  /** Null means the host of `peerAnnounce` and the port that was bound. */
   gossipAnnounce: {
     name: "gossip-announce",
     kind: hostPort,

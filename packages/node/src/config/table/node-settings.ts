@@ -1,18 +1,9 @@
 /** The settings of the node itself. */
 import { locationName, nodeAddress, nodeName } from "../kinds/network-kinds.ts";
 import { path, integer } from "../kinds/value-kinds.ts";
-import { settingGroup, type SettingTable } from "./setting.ts";
+import { settingGroup } from "./setting.ts";
 
-export interface GeneralConfig {
-  readonly nodeName: string | null;
-  readonly nodeAddress: string | null;
-  readonly dataDir: string | null;
-  readonly shutdownDelayMs: number;
-  readonly region: string;
-  readonly availabilityZone: string;
-}
-
-export const NODE_SETTINGS: SettingTable<GeneralConfig> = settingGroup("node", {
+export const NODE_SETTINGS = settingGroup("node", {
   nodeName: {
     name: "node-name",
     kind: nodeName,

@@ -1,19 +1,9 @@
 /** The settings of TLS between nodes. Unset files fall back to those for clients; see tls-files.ts. */
 import { path } from "../kinds/value-kinds.ts";
 import { sanPatterns } from "../kinds/tls-kinds.ts";
-import { settingGroup, type SettingTable } from "./setting.ts";
+import { settingGroup, type ValuesOf } from "./setting.ts";
 
-export interface PeerTlsConfig {
-  readonly peerTlsCertFile: string | null;
-  readonly peerTlsKeyFile: string | null;
-  readonly peerTlsKeyPassphraseFile: string | null;
-  readonly peerTlsCaCertFile: string | null;
-  readonly peerTlsCaCertDirectory: string | null;
-  readonly peerTlsCrlFile: string | null;
-  readonly peerAllowedSan: readonly string[];
-}
-
-export const PEER_TLS_SETTINGS: SettingTable<PeerTlsConfig> = settingGroup("cluster", {
+export const PEER_TLS_SETTINGS = settingGroup("cluster", {
   peerTlsCertFile: {
     name: "peer-tls-cert-file",
     kind: path,
@@ -75,3 +65,5 @@ export const PEER_TLS_SETTINGS: SettingTable<PeerTlsConfig> = settingGroup("clus
     live: true,
   },
 });
+
+export type PeerTlsConfig = ValuesOf<typeof PEER_TLS_SETTINGS>;

@@ -3,23 +3,11 @@ import {
   CONSISTENCY_LEVELS,
   READ_BOUND_MS_MAX,
   READ_BOUND_MS_MIN,
-  type Consistency,
 } from "../../engine/commands/arguments/consistency-levels.ts";
 import { bytes, choice, integer, yesNo, yesNoAuto } from "../kinds/value-kinds.ts";
-import { MEBIBYTE, GIBIBYTE, HOUR_MS, settingGroup, type SettingTable } from "./setting.ts";
+import { MEBIBYTE, GIBIBYTE, HOUR_MS, settingGroup } from "./setting.ts";
 
-export interface ReadWriteConfig {
-  readonly readConsistency: Consistency | "auto";
-  readonly readBoundMs: number;
-  readonly leaseReads: boolean | "auto";
-  readonly leaseDelayMsMax: number;
-  readonly replicaServeStaleData: boolean;
-  readonly replicaMaxStalenessMs: number;
-  readonly proposalTimeoutMs: number;
-  readonly proposalQueueBytesMax: number;
-}
-
-export const READ_WRITE_SETTINGS: SettingTable<ReadWriteConfig> = settingGroup("reads and writes", {
+export const READ_WRITE_SETTINGS = settingGroup("reads and writes", {
   readConsistency: {
     name: "read-consistency",
     kind: choice([...CONSISTENCY_LEVELS, "auto"]),

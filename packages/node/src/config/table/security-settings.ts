@@ -1,32 +1,9 @@
 /** The settings of authentication, ACLs and HTTP tokens. */
 import { DEFAULT_ITERATIONS } from "@ferrite/acl";
-import { MINUTE_MS, HOUR_MS, settingGroup, type SettingTable } from "./setting.ts";
+import { MINUTE_MS, HOUR_MS, settingGroup } from "./setting.ts";
 import { path, integer, permissions, choice, yesNo, bearerToken } from "../kinds/value-kinds.ts";
 
-export interface SecurityConfig {
-  readonly protectedMode: boolean;
-  readonly unixSocket: string | null;
-  readonly unixSocketPermissions: number;
-  readonly unauthenticatedClientsMax: number;
-  readonly unauthenticatedClientsPerAddressMax: number;
-  readonly authTimeoutMs: number;
-  readonly authThrottle: boolean;
-  readonly authThrottleMaxDelayMs: number;
-  readonly authQueueMax: number;
-  readonly authCacheEntriesMax: number;
-  readonly passwordHashIterations: number;
-  /** Null means acl.conf in the data directory. */
-  readonly aclFile: string | null;
-  /** This node's value. A cluster-wide value takes precedence. */
-  readonly aclNewCommands: "allow" | "deny";
-  readonly aclAutoSave: boolean;
-  readonly aclLogEntriesMax: number;
-  readonly aclMaxStalenessMs: number;
-  readonly authToken: string;
-  readonly authTokenFile: string | null;
-}
-
-export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = settingGroup("security", {
+export const SECURITY_SETTINGS = settingGroup("security", {
   protectedMode: {
     name: "protected-mode",
     kind: yesNo,
@@ -128,6 +105,7 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = settingGroup("sec
       "for random passwords, such as those from ACL GENPASS.",
     live: true,
   },
+  /** Null means acl.conf in the data directory. */
   aclFile: {
     name: "aclfile",
     kind: path,
@@ -136,6 +114,7 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = settingGroup("sec
       "File of users that ACL SAVE writes and ACL LOAD reads. A restart applies the lines that " +
       "have changed since the node's last start.",
   },
+  /** This node's value. A cluster-wide value takes precedence. */
   aclNewCommands: {
     name: "acl-new-commands",
     kind: choice(["allow", "deny"]),
@@ -201,7 +180,7 @@ export const SECURITY_SETTINGS: SettingTable<SecurityConfig> = settingGroup("sec
 /** A shorter token made of words could be guessed. */
 const TOKEN_CHARACTERS_MIN = 16;
 
-export function tokenWarnings({ authToken }: Pick<SecurityConfig, "authToken">): string[] {
+export function tokenWarnings({ authToken }: { readonly authToken: string }): string[] {
   if (authToken === "" || authToken.length >= TOKEN_CHARACTERS_MIN) return [];
   return [
     `auth-token has less than ${TOKEN_CHARACTERS_MIN} characters, and can be guessed; generate ` +

@@ -1,7 +1,7 @@
 /** The settings of the Sentinel ports. */
 import { isNodeName, listenPort, nodeName } from "../kinds/network-kinds.ts";
 import { accept, refuse, type ValueKind } from "../kinds/value-kinds.ts";
-import { settingGroup, type SettingTable } from "./setting.ts";
+import { settingGroup } from "./setting.ts";
 
 const anyPort = listenPort("none", "0");
 
@@ -21,13 +21,7 @@ const masterName: ValueKind<string> = {
       : refuse("argument must be a name of letters, digits, '.', '_' and '-'"),
 };
 
-export interface SentinelConfig {
-  readonly sentinelPort: number | null;
-  readonly sentinelTlsPort: number | null;
-  readonly sentinelMasterName: string;
-}
-
-export const SENTINEL_SETTINGS: SettingTable<SentinelConfig> = settingGroup("clients", {
+export const SENTINEL_SETTINGS = settingGroup("clients", {
   sentinelPort: {
     name: "sentinel-port",
     kind: fixedPort,

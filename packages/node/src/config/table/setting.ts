@@ -49,12 +49,17 @@ export interface Setting<T> {
  */
 export type SettingTable<Values> = { readonly [Field in keyof Values]: Setting<Values[Field]> };
 
-type Declaration<T> = Omit<Setting<T>, "group" | "defaultText"> & Partial<Setting<T>>;
+export type ValuesOf<Table> = {
+  readonly [Field in keyof Table]: Table[Field] extends Setting<infer T> ? T : never;
+};
+
+type Declaration<T> = Omit<Setting<T>, "group" | "defaultText"> &
+  Partial<Pick<Setting<T>, "group" | "defaultText">>;
 
 /** Completes the declarations of one table. A setting is in `group`, and is empty by default, unless it says otherwise. */
 export function settingGroup<Values>(
   group: SettingGroup,
-  declarations: NoInfer<{ readonly [Field in keyof Values]: Declaration<Values[Field]> }>,
+  declarations: { readonly [Field in keyof Values]: Declaration<Values[Field]> },
 ): SettingTable<Values> {
   const settings = Object.entries<object>(declarations).map(([field, declaration]) => [
     field,

@@ -2,16 +2,9 @@
 import { SHARDS_MAX } from "../../engine/shards/slot-map.ts";
 import { peerList } from "../kinds/network-kinds.ts";
 import { path, integer } from "../kinds/value-kinds.ts";
-import { settingGroup, type SettingTable } from "./setting.ts";
+import { settingGroup } from "./setting.ts";
 
-export interface ShardConfig {
-  readonly shardId: number;
-  readonly firstShard: readonly { readonly name: string; readonly address: string }[];
-  readonly firstShardFile: string | null;
-  readonly shards: number;
-}
-
-export const SHARD_SETTINGS: SettingTable<ShardConfig> = settingGroup("cluster", {
+export const SHARD_SETTINGS = settingGroup("cluster", {
   shardId: {
     name: "shard-id",
     kind: integer({ min: 0, max: SHARDS_MAX - 1 }),

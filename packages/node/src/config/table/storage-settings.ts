@@ -1,16 +1,8 @@
 /** The settings of the Raft log and snapshots. */
 import { bytes, yesNo } from "../kinds/value-kinds.ts";
-import { MEBIBYTE, GIBIBYTE, TEBIBYTE, settingGroup, type SettingTable } from "./setting.ts";
+import { MEBIBYTE, GIBIBYTE, TEBIBYTE, settingGroup } from "./setting.ts";
 
-export interface StorageConfig {
-  readonly logSegmentBytes: number;
-  readonly repairDamagedDisk: boolean;
-  readonly snapshotLogBytes: number;
-  readonly logCacheBytesMax: number;
-  readonly replBacklogBytes: number;
-}
-
-export const STORAGE_SETTINGS: SettingTable<StorageConfig> = settingGroup("storage", {
+export const STORAGE_SETTINGS = settingGroup("storage", {
   logSegmentBytes: {
     name: "log-segment-bytes",
     kind: bytes({ min: MEBIBYTE, max: GIBIBYTE }),

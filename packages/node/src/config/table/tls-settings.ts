@@ -1,14 +1,12 @@
 /** The settings of TLS for clients and HTTP. tls-files.ts selects the files for each port. */
-import { optionalBindAddresses, listenPort, type BindAddress } from "../kinds/network-kinds.ts";
-import { MINUTE_MS, settingGroup, type SettingTable } from "./setting.ts";
+import { optionalBindAddresses, listenPort } from "../kinds/network-kinds.ts";
+import { MINUTE_MS, settingGroup, type ValuesOf } from "./setting.ts";
 import {
   certificateUserMap,
   cipherList,
   ciphersuiteList,
   dayList,
   tlsProtocols,
-  type CertificateUserRule,
-  type TlsProtocol,
 } from "../kinds/tls-kinds.ts";
 import { path, choice, integer, yesNo } from "../kinds/value-kinds.ts";
 
@@ -17,34 +15,7 @@ const DAY_SECONDS = 86_400;
 /** The field of a client certificate that names its user. */
 export type CertificateUserField = "off" | "CN" | "SAN-URI" | "SAN-DNS" | "SAN-EMAIL";
 
-export interface ClientTlsConfig {
-  readonly tlsPort: number | null;
-  readonly tlsBind: readonly BindAddress[] | null;
-  readonly tlsCertFile: string | null;
-  readonly tlsKeyFile: string | null;
-  readonly tlsKeyPassphraseFile: string | null;
-  readonly tlsCaCertFile: string | null;
-  readonly tlsCaCertDirectory: string | null;
-  readonly tlsAuthClients: "yes" | "no" | "optional";
-  readonly tlsAuthClientsUser: CertificateUserField;
-  readonly tlsAuthClientsUserMap: readonly CertificateUserRule[];
-  readonly tlsProtocols: readonly TlsProtocol[];
-  readonly tlsCiphers: string;
-  readonly tlsCiphersuites: string;
-  readonly tlsPreferServerCiphers: boolean;
-  readonly tlsSessionCaching: boolean;
-  readonly tlsSessionCacheTimeoutSeconds: number;
-  readonly tlsHandshakeTimeoutMs: number;
-  readonly requireTls: boolean;
-  readonly tlsCrlFile: string | null;
-  readonly tlsCrlStale: "accept" | "refuse";
-  readonly tlsCloseExpired: boolean;
-  readonly tlsReloadIntervalSeconds: number;
-  readonly tlsExpiryWarningDays: readonly number[];
-  readonly httpTls: boolean;
-}
-
-export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = settingGroup("tls", {
+export const TLS_SETTINGS = settingGroup("tls", {
   tlsPort: {
     name: "tls-port",
     kind: listenPort("none", "no"),
@@ -259,3 +230,5 @@ export const TLS_SETTINGS: SettingTable<ClientTlsConfig> = settingGroup("tls", {
       "certificates.",
   },
 });
+
+export type ClientTlsConfig = ValuesOf<typeof TLS_SETTINGS>;

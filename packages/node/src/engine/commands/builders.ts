@@ -45,12 +45,8 @@ export type SharedFacts = Pick<CommandFacts, "group"> &
   Partial<Omit<WriteCommand, "kind" | "name" | "run" | "waits">>;
 
 export interface Builder<Command> {
-  (name: string, group: CommandGroup, own: Declared<Command, never>): Command;
-  <Shared extends SharedFacts>(
-    name: string,
-    shared: Shared,
-    own: Declared<Command, keyof Shared>,
-  ): Command;
+  (name: string, shared: SharedFacts & { since: string }, own: Declared<Command, "since">): Command;
+  (name: string, shared: CommandGroup | SharedFacts, own: Declared<Command, never>): Command;
 }
 
 export function builderOf<Command extends CommandSpec>(kind: Command["kind"]): Builder<Command> {
@@ -113,8 +109,10 @@ function variesInLength({ flags = [], arguments: inner = [] }: CommandArgument):
 }
 
 /** Collects the commands of modules that export nothing else. */
-export function commandsIn(...modules: readonly Record<string, CommandSpec>[]): CommandSpec[] {
-  return modules.flatMap((module) => Object.values(module));
+export function commandsIn(
+  ...modules: readonly Record<string, CommandSpec | readonly CommandSpec[]>[]
+): CommandSpec[] {
+  return modules.flatMap((module) => Object.values(module).flat());
 }
 
 export const read: Builder<ReadCommand> = builderOf("read");

@@ -31,12 +31,12 @@ export function parseSyntax(syntax: string): CommandArgument[] {
 
   function word(): CommandArgument {
     const text = take(VALUE) ?? fail();
-    const { name, alias, type, index }: Partial<Record<string, string>> = VALUE.exec(text)!.groups!;
+    const { name, alias, type, index } = VALUE.exec(text)!.groups!;
     if (KEYWORD.test(text))
-      return { name: alias ?? name!.toLowerCase(), type: "pure-token", token: name! };
+      return { name: alias ?? name.toLowerCase(), type: "pure-token", token: name };
     const isKey = (type ?? name) === "key";
     return {
-      name: name!,
+      name,
       type: (type ?? (isKey ? "key" : "string")) as CommandArgument["type"],
       ...(alias !== undefined && { displayText: alias }),
       ...((isKey || index !== undefined) && { keySpecIndex: Number(index ?? keyCount++) }),

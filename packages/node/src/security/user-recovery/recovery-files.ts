@@ -10,6 +10,7 @@ import { isSealed, openSealedBytes, sealBytes, type SealedFile } from "@ferrite/
 import { z } from "zod";
 import type { SealingKeys } from "../authorization/file-sealing.ts";
 import { requestRefused, type RequestChannel } from "../authorization/operator-requests.ts";
+import type { Validated } from "../../platform/files/validated.ts";
 
 export const RECOVERY_CHANNEL: RequestChannel = {
   kind: "user-recovery",
@@ -19,24 +20,17 @@ export const RECOVERY_CHANNEL: RequestChannel = {
   bytesMax: 8192,
 };
 
-export interface RecoveryRequest {
-  readonly name: string;
-  /** The salted form that the user table stores. */
-  readonly passwordHash: string;
-  readonly createdAtMs: number;
-}
-
-export type RecoveryReply =
-  /** `warning` names the shards that do not have the change yet. */
-  | { readonly outcome: "created" | "reset"; readonly warning?: string | undefined }
-  | { readonly outcome: "refused" | "unknown"; readonly reason: string };
-
+export type RecoveryRequest = Validated<typeof requestSchema>;
 const requestSchema = z.strictObject({
   name: z.string(),
+  /** The salted form that the user table stores. */
   passwordHash: z.string(),
   createdAtMs: z.int(),
 });
+
+export type RecoveryReply = Validated<typeof replySchema>;
 const replySchema = z.union([
+  // `warning` names the shards that do not have the change yet.
   z.object({ outcome: z.enum(["created", "reset"]), warning: z.string().optional() }),
   z.object({ outcome: z.enum(["refused", "unknown"]), reason: z.string() }),
 ]);

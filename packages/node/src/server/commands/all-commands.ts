@@ -1,51 +1,60 @@
 /** Every command that Ferrite implements, by family. */
 import { acl } from "./acl/acl.ts";
-import { bitmapCommands } from "../../engine/commands/bitmap/index.ts";
-import { bloomCommands } from "../../engine/commands/bloom/index.ts";
+import * as bitmapCommands from "../../engine/commands/bitmap/index.ts";
+import * as bloomCommands from "../../engine/commands/bloom/index.ts";
 import { clusterCommands } from "./cluster/cluster.ts";
 import type { CommandSpec } from "../../engine/commands/command.ts";
-import { connectionCommands } from "./connection/index.ts";
+import * as connectionCommands from "./connection/index.ts";
 import * as countMin from "../../engine/commands/count-min/commands.ts";
-import { cuckooCommands } from "../../engine/commands/cuckoo/index.ts";
+import * as cuckooCommands from "../../engine/commands/cuckoo/index.ts";
 import { debug } from "./debug/debug.ts";
-import { dumpCommands } from "../../engine/commands/dump/index.ts";
-import { ferricstoreCommands } from "../../engine/commands/ferricstore/index.ts";
-import { ferriteCommands } from "./ferrite/index.ts";
-import { genericCommands } from "../../engine/commands/generic/index.ts";
-import { geoCommands } from "../../engine/commands/geo/index.ts";
-import { hashCommands } from "../../engine/commands/hash/index.ts";
-import { hyperLogLogCommands } from "../../engine/commands/hyperloglog/index.ts";
+import * as dumpCommands from "../../engine/commands/dump/index.ts";
+import * as ferricstoreCommands from "../../engine/commands/ferricstore/index.ts";
+import * as ferriteCommands from "./ferrite/index.ts";
+import * as genericCommands from "../../engine/commands/generic/index.ts";
+import * as geoCommands from "../../engine/commands/geo/index.ts";
+import * as hashCommands from "../../engine/commands/hash/index.ts";
+import * as hyperLogLogCommands from "../../engine/commands/hyperloglog/index.ts";
 import { commandCommand, type TableView } from "./introspection/index.ts";
-import { jsonCommands } from "../../engine/commands/json/index.ts";
+import * as jsonCommands from "../../engine/commands/json/index.ts";
 import { hotkeys } from "./hotkeys.ts";
-import { latency } from "./latency/latency.ts";
-import { listCommands } from "../../engine/commands/list/index.ts";
+import { latency } from "./latency.ts";
+import * as listCommands from "../../engine/commands/list/index.ts";
 import { module } from "./module.ts";
-import { pubsubCommands } from "./pubsub/index.ts";
+import * as pubsubCommands from "./pubsub/index.ts";
 import * as scriptCalls from "../../engine/commands/scripting/call-commands.ts";
-import { searchCommands } from "../../search/commands/index.ts";
-import { serverCommands } from "./server/index.ts";
-import { setCommands } from "../../engine/commands/set/index.ts";
+import * as searchCommands from "../../search/commands/index.ts";
+import * as serverCommands from "./server/index.ts";
+import * as setCommands from "../../engine/commands/set/index.ts";
 import { slowlog } from "./slowlog.ts";
-import { sortedSetCommands } from "../../engine/commands/sorted-set/index.ts";
-import { stringCommands } from "../../engine/commands/string/index.ts";
-import { streamCommands } from "../../engine/commands/stream/index.ts";
-import { tDigestCommands } from "../../engine/commands/t-digest/index.ts";
+import * as sortedSetCommands from "../../engine/commands/sorted-set/index.ts";
+import * as stringCommands from "../../engine/commands/string/index.ts";
+import * as streamCommands from "../../engine/commands/stream/index.ts";
+import * as tDigestCommands from "../../engine/commands/t-digest/index.ts";
 import * as topK from "../../engine/commands/top-k/commands.ts";
 import { transactionCommands } from "./transactions.ts";
-import { vectorSetCommands } from "../../engine/commands/vector-set/index.ts";
+import * as vectorSetCommands from "../../engine/commands/vector-set/index.ts";
 import { inOneShape } from "../../engine/commands/registry/one-shape.ts";
 import { CommandTable } from "../../engine/commands/registry/table.ts";
 import { functionCommand } from "./scripting/function.ts";
 import { script } from "./scripting/script.ts";
 import { commandsIn } from "../../engine/commands/builders.ts";
 
-const FAMILIES: readonly (readonly CommandSpec[])[] = [
-  [acl],
+const COMMANDS: readonly CommandSpec[] = commandsIn(
+  {
+    acl,
+    slowlog,
+    hotkeys,
+    latency,
+    module,
+    debug,
+    script,
+    functionCommand,
+    clusterCommands,
+    transactionCommands,
+  },
   connectionCommands,
   serverCommands,
-  [slowlog, hotkeys, latency, module, debug],
-  clusterCommands,
   stringCommands,
   bitmapCommands,
   hyperLogLogCommands,
@@ -57,21 +66,19 @@ const FAMILIES: readonly (readonly CommandSpec[])[] = [
   streamCommands,
   bloomCommands,
   cuckooCommands,
-  commandsIn(countMin),
-  commandsIn(topK),
+  countMin,
+  topK,
   tDigestCommands,
   vectorSetCommands,
   jsonCommands,
   searchCommands,
   genericCommands,
-  transactionCommands,
   dumpCommands,
   pubsubCommands,
-  commandsIn(scriptCalls),
-  [script, functionCommand],
+  scriptCalls,
   ferriteCommands,
   ferricstoreCommands,
-];
+);
 
 /** Builds the command table. COMMAND is created here because it describes the table that contains it. */
 export function createCommandTable(): CommandTable {
@@ -83,7 +90,7 @@ export function createCommandTable(): CommandTable {
     byName: (name) => table.byName(name),
     resolve: (argv) => table.resolve(argv),
   };
-  const commands = [...FAMILIES.flat(), commandCommand(view)];
+  const commands = [...COMMANDS, commandCommand(view)];
   const table: CommandTable = new CommandTable(commands.map(inOneShape));
   return table;
 }

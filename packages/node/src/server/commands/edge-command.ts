@@ -4,6 +4,7 @@ import type {
   LaterCommand,
   PromptCommand,
   RunnableCommand,
+  ContainerCommand,
 } from "../../engine/commands/command.ts";
 import type { ClientView, Unblock } from "../../security/client/client-view.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
@@ -45,3 +46,11 @@ export interface LaterContext extends EdgeContext {
 export type NodeCommand = PromptCommand<EdgeContext> | LaterCommand<LaterContext>;
 
 export const edge: Builder<NodeCommand> = builderOf("edge");
+
+/** A container that runs `bare` if no subcommand is given. */
+export function withSubcommands(
+  bare: NodeCommand,
+  subcommands: readonly RunnableCommand[],
+): ContainerCommand {
+  return { ...bare, kind: "container", bare, subcommands };
+}

@@ -9,14 +9,14 @@ import { helpCommand } from "../../engine/commands/registry/help.ts";
 
 const COUNT_DEFAULT = 10;
 
-const slowlogGet: EdgeCommand = edge("slowlog|get", "server", {
+const FACTS = { group: "server", since: "2.2.12", flags: ["admin", "loading", "stale"] } as const;
+
+const slowlogGet: EdgeCommand = edge("slowlog|get", FACTS, {
   summary: "Returns the entries of the slow log",
   differs:
     "each node has its own slow log. Fast commands such as `GET` and `SET` are sampled once in " +
     "64 calls, unless `slowlog-log-slower-than` is below 1000",
   complexity: "O(N) where N is the number of commands shown",
-  since: "2.2.12",
-  flags: ["admin", "loading", "stale"],
   syntax: "[count:integer]",
   history: [["4.0.0", "Added the client address and name."]],
   tips: ["request_policy:all_nodes", "nondeterministic_output"],
@@ -38,19 +38,15 @@ const slowlogGet: EdgeCommand = edge("slowlog|get", "server", {
   },
 });
 
-const slowlogLen: EdgeCommand = edge("slowlog|len", "server", {
+const slowlogLen: EdgeCommand = edge("slowlog|len", FACTS, {
   summary: "Returns the number of entries in the slow log",
-  since: "2.2.12",
-  flags: ["admin", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"],
   skipsAudit: true,
   run: ({ reply, server }) => reply.integer(server.watch.slowLog.length),
 });
 
-const slowlogReset: EdgeCommand = edge("slowlog|reset", "server", {
+const slowlogReset: EdgeCommand = edge("slowlog|reset", FACTS, {
   summary: "Empties the slow log",
-  since: "2.2.12",
-  flags: ["admin", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   run: ({ reply, server }) => {
     server.watch.slowLog.reset();

@@ -1,8 +1,9 @@
 import { expect, it } from "vitest";
 import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
+import { commandsIn } from "../../../src/engine/commands/builders.ts";
 import type { CommandSpec } from "../../../src/engine/commands/command.ts";
-import { connectionCommands } from "../../../src/server/commands/connection/index.ts";
-import { listCommands } from "../../../src/engine/commands/list/index.ts";
+import * as connectionCommands from "../../../src/server/commands/connection/index.ts";
+import * as listCommands from "../../../src/engine/commands/list/index.ts";
 import { inOneShape } from "../../../src/engine/commands/registry/one-shape.ts";
 
 function withParts(spec: CommandSpec): readonly CommandSpec[] {
@@ -17,6 +18,6 @@ it("all commands of the table have the same fields in the same order", () => {
 });
 
 it("inOneShape preserves a command's fields", () => {
-  const written = [...connectionCommands, ...listCommands];
+  const written = commandsIn(connectionCommands, listCommands);
   expect(written.map(inOneShape)).toEqual(written);
 });

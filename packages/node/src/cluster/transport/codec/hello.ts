@@ -8,18 +8,23 @@
  * a JSON parser can only produce plain values.
  */
 import { z } from "zod";
-import type { NodeId } from "@ferrite/raft";
 import { parseHostPort } from "../../../config/host-port.ts";
 import { PeerError } from "../errors.ts";
-import { FrameKind, GROUP_ID, HANDSHAKE_FRAME_BYTES_MAX, HEADER_BYTES } from "./frame.ts";
-import { PROTOCOL_VERSION } from "./frame.ts";
+import {
+  FrameKind,
+  GROUP_ID,
+  HANDSHAKE_FRAME_BYTES_MAX,
+  HEADER_BYTES,
+  PROTOCOL_VERSION,
+} from "./frame.ts";
 import { malformed, type FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 import type { GossipIntroduction } from "../../../engine/membership/membership-ports.ts";
 import type { Genesis, Member } from "../../../engine/membership/member.ts";
 import { isNodeId } from "../../../engine/membership/node-id.ts";
 import type { ProbeContact } from "../../../engine/membership/probe-links.ts";
-import { isLocationName, type Location } from "../../../engine/membership/regions.ts";
+import { isLocationName } from "../../../engine/membership/regions.ts";
+import type { Validated } from "../../../platform/files/validated.ts";
 
 /** More members than one Raft group can work with. */
 export const MEMBERS_MAX = 64;
@@ -31,51 +36,6 @@ const FEATURE_LEVEL_SAID_MAX = 0xffff;
 const MAGIC = 0x52524546;
 /** Release 0.3.0 sends certain frames only to peers that announce these. */
 const FLAGS_OF_0_3 = { lendsSnapshots: true, relaysMessages: true, comparesClocks: true };
-
-export interface Hello {
-  readonly groupId: number;
-  readonly nodeId: NodeId;
-  readonly name: string;
-  /** SHA-256 of the cluster token, in hex. */
-  readonly tokenHash: string;
-  readonly peerAddress: string;
-  readonly clientAddress: string;
-  /** The sorted names of the founders (the nodes configured to bootstrap the cluster together), including the sender's. */
-  readonly expected: readonly string[];
-  /** The only cluster ID that this node may form, or null (bootstrap.ts). */
-  readonly promise: string | null;
-  /** The persisted ID and initial members of this node's cluster, or null before bootstrap. */
-  readonly genesis: Genesis | null;
-  /** Whether the node accepts payload frames. Never true without `genesis`. */
-  readonly active: boolean;
-  /** The SHA-256 of the certificate that the node presents on new links, in upper-case hex. Null if not sent. */
-  readonly certificate: string | null;
-  /** Whether this link replaces an existing one that still has frames in flight. */
-  readonly successor: boolean;
-  /** Whether this link only asks for the peer's hello, and then closes. */
-  readonly inquiry: boolean;
-  /** Proof that the sender has the join-token (join-proof.ts). Null if it has none or needs none. */
-  readonly joinProof: string | null;
-  /** The highest feature level that the node supports, or 0 if not sent. */
-  readonly featureLevel: number;
-  /** The release version, for display. Empty if not sent. */
-  readonly version: string;
-  /** The host:port of the TLS client listener, or null if there is none. */
-  readonly tlsAddress: string | null;
-  /** Absent in versions without Sentinel ports. */
-  readonly sentinelPorts?: SentinelPorts | undefined;
-  /** Absent in versions without regions. */
-  readonly location?: Location | undefined;
-  /** The node's probe datagram endpoint, or null. A node that has one supports the probe key frame. */
-  readonly probes: ProbeContact | null;
-  /**
-   * The members and their addresses, as far as the sender knows. Before bootstrap, the founders that it has met. Null if not sent.
-   * These are only hints; the replicated member table is authoritative.
-   */
-  readonly members: readonly HintedMember[] | null;
-  /** The node's gossip key and address. Null if it does not gossip or did not send them. */
-  readonly gossip: GossipIntroduction | null;
-}
 
 /** Null means that the node has no such port. */
 export interface SentinelPorts {
@@ -121,42 +81,63 @@ export const genesisSchema: z.ZodType<Genesis> = z.strictObject({
   members: z.array(memberSchema).min(1).max(MEMBERS_MAX),
 });
 
+export type Hello = Validated<typeof helloSchema>;
 /** Unknown keys are dropped instead of refused, so that later releases can add fields. */
-const helloSchema: z.ZodType<Hello> = z
+const helloSchema = z
   .object({
     groupId: z.int().min(0).max(0xffff_ffff),
     nodeId: uuid,
     name,
+    /** SHA-256 of the cluster token, in hex. */
     tokenHash: z.string().regex(/^[0-9a-f]{64}$/),
     peerAddress: address,
     clientAddress: address,
+    /** The sorted names of the founders (the nodes configured to bootstrap the cluster together), including the sender's. */
     expected: z.array(name).min(1).max(MEMBERS_MAX),
+    /** The only cluster ID that this node may form, or null (bootstrap.ts). */
     promise: uuid.nullable(),
+    /** The persisted ID and initial members of this node's cluster, or null before bootstrap. */
     genesis: genesisSchema.nullable(),
+    /** Whether the node accepts payload frames. Never true without `genesis`. */
     active: z.boolean(),
+    /** The SHA-256 of the certificate that the node presents on new links, in upper-case hex. Null if not sent. */
     certificate: z
       .string()
       .regex(/^[0-9A-F]{64}$/)
       .nullable()
       .default(null),
+    /** Whether this link replaces an existing one that still has frames in flight. */
     successor: z.boolean().default(false),
+    /** Whether this link only asks for the peer's hello, and then closes. */
     inquiry: z.boolean().default(false),
+    /** Proof that the sender has the join-token (join-proof.ts). Null if it has none or needs none. */
     joinProof: z
       .string()
       .regex(/^[0-9a-f]{64}$/)
       .nullable()
       .default(null),
+    /** The highest feature level that the node supports, or 0 if not sent. */
     featureLevel: z.int().min(0).max(FEATURE_LEVEL_SAID_MAX).default(0),
+    /** The release version, for display. Empty if not sent. */
     version: z
       .string()
       .max(VERSION_LENGTH_MAX)
       .regex(/^[\x20-\x7e]*$/)
       .default(""),
+    /** The host:port of the TLS client listener, or null if there is none. */
     tlsAddress: address.nullable().default(null),
+    /** Absent in versions without Sentinel ports. */
     sentinelPorts: z.object({ plain: optionalPort, tls: optionalPort }).optional(),
+    /** Absent in versions without regions. */
     location: z.object({ region: locationName, zone: locationName }).optional(),
+    /** The node's probe datagram endpoint, or null. A node that has one supports the probe key frame. */
     probes: probesSchema.nullable().default(null),
+    /**
+     * The members and their addresses, as far as the sender knows. Before bootstrap, the founders that it has met. Null if not sent.
+     * These are only hints; the replicated member table is authoritative.
+     */
     members: z.array(hintSchema).max(MEMBERS_MAX).nullable().default(null),
+    /** The node's gossip key and address. Null if it does not gossip or did not send them. */
     gossip: gossipSchema.nullable().default(null),
   })
   .refine((hello) => hello.genesis !== null || !hello.active, "active without a cluster");

@@ -18,10 +18,11 @@ import { integerAt } from "../arguments/integer.ts";
 const ARGUMENTS_MAX = 7;
 const OPTIONS_AT = 4;
 
-export const bfReserve: WriteCommand = write("bf.reserve", "probabilistic", {
+const FACTS = { group: "probabilistic", since: "1.0.0", flags: ["fast"], cost: bloomCost } as const;
+
+export const bfReserve: WriteCommand = write("bf.reserve", FACTS, {
   summary: "Creates an empty Bloom filter",
   differs: "a filter is limited to 64 MiB",
-  since: "1.0.0",
   flags: ["denyoom"],
   categories: ["fast"],
   keySpecs: GROWN_KEY,
@@ -60,12 +61,10 @@ function readSettings(argv: Argv): BloomSettings | string {
   return { capacity, errorRate, expansion, isFixed: expansion === 0 };
 }
 
-export const bfCard: ReadCommand = read("bf.card", "probabilistic", {
+export const bfCard: ReadCommand = read("bf.card", FACTS, {
   summary: "Returns the number of unique items added to a Bloom filter",
   since: "2.4.4",
-  flags: ["fast"],
   syntax: "key",
-  cost: bloomCost,
   run(context) {
     const ref = findOfTypeToRead(context, 1, ValueType.Bloom);
     if (ref === OTHER_TYPE) return;
@@ -73,12 +72,9 @@ export const bfCard: ReadCommand = read("bf.card", "probabilistic", {
   },
 });
 
-export const bfInfo: ReadCommand = read("bf.info", "probabilistic", {
+export const bfInfo: ReadCommand = read("bf.info", FACTS, {
   summary: "Returns information about a Bloom filter",
-  since: "1.0.0",
-  flags: ["fast"],
   syntax: "key [single_value: CAPACITY | SIZE | FILTERS | ITEMS | EXPANSION]",
-  cost: bloomCost,
   run(context) {
     const { argv, reply } = context;
     if (argv.count > 3) return reply.error(wrongArityText(bfInfo));
@@ -143,13 +139,10 @@ function replyValue(reply: Reply, value: number | null): void {
 }
 
 /** BF.DEBUG key: undocumented in RedisBloom, but the tests of client libraries use it. */
-export const bfDebug: ReadCommand = read("bf.debug", "probabilistic", {
+export const bfDebug: ReadCommand = read("bf.debug", FACTS, {
   summary: "Returns information about each part of a Bloom filter",
   complexity: "O(N) where N is the number of parts",
-  since: "1.0.0",
-  flags: ["fast"],
   syntax: "key",
-  cost: bloomCost,
   run(context) {
     const { reply } = context;
     const filter = requireFilter(context);

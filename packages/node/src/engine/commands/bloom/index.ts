@@ -1,12 +1,4 @@
 /** The Bloom filter commands. */
-import { commandsIn } from "../builders.ts";
-import type { CommandSpec } from "../command.ts";
-import * as itemCommands from "./item-commands.ts";
-import * as filterCommands from "./filter-commands.ts";
-import * as chunkCommands from "./chunk-commands.ts";
-
-export const bloomCommands: readonly CommandSpec[] = commandsIn(
-  itemCommands,
-  filterCommands,
-  chunkCommands,
-);
+export * from "./item-commands.ts";
+export * from "./filter-commands.ts";
+export * from "./chunk-commands.ts";

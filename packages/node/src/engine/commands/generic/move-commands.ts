@@ -32,25 +32,23 @@ function moveKey(
   return "moved";
 }
 
-export const rename: WriteCommand = write("rename", "generic", {
+const FACTS = { group: "generic", since: "1.0.0", cost: moveCost } as const;
+
+export const rename: WriteCommand = write("rename", FACTS, {
   summary: "Renames a key, overwriting the destination",
-  since: "1.0.0",
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "OW", "update")],
   syntax: "key newkey:key",
-  cost: moveCost,
   run(context) {
     if (moveKey(context, { replace: true }) !== "missing") context.reply.ok();
   },
 });
 
-export const renamenx: WriteCommand = write("renamenx", "generic", {
+export const renamenx: WriteCommand = write("renamenx", FACTS, {
   summary: "Renames a key if the new name does not exist",
-  since: "1.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete"), keyAt(2, "OW", "insert")],
   syntax: "key newkey:key",
   history: [["3.2.0", "Renaming a key to its own name is no longer an error."]],
-  cost: moveCost,
   run(context) {
     const outcome = moveKey(context, { replace: false });
     if (outcome !== "missing") context.reply.integer(outcome === "moved" ? 1 : 0);
@@ -113,13 +111,11 @@ function parseOptions({ argv, keyspace, featureLevel }: WriteContext): CopyOptio
   return { replace, database };
 }
 
-export const move: WriteCommand = write("move", "generic", {
+export const move: WriteCommand = write("move", FACTS, {
   summary: "Moves a key to another database",
-  since: "1.0.0",
   flags: ["fast"],
   databasesOf: (argv, selected) => selected | databaseBit(argv, 2),
   syntax: "key db:integer",
-  cost: moveCost,
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
     const from = keyspace.database;

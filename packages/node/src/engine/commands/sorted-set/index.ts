@@ -1,15 +1,5 @@
-import { commandsIn } from "../builders.ts";
-import type { CommandSpec } from "../command.ts";
-import * as popCommands from "./pop-commands.ts";
-import * as writeCommands from "./write-commands.ts";
-import * as readCommands from "./read-commands.ts";
-import * as rangeCommands from "./range/commands.ts";
-import * as combineCommands from "./combine/commands.ts";
-
-export const sortedSetCommands: readonly CommandSpec[] = commandsIn(
-  popCommands,
-  writeCommands,
-  readCommands,
-  rangeCommands,
-  combineCommands,
-);
+export * from "./pop-commands.ts";
+export * from "./write-commands.ts";
+export * from "./read-commands.ts";
+export * from "./range/commands.ts";
+export * from "./combine/commands.ts";

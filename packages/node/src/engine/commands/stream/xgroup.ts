@@ -75,16 +75,16 @@ function entriesReadOf(
   return !olderRedis?.acceptsAnyEntriesRead && entriesRead > added ? added : entriesRead;
 }
 
-const xgroupCreate: WriteCommand = write("xgroup|create", "stream", {
+const FACTS = { group: "stream", since: "5.0.0", cost: costPerArgument(SEEK_NS) } as const;
+
+const xgroupCreate: WriteCommand = write("xgroup|create", FACTS, {
   summary: "Creates a consumer group",
-  since: "5.0.0",
   flags: ["denyoom"],
   keySpecs: [keyAt(2, "RW", "insert")],
   syntax:
     "key group <id-selector: id | $(new-id)> [MKSTREAM] " +
     "[ENTRIESREAD entriesread(entries-read):integer]",
   history: [["7.0.0", "Added the `ENTRIESREAD` option."]],
-  cost: costPerArgument(SEEK_NS),
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
     const options = readGroupOptions(context, true);
@@ -117,13 +117,11 @@ const ARGUMENTS_MAX = 8;
 
 const id = new StreamId();
 
-const xgroupSetid: WriteCommand = write("xgroup|setid", "stream", {
+const xgroupSetid: WriteCommand = write("xgroup|setid", FACTS, {
   summary: "Sets the last-delivered ID of a consumer group",
-  since: "5.0.0",
   keySpecs: [keyAt(2, "RW", "update")],
   syntax: "key group <id-selector: id | $(new-id)> [ENTRIESREAD entriesread(entries-read):integer]",
   history: [["7.0.0", "Added the `ENTRIESREAD` option."]],
-  cost: costPerArgument(SEEK_NS),
   run(context) {
     const { argv, keyspace, reply } = context;
     const options = readGroupOptions(context, false);
@@ -143,13 +141,11 @@ const xgroupSetid: WriteCommand = write("xgroup|setid", "stream", {
   },
 });
 
-const xgroupDestroy: WriteCommand = write("xgroup|destroy", "stream", {
+const xgroupDestroy: WriteCommand = write("xgroup|destroy", FACTS, {
   summary: "Removes a consumer group",
   complexity: "O(N) where N is the number of pending entries of the group",
-  since: "5.0.0",
   keySpecs: [keyAt(2, "RW", "delete")],
   syntax: "key group",
-  cost: costPerArgument(SEEK_NS),
   run(context) {
     const { argv, keyspace, reply } = context;
     const ref = openStreamOfGroup(context, false);
@@ -164,13 +160,12 @@ const xgroupDestroy: WriteCommand = write("xgroup|destroy", "stream", {
   },
 });
 
-const xgroupCreateconsumer: WriteCommand = write("xgroup|createconsumer", "stream", {
+const xgroupCreateconsumer: WriteCommand = write("xgroup|createconsumer", FACTS, {
   summary: "Creates a consumer in a group",
   since: "6.2.0",
   flags: ["denyoom"],
   keySpecs: [keyAt(2, "RW", "insert")],
   syntax: "key group consumer",
-  cost: costPerArgument(SEEK_NS),
   run(context) {
     const { argv, keyspace, reply } = context;
     if (!openExistingGroup(context)) return;
@@ -185,9 +180,8 @@ const xgroupCreateconsumer: WriteCommand = write("xgroup|createconsumer", "strea
   },
 });
 
-const xgroupDelconsumer: WriteCommand = write("xgroup|delconsumer", "stream", {
+const xgroupDelconsumer: WriteCommand = write("xgroup|delconsumer", FACTS, {
   summary: "Removes a consumer with its pending entries",
-  since: "5.0.0",
   keySpecs: [keyAt(2, "RW", "delete")],
   syntax: "key group consumer",
   cost: consumerRemovalCost,

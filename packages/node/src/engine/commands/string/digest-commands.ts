@@ -16,12 +16,12 @@ import {
 } from "./comparison.ts";
 import { findString, findStringToRead, NOT_A_STRING } from "./value.ts";
 
-export const digest: ReadCommand = read("digest", "string", {
+const FACTS = { group: "string", needsLevel: LEVEL_0_2, flags: ["fast"] } as const;
+
+export const digest: ReadCommand = read("digest", FACTS, {
   summary: "Returns the XXH3 hash of a string, for `IFDEQ` and `IFDNE`",
   complexity: "O(N) where N is the length of the value",
   since: "8.4.0",
-  needsLevel: LEVEL_0_2,
-  flags: ["fast"],
   syntax: "key",
   cost: digestCost,
   run: (context) => {
@@ -31,12 +31,10 @@ export const digest: ReadCommand = read("digest", "string", {
   },
 });
 
-export const delex: WriteCommand = write("delex", "string", {
+export const delex: WriteCommand = write("delex", FACTS, {
   summary: "Deletes a key if its value meets a condition",
   complexity: "O(N) where N is the length of the value",
   since: "8.4.0",
-  needsLevel: LEVEL_0_2,
-  flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "delete", "variable_flags")],
   syntax: `key [condition: ${COMPARISON_ARGUMENTS.join(" | ")}]`,
   keyFlagsOf: (argv) => [argv.count > 2 ? "RW" : "RM", "delete"],
@@ -67,12 +65,10 @@ function deleteIf(context: WriteContext, isMet: boolean | null): void {
 }
 
 /** DELIFEQ key value, from Valkey */
-export const delifeq: WriteCommand = write("delifeq", "string", {
+export const delifeq: WriteCommand = write("delifeq", FACTS, {
   summary: "Deletes a key if it has the given value, as in Valkey",
   complexity: "O(N) where N is the length of the value",
   since: "9.0.0",
-  needsLevel: LEVEL_0_2,
-  flags: ["fast"],
   keySpecs: [keyAt(1, "RM", "delete")],
   syntax: "key value",
   run: (context) => {

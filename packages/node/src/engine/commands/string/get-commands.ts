@@ -10,10 +10,10 @@ import { valueCost } from "./costs.ts";
 import { parseSetOptions, readExpiry } from "./set-options.ts";
 import { findStringToRead, NOT_A_STRING, replyValue, storeArgument } from "./value.ts";
 
-export const get: ReadCommand = read("get", "string", {
+const FACTS = { group: "string", since: "1.0.0", flags: ["fast"] } as const;
+
+export const get: ReadCommand = read("get", FACTS, {
   summary: "Returns the string value of a key",
-  since: "1.0.0",
-  flags: ["fast"],
   syntax: "key",
   run(context) {
     const ref = findStringToRead(context, 1);
@@ -21,11 +21,9 @@ export const get: ReadCommand = read("get", "string", {
   },
 });
 
-export const mget: ReadCommand = read("mget", "string", {
+export const mget: ReadCommand = read("mget", FACTS, {
   summary: "Returns several strings",
   complexity: "O(N) where N is the number of keys given",
-  since: "1.0.0",
-  flags: ["fast"],
   keySpecs: [keyRange(1, -1, "RO", "access")],
   syntax: "key...",
   tips: ["request_policy:multi_shard"],
@@ -40,10 +38,9 @@ export const mget: ReadCommand = read("mget", "string", {
   },
 });
 
-export const getdel: WriteCommand = write("getdel", "string", {
+export const getdel: WriteCommand = write("getdel", FACTS, {
   summary: "Returns a string and deletes its key",
   since: "6.2.0",
-  flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
   syntax: "key",
   cost: valueCost,
@@ -58,10 +55,9 @@ export const getdel: WriteCommand = write("getdel", "string", {
   },
 });
 
-export const getex: WriteCommand = write("getex", "string", {
+export const getex: WriteCommand = write("getex", FACTS, {
   summary: "Returns a string and optionally changes its expiration time",
   since: "6.2.0",
-  flags: ["fast"],
   keySpecs: [
     {
       notes: "Changes the expiry, so it counts as an update",
@@ -98,9 +94,8 @@ export const getex: WriteCommand = write("getex", "string", {
   },
 });
 
-export const getset: WriteCommand = write("getset", "string", {
+export const getset: WriteCommand = write("getset", FACTS, {
   summary: "Sets a string and returns its previous value",
-  since: "1.0.0",
   flags: ["denyoom", "fast"],
   syntax: "key value",
   deprecatedSince: "6.2.0",

@@ -1,17 +1,8 @@
-import { commandsIn } from "../builders.ts";
-import type { CommandSpec } from "../command.ts";
-import * as rangeCommands from "./range-commands.ts";
-import * as counterCommands from "./counter-commands.ts";
-import * as getCommands from "./get-commands.ts";
-import { increx } from "./increx.ts";
-import { lcs } from "./lcs.ts";
-import * as setVariants from "./set-variants.ts";
-import { set } from "./set.ts";
-import * as digestCommands from "./digest-commands.ts";
-
-export const stringCommands: readonly CommandSpec[] = [
-  ...commandsIn(rangeCommands, counterCommands, getCommands, setVariants, digestCommands),
-  increx,
-  lcs,
-  set,
-];
+export * from "./range-commands.ts";
+export * from "./counter-commands.ts";
+export * from "./get-commands.ts";
+export { increx } from "./increx.ts";
+export { lcs } from "./lcs.ts";
+export * from "./set-variants.ts";
+export { set } from "./set.ts";
+export * from "./digest-commands.ts";

@@ -31,11 +31,11 @@ export const vismember: ReadCommand = read("vismember", "vector-set", {
   },
 });
 
-export const vemb: ReadCommand = read("vemb", "vector-set", {
+const FACTS = { group: "vector-set", since: "8.0.0", flags: ["fast"] } as const;
+
+export const vemb: ReadCommand = read("vemb", FACTS, {
   summary: "Returns the vector of an element at its stored precision",
   complexity: "O(log(N) + D): N elements of D numbers",
-  since: "8.0.0",
-  flags: ["fast"],
   syntax: "key element [RAW]",
   cost: vectorCost,
   run(context) {
@@ -70,11 +70,9 @@ function replyRaw({ keyspace, reply }: KeyContext): void {
   if (hasRange) reply.decimal(shortDecimal(range));
 }
 
-export const vgetattr: ReadCommand = read("vgetattr", "vector-set", {
+export const vgetattr: ReadCommand = read("vgetattr", FACTS, {
   summary: "Returns the attribute of an element",
   complexity: "O(log(N)) for N elements",
-  since: "8.0.0",
-  flags: ["fast"],
   syntax: "key element",
   cost: seekCost,
   run(context) {
@@ -85,12 +83,10 @@ export const vgetattr: ReadCommand = read("vgetattr", "vector-set", {
   },
 });
 
-export const vsetattr: WriteCommand = write("vsetattr", "vector-set", {
+export const vsetattr: WriteCommand = write("vsetattr", FACTS, {
   summary: "Sets the attribute of an element; an empty string removes it",
   differs: "an attribute is limited to 1 MiB",
   complexity: "O(log(N)) for N elements",
-  since: "8.0.0",
-  flags: ["fast"],
   syntax: "key element json",
   cost: costPerArgument(SEEK_NS),
   run(context) {

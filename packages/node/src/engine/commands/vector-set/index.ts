@@ -1,14 +1,5 @@
-import { commandsIn } from "../builders.ts";
-import type { CommandSpec } from "../command.ts";
-import { vadd } from "./vadd.ts";
-import * as setCommands from "./set-commands.ts";
-import * as elementCommands from "./element-commands.ts";
-import { vlinks } from "./vlinks.ts";
-import { vsim } from "./vsim.ts";
-
-export const vectorSetCommands: readonly CommandSpec[] = [
-  ...commandsIn(setCommands, elementCommands),
-  vadd,
-  vlinks,
-  vsim,
-];
+export { vadd } from "./vadd.ts";
+export * from "./set-commands.ts";
+export * from "./element-commands.ts";
+export { vlinks } from "./vlinks.ts";
+export { vsim } from "./vsim.ts";

@@ -19,11 +19,11 @@ import { aclDryrun, aclExplain, aclLog } from "./permission-commands.ts";
 import { bytesOf, replyValue } from "../replies.ts";
 import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
-const aclCat: EdgeCommand = edge("acl|cat", "server", {
+const FACTS = { group: "server", since: "6.0.0", flags: ["noscript", "loading", "stale"] } as const;
+
+const aclCat: EdgeCommand = edge("acl|cat", FACTS, {
   summary: "Lists the categories of commands, or the commands of one",
   complexity: "O(1): their number is fixed",
-  since: "6.0.0",
-  flags: ["noscript", "loading", "stale"],
   syntax: "[category]",
   run({ argv, reply, server }) {
     const { catalogue } = server.access;
@@ -54,10 +54,8 @@ const OUT_OF_RANGE =
   "ERR ACL GENPASS argument must be the number of bits for the output password, " +
   `a positive number up to ${BITS_MAX}`;
 
-const aclGenpass: EdgeCommand = edge("acl|genpass", "server", {
+const aclGenpass: EdgeCommand = edge("acl|genpass", FACTS, {
   summary: "Generates a random password",
-  since: "6.0.0",
-  flags: ["noscript", "loading", "stale"],
   syntax: "[bits:integer]",
   run({ argv, reply, server }) {
     if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "ACL"));
@@ -74,10 +72,8 @@ const aclGenpass: EdgeCommand = edge("acl|genpass", "server", {
   },
 });
 
-const aclWhoami: EdgeCommand = edge("acl|whoami", "server", {
+const aclWhoami: EdgeCommand = edge("acl|whoami", FACTS, {
   summary: "Returns the username of the connection",
-  since: "6.0.0",
-  flags: ["noscript", "loading", "stale"],
   run: ({ reply, client }) => replyValue(reply, client.user === null ? null : bytesOf(client.user)),
 });
 

@@ -18,12 +18,19 @@ const MALFORMED_NAME = "ERR Usernames can't contain spaces or null characters";
 /** Matches the whitespace of C's `isspace`, and the zero byte. */
 const NOT_IN_A_NAME = /[\0\t-\r ]/;
 
+const FACTS = {
+  group: "server",
+  since: "6.0.0",
+  flags: ["admin", "noscript", "loading", "stale"],
+  complexity: "O(N) where N is the number of users",
+} as const;
+
 /**
  * ACL SETUSER username [rule ...]
  * Applies all rules or none. Passwords are hashed before anything leaves this node. OK means that the rules are in
  * force on every reachable node.
  */
-export const aclSetuser: EdgeCommand = edge("acl|setuser", "server", {
+export const aclSetuser: EdgeCommand = edge("acl|setuser", FACTS, {
   answersLater: true,
   summary: "Creates a user or modifies its rules",
   differs:
@@ -31,9 +38,7 @@ export const aclSetuser: EdgeCommand = edge("acl|setuser", "server", {
     "([users.md](../operating/users.md#rules)) and rejects some that Redis interprets in an " +
     "unintended way",
   complexity: "O(N) where N is the number of rules given",
-  since: "6.0.0",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  flags: ["admin", "noscript", "loading", "stale"],
   syntax: "username [rule...]",
   history: [
     ["6.2.0", "Added channel patterns."],
@@ -61,16 +66,14 @@ export const aclSetuser: EdgeCommand = edge("acl|setuser", "server", {
 });
 
 /** ACL DELUSER username [username ...]: closes the users' connections on every node before it replies. */
-export const aclDeluser: EdgeCommand = edge("acl|deluser", "server", {
+export const aclDeluser: EdgeCommand = edge("acl|deluser", FACTS, {
   answersLater: true,
   summary: "Removes users",
   differs:
     "the change applies cluster-wide, and the user's connections are closed, before the reply " +
     "is sent",
   complexity: "O(1) for each user",
-  since: "6.0.0",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  flags: ["admin", "noscript", "loading", "stale"],
   syntax: "username...",
   skipsAudit: true,
   run(context) {
@@ -86,14 +89,12 @@ export const aclDeluser: EdgeCommand = edge("acl|deluser", "server", {
 });
 
 /** ACL GETUSER username: the fields of Redis, followed by Ferrite's limits if the user has any. */
-export const aclGetuser: EdgeCommand = edge("acl|getuser", "server", {
+export const aclGetuser: EdgeCommand = edge("acl|getuser", FACTS, {
   summary: "Returns information about the rules of a user",
   differs:
     "returns command rules as they were entered, slow password hashes, and limits that Redis " +
     "does not have",
   complexity: "O(N) where N is the number of rules and passwords of the user",
-  since: "6.0.0",
-  flags: ["admin", "noscript", "loading", "stale"],
   syntax: "username",
   history: [
     ["6.2.0", "Added channel patterns."],
@@ -128,12 +129,9 @@ function selectorFacts({ commands, keys, channels, databases }: SelectorDescript
 }
 
 /** ACL LIST: sorted by user name. */
-export const aclList: EdgeCommand = edge("acl|list", "server", {
+export const aclList: EdgeCommand = edge("acl|list", FACTS, {
   summary: "Lists all users in ACL file format",
   differs: "returns command rules as they were entered, and slow password hashes",
-  complexity: "O(N) where N is the number of users",
-  since: "6.0.0",
-  flags: ["admin", "noscript", "loading", "stale"],
   run: ({ reply, server }) => {
     const users = server.access.users().all();
     replyValue(
@@ -144,11 +142,8 @@ export const aclList: EdgeCommand = edge("acl|list", "server", {
 });
 
 /** ACL USERS: sorted bytewise. */
-export const aclUsers: EdgeCommand = edge("acl|users", "server", {
+export const aclUsers: EdgeCommand = edge("acl|users", FACTS, {
   summary: "Lists the names of all users",
-  complexity: "O(N) where N is the number of users",
-  since: "6.0.0",
-  flags: ["admin", "noscript", "loading", "stale"],
   run: ({ reply, server }) => {
     const users = server.access.users().all();
     replyValue(
@@ -162,14 +157,11 @@ export const aclUsers: EdgeCommand = edge("acl|users", "server", {
  * ACL LOAD: replaces the cluster's users with the ones in this node's ACL file. One invalid line rejects the whole
  * file.
  */
-export const aclLoad: EdgeCommand = edge("acl|load", "server", {
+export const aclLoad: EdgeCommand = edge("acl|load", FACTS, {
   answersLater: true,
   summary: "Reloads all users from the ACL file",
   differs:
     "replaces the users of the whole cluster; without `aclfile` it reads `acl.conf` in the data directory",
-  complexity: "O(N) where N is the number of users",
-  since: "6.0.0",
-  flags: ["admin", "noscript", "loading", "stale"],
   skipsAudit: true,
   run(context) {
     const { server } = context;
@@ -182,14 +174,11 @@ export const aclLoad: EdgeCommand = edge("acl|load", "server", {
 });
 
 /** ACL SAVE: writes all users to this node's ACL file. */
-export const aclSave: EdgeCommand = edge("acl|save", "server", {
+export const aclSave: EdgeCommand = edge("acl|save", FACTS, {
   answersLater: true,
   summary: "Writes all users to the ACL file",
   differs: "without `aclfile` it writes `acl.conf` in the data directory",
-  complexity: "O(N) where N is the number of users",
-  since: "6.0.0",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  flags: ["admin", "noscript", "loading", "stale"],
   run: (context) => {
     const answer = answerLater(context);
     void context.server.access.file.save().then((errorText) => answer(okOrError(errorText)));

@@ -25,15 +25,15 @@ function changeKeys(
   });
 }
 
+const FACTS = { group: "ferrite", since: "0.1.0", skipsAudit: true } as const;
+
 /** FERRITE.ATREST STATUS: reports key IDs and file counts, never key material. */
-const atRestStatus: EdgeCommand = edge("ferrite.atrest|status", "ferrite", {
+const atRestStatus: EdgeCommand = edge("ferrite.atrest|status", FACTS, {
   answersLater: true,
   summary: "Returns information about encryption at rest on this node",
   complexity: "O(N) where N is the number of files of the data directory",
-  since: "0.1.0",
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["nondeterministic_output"],
-  skipsAudit: true,
   run(context) {
     const answer = answerLater(context);
     void context.server.atRest.look().then((status) => {
@@ -64,24 +64,20 @@ function countFacts(name: string, { files, bytes }: FileCount): ReplyFields {
 }
 
 /** FERRITE.ATREST ROTATE: replies once the new node key is durable. STATUS shows when the old key is no longer in use. */
-const atRestRotate: EdgeCommand = edge("ferrite.atrest|rotate", "ferrite", {
+const atRestRotate: EdgeCommand = edge("ferrite.atrest|rotate", FACTS, {
   answersLater: true,
   summary: "Generates a new node key and re-encrypts files in the background",
-  since: "0.1.0",
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  skipsAudit: true,
   run: (context) => changeKeys(context, (atRest) => atRest.rotate(context.client)),
 });
 
 /** FERRITE.ATREST REWRAP: rewraps the keyring with the first key of the file or the newest version in Vault. */
-const atRestRewrap: EdgeCommand = edge("ferrite.atrest|rewrap", "ferrite", {
+const atRestRewrap: EdgeCommand = edge("ferrite.atrest|rewrap", FACTS, {
   answersLater: true,
   summary: "Rewraps this node's keys with the current key-encryption key",
-  since: "0.1.0",
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
-  skipsAudit: true,
   run: (context) => changeKeys(context, (atRest) => atRest.rewrap(context.client)),
 });
 

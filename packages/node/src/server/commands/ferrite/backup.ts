@@ -38,17 +38,17 @@ function readerOf({ server, client: { id } }: EdgeContext): BackupReader {
   return { hasGone: () => server.clientById(id) === undefined };
 }
 
+const FACTS = { group: "ferrite", since: "0.1.0", flags: ["admin", "noscript", "stale"] } as const;
+
 /**
  * FERRITE.BACKUP BEGIN [STALE] [SEGMENTS]
  * Retains a snapshot with every write that any node has acknowledged, or with STALE one of this node's local state.
  * Replies once the snapshot is durable. With SEGMENTS, the client declares that it also reads the cold values.
  */
-const backupBegin: EdgeCommand = edge("ferrite.backup|begin", "ferrite", {
+const backupBegin: EdgeCommand = edge("ferrite.backup|begin", FACTS, {
   answersLater: true,
   summary: "Writes a snapshot of all keys and users and retains it for reading",
   complexity: "O(N) where N is the size of the data, in time slices",
-  since: "0.1.0",
-  flags: ["admin", "noscript", "stale"],
   readsAllKeys: true,
   syntax: "[STALE] [SEGMENTS]",
   tips: ["nondeterministic_output"],
@@ -83,12 +83,10 @@ function writeHeld(
 const BACKUP_PART_BYTES_MAX: number = 4 * 1024 * 1024;
 
 /** FERRITE.BACKUP READ backup offset length: returns fewer bytes only at the end of the snapshot or of a segment. */
-const backupRead: EdgeCommand = edge("ferrite.backup|read", "ferrite", {
+const backupRead: EdgeCommand = edge("ferrite.backup|read", FACTS, {
   answersLater: true,
   summary: "Returns a byte range of a retained snapshot",
   complexity: "O(N) where N is the number of bytes returned",
-  since: "0.1.0",
-  flags: ["admin", "noscript", "stale"],
   readsAllKeys: true,
   syntax: "backup offset:integer length:integer",
   tips: ["nondeterministic_output"],
@@ -111,10 +109,8 @@ const backupRead: EdgeCommand = edge("ferrite.backup|read", "ferrite", {
 });
 
 /** FERRITE.BACKUP END backup: without it, an unused backup is released after ten minutes. */
-const backupEnd: EdgeCommand = edge("ferrite.backup|end", "ferrite", {
+const backupEnd: EdgeCommand = edge("ferrite.backup|end", FACTS, {
   summary: "Releases a backup snapshot or stops following the log",
-  since: "0.1.0",
-  flags: ["admin", "noscript", "stale"],
   syntax: "backup",
   skipsAudit: true,
   run: ({ argv, reply, server }) => {
@@ -127,12 +123,10 @@ const backupEnd: EdgeCommand = edge("ferrite.backup|end", "ferrite", {
  * FERRITE.BACKUP LOG backup index: returns the applied entries after `index`. Null means that they were compacted, so
  * the archive needs a new base backup.
  */
-const backupLog: EdgeCommand = edge("ferrite.backup|log", "ferrite", {
+const backupLog: EdgeCommand = edge("ferrite.backup|log", FACTS, {
   answersLater: true,
   summary: "Returns the Raft log entries after an index",
   complexity: "O(N) where N is the number of bytes returned",
-  since: "0.1.0",
-  flags: ["admin", "noscript", "stale"],
   readsAllKeys: true,
   syntax: "backup index:integer",
   tips: ["nondeterministic_output"],
@@ -155,10 +149,8 @@ const backupLog: EdgeCommand = edge("ferrite.backup|log", "ferrite", {
 const CUT_OFF = "CLUSTERDOWN this node knows no leader; its log may be out of date";
 
 /** FERRITE.BACKUP FOLLOW: returns the name for FERRITE.BACKUP LOG. This call is audited, and the LOG calls are not. */
-const backupFollow: EdgeCommand = edge("ferrite.backup|follow", "ferrite", {
+const backupFollow: EdgeCommand = edge("ferrite.backup|follow", FACTS, {
   summary: "Starts following the Raft log",
-  since: "0.1.0",
-  flags: ["admin", "noscript", "stale"],
   readsAllKeys: true,
   tips: ["nondeterministic_output"],
   run(context) {
@@ -179,11 +171,10 @@ const ARCHIVE_INTERVAL_MS = { min: 1, max: 2 ** 31 };
  * FERRITE.BACKUP STORED backup [interval]: only the client knows whether what it read has reached its destination. With
  * an interval in ms, it has archived the log, and will report again within that time.
  */
-const backupStored: EdgeCommand = edge("ferrite.backup|stored", "ferrite", {
+const backupStored: EdgeCommand = edge("ferrite.backup|stored", FACTS, {
   summary: "Reports that a backup or the archived log was stored, for monitoring",
   since: "0.2.0",
   needsLevel: LEVEL_0_2,
-  flags: ["admin", "noscript", "stale"],
   syntax: "backup [interval:integer]",
   skipsAudit: true,
   run(context) {

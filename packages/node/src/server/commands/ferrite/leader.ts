@@ -1,10 +1,6 @@
 /** FERRITE.LEADER and its subcommands. */
-import { edge, type EdgeContext, type LaterContext } from "../edge-command.ts";
-import type {
-  CommandFacts,
-  ContainerCommand,
-  EdgeCommand,
-} from "../../../engine/commands/command.ts";
+import { edge, withSubcommands, type EdgeContext, type LaterContext } from "../edge-command.ts";
+import type { ContainerCommand, EdgeCommand } from "../../../engine/commands/command.ts";
 import type { LeadershipOutcome } from "../../../cluster/replica/members/transfer-requests.ts";
 import { answerLater, okOrError, replyValue } from "../replies.ts";
 import { helpCommand } from "../../../engine/commands/registry/help.ts";
@@ -23,13 +19,13 @@ const ERRORS: Readonly<Record<Exclude<LeadershipOutcome, "accepted">, string>> =
 /** How long the leader keeps trying, and the client waits. */
 const TIMEOUT_MS = 10_000;
 
+const FACTS = { group: "ferrite", since: "0.1.0", flags: ["admin", "noscript", "stale"] } as const;
+
 /** FERRITE.LEADER TRANSFER [name]: replies when another node is the leader. Meanwhile, writes wait instead of failing. */
-const leaderTransfer: EdgeCommand = edge("ferrite.leader|transfer", "ferrite", {
+const leaderTransfer: EdgeCommand = edge("ferrite.leader|transfer", FACTS, {
   answersLater: true,
   summary: "Transfers leadership to a member, or to the most up-to-date voter",
   complexity: "O(N) where N is the number of members",
-  since: "0.1.0",
-  flags: ["admin", "noscript", "stale"],
   syntax: "[name]",
   run(context) {
     const { argv, reply, server } = context;
@@ -61,11 +57,9 @@ function ask(
 }
 
 /** FERRITE.LEADER STEPDOWN: the leader steps down at once, for any successor. Writes wait for the election. */
-const leaderStepdown: EdgeCommand = edge("ferrite.leader|stepdown", "ferrite", {
+const leaderStepdown: EdgeCommand = edge("ferrite.leader|stepdown", FACTS, {
   answersLater: true,
   summary: "Makes the leader step down without waiting for a successor",
-  since: "0.1.0",
-  flags: ["admin", "noscript", "stale"],
   run: (context) => ask(context, { kind: "stepDown" }, "accepted"),
 });
 
@@ -73,11 +67,9 @@ const leaderStepdown: EdgeCommand = edge("ferrite.leader|stepdown", "ferrite", {
  * FERRITE.LEADER CANCEL: the leader accepts writes again. A target that has already received TimeoutNow may still take
  * over.
  */
-const leaderCancel: EdgeCommand = edge("ferrite.leader|cancel", "ferrite", {
+const leaderCancel: EdgeCommand = edge("ferrite.leader|cancel", FACTS, {
   answersLater: true,
   summary: "Cancels a leadership transfer",
-  since: "0.1.0",
-  flags: ["admin", "noscript", "stale"],
   run: (context) => ask(context, { kind: "cancel" }, "accepted"),
 });
 
@@ -97,25 +89,20 @@ const leaderHelp: EdgeCommand = helpCommand(
   ],
 );
 
-const FACTS: CommandFacts = {
-  name: "ferrite.leader",
+const bare = edge("ferrite.leader", FACTS, {
   summary: "Returns the current leader; subcommands change the leader",
   complexity: "Depends on the subcommand",
-  since: "0.1.0",
-  group: "ferrite",
   arity: -1,
   flags: ["stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
-};
+  run: runLeader,
+});
 
-export const ferriteLeader: ContainerCommand = {
-  ...FACTS,
-  kind: "container",
-  subcommands: [leaderCancel, leaderHelp, leaderStepdown, leaderTransfer],
-  bare: { ...FACTS, kind: "edge", run: runLeader },
-};
+export const ferriteLeader: ContainerCommand = withSubcommands(bare, [
+  leaderCancel,
+  leaderHelp,
+  leaderStepdown,
+  leaderTransfer,
+]);
 
 /** Reports this node's view. The name, ID and address are null while it knows no leader. */
 function runLeader({ reply, server: { replica } }: EdgeContext): void {

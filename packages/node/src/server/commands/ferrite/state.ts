@@ -1,11 +1,7 @@
 /** FERRITE.STATE and its subcommands. */
 import type { Reply } from "../../../engine/resp/reply.ts";
-import { edge, type EdgeContext } from "../edge-command.ts";
-import type {
-  CommandFacts,
-  ContainerCommand,
-  EdgeCommand,
-} from "../../../engine/commands/command.ts";
+import { edge, withSubcommands, type EdgeContext } from "../edge-command.ts";
+import type { ContainerCommand, EdgeCommand } from "../../../engine/commands/command.ts";
 import type { MemberView } from "../../../cluster/replica/replica-view.ts";
 import type { StateVerdict } from "../../../cluster/replica/checks/state-verdict.ts";
 import { answerLater, replyValue } from "../replies.ts";
@@ -52,25 +48,16 @@ const stateHelp: EdgeCommand = helpCommand("ferrite.state", { group: "ferrite", 
     "majority stops.",
 ]);
 
-const FACTS: CommandFacts = {
-  name: "ferrite.state",
+const bare = edge("ferrite.state", "ferrite", {
   summary: "Returns the result of the latest consistency check between members",
   complexity: "Depends on the subcommand",
   since: "0.1.0",
-  group: "ferrite",
   arity: -1,
   flags: ["stale"],
-  categories: ["slow"],
-  keySpecs: [],
-  arguments: [],
-};
+  run: runState,
+});
 
-export const ferriteState: ContainerCommand = {
-  ...FACTS,
-  kind: "container",
-  subcommands: [stateCheck, stateHelp],
-  bare: { ...FACTS, kind: "edge", run: runState },
-};
+export const ferriteState: ContainerCommand = withSubcommands(bare, [stateCheck, stateHelp]);
 
 /** Replies with null before the first check. */
 function runState({ reply, server: { replica } }: EdgeContext): void {

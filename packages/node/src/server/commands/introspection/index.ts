@@ -1,11 +1,10 @@
 /** COMMAND and its subcommands, which describe the command table to clients. */
 import type {
-  CommandFacts,
   ContainerCommand,
   EdgeCommand,
   CommandSpec,
 } from "../../../engine/commands/command.ts";
-import { edge, type EdgeContext } from "../edge-command.ts";
+import { edge, withSubcommands, type EdgeContext } from "../edge-command.ts";
 import { secretsOfQuoted } from "../../../engine/commands/secret-arguments.ts";
 import { replyValue, wordSet } from "../replies.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
@@ -14,8 +13,7 @@ import { SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
 import { acceptsCount } from "../../../engine/commands/registry/refusal.ts";
 import { extractKeys, hasKeys } from "../../../engine/commands/registry/key-extraction.ts";
 import { helpCommand } from "../../../engine/commands/registry/help.ts";
-import { infoOf } from "./reply-info.ts";
-import { docsOf } from "./reply-docs.ts";
+import { infoOf, docsOf } from "./descriptions.ts";
 
 export interface TableView {
   /** The top-level commands, sorted by name. */
@@ -24,23 +22,6 @@ export interface TableView {
   byName(name: string): CommandSpec | null;
   /** Returns a request's command without checking its arity. */
   resolve(argv: Argv): CommandSpec | null;
-}
-
-/** COMMAND LIST [FILTERBY MODULE name | ACLCAT category | PATTERN pattern] */
-export function commandList(table: TableView): EdgeCommand {
-  return edge("command|list", "server", {
-    summary: "Lists the names of commands",
-    differs:
-      "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
-      "length",
-    complexity: "O(N) where N is the number of commands",
-    since: "7.0.0",
-    flags: ["loading", "stale"],
-    categories: ["connection"],
-    syntax: "[FILTERBY <filterby: MODULE module-name | ACLCAT category | PATTERN pattern:pattern>]",
-    tips: ["nondeterministic_output_order"],
-    run: (context) => runList(context, table),
-  });
 }
 
 const FILTERED_COUNT = 5;
@@ -82,7 +63,7 @@ function parseFilter({ argv }: EdgeContext): Filter | string {
 /** The quoted request begins at this argument. */
 const REQUEST_START = 2;
 
-export function replyRequestKeys(
+function replyRequestKeys(
   { argv, reply }: EdgeContext,
   table: TableView,
   { withFlags }: { readonly withFlags: boolean },
@@ -102,21 +83,6 @@ export function replyRequestKeys(
     return reply.error("ERR Invalid arguments specified for command");
   const names = keys.map(({ index }) => request.bytes(index));
   replyValue(reply, withFlags ? names.map((name, at) => [name, wordSet(keys[at].flags)]) : names);
-}
-
-/** COMMAND INFO [command-name ...] */
-function commandInfo(table: TableView): EdgeCommand {
-  return edge("command|info", "server", {
-    summary: "Returns information about commands",
-    complexity: "O(N) where N is the number of commands given",
-    since: "2.8.13",
-    flags: ["loading", "stale"],
-    categories: ["connection"],
-    syntax: "[command-name...]",
-    history: [["7.0.0", "Describes all commands if no name is given."]],
-    tips: ["nondeterministic_output_order"],
-    run: (context) => runInfo(context, table),
-  });
 }
 
 function runInfo({ argv, reply }: EdgeContext, table: TableView): void {
@@ -157,97 +123,76 @@ const commandHelp: EdgeCommand = helpCommand(
   ],
 );
 
-/** COMMAND GETKEYSANDFLAGS command [argument ...] */
-function commandGetkeysandflags(table: TableView): EdgeCommand {
-  return edge("command|getkeysandflags", "server", {
-    summary: "Returns the keys of a request and their access flags",
-    complexity: "O(N) where N is the number of words of the request",
-    since: "7.0.0",
-    syntax: "command [arg...]",
-    flags: ["loading", "stale"],
-    categories: ["connection"],
-    secretsOf: secretsOfQuoted(2),
-    run: (context) => replyRequestKeys(context, table, { withFlags: true }),
-  });
-}
-
-/** COMMAND GETKEYS command [argument ...] */
-function commandGetkeys(table: TableView): EdgeCommand {
-  return edge("command|getkeys", "server", {
-    summary: "Finds the keys of a request",
-    complexity: "O(N) where N is the number of words of the request",
-    since: "2.8.13",
-    syntax: "command [arg...]",
-    flags: ["loading", "stale"],
-    categories: ["connection"],
-    secretsOf: secretsOfQuoted(2),
-    run: (context) => replyRequestKeys(context, table, { withFlags: false }),
-  });
-}
-
-/** COMMAND DOCS [command-name ...] */
-function commandDocs(table: TableView): EdgeCommand {
-  return edge("command|docs", "server", {
-    summary: "Returns the documentation of commands",
-    differs: "summaries, notes and histories use Ferrite's own wording",
-    complexity: "O(N) where N is the number of commands given",
-    since: "7.0.0",
-    flags: ["loading", "stale"],
-    categories: ["connection"],
-    syntax: "[command-name...]",
-    tips: ["nondeterministic_output_order"],
-    run: (context) => runDocs(context, table),
-  });
-}
-
 /** Unknown names are omitted. */
 function runDocs({ argv, reply }: EdgeContext, table: TableView): void {
   replyValue(reply, docsOf(named(argv, table).filter((command) => command !== null)));
 }
 
-/** COMMAND COUNT: containers count once. */
-function commandCount(table: TableView): EdgeCommand {
-  return edge("command|count", "server", {
-    summary: "Returns the number of commands",
-    since: "2.8.13",
-    flags: ["loading", "stale"],
-    categories: ["connection"],
-    run: ({ reply }) => reply.integer(table.commands.length),
-  });
-}
-
-const COMMAND_FACTS: CommandFacts = {
-  name: "command",
-  summary: "Returns information about all commands",
-  complexity: "O(N) where N is the number of commands",
-  since: "2.8.13",
-  group: "server",
-  arity: -1,
-  flags: ["loading", "stale"],
-  categories: ["slow", "connection"],
-  keySpecs: [],
-  arguments: [],
-  tips: ["nondeterministic_output_order"],
-};
+const FACTS = { group: "server", flags: ["loading", "stale"], categories: ["connection"] } as const;
 
 /** The COMMAND container over `table`, which may contain it: the table is read only when it runs. */
 export function commandCommand(table: TableView): ContainerCommand {
-  return {
-    kind: "container",
-    ...COMMAND_FACTS,
-    bare: {
-      ...COMMAND_FACTS,
-      kind: "edge",
-      run: (context: EdgeContext) => runInfo(context, table),
-    },
-    subcommands: [
-      commandCount(table),
-      commandDocs(table),
-      commandGetkeys(table),
-      commandGetkeysandflags(table),
-      commandHelp,
-      commandInfo(table),
-      commandList(table),
-    ],
-  };
+  const bare = edge("command", FACTS, {
+    summary: "Returns information about all commands",
+    complexity: "O(N) where N is the number of commands",
+    since: "2.8.13",
+    arity: -1,
+    tips: ["nondeterministic_output_order"],
+    run: (context) => runInfo(context, table),
+  });
+  return withSubcommands(bare, [
+    // Containers count once.
+    edge("command|count", FACTS, {
+      summary: "Returns the number of commands",
+      since: "2.8.13",
+      run: ({ reply }) => reply.integer(table.commands.length),
+    }),
+    edge("command|docs", FACTS, {
+      summary: "Returns the documentation of commands",
+      differs: "summaries, notes and histories use Ferrite's own wording",
+      complexity: "O(N) where N is the number of commands given",
+      since: "7.0.0",
+      syntax: "[command-name...]",
+      tips: ["nondeterministic_output_order"],
+      run: (context) => runDocs(context, table),
+    }),
+    edge("command|getkeys", FACTS, {
+      summary: "Finds the keys of a request",
+      complexity: "O(N) where N is the number of words of the request",
+      since: "2.8.13",
+      syntax: "command [arg...]",
+      secretsOf: secretsOfQuoted(2),
+      run: (context) => replyRequestKeys(context, table, { withFlags: false }),
+    }),
+    edge("command|getkeysandflags", FACTS, {
+      summary: "Returns the keys of a request and their access flags",
+      complexity: "O(N) where N is the number of words of the request",
+      since: "7.0.0",
+      syntax: "command [arg...]",
+      secretsOf: secretsOfQuoted(2),
+      run: (context) => replyRequestKeys(context, table, { withFlags: true }),
+    }),
+    commandHelp,
+    edge("command|info", FACTS, {
+      summary: "Returns information about commands",
+      complexity: "O(N) where N is the number of commands given",
+      since: "2.8.13",
+      syntax: "[command-name...]",
+      history: [["7.0.0", "Describes all commands if no name is given."]],
+      tips: ["nondeterministic_output_order"],
+      run: (context) => runInfo(context, table),
+    }),
+    edge("command|list", FACTS, {
+      summary: "Lists the names of commands",
+      differs:
+        "patterns longer than 4,096 bytes are rejected, because matching time grows with pattern " +
+        "length",
+      complexity: "O(N) where N is the number of commands",
+      since: "7.0.0",
+      syntax:
+        "[FILTERBY <filterby: MODULE module-name | ACLCAT category | PATTERN pattern:pattern>]",
+      tips: ["nondeterministic_output_order"],
+      run: (context) => runList(context, table),
+    }),
+  ]);
 }

@@ -3,7 +3,7 @@ import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import type { Journal } from "@ferrite/storage";
 import type { Publication, SubscriptionKind } from "../../../engine/commands/views/pubsub-view.ts";
 import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
-import { keyRange } from "../../../engine/commands/builders.ts";
+import { keyAt, keyRange } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand, KeySpec, ScriptContext } from "../../../engine/commands/command.ts";
 import { encodeReply } from "../../../engine/resp/encoded-reply.ts";
@@ -143,15 +143,15 @@ function sendAfterCommit(
 /** A shard channel belongs to a slot, as a key does. */
 const SHARD_CHANNELS: KeySpec = keyRange(1, -1, "not_key");
 
-const ONE_SHARD_CHANNEL: KeySpec = {
-  ...SHARD_CHANNELS,
-  findKeys: { kind: "range", lastKey: 0, keyStep: 1, limit: 0 },
-};
+const FACTS = {
+  group: "pubsub",
+  since: "2.0.0",
+  flags: ["pubsub", "noscript", "loading", "stale"],
+} as const;
 
-export const publish: EdgeCommand = edge("publish", "pubsub", {
+export const publish: EdgeCommand = edge("publish", FACTS, {
   summary: "Publishes a message to the subscribers of a channel on all nodes",
   complexity: "O(N+M) for N subscribers and M subscribed patterns",
-  since: "2.0.0",
   flags: ["pubsub", "loading", "stale", "fast"],
   mayReplicate: true,
   channels: { first: 1, last: 1, arePatterns: false },
@@ -166,68 +166,58 @@ export const spublish: EdgeCommand = edge("spublish", "pubsub", {
   since: "7.0.0",
   flags: ["pubsub", "loading", "stale", "fast"],
   mayReplicate: true,
-  keySpecs: [ONE_SHARD_CHANNEL],
+  keySpecs: [keyAt(1, "not_key")],
   channels: { first: 1, last: 1, arePatterns: false },
   syntax: "shardchannel message",
   run: (context) => runPublish(context, true),
   runInScript: (context) => publishInScript(context, true),
 });
 
-export const subscribe: EdgeCommand = edge("subscribe", "pubsub", {
+export const subscribe: EdgeCommand = edge("subscribe", FACTS, {
   summary: "Subscribes to channels",
   complexity: "O(N) where N is the number of channels",
-  since: "2.0.0",
-  flags: ["pubsub", "noscript", "loading", "stale"],
   channels: { first: 1, last: -1, arePatterns: false },
   syntax: "channel...",
   run: (context) => runSubscribe(context, "channel"),
 });
 
-export const psubscribe: EdgeCommand = edge("psubscribe", "pubsub", {
+export const psubscribe: EdgeCommand = edge("psubscribe", FACTS, {
   summary: "Subscribes to all channels that match patterns",
   differs: `patterns have at most ${GLOB_BYTES_MAX} bytes`,
   complexity: "O(N) where N is the number of patterns",
-  since: "2.0.0",
-  flags: ["pubsub", "noscript", "loading", "stale"],
   channels: { first: 1, last: -1, arePatterns: true },
   syntax: "pattern:pattern...",
   run: (context) => runSubscribe(context, "pattern"),
 });
 
-export const ssubscribe: EdgeCommand = edge("ssubscribe", "pubsub", {
+export const ssubscribe: EdgeCommand = edge("ssubscribe", FACTS, {
   summary: "Subscribes to shard channels",
   complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
-  flags: ["pubsub", "noscript", "loading", "stale"],
   keySpecs: [SHARD_CHANNELS],
   channels: { first: 1, last: -1, arePatterns: false },
   syntax: "shardchannel...",
   run: (context) => runSubscribe(context, "shard"),
 });
 
-export const unsubscribe: EdgeCommand = edge("unsubscribe", "pubsub", {
+export const unsubscribe: EdgeCommand = edge("unsubscribe", FACTS, {
   summary: "Unsubscribes from the given channels, or from all channels",
   complexity: "O(N) where N is the number of channels",
-  since: "2.0.0",
-  flags: ["pubsub", "noscript", "loading", "stale"],
   syntax: "[channel...]",
   run: (context) => runUnsubscribe(context, "channel"),
 });
 
-export const punsubscribe: EdgeCommand = edge("punsubscribe", "pubsub", {
+export const punsubscribe: EdgeCommand = edge("punsubscribe", FACTS, {
   summary: "Unsubscribes from the given patterns, or from all patterns",
   complexity: "O(N) where N is the number of patterns",
-  since: "2.0.0",
-  flags: ["pubsub", "noscript", "loading", "stale"],
   syntax: "[pattern:pattern...]",
   run: (context) => runUnsubscribe(context, "pattern"),
 });
 
-export const sunsubscribe: EdgeCommand = edge("sunsubscribe", "pubsub", {
+export const sunsubscribe: EdgeCommand = edge("sunsubscribe", FACTS, {
   summary: "Unsubscribes from the given shard channels, or from all of them",
   complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
-  flags: ["pubsub", "noscript", "loading", "stale"],
   keySpecs: [SHARD_CHANNELS],
   syntax: "[shardchannel...]",
   run: (context) => runUnsubscribe(context, "shard"),

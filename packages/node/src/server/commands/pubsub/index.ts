@@ -1,5 +1,4 @@
-import type { CommandSpec } from "../../../engine/commands/command.ts";
-import {
+export {
   psubscribe,
   publish,
   punsubscribe,
@@ -9,16 +8,4 @@ import {
   sunsubscribe,
   unsubscribe,
 } from "./channel-commands.ts";
-import { pubsub } from "./pubsub.ts";
-
-export const pubsubCommands: readonly CommandSpec[] = [
-  psubscribe,
-  publish,
-  pubsub,
-  punsubscribe,
-  spublish,
-  ssubscribe,
-  subscribe,
-  sunsubscribe,
-  unsubscribe,
-];
+export { pubsub } from "./pubsub.ts";

@@ -19,14 +19,14 @@ function wrongCountText(argv: Argv): string {
   return `ERR unknown subcommand or wrong number of arguments for '${quotedArgument(argv, 1)}'. Try PUBSUB HELP.`;
 }
 
-const pubsubChannels: EdgeCommand = edge("pubsub|channels", "pubsub", {
+const FACTS = { group: "pubsub", since: "2.8.0", scriptsNeedLevel: LEVEL_0_4 } as const;
+
+const pubsubChannels: EdgeCommand = edge("pubsub|channels", FACTS, {
   summary: "Lists the active channels on all nodes",
   complexity: "O(N) where N is the number of channels",
-  since: "2.8.0",
   flags: ["pubsub", "loading", "stale"],
   syntax: "[pattern:pattern]",
   run: (context) => runChannels(context, "channel"),
-  scriptsNeedLevel: LEVEL_0_4,
   runInScript: (context) => channelsInScript(context, "channel"),
 });
 
@@ -68,14 +68,13 @@ function replyNames(reply: Reply, names: readonly string[]): void {
   for (const name of names) reply.bulk(Buffer.from(name, "latin1"));
 }
 
-const pubsubShardchannels: EdgeCommand = edge("pubsub|shardchannels", "pubsub", {
+const pubsubShardchannels: EdgeCommand = edge("pubsub|shardchannels", FACTS, {
   summary: "Lists the active shard channels on all nodes",
   complexity: "O(N) where N is the number of channels",
   since: "7.0.0",
   flags: ["pubsub", "loading", "stale"],
   syntax: "[pattern:pattern]",
   run: (context) => runChannels(context, "shard"),
-  scriptsNeedLevel: LEVEL_0_4,
   runInScript: (context) => channelsInScript(context, "shard"),
 });
 
@@ -83,17 +82,15 @@ const COUNTS_DIFFER: string =
   "outside scripts and transactions, only its own node counts a subscriber of ioredis's " +
   "`Cluster`, as in Redis Cluster";
 
-const pubsubNumsub: EdgeCommand = edge("pubsub|numsub", "pubsub", {
+const pubsubNumsub: EdgeCommand = edge("pubsub|numsub", FACTS, {
   summary:
     "Returns the number of subscribers of each channel on all nodes, excluding pattern " +
     "subscribers",
   differs: COUNTS_DIFFER,
   complexity: "O(N) where N is the number of channels",
-  since: "2.8.0",
   flags: ["pubsub", "loading", "stale"],
   syntax: "[channel...]",
   run: (context) => runNumsub(context, "channel"),
-  scriptsNeedLevel: LEVEL_0_4,
   runInScript: (context) => numsubInScript(context, "channel"),
 });
 
@@ -124,7 +121,7 @@ function runNumsub(context: EdgeContext, kind: SubscriptionKind): void {
   );
 }
 
-const pubsubShardnumsub: EdgeCommand = edge("pubsub|shardnumsub", "pubsub", {
+const pubsubShardnumsub: EdgeCommand = edge("pubsub|shardnumsub", FACTS, {
   summary: "Returns the number of subscribers of each shard channel on all nodes",
   differs: COUNTS_DIFFER,
   complexity: "O(N) where N is the number of channels",
@@ -132,14 +129,12 @@ const pubsubShardnumsub: EdgeCommand = edge("pubsub|shardnumsub", "pubsub", {
   flags: ["pubsub", "loading", "stale"],
   syntax: "[shardchannel...]",
   run: (context) => runNumsub(context, "shard"),
-  scriptsNeedLevel: LEVEL_0_4,
   runInScript: (context) => numsubInScript(context, "shard"),
 });
 
-const pubsubNumpat: EdgeCommand = edge("pubsub|numpat", "pubsub", {
+const pubsubNumpat: EdgeCommand = edge("pubsub|numpat", FACTS, {
   summary: "Returns the number of subscribed patterns on all nodes",
   complexity: "O(N) where N is the number of patterns",
-  since: "2.8.0",
   flags: ["pubsub", "loading", "stale"],
   run: (context) => {
     const { pubsub } = context.server;
@@ -149,7 +144,6 @@ const pubsubNumpat: EdgeCommand = edge("pubsub|numpat", "pubsub", {
       answer((reply) => reply.integer(names.length)),
     );
   },
-  scriptsNeedLevel: LEVEL_0_4,
   runInScript: (context) => context.reply.integer(namesInScript(context, "pattern", null).length),
 });
 

@@ -17,10 +17,11 @@ import { SCRIPT_FLAGS } from "../../../engine/commands/scripting/script-flags.ts
 import { bytesOf, replyValue, wordSet, type ReplyValue } from "../replies.ts";
 import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
-const functionLoad: WriteCommand = write("function|load", "scripting", {
+const FACTS = { group: "scripting", since: "7.0.0" } as const;
+
+const functionLoad: WriteCommand = write("function|load", FACTS, {
   summary: "Loads a function library",
   complexity: "O(N) where N is the length of the code",
-  since: "7.0.0",
   flags: ["write", "denyoom", "noscript"],
   syntax: "[REPLACE] function-code",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
@@ -41,9 +42,8 @@ const functionLoad: WriteCommand = write("function|load", "scripting", {
   },
 });
 
-const functionDelete: WriteCommand = write("function|delete", "scripting", {
+const functionDelete: WriteCommand = write("function|delete", FACTS, {
   summary: "Deletes a library with its functions",
-  since: "7.0.0",
   flags: ["write", "noscript"],
   syntax: "library-name",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
@@ -55,10 +55,9 @@ const functionDelete: WriteCommand = write("function|delete", "scripting", {
 });
 
 /** FUNCTION FLUSH [ASYNC | SYNC]: the option has no effect. */
-const functionFlush: WriteCommand = write("function|flush", "scripting", {
+const functionFlush: WriteCommand = write("function|flush", FACTS, {
   summary: "Deletes all libraries",
   complexity: "O(N) where N is the number of functions",
-  since: "7.0.0",
   flags: ["write", "noscript"],
   syntax: "[flush-type: ASYNC | SYNC]",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
@@ -72,10 +71,9 @@ const functionFlush: WriteCommand = write("function|flush", "scripting", {
   },
 });
 
-const functionList: EdgeCommand = edge("function|list", "scripting", {
+const functionList: EdgeCommand = edge("function|list", FACTS, {
   summary: "Lists the libraries and their functions",
   complexity: "O(N) where N is the number of functions",
-  since: "7.0.0",
   flags: ["noscript"],
   syntax: "[LIBRARYNAME library-name-pattern] [WITHCODE]",
   tips: ["nondeterministic_output_order"],
@@ -89,7 +87,10 @@ const functionList: EdgeCommand = edge("function|list", "scripting", {
     }
     const pattern = patternAt === 0 ? null : new Glob(argv.bytes(patternAt), { ignoreCase: true });
     const { all } = server.replica.scripts.libraries;
-    const found = pattern === null ? all : all.filter(({ name }) => matches(pattern, name));
+    const found =
+      pattern === null
+        ? all
+        : all.filter(({ name }) => pattern.matches(bytesOf(name), 0, name.length));
     replyValue(
       reply,
       found.map((library) => libraryFacts(library, withCode)),
@@ -118,11 +119,6 @@ function readOptions(argv: Argv): Options | string {
   return { patternAt, withCode };
 }
 
-function matches(pattern: Glob, name: string): boolean {
-  const bytes = Buffer.from(name, "latin1");
-  return pattern.matches(bytes, 0, bytes.length);
-}
-
 function libraryFacts({ name, code, functions }: Library, withCode: boolean): ReplyValue {
   return {
     library_name: name,
@@ -136,10 +132,9 @@ function libraryFacts({ name, code, functions }: Library, withCode: boolean): Re
   };
 }
 
-const functionDump: EdgeCommand = edge("function|dump", "scripting", {
+const functionDump: EdgeCommand = edge("function|dump", FACTS, {
   summary: "Serializes all libraries for FUNCTION RESTORE",
   complexity: "O(N) where N is the length of their code",
-  since: "7.0.0",
   flags: ["noscript"],
   isConfirmed: true,
   run: ({ reply, server }) => {
@@ -147,10 +142,9 @@ const functionDump: EdgeCommand = edge("function|dump", "scripting", {
   },
 });
 
-const functionRestore: WriteCommand = write("function|restore", "scripting", {
+const functionRestore: WriteCommand = write("function|restore", FACTS, {
   summary: "Restores libraries serialized by FUNCTION DUMP",
   complexity: "O(N) where N is the length of their code",
-  since: "7.0.0",
   flags: ["write", "denyoom", "noscript"],
   syntax: "serialized-value [policy: FLUSH | APPEND | REPLACE]",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
@@ -187,9 +181,8 @@ function policyOf(argv: Argv): RestorePolicy | null {
 }
 
 /** FUNCTION STATS: never reports a running function, because no command runs during one. */
-const functionStats: EdgeCommand = edge("function|stats", "scripting", {
+const functionStats: EdgeCommand = edge("function|stats", FACTS, {
   summary: "Returns the running function and the number of functions",
-  since: "7.0.0",
   flags: ["noscript", "allow_busy"],
   tips: ["nondeterministic_output", "request_policy:all_shards", "response_policy:special"],
   run: ({ reply, server }) => {
@@ -201,10 +194,9 @@ const functionStats: EdgeCommand = edge("function|stats", "scripting", {
 });
 
 /** FUNCTION KILL: never finds a running function, because no command runs during one. */
-const functionKill: EdgeCommand = edge("function|kill", "scripting", {
+const functionKill: EdgeCommand = edge("function|kill", FACTS, {
   summary: "Terminates the running function",
   differs: "never finds anything to terminate; `request-work-limit` aborts code that runs too long",
-  since: "7.0.0",
   flags: ["noscript", "allow_busy"],
   tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
   run: ({ reply }) => reply.error("NOTBUSY No scripts in execution right now."),

@@ -11,10 +11,11 @@ import { scriptCost } from "../../../engine/commands/costs.ts";
 import { hashOf } from "../../../engine/commands/scripting/run-script.ts";
 import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
-const scriptLoad: WriteCommand = write("script|load", "scripting", {
+const FACTS = { group: "scripting", since: "2.6.0", flags: ["noscript"] } as const;
+
+const scriptLoad: WriteCommand = write("script|load", FACTS, {
   summary: "Loads a script into the cluster's script cache without running it",
   complexity: "O(N) where N is the length of the script",
-  since: "2.6.0",
   flags: ["noscript", "stale"],
   syntax: "script",
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
@@ -26,11 +27,9 @@ const scriptLoad: WriteCommand = write("script|load", "scripting", {
   },
 });
 
-const scriptExists: EdgeCommand = edge("script|exists", "scripting", {
+const scriptExists: EdgeCommand = edge("script|exists", FACTS, {
   summary: "Checks whether scripts exist in the script cache",
   complexity: "O(N) where N is the number of scripts given",
-  since: "2.6.0",
-  flags: ["noscript"],
   syntax: "sha1...",
   tips: ["request_policy:all_shards", "response_policy:agg_logical_and"],
   isConfirmed: true,
@@ -43,12 +42,11 @@ const scriptExists: EdgeCommand = edge("script|exists", "scripting", {
 });
 
 /** SCRIPT SHOW sha1, from Valkey */
-const scriptShow: EdgeCommand = edge("script|show", "scripting", {
+const scriptShow: EdgeCommand = edge("script|show", FACTS, {
   summary: "Returns the source of a cached script, as in Valkey",
   complexity: "O(N) where N is the length of the script",
   since: "8.0.0",
   needsLevel: LEVEL_0_2,
-  flags: ["noscript"],
   syntax: "sha1",
   isConfirmed: true,
   run: ({ argv, reply, server }) => {
@@ -59,11 +57,9 @@ const scriptShow: EdgeCommand = edge("script|show", "scripting", {
 });
 
 /** SCRIPT FLUSH [ASYNC | SYNC]: the option has no effect. */
-const scriptFlush: WriteCommand = write("script|flush", "scripting", {
+const scriptFlush: WriteCommand = write("script|flush", FACTS, {
   summary: "Removes all scripts from the script cache",
   complexity: "O(N) where N is the number of scripts",
-  since: "2.6.0",
-  flags: ["noscript"],
   syntax: "[flush-type: ASYNC | SYNC]@6.2.0",
   history: [["6.2.0", "Added the `ASYNC` and `SYNC` options."]],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
@@ -78,10 +74,9 @@ const scriptFlush: WriteCommand = write("script|flush", "scripting", {
 });
 
 /** SCRIPT KILL: never finds a running script, because no command runs during one. */
-const scriptKill: EdgeCommand = edge("script|kill", "scripting", {
+const scriptKill: EdgeCommand = edge("script|kill", FACTS, {
   summary: "Terminates the running script",
   differs: "never finds anything to terminate; `request-work-limit` aborts code that runs too long",
-  since: "2.6.0",
   flags: ["noscript", "allow_busy"],
   tips: ["request_policy:all_shards", "response_policy:one_succeeded"],
   run: ({ reply }) => reply.error("NOTBUSY No scripts in execution right now."),
@@ -91,11 +86,10 @@ const NO_DEBUGGER =
   "ERR there is no debugger: scripts run on every node; try them with `redis-cli --ldb` on a Redis";
 
 /** SCRIPT DEBUG YES | SYNC | NO: a script runs on every node, so a debugger cannot pause it on one. */
-const scriptDebug: EdgeCommand = edge("script|debug", "scripting", {
+const scriptDebug: EdgeCommand = edge("script|debug", FACTS, {
   summary: "Sets the script debug mode",
   differs: "there is no debugger: `YES` and `SYNC` are rejected",
   since: "3.2.0",
-  flags: ["noscript"],
   syntax: "<mode: YES | SYNC | NO>",
   run: ({ argv, reply }) => {
     if (argv.isWord(2, "NO")) reply.ok();

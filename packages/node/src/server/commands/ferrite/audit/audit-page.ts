@@ -35,11 +35,13 @@ function writePage({ reply }: LaterContext, page: AuditPage): void {
   for (const line of page.lines) reply.bulkRange(line, 0, line.length - 1);
 }
 
+type Range = Readonly<Record<"min" | "max", number>>;
+
 /** Returns argument `index` as an integer within `range`, or null after an error reply. */
 export function readCount(
   { argv, reply }: Pick<LaterContext, "argv" | "reply">,
   index: number,
-  range: { readonly min: number; readonly max: number },
+  range: Range,
 ): number | null {
   const value = parseSmallInteger(argv.buffer, argv.starts[index], argv.ends[index]);
   if (value >= range.min && value <= range.max) return value;
@@ -47,15 +49,9 @@ export function readCount(
   return null;
 }
 
-export const SEQUENCE_RANGE: { readonly min: number; readonly max: number } = {
-  min: 0,
-  max: Number.MAX_SAFE_INTEGER,
-};
+export const SEQUENCE_RANGE: Range = { min: 0, max: Number.MAX_SAFE_INTEGER };
 
 /** A count above the limit of one reply (security/audit/limits.ts) is not an error; the reply is just shorter. */
-export const COUNT_RANGE: { readonly min: number; readonly max: number } = {
-  min: 1,
-  max: Number.MAX_SAFE_INTEGER,
-};
+export const COUNT_RANGE: Range = { min: 1, max: Number.MAX_SAFE_INTEGER };
 
 export const COUNT_DEFAULT = 1000;

@@ -9,13 +9,18 @@ import { COUNT_DEFAULT, COUNT_RANGE, readCount, replyPage, SEQUENCE_RANGE } from
 import { replyValue, type ReplyValue } from "../../replies.ts";
 import { helpCommand } from "../../../../engine/commands/registry/help.ts";
 
-const auditStatus: EdgeCommand = edge("ferrite.audit|status", "ferrite", {
-  summary: "Returns the status of this node's audit log and the anchors of all nodes",
-  complexity: "O(N) where N is the number of nodes",
+const FACTS = {
+  group: "ferrite",
   since: "0.1.0",
   flags: ["admin", "noscript", "loading", "stale"],
   tips: ["nondeterministic_output"],
   skipsAudit: true,
+  complexity: "O(N) where N is the number of records returned",
+} as const;
+
+const auditStatus: EdgeCommand = edge("ferrite.audit|status", FACTS, {
+  summary: "Returns the status of this node's audit log and the anchors of all nodes",
+  complexity: "O(N) where N is the number of nodes",
   run({ reply, server }) {
     const status = server.audit.log?.status();
     if (status === undefined) return reply.error("ERR the audit log is disabled on this node");
@@ -54,15 +59,10 @@ function sinkFacts(sink: SinkStatus): ReplyValue {
 }
 
 /** FERRITE.AUDIT RECENT count: newest first. */
-const auditRecent: EdgeCommand = edge("ferrite.audit|recent", "ferrite", {
+const auditRecent: EdgeCommand = edge("ferrite.audit|recent", FACTS, {
   answersLater: true,
   summary: "Returns the most recent audit records",
-  complexity: "O(N) where N is the number of records returned",
-  since: "0.1.0",
-  flags: ["admin", "noscript", "loading", "stale"],
   syntax: "count:integer",
-  tips: ["nondeterministic_output"],
-  skipsAudit: true,
   run(context) {
     const count = readCount(context, 2, COUNT_RANGE);
     if (count === null) return;
@@ -71,15 +71,10 @@ const auditRecent: EdgeCommand = edge("ferrite.audit|recent", "ferrite", {
 });
 
 /** FERRITE.AUDIT SINCE sequence [COUNT count]: oldest first. */
-const auditSince: EdgeCommand = edge("ferrite.audit|since", "ferrite", {
+const auditSince: EdgeCommand = edge("ferrite.audit|since", FACTS, {
   answersLater: true,
   summary: "Returns the audit records after a sequence number",
-  complexity: "O(N) where N is the number of records returned",
-  since: "0.1.0",
-  flags: ["admin", "noscript", "loading", "stale"],
   syntax: "sequence:integer [COUNT count:integer]",
-  tips: ["nondeterministic_output"],
-  skipsAudit: true,
   run(context) {
     const { argv, reply } = context;
     const hasCount = argv.count === 5 && argv.isWord(3, "COUNT");
@@ -99,14 +94,11 @@ const TIMEOUT_RANGE = { min: 1, max: 300_000 } as const;
  * FERRITE.AUDIT FOLLOW sequence [timeout-ms]: like SINCE, but waits until there is a record. The client repeats it
  * with the sequence of the last record it received, so a broken connection loses no record.
  */
-const auditFollow: EdgeCommand = edge("ferrite.audit|follow", "ferrite", {
+const auditFollow: EdgeCommand = edge("ferrite.audit|follow", FACTS, {
   answersLater: true,
   summary: "Blocks until there are audit records after a sequence number",
-  complexity: "O(N) where N is the number of records returned",
-  since: "0.1.0",
   flags: ["admin", "noscript", "blocking", "loading", "stale"],
   syntax: "sequence:integer [timeout-ms:integer]",
-  tips: ["nondeterministic_output"],
   // Each call would create a record for the next call to return.
   skipsAudit: true,
   run(context) {

@@ -51,13 +51,6 @@ const NAME: RegExp = /^[\x21-\x7e]{1,253}$/;
 export const NOT_A_NAME = "ERR the name must be 1 to 253 printable characters";
 export const USER_GONE = "NOPERM your user was deleted; nothing was changed";
 
-/** The options after the member's name. Each may appear once. */
-export interface MemberOptions {
-  /** Maps each option, in upper case, to whether it takes a value. */
-  readonly known: Readonly<Record<string, "flag" | "value">>;
-  readonly startAt: number;
-}
-
 /** Whether the text is valid as a node's name in a certificate. */
 export function isName(text: string): boolean {
   return NAME.test(text);
@@ -71,10 +64,11 @@ export function readName({ argv, reply }: LaterContext, at: number): string | nu
   return null;
 }
 
-/** Returns the option values by name, with "" for flags, or null after an error reply. */
+/** Returns the option values by name, with "" for flags, or null after an error reply. Each option may appear once. */
 export function readOptions(
   { argv, reply }: LaterContext,
-  { known, startAt }: MemberOptions,
+  known: Readonly<Record<string, "flag" | "value">>,
+  startAt = 3,
 ): ReadonlyMap<string, string> | null {
   const found = new Map<string, string>();
   for (let at = startAt; at < argv.count; at++) {
@@ -132,7 +126,7 @@ export function runMemberChange(
 ): void {
   const name = readName(context, 2);
   if (name === null) return;
-  const options = readOptions(context, { known: { WAIT: "value" }, startAt: 3 });
+  const options = readOptions(context, { WAIT: "value" });
   if (options === null) return;
   const waitMs = readWait(context, options);
   if (waitMs === null) return;

@@ -19,11 +19,16 @@ import {
 import { mapOf, replyValue } from "../../replies.ts";
 import { helpCommand } from "../../../../engine/commands/registry/help.ts";
 
-/** FERRITE.MEMBER LIST: reports this node's applied state. */
-const memberList: EdgeCommand = edge("ferrite.member|list", "ferrite", {
-  summary: "Lists the cluster members and the membership change in progress",
+const FACTS = {
+  group: "ferrite",
   complexity: "O(N) where N is the number of members",
   since: "0.1.0",
+  flags: ["admin", "noscript", "stale"],
+} as const;
+
+/** FERRITE.MEMBER LIST: reports this node's applied state. */
+const memberList: EdgeCommand = edge("ferrite.member|list", FACTS, {
+  summary: "Lists the cluster members and the membership change in progress",
   flags: ["loading", "stale"],
   tips: ["nondeterministic_output"],
   run({ reply, server }) {
@@ -53,18 +58,15 @@ const NOT_AN_ADDRESS = "ERR the address must be host:port";
 const ADDRESS_LENGTH_MAX = 300;
 
 /** FERRITE.MEMBER ADD name [ADDRESS host:port] [LEARNER] [WAIT ms]: the node joins when it is started, and votes once it has caught up. */
-const memberAdd: EdgeCommand = edge("ferrite.member|add", "ferrite", {
+const memberAdd: EdgeCommand = edge("ferrite.member|add", FACTS, {
   answersLater: true,
   summary: "Invites a node to join the cluster",
-  complexity: "O(N) where N is the number of members",
-  since: "0.1.0",
-  flags: ["admin", "noscript", "stale"],
   syntax: "name [ADDRESS address] [LEARNER] [WAIT milliseconds:integer]",
   run(context) {
     const name = readName(context, 2);
     if (name === null) return;
     const known = { ADDRESS: "value", LEARNER: "flag", WAIT: "value" } as const;
-    const options = readOptions(context, { known, startAt: 3 });
+    const options = readOptions(context, known);
     if (options === null) return;
     const address = options.get("ADDRESS") ?? null;
     if (address !== null && !isAddress(address)) return context.reply.error(NOT_AN_ADDRESS);
@@ -86,12 +88,9 @@ function isAddress(text: string): boolean {
 }
 
 /** FERRITE.MEMBER REMOVE name [WAIT ms]: the removed node stops. Rejected if the remaining members would have no quorum. */
-const memberRemove: EdgeCommand = edge("ferrite.member|remove", "ferrite", {
+const memberRemove: EdgeCommand = edge("ferrite.member|remove", FACTS, {
   answersLater: true,
   summary: "Removes a member from the cluster",
-  complexity: "O(N) where N is the number of members",
-  since: "0.1.0",
-  flags: ["admin", "noscript", "stale"],
   syntax: "name [WAIT milliseconds:integer]",
   run: (context) => runMemberChange(context, "remove"),
 });
@@ -100,17 +99,14 @@ const memberRemove: EdgeCommand = edge("ferrite.member|remove", "ferrite", {
  * FERRITE.MEMBER REPLACE name [BY newcomer] [WAIT ms]: once the new node has caught up, one joint configuration change
  * swaps the two.
  */
-const memberReplace: EdgeCommand = edge("ferrite.member|replace", "ferrite", {
+const memberReplace: EdgeCommand = edge("ferrite.member|replace", FACTS, {
   answersLater: true,
   summary: "Replaces a member with a new disk under the same name, or with another node",
-  complexity: "O(N) where N is the number of members",
-  since: "0.1.0",
-  flags: ["admin", "noscript", "stale"],
   syntax: "name [BY newcomer] [WAIT milliseconds:integer]",
   run(context) {
     const name = readName(context, 2);
     if (name === null) return;
-    const options = readOptions(context, { known: { BY: "value", WAIT: "value" }, startAt: 3 });
+    const options = readOptions(context, { BY: "value", WAIT: "value" });
     if (options === null) return;
     const newcomer = options.get("BY") ?? null;
     if (newcomer !== null && !isName(newcomer)) return context.reply.error(NOT_A_NAME);
@@ -125,22 +121,16 @@ const memberReplace: EdgeCommand = edge("ferrite.member|replace", "ferrite", {
 });
 
 /** FERRITE.MEMBER PROMOTE name [WAIT ms]: rejected if the learner has not caught up. */
-const memberPromote: EdgeCommand = edge("ferrite.member|promote", "ferrite", {
+const memberPromote: EdgeCommand = edge("ferrite.member|promote", FACTS, {
   answersLater: true,
   summary: "Promotes a learner to a voter",
-  complexity: "O(N) where N is the number of members",
-  since: "0.1.0",
-  flags: ["admin", "noscript", "stale"],
   syntax: "name [WAIT milliseconds:integer]",
   run: (context) => runMemberChange(context, "promote"),
 });
 
-const memberDemote: EdgeCommand = edge("ferrite.member|demote", "ferrite", {
+const memberDemote: EdgeCommand = edge("ferrite.member|demote", FACTS, {
   answersLater: true,
   summary: "Demotes a voter to a learner",
-  complexity: "O(N) where N is the number of members",
-  since: "0.1.0",
-  flags: ["admin", "noscript", "stale"],
   syntax: "name [WAIT milliseconds:integer]",
   run: (context) => runMemberChange(context, "demote"),
 });
@@ -151,12 +141,9 @@ const PRIORITY_MAX = 100;
  * FERRITE.MEMBER PRIORITY name 0-100: a higher priority is preferred as leader. The value holds until the member's
  * configured priority changes.
  */
-const memberPriority: EdgeCommand = edge("ferrite.member|priority", "ferrite", {
+const memberPriority: EdgeCommand = edge("ferrite.member|priority", FACTS, {
   answersLater: true,
   summary: "Sets the leader priority of a member",
-  complexity: "O(N) where N is the number of members",
-  since: "0.1.0",
-  flags: ["admin", "noscript", "stale"],
   syntax: "name priority:integer",
   run(context) {
     const name = readName(context, 2);
@@ -170,12 +157,9 @@ const memberPriority: EdgeCommand = edge("ferrite.member|priority", "ferrite", {
 });
 
 /** FERRITE.MEMBER CANCEL: possible until the change affects the voters. A node that joined for the change is removed. */
-const memberCancel: EdgeCommand = edge("ferrite.member|cancel", "ferrite", {
+const memberCancel: EdgeCommand = edge("ferrite.member|cancel", FACTS, {
   answersLater: true,
   summary: "Cancels the membership change in progress",
-  complexity: "O(N) where N is the number of members",
-  since: "0.1.0",
-  flags: ["admin", "noscript", "stale"],
   run: (context) => requestMemberChange(context, { write: "cancel" }, 0),
 });
 

@@ -3,7 +3,7 @@ import { container } from "../../../../engine/commands/builders.ts";
 import { edge } from "../../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../../engine/commands/command.ts";
 import { configSet } from "./config-set.ts";
-import { answerLater } from "../../replies.ts";
+import { replyValue, answerLater, okOrError, mapOf } from "../../replies.ts";
 import { helpCommand } from "../../../../engine/commands/registry/help.ts";
 
 const configGet: EdgeCommand = edge("config|get", "server", {
@@ -17,12 +17,7 @@ const configGet: EdgeCommand = edge("config|get", "server", {
   run: ({ argv, reply, server }) => {
     const patterns: string[] = [];
     for (let index = 2; index < argv.count; index++) patterns.push(argv.utf8(index));
-    const pairs = server.settings.match(patterns);
-    reply.map(pairs.length);
-    for (const [name, value] of pairs) {
-      reply.bulkText(name);
-      reply.bulkText(value);
-    }
+    replyValue(reply, mapOf(server.settings.match(patterns)));
   },
 });
 
@@ -35,12 +30,7 @@ const configRewrite: EdgeCommand = edge("config|rewrite", "server", {
   flags: ["admin", "noscript", "loading", "stale"],
   run: (context) => {
     const answer = answerLater(context);
-    void context.server.settings.rewrite().then((errorText) => {
-      answer((reply) => {
-        if (errorText === null) reply.ok();
-        else reply.error(errorText);
-      });
-    });
+    void context.server.settings.rewrite().then((errorText) => answer(okOrError(errorText)));
   },
 });
 

@@ -2,7 +2,7 @@
 import type { ScriptsView } from "../../../../engine/commands/views/scripts-view.ts";
 import type { ServerView } from "../../server-view.ts";
 import { humanBytes } from "../human-bytes.ts";
-import type { InfoLine } from "./info-line.ts";
+import type { InfoLine } from "./printed-section.ts";
 import { memoryFigures, percentOf } from "../memory/memory-figures.ts";
 
 export function memoryLines(server: ServerView): readonly InfoLine[] {

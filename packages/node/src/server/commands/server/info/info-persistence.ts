@@ -4,8 +4,13 @@
  */
 import type { ServerView } from "../../server-view.ts";
 import { lastSaveSeconds } from "../save-commands.ts";
-import type { InfoLine } from "./info-line.ts";
-import { isLoading } from "../loading.ts";
+import type { InfoLine } from "./printed-section.ts";
+
+/** Whether commands on keys currently get a LOADING error. */
+export function isLoading(server: ServerView): boolean {
+  const refusal = server.readinessRefusal();
+  return server.replica.isCatchingUp() || refusal?.startsWith("LOADING ") === true;
+}
 
 export function persistenceLines(server: ServerView): readonly InfoLine[] {
   const { replica, atRest } = server;

@@ -8,7 +8,7 @@ import type { ReplicaView } from "../../../../cluster/replica/replica-view.ts";
 import type { ServerView } from "../../server-view.ts";
 import { splitAddress } from "../../../../engine/commands/arguments/host-and-port.ts";
 import { toolNodeId } from "../../cluster/topology.ts";
-import type { InfoLine } from "./info-line.ts";
+import type { InfoLine } from "./printed-section.ts";
 
 export function replicationLines(
   { replica }: ServerView,

@@ -2,14 +2,13 @@
 import { BUILT_IN_MODULES } from "../../built-in-modules.ts";
 import type { PresentedRole } from "../../presentation.ts";
 import type { ServerView } from "../../server-view.ts";
-import { keyspaceLines } from "./info-keyspace.ts";
-import type { InfoLine } from "./info-line.ts";
+import { keyspaceLines, tieringLines } from "./info-keyspace.ts";
+import type { Format, InfoLine } from "./printed-section.ts";
 import { memoryLines } from "./info-memory.ts";
 import { persistenceLines } from "./info-persistence.ts";
 import { replicationLines } from "./info-replication.ts";
 import { serverLines } from "./info-server.ts";
 import { statisticsLines } from "./info-statistics.ts";
-import { tieringLines } from "./info-tiering.ts";
 import type { CredentialHealth } from "../../../../platform/tls/live-credentials.ts";
 import { certificateDaysLeft } from "../../../../engine/commands/certificate-days.ts";
 
@@ -128,14 +127,11 @@ function securityLines({ access }: ServerView): readonly InfoLine[] {
   return access.facts();
 }
 
-export interface InfoSection<Source = ServerView> {
+export interface InfoSection<Source = ServerView> extends Format {
   /** The lower-case name by which clients request the section. */
   readonly name: string;
-  readonly title: string;
   /** Whether INFO without arguments prints it. */
   readonly isDefault: boolean;
-  /** With "latin1", each character of the lines is one byte. */
-  readonly encoding: "utf8" | "latin1";
   readonly lines: (source: Source) => readonly InfoLine[];
 }
 

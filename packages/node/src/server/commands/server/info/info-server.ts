@@ -1,6 +1,6 @@
 /** INFO server */
 import type { ServerView } from "../../server-view.ts";
-import type { InfoLine } from "./info-line.ts";
+import type { InfoLine } from "./printed-section.ts";
 
 const SECONDS_PER_DAY = 86_400;
 /** Redis' LRU clock: seconds in 24 bits. */

@@ -1,6 +1,6 @@
 /** INFO stats */
 import type { ServerView } from "../../server-view.ts";
-import type { InfoLine } from "./info-line.ts";
+import type { InfoLine } from "./printed-section.ts";
 
 export function statisticsLines({
   counters,

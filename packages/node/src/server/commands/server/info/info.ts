@@ -1,11 +1,42 @@
+/** INFO, on a client port, on a Sentinel port and in scripts. */
 import { NameSet } from "../../../../engine/commands/registry/name-map.ts";
 import { edge, type EdgeContext } from "../../edge-command.ts";
-import type { EdgeCommand } from "../../../../engine/commands/command.ts";
+import type { EdgeCommand, ScriptContext } from "../../../../engine/commands/command.ts";
 import { presentedRole } from "../../presentation.ts";
-import { SECTIONS_IN_SCRIPTS } from "./info-in-scripts.ts";
-import { infoSections, type InfoSection } from "./info-sections.ts";
-import { sentinelSections } from "./info-sentinel.ts";
+import { infoSections, section, type InfoSection } from "./info-sections.ts";
 import { PrintedSection } from "./printed-section.ts";
+import type { SentinelView } from "../../../../security/client/client-view.ts";
+import { serverLines } from "./info-server.ts";
+import { REDIS_VERSION } from "../../../../engine/commands/redis-version.ts";
+import { databaseLines } from "./info-keyspace.ts";
+
+export function sentinelSections(sentinel: SentinelView): readonly InfoSection[] {
+  return [
+    section("Server", (server) => serverLines(server, "sentinel")),
+    section("Sentinel", () => [
+      ["sentinel_masters", 1],
+      ["sentinel_tilt", 0],
+      ["master0", sentinel.masterSummary()],
+    ]),
+  ];
+}
+
+/**
+ * INFO for scripts: only the fields that are identical on all nodes at a log position. A script may store the output,
+ * so any change to these lines needs a feature level.
+ */
+const SECTIONS_IN_SCRIPTS: readonly InfoSection<ScriptContext>[] = [
+  section("Server", ({ nowMs, olderRedis, slots }) => [
+    ["redis_version", olderRedis?.version ?? REDIS_VERSION],
+    ["redis_mode", slots?.isSharded === true ? "cluster" : "standalone"],
+    ["server_time_usec", Math.floor(nowMs) * 1000],
+  ]),
+  section("Memory", ({ settings }) => [["maxmemory_policy", settings.maxMemoryPolicy]]),
+  // Scripts check the role to be sure of current data. A read-only script may run on a lagging node, so it gets none.
+  section("Replication", ({ isReadOnly }) => (isReadOnly ? [] : [["role", "master"]])),
+  section("Cluster", ({ slots }) => [["cluster_enabled", Number(slots?.isSharded === true)]]),
+  section("Keyspace", ({ keyspace }) => databaseLines(keyspace, () => 0)),
+];
 
 const printedSections = new Map<string, PrintedSection>();
 

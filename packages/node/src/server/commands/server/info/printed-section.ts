@@ -1,8 +1,12 @@
 /** Keeps the last text of a section of INFO. Few values change between two calls, and most of those keep their length. */
-import type { InfoLine } from "./info-line.ts";
-import type { InfoSection } from "./info-sections.ts";
 
-type Format = Pick<InfoSection, "title" | "encoding">;
+export type InfoLine = readonly [name: string, value: string | number | bigint];
+
+export interface Format {
+  readonly title: string;
+  /** With "latin1", each character of the lines is one byte. */
+  readonly encoding: "utf8" | "latin1";
+}
 
 export class PrintedSection {
   readonly #format: Format;

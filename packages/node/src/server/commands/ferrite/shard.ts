@@ -1,6 +1,9 @@
-/** The subcommands of FERRITE.SHARD. Those that change the slot map reply once the first shard has accepted the change. */
-import { LEVEL_0_2, LEVEL_0_3 } from "../../../../engine/feature-level.ts";
-import { SHARD_NAMES_MAX, withChange } from "../../../../engine/shards/map-changes.ts";
+/** FERRITE.SHARD. The subcommands that change the slot map reply once the first shard has accepted the change. */
+import { LEVEL_0_2, LEVEL_0_3 } from "../../../engine/feature-level.ts";
+import { container } from "../../../engine/commands/builders.ts";
+import type { ContainerCommand, EdgeCommand } from "../../../engine/commands/command.ts";
+import { helpCommand } from "../../../engine/commands/registry/help.ts";
+import { SHARD_NAMES_MAX, withChange } from "../../../engine/shards/map-changes.ts";
 import {
   SHARDS_MAX,
   lostSlots,
@@ -9,11 +12,10 @@ import {
   type ShardChange,
   type Shard,
   type SlotMove,
-} from "../../../../engine/shards/slot-map.ts";
-import type { EdgeCommand } from "../../../../engine/commands/command.ts";
-import { edge, type LaterContext } from "../../edge-command.ts";
-import { readName, readOptions, USER_GONE } from "../member/member-change.ts";
-import { answerLater, okOrError, replyValue, type ReplyValue } from "../../replies.ts";
+} from "../../../engine/shards/slot-map.ts";
+import { edge, type LaterContext } from "../edge-command.ts";
+import { readName, readOptions, USER_GONE } from "./member/member-change.ts";
+import { answerLater, okOrError, replyValue, type ReplyValue } from "../replies.ts";
 
 /** FERRITE.SHARD LIST: this node's copy of the slot map, and what its own shard owns. Null in an unsharded cluster. */
 export const shardList: EdgeCommand = edge("ferrite.shard|list", "ferrite", {
@@ -159,7 +161,7 @@ function readId({ argv, reply }: LaterContext, at = 2): number | null {
 
 /** A dry run applies the change to this node's copy of the map, and replies with the moves. */
 function plan(context: LaterContext, change: ShardChange, startAt: number): void {
-  const options = readOptions(context, { known: { DRYRUN: "flag" }, startAt });
+  const options = readOptions(context, { DRYRUN: "flag" }, startAt);
   if (options === null) return;
   if (!options.has("DRYRUN")) return proposeShardChange(context, change);
   const { reply, server } = context;
@@ -181,3 +183,38 @@ export function proposeShardChange(context: LaterContext, change: ShardChange): 
     answer(okOrError(errorText));
   });
 }
+
+const shardHelp: EdgeCommand = helpCommand(
+  "ferrite.shard",
+  { group: "ferrite", since: "0.2.0", needsLevel: LEVEL_0_2 },
+  [
+    "ADD [ENDSENTINEL] <id> <name> [<name> ...]",
+    "    Invite the group of these nodes as a shard. The first invitation turns sharding on.",
+    "    That ends service for Sentinel clients, so it needs ENDSENTINEL while a member has a Sentinel port.",
+    "CANCEL",
+    "    Drop the planned moves. Slots that have moved stay where they are.",
+    "LIST",
+    "    Return the shards, their slots and the planned moves.",
+    "REBALANCE [DRYRUN]",
+    "    Start to divide the slots evenly among the shards. DRYRUN only returns the moves.",
+    "REMOVE <id> [DRYRUN]",
+    "    Start to move a shard's slots to the others, then remove it. DRYRUN only returns the moves.",
+    "REPAIR <revision> [DRYRUN]",
+    "    Give up the shards that a repair waits for, and serve lost slots again, empty. DRYRUN only returns these slots.",
+  ],
+);
+
+export const ferriteShard: ContainerCommand = container("ferrite.shard", "ferrite", {
+  summary: "A container for commands about the shards of the cluster",
+  since: "0.2.0",
+  needsLevel: LEVEL_0_2,
+  subcommands: [
+    shardAdd,
+    shardCancel,
+    shardHelp,
+    shardList,
+    shardRebalance,
+    shardRemove,
+    shardRepair,
+  ],
+});

@@ -1,1 +1,0 @@
-export type InfoLine = readonly [name: string, value: string | number | bigint];
