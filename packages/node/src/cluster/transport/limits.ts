@@ -2,80 +2,58 @@
 import { PeerError } from "./errors.ts";
 import { PEER_FRAME_BYTES_MAX_DEFAULT, PEER_FRAME_BYTES_MAX_LEAST } from "./codec/frame.ts";
 
-export interface PeerLimits {
+export type PeerLimits = Readonly<typeof DEFAULT_PEER_LIMITS>;
+
+export const DEFAULT_PEER_LIMITS = {
   /** The largest frame, sent or received, before fragmentation (peer-frame-bytes-max). */
-  readonly frameBytesMax: number;
+  frameBytesMax: PEER_FRAME_BYTES_MAX_DEFAULT,
   /**
    * The most bytes queued for one peer. Beyond it, `send` refuses and Raft resends later. One frame is always accepted
    * if only the socket holds data, so that the largest write gets through. Urgent frames, such as heartbeats and votes,
    * are counted separately.
    */
-  readonly queueBytesMax: number;
+  queueBytesMax: 64 * 1024 * 1024,
   /**
    * Non-urgent data goes to the socket only while it holds less than this, because its contents delay every heartbeat and are encrypted
    * in one go.
    */
-  readonly socketBytesLow: number;
+  socketBytesLow: 512 * 1024,
   /** The first redial delay, which doubles up to `reconnectDelayMaxMs`. Each wait is drawn from the upper half of the delay. */
-  readonly reconnectDelayMinMs: number;
-  readonly reconnectDelayMaxMs: number;
+  reconnectDelayMinMs: 20,
+  reconnectDelayMaxMs: 1000,
   /** From the TCP connection to the peer's hello. */
-  readonly handshakeTimeoutMs: number;
+  handshakeTimeoutMs: 5000,
   /** The TCP connection timeout, if the peer has other addresses to try. */
-  readonly connectTimeoutMs: number;
+  connectTimeoutMs: 2000,
   /** The most concurrent inbound handshakes. Beyond it, one from the address with the most is closed. */
-  readonly pendingHandshakesMax: number;
+  pendingHandshakesMax: 64,
   /** A link is closed if data is queued and the peer reads nothing for this long. */
-  readonly stallTimeoutMs: number;
+  stallTimeoutMs: 15_000,
   /** The idle time before TCP keepalive probes start. */
-  readonly keepAliveIdleMs: number;
+  keepAliveIdleMs: 10_000,
   /**
    * A link with an outdated certificate is renewed at a random moment within this time. A failed renewal is retried after the same
    * time.
    */
-  readonly linkRenewalMs: number;
-  /** The interval at which a joining node repeats its request on every link. */
-  readonly joinAskIntervalMs: number;
-  /** The most nodes that may be asking to join at once. */
-  readonly askingNodesMax: number;
-  /** Multiplies the redial delay for a peer that is configured but unknown to the cluster. */
-  readonly unknownPeerDelayFactor: number;
-  /** The first delay between seed searches while a peer is missing. It doubles up to `searchDelayMaxMs`. */
-  readonly searchDelayMinMs: number;
-  readonly searchDelayMaxMs: number;
-  /** The most seed addresses that are queried concurrently. */
-  readonly inquiriesMax: number;
-  /** A link to another shard is closed, and its requests fail, when the other node has sent nothing for this long. */
-  readonly shardSilenceMs: number;
-  /** A link between shards is closed after this time without a request. */
-  readonly shardIdleMs: number;
-  /** Nodes of other shards that may have a link to this node; more are refused. */
-  readonly shardLinksMax: number;
-  /** The same message is logged at most once in this time. */
-  readonly repeatedLogIntervalMs: number;
-}
-
-export const DEFAULT_PEER_LIMITS: PeerLimits = {
-  frameBytesMax: PEER_FRAME_BYTES_MAX_DEFAULT,
-  queueBytesMax: 64 * 1024 * 1024,
-  socketBytesLow: 512 * 1024,
-  reconnectDelayMinMs: 20,
-  reconnectDelayMaxMs: 1000,
-  handshakeTimeoutMs: 5000,
-  connectTimeoutMs: 2000,
-  pendingHandshakesMax: 64,
-  stallTimeoutMs: 15_000,
-  keepAliveIdleMs: 10_000,
   linkRenewalMs: 10_000,
+  /** The interval at which a joining node repeats its request on every link. */
   joinAskIntervalMs: 2000,
+  /** The most nodes that may be asking to join at once. */
   askingNodesMax: 16,
+  /** Multiplies the redial delay for a peer that is configured but unknown to the cluster. */
   unknownPeerDelayFactor: 10,
+  /** The first delay between seed searches while a peer is missing. It doubles up to `searchDelayMaxMs`. */
   searchDelayMinMs: 100,
   searchDelayMaxMs: 5000,
+  /** The most seed addresses that are queried concurrently. */
   inquiriesMax: 8,
+  /** A link to another shard is closed, and its requests fail, when the other node has sent nothing for this long. */
   shardSilenceMs: 4000,
+  /** A link between shards is closed after this time without a request. */
   shardIdleMs: 60_000,
+  /** Nodes of other shards that may have a link to this node; more are refused. */
   shardLinksMax: 4096,
+  /** The same message is logged at most once in this time. */
   repeatedLogIntervalMs: 5000,
 };
 

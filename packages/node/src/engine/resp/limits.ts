@@ -2,34 +2,27 @@
  * Limits on requests. Exceeding one gives Redis's error text, and each has a test in
  * test/engine/resp/decoder-limits.test.ts.
  */
-export interface DecoderLimits {
-  /** Bytes of an inline request, or of a `*n` or `$n` line, without its line end. Redis: PROTO_INLINE_MAX_SIZE. */
-  inlineBytesMax: number;
-  /** Arguments of one request. Redis 7.0 takes up to 2^31-1; see `DEFAULT_LIMITS`. */
-  multibulkMax: number;
-  /** Bytes of one argument: proto-max-bulk-len. */
-  bulkBytesMax: number;
-  /** Arguments of a request on a connection that has not authenticated (CVE-2021-32675). */
-  unauthenticatedMultibulkMax: number;
-  /** Bytes of one argument on a connection that has not authenticated (CVE-2021-32675). */
-  unauthenticatedBulkBytesMax: number;
-  /**
-   * Bytes of a request that are buffered before its permissions are checked (`RequestGate`). Smaller requests are
-   * always read whole, so that their reply does not depend on how the network split them.
-   */
-  uncheckedBytesMax: number;
-}
+export type DecoderLimits = Readonly<typeof DEFAULT_LIMITS>;
 
 /**
  * `multibulkMax` is Redis's limit from before 7.0. That version raised it to 2^31-1, which lets one request of empty
  * arguments take 16 GiB of bookkeeping. A write must fit in one log batch anyway.
  */
-export const DEFAULT_LIMITS: Readonly<DecoderLimits> = {
+export const DEFAULT_LIMITS = {
+  /** Bytes of an inline request, or of a `*n` or `$n` line, without its line end. Redis: PROTO_INLINE_MAX_SIZE. */
   inlineBytesMax: 64 * 1024,
+  /** Arguments of one request. Redis 7.0 takes up to 2^31-1; see `DEFAULT_LIMITS`. */
   multibulkMax: 1024 * 1024,
+  /** Bytes of one argument: proto-max-bulk-len. */
   bulkBytesMax: 64 * 1024 * 1024,
+  /** Arguments of a request on a connection that has not authenticated (CVE-2021-32675). */
   unauthenticatedMultibulkMax: 10,
+  /** Bytes of one argument on a connection that has not authenticated (CVE-2021-32675). */
   unauthenticatedBulkBytesMax: 16 * 1024,
+  /**
+   * Bytes of a request that are buffered before its permissions are checked (`RequestGate`). Smaller requests are
+   * always read whole, so that their reply does not depend on how the network split them.
+   */
   uncheckedBytesMax: 16 * 1024,
 };
 

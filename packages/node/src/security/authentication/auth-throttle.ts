@@ -32,24 +32,16 @@ export interface ThrottleSettings {
 export const THROTTLE_SETTINGS_DEFAULT: ThrottleSettings = { isEnabled: true, maxDelayMs: 10_000 };
 
 /** Internal limits of the throttle. */
-export interface ThrottleLimits {
-  readonly freeFailuresPerUser: number;
-  readonly freeFailuresPerAddress: number;
-  readonly baseDelayMs: number;
-  readonly waitingPerUserMax: number;
-  readonly waitingPerAddressMax: number;
-  readonly forgetAfterMs: number;
-  /** The maximum number of records in each of the two tables. */
-  readonly entriesMax: number;
-}
+export type ThrottleLimits = Readonly<typeof THROTTLE_LIMITS_DEFAULT>;
 
-export const THROTTLE_LIMITS_DEFAULT: ThrottleLimits = {
+export const THROTTLE_LIMITS_DEFAULT = {
   freeFailuresPerUser: 3,
   freeFailuresPerAddress: 20,
   baseDelayMs: 100,
   waitingPerUserMax: 4,
   waitingPerAddressMax: 16,
   forgetAfterMs: 15 * 60_000,
+  /** The maximum number of records in each of the two tables. */
   entriesMax: 10_000,
 };
 

@@ -1,31 +1,25 @@
 /** Limits of scripts. `LuaLimits` are settings of the runtime; the others are Lua's own. */
-export interface LuaLimits {
+export type LuaLimits = Readonly<typeof DEFAULT_LIMITS>;
+
+export const DEFAULT_LIMITS = {
   /**
    * For loading libraries and for old log entries: instructions, and the equivalent work of library functions. Ten million take 0.2 s, or 1 s with
    * only the most expensive functions. Every node is blocked meanwhile.
    */
-  readonly stepsMax: number;
+  stepsMax: 10_000_000,
   /** `lua-memory-limit`: bytes of all strings, tables and functions created, including garbage. A budget replaces it. */
-  readonly bytesMax: number;
+  bytesMax: 512 * 1024 * 1024,
   /**
    * The longest string, also reported as `lua-memory-limit`. JSON can expand a byte to six, and V8's strings end at 512
    * MiB.
    */
-  readonly stringBytesMax: number;
+  stringBytesMax: 64 * 1024 * 1024,
   /** If false, closures do not count towards `bytesMax`. A stored library is reloaded that way. */
-  readonly countsClosures: boolean;
+  countsClosures: true,
   /**
    * If false, work beyond steps (`meter.ts`) is unlimited and error texts do not count towards `bytesMax`. Also for
    * reloading.
    */
-  readonly countsWork: boolean;
-}
-
-export const DEFAULT_LIMITS: LuaLimits = {
-  stepsMax: 10_000_000,
-  bytesMax: 512 * 1024 * 1024,
-  stringBytesMax: 64 * 1024 * 1024,
-  countsClosures: true,
   countsWork: true,
 };
 
