@@ -1,3 +1,5 @@
+import { CodedError } from "../../platform/os/coded-error.ts";
+
 /** Errors of backup, restore and recovery. Each message says what to do. */
 export type BackupErrorCode =
   /** The file is not a backup of the expected kind. */
@@ -21,12 +23,6 @@ export type BackupErrorCode =
   /** The log has no command at the given position. */
   | "NO_PLACE";
 
-export class BackupError extends Error {
-  readonly code: BackupErrorCode;
-
-  constructor(code: BackupErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.name = "BackupError";
-    this.code = code;
-  }
+export class BackupError extends CodedError<BackupErrorCode> {
+  override readonly name: string = "BackupError";
 }

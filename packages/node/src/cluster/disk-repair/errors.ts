@@ -1,14 +1,10 @@
+import { CodedError } from "../../platform/os/coded-error.ts";
+
 /** The reasons why a node cannot continue with the contents of its disk. */
 export type RepairErrorCode =
   /** The node's vote is unknown, so it must not continue under its ID. */
   "PAST_UNKNOWN";
 
-export class RepairError extends Error {
-  readonly code: RepairErrorCode;
-
-  constructor(code: RepairErrorCode, message: string, options: { readonly cause?: unknown } = {}) {
-    super(message, options);
-    this.name = "RepairError";
-    this.code = code;
-  }
+export class RepairError extends CodedError<RepairErrorCode> {
+  override readonly name: string = "RepairError";
 }

@@ -34,52 +34,10 @@ export interface ProposalLimits {
   readonly resendAfterMs: number;
 }
 
-export interface ReplicaLimits extends ProposalLimits {
-  /** Length of one tick; elections and heartbeats are counted in ticks. */
-  readonly tickMs: number;
-  readonly heartbeatIntervalMs: number;
-  readonly electionTimeoutMs: number;
-  /** A leader steps down if a disk write takes longer than this. 0 means the election timeout. */
-  readonly diskStallTimeoutMs: number;
-  /** How often the leader starts a comparison of the members' states (checks/state-checks.ts). 0 disables it. */
-  readonly stateCheckIntervalMs: number;
-  /** Entry bytes in one message to a follower (at least one entry is sent). */
-  readonly appendBytesMax: number;
-  /** How many entries the leader may hold back from a follower that the quorum does not need. 0 sends each at once. */
-  readonly waitingEntriesMax: number;
-  /** The limits on append messages in flight to one follower, and on their bytes. */
-  readonly inflightMessagesMax: number;
-  readonly inflightBytesMax: number;
-  /** The limit on the leader's uncommitted entries. Beyond it, writes wait on the clients' nodes. */
-  readonly uncommittedBytesMax: number;
-  readonly snapshotChunkBytes: number;
-  /** Log bytes since the last snapshot that start the next one. */
-  readonly snapshotLogBytes: number;
-  /** Log bytes kept in memory for followers that lag. */
-  readonly logCacheBytesMax: number;
-  /** The number of records applied before yielding to the event loop. */
-  readonly applyRecordsPerRound: number;
-  /** Reads are refused when no leader was heard for this long (with serveStaleData off). */
-  readonly maxStalenessMs: number;
-  readonly serveStaleData: boolean;
-  /**
-   * The setting `lease-reads`: whether this node serves reads under a lease. With `auto`, it does so while the cluster's default
-   * consistency is `lease` and it is not a learner. In every mode, it still honours the lease of its leader.
-   */
-  readonly leaseReads: boolean | "auto";
-  /** A follower loses its read lease for a while if most commits wait for it longer than this (lease-delay-max-ms). */
-  readonly leaseDelayMsMax: number;
-  /** The longest read lease of a follower, which bounds the write pause if it fails. With 0, only the leader has a lease. */
-  readonly followerLeaseMsMax: number;
-  /** `maxmemory`; 0 means no limit. */
-  readonly maxMemoryBytes: number;
-  readonly memory: NodeMemory;
-  readonly maxMemorySamples: number;
-  /** A node rejects all credentials if its ACL state was last confirmed longer ago than this (acl-max-staleness-ms). */
-  readonly aclMaxStalenessMs: number;
-}
+export type ReplicaLimits = Readonly<typeof DEFAULT_REPLICA_LIMITS>;
 
-export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
+/** The first nine are the `ProposalLimits`. */
+export const DEFAULT_REPLICA_LIMITS = {
   queueBytesMax: 64 * 1024 * 1024,
   batchBytesMax: 1024 * 1024,
   commandBytesMax: 72 * 1024 * 1024,
@@ -89,28 +47,47 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   gatherBytesMax: 256 * 1024,
   timeoutMs: 10_000,
   resendAfterMs: 1000,
+  /** Length of one tick; elections and heartbeats are counted in ticks. */
   tickMs: 10,
   heartbeatIntervalMs: 50,
   electionTimeoutMs: 500,
+  /** A leader steps down if a disk write takes longer than this. 0 means the election timeout. */
   diskStallTimeoutMs: 0,
+  /** How often the leader starts a comparison of the members' states (checks/state-checks.ts). 0 disables it. */
   stateCheckIntervalMs: 0,
+  /** Entry bytes in one message to a follower (at least one entry is sent). */
   appendBytesMax: 1024 * 1024,
+  /** How many entries the leader may hold back from a follower that the quorum does not need. 0 sends each at once. */
   waitingEntriesMax: 8,
+  /** The limits on append messages in flight to one follower, and on their bytes. */
   inflightMessagesMax: 64,
   inflightBytesMax: 16 * 1024 * 1024,
+  /** The limit on the leader's uncommitted entries. Beyond it, writes wait on the clients' nodes. */
   uncommittedBytesMax: 256 * 1024 * 1024,
   snapshotChunkBytes: 1024 * 1024,
+  /** Log bytes since the last snapshot that start the next one. */
   snapshotLogBytes: 64 * 1024 * 1024,
+  /** Log bytes kept in memory for followers that lag. */
   logCacheBytesMax: 64 * 1024 * 1024,
+  /** The number of records applied before yielding to the event loop. */
   applyRecordsPerRound: 4096,
+  /** Reads are refused when no leader was heard for this long (with serveStaleData off). */
   maxStalenessMs: 10_000,
   serveStaleData: true,
-  leaseReads: "auto",
+  /**
+   * The setting `lease-reads`: whether this node serves reads under a lease. With `auto`, it does so while the cluster's default
+   * consistency is `lease` and it is not a learner. In every mode, it still honours the lease of its leader.
+   */
+  leaseReads: "auto" as boolean | "auto",
+  /** A follower loses its read lease for a while if most commits wait for it longer than this (lease-delay-max-ms). */
   leaseDelayMsMax: 5,
+  /** The longest read lease of a follower, which bounds the write pause if it fails. With 0, only the leader has a lease. */
   followerLeaseMsMax: 300,
+  /** `maxmemory`; 0 means no limit. */
   maxMemoryBytes: 0,
-  memory: { processBytes: Infinity, heapBytes: Infinity },
+  memory: { processBytes: Infinity, heapBytes: Infinity } as NodeMemory,
   maxMemorySamples: 5,
+  /** A node rejects all credentials if its ACL state was last confirmed longer ago than this (acl-max-staleness-ms). */
   aclMaxStalenessMs: 10_000,
 };
 

@@ -1,3 +1,5 @@
+import { CodedError } from "../../platform/os/coded-error.ts";
+
 /** Errors of the peer network. Metrics and logs carry the code, and the message is for display. */
 export type PeerErrorCode =
   /** A frame announces more bytes than the limit. */
@@ -27,12 +29,6 @@ export type PeerErrorCode =
   /** The network was stopped while something was waiting for it. */
   | "stopped";
 
-export class PeerError extends Error {
-  readonly code: PeerErrorCode;
-
-  constructor(code: PeerErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.name = "PeerError";
-    this.code = code;
-  }
+export class PeerError extends CodedError<PeerErrorCode> {
+  override readonly name: string = "PeerError";
 }

@@ -51,11 +51,11 @@ export interface Builder<Command> {
 
 export function builderOf<Command extends CommandSpec>(kind: Command["kind"]): Builder<Command> {
   return (name: string, shared: CommandGroup | SharedFacts, own: object) => {
-    const facts: SharedFacts = {
+    const { syntax = "", ...facts }: SharedFacts = {
       ...(typeof shared === "string" ? { group: shared } : shared),
       ...own,
     };
-    const { group, syntax = "", arguments: parts = parseSyntax(syntax) } = facts;
+    const { group, arguments: parts = parseSyntax(syntax) } = facts;
     const startsWithKey = parts[0]?.name === "key" && !parts[0].flags && parts[0].type === "key";
     const { keySpecs = startsWithKey ? (USUAL_KEY[kind] ?? []) : [] } = facts;
     const { categories = group === "generic" && kind !== "container" ? ["keyspace"] : [] } = facts;

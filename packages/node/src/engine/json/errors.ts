@@ -1,7 +1,4 @@
 /** Malformed input or an exceeded limit. The message is a byte string that can follow the code of an error reply. */
 export class JsonError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = "JsonError";
-  }
+  override readonly name: string = "JsonError";
 }

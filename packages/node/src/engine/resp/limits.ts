@@ -2,7 +2,7 @@
  * Limits on requests. Exceeding one gives Redis's error text, and each has a test in
  * test/engine/resp/decoder-limits.test.ts.
  */
-export type DecoderLimits = Readonly<typeof DEFAULT_LIMITS>;
+export type DecoderLimits = typeof DEFAULT_LIMITS;
 
 /**
  * `multibulkMax` is Redis's limit from before 7.0. That version raised it to 2^31-1, which lets one request of empty

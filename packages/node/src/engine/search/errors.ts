@@ -1,9 +1,6 @@
 /** A request that an FT command refuses. The message is the whole error reply. */
 export class SearchError extends Error {
-  constructor(replyText: string) {
-    super(replyText);
-    this.name = "SearchError";
-  }
+  override readonly name: string = "SearchError";
 }
 
 const QUOTED_BYTES_MAX = 64;

@@ -1,3 +1,5 @@
+import { CodedError } from "../../platform/os/coded-error.ts";
+
 /** Why the index cannot serve a request. Most causes are temporary. */
 export type SemanticCacheErrorCode =
   /** The index is still being built. */
@@ -11,12 +13,6 @@ export type SemanticCacheErrorCode =
   /** The node is stopping. */
   | "CLOSED";
 
-export class SemanticCacheError extends Error {
-  readonly code: SemanticCacheErrorCode;
-
-  constructor(code: SemanticCacheErrorCode, message: string) {
-    super(message);
-    this.name = "SemanticCacheError";
-    this.code = code;
-  }
+export class SemanticCacheError extends CodedError<SemanticCacheErrorCode> {
+  override readonly name: string = "SemanticCacheError";
 }

@@ -1,4 +1,3 @@
-import type { ThreadLimits } from "../worker/limits.ts";
 /** Limits of the semantic cache index. */
 export type SemanticCacheLimits = Readonly<typeof DEFAULT_SEMANTIC_CACHE_LIMITS>;
 

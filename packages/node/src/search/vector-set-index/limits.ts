@@ -1,5 +1,3 @@
-import type { ThreadLimits } from "../worker/limits.ts";
-
 /** Limits of the vector set index. */
 export type ElementIndexLimits = Readonly<typeof DEFAULT_ELEMENT_INDEX_LIMITS>;
 

@@ -1,3 +1,5 @@
+import { CodedError } from "../../platform/os/coded-error.ts";
+
 /** Failures to write or read the audit log. The message names the file or the setting. */
 export type AuditErrorCode =
   /** The audit directory or one of its files is a link, has another owner, or has the wrong file type. */
@@ -11,12 +13,6 @@ export type AuditErrorCode =
   /** The files to verify are missing or are not an audit log. */
   | "notATrail";
 
-export class AuditError extends Error {
-  readonly code: AuditErrorCode;
-
-  constructor(code: AuditErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.name = "AuditError";
-    this.code = code;
-  }
+export class AuditError extends CodedError<AuditErrorCode> {
+  override readonly name: string = "AuditError";
 }

@@ -1,3 +1,5 @@
+import { CodedError } from "../../platform/os/coded-error.ts";
+
 /** Access control failures outside request handling. The message names the file, the line and the fix. */
 export type AccessErrorCode =
   /** The ACL file is unreadable, untrusted or contains an invalid line. */
@@ -9,12 +11,6 @@ export type AccessErrorCode =
   /** The cluster did not accept the initial users. */
   | "USERS_NOT_SEEDED";
 
-export class AccessError extends Error {
-  readonly code: AccessErrorCode;
-
-  constructor(code: AccessErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.name = "AccessError";
-    this.code = code;
-  }
+export class AccessError extends CodedError<AccessErrorCode> {
+  override readonly name: string = "AccessError";
 }

@@ -1,3 +1,5 @@
+import { CodedError } from "../../platform/os/coded-error.ts";
+
 /** Failures of encryption at rest. The message names the file or key source and the fix. Nothing has been changed. */
 export type AtRestErrorCode =
   /** The key-encryption key is unreadable or invalid. */
@@ -19,12 +21,6 @@ export type AtRestErrorCode =
   /** A rotation is not possible yet: the node is starting, or the keyring is full. */
   | "NOT_NOW";
 
-export class AtRestError extends Error {
-  readonly code: AtRestErrorCode;
-
-  constructor(code: AtRestErrorCode, message: string, options: { readonly cause?: unknown } = {}) {
-    super(message, options);
-    this.name = "AtRestError";
-    this.code = code;
-  }
+export class AtRestError extends CodedError<AtRestErrorCode> {
+  override readonly name: string = "AtRestError";
 }

@@ -38,8 +38,5 @@ export interface Settling {
 
 /** The receiver has rejected the batch permanently. */
 export class BatchRefused extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = "BatchRefused";
-  }
+  override readonly name: string = "BatchRefused";
 }

@@ -35,10 +35,7 @@ export interface TokenFile {
 }
 
 export class TokenFileError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = "TokenFileError";
-  }
+  override readonly name: string = "TokenFileError";
 }
 
 /**
