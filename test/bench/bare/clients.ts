@@ -1,7 +1,9 @@
 /** The client side of a bare node. Requests are counted instead of parsed, and all replies are prepared. */
 import { createServer } from "node:net";
-import type { ByteStream } from "../../../packages/node/src/server/redis/sockets/byte-stream.ts";
-import { directSocket } from "../../../packages/node/src/server/redis/sockets/direct-socket.ts";
+import {
+  directSocket,
+  type ByteStream,
+} from "../../../packages/node/src/server/redis/sockets/byte-stream.ts";
 import { readIntoStaticBuffer } from "../../../packages/node/src/server/redis/sockets/client-reader.ts";
 import { fullSettings } from "../settings.ts";
 import { Takers } from "./takers.ts";

@@ -35,7 +35,7 @@ export const messages: readonly Mutation[] = [
   }),
   gap("last-message", "A node reports only its own position, and not those that it has received", {
     file: GAP_WATCH,
-    find: "nowMs - heard.atMs < POSITION_REPORT_MS",
+    find: "nowMs - heard.atMs < limits.POSITION_REPORT_MS",
     replace: "false",
   }),
   gap("isolated-publisher", "PUBLISH is acknowledged although no other node knows of it", {

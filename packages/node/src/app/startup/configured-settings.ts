@@ -11,15 +11,13 @@ import {
   KEYSPACE_EVENTS,
   type AgreedSettings,
 } from "../../engine/commands/agreed-settings.ts";
-import type {
-  AgreedChange,
-  ReplicatedSettings,
-} from "../../cluster/replica/metadata/replicated-settings.ts";
+import type { AgreedChange } from "../../cluster/replica/metadata/replicated-settings.ts";
 import { isIncomplete } from "../../cluster/shards/shards-view.ts";
 import { LEVEL_0_4, RELEASED_LEVEL } from "../../engine/feature-level.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { AppliedConfig } from "./identity/applied-config-file.ts";
+import type { Replica } from "../../cluster/replica/replica.ts";
 
 const RETRY_DELAY_MS = 100;
 const LEVEL_POLL_MS = 5;
@@ -27,13 +25,10 @@ const NEW_COMMANDS = "acl-new-commands";
 const DEFAULTS: AgreedSettings = defaultAgreedSettings();
 
 export interface ConfiguredSettingsParts {
-  readonly settings: Pick<ReplicatedSettings, "isOpen" | "begin" | "current" | "replacedSession">;
+  readonly replica: Replica;
   /** These change all shards, as CONFIG SET does, and resolve with an error reply or null. */
   readonly change: (changes: readonly AgreedChange[]) => Promise<string | null>;
   readonly changeNewCommands: (policy: NodeConfig["aclNewCommands"]) => Promise<string | null>;
-  /** The listener runs whenever the feature level may have changed. Returns a function that unsubscribes. */
-  readonly onMembersChanged: (listener: () => void) => () => void;
-  readonly featureLevel: () => number;
   readonly configured: NodeConfig;
   readonly logger: ServerLogger;
   /** Aborted when the node stops. */
@@ -42,8 +37,9 @@ export interface ConfiguredSettingsParts {
 
 /** Resolves when the cluster accepts writes and has its settings, so that they apply to the first writes. */
 export async function beginSettings(parts: ConfiguredSettingsParts): Promise<void> {
-  const { settings, configured, signal } = parts;
-  while (parts.featureLevel() < RELEASED_LEVEL && !signal.aborted) await sleep(LEVEL_POLL_MS);
+  const { configured, signal } = parts;
+  const { settings, members } = parts.replica;
+  while (members.featureLevel() < RELEASED_LEVEL && !signal.aborted) await sleep(LEVEL_POLL_MS);
   // Default values are not proposed, so that a cluster created by an older release keeps that release's defaults.
   const given = AGREED_FIELDS.filter((field) => configured[field] !== DEFAULTS[field]);
   const changes = given.map((field) => [field, String(configured[field])] as const);
@@ -56,7 +52,7 @@ export async function beginSettings(parts: ConfiguredSettingsParts): Promise<voi
       await commit(parts, () => parts.change([["defaultReadConsistency", "session"]]));
   };
   // The listener runs inside apply, which must not propose.
-  const end = parts.onMembersChanged(() => void setImmediate(() => void propose()));
+  const end = members.onChanged(() => void setImmediate(() => void propose()));
   signal.addEventListener("abort", end, { once: true });
   await propose();
 }
@@ -82,7 +78,7 @@ export async function applyEdits(
   const texts = configuredValues(parts).map(({ text }) => text);
   const digest = (): Buffer =>
     Buffer.from(fastDigest(Buffer.from(JSON.stringify([texts, definitions]))));
-  let edit = parts.settings.current.appliedEdit;
+  let edit = parts.replica.settings.current.appliedEdit;
   const known = edit === last?.edit ? undefined : edit;
   let isNew: Promise<boolean> | undefined;
   const isNewEdit = (): Promise<boolean> =>
@@ -96,7 +92,7 @@ export async function applyEdits(
     isNewEdit,
   );
   const applied = { settings, users: await users.apply(isNewEdit) };
-  if (isComplete && (await isNew) === true && parts.featureLevel() >= LEVEL_0_4) {
+  if (isComplete && (await isNew) === true && parts.replica.members.featureLevel() >= LEVEL_0_4) {
     const hash = await passwords.hash(digest());
     if (await commit(parts, () => parts.change([["appliedEdit", hash]]))) edit = hash;
   }
@@ -134,7 +130,7 @@ interface ConfiguredValue {
 }
 
 function configuredValues(parts: ConfiguredSettingsParts): readonly ConfiguredValue[] {
-  const { configured, settings, change } = parts;
+  const { configured, replica, change } = parts;
   const events = String(configured.notifyKeyspaceEvents);
   return [
     ...AGREED_FIELDS.map((field) => ({
@@ -149,7 +145,7 @@ function configuredValues(parts: ConfiguredSettingsParts): readonly ConfiguredVa
       defaultText: "0",
       // Until the cluster has a value, each node follows its own.
       apply: async () =>
-        settings.current.keyspaceEvents === undefined
+        replica.settings.current.keyspaceEvents === undefined
           ? null
           : await change([["keyspaceEvents", events]]),
     },
@@ -184,9 +180,9 @@ async function commit(
 }
 
 /** Ignores default values, because they may not have been configured at all. */
-function reportDifferences({ settings, configured, logger }: ConfiguredSettingsParts): void {
+function reportDifferences({ replica, configured, logger }: ConfiguredSettingsParts): void {
   for (const field of AGREED_FIELDS) {
-    const agreed = settings.current[field];
+    const agreed = replica.settings.current[field];
     if (configured[field] === agreed || configured[field] === DEFAULTS[field]) continue;
     logger.warn(
       { setting: agreedName(field), configured: configured[field], agreed },

@@ -15,7 +15,7 @@ import { Readiness } from "../../cluster/replica/readiness.ts";
 import type { Promotion } from "../../cluster/standby/promotion.ts";
 import { DEFAULT_USER_NAME } from "../../security/authentication/protected-mode.ts";
 import { RECOVERY_POLL_INTERVAL_MS } from "../../security/user-recovery/recovery-service.ts";
-import { systemClock } from "../../server/redis/clock.ts";
+import { systemClock, type HostOptions } from "../../server/redis/client/connection-host.ts";
 import { serveGatheredReads } from "../../server/redis/dispatch/late-requests.ts";
 import { RespServer } from "../../server/redis/server.ts";
 import { clientLimitProblem } from "./boot/client-limits.ts";
@@ -31,7 +31,6 @@ import { CERTIFICATE_FIELDS } from "./boot/node-certificates.ts";
 import { tieringHitRate } from "../../server/commands/tiering-hit-rate.ts";
 import { createGossip } from "./wiring/node-gossip.ts";
 import { serveConsoleData, serveAnswerParts } from "./wiring/http-backends.ts";
-import { clientCommands } from "./renamed-commands.ts";
 import { printEventClasses } from "../../engine/commands/key-event.ts";
 import { createShards } from "./wiring/node-membership.ts";
 import { memoryRefusal } from "../../server/redis/dispatch/refusals.ts";
@@ -45,6 +44,60 @@ import { memoryLimit } from "../../platform/os/memory-limit.ts";
 import { DocumentIndexes } from "../../search/document-index/document-indexes.ts";
 import type { RunningNode } from "./wiring/running-node.ts";
 import { ShutdownCommand } from "./shutdown/node-shutdown.ts";
+import { UNSUPPORTED_COMMANDS } from "../../engine/commands/registry/unsupported-commands.ts";
+import type { CommandTable } from "../../engine/commands/registry/table.ts";
+import { didYouMean } from "../../config/did-you-mean.ts";
+import type { RenamedCommand } from "../../config/node-config.ts";
+import { RenamedWrites } from "../../cluster/replica/writes/renamed-writes.ts";
+import type { WritePath } from "../../cluster/replica/write-path.ts";
+import { encodeRenames } from "../../engine/state-machine/scripts/script-renames.ts";
+import { sha1 } from "../../platform/os/sha1.ts";
+import { StartError } from "./errors.ts";
+
+/** Returns the table with the new names, and a write path that translates them back. */
+function clientCommands(
+  table: CommandTable,
+  path: WritePath,
+  newNames: ReadonlyMap<string, string>,
+): Pick<HostOptions, "table" | "writePath"> {
+  if (newNames.size === 0) return { table, writePath: path };
+  const ownNames = new Map([...newNames].map(([own, shown]) => [shown, own]));
+  ownNames.delete("");
+  return {
+    table: table.renamed(newNames, encodeRenames(newNames, sha1)),
+    writePath: new RenamedWrites(path, ownNames),
+  };
+}
+
+/**
+ * `rename-command`. It affects only this node's clients and their scripts; the Raft log, ACL rules and the audit log use the original
+ * names.
+ * Maps original names to new ones. An empty name disables the command. @throws StartError WRONG_COMMAND, because a typo
+ * would leave a command enabled
+ */
+export function namesForClients(
+  table: CommandTable,
+  renamed: readonly RenamedCommand[],
+): ReadonlyMap<string, string> {
+  const foreseen = new Set(UNSUPPORTED_COMMANDS.map(([name]) => name));
+  const names = new Set(table.commands.map(({ name }) => name));
+  const newNames = new Map<string, string>();
+  for (const { from, to, source } of renamed) {
+    const refuse = (why: string): StartError =>
+      new StartError("WRONG_COMMAND", `${source}: rename-command ${from}: ${why}`);
+    const own = from.toLowerCase();
+    const shown = Buffer.from(to, "utf8").toString("latin1").toLowerCase();
+    if (own.includes("|"))
+      throw refuse("only a top-level command can be renamed; use ACL rules for subcommands");
+    // A Redis command that this version lacks is unavailable anyway.
+    if (!names.has(own) && foreseen.has(own)) continue;
+    if (!names.delete(own)) throw refuse(`there is no such command${didYouMean(own, names)}`);
+    if (names.has(shown)) throw refuse("another command has its new name");
+    if (shown !== "") names.add(shown);
+    newNames.set(own, shown);
+  }
+  return newNames;
+}
 
 /** The bound addresses, as host:port. */
 export interface NodeAddresses {
@@ -251,11 +304,10 @@ export async function serveNode(
   parts.add("first users", () => booting.abort());
   const { signal } = booting;
   const configured: ConfiguredSettingsParts = {
-    settings: replica.settings,
+    replica,
     change: (changes) => changeClusterSettings(server, changes, NODE_ACTOR_ID),
     changeNewCommands: (policy) => access.access.view.setNewCommandsPolicy(policy, null),
-    onMembersChanged: (listener) => replica.members.onChanged(listener),
-    featureLevel: () => view.membership.featureLevel(),
+
     configured: config,
     logger,
     signal,

@@ -25,7 +25,7 @@ import { refuseHalfRecovered, loadIdentity, renewIdentity } from "./identity/ide
 import { checkListening } from "./listen-check.ts";
 import { liveReplicaView } from "./wiring/live-replica-view.ts";
 import { BufferedPeerRejections, openAudit, startAudit } from "./wiring/node-audit.ts";
-import { joinCluster } from "./boot/join-cluster.ts";
+import { joinCluster, type LocalNode } from "./boot/join-cluster.ts";
 import { NodeCertificates } from "./boot/node-certificates.ts";
 import { loadHttpModules, withStartupProbes, waitingServer } from "./wiring/node-http.ts";
 import { runMembership } from "./wiring/node-membership.ts";
@@ -33,16 +33,14 @@ import { startProbes } from "./wiring/node-gossip.ts";
 import { runStandby } from "./wiring/node-standby.ts";
 import { prepareNodeAtRest } from "./wiring/node-at-rest.ts";
 import { openReplica, type JoinedNode } from "./boot/open-replica.ts";
-import { namesForClients } from "./renamed-commands.ts";
+import { namesForClients, serveNode, type NodeAddresses } from "./serve-node.ts";
 import { followReplay, StartProgress } from "./boot/start-progress.ts";
-import { serveNode, type NodeAddresses } from "./serve-node.ts";
 import { announceServing } from "./log-notices.ts";
 import { NodeSafeMode } from "./safe-mode/node-safe-mode.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ReplicaView } from "../../cluster/replica/replica-view.ts";
 import type { ShardRecord } from "../../engine/shards/shard-state.ts";
 import type { Replica } from "../../cluster/replica/replica.ts";
-import type { LocalNode } from "./boot/local-node.ts";
 import type { RunningNode } from "./wiring/running-node.ts";
 
 export interface StartNodeOptions {
@@ -140,7 +138,7 @@ async function assemble(
   ownsProcess: boolean,
   lostKeyList: string,
 ): Promise<NodeHandle> {
-  const { logger, signal, progress, parts } = starting;
+  const { logger, progress, parts } = starting;
   const openFiles = openFilesMax();
   const config = withinOpenFiles(starting.config, openFiles, logger);
   const fileSystem = new NodeFileSystem();
@@ -197,14 +195,11 @@ async function assemble(
   const { clusterId } = links.genesis;
   const atRest = (await preparedAtRest?.begin({ nodeId: identity.id, clusterId })) ?? null;
   const safeMode = new NodeSafeMode({
-    config,
-    fileSystem,
+    ...local,
     nodeId: identity.id,
     clusterId,
     links,
     credentials: certificates.clients,
-    logger,
-    signal,
     openAudit: () => openAudit(local, clusterId),
     onWaiting: () => progress.ends(),
   });

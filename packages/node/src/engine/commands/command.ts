@@ -378,7 +378,7 @@ export interface WriteCommand extends CommandFacts {
   run(context: WriteContext): void;
   readonly waits?: WaitingWrite;
   /**
-   * Set if the command can store far more than the size of its request (server/redis/dispatch/writes-in-flight.ts):
+   * Set if the command can store far more than the size of its request (server/redis/dispatch/pipeline-queues.ts):
    * - `byCopies`: as much as the keys that it reads.
    * - `anyhow`: any amount.
    * - `whenNew`: any amount, if the key at argument 1 is new.

@@ -2,7 +2,7 @@
  * Selects the commands that a node still serves while its ACL state is not current. The Redis flags decide: `loading` applies during
  * startup, and `stale` while the node is partitioned. PING has neither flag, so it shows whether a node is serving.
  * Admin commands and commands that reach subscribers on other nodes are excluded whatever their flags. Subscribing is safe because
- * nothing is delivered meanwhile (server/pubsub/deliveries.ts). Tracking prefixes is safe because no key is disclosed
+ * nothing is delivered meanwhile (server/pubsub/subscriptions.ts). Tracking prefixes is safe because no key is disclosed
  * (server/tracking/tracking.ts).
  */
 import type { CommandSpec } from "../../engine/commands/command.ts";

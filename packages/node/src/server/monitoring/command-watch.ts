@@ -5,12 +5,71 @@
 import type { RunnableCommand } from "../../engine/commands/command.ts";
 import type { ClientView } from "../../security/client/client-view.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
-import type { Argv } from "../../engine/resp/argv.ts";
+import { Argv } from "../../engine/resp/argv.ts";
 import { multibulkBytes } from "../../engine/resp/multibulk.ts";
 import { FAST_REQUEST_BYTES_MAX, type CommandCounts, type Statistics } from "./statistics.ts";
-import { execRequest, Monitors } from "./monitors.ts";
 import { HotKeys } from "./hot-keys.ts";
 import { LatencyEvents, keptWords, SlowLog } from "./slow-log.ts";
+import { escapeBytes } from "@ferrite/acl";
+
+const WORD = "EXEC";
+const SMALL = 0x20;
+
+/**
+ * Encodes the letter case of EXEC with one bit per letter. Monitors see the command after the transaction has run, when the request's bytes
+ * are gone.
+ */
+export function execSpelling({ buffer, starts }: Argv): number {
+  let spelling = 0;
+  for (let at = 0; at < WORD.length; at++) {
+    if ((buffer[starts[0] + at] & SMALL) !== 0) spelling |= 1 << at;
+  }
+  return spelling;
+}
+
+/** Rebuilds the request from its spelling. */
+function execRequest(spelling: number): Argv {
+  const argv = new Argv();
+  const word = Buffer.from(WORD);
+  for (let at = 0; at < WORD.length; at++) if ((spelling & (1 << at)) !== 0) word[at] |= SMALL;
+  argv.reset(word);
+  argv.push(0, WORD.length);
+  return argv;
+}
+
+const PLAIN = /^[ !#-[\]-~]*$/;
+const NEEDS_ESCAPE = /[^ !#-[\]-~]/g;
+const ESCAPES: Readonly<Record<string, string>> = {
+  '"': '\\"',
+  "\\": "\\\\",
+  "\n": "\\n",
+  "\r": "\\r",
+  "\t": "\\t",
+  "\u0007": "\\a",
+  "\b": "\\b",
+};
+
+/** Encodes a request for monitors. `origin` is the database and the client in Redis' notation, and `hidden` works as in `keptWords`. */
+function monitorLine(
+  argv: Argv,
+  atMicroseconds: number,
+  origin: string,
+  hidden: (index: number) => string | null,
+): Buffer {
+  const seconds = Math.floor(atMicroseconds / 1e6);
+  const rest = String(atMicroseconds % 1e6).padStart(6, "0");
+  let text = `+${seconds}.${rest} [${origin}]`;
+  for (let index = 0; index < argv.count; index++) {
+    text += ` "${hidden(index) ?? quoted(argv.latin1(index))}"`;
+  }
+  return Buffer.from(`${text}\r\n`, "latin1");
+}
+
+/** Escapes an argument so that it cannot close its quotes, end the line or inject terminal sequences. */
+function quoted(text: string): string {
+  if (PLAIN.test(text)) return text;
+  return text.replace(NEEDS_ESCAPE, (character) => ESCAPES[character] ?? escapeBytes(character));
+}
 
 /** One in this many calls of the fast commands is timed. It must be a power of two. */
 const TIMED_CALLS_INTERVAL = 64;
@@ -36,7 +95,8 @@ export class CommandWatch {
   readonly slowLog: SlowLog;
   readonly latency: LatencyEvents;
   readonly hotKeys: HotKeys;
-  readonly monitors: Monitors = new Monitors();
+  /** The clients in MONITOR mode. Without any, a command costs only a check of its size. */
+  readonly monitors: Set<ClientView> = new Set();
   readonly #parts: CommandWatchParts;
   #timesAll = false;
   #slowMicroseconds = Infinity;
@@ -81,7 +141,11 @@ export class CommandWatch {
   show(command: RunnableCommand, argv: Argv, client: ClientView, scriptDatabase?: number): void {
     const { flags } = command;
     if (flags.includes("admin")) return;
-    if (flags.includes("skip_monitor") && this.#wasScriptShown()) return;
+    // A script was not shown if it never started, because its source or name was invalid.
+    if (flags.includes("skip_monitor") && this.#hasShownScript) {
+      this.#hasShownScript = false;
+      return;
+    }
     this.#show(argv, client, this.#hidden(command, argv), scriptDatabase);
   }
 
@@ -91,21 +155,14 @@ export class CommandWatch {
     this.#show(argv, client, () => null);
   }
 
-  /** Whether the last call's script was already shown. It was not if it never started, because its source or name was invalid. */
-  #wasScriptShown(): boolean {
-    const wasShown = this.#hasShownScript;
-    this.#hasShownScript = false;
-    return wasShown;
-  }
-
   /** Shows the EXEC of a transaction that does not run. */
   showEnd(argv: Argv, client: ClientView): void {
     this.#show(argv, client, () => null);
   }
 
-  /** Shows EXEC, in its original letter case, after the transaction's commands. */
+  /** Shows EXEC, in its original letter case, after the transaction's commands, whatever its outcome. */
   showExec(client: ClientView, spelling: number): void {
-    this.#show(execRequest(spelling), client, () => null);
+    if (this.monitors.size > 0) this.#show(execRequest(spelling), client, () => null);
   }
 
   #show(
@@ -117,7 +174,8 @@ export class CommandWatch {
     const atMicroseconds = this.#parts.clock.nowMicroseconds();
     const database = scriptDatabase ?? client.database;
     const origin = scriptDatabase === undefined ? originOf(client) : "lua";
-    this.monitors.show(argv, { atMicroseconds, database, origin }, hidden);
+    const line = monitorLine(argv, atMicroseconds, `${database} ${origin}`, hidden);
+    for (const monitor of this.monitors) monitor.push(line);
   }
 
   /** Returns the start time of a timed call, whose reply is the next output of the client. */

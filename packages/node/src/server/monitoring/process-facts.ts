@@ -30,7 +30,7 @@ export function currentProcessFacts(): ProcessFacts {
   };
   return {
     processId: process.pid,
-    operatingSystem: `${type()} ${release()} ${machineName(arch())}`,
+    operatingSystem: `${type()} ${release()} ${MACHINE_NAMES[arch()] ?? arch()}`,
     architectureBits: arch() === "ia32" || arch() === "arm" ? 32 : 64,
     executable: process.execPath,
     nodeVersion: `${process.versions.node} (${platform()})`,
@@ -52,7 +52,4 @@ export function currentProcessFacts(): ProcessFacts {
 }
 
 /** The names uname prints. */
-function machineName(name: string): string {
-  if (name === "x64") return "x86_64";
-  return name === "arm64" ? "aarch64" : name;
-}
+const MACHINE_NAMES: Readonly<Record<string, string>> = { x64: "x86_64", arm64: "aarch64" };

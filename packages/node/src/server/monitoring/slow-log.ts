@@ -17,15 +17,10 @@ export interface LatencyEvent {
 /** The samples kept per event, as in Redis. There is at most one per second. */
 const SAMPLES_MAX = 160;
 
-interface Event {
-  samples: LatencySample[];
-  worstMilliseconds: number;
-}
-
 /** The latency spikes that LATENCY reports, by event. The number of events is bounded, because the node chooses their names. */
 export class LatencyEvents {
   readonly #nowMs: () => number;
-  readonly #events = new Map<string, Event>();
+  readonly #events = new Map<string, { samples: LatencySample[]; worstMilliseconds: number }>();
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs;
@@ -34,8 +29,7 @@ export class LatencyEvents {
   add(name: string, tookMs: number): void {
     const milliseconds = Math.floor(tookMs);
     const atSeconds = Math.floor(this.#nowMs() / 1000);
-    const event = this.#events.get(name) ?? { samples: [], worstMilliseconds: 0 };
-    this.#events.set(name, event);
+    const event = this.#events.getOrInsert(name, { samples: [], worstMilliseconds: 0 });
     event.worstMilliseconds = Math.max(event.worstMilliseconds, milliseconds);
     const last = event.samples.at(-1);
     if (last?.atSeconds !== atSeconds) {
@@ -78,7 +72,8 @@ export class SlowLog {
   readonly #lengthMax: () => number;
   /** Oldest first. */
   #commands: SlowCommand[] = [];
-  #nextId = 0;
+  /** The number of entries ever added. */
+  total = 0;
 
   constructor(lengthMax: () => number) {
     this.#lengthMax = lengthMax;
@@ -88,13 +83,8 @@ export class SlowLog {
     return this.#commands.length;
   }
 
-  /** The number of entries ever added. */
-  get total(): number {
-    return this.#nextId;
-  }
-
   add(command: Omit<SlowCommand, "id">): void {
-    this.#commands.push({ id: this.#nextId++, ...command });
+    this.#commands.push({ id: this.total++, ...command });
     const surplus = this.#commands.length - this.#lengthMax();
     if (surplus > 0) this.#commands.splice(0, surplus);
   }

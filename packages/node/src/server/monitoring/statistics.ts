@@ -1,8 +1,49 @@
 /** What INFO says about commands, errors and rates. */
 import type { RunnableCommand, LookupCounters } from "../../engine/commands/command.ts";
 import { DurationCounts } from "../../platform/os/duration-counts.ts";
-import { RecentWork } from "./queued-work.ts";
-import type { KeyspaceEvents } from "../pubsub/keyspace-events.ts";
+import type { TlsStatistics } from "./tls-statistics.ts";
+
+/** The fixed cost of a write, which is not measured. */
+const WRITE_MICROSECONDS = 2;
+/** The minimum estimate for a potentially slow write, such as a script or a union, because fast calls say little about the next one. */
+export const UNCERTAIN_MICROSECONDS_MIN = 50;
+/** The window of the moving average. One sample at most doubles the estimate, because the machine may have stalled. */
+const REMEMBERED_WRITES = 16;
+
+/**
+ * Estimates the apply time of this node's writes in flight. Every later write on any node waits for them, and their size is a poor measure:
+ * 5 MB of scripts can outlast any timeout. Network and disk time do not count, so pipelines can still fill a high-latency link.
+ */
+export class QueuedWork {
+  /** An integer, so that it returns exactly to 0 when all writes have completed. */
+  microseconds = 0;
+  readonly #microsecondsMax: number;
+
+  constructor(workMsMax: number) {
+    this.#microsecondsMax = workMsMax * 1000;
+  }
+
+  /** A client may use as much as is still free. So a single client gets half, and several converge to equal shares. */
+  hasRoom(ownMicroseconds: number): boolean {
+    return ownMicroseconds < this.#microsecondsMax - this.microseconds;
+  }
+}
+
+/** The moving average of one command's apply time. */
+export class RecentWork {
+  #microseconds = 1;
+
+  took(tookMs: number): void {
+    const known = this.#microseconds;
+    const change = (tookMs * 1000 - known) / REMEMBERED_WRITES;
+    this.#microseconds = Math.max(1, known + Math.min(change, known));
+  }
+
+  expectedMicroseconds(isShort: boolean): number {
+    const least = isShort ? 0 : UNCERTAIN_MICROSECONDS_MIN;
+    return Math.max(least, Math.round(this.#microseconds) + WRITE_MICROSECONDS);
+  }
+}
 
 /**
  * Commands whose duration hardly depends on the data. Reading the clock twice would be a large part of their cost, so only one call in 64
@@ -94,7 +135,8 @@ export class CommandCounts {
   rejectedCalls = 0;
   /** Calls that ran and replied with an error. */
   failedCalls = 0;
-  #histogram: LatencyHistogram | null = null;
+  /** The distribution of the timed calls; null if there were none, or `latency-tracking` is off. */
+  latency: LatencyHistogram | null = null;
   #cameAtMs = -Infinity;
 
   constructor(name: string) {
@@ -105,11 +147,6 @@ export class CommandCounts {
   /** For the fastest commands, this is estimated by timing one call in 64. */
   get microseconds(): number {
     return this.timedCalls === 0 ? 0 : (this.timedMicroseconds / this.timedCalls) * this.calls;
-  }
-
-  /** The distribution of the timed calls; null if there were none, or `latency-tracking` is off. */
-  get latency(): LatencyHistogram | null {
-    return this.#histogram;
   }
 
   /** Records the arrival of a potentially slow call, and returns whether the command is frequent. */
@@ -123,39 +160,7 @@ export class CommandCounts {
   addTimed(milliseconds: number, isTracked: boolean): void {
     this.timedCalls++;
     this.timedMicroseconds += milliseconds * 1000;
-    if (isTracked) (this.#histogram ??= new LatencyHistogram()).add(milliseconds);
-  }
-}
-
-/** Reads count their hits and misses where INFO and CONFIG RESETSTAT find them. */
-export class KeyspaceLookups implements LookupCounters {
-  readonly #counters: ServerCounters;
-
-  readonly #events: Pick<KeyspaceEvents, "keyMissed">;
-
-  constructor(counters: ServerCounters, events: Pick<KeyspaceEvents, "keyMissed">) {
-    this.#counters = counters;
-    this.#events = events;
-  }
-
-  missed(buffer: Uint8Array, start: number, end: number, database: number): void {
-    this.#events.keyMissed(buffer, start, end, database);
-  }
-
-  get hits(): number {
-    return this.#counters.keyspaceHits;
-  }
-
-  set hits(value: number) {
-    this.#counters.keyspaceHits = value;
-  }
-
-  get misses(): number {
-    return this.#counters.keyspaceMisses;
-  }
-
-  set misses(value: number) {
-    this.#counters.keyspaceMisses = value;
+    if (isTracked) (this.latency ??= new LatencyHistogram()).add(milliseconds);
   }
 }
 
@@ -169,14 +174,23 @@ export class ServerCounters {
   writes = 0;
   netInputBytes = 0;
   netOutputBytes = 0;
-  keyspaceHits = 0;
+  /** Reads count their hits and misses here. */
+  readonly lookups: LookupCounters = { hits: 0, misses: 0 };
   /** The hits that CONFIG RESETSTAT has removed from `keyspaceHits`. */
   keyspaceHitsBeforeReset = 0;
-  keyspaceMisses = 0;
+
   expiredKeys = 0;
   evictedKeys = 0;
   errorReplies = 0;
   protocolErrors = 0;
+
+  get keyspaceHits(): number {
+    return this.lookups.hits;
+  }
+
+  get keyspaceMisses(): number {
+    return this.lookups.misses;
+  }
 }
 
 /** Bounds the number of distinct error codes, because scripts can invent their own. */
@@ -186,32 +200,6 @@ const CODE_LENGTH_MAX = 30;
 /** Line breaks end a code like spaces do, so that a script's error cannot inject lines into INFO. */
 const CODE_END = /[ \r\n]/;
 
-/** Counts error replies by code. */
-export class ErrorCounts {
-  readonly #counters: ServerCounters;
-  readonly #byCode = new Map<string, number>();
-
-  constructor(counters: ServerCounters) {
-    this.#counters = counters;
-  }
-
-  count(code: string): void {
-    this.#counters.errorReplies++;
-    const counted = this.#byCode.get(code);
-    if (counted !== undefined || this.#byCode.size < CODES_MAX) {
-      this.#byCode.set(code, (counted ?? 0) + 1);
-    }
-  }
-
-  list(): readonly (readonly [string, number])[] {
-    return [...this.#byCode].toSorted((one, other) => (one[0] < other[0] ? -1 : 1));
-  }
-
-  reset(): void {
-    this.#byCode.clear();
-  }
-}
-
 /** An error without a code counts as ERR. */
 export function codeOf(text: string): string {
   const end = text.search(CODE_END);
@@ -220,15 +208,11 @@ export function codeOf(text: string): string {
 
 const RATE_SAMPLES = 16;
 
-interface Resettable {
-  reset(): void;
-}
-
 export class Statistics {
-  readonly errorCounts: ErrorCounts;
   /** The durations of a sample of non-write calls. CONFIG RESETSTAT does not reset them. */
   readonly durations: DurationCounts = new DurationCounts();
   readonly #counters: ServerCounters;
+  readonly #errors = new Map<string, number>();
   readonly #byCommand = new Map<RunnableCommand, CommandCounts>();
   /** Caches the last lookup, because each request needs its counts several times. */
   #lastCommand: RunnableCommand | null = null;
@@ -236,19 +220,20 @@ export class Statistics {
   readonly #operations = new RateSampler();
   readonly #inputBytes = new RateSampler();
   readonly #outputBytes = new RateSampler();
-  readonly #others: readonly Resettable[];
+  readonly #tls: TlsStatistics;
 
-  /** CONFIG RESETSTAT also resets `others`. */
-  constructor(counters: ServerCounters, others: readonly Resettable[] = []) {
+  constructor(counters: ServerCounters, tls: TlsStatistics) {
     this.#counters = counters;
-    this.#others = others;
-    this.errorCounts = new ErrorCounts(counters);
+    this.#tls = tls;
   }
 
   of(command: RunnableCommand): CommandCounts {
     if (command === this.#lastCommand) return this.#lastCounts;
     this.#lastCommand = command;
-    return (this.#lastCounts = this.#byCommand.get(command) ?? this.#add(command));
+    let counts = this.#byCommand.get(command);
+    if (counts === undefined)
+      this.#byCommand.set(command, (counts = new CommandCounts(command.name)));
+    return (this.#lastCounts = counts);
   }
 
   /** Takes a sample of the running counters; the server calls it a few times a second. */
@@ -276,25 +261,27 @@ export class Statistics {
 
   /** Error reply counts, sorted by error code such as "ERR" or "NOAUTH". */
   errors(): readonly (readonly [string, number])[] {
-    return this.errorCounts.list();
+    return [...this.#errors].toSorted((one, other) => (one[0] < other[0] ? -1 : 1));
+  }
+
+  countError(code: string): void {
+    this.#counters.errorReplies++;
+    const counted = this.#errors.get(code);
+    if (counted !== undefined || this.#errors.size < CODES_MAX)
+      this.#errors.set(code, (counted ?? 0) + 1);
   }
 
   /** CONFIG RESETSTAT. */
   reset(): void {
     this.#byCommand.clear();
     this.#lastCommand = null;
-    this.errorCounts.reset();
+    this.#errors.clear();
     const counters = this.#counters;
     const keyspaceHitsBeforeReset = counters.keyspaceHitsBeforeReset + counters.keyspaceHits;
-    Object.assign(counters, new ServerCounters(), { keyspaceHitsBeforeReset });
-    for (const other of this.#others) other.reset();
+    const lookups = Object.assign(counters.lookups, { hits: 0, misses: 0 });
+    Object.assign(counters, new ServerCounters(), { lookups, keyspaceHitsBeforeReset });
+    this.#tls.reset();
     for (const sampler of [this.#operations, this.#inputBytes, this.#outputBytes]) sampler.reset();
-  }
-
-  #add(command: RunnableCommand): CommandCounts {
-    const counts = new CommandCounts(command.name);
-    this.#byCommand.set(command, counts);
-    return counts;
   }
 }
 

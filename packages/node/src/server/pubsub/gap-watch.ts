@@ -10,16 +10,9 @@
  * Positions carry the age of the last message, so a client that subscribed after it is not affected. No clocks are compared.
  */
 import { z } from "zod";
-import {
-  MESSAGE_GRACE_TICKS,
-  POSITION_POLL_TICKS,
-  POSITION_REPORT_MS,
-  POSITIONS_MAX,
-  SILENT_POLLS_MAX,
-} from "./limits.ts";
+import * as limits from "./limits.ts";
 import { readHead, readOrigin, type BatchOrigin } from "./message-batch.ts";
-import type { NodeRequests, Peer } from "./peer-questions.ts";
-import type { PubSubTransport } from "./transport.ts";
+import type { NodeRequests, Peer, PubSubTransport } from "./peer-questions.ts";
 
 /** The messages of PUBLISH, of SPUBLISH, or of either. */
 export type MessageKind = "plain" | "shard" | "any";
@@ -164,7 +157,7 @@ export class GapWatch {
   tick(): void {
     for (const stream of this.#streams.values()) this.#checkAwaited(stream);
     if (!this.#ports.hasSubscribers()) this.#contacts.clear();
-    else if (this.#ticks++ % POSITION_POLL_TICKS === 0) this.#poll();
+    else if (this.#ticks++ % limits.POSITION_POLL_TICKS === 0) this.#poll();
   }
 
   #checkAwaited(stream: Stream): void {
@@ -197,20 +190,14 @@ export class GapWatch {
       over: (silent) => {
         for (const peer of silent) {
           const contact = this.#contact(peer, poll);
-          if (poll - contact.heardPoll >= SILENT_POLLS_MAX) this.#gone(peer, contact, to);
+          if (poll - contact.heardPoll >= limits.SILENT_POLLS_MAX) this.#gone(peer, contact, to);
         }
       },
     });
   }
 
   #contact({ name }: Peer, poll: number): Contact {
-    const contact = this.#contacts.get(name) ?? {
-      incarnation: null,
-      heardPoll: poll,
-      isGone: false,
-    };
-    this.#contacts.set(name, contact);
-    return contact;
+    return this.#contacts.getOrInsert(name, { incarnation: null, heardPoll: poll, isGone: false });
   }
 
   /**
@@ -251,7 +238,7 @@ export class GapWatch {
     for (const [index, own] of this.#own.entries())
       add(`${nodeId}/${incarnation}`, KINDS[index], own);
     for (const { run, kind, heard } of this.#streams.values()) {
-      if (heard !== null && nowMs - heard.atMs < POSITION_REPORT_MS) add(run, kind, heard);
+      if (heard !== null && nowMs - heard.atMs < limits.POSITION_REPORT_MS) add(run, kind, heard);
     }
     return { incarnation, positions };
   }
@@ -260,7 +247,7 @@ export class GapWatch {
     const key = `${kind} ${run}`;
     let stream = this.#streams.get(key);
     if (stream === undefined) {
-      if (this.#streams.size === POSITIONS_MAX)
+      if (this.#streams.size === limits.POSITIONS_MAX)
         this.#streams.delete(this.#streams.keys().next().value!);
       stream = { run, kind, count: 0, heard: null, awaited: null };
       this.#streams.set(key, stream);
@@ -271,6 +258,6 @@ export class GapWatch {
 
 function awaitMark(stream: Stream, mark: Mark): void {
   if (mark.count <= stream.count) return;
-  stream.awaited ??= { oldest: mark.count, newest: mark, ticksLeft: MESSAGE_GRACE_TICKS };
+  stream.awaited ??= { oldest: mark.count, newest: mark, ticksLeft: limits.MESSAGE_GRACE_TICKS };
   if (mark.count > stream.awaited.newest.count) stream.awaited.newest = mark;
 }

@@ -4,16 +4,9 @@
  */
 import type { NodeId } from "@ferrite/raft";
 import type { MessageWord } from "../../cluster/replica/transport.ts";
-import {
-  HELD_BYTES_MAX,
-  HELD_MS_MAX,
-  BATCH_BYTES_MAX,
-  DUE_BYTES_MAX,
-  DELIVERIES_PER_TICK_MAX,
-} from "./limits.ts";
-import { readHead, readMessages } from "./message-batch.ts";
-import { countsOf } from "./outbox.ts";
-import type { PubSubTransport } from "./transport.ts";
+import * as limits from "./limits.ts";
+import { readHead, readMessages, countsOf } from "./message-batch.ts";
+import type { PubSubTransport } from "./peer-questions.ts";
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 
 export interface DueBatchesPorts {
@@ -57,13 +50,13 @@ export class DueBatches {
 
   /** Call when sending has caught up. */
   goOn(): void {
-    let handoutsLeft = this.#isPlanned ? 0 : DELIVERIES_PER_TICK_MAX;
+    let handoutsLeft = this.#isPlanned ? 0 : limits.DELIVERIES_PER_TICK_MAX;
     // Delivering the whole backlog at once could exceed a subscriber's output buffer limit.
-    let bytesLeft = BATCH_BYTES_MAX;
+    let bytesLeft = limits.BATCH_BYTES_MAX;
     while (this.#batches.length > 0) {
       const batch = this.#batches[0];
       const { bytes, receivers, done } = batch;
-      const mayWait = this.#sizeBytes <= DUE_BYTES_MAX;
+      const mayWait = this.#sizeBytes <= limits.DUE_BYTES_MAX;
       if (mayWait && receivers.length === 0 && this.#ports.isSendingBehind()) return;
       const publications = (batch.publications ??= this.#ports.hasSubscribers()
         ? readMessages(bytes)
@@ -138,13 +131,13 @@ export class Inbox {
     }
     sender.held.push({ requestId, afterIndex, bytes, sinceMs: this.#ports.nowMs() });
     sender.heldBytes += bytes.length;
-    if (sender.heldBytes > HELD_BYTES_MAX) this.#release(from, sender, () => true);
+    if (sender.heldBytes > limits.HELD_BYTES_MAX) this.#release(from, sender, () => true);
     else if (sender.held.length === 1) this.#catchUp(from, sender);
   }
 
   /** Call periodically, so that batches are not held indefinitely without a leader. */
   releaseLate(): void {
-    const latestMs = this.#ports.nowMs() - HELD_MS_MAX;
+    const latestMs = this.#ports.nowMs() - limits.HELD_MS_MAX;
     for (const [from, sender] of this.#senders) {
       this.#release(from, sender, ({ sinceMs }) => sinceMs <= latestMs);
     }

@@ -11,6 +11,8 @@
  */
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 
+const COUNT_BYTES = 4;
+
 const HEAD_BYTES = 16;
 const MESSAGE_HEAD_BYTES = 9;
 const FIRST_BYTES = 512;
@@ -148,4 +150,20 @@ export function readMessages(bytes: Buffer): readonly Publication[] {
     at = end;
   }
   return messages;
+}
+
+/** The receiver count of each message as u32; empty if all are 0. */
+export function countsOf(receivers: readonly number[]): Buffer {
+  if (receivers.every((count) => count === 0)) return Buffer.alloc(0);
+  const bytes = Buffer.allocUnsafe(receivers.length * COUNT_BYTES);
+  for (const [index, count] of receivers.entries()) bytes.writeUInt32LE(count, index * COUNT_BYTES);
+  return bytes;
+}
+
+/** Decodes the output of `countsOf`. */
+export function addCounts(receivers: Float64Array | number[], bytes: Buffer): void {
+  const count = Math.min(receivers.length, Math.floor(bytes.length / COUNT_BYTES));
+  for (let index = 0; index < count; index++) {
+    receivers[index] += bytes.readUInt32LE(index * COUNT_BYTES);
+  }
 }

@@ -4,20 +4,117 @@
  * batch per round trip instead of twenty.
  */
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
+import * as limits from "./limits.ts";
+import { MessageBatch, addCounts, countsOf, type BatchOrigin } from "./message-batch.ts";
 import {
-  BATCH_BYTES_MAX,
-  GATHER_MESSAGES_MIN,
-  GATHER_MS_MAX,
-  GATHER_PAUSE_BATCHES,
-} from "./limits.ts";
-import { MessageBatch, type BatchOrigin } from "./message-batch.ts";
-import type { PeerQuestions } from "./peer-questions.ts";
-import type { PubSubTransport } from "./transport.ts";
+  PeerQuestions,
+  relayWithoutPeers,
+  type Peer,
+  type PeerGroup,
+  type PubSubTransport,
+} from "./peer-questions.ts";
+import type { ShardsView } from "../../cluster/shards/shards-view.ts";
+import { joinedShards, type ShardMember, type SlotMap } from "../../engine/shards/slot-map.ts";
+import type { MessageWord } from "../../cluster/replica/transport.ts";
+import { asBuffer } from "../../engine/state-machine/batch.ts";
+import type { DueBatches } from "./inbox.ts";
+import { PEER_REPLY_BYTES_PER_MS, SHARD_BATCH_TIMEOUT_MS } from "./limits.ts";
+
+const KIND = "publish";
+/** A request of peer-questions.ts. */
+const REQUEST_KIND = "node";
+
+export interface OtherShardsPorts extends Pick<OutboxPorts, "after" | "unconfirmed" | "origin"> {
+  readonly post: Pick<PubSubTransport, "incarnation" | "soon">;
+  readonly shards: ShardsView;
+  readonly due: DueBatches;
+
+  readonly nowMs: () => number;
+  /** Counts the local receivers of a message from another shard. */
+  delivered(count: number): void;
+  /** See GapWatch.arrived. */
+  arrived(batch: Buffer): void;
+  /** See NodeRequests.answer. */
+  answer(request: Buffer): Buffer | null;
+}
+
+/**
+ * PUBLISH between shards. Every batch goes to every node of the other shards, as it does to the members of this one, and each replies
+ * with its receivers. The log position in a batch means nothing in another shard, so it is delivered at once.
+ */
+export class OtherShards implements PeerGroup {
+  readonly #shards: ShardsView;
+  readonly questions: PeerQuestions;
+  readonly outbox: Outbox;
+  /** The nodes of the other shards by name, according to `#map`. */
+  #nodes = new Map<string, { readonly shardId: number; readonly member: ShardMember }>();
+  #map: SlotMap | null = null;
+
+  constructor(ports: OtherShardsPorts) {
+    const { shards, due } = ports;
+    this.#shards = shards;
+    const post: PubSubTransport = {
+      ...relayWithoutPeers(),
+      soon: (run) => ports.post.soon(run),
+      incarnation: ports.post.incarnation,
+      peers: () => [...this.#currentNodes().keys()],
+      others: () => [...this.#currentNodes().keys()],
+      send: (name, word) => this.#send(name, word),
+    };
+    this.questions = new PeerQuestions(post, ports.nowMs);
+    this.outbox = new Outbox({ ...ports, post, questions: this.questions });
+    shards.calls.serve(REQUEST_KIND, (body, reply) => {
+      const answer = body instanceof Uint8Array ? ports.answer(asBuffer(body)) : null;
+      if (answer === null) reply({ ok: false, errorText: "ERR malformed request", isSent: true });
+      else reply({ ok: true, body: answer });
+    });
+    shards.calls.serve(KIND, (body, reply) => {
+      if (!(body instanceof Uint8Array)) {
+        return reply({ ok: false, errorText: "ERR malformed batch of messages", isSent: true });
+      }
+      const batch = asBuffer(body);
+      ports.arrived(batch);
+      due.add(batch, (receivers) => {
+        for (const count of receivers) ports.delivered(count);
+        reply({ ok: true, body: countsOf(receivers) });
+      });
+    });
+  }
+
+  peers(): readonly Peer[] {
+    return [...this.#currentNodes()].map(([name, { shardId }]) => ({ name, shardId }));
+  }
+
+  #currentNodes(): ReadonlyMap<string, { shardId: number; member: ShardMember }> {
+    const { record } = this.#shards.slots;
+    if (record === null) return this.#nodes;
+    const { id, map } = record;
+    if (map !== this.#map) {
+      this.#map = map;
+      this.#nodes = new Map();
+      for (const { id: shardId, members } of joinedShards(map)) {
+        if (shardId === id) continue;
+        for (const member of members) this.#nodes.set(member.name, { shardId, member });
+      }
+    }
+    return this.#nodes;
+  }
+
+  #send(name: string, { kind, requestId, bytes }: MessageWord): boolean {
+    const { shardId, member } = this.#nodes.get(name)!;
+    const timeoutMs = SHARD_BATCH_TIMEOUT_MS + Math.ceil(bytes.length / PEER_REPLY_BYTES_PER_MS);
+    const call = { kind: kind === "messages" ? KIND : REQUEST_KIND, body: bytes, timeoutMs };
+    this.#shards.calls.callMember(shardId, member, call, (outcome) => {
+      if (outcome.ok && outcome.body instanceof Uint8Array) {
+        this.questions.answered(name, { kind: "receivers", requestId, bytes: outcome.body });
+      } else this.questions.failed(name, requestId);
+    });
+    return true;
+  }
+}
 
 /** Gets the number of receivers on other nodes. `isAlone` means that there are other nodes, and that none has confirmed the message. */
 export type Done = (receivers: number, isAlone: boolean) => void;
-
-const COUNT_BYTES = 4;
 
 export interface OutboxPorts {
   readonly post: PubSubTransport;
@@ -67,7 +164,7 @@ export class Outbox {
     this.#batch.add(publication, afterIndex ?? 0);
     this.#waiting.push(done);
     this.#gathering.reached(this.#batch.count);
-    if (this.#batch.sizeBytes >= BATCH_BYTES_MAX && !this.#followsApplied) this.#sendBatch();
+    if (this.#batch.sizeBytes >= limits.BATCH_BYTES_MAX && !this.#followsApplied) this.#sendBatch();
   }
 
   /** Defers `run` until the gathered messages are sent. Returns false, without running it, if none are being gathered. */
@@ -120,22 +217,6 @@ export class Outbox {
   }
 }
 
-/** Decodes the output of `countsOf`. */
-function addCounts(receivers: Float64Array, bytes: Buffer): void {
-  const count = Math.min(receivers.length, Math.floor(bytes.length / COUNT_BYTES));
-  for (let index = 0; index < count; index++) {
-    receivers[index] += bytes.readUInt32LE(index * COUNT_BYTES);
-  }
-}
-
-/** The receiver count of each message as u32; empty if all are 0. */
-export function countsOf(receivers: readonly number[]): Buffer {
-  if (receivers.every((count) => count === 0)) return Buffer.alloc(0);
-  const bytes = Buffer.allocUnsafe(receivers.length * COUNT_BYTES);
-  for (const [index, count] of receivers.entries()) bytes.writeUInt32LE(count, index * COUNT_BYTES);
-  return bytes;
-}
-
 interface GatheringPorts {
   after(milliseconds: number, run: () => void): void;
   /** Called when all expected messages have arrived, or on timeout. */
@@ -172,7 +253,7 @@ export class Gathering {
 
   /** Starts waiting for this many messages. */
   begin(messages: number): void {
-    if (messages < GATHER_MESSAGES_MIN) return;
+    if (messages < limits.GATHER_MESSAGES_MIN) return;
     if (this.#pauses > 0) {
       this.#pauses--;
       return;
@@ -180,9 +261,9 @@ export class Gathering {
     this.#awaited = messages;
     this.#came = 0;
     const turn = ++this.#begun;
-    this.#ports.after(GATHER_MS_MAX, () => {
+    this.#ports.after(limits.GATHER_MS_MAX, () => {
       if (turn !== this.#begun || !this.isOn) return;
-      if (this.#came * 2 < this.#awaited) this.#pauses = GATHER_PAUSE_BATCHES;
+      if (this.#came * 2 < this.#awaited) this.#pauses = limits.GATHER_PAUSE_BATCHES;
       this.#end();
     });
   }

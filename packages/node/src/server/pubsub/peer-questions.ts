@@ -6,11 +6,53 @@ import type { NodeId } from "@ferrite/raft";
 import type { MessageWord } from "../../cluster/replica/transport.ts";
 import { ReleasingMap } from "../../engine/state-machine/releasing-map.ts";
 import { PEER_REPLY_BYTES_PER_MS, PEER_REPLY_MS_MAX } from "./limits.ts";
-import type { PubSubTransport } from "./transport.ts";
 import { GLOB_BYTES_MAX } from "@ferrite/acl";
 import { NameSet } from "../../engine/commands/registry/name-map.ts";
 import type { SubscriptionKind } from "../../engine/commands/views/pubsub-view.ts";
 import { KINDS, type Subscriptions } from "./subscriptions.ts";
+import type { PubSubRelay } from "../../cluster/replica/peers/pubsub-relay.ts";
+import { addCounts } from "./message-batch.ts";
+
+/** The transport of messages to other nodes. */
+export type PubSubTransport = Pick<
+  PubSubRelay,
+  | "incarnation"
+  | "receiver"
+  | "peers"
+  | "nodeId"
+  | "monotonicMs"
+  | "others"
+  | "leads"
+  | "subscribers"
+  | "writeSubscribers"
+  | "send"
+  | "flush"
+  | "soon"
+  | "appliedIndex"
+  | "reachedIndex"
+  | "catchUp"
+>;
+
+/** A transport without peers. */
+export function relayWithoutPeers(): PubSubTransport {
+  return {
+    incarnation: 0,
+    receiver: null,
+    peers: () => [],
+    nodeId: "",
+    monotonicMs: () => 0,
+    others: () => [],
+    leads: () => false,
+    subscribers: () => null,
+    writeSubscribers: (_words, done) => done("ERR this server has no log"),
+    send: () => false,
+    flush: () => undefined,
+    soon: (run) => run(),
+    appliedIndex: () => 0,
+    reachedIndex: () => 0,
+    catchUp: (done) => done(true),
+  };
+}
 
 const HEAD: Buffer = Buffer.of(2, 255);
 
@@ -151,10 +193,7 @@ export class SubscriptionQuery {
     this.#questions.ask({
       kind: "subscriptionsAsk",
       bytes: Buffer.concat([head, ...writeNames(names)]),
-      answered: (bytes) => {
-        const reported = Math.min(names.length, Math.floor(bytes.length / NUMBER_BYTES));
-        for (let at = 0; at < reported; at++) counts[at] += bytes.readUInt32LE(at * NUMBER_BYTES);
-      },
+      answered: (bytes) => addCounts(counts, bytes),
       over: () => done(counts),
     });
   }
@@ -165,9 +204,8 @@ export class SubscriptionQuery {
     if (question.length < HEAD_BYTES || kind === undefined) return Buffer.alloc(0);
     const names = readNames(question, HEAD_BYTES);
     if (question[0] === ASKS_COUNTS) {
-      return Buffer.concat(
-        names.map((name) => number(this.#subscriptions.countForPeers(kind, name))),
-      );
+      const counts = names.map((name) => this.#subscriptions.countForPeers(kind, name));
+      return Buffer.concat(counts.map(number));
     }
     // Another version may allow longer patterns than this one.
     const [pattern = null] = names;

@@ -7,21 +7,96 @@ import { encodeReply } from "../../engine/resp/encoded-reply.ts";
 import { hasSlot, slotOf, type SlotRanges } from "../../engine/shards/slots.ts";
 import type { MessageReceiver } from "../../cluster/replica/peers/pubsub-relay.ts";
 import type { MessageWord } from "../../cluster/replica/transport.ts";
-import { Deliveries } from "./deliveries.ts";
+import { Deliveries, Subscriptions, KINDS } from "./subscriptions.ts";
 import { DueBatches, Inbox } from "./inbox.ts";
 import { LogLimiter } from "../../platform/logging/log-limiter.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { NameSet } from "../../engine/commands/registry/name-map.ts";
 import { GapWatch, type MessageKind } from "./gap-watch.ts";
-import { mayGetKeyspaceEvents } from "./keyspace-events.ts";
-import { NodeRequests, PeerQuestions, SubscriptionQuery } from "./peer-questions.ts";
+import {
+  NodeRequests,
+  PeerQuestions,
+  SubscriptionQuery,
+  type PubSubTransport,
+} from "./peer-questions.ts";
 import { ReplicatedCounts } from "./replicated-counts.ts";
 import { PEER_REPLY_MS_MAX } from "./limits.ts";
 import { emptyBatch } from "./message-batch.ts";
-import { OtherShards } from "./other-shards.ts";
-import { Outbox, type Done } from "./outbox.ts";
-import type { PubSubTransport } from "./transport.ts";
-import { Subscriptions, KINDS } from "./subscriptions.ts";
+import { OtherShards, Outbox, type Done } from "./outbox.ts";
+import { EventChannels, KeyEvent } from "../../engine/commands/key-event.ts";
+import type { KeyChangeListener } from "../../engine/state-machine/key-changes.ts";
+
+const PREFIXES = ["__keyspace@", "__keyevent@"];
+
+/** Whether a keyspace event may match these subscriptions. A pattern is judged by its text before the first special character. */
+export function mayGetKeyspaceEvents({ channel, pattern }: ClientSubscriptions): boolean {
+  const isEvent = (name: string): boolean => PREFIXES.some((prefix) => name.startsWith(prefix));
+  const mayMatch = (text: string): boolean => {
+    const specialAt = text.search(/[*?[\\]/);
+    const isOpen =
+      specialAt >= 0 && PREFIXES.some((each) => each.startsWith(text.slice(0, specialAt)));
+    return isOpen || isEvent(text);
+  };
+  return [...channel].some(isEvent) || [...pattern].some(mayMatch);
+}
+
+interface KeyspaceEventsPorts {
+  /** The enabled events and channels, as bits of `KeyEvent` and `EventChannels`. */
+  classes(): number;
+  readonly shards: Pick<ShardsView, "slots">;
+  deliver(publication: Publication): void;
+  missed(): void;
+}
+
+/** Publishes keyspace notifications (`notify-keyspace-events`) to this node's clients. */
+export class KeyspaceEvents {
+  readonly #ports: KeyspaceEventsPorts;
+
+  constructor(ports: KeyspaceEventsPorts) {
+    this.#ports = ports;
+  }
+
+  readonly keyEvent: KeyChangeListener["keyEvent"] = (
+    buffer,
+    start,
+    end,
+    kind,
+    event,
+    database,
+  ) => {
+    const classes = this.#ports.classes();
+    if ((classes & kind) === 0) return;
+    // The copy of a key that is being moved expires too, but only its owner reports that.
+    if (this.#ports.shards.slots.hides(buffer, start, end)) return;
+    const key = Buffer.from(buffer.subarray(start, end));
+    const name = Buffer.from(event, "latin1");
+    if ((classes & EventChannels.Keyspace) !== 0) {
+      this.#notify(`__keyspace@${database}__:`, key, name);
+    }
+    if ((classes & EventChannels.Keyevent) !== 0) {
+      this.#notify(`__keyevent@${database}__:`, name, key);
+    }
+  };
+
+  /** Reports a read that missed the key `buffer[start, end)`. */
+  keyMissed(buffer: Uint8Array, start: number, end: number, database: number): void {
+    this.keyEvent(buffer, start, end, KeyEvent.Missed, "keymiss", database);
+  }
+
+  /** Changes that arrive in a snapshot send no events. As in Redis, neither does FLUSHALL. */
+  stateReplaced(): void {
+    if ((this.#ports.classes() & (EventChannels.Keyspace | EventChannels.Keyevent)) !== 0)
+      this.#ports.missed();
+  }
+
+  #notify(prefix: string, channel: Buffer, message: Buffer): void {
+    this.#ports.deliver({
+      isShard: false,
+      channel: Buffer.concat([Buffer.from(prefix, "latin1"), channel]),
+      message,
+    });
+  }
+}
 
 const LOG_INTERVAL_MS = 10_000;
 const UNCONFIRMED =
@@ -88,39 +163,35 @@ export class PubSub implements MessageReceiver {
   readonly #logLimiter = new LogLimiter(LOG_INTERVAL_MS);
 
   constructor(ports: PubSubPorts) {
-    const { post } = ports;
+    const { post, shards } = ports;
     this.#ports = ports;
     const nowMs = (): number => ports.nowMs();
     this.#questions = new PeerQuestions(post, nowMs);
     this.everywhere = new SubscriptionQuery(this.#subscriptions, this.#questions);
-    const after: PubSubPorts["after"] = (milliseconds, run) => ports.after(milliseconds, run);
-    const soon = (run: () => void): void => post.soon(run);
-    const unconfirmed = (count: number): void => void (this.counters.unconfirmed += count);
-    const delivered = (count: number): void => void (this.counters.delivered += count);
-    const outbound = { after, unconfirmed, origin: () => this.#gaps.origin() };
-    this.outbox = new Outbox({ post, questions: this.#questions, ...outbound });
+    const { counters } = this;
+    const subscriptions = this.#subscriptions;
+    const shared = {
+      post,
+      shards,
+      nowMs,
+      after: (milliseconds: number, run: () => void): void => ports.after(milliseconds, run),
+      unconfirmed: (count: number): void => void (counters.unconfirmed += count),
+      delivered: (count: number): void => void (counters.delivered += count),
+      origin: () => this.#gaps.origin(),
+      arrived: (batch: Buffer, from?: NodeId): void => this.#gaps.arrived(batch, from ?? null),
+      answer: (request: Buffer) => this.requests.answer(request, false),
+    };
+    this.outbox = new Outbox({ ...shared, questions: this.#questions });
     this.due = new DueBatches({
       deliverRun: (publications, receivers) => this.#deliveries.deliverRun(publications, receivers),
-      hasSubscribers: () => !this.#subscriptions.isEmpty,
+      hasSubscribers: () => !subscriptions.isEmpty,
       isSendingBehind: () => ports.isSendingBehind(),
-      soon,
+      soon: (run) => post.soon(run),
     });
-    const inbound = { nowMs, due: this.due, delivered };
-    const arrived = (batch: Buffer, from?: NodeId): void => this.#gaps.arrived(batch, from ?? null);
-    this.#inbox = new Inbox({ post, ...inbound, arrived });
-    const { shards } = ports;
-    this.#otherShards = new OtherShards({
-      shards,
-      soon,
-      incarnation: post.incarnation,
-      arrived,
-      answer: (request) => this.requests.answer(request, false),
-      ...outbound,
-      ...inbound,
-    });
+    this.#inbox = new Inbox({ ...shared, due: this.due });
+    this.#otherShards = new OtherShards({ ...shared, due: this.due });
     const peers = () => post.others().map((name) => ({ name, shardId: null }));
     const requests = new NodeRequests([{ questions: this.#questions, peers }, this.#otherShards]);
-    const subscriptions = this.#subscriptions;
     this.requests = requests;
     this.#gaps = new GapWatch({
       post,
@@ -204,11 +275,6 @@ export class PubSub implements MessageReceiver {
     if (client.subscriptions !== null) this.counters.droppedClients++;
   }
 
-  /** Returns the number of distinct subscribed names of a kind on this node. */
-  size(kind: SubscriptionKind): number {
-    return this.#subscriptions.size(kind);
-  }
-
   /** Returns the distinct subscribed names in this shard that match `pattern`. For other nodes, it uses the replicated counts. */
   names(kind: SubscriptionKind, pattern: string | null): readonly string[] {
     const { post } = this.#ports;
@@ -224,6 +290,11 @@ export class PubSub implements MessageReceiver {
       (name) =>
         this.#subscriptions.count(kind, name) + (table?.count(kind, name, post.nodeId) ?? 0),
     );
+  }
+
+  /** Returns the number of distinct subscribed names of a kind on this node. */
+  size(kind: SubscriptionKind): number {
+    return this.#subscriptions.size(kind);
   }
 
   #less(remove: () => void): void {

@@ -9,17 +9,9 @@ import {
   isOfOtherShard,
   COUNTED_NAME_BYTES_MAX,
 } from "../../engine/state-machine/subscriber-table.ts";
-import {
-  COUNT_POLLS_MAX,
-  POSITION_POLL_TICKS,
-  SHARD_BATCH_TIMEOUT_MS,
-  COUNT_CHECK_TICKS,
-  COUNT_UPDATE_BYTES,
-  COUNT_WAIT_TICKS,
-} from "./limits.ts";
-import type { NodeRequests } from "./peer-questions.ts";
+import * as limits from "./limits.ts";
+import type { NodeRequests, PubSubTransport } from "./peer-questions.ts";
 import type { Subscriptions } from "./subscriptions.ts";
-import type { PubSubTransport } from "./transport.ts";
 import { NameSet } from "../../engine/commands/registry/name-map.ts";
 
 export interface CountFeedPorts {
@@ -67,7 +59,7 @@ export class CountFeed {
 
   /** Calls `done` when the shard has all changes so far. It does not wait for a shard that is failing or slow. */
   whenCurrent(done: () => void): void {
-    const isSlow = this.#state === "writing" && this.#ticks >= COUNT_WAIT_TICKS;
+    const isSlow = this.#state === "writing" && this.#ticks >= limits.COUNT_WAIT_TICKS;
     if (this.#state === "idle" || this.#state === "failed" || isSlow) done();
     else this.#waitingNext.push(done);
   }
@@ -89,8 +81,8 @@ export class CountFeed {
   /** `known` is the version that the shard has, or null if only a request can tell. */
   tick(known: string | null): void {
     this.#ticks++;
-    const isDue = this.#ticks >= COUNT_CHECK_TICKS;
-    if (this.#state === "writing" && this.#ticks >= COUNT_WAIT_TICKS) this.stopWaiting();
+    const isDue = this.#ticks >= limits.COUNT_CHECK_TICKS;
+    if (this.#state === "writing" && this.#ticks >= limits.COUNT_WAIT_TICKS) this.stopWaiting();
     else if (this.#state === "failed" && isDue) this.restart();
     else if (this.#state === "idle" && known !== null && known !== this.#version) {
       this.restart();
@@ -112,7 +104,7 @@ export class CountFeed {
     let bytes = 0;
     for (const kind of kinds) {
       for (const name of this.#changed[kind]) {
-        if (bytes >= COUNT_UPDATE_BYTES) break;
+        if (bytes >= limits.COUNT_UPDATE_BYTES) break;
         this.#changed[kind].delete(name);
         words.push(kind, name, String(subscriptions.count(kind, name)));
         bytes += kind.length + name.length;
@@ -226,7 +218,7 @@ export class ReplicatedCounts {
     const { post, shards, subscriptions } = this.#ports;
     const write: CountFeedPorts["write"] = (words, done) => {
       if (shardId === null) return this.#commit([post.nodeId, ...words], done);
-      const call = { kind: CALL, body: words, timeoutMs: SHARD_BATCH_TIMEOUT_MS };
+      const call = { kind: CALL, body: words, timeoutMs: limits.SHARD_BATCH_TIMEOUT_MS };
       return shards.calls.call(shardId, call, ({ ok }) => done(ok));
     };
     return new CountFeed({
@@ -267,11 +259,11 @@ export class ReplicatedCounts {
       if (!isOfOtherShard(source) && !present.has(source)) this.#drop(source);
     }
     const foreign = sources.filter(isOfOtherShard);
-    if (foreign.length === 0 || this.#ticks++ % POSITION_POLL_TICKS !== 0) return;
+    if (foreign.length === 0 || this.#ticks++ % limits.POSITION_POLL_TICKS !== 0) return;
     const before = this.#missedPolls;
     this.#missedPolls = new Map(foreign.map((source) => [source, (before.get(source) ?? 0) + 1]));
     for (const [source, polls] of this.#missedPolls)
-      if (polls > COUNT_POLLS_MAX) this.#drop(source);
+      if (polls > limits.COUNT_POLLS_MAX) this.#drop(source);
     requests.ask({
       name: POLL,
       body: null,

@@ -2,10 +2,9 @@
  * Distributes key changes to WATCH, tracking and keyspace notifications. Each listener is registered only while it has clients, so without
  * any, a write costs one check.
  */
-import type { KeyEvent } from "../../engine/commands/key-event.ts";
 import type { KeyChangeListener } from "../../engine/state-machine/key-changes.ts";
 
-export type KeyListener = Omit<KeyChangeListener, "listens">;
+export type KeyListener = Partial<Omit<KeyChangeListener, "listens">>;
 
 export class KeyEvents implements KeyChangeListener {
   /** Copied on write, so a listener that unregisters during a notification does not make others miss it. */
@@ -23,45 +22,40 @@ export class KeyEvents implements KeyChangeListener {
     this.#listeners = this.#listeners.filter((other) => other !== listener);
   }
 
-  keyChanged(
-    buffer: Uint8Array,
-    start: number,
-    end: number,
-    kind: KeyEvent,
-    database: number,
-  ): void {
-    for (const listener of this.#listeners) listener.keyChanged(buffer, start, end, kind, database);
-  }
+  readonly keyChanged: KeyChangeListener["keyChanged"] = (buffer, start, end, kind, database) => {
+    for (const listener of this.#listeners)
+      listener.keyChanged?.(buffer, start, end, kind, database);
+  };
 
-  keyEvent(
-    buffer: Uint8Array,
-    start: number,
-    end: number,
-    kind: KeyEvent,
-    event: string,
-    database: number,
-  ): void {
+  readonly keyEvent: KeyChangeListener["keyEvent"] = (
+    buffer,
+    start,
+    end,
+    kind,
+    event,
+    database,
+  ) => {
     for (const listener of this.#listeners) {
-      listener.keyEvent(buffer, start, end, kind, event, database);
+      listener.keyEvent?.(buffer, start, end, kind, event, database);
     }
-  }
+  };
 
-  keyOverdue(
-    buffer: Uint8Array,
-    start: number,
-    end: number,
-    fields: number,
-    database: number,
-  ): void {
+  readonly keyOverdue: Required<KeyChangeListener>["keyOverdue"] = (
+    buffer,
+    start,
+    end,
+    fields,
+    database,
+  ) => {
     for (const listener of this.#listeners)
       listener.keyOverdue?.(buffer, start, end, fields, database);
-  }
+  };
 
   allChanged(database: number | null): void {
-    for (const listener of this.#listeners) listener.allChanged(database);
+    for (const listener of this.#listeners) listener.allChanged?.(database);
   }
 
   stateReplaced(): void {
-    for (const listener of this.#listeners) listener.stateReplaced();
+    for (const listener of this.#listeners) listener.stateReplaced?.();
   }
 }

@@ -5,7 +5,6 @@
 import { NameMap, NameSet } from "../../engine/commands/registry/name-map.ts";
 import type { CommandSpec, RunnableCommand } from "../../engine/commands/command.ts";
 import { nameIn } from "../../engine/commands/arguments/database.ts";
-import type { KeyEvent } from "../../engine/commands/key-event.ts";
 import { extractKeys } from "../../engine/commands/registry/key-extraction.ts";
 import type {
   ClientView,
@@ -17,6 +16,7 @@ import { asBuffer } from "../../engine/state-machine/batch.ts";
 import { OldestEntries } from "../../platform/os/oldest-entries.ts";
 import { encodeReply } from "../../engine/resp/encoded-reply.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
+import type { KeyChangeListener } from "../../engine/state-machine/key-changes.ts";
 
 /** RESP2 clients receive invalidations on this channel, on the connection that they redirect to. */
 const CHANNEL = "__redis__:invalidate";
@@ -164,9 +164,9 @@ export interface TrackingPorts {
 
 export class Tracking {
   readonly #ports: TrackingPorts;
-  readonly #clients = new Set<ClientView>();
-  readonly #keys = new ReadKeys();
-  readonly #prefixes = new Prefixes();
+  readonly clients: Set<ClientView> = new Set();
+  readonly keys: ReadKeys = new ReadKeys();
+  readonly prefixes: Prefixes = new Prefixes();
   /**
    * Keys invalidated before their removal, so that further reads do not repeat that. Maps `nameIn` to the number of
    * expired fields.
@@ -178,28 +178,11 @@ export class Tracking {
     this.#ports = ports;
   }
 
-  get clientCount(): number {
-    return this.#clients.size;
-  }
-
-  get keyCount(): number {
-    return this.#keys.keyCount;
-  }
-
-  /** The number of tracked pairs of key and client. */
-  get itemCount(): number {
-    return this.#keys.itemCount;
-  }
-
-  get prefixCount(): number {
-    return this.#prefixes.count;
-  }
-
   /** Starts tracking, or changes the mode and adds prefixes. */
   begin(client: ClientView, mode: TrackingMode, prefixes: readonly string[]): void {
     const before = client.tracking?.prefixes ?? [];
     const added = mode.isBroadcast && prefixes.length === 0 ? [""] : prefixes;
-    for (const prefix of added) this.#prefixes.add(client, prefix);
+    for (const prefix of added) this.prefixes.add(client, prefix);
     const tracking: ClientTracking = {
       ...mode,
       prefixes: [...new NameSet([...before, ...added])].toSorted(),
@@ -211,17 +194,17 @@ export class Tracking {
     if (target !== undefined && target.notifiedOf !== "prefixes") {
       target.notifiedOf = mode.isBroadcast ? "prefixes" : "keys";
     }
-    this.#clients.add(client);
-    if (this.#clients.size === 1) this.#ports.listens(true);
+    this.clients.add(client);
+    if (this.clients.size === 1) this.#ports.listens(true);
   }
 
   end(client: ClientView): void {
     if (client.tracking === null) return;
-    this.#prefixes.remove(client, client.tracking.prefixes);
+    this.prefixes.remove(client, client.tracking.prefixes);
     client.tracking = null;
-    this.#clients.delete(client);
-    if (this.#clients.size > 0) return;
-    this.#keys.clear();
+    this.clients.delete(client);
+    if (this.clients.size > 0) return;
+    this.keys.clear();
     this.#overdue.clear();
     this.#ports.listens(false);
   }
@@ -233,7 +216,7 @@ export class Tracking {
     if (isScript || !command.flags.includes("readonly") || !remembers(client)) return;
     for (const { index } of extractKeys(command, argv) ?? []) {
       const key = argv.latin1(index);
-      this.#keys.add(key, client.id);
+      this.keys.add(key, client.id);
       read?.add(key);
     }
     this.keepWithinLimit();
@@ -241,7 +224,7 @@ export class Tracking {
 
   /** Records keys again that `ran` has collected. */
   renew(client: ClientView, read: ReadonlySet<string>): void {
-    for (const key of read) this.#keys.add(key, client.id);
+    for (const key of read) this.keys.add(key, client.id);
     this.keepWithinLimit();
   }
 
@@ -258,42 +241,31 @@ export class Tracking {
 
   // ---- changes --------------------------------------------------------------------------------------------------
 
-  keyChanged(
-    buffer: Uint8Array,
-    start: number,
-    end: number,
-    _kind: KeyEvent,
-    database: number,
-  ): void {
+  readonly keyChanged: KeyChangeListener["keyChanged"] = (buffer, start, end, _kind, database) => {
     const key = asBuffer(buffer).toString("latin1", start, end);
     if (this.#overdue.size > 0) this.#overdue.delete(nameIn(database, key));
     this.#changed(key, this.#ports.writer());
-  }
+  };
 
   /** A read has treated the key as expired before the leader removed it. Invalidates it now; the removal does so again. */
-  keyOverdue(
-    buffer: Uint8Array,
-    start: number,
-    end: number,
-    fields: number,
-    database: number,
-  ): void {
+  readonly keyOverdue: Required<KeyChangeListener>["keyOverdue"] = (
+    buffer,
+    start,
+    end,
+    fields,
+    database,
+  ) => {
     const key = asBuffer(buffer).toString("latin1", start, end);
     const name = nameIn(database, key);
     if (this.#overdue.get(name) === fields) return;
     if (this.#overdue.size >= OVERDUE_KEYS_MAX) this.#overdue.clear();
     this.#overdue.set(name, fields);
     this.#changed(key, null);
-  }
-
-  /** Events without a change invalidate nothing. */
-  keyEvent(): void {
-    return undefined;
-  }
+  };
 
   allChanged(): void {
-    for (const client of this.#clients) this.#notify(client, ALL_KEYS);
-    this.#keys.clear();
+    for (const client of this.clients) this.#notify(client, ALL_KEYS);
+    this.keys.clear();
     this.#overdue.clear();
   }
 
@@ -304,7 +276,7 @@ export class Tracking {
   /** Sends all pending broadcast invalidations. Call before output is flushed. */
   flushNotifications(): void {
     this.#earlyMessages = 0;
-    this.#prefixes.notify((client, invalidation) => {
+    this.prefixes.notify((client, invalidation) => {
       // Key names are data that these clients may no longer be allowed to see, but sending nothing would leave their
       // caches stale.
       this.#notify(client, this.#ports.knowsUsers() ? invalidation : ALL_KEYS);
@@ -313,7 +285,7 @@ export class Tracking {
 
   /** Like `flushNotifications`, before replying to a broadcast client. Returns false if the limit keeps invalidations pending. */
   flushNotificationsEarly(): boolean {
-    const messages = this.#earlyMessages + this.#prefixes.dueMessages;
+    const messages = this.#earlyMessages + this.prefixes.dueMessages;
     if (messages > EARLY_MESSAGES_MAX) return false;
     this.flushNotifications();
     this.#earlyMessages = messages;
@@ -324,17 +296,17 @@ export class Tracking {
   keepWithinLimit(): void {
     const max = this.#ports.keysMax();
     if (max === 0) return;
-    while (this.#keys.keyCount > max) this.#invalidate(this.#keys.oldest()!, null);
+    while (this.keys.keyCount > max) this.#invalidate(this.keys.oldest()!, null);
   }
 
   #changed(key: string, writer: ClientView | null): void {
-    this.#prefixes.changed(key, writer);
+    this.prefixes.changed(key, writer);
     this.#invalidate(key, writer);
   }
 
   #invalidate(key: string, writer: ClientView | null): void {
     let invalidation: Invalidation | null = null;
-    for (const id of this.#keys.take(key)) {
+    for (const id of this.keys.take(key)) {
       const client = this.#ports.clientById(id);
       const tracking = client?.tracking ?? null;
       if (client === undefined || tracking === null || tracking.isBroadcast) continue;
@@ -382,6 +354,7 @@ const NOBODY: ReadonlySet<number> = new Set();
 class ReadKeys {
   readonly #readers = new NameMap<Set<number>>();
   readonly #oldest = new OldestEntries(this.#readers);
+  /** The number of tracked pairs of key and client. */
   itemCount = 0;
 
   get keyCount(): number {

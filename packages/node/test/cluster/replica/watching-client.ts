@@ -3,7 +3,7 @@ import type { Replica } from "../../../src/cluster/replica/replica.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { KeyEvents } from "../../../src/server/redis/key-events.ts";
-import { Transaction, WatchedKeys } from "../../../src/server/redis/transactions/transaction.ts";
+import { Transaction, WatchedKeys } from "../../../src/server/redis/transaction.ts";
 import type { Pending, TestNode } from "./cluster.ts";
 
 const LIMITS = { transactionBytesMax: 1024 * 1024, watchedKeysMax: 1000 };

@@ -44,6 +44,7 @@ export class FakeNode {
     writes: 0,
     netInputBytes: 1000,
     netOutputBytes: 2000,
+    lookups: { hits: 5, misses: 6 },
     keyspaceHits: 5,
     keyspaceHitsBeforeReset: 0,
     keyspaceMisses: 6,

@@ -4,7 +4,7 @@ import { expect, it, vi } from "vitest";
 import { Glob } from "@ferrite/acl";
 import { scaled } from "../../../../../test/depth.ts";
 import type { Publication } from "../../../src/engine/commands/views/pubsub-view.ts";
-import { relayWithoutPeers } from "../../../src/server/pubsub/transport.ts";
+import { relayWithoutPeers } from "../../../src/server/pubsub/peer-questions.ts";
 import { PUSHED_STEP_BYTES } from "../../../src/server/redis/limits.ts";
 import type { RawClient } from "../redis/support/raw-client.ts";
 import { startTestServer, type TestServer } from "../redis/support/test-server.ts";

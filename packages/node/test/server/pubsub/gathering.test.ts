@@ -7,8 +7,11 @@ import {
   GATHER_PAUSE_BATCHES,
 } from "../../../src/server/pubsub/limits.ts";
 import { readMessages } from "../../../src/server/pubsub/message-batch.ts";
-import { PeerQuestions } from "../../../src/server/pubsub/peer-questions.ts";
-import { relayWithoutPeers, type PubSubTransport } from "../../../src/server/pubsub/transport.ts";
+import {
+  PeerQuestions,
+  relayWithoutPeers,
+  type PubSubTransport,
+} from "../../../src/server/pubsub/peer-questions.ts";
 
 function started() {
   const timers: (() => void)[] = [];

@@ -1,7 +1,11 @@
 import { expect, it } from "vitest";
 import type { Publication } from "../../../src/engine/commands/views/pubsub-view.ts";
-import { MessageBatch, readHead, readMessages } from "../../../src/server/pubsub/message-batch.ts";
-import { countsOf } from "../../../src/server/pubsub/outbox.ts";
+import {
+  MessageBatch,
+  readHead,
+  readMessages,
+  countsOf,
+} from "../../../src/server/pubsub/message-batch.ts";
 
 const MESSAGES: readonly Publication[] = [
   { isShard: false, channel: Buffer.from("news"), message: Buffer.from("hello") },

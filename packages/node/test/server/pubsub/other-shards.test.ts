@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { KeyEvent, readEventClasses } from "../../../src/engine/commands/key-event.ts";
 import { PEER_REPLY_MS_MAX } from "../../../src/server/pubsub/limits.ts";
-import { relayWithoutPeers } from "../../../src/server/pubsub/transport.ts";
+import { relayWithoutPeers } from "../../../src/server/pubsub/peer-questions.ts";
 import { FakeShards } from "../../cluster/shards/fake-shards.ts";
 import { request, type RawClient } from "../redis/support/raw-client.ts";
 import { startTestServer } from "../redis/support/test-server.ts";

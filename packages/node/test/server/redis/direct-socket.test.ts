@@ -4,8 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import type { ByteStream } from "../../../src/server/redis/sockets/byte-stream.ts";
-import { directSocket } from "../../../src/server/redis/sockets/direct-socket.ts";
+import { directSocket, type ByteStream } from "../../../src/server/redis/sockets/byte-stream.ts";
 import { until } from "./support/until.ts";
 
 /** More than the kernel buffers for a client that does not read. */
@@ -198,7 +197,7 @@ describe("other sockets", () => {
     const { binding } = internals;
     for (const [at, taken] of [() => ({}), refuse, undefined].entries()) {
       const moduleUrl = new URL(
-        `../../../src/server/redis/sockets/direct-socket.ts?${at}`,
+        `../../../src/server/redis/sockets/byte-stream.ts?${at}`,
         import.meta.url,
       );
       const fresh = (await import(moduleUrl.href)) as { directSocket: typeof directSocket };

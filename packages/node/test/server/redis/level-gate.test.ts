@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import type { RunnableCommand } from "../../../src/engine/commands/command.ts";
-import { LevelGate } from "../../../src/server/redis/client/level-gate.ts";
+import { LevelGate } from "../../../src/server/redis/client/connection-host.ts";
 import { FEATURE_LEVEL_MIN, RELEASED_LEVEL } from "../../../src/engine/feature-level.ts";
 
 const TABLE = createCommandTable();

@@ -17,7 +17,6 @@ function makeListener(options: Partial<ListenOptions>): Listener {
   const defaults = {
     optionalHosts: new Set<string>(),
     port: 0,
-    backlog: 10,
     keepaliveSeconds: 300,
   };
   const all = { hosts: ["127.0.0.1"], ...defaults, ...options };
@@ -81,7 +80,7 @@ describe("a listener", () => {
 describe.each([true, false])("with static reads %s", (staticReads) => {
   it("the server uses that mode, and serves pipelines, large values and half-closed clients", async () => {
     const test = await startTestServer({ staticReads });
-    // If this fails for `true`, Node.js has removed the internal API that static-read.ts uses.
+    // If this fails for `true`, Node.js has removed the internal API that client-reader.ts uses.
     expect(test.server.acceptor.reader.isStatic).toBe(staticReads);
     const client = await test.connect();
     const value = "0123456789".repeat(100_000);

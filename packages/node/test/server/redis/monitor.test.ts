@@ -101,7 +101,7 @@ describe("MONITOR", () => {
     expect(await monitor.ask("CLIENT", "LIST")).toContain(" flags=O ");
     expect(await monitor.ask("RESET")).toBe("+RESET\r\n");
     expect(await monitor.ask("PING")).toBe("+PONG\r\n");
-    expect(test.server.watch.monitors.count).toBe(0);
+    expect(test.server.watch.monitors.size).toBe(0);
   });
 
   it("ends with its connection", async () => {
@@ -110,6 +110,6 @@ describe("MONITOR", () => {
     await monitor.ask("MONITOR");
     monitor.destroy();
     const client = await test.connect();
-    while (test.server.watch.monitors.count > 0) await client.ask("PING");
+    while (test.server.watch.monitors.size > 0) await client.ask("PING");
   });
 });

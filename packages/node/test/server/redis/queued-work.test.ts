@@ -4,7 +4,7 @@ import { PASSING_WRITE_BYTES } from "../../../src/server/redis/client/client-tur
 import {
   RecentWork,
   UNCERTAIN_MICROSECONDS_MIN,
-} from "../../../src/server/monitoring/queued-work.ts";
+} from "../../../src/server/monitoring/statistics.ts";
 import { request } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";

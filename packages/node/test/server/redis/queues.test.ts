@@ -1,14 +1,16 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { Deferred, DeferredQueue } from "../../../src/server/redis/dispatch/deferred-queue.ts";
+import {
+  Deferred,
+  DeferredQueue,
+  WritesInFlight,
+} from "../../../src/server/redis/dispatch/pipeline-queues.ts";
 import {
   InputBuffer,
   SPARE_BUFFERS_MAX,
   SPARE_BYTES_MAX,
-} from "../../../src/server/redis/sockets/input-buffer.ts";
-import { QueuedWork } from "../../../src/server/monitoring/queued-work.ts";
-import { CommandCounts } from "../../../src/server/monitoring/statistics.ts";
-import { WritesInFlight } from "../../../src/server/redis/dispatch/writes-in-flight.ts";
+} from "../../../src/server/redis/sockets/client-reader.ts";
+import { QueuedWork, CommandCounts } from "../../../src/server/monitoring/statistics.ts";
 import { echo, ping } from "../../../src/server/commands/connection/basic-commands.ts";
 
 describe("the input buffer", () => {

@@ -4,7 +4,7 @@ import type { MemberView } from "../../../src/cluster/replica/replica-view.ts";
 import {
   LEADERLESS_ELECTION_TIMEOUTS_MAX,
   LeaderWatch,
-} from "../../../src/server/redis/sentinel/topology.ts";
+} from "../../../src/server/redis/sentinel/commands.ts";
 
 const ELECTION_TIMEOUT_MS = 500;
 const LIMIT_MS = LEADERLESS_ELECTION_TIMEOUTS_MAX * ELECTION_TIMEOUT_MS;

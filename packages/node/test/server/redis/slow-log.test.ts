@@ -77,7 +77,7 @@ describe("SLOWLOG", () => {
     await client.ask("XADD", "s", "1-1", "f", "v".repeat(100));
     for (const one of [client, reported]) one.send("HELLO 3", "CLIENT TRACKING on");
     reported.send("GET its");
-    await until(() => test.server.tracking.keyCount === 1);
+    await until(() => test.server.tracking.keys.keyCount === 1);
     client.send("CLIENT PAUSE 100000");
     await until(() => test.server.pause.isOn);
     reported.send("AUTH default canary");

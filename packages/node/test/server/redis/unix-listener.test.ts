@@ -27,7 +27,7 @@ function makeListener(options: { path?: string; permissions?: number } = {}): {
 } {
   const accepted: Socket[] = [];
   const listener = new UnixListener(
-    { path, permissions: 0o700, backlog: 10, ...options },
+    { path, permissions: 0o700, ...options },
     silentLogger,
     (socket) => {
       cleanups.push(() => socket.destroy());

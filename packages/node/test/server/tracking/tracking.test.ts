@@ -278,7 +278,7 @@ it("invalidates the oldest keys beyond tracking-table-max-keys", async () => {
   const client = await tracker(test);
   client.send("GET a", "GET b", "GET c", "GET d", "PING");
   await expectNext(client, `_\r\n_\r\n_\r\n${invalidate("a")}_\r\n${invalidate("b")}+PONG\r\n`);
-  expect(test.server.tracking.keyCount).toBe(2);
+  expect(test.server.tracking.keys.keyCount).toBe(2);
   test.change({ trackingKeysMax: 1 });
   await expectNext(client, invalidate("c"));
 });
@@ -291,5 +291,5 @@ it("INFO and CLIENT LIST show tracking clients", async () => {
   expect(list).toContain(" redir=0 ");
   expect(await client.ask("INFO", "everything")).toContain("tracking_clients:1\r\n");
   client.destroy();
-  await expect.poll(() => test.server.tracking.clientCount).toBe(0);
+  await expect.poll(() => test.server.tracking.clients.size).toBe(0);
 });

@@ -22,10 +22,48 @@ import type { PeerPolicy } from "../../../cluster/transport/options.ts";
 import type { TransportEvents } from "../../../cluster/replica/transport.ts";
 import type { ShardLinks } from "../../../cluster/shards/shard-links.ts";
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
-import { loadGenesis, persistGenesis, checkGenesisFits } from "../identity/genesis-file.ts";
+import {
+  loadGenesis,
+  persistGenesis,
+  checkGenesisFits,
+  type GenesisOwner,
+} from "../identity/genesis-file.ts";
 import { refuseSuperseded } from "../identity/promotion-files.ts";
 import { attachShardLinks } from "../../../cluster/shards/links/tls-shard-links.ts";
-import type { LocalNode } from "./local-node.ts";
+import type { FileSystem } from "@ferrite/storage";
+import type { Logger } from "pino";
+import type { NodeCertificates } from "./node-certificates.ts";
+import type { CommandTable } from "../../../engine/commands/registry/table.ts";
+import type { NodeShutdown, Parts } from "../shutdown/node-shutdown.ts";
+import type { StartProgress } from "./start-progress.ts";
+import type { Draining } from "../shutdown/draining.ts";
+import type { Settings } from "../../../config/settings.ts";
+
+/**
+ * The first stage of a start. `JoinedNode`, `RunningNode` and `ServingNode` each add the components of one more stage.
+ * What a node has before it knows its cluster.
+ */
+export interface LocalNode {
+  /** The configuration at the start. `settings` has the current one. */
+  readonly config: NodeConfig;
+  readonly settings: Settings;
+  /** The open file limit, or null if it is unknown. */
+  readonly openFiles: number | null;
+  readonly fileSystem: FileSystem;
+  readonly logger: Logger;
+  /** Aborts the wait for other nodes or for an operator. */
+  readonly signal: AbortSignal | undefined;
+  readonly progress: StartProgress;
+  /** Every component that must be closed is added here. */
+  readonly parts: Parts;
+  readonly certificates: NodeCertificates;
+  readonly identity: GenesisOwner;
+  /** Increases at every start. */
+  readonly incarnation: number;
+  readonly table: CommandTable;
+  readonly draining: Draining;
+  readonly ending: NodeShutdown;
+}
 
 export interface ClusterLinks {
   readonly genesis: Genesis;

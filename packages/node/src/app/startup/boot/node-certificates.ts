@@ -68,7 +68,13 @@ export class NodeCertificates {
   static async open(config: NodeConfig, ports: CertificatePorts): Promise<NodeCertificates> {
     const certificates = new NodeCertificates(() => ports.clock.nowMs());
     try {
-      for (const use of USES) await certificates.#open(use, config, ports);
+      const onEvent = (event: CredentialEvent): void =>
+        certificates.#record(credentialEvent(event));
+      for (const use of USES) {
+        const options = optionsOf(config, use);
+        if (options === null) continue;
+        certificates.#credentials.set(use, await openCredentials(options, { ports, onEvent }));
+      }
       return certificates;
     } catch (error) {
       certificates.close();
@@ -136,13 +142,6 @@ export class NodeCertificates {
 
   close(): void {
     for (const each of this.#credentials.values()) each.close();
-  }
-
-  async #open(use: NodeUse, config: NodeConfig, ports: CertificatePorts): Promise<void> {
-    const options = optionsOf(config, use);
-    if (options === null) return;
-    const onEvent = (event: CredentialEvent): void => this.#record(credentialEvent(event));
-    this.#credentials.set(use, await openCredentials(options, { ports, onEvent }));
   }
 
   #record(event: AuditEvent): void {

@@ -32,7 +32,7 @@ import { touchMemory } from "../../../platform/os/touch-memory.ts";
 import { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import { accessPorts } from "./access-ports.ts";
 import { FailStop } from "../shutdown/fail-stop.ts";
-import type { ClusterLinks } from "./join-cluster.ts";
+import type { ClusterLinks, LocalNode } from "./join-cluster.ts";
 import { keyspaceSeed } from "../identity/identity.ts";
 import { ColdTier, type ColdTierPorts } from "../../../cluster/replica/tiering/cold-tier.ts";
 import { ReplicaSignals } from "./replica-signals.ts";
@@ -50,7 +50,6 @@ import { noteCorruptSegment, takeCorruptSegment } from "../../../cluster/disk-re
 import { ReplayGate } from "../../../cluster/replica/tiering/replay-gate.ts";
 import { linkedMembers } from "../../../engine/membership/membership-service.ts";
 import type { AtRestService } from "../../../security/encryption-at-rest/at-rest-service.ts";
-import type { LocalNode } from "./local-node.ts";
 import { coldOpenFilesLimit } from "./client-limits.ts";
 
 /**
@@ -154,7 +153,7 @@ export interface RunningReplica {
   close(): Promise<void>;
 }
 
-export interface RunningDisk {
+interface RunningDisk {
   /** Its `ping` is a liveness check: the worker calls back unless it is blocked on the disk. A full disk does not count as blocked. */
   readonly log: WorkerLogWriter;
   readonly snapshots: TrackedSnapshots;
@@ -216,7 +215,7 @@ export async function openReplica(node: JoinedNode): Promise<RunningReplica> {
   serving = { machine };
   const recovered = safeMode.planReplay(disk.recovered);
   try {
-    await loadState({ ...disk, recovered }, machine, { node, cold, safeMode, events: signals });
+    await loadState({ ...disk, recovered }, machine, node, cold, safeMode, signals);
   } catch (error) {
     signals.distrustAfter(error);
     cold.files.close();
@@ -344,18 +343,14 @@ function replicaLimits(config: NodeConfig): ReplicaLimits {
   };
 }
 
-interface Loading {
-  readonly node: JoinedNode;
-  readonly cold: ColdTier;
-  readonly safeMode: SafeMode;
-  readonly events: ReplicaEvents;
-}
-
 /** Restores the snapshot into an empty state machine and applies the entries that precede the in-memory log. */
 async function loadState(
   { snapshots, snapshot, writer, recovered: { left, entries } }: GroupDisk,
   machine: StateMachine,
-  { node, cold, events, safeMode }: Loading,
+  node: JoinedNode,
+  cold: ColdTier,
+  safeMode: SafeMode,
+  events: ReplicaEvents,
 ): Promise<void> {
   const { progress } = node;
   if (snapshot !== null) {

@@ -2,10 +2,10 @@
  * `genesis.json` lists the founding members of the cluster. It is written once, durably, before the first vote. A node
  * that joins later stores the same list without being in it, so the file also names its owner.
  */
-import { writeFileDurably, type FileSystem } from "@ferrite/storage";
+import type { FileSystem } from "@ferrite/storage";
 import { z } from "zod";
 import type { Genesis, NodeIdentity } from "../../../engine/membership/member.ts";
-import { readJsonFile, findStoredParts } from "./json-file.ts";
+import { readJsonFile, findStoredParts, writeJsonFile } from "./json-file.ts";
 import { StartError } from "../errors.ts";
 import { hasPeersOrSeeds } from "../../../config/founders.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
@@ -118,8 +118,14 @@ export function loadGenesis(
 ): Genesis | null {
   const path = pathIn(dataDirectory);
   if (!fileSystem.exists(path)) {
-    refuseOrphans(fileSystem, dataDirectory, path);
-    return null;
+    // The file is written before the first log entry, so a log without it means that it was lost.
+    const { hasLog, hasSnapshot } = findStoredParts(fileSystem, dataDirectory);
+    if (!hasLog && !hasSnapshot) return null;
+    throw new StartError(
+      "MISSING_FILE",
+      `${path} is missing, but ${dataDirectory} holds the data of a node. Put the file back (it is the same on all members ` +
+        "of the cluster), or move the data directory away to start as a new node",
+    );
   }
   const stored = readJsonFile(fileSystem, path, genesisSchema);
   const { clusterId, members } = stored;
@@ -138,17 +144,6 @@ export function loadGenesis(
   return { clusterId, members };
 }
 
-/** The file is written before the first log entry, so a log without it means that it was lost. */
-function refuseOrphans(fileSystem: FileSystem, dataDirectory: string, path: string): void {
-  const { hasLog, hasSnapshot } = findStoredParts(fileSystem, dataDirectory);
-  if (!hasLog && !hasSnapshot) return;
-  throw new StartError(
-    "MISSING_FILE",
-    `${path} is missing, but ${dataDirectory} holds the data of a node. Put the file back (it is the same on all members ` +
-      "of the cluster), or move the data directory away to start as a new node",
-  );
-}
-
 /** Whether a restore or a recovery created this cluster. @throws StartError DAMAGED_FILE */
 export function wasRestored(fileSystem: FileSystem, dataDirectory: string): boolean {
   return readJsonFile(fileSystem, pathIn(dataDirectory), genesisSchema).restored;
@@ -162,6 +157,5 @@ export function persistGenesis(
   owner: NodeIdentity & { readonly isRestored?: boolean },
 ): void {
   const kind = owner.isRestored === true ? { format: 3, restored: true } : { format: 2 };
-  const text = `${JSON.stringify({ ...kind, owner: owner.id, ...genesis }, null, 2)}\n`;
-  writeFileDurably(fileSystem, pathIn(dataDirectory), Buffer.from(text));
+  writeJsonFile(fileSystem, pathIn(dataDirectory), { ...kind, owner: owner.id, ...genesis }, 2);
 }

@@ -7,10 +7,10 @@
  * IDs are kept, because other files refer to them.
  */
 import { randomUUID, createHash } from "node:crypto";
-import { writeFileDurably, type FileSystem } from "@ferrite/storage";
+import type { FileSystem } from "@ferrite/storage";
 import { z } from "zod";
 import type { NodeIdentity } from "../../../engine/membership/member.ts";
-import { readJsonFile, findStoredParts } from "./json-file.ts";
+import { readJsonFile, findStoredParts, writeJsonFile } from "./json-file.ts";
 import { StartError } from "../errors.ts";
 
 /** Holds the new files until they replace the old ones. */
@@ -86,14 +86,19 @@ export function persistIdentity(
 ): void {
   const { id, name, hasLog } = identity;
   const formerIds = identity.formerIds.slice(-FORMER_IDS_MAX);
-  write(fileSystem, pathIn(dataDirectory), {
-    format: 1,
-    id,
-    name,
-    incarnation: 0,
-    hasLog,
-    formerIds,
-  });
+  writeJsonFile(
+    fileSystem,
+    pathIn(dataDirectory),
+    {
+      format: 1,
+      id,
+      name,
+      incarnation: 0,
+      hasLog,
+      formerIds,
+    },
+    2,
+  );
 }
 
 function pathIn(dataDirectory: string): string {
@@ -122,7 +127,7 @@ export function loadIdentity(
   const { hasLog } = findStoredParts(fileSystem, at.dataDirectory);
   if (stored.hasLog && !hasLog) throw logLost(at.dataDirectory);
   const raised = { ...stored, incarnation: stored.incarnation + 1, hasLog };
-  write(fileSystem, path, raised);
+  writeJsonFile(fileSystem, path, raised, 2);
   return loaded(fileSystem, path, raised, isNew);
 }
 
@@ -145,7 +150,7 @@ export function renewIdentity(fileSystem: FileSystem, dataDirectory: string): Lo
     incarnation: stored.incarnation + 1,
     hasLog: false,
   };
-  write(fileSystem, path, renewed);
+  writeJsonFile(fileSystem, path, renewed, 2);
   return loaded(fileSystem, path, renewed, false);
 }
 
@@ -163,7 +168,7 @@ function loaded(
     isNew,
     isFirstStart: stored.incarnation === 1,
     logBegun: () => {
-      if (!stored.hasLog) write(fileSystem, path, { ...stored, hasLog: true });
+      if (!stored.hasLog) writeJsonFile(fileSystem, path, { ...stored, hasLog: true }, 2);
     },
   };
 }
@@ -195,10 +200,6 @@ function logLost(dataDirectory: string): StartError {
       "move it away: with an empty one this node rejoins its cluster under the same name with a " +
       "new node ID, and replaces its old membership",
   );
-}
-
-function write(fileSystem: FileSystem, path: string, identity: StoredIdentity): void {
-  writeFileDurably(fileSystem, path, Buffer.from(`${JSON.stringify(identity, null, 2)}\n`));
 }
 
 /** Derives the key hash seed from the cluster ID, so that SCAN cursors are valid on every node. */

@@ -1,5 +1,5 @@
 /** Reads and validates the small JSON files of a data directory, and detects which parts of a node exist. */
-import type { FileSystem } from "@ferrite/storage";
+import { writeFileDurably, type FileSystem } from "@ferrite/storage";
 import type { z } from "zod";
 import { decodeText, TextFileError } from "../../../platform/files/index.ts";
 import { StartError } from "../errors.ts";
@@ -19,6 +19,16 @@ export function readJsonFile<T>(fileSystem: FileSystem, path: string, schema: z.
   } finally {
     handle.close();
   }
+}
+
+/** Durable when it returns. */
+export function writeJsonFile(
+  fileSystem: FileSystem,
+  path: string,
+  value: object,
+  indent = 0,
+): void {
+  writeFileDurably(fileSystem, path, Buffer.from(`${JSON.stringify(value, null, indent)}\n`));
 }
 
 /** Accepts other encodings, because an editor may have saved the file after an operator opened it. */

@@ -1,5 +1,5 @@
 /** The files that record a standby's promotion. */
-import { writeFileDurably, type FileSystem } from "@ferrite/storage";
+import type { FileSystem } from "@ferrite/storage";
 import { z } from "zod";
 import {
   isOrderedSource,
@@ -9,7 +9,7 @@ import {
 } from "../../../cluster/standby/promotion-messages.ts";
 import { ORDER_LIFETIME_MS, type PromotionOrder } from "../../../cluster/standby/promotion.ts";
 import { genesisSchema } from "../../../cluster/transport/codec/hello.ts";
-import { readJsonFile } from "./json-file.ts";
+import { readJsonFile, writeJsonFile } from "./json-file.ts";
 import type { FormerCluster } from "../../../cluster/standby/supersession.ts";
 import { StartError } from "../errors.ts";
 
@@ -46,10 +46,7 @@ export function storeOrder(
   order: PromotionOrder | null,
 ): void {
   const path = pathIn(dataDirectory);
-  if (order !== null) {
-    const text = `${JSON.stringify({ format: 1, ...order }, null, 2)}\n`;
-    return writeFileDurably(fileSystem, path, Buffer.from(text));
-  }
+  if (order !== null) return writeJsonFile(fileSystem, path, { format: 1, ...order }, 2);
   if (fileSystem.exists(path)) fileSystem.remove(path);
   fileSystem.syncDirectory(dataDirectory);
 }
@@ -83,7 +80,7 @@ export function storeFormer(
   dataDirectory: string,
   former: FormerCluster,
 ): void {
-  write(fileSystem, `${dataDirectory}/${PROMOTED}`, former);
+  writeJsonFile(fileSystem, `${dataDirectory}/${PROMOTED}`, { format: 1, ...former });
 }
 
 /** Also deletes the node's own order and promotion, so that it neither forms a cluster nor stops another. */
@@ -94,7 +91,7 @@ export function storeSuperseded(
 ): void {
   const promoted = `${dataDirectory}/${PROMOTED}`;
   storeOrder(fileSystem, dataDirectory, null);
-  write(fileSystem, `${dataDirectory}/${SUPERSEDED}`, record);
+  writeJsonFile(fileSystem, `${dataDirectory}/${SUPERSEDED}`, { format: 1, ...record });
   if (fileSystem.exists(promoted)) fileSystem.remove(promoted);
   fileSystem.syncDirectory(dataDirectory);
 }
@@ -118,9 +115,4 @@ export function supersededError(by: string): StartError {
       "longer serves. Empty its data directory and add it to the new cluster. To read its data " +
       "first, run `ferrite recover --from-survivor` where no client can reach it",
   );
-}
-
-function write(fileSystem: FileSystem, path: string, record: object): void {
-  const text = `${JSON.stringify({ format: 1, ...record })}\n`;
-  writeFileDurably(fileSystem, path, Buffer.from(text));
 }

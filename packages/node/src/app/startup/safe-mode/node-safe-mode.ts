@@ -22,14 +22,7 @@ import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
 import type { LiveCredentials } from "../../../platform/tls/live-credentials.ts";
 import type { AuditService } from "../../../security/audit/audit-service.ts";
 import type { AuditEvent, AuditTrail } from "../../../security/audit/audit-trail.ts";
-import {
-  POLL_INTERVAL_MS,
-  removeMessage,
-  replyTo,
-  takeRequest,
-  writeMessage,
-  type OperatorRequest,
-} from "./operator-requests.ts";
+import * as operator from "./operator-requests.ts";
 import { ProgressRecorder } from "./progress-recorder.ts";
 import { loadVotes, saveVotes, type StateDirectory } from "./state-files.ts";
 import type { Socket } from "node:net";
@@ -76,7 +69,7 @@ async function listenWithNotice(
   // A closed Sentinel port makes clients ask another node.
   await listeners.open({ ...config, sentinelPort: null, sentinelTlsPort: null });
   return async () => {
-    await listeners.close();
+    listeners.close();
     for (const socket of sockets) socket.destroy();
   };
 }
@@ -133,7 +126,7 @@ export class NodeSafeMode {
   async open(machine: () => StateMachine): Promise<SafeMode> {
     const { config, nodeId, links } = this.#options;
     await this.recorder.started;
-    await removeMessage(config.dataDir, "notice");
+    await operator.removeMessage(config.dataDir, "notice");
     const safeMode: SafeMode = new SafeMode(this.recorder.atStart, loadVotes(this.#directory), {
       nodeId,
       lateWriteMsMax: config.aclMaxStalenessMs + config.proposalTimeoutMs + LATE_WRITE_MARGIN_MS,
@@ -160,8 +153,8 @@ export class NodeSafeMode {
       this.audit = audit;
       this.#record("entered", place, { reason: notice });
       // Discard a request file that is left over from an earlier process.
-      await removeMessage(config.dataDir, "request");
-      await writeMessage(config.dataDir, "notice", notice).catch(this.#fileFailed);
+      await operator.removeMessage(config.dataDir, "request");
+      await operator.writeMessage(config.dataDir, "notice", notice).catch(this.#fileFailed);
       closePorts = await listenWithNotice(this.#options, (isLocal) => noticeOf(command, isLocal));
       this.notice = notice;
       this.#options.onWaiting();
@@ -188,7 +181,7 @@ export class NodeSafeMode {
       await closePorts?.();
       // The records must be on disk before a retried command can kill the process.
       await audit.close();
-      await removeMessage(config.dataDir, "notice");
+      await operator.removeMessage(config.dataDir, "notice");
     }
   }
 
@@ -196,27 +189,29 @@ export class NodeSafeMode {
     const { config, signal } = this.#options;
     // Operator requests are refused while a member has not replied, so give the members time to reply first.
     const firstRequestMs = performance.now() + (hasPeers ? REPLY_AGE_MS_MAX : 0);
-    let voting: OperatorRequest | null = null;
+    let voting: operator.OperatorRequest | null = null;
     while (safeMode.isHolding) {
-      await pause(POLL_INTERVAL_MS, null, { signal });
+      await pause(operator.POLL_INTERVAL_MS, null, { signal });
       const isOpen = performance.now() >= firstRequestMs;
-      const request = isOpen ? await takeRequest(config.dataDir).catch(this.#fileFailed) : null;
+      const request = isOpen
+        ? await operator.takeRequest(config.dataDir).catch(this.#fileFailed)
+        : null;
       if (request !== null) {
         const refusal = this.#carryOut(safeMode, request);
         if (refusal === null && request.action === "skip") voting = request;
-        else await replyTo(config.dataDir, request, refusal).catch(this.#fileFailed);
+        else await operator.replyTo(config.dataDir, request, refusal).catch(this.#fileFailed);
       }
       safeMode.tick();
       if (voting === null) continue;
       const state = safeMode.votes.stateOf(voting.place);
       if (state === "voted") continue;
       const refusal = state === "skipped" ? null : VOTE_MESSAGES.refused;
-      await replyTo(config.dataDir, voting, refusal).catch(this.#fileFailed);
+      await operator.replyTo(config.dataDir, voting, refusal).catch(this.#fileFailed);
       voting = null;
     }
   }
 
-  #carryOut(safeMode: SafeMode, { action, place, uid }: OperatorRequest): string | null {
+  #carryOut(safeMode: SafeMode, { action, place, uid }: operator.OperatorRequest): string | null {
     const refusal =
       uid === 0 || uid === process.geteuid?.()
         ? safeMode.request(action, place)

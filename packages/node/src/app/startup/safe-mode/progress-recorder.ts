@@ -19,17 +19,7 @@ import {
 } from "../../../cluster/replica/safe-mode/command-position.ts";
 import type { CommandObserver } from "../../../engine/state-machine/apply-listener.ts";
 import { SMALL_THREAD_LIMITS } from "../../../platform/os/thread-memory.ts";
-import {
-  CLOSING,
-  INDEX,
-  MARKED,
-  PAUSED,
-  REQUESTED,
-  STEP,
-  TERM,
-  WRITTEN,
-  type SharedProgress,
-} from "./shared-progress.ts";
+import * as shared from "./shared-progress.ts";
 import { loadProgress, progressFile, type StateDirectory } from "./state-files.ts";
 import { startWorker } from "../../../platform/os/worker-thread.ts";
 
@@ -46,8 +36,8 @@ export class ProgressRecorder implements CommandObserver, BusyThread {
   readonly started: Promise<unknown>;
   readonly #worker: Worker;
   readonly #exited: Promise<unknown>;
-  readonly #entry = new Float64Array(new SharedArrayBuffer(8 * (TERM + 1)));
-  readonly #cells = new Int32Array(new SharedArrayBuffer(4 * (CLOSING + 1)));
+  readonly #entry = new Float64Array(new SharedArrayBuffer(8 * (shared.TERM + 1)));
+  readonly #cells = new Int32Array(new SharedArrayBuffer(4 * (shared.CLOSING + 1)));
   /**
    * The time left for tracing, which writes each new command to the file before it runs. Sampling misses a command that
    * kills the process at once, so tracing is on if the previous process made no progress or a command is already
@@ -59,7 +49,7 @@ export class ProgressRecorder implements CommandObserver, BusyThread {
     const stored = loadProgress(directory, logger);
     this.atStart = afterRestart(stored);
     this.#tracingMsLeft = stored.hasAdvanced && this.atStart.suspect === null ? 0 : TRACING_MS_MAX;
-    const workerData: SharedProgress = {
+    const workerData: shared.SharedProgress = {
       ...progressFile(directory),
       entry: this.#entry,
       cells: this.#cells,
@@ -96,34 +86,34 @@ export class ProgressRecorder implements CommandObserver, BusyThread {
     if (command === 1) {
       // Clear the step (see `STEP`) first, so that the worker never combines the new index with the previous entry's
       // step.
-      Atomics.store(cells, STEP, 0);
-      this.#entry[TERM] = term;
-      this.#entry[INDEX] = index;
-      Atomics.store(cells, STEP, 1);
+      Atomics.store(cells, shared.STEP, 0);
+      this.#entry[shared.TERM] = term;
+      this.#entry[shared.INDEX] = index;
+      Atomics.store(cells, shared.STEP, 1);
     } else {
-      cells[STEP] = 2 * command - 1;
+      cells[shared.STEP] = 2 * command - 1;
     }
-    if (cells[PAUSED] === 1) {
-      Atomics.store(cells, PAUSED, 0);
+    if (cells[shared.PAUSED] === 1) {
+      Atomics.store(cells, shared.PAUSED, 0);
       this.#worker.postMessage(null, []);
     }
     if (this.#tracingMsLeft > 0 && !this.hasFinished({ index, command })) this.#writeNow();
   }
 
   commandFinished(command: number): void {
-    this.#cells[STEP] = 2 * command;
+    this.#cells[shared.STEP] = 2 * command;
     // The client is about to get its reply, so the file must stop saying that the command is unfinished.
-    if (this.#cells[MARKED] === 1) this.#writeNow();
+    if (this.#cells[shared.MARKED] === 1) this.#writeNow();
   }
 
   /** The running command fails through no fault of its own, so it must not count towards safe mode. */
   commandExcused(): void {
-    this.#cells[STEP] &= ~1;
-    if (this.#cells[MARKED] === 1) this.#writeNow();
+    this.#cells[shared.STEP] &= ~1;
+    if (this.#cells[shared.MARKED] === 1) this.#writeNow();
   }
 
   hasFinished(place: CommandPosition): boolean {
-    const current = { index: this.#entry[INDEX], command: this.#cells[STEP] >> 1 };
+    const current = { index: this.#entry[shared.INDEX], command: this.#cells[shared.STEP] >> 1 };
     return (
       comparePositions(place, current) <= 0 || comparePositions(place, this.atStart.finished) <= 0
     );
@@ -131,27 +121,27 @@ export class ProgressRecorder implements CommandObserver, BusyThread {
 
   /** A command that has thrown a fatal error stays recorded as running. */
   async close(): Promise<void> {
-    Atomics.store(this.#cells, CLOSING, 1);
+    Atomics.store(this.#cells, shared.CLOSING, 1);
     this.#request();
     await Promise.race([this.#exited, pause(CLOSE_WAIT_MS_MAX, null, { ref: false })]);
   }
 
   #writeNow(): void {
-    const written = Atomics.load(this.#cells, WRITTEN);
-    if (written !== this.#cells[REQUESTED]) return;
+    const written = Atomics.load(this.#cells, shared.WRITTEN);
+    if (written !== this.#cells[shared.REQUESTED]) return;
     const startMs = performance.now();
     this.#request();
     let waitedMs = 0;
     // A late notification for the previous request may end a wait early.
     do {
-      Atomics.wait(this.#cells, WRITTEN, written, WRITE_WAIT_MS_MAX - waitedMs);
+      Atomics.wait(this.#cells, shared.WRITTEN, written, WRITE_WAIT_MS_MAX - waitedMs);
       waitedMs = performance.now() - startMs;
-    } while (Atomics.load(this.#cells, WRITTEN) === written && waitedMs < WRITE_WAIT_MS_MAX);
+    } while (Atomics.load(this.#cells, shared.WRITTEN) === written && waitedMs < WRITE_WAIT_MS_MAX);
     this.#tracingMsLeft -= waitedMs;
   }
 
   #request(): void {
-    Atomics.add(this.#cells, REQUESTED, 1);
+    Atomics.add(this.#cells, shared.REQUESTED, 1);
     this.#worker.postMessage(null, []);
   }
 }

@@ -11,17 +11,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import type { BusyWatchData } from "../../../cluster/failure-detector/busy-notifier.ts";
 import { afterFinishing } from "../../../cluster/replica/safe-mode/apply-progress.ts";
 import { shrinkHeapAfterLoading } from "../../../platform/os/thread-memory.ts";
-import {
-  CLOSING,
-  INDEX,
-  MARKED,
-  PAUSED,
-  REQUESTED,
-  STEP,
-  TERM,
-  WRITTEN,
-  type SharedProgress,
-} from "./shared-progress.ts";
+import * as shared from "./shared-progress.ts";
 
 const SAMPLE_INTERVAL_MS = 100;
 /** A write survives a crash of the process without a sync. Only a power failure needs one. */
@@ -29,7 +19,7 @@ const SYNC_INTERVAL_MS = 1000;
 /** One sector, overwritten in place: the write is not torn and needs no free space. */
 const FILE_BYTES = 512;
 
-const { entry, cells, path, header, progress: initial } = workerData as SharedProgress;
+const { entry, cells, path, header, progress: initial } = workerData as shared.SharedProgress;
 let progress = initial;
 let previous = { index: 0, step: 0 };
 let file = null as FileHandle | null;
@@ -40,18 +30,18 @@ let isFailing = false;
 let wake = (): void => undefined;
 
 function sample(isRequested: boolean): void {
-  const index = entry[INDEX];
-  const step = Atomics.load(cells, STEP);
-  const term = entry[TERM];
+  const index = entry[shared.INDEX];
+  const step = Atomics.load(cells, shared.STEP);
+  const term = entry[shared.TERM];
   // The main thread has moved to another entry, to which the step may belong.
-  if (entry[INDEX] !== index) return;
+  if (entry[shared.INDEX] !== index) return;
   const finished = step >> 1;
   const isUnchanged = previous.index === index && previous.step === step;
   previous = { index, step };
   progress = afterFinishing(progress, { index, command: finished });
   // A command seen in only one sample may be fast, so it is not blamed for a crash.
   const isRunning = step % 2 === 1 && (isUnchanged || isRequested);
-  Atomics.store(cells, MARKED, isRunning ? 1 : 0);
+  Atomics.store(cells, shared.MARKED, isRunning ? 1 : 0);
   if (isRunning) progress = { ...progress, running: { index, term, command: finished + 1 } };
 }
 
@@ -90,7 +80,7 @@ function tryToPause(): boolean {
   if (isFailing || syncedText !== writtenText || previous.step % 2 === 1) return false;
   // The main thread uses no memory barrier per command and may miss the flag. So pause only if the flag was already set
   // at the previous sample: a command that missed it then has shown up in this sample.
-  return Atomics.exchange(cells, PAUSED, 1) === 1;
+  return Atomics.exchange(cells, shared.PAUSED, 1) === 1;
 }
 
 function nextSample(): Promise<void> {
@@ -100,7 +90,7 @@ function nextSample(): Promise<void> {
 
 const timer = setTimeout(() => wake(), SAMPLE_INTERVAL_MS);
 let served = 0;
-const hasRequest = (): boolean => Atomics.load(cells, REQUESTED) !== served;
+const hasRequest = (): boolean => Atomics.load(cells, shared.REQUESTED) !== served;
 // Null announces a request or ends a pause. Without a request, an early sample could blame a fast command.
 parentPort!.on("message", (message: BusyWatchData | null) => {
   if (message !== null) void sendBusyNotices(message).catch(report);
@@ -113,14 +103,14 @@ await write(false).catch(report);
 parentPort!.postMessage(null, []);
 for (let isClosing = false; !isClosing;) {
   if (!hasRequest()) await nextSample();
-  const requested = Atomics.load(cells, REQUESTED);
-  isClosing = Atomics.load(cells, CLOSING) === 1;
+  const requested = Atomics.load(cells, shared.REQUESTED);
+  isClosing = Atomics.load(cells, shared.CLOSING) === 1;
   const isRequested = isClosing || requested !== served;
   sample(isRequested);
   if (isClosing) progress = { ...progress, hasAdvanced: true };
   await write(isRequested).catch(report);
-  served = Atomics.store(cells, WRITTEN, requested);
-  Atomics.notify(cells, WRITTEN);
+  served = Atomics.store(cells, shared.WRITTEN, requested);
+  Atomics.notify(cells, shared.WRITTEN);
   if (isClosing || performance.now() - syncedAtMs >= SYNC_INTERVAL_MS) await sync().catch(report);
 }
 await file?.close();

@@ -2,7 +2,7 @@
  * `apply-progress.json` and `skipped-commands.json`. Both name their cluster, because their log positions mean nothing in another
  * cluster that later uses the same directory.
  */
-import { writeFileDurably, type FileSystem } from "@ferrite/storage";
+import type { FileSystem } from "@ferrite/storage";
 import type { Logger } from "pino";
 import { z } from "zod";
 import {
@@ -11,7 +11,7 @@ import {
 } from "../../../cluster/replica/safe-mode/apply-progress.ts";
 import type { SkipVote } from "../../../cluster/replica/safe-mode/skip-votes.ts";
 import { StartError } from "../errors.ts";
-import { readJsonFile } from "../identity/json-file.ts";
+import { readJsonFile, writeJsonFile } from "../identity/json-file.ts";
 import type { SharedProgress } from "./shared-progress.ts";
 
 const FORMAT = 1;
@@ -70,8 +70,8 @@ export function loadVotes(directory: StateDirectory): readonly SkipVote[] {
 export function saveVotes(directory: StateDirectory, all: readonly SkipVote[]): void {
   // Only an undecided vote needs its members. Without them, SKIP_VOTES_MAX votes fit in JSON_FILE_BYTES_MAX.
   const votes = all.map((vote) => (vote.state === "voted" ? vote : { ...vote, members: [] }));
-  const text = JSON.stringify({ format: FORMAT, clusterId: directory.clusterId, votes });
-  writeFileDurably(directory.fileSystem, votesPath(directory), Buffer.from(`${text}\n`));
+  const { fileSystem, clusterId } = directory;
+  writeJsonFile(fileSystem, votesPath(directory), { format: FORMAT, clusterId, votes });
 }
 
 function votesPath({ dataDir }: StateDirectory): string {

@@ -13,17 +13,13 @@ import type { ShutdownView } from "../../../server/commands/server-view.ts";
 /** A component that has not closed after this time is abandoned. */
 export const PART_CLOSE_TIMEOUT_MS = 5_000;
 
-interface Part {
-  readonly name: string;
-  readonly close: () => void | Promise<void>;
-  readonly timeoutMs: number;
-}
+type Close = () => void | Promise<void>;
 
 /** The started components, which are closed in reverse order. One that fails or hangs does not keep the others open. */
 export class Parts {
-  readonly #parts: Part[] = [];
+  readonly #parts: { name: string; close: Close; timeoutMs: number }[] = [];
 
-  add(name: string, close: Part["close"], timeoutMs: number = PART_CLOSE_TIMEOUT_MS): void {
+  add(name: string, close: Close, timeoutMs: number = PART_CLOSE_TIMEOUT_MS): void {
     this.#parts.push({ name, close, timeoutMs });
   }
 
@@ -31,21 +27,15 @@ export class Parts {
   async close(logger: Logger): Promise<readonly string[]> {
     const late: string[] = [];
     for (let part = this.#parts.pop(); part !== undefined; part = this.#parts.pop()) {
-      const { name, timeoutMs } = part;
-      if (await closes(part, logger)) continue;
+      const { name, close, timeoutMs } = part;
+      const failed = (err: unknown): void =>
+        logger.error({ err, part: name }, "a component did not close cleanly");
+      if (await endsWithin(Promise.try(close).catch(failed), timeoutMs)) continue;
       logger.error({ part: name, timeoutMs }, "a component did not close in time");
       late.push(name);
     }
     return late;
   }
-}
-
-/** Returns false on a timeout. */
-async function closes({ name, close, timeoutMs }: Part, logger: Logger): Promise<boolean> {
-  const work = Promise.try(close).catch((err: unknown) =>
-    logger.error({ err, part: name }, "a component did not close cleanly"),
-  );
-  return await endsWithin(work, timeoutMs);
 }
 
 async function endsWithin(work: Promise<void>, timeoutMs: number): Promise<boolean> {
@@ -118,11 +108,9 @@ export class NodeShutdown {
   }
 }
 
-export interface ShutdownCommandOptions {
-  readonly ending: Pick<NodeShutdown, "stop">;
-  readonly draining: Pick<Draining, "drain" | "isDrained">;
-  readonly delayMs: number;
-}
+type ShutdownCommandOptions = Pick<NodeShutdownOptions, "draining" | "delayMs"> & {
+  readonly ending: NodeShutdown;
+};
 
 interface Delay {
   readonly timer: NodeJS.Timeout;

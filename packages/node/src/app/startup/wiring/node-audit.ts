@@ -11,7 +11,7 @@ import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import { peerRefused } from "../../../cluster/transport/audit-events.ts";
 import type { PeerRefusal } from "../../../cluster/transport/connection-refusal.ts";
 import type { JoinedNode } from "../boot/open-replica.ts";
-import type { LocalNode } from "../boot/local-node.ts";
+import type { LocalNode } from "../boot/join-cluster.ts";
 
 /** Bounded, because the wait for the other nodes of a new cluster is not. */
 const HELD_MAX = 256;

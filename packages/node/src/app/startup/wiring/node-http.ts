@@ -28,7 +28,7 @@ import type { DrainControl, HttpNode, ReloadedFiles } from "../../../server/http
 import type { ConsoleSessions } from "../../../server/http/console/sessions.ts";
 import { semanticCacheBackend, consoleBackend, consoleData } from "./http-backends.ts";
 import type { RunningNode } from "./running-node.ts";
-import type { LocalNode } from "../boot/local-node.ts";
+import type { LocalNode } from "../boot/join-cluster.ts";
 
 /** Returns null if HTTP does not use TLS. */
 function httpTls({ settings, certificates: { clients: credentials } }: LocalNode): HttpTls | null {

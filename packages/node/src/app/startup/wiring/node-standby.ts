@@ -15,14 +15,7 @@ import {
   type RequestChannel,
 } from "../../../security/authorization/operator-requests.ts";
 import { StartError } from "../errors.ts";
-import {
-  loadOrder,
-  storeOrder,
-  loadFormer,
-  storeFormer,
-  storeSuperseded,
-  supersededError,
-} from "../identity/promotion-files.ts";
+import * as files from "../identity/promotion-files.ts";
 import type { RunningNode } from "./running-node.ts";
 
 const LAG_SAMPLE_MS = 100;
@@ -44,7 +37,7 @@ const replySchema = z.union([surveySchema, z.string()]);
 export function runStandby(node: RunningNode, lostKeyList: string): Promotion {
   const { settings, fileSystem, links, replica, view, ending, logger, parts } = node;
   const { dataDir, nodeName } = settings.current();
-  const promoted = loadFormer(fileSystem, dataDir);
+  const promoted = files.loadFormer(fileSystem, dataDir);
   const promotion = new Promotion(
     {
       view,
@@ -59,18 +52,18 @@ export function runStandby(node: RunningNode, lostKeyList: string): Promotion {
       storedLearners: () => replica.core.status().configuration.learners,
       lacksKeys: () => replica.service.lacksKeys,
       nowMs: Date.now,
-      store: (order) => storeOrder(fileSystem, dataDir, order),
-      storeFormer: (former) => storeFormer(fileSystem, dataDir, former),
+      store: (order) => files.storeOrder(fileSystem, dataDir, order),
+      storeFormer: (former) => files.storeFormer(fileSystem, dataDir, former),
       supersede: (by) => {
         try {
-          storeSuperseded(fileSystem, dataDir, { clusterId: links.genesis.clusterId, by });
+          files.storeSuperseded(fileSystem, dataDir, { clusterId: links.genesis.clusterId, by });
         } catch (err) {
           logger.error(
             { err },
             "the standby's promotion cannot be recorded; keep this node stopped",
           );
         }
-        ending.fail(supersededError(by));
+        ending.fail(files.supersededError(by));
       },
       lostKeyList,
       repairColdValues: (done) => {
@@ -89,7 +82,7 @@ export function runStandby(node: RunningNode, lostKeyList: string): Promotion {
         setTimeout(() => ending.stopFor(cause), RESTART_DELAY_MS);
       },
     },
-    loadOrder(fileSystem, dataDir, nodeName),
+    files.loadOrder(fileSystem, dataDir, nodeName),
     promoted,
   );
   settings.checkBefore(["region"], () =>

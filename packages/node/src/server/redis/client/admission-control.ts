@@ -115,7 +115,7 @@ export class AdmissionControl {
     this.#makeRoom(newcomer.ends, 0);
     const refusal = this.#refusalOf(newcomer);
     if (refusal === null) return null;
-    this.#refused(refusal, newcomer);
+    this.#refused(refusal, auditEnds(newcomer.ends, newcomer.tls));
     return Buffer.from(`-${refusal.text}\r\n`, "latin1");
   }
 
@@ -124,7 +124,7 @@ export class AdmissionControl {
     this.#makeRoom(ends, handshakes);
     if (this.#ordinary() + handshakes < this.#host.config().maxClients) return false;
     if (this.reserved.mayShakeHands(ends.origin, this.#host.nowMs())) return false;
-    this.#refused(MAX_CLIENTS, { ends, tls: { certificate: null } });
+    this.#refused(MAX_CLIENTS, auditEnds(ends, { certificate: null }));
     return true;
   }
 
@@ -238,15 +238,13 @@ export class AdmissionControl {
   /** Records that a client loses its reserved slot, because another needs it or it ran a non-administrative command. */
   #noteFull(clientId: number): Guest | undefined {
     const client = this.#guests.get(clientId);
-    if (client === undefined) return undefined;
-    this.#host.counters.rejectedConnections++;
-    this.#host.audit.record(connectionRefused(auditClient(client), MAX_CLIENTS));
+    if (client !== undefined) this.#refused(MAX_CLIENTS, auditClient(client));
     return client;
   }
 
-  #refused(refusal: Refusal, { ends, tls }: Pick<Newcomer, "ends" | "tls">): void {
+  #refused(refusal: Refusal, client: Parameters<typeof connectionRefused>[0]): void {
     this.#host.counters.rejectedConnections++;
-    this.#host.audit.record(connectionRefused(auditEnds(ends, tls), refusal));
+    this.#host.audit.record(connectionRefused(client, refusal));
   }
 
   #refusalOf({ ends, hasNamedItself }: Newcomer): Refusal | null {

@@ -158,6 +158,13 @@ export abstract class ClientState implements ClientView {
     return this.access.user?.name ?? null;
   }
 
+  /** The ID of the user under which the current request was authorized. */
+  get userId(): number {
+    const { user } = this.access;
+    if (user === null) throw new Error("invariant: a request without a user is refused");
+    return user.id;
+  }
+
   logIn(user: User, users: UserTable): void {
     this.access.logIn(user, users);
     this.#loginChanged();

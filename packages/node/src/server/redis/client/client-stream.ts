@@ -17,7 +17,7 @@ import { ClientState, ScriptGrowth, type ClientIdentity } from "./client-state.t
 import type { ByteStream } from "../sockets/byte-stream.ts";
 import type { ConnectionHost } from "./connection-host.ts";
 import type { Guest } from "./admission-control.ts";
-import { InputBuffer } from "../sockets/input-buffer.ts";
+import { InputBuffer } from "../sockets/client-reader.ts";
 import { Output } from "../output/output.ts";
 import { ReplyUptake, outputBytesMax } from "../output/slow-readers.ts";
 import type { NotifiedClient } from "../output/flush-round.ts";
@@ -151,6 +151,9 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
   protected abstract endBlocking(mayBeGone: boolean): void;
   /** Called when the socket has closed. */
   protected abstract onGone(): void;
+  /** Called after the reply to each write. Runs the requests that waited for it. */
+  abstract writeAnswered(): void;
+
   /** See EdgeContext.defer. */
   abstract deferCommand(
     onGone: () => void,
@@ -253,7 +256,7 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
 
   set isMonitor(isOne: boolean) {
     if (isOne) this.host.watch.monitors.add(this);
-    else this.host.watch.monitors.remove(this);
+    else this.host.watch.monitors.delete(this);
   }
 
   /**

@@ -34,16 +34,6 @@ export class ConnectedClients {
     for (const connection of this.byId.values()) if (!connection.hasParted) yield connection;
   }
 
-  add(connection: Connection): void {
-    this.byId.set(connection.id, connection);
-    this.#host.admissionControl.entered(connection);
-  }
-
-  remove(id: number): void {
-    this.byId.delete(id);
-    this.#host.admissionControl.left(id);
-  }
-
   /**
    * Rechecks every client after a change of users. A client whose user was deleted or lost its rights is closed, after its pending replies
    * are sent.

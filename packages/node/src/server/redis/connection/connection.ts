@@ -6,13 +6,10 @@
  *                            '------> Pipeline -> WritePath -> here again ------^
  */
 import type { ImplicitDefault } from "../../../security/authorization/client-access.ts";
-import type { LookupCounters, WriteCommand } from "../../../engine/commands/command.ts";
 import type { LateAnswer } from "../../commands/edge-command.ts";
 import type { Unblock } from "../../../security/client/client-view.ts";
-import type { WriteClient, QueuedRead } from "../../../engine/state-machine/write-client.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import { NEED_MORE, PROTOCOL_ERROR } from "../../../engine/resp/decoder.ts";
-import type { Reply } from "../../../engine/resp/reply.ts";
 import type { ByteStream } from "../sockets/byte-stream.ts";
 import type { ClientIdentity } from "../client/client-state.ts";
 import {
@@ -27,17 +24,8 @@ import { ClientStream, type Withdraw } from "../client/client-stream.ts";
 import { ConnectionContext } from "../dispatch/command-runner.ts";
 import type { ConnectionHost } from "../client/connection-host.ts";
 import { Dispatcher } from "../dispatch/dispatcher.ts";
-import {
-  DEFERRED,
-  HELD_UP,
-  PAUSED,
-  TAKEN,
-  TLS_HANDSHAKE,
-  UNCONFIRMED,
-} from "../dispatch/outcomes.ts";
+import * as outcomes from "../dispatch/outcomes.ts";
 import { Pipeline } from "../dispatch/pipeline.ts";
-import { ScriptOutput } from "../dispatch/script-handler.ts";
-import type { ScriptOutlet } from "../../../engine/commands/views/scripts-view.ts";
 import { looksLikeTls, NOT_TLS_HERE, TLS_REQUIRED } from "../client/wrong-protocol.ts";
 import { ReadConfirmation } from "../dispatch/read-confirmation.ts";
 import {
@@ -46,12 +34,12 @@ import {
   WAITING_INPUT_BYTES_MAX,
   type TurnTaker,
 } from "../client/client-turns.ts";
-import { Transaction } from "../transactions/transaction.ts";
+import { Transaction } from "../transaction.ts";
 
 /** Shared by all connections, because the arguments are consumed before another request is decoded. */
 const sharedArgv = new Argv();
 
-export class Connection extends ClientStream implements WriteClient, TurnTaker {
+export class Connection extends ClientStream implements TurnTaker {
   readonly transaction: Transaction;
   readonly #reads = new ReadConfirmation();
   readonly #pipeline: Pipeline;
@@ -65,7 +53,6 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
   /** The number of bytes being decoded directly from the shared read buffer. */
   #servedBytes = 0;
   #late: LateCommand | null = null;
-  #scriptOutput: ScriptOutput | null = null;
 
   constructor(
     identity: ClientIdentity,
@@ -77,10 +64,9 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
     const context = new ConnectionContext(this);
     this.#pipeline = new Pipeline(this, context);
     this.transaction = new Transaction(host.watchedKeys, host.limits);
-    this.#dispatcher = new Dispatcher({
+    this.#dispatcher = new Dispatcher(this.decoder, {
       client: this,
       transaction: this.transaction,
-      decoder: this.decoder,
       context,
       pipeline: this.#pipeline,
       reads: this.#reads,
@@ -254,9 +240,9 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
         if (this.uptake.isBehind && this.#waitsForClient(argv, to - at)) break;
         if (turns.isSpent && this.#waitsForTurn(argv, at - from, sentBefore)) break;
         const outcome = this.#dispatcher.dispatch(argv, buffer, at, end);
-        if (outcome === TLS_HANDSHAKE) {
+        if (outcome === outcomes.TLS_HANDSHAKE) {
           this.#onTlsClient();
-        } else if (outcome !== TAKEN) {
+        } else if (outcome !== outcomes.TAKEN) {
           this.#standStill(outcome);
           break;
         }
@@ -278,14 +264,14 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
 
   /** Stalls decoding for the reason that the dispatcher returned (outcomes.ts). */
   #standStill(outcome: number): void {
-    if (outcome === UNCONFIRMED) {
+    if (outcome === outcomes.UNCONFIRMED) {
       this.#stall = Stall.Confirm;
-    } else if (outcome === PAUSED) {
+    } else if (outcome === outcomes.PAUSED) {
       this.#stall = Stall.Pause;
       this.host.pause.wait(this);
-    } else if (outcome === HELD_UP) {
+    } else if (outcome === outcomes.HELD_UP) {
       this.#stall = Stall.Held;
-    } else if (outcome !== DEFERRED) {
+    } else if (outcome !== outcomes.DEFERRED) {
       this.#stall = Stall.Drain;
       this.#resumeAt = outcome;
     }
@@ -397,73 +383,15 @@ export class Connection extends ClientStream implements WriteClient, TurnTaker {
 
   // ---- replies to writes ----------------------------------------------------------------------------------------
 
-  replyForWrite(): Reply {
-    this.host.writer = this;
-    return this.#pipeline.beginAnswer();
-  }
-
-  writePaused(): void {
-    this.host.writer = null;
-  }
-
-  writeResumes(): Reply {
-    this.host.writer = this;
-    return this.#pipeline.resumeAnswer();
-  }
-
-  writeRan(command: WriteCommand, argv: Argv): void {
-    this.#pipeline.ran(command, argv);
-  }
-
-  writeApplied(index: number): void {
-    this.host.writer = null;
-    this.lastWriteIndex = index;
-    this.#pipeline.endAnswer();
-    this.#afterWriteAnswered();
-  }
-
-  get rehearsesTransaction(): boolean {
-    return this.#pipeline.rehearses;
-  }
-
-  runInTransaction(argv: Argv, timeMs: number, position: QueuedRead): void {
-    this.#pipeline.runInTransaction(argv, timeMs, position);
-  }
-
-  get lookups(): LookupCounters {
-    return this.host.lookups;
-  }
-
-  get scriptOutlet(): ScriptOutlet {
-    return (this.#scriptOutput ??= new ScriptOutput(this));
-  }
-
-  writeDenied(command: WriteCommand, errorText: string): void {
-    this.host.guard.deniedLate(command, errorText, this, this.#pipeline.isInTransaction);
-    this.#pipeline.denied(command);
-  }
-
-  writeRedirected(slot: number, record: Buffer): void {
-    this.#pipeline.redirected(slot, record);
-  }
-
-  writeFailed(errorText: string): void {
-    this.#pipeline.failAnswer(errorText);
-    this.#afterWriteAnswered();
-  }
-
-  #afterWriteAnswered(): void {
+  writeAnswered(): void {
     if (this.isGone) return;
     this.flushWhenLarge();
     this.#pipeline.runDeferred();
-    if (this.#stall === Stall.Drain && this.#pipeline.isDrainedTo(this.#resumeAt))
-      this.#onDrained();
+    if (this.#stall === Stall.Drain && this.#pipeline.isDrainedTo(this.#resumeAt)) {
+      if (this.#protocolErrorText === null) this.#resumeDecoding();
+      else this.#answerProtocolError(this.#protocolErrorText);
+    }
     this.host.flushRound.add(this);
-  }
-
-  #onDrained(): void {
-    if (this.#protocolErrorText === null) this.#resumeDecoding();
-    else this.#answerProtocolError(this.#protocolErrorText);
   }
 
   // ---- protocol errors ------------------------------------------------------------------------------------------

@@ -16,9 +16,8 @@ import {
   withVersionMark,
 } from "../../../engine/state-machine/command-record.ts";
 import type { ClientStream, Withdraw } from "../client/client-stream.ts";
-import { countCommand } from "./command-runner.ts";
+import { countCommand, versionMark } from "./command-runner.ts";
 import { lateRefusal } from "./refusals.ts";
-import { versionMark } from "./record-marks.ts";
 import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
 import { isPaused } from "../../../engine/shards/shard-state.ts";
 import { redirectText } from "./slot-routing.ts";
@@ -26,6 +25,11 @@ import { redirectText } from "./slot-routing.ts";
 const NOBODY: Reply = new SilentReply();
 /** Holds the arguments of a blocked request while it is rechecked. */
 const awaitedArgv = new Argv();
+
+function argvOf(request: Buffer): Argv {
+  readCommandRecord(request, 0, request.length, awaitedArgv);
+  return awaitedArgv;
+}
 
 class BlockedAnswer implements BlockedClient {
   readonly #client: ClientStream;
@@ -110,7 +114,7 @@ class BlockedAnswer implements BlockedClient {
 
   writeRan(command: WriteCommand, argv: Argv): void {
     const { watch } = this.#client.host;
-    if (watch.monitors.count > 0) watch.show(command, argv, this.#client);
+    if (watch.monitors.size > 0) watch.show(command, argv, this.#client);
     // If the client has left, no reply was started and there is nothing to time.
     if (!this.#isOver) this.#ranArgv = argv;
   }
@@ -148,15 +152,13 @@ class BlockedAnswer implements BlockedClient {
   }
 
   readRefusal(command: ReadCommand, request: Buffer): string | null {
-    readCommandRecord(request, 0, request.length, awaitedArgv);
-    return lateRefusal(command, awaitedArgv, this.#client, this.#aclRevision);
+    return lateRefusal(command, argvOf(request), this.#client, this.#aclRevision);
   }
 
   readAnswered(): void {
-    if (this.trackedRequest !== null) {
-      readCommandRecord(this.trackedRequest, 0, this.trackedRequest.length, awaitedArgv);
-      this.#client.host.tracking.ran(this.#client, this.#command, awaitedArgv);
-    }
+    const request = this.trackedRequest;
+    if (request !== null)
+      this.#client.host.tracking.ran(this.#client, this.#command, argvOf(request));
     this.#end();
   }
 
@@ -183,8 +185,8 @@ class BlockedAnswer implements BlockedClient {
       watch.hasWaited(this.#command, words, this.#client, tookMs + laterMs);
       const request = this.#measuredRequest;
       if (request === null) return;
-      readCommandRecord(request, 0, request.length, awaitedArgv);
-      watch.chargeKeys(this.#command, awaitedArgv, this.#client, tookMs + laterMs);
+
+      watch.chargeKeys(this.#command, argvOf(request), this.#client, tookMs + laterMs);
     }
   }
 }
@@ -193,38 +195,34 @@ class BlockedAnswer implements BlockedClient {
 export function blockOnWrite(
   client: ClientStream,
   command: WriteCommand,
-  request: { readonly buffer: Buffer; readonly start: number; readonly end: number },
+  bytes: Buffer,
   timeoutMs: number,
 ): void {
-  const { host, access } = client;
-  if (access.user === null) throw new Error("invariant: nobody submits nothing");
+  const { host, userId } = client;
   countCommand(client, command);
   const counts = host.statistics.of(command);
   const answer = new BlockedAnswer(client, command);
-  const bytes = request.buffer.subarray(request.start, request.end);
+
   if (host.shards.isSharded) {
-    const copy = { buffer: Buffer.from(bytes), start: 0, end: bytes.length };
+    const copy = Buffer.from(bytes);
     const { revision } = host.guard.users();
     const { replyMode } = client;
     answer.rerun = (errorText) => {
       // The first run has used up a CLIENT REPLY SKIP.
       client.replyMode = replyMode;
-      readCommandRecord(copy.buffer, 0, copy.end, awaitedArgv);
-      const refusal = errorText ?? lateRefusal(command, awaitedArgv, client, revision);
+
+      const refusal = errorText ?? lateRefusal(command, argvOf(copy), client, revision);
       if (refusal === null) blockOnWrite(client, command, copy, timeoutMs);
       else client.nextReply().error(refusal);
     };
   }
   const buffer = withVersionMark(versionMark(client, command), bytes);
-  const blocked = host.writePath.submitBlocking({ buffer, start: 0, end: buffer.length }, answer, {
-    userId: access.user.id,
-    timeoutMs,
-    database: client.database,
-  });
+  const request = { buffer, start: 0, end: buffer.length };
+  const { database } = client;
+  const blocked = host.writePath.submitBlocking(request, answer, { userId, timeoutMs, database });
   if (typeof blocked === "string") {
     counts.rejectedCalls++;
-    client.nextReply().error(blocked);
-    return;
+    return client.nextReply().error(blocked);
   }
   counts.calls++;
   if (client.tracking !== null) host.tracking.ended(client, command);
@@ -248,8 +246,7 @@ export function blockOnRead(
   const refusal = client.consistency === "session" ? host.writePath.readRefusal() : null;
   if (refusal !== null) {
     counts.rejectedCalls++;
-    client.nextReply().error(refusal);
-    return;
+    return client.nextReply().error(refusal);
   }
   counts.calls++;
   const answer = new BlockedAnswer(client, command);
@@ -257,7 +254,7 @@ export function blockOnRead(
   const blocked = host.writePath.runBlocking(command, argv, answer, timeoutMs);
   if (blocked === null) host.watch.ran(command, argv, client, startedMs);
   else answer.beginsToWait(argv);
-  if (host.watch.monitors.count > 0) host.watch.show(command, argv, client);
+  if (host.watch.monitors.size > 0) host.watch.show(command, argv, client);
   if (client.tracking !== null) {
     // Track the keys even if nothing was found yet, so the client gets the invalidation and then the data.
     host.tracking.ran(client, command, argv);

@@ -18,11 +18,10 @@ import { announceMembers } from "../../../engine/state-machine/named-members.ts"
 import { mayReadCold } from "../../../engine/state-machine/needed-values.ts";
 import { TransactionReader } from "../../../engine/state-machine/transaction-record.ts";
 import type { ClientStream } from "../client/client-stream.ts";
-import type { Transaction } from "../transactions/transaction.ts";
-import { commandThrew, type ConnectionContext } from "./command-runner.ts";
-import type { Reading, ReadConfirmation } from "./read-confirmation.ts";
+import { commandThrew } from "./command-runner.ts";
+import type { Reading } from "./read-confirmation.ts";
 import { DEFERRED, TAKEN } from "./outcomes.ts";
-import type { Pipeline } from "./pipeline.ts";
+import type { DispatchParts } from "./transaction-handler.ts";
 
 /** A held request also loads the values of the pipelined requests behind it, up to these limits. */
 export const READ_AHEAD_REQUESTS_MAX = 64;
@@ -41,18 +40,10 @@ const queued = new TransactionReader();
 /** Commands skip values for a `SilentReply`. */
 const rehearsalReply = new RespReply();
 
-export interface ColdRequestsParts {
-  readonly client: ClientStream;
-  readonly context: ConnectionContext;
-  readonly pipeline: Pipeline;
-  readonly transaction: Transaction;
-  readonly reads: Pick<ReadConfirmation, "consumedBytes">;
-}
-
 export class ColdRequests {
   /** The bytes that have arrived end here, in the buffer of the request that is dispatched. */
   inputEnd = 0;
-  readonly #parts: ColdRequestsParts;
+  readonly #parts: DispatchParts;
   readonly #cold: ColdReads;
   readonly #wait: DiskWait;
   /** The next request has been held, and is dispatched again. */
@@ -63,7 +54,7 @@ export class ColdRequests {
   #mayRun = false;
   #replyMode: ClientStream["replyMode"] = "on";
 
-  constructor(parts: ColdRequestsParts, cold: ColdReads) {
+  constructor(parts: DispatchParts, cold: ColdReads) {
     this.#parts = parts;
     this.#cold = cold;
     this.#wait = cold.newWait();
@@ -257,11 +248,8 @@ export class ColdRequests {
       const count = needed.places.length;
       needed.addCommand(command, otherArgv, database);
       // Only the command itself finds the page that it needs.
-      if (
-        needed.places.length === count &&
-        command.kind === "read" &&
-        command.flags.includes("fast")
-      )
+      const isFastRead = command.kind === "read" && command.flags.includes("fast");
+      if (needed.places.length === count && isFastRead)
         this.#rehearseRead(command, otherArgv, database);
     }
     let bytes = 0;

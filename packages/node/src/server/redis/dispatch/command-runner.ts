@@ -27,6 +27,20 @@ import { transactionRefusal } from "../../../engine/state-machine/budget/transac
 import { basicCost } from "../../../engine/commands/costs.ts";
 import { SilentReply } from "../../../engine/resp/silent-reply.ts";
 import type { QueuedRead } from "../../../engine/state-machine/write-client.ts";
+import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
+import { versionMarkFor } from "../../../engine/replay/older-redis.ts";
+import { renamesMark } from "../../../engine/state-machine/command-record.ts";
+
+export function versionMark({ host }: ClientStream, { group }: RunnableCommand): number {
+  return versionMarkFor(host.replica.membership.featureLevel(), group);
+}
+
+/** The mark that gives a logged script this node's `rename-command` settings, or null if it needs none. */
+export function loggedRenames({ host }: ClientStream): Buffer | null {
+  const { renames } = host.table;
+  if (renames === "" || host.replica.membership.featureLevel() < LEVEL_0_4) return null;
+  return renamesMark(renames);
+}
 
 /** The log message, which writes use too. */
 export const COMMAND_THREW = "a command threw: this is a defect, please report it";
@@ -78,7 +92,7 @@ export function runTransaction(
       runQueued(context, host.table, queuedArgv, nowMs, "next");
   } else reply.error(refusal);
   if (client.tracking !== null) host.tracking.ended(client, null);
-  if (host.watch.monitors.count > 0) host.watch.showExec(client, spelling);
+  host.watch.showExec(client, spelling);
   client.flushWhenLarge();
 }
 
@@ -294,7 +308,7 @@ export function perform(
     const runsAgain = context.wait?.hasMissed === true;
     host.turns.reach(runsAgain ? performance.now() : watch.ran(command, argv, client, startedMs));
   }
-  if (watch.monitors.count > 0 && isNew) watch.show(command, argv, client);
+  if (watch.monitors.size > 0 && isNew) watch.show(command, argv, client);
   if (client.tracking !== null) host.tracking.ran(client, command, argv);
   if (client.errorCount !== errorsBefore) countFailure(client, command);
 }

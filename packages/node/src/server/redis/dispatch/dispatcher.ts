@@ -43,7 +43,7 @@ import {
   noteHttp,
   notePlaintext,
 } from "../client/wrong-protocol.ts";
-import { Deferred, type DeferredKind } from "./deferred-queue.ts";
+import { Deferred } from "./pipeline-queues.ts";
 import {
   mayExpire,
   namesExpiring,
@@ -53,21 +53,11 @@ import {
 import { isGathered, runGathered, runSearch, runSharedWrite } from "./late-requests.ts";
 import { DEFERRED, HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, UNCONFIRMED } from "./outcomes.ts";
 import type { Pipeline } from "./pipeline.ts";
-import { ScriptHandler } from "./script-handler.ts";
-import type { Transaction } from "../transactions/transaction.ts";
-import { TransactionHandler } from "./transaction-handler.ts";
+import { TransactionHandler, type DispatchParts } from "./transaction-handler.ts";
 import { SHARED, slotOfRequest } from "../../../engine/commands/registry/request-slot.ts";
 import { SHARED_IN_TRANSACTION } from "../../../engine/state-machine/slot-check.ts";
 import { SlotRouter } from "./slot-routing.ts";
-
-export interface DispatcherParts {
-  readonly client: ClientStream;
-  readonly decoder: Decoder;
-  readonly context: ConnectionContext;
-  readonly pipeline: Pipeline;
-  readonly reads: ReadConfirmation;
-  readonly transaction: Transaction;
-}
+import { takeScript } from "./script-handler.ts";
 
 export class Dispatcher {
   readonly #client: ClientStream;
@@ -76,12 +66,10 @@ export class Dispatcher {
   readonly #pipeline: Pipeline;
   readonly #reads: ReadConfirmation;
   readonly #transactions: TransactionHandler;
-  /** Created lazily, because few clients run scripts. */
-  #scripts: ScriptHandler | null = null;
   #router: SlotRouter | null = null;
   /** Null while no value is on disk. */
   #coldRequests: ColdRequests | null = null;
-  readonly #parts: DispatcherParts;
+  readonly #parts: DispatchParts;
   /** The last request was a read that ran at `client.readsAtMs`, and nothing else has happened since. */
   #followsRead = false;
   /** No key expires between the time of the log and that of the last read. */
@@ -93,17 +81,16 @@ export class Dispatcher {
   #admitted: RunnableCommand | null = null;
   #admittedBefore: RunnableCommand | null = null;
 
-  constructor(parts: DispatcherParts) {
-    const { client, decoder, context, pipeline, reads, transaction } = parts;
+  constructor(decoder: Decoder, parts: Omit<DispatchParts, "confirmation">) {
+    const { client, context, pipeline, reads } = parts;
     this.#client = client;
     this.#decoder = decoder;
     this.#context = context;
     this.#pipeline = pipeline;
     this.#reads = reads;
-    this.#parts = parts;
-    const confirmation = (sizeBytes: number): string | number | null =>
-      this.#confirmation(sizeBytes, transaction);
-    this.#transactions = new TransactionHandler({ client, transaction, pipeline, confirmation });
+
+    this.#parts = { ...parts, confirmation: this.#confirmation.bind(this) };
+    this.#transactions = new TransactionHandler(this.#parts);
   }
 
   /** Starts a batch of requests that have all arrived by now, and end at `inputEnd` of their buffer. */
@@ -164,43 +151,54 @@ export class Dispatcher {
       if (outcome !== null)
         return typeof outcome === "string" ? this.#reject(command, argv, outcome) : outcome;
     }
-    if (transactions.takes(command)) {
-      if (!this.#decoder.isInline) return transactions.take(command, argv, buffer, start, end);
-      const request = encodeMultibulk(argv);
-      return transactions.take(command, argv, request, 0, request.length);
+    const sizeBytes = end - start;
+    const isQueued = transactions.takes(command);
+    // An inline command is not RESP, so it is re-encoded for the log or a queue.
+    if (
+      this.#decoder.isInline &&
+      (isQueued || command.kind === "write" || !this.#pipeline.isEmpty)
+    ) {
+      buffer = encodeMultibulk(argv);
+      start = 0;
+      end = buffer.length;
     }
+    if (isQueued) return transactions.take(command, argv, buffer, start, end);
     switch (command.kind) {
       case "write": {
+        // Null sends a script to the log like any other write.
         let outcome =
-          command.asRead === undefined ? null : this.#takeScript(command, argv, end - start);
+          command.asRead !== undefined ? takeScript(this.#parts, command, argv, sizeBytes) : null;
         if (isImportCommand(command)) outcome = renamedImportRefusal(client.table, argv);
         if (typeof outcome === "string") return this.#reject(command, argv, outcome);
         if (outcome !== null) return outcome;
         if (command.grows !== undefined) this.#pipeline.expectGrowth(command, argv);
         const timeoutMs = command.waits?.timeoutMsOf(argv) ?? null;
         if (timeoutMs === null) return this.#submit(command, argv, buffer, start, end);
-        return this.#block(command, argv, { buffer, start, end }, timeoutMs);
+        // A blocking write runs once nothing else of the client is pending.
+        if (!this.#pipeline.isEmpty) return 0;
+        blockOnWrite(client, command, buffer.subarray(start, end), timeoutMs);
+        return TAKEN;
       }
       case "read":
         if (mayWait(command, argv) || !this.#pipeline.isEmpty) {
           if (!client.confirmsReads) break;
           if (mayWait(command, argv) || !this.#pipeline.confirmsByWrite)
-            return this.#readConfirmed(command, argv, end - start);
-          return this.#putAside(command, argv, buffer, start, end, Deferred.ConfirmedRead);
+            return this.#readConfirmed(command, argv, sizeBytes);
+          return this.#pipeline.putAside(command, buffer, start, end, Deferred.ConfirmedRead);
         }
         if (client.confirmsReads && (lastReadMs === undefined || !this.#isTimeConfirmed)) {
-          return this.#readConfirmed(command, argv, end - start, lastReadMs);
+          return this.#readConfirmed(command, argv, sizeBytes, lastReadMs);
         }
         return this.#read(command, argv, lastReadMs);
       default:
         if (isConfirmed(command) && client.confirmsReads) {
-          return this.#readConfirmed(command, argv, end - start);
+          return this.#readConfirmed(command, argv, sizeBytes);
         }
         break;
     }
     if (this.#pipeline.isEmpty) return this.#run(command, argv);
     if (!letsWritesPass(command) || mayWait(command, argv)) return 0;
-    return this.#putAside(command, argv, buffer, start, end, Deferred.Command);
+    return this.#pipeline.putAside(command, buffer, start, end, Deferred.Command);
   }
 
   /**
@@ -280,7 +278,7 @@ export class Dispatcher {
     if (route === null) return null;
     if (route === true) return DEFERRED;
     return isExec
-      ? transactions.redirected(command, argv, route)
+      ? transactions.rejectExec(command, argv, route)
       : this.#reject(command, argv, route);
   }
 
@@ -322,24 +320,7 @@ export class Dispatcher {
     return this.#reject(table.resolve(argv), argv, table.refusal(argv));
   }
 
-  /** Returns null if the script goes to the log like any other write. */
-  #takeScript(command: WriteCommand, argv: Argv, sizeBytes: number): number | string | null {
-    this.#scripts ??= new ScriptHandler({
-      client: this.#client,
-      context: this.#context,
-      pipeline: this.#pipeline,
-      confirmation: (bytes, reading) => this.#confirmation(bytes, reading),
-    });
-    return this.#scripts.take(command, argv, sizeBytes);
-  }
-
-  #submit(
-    command: RunnableCommand,
-    argv: Argv,
-    buffer: Buffer,
-    start: number,
-    end: number,
-  ): number {
+  #submit(command: WriteCommand, argv: Argv, buffer: Buffer, start: number, end: number): number {
     const { conditions } = this.#client;
     const condition = conditions === null ? undefined : conditions.get(argv.latin1(1));
     if (condition !== undefined) {
@@ -347,25 +328,7 @@ export class Dispatcher {
       const record = conditionalWrite(buffer.subarray(start, end), condition, revision);
       return this.#pipeline.submitMarked(command, record);
     }
-    if (!this.#decoder.isInline) return this.#pipeline.submit(command, buffer, start, end);
-    // An inline command is not RESP, so it is re-encoded for the log.
-    const request = encodeMultibulk(argv);
-    return this.#pipeline.submit(command, request, 0, request.length);
-  }
-
-  #putAside(
-    command: RunnableCommand,
-    argv: Argv,
-    buffer: Buffer,
-    start: number,
-    end: number,
-    kind: DeferredKind,
-  ): number {
-    const mayBeLong = command.kind === "read" && !this.#client.host.statistics.of(command).isBrief;
-    if (!this.#decoder.isInline)
-      return this.#pipeline.putAside(buffer, start, end, mayBeLong, kind);
-    const request = encodeMultibulk(argv);
-    return this.#pipeline.putAside(request, 0, request.length, mayBeLong, kind);
+    return this.#pipeline.submit(command, buffer, start, end);
   }
 
   /** Consecutive reads share one clock reading, which costs a fifteenth of a pipelined GET. */
@@ -441,20 +404,6 @@ export class Dispatcher {
     else if (command.kind === "read" && command.searches === true) {
       runSearch(this.#context, command, argv);
     } else runCommand(this.#context, command, argv);
-    return TAKEN;
-  }
-
-  /** Runs a blocking write, once nothing else of the client is pending. */
-  #block(
-    command: WriteCommand,
-    argv: Argv,
-    request: { readonly buffer: Buffer; readonly start: number; readonly end: number },
-    timeoutMs: number,
-  ): number {
-    if (!this.#pipeline.isEmpty) return 0;
-    const typed = this.#decoder.isInline ? encodeMultibulk(argv) : null;
-    const sent = typed === null ? request : { buffer: typed, start: 0, end: typed.length };
-    blockOnWrite(this.#client, command, sent, timeoutMs);
     return TAKEN;
   }
 

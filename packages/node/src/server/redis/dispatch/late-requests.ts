@@ -72,7 +72,7 @@ export function runGathered(
   argv: Argv,
 ): void {
   const { client } = context;
-  const { guard, statistics, writePath, shards } = client.host;
+  const { guard, writePath, shards } = client.host;
   const { errorCount } = client;
   // This counts the command, shows it to monitors, and refuses it like any other read.
   runCommand(context, command, argv, { cost: command.cost, run: () => undefined });
@@ -84,8 +84,7 @@ export function runGathered(
     request: encodeRequest([command.name, ...argumentsOf(argv)]),
     consistency: client.consistency,
   };
-  let isGone = false;
-  const waiting = client.deferCommand(() => (isGone = true));
+  const late = holdConnection(client, command);
   /** Returns the value for a second round, or undefined once it has replied. */
   const answer = (outcome: QueryOutcome): unknown => {
     const copy = decodeRequest(body.request)!;
@@ -105,14 +104,12 @@ export function runGathered(
   const gather = (request: PartRequest): void => {
     const call = { kind: KIND, body: request, timeoutMs: PART_TIMEOUT_MS };
     queryAllShards(queryPorts(shards), call, (outcome) => {
-      if (isGone) return;
+      if (late.isGone) return;
       client.beforeAnswer();
       const given = answer(outcome);
       if (given !== undefined && request === body) return gather({ ...body, given });
       if (given !== undefined) reply.error("ERR a shard's reply is malformed");
-      if (client.errorCount !== errorCount) statistics.of(command).failedCalls++;
-      client.flushWhenLarge();
-      waiting.resume();
+      late.end();
     });
   };
   gather(body);
@@ -223,7 +220,7 @@ export function runSharedWrite(client: ClientStream, command: WriteCommand, argv
   const { name } = command;
   countCommand(client, command);
   statistics.of(command).calls++;
-  if (watch.monitors.count > 0) watch.show(command, argv, client);
+  if (watch.monitors.size > 0) watch.show(command, argv, client);
   if (client.tracking !== null) tracking.ended(client, command);
   const first = name.split("|").length;
   const words = Array.from({ length: argv.count - first }, (_, index) =>
@@ -259,14 +256,6 @@ interface Index {
   offer(run: () => void, found?: unknown): Promise<unknown> | null;
 }
 
-interface SearchRequest {
-  readonly command: ReadCommand;
-  readonly argv: Argv;
-  readonly index: Index;
-  /** Whether CLIENT CACHING preceded the request. */
-  readonly isCachingGiven: boolean;
-}
-
 /**
  * A read that may have to wait for an index (VSIM, FT.SEARCH). It runs again when the index has what it asked for. Its connection takes
  * no other request meanwhile, so that it does not find what the client wrote after it.
@@ -276,54 +265,58 @@ export function runSearch(context: ConnectionContext, command: ReadCommand, argv
   const { documents, elements } = context.client.host;
   const index: Index | null = command.group === "search" ? documents : elements;
   if (index === null) return runCommand(context, command, argv);
-  const isCachingGiven = context.client.tracking?.isCachingGiven === true;
-  const search = index.offer(() => runCommand(context, command, argv));
-  if (search === null) return;
+  const { client } = context;
+  // CLIENT CACHING applies to every run of the request.
+  const isCachingGiven = client.tracking?.isCachingGiven === true;
+  const begun = index.offer(() => runCommand(context, command, argv));
+  if (begun === null) return;
   // The arguments are copied, because the read buffer is reused.
-  void answerSearchLater(
-    context,
-    { command, argv: decodeRequest(encodeMultibulk(argv))!, index, isCachingGiven },
-    search,
-  );
-}
-
-async function answerSearchLater(
-  { client }: ConnectionContext,
-  request: SearchRequest,
-  begun: Promise<unknown>,
-): Promise<void> {
-  const { command, argv, index } = request;
-  const { guard, writePath, statistics, tracking, watch } = client.host;
+  const copy = decodeRequest(encodeMultibulk(argv))!;
+  const { guard, writePath, replica, tracking, watch } = client.host;
   const aclRevision = guard.users().revision;
-  const { currentReply: reply, errorCount } = client;
-  let isGone = false;
-  const waiting = client.deferCommand(() => (isGone = true));
+  const { currentReply: reply } = client;
+  const late = holdConnection(client, command);
   const run = (): void => {
     client.beforeAnswer();
-    const refusal = lateRefusal(command, argv, client, aclRevision);
+    const refusal = lateRefusal(command, copy, client, aclRevision);
     if (refusal !== null) return reply.error(refusal);
     // Keys may have expired while it waited.
-    const nowMs = Math.max(client.readsAtMs ?? 0, client.host.replica.logicalNowMs());
+    const nowMs = Math.max(client.readsAtMs ?? 0, replica.logicalNowMs());
     const startedMs = watch.begin(client);
     try {
-      writePath.runRead(command, argv, reply, client, nowMs);
+      writePath.runRead(command, copy, reply, client, nowMs);
     } catch (error) {
       commandThrew(client, command, error);
     }
     if (watch.hotKeys.isOn)
-      watch.chargeKeys(command, argv, client, performance.now() - startedMs, 0);
+      watch.chargeKeys(command, copy, client, performance.now() - startedMs, 0);
     if (client.tracking === null) return;
     // Track the keys again. A change during the wait has already used up the earlier registration.
-    client.tracking.isCachingGiven = request.isCachingGiven;
-    tracking.ran(client, command, argv);
+    client.tracking.isCachingGiven = isCachingGiven;
+    tracking.ran(client, command, copy);
     tracking.ended(client, command);
   };
-  for (let search: typeof begun | null = begun; search !== null;) {
-    const found = await search;
-    if (isGone) return;
-    search = index.offer(run, found);
-  }
-  if (client.errorCount !== errorCount) statistics.of(command).failedCalls++;
-  client.flushWhenLarge();
-  waiting.resume();
+  const attempt = (found: unknown): void => {
+    if (late.isGone) return;
+    const search = index.offer(run, found);
+    if (search === null) late.end();
+    else void search.then(attempt);
+  };
+  void begun.then(attempt);
+}
+
+/** Stalls the connection until `end` is called after the reply. An error reply counts as a failed call. */
+function holdConnection(
+  client: ClientStream,
+  command: RunnableCommand,
+): { isGone: boolean; end(): void } {
+  const { errorCount } = client;
+  const end = (): void => {
+    if (client.errorCount !== errorCount) client.host.statistics.of(command).failedCalls++;
+    client.flushWhenLarge();
+    waiting.resume();
+  };
+  const late = { isGone: false, end };
+  const waiting = client.deferCommand(() => (late.isGone = true));
+  return late;
 }

@@ -6,7 +6,11 @@
  *   SET a --------> SET b --------> WritePath -> replyForWrite, writeApplied --.
  *           GET a           PING -> DeferredQueue <----------------------------' runs what has its turn now
  */
-import type { RunnableCommand, WriteCommand } from "../../../engine/commands/command.ts";
+import type {
+  RunnableCommand,
+  WriteCommand,
+  LookupCounters,
+} from "../../../engine/commands/command.ts";
 import { inDatabase, withVersionMark } from "../../../engine/state-machine/command-record.ts";
 import type { WriteClient, QueuedRead } from "../../../engine/state-machine/write-client.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
@@ -22,24 +26,26 @@ import {
   runCommand,
   runQueued,
   runTransaction,
+  versionMark,
   type ConnectionContext,
 } from "./command-runner.ts";
 import { refusalFor } from "./refusals.ts";
-import { Deferred, DeferredQueue, type DeferredKind } from "./deferred-queue.ts";
+import {
+  Deferred,
+  DeferredQueue,
+  growthOf,
+  WritesInFlight,
+  type DeferredKind,
+} from "./pipeline-queues.ts";
 import { TAKEN } from "./outcomes.ts";
-import { growthOf, WritesInFlight } from "./writes-in-flight.ts";
 import { codeOf } from "../../monitoring/statistics.ts";
-import { versionMark } from "./record-marks.ts";
 import { NO_VERSION_MARK } from "../../../engine/replay/older-redis.ts";
 import { stampVersionMark } from "../../../engine/state-machine/transaction-record.ts";
-import {
-  NO_SLOT,
-  slotOfRequest,
-  type RequestSlot,
-} from "../../../engine/commands/registry/request-slot.ts";
+import { slotOfRequest } from "../../../engine/commands/registry/request-slot.ts";
 import { slotOfTransaction } from "../../../engine/state-machine/slot-check.ts";
-import type { SubmittedTransaction } from "../transactions/transaction.ts";
+import type { Transaction } from "../transaction.ts";
 import { PausedRequests } from "./slot-routing.ts";
+import { ScriptOutput } from "./script-output.ts";
 
 /** Any larger write may be slow, because it can hold tens of thousands of members. */
 const SHORT_WRITE_BYTES_MAX = 128 * 1024;
@@ -51,10 +57,11 @@ const READ_UNCONFIRMED =
 const deferredArgv = new Argv();
 const deferredDecoder = new Decoder(LOG_LIMITS);
 
-export class Pipeline {
-  /** A transaction in flight needs `WriteClient.rehearsesTransaction`. */
-  rehearses = false;
-  readonly #client: ClientStream & WriteClient;
+export class Pipeline implements WriteClient {
+  rehearsesTransaction = false;
+  readonly lookups: LookupCounters;
+  #scriptOutput: ScriptOutput | null = null;
+  readonly #client: ClientStream;
   readonly #context: ConnectionContext;
   readonly #deferred = new DeferredQueue();
   readonly #writes: WritesInFlight;
@@ -71,9 +78,10 @@ export class Pipeline {
   /** Only in a sharded cluster. */
   #paused: PausedRequests | null = null;
 
-  constructor(client: ClientStream & WriteClient, context: ConnectionContext) {
+  constructor(client: ClientStream, context: ConnectionContext) {
     this.#client = client;
     this.#context = context;
+    this.lookups = client.host.lookups;
     this.#writes = new WritesInFlight(client.host.queuedWork);
   }
 
@@ -129,13 +137,13 @@ export class Pipeline {
       return this.submitMarked(command, buffer.subarray(start, end));
     }
     const sizeBytes = end - start;
-    const room = this.#writes.roomFor(sizeBytes, this.#client.host);
-    if (room !== TAKEN) return room;
     const { host } = this.#client;
+    const room = this.#writes.roomFor(sizeBytes, host);
+    if (room !== TAKEN) return room;
     const isTimed = host.watch.times(host.statistics.of(command), sizeBytes);
     // Register the write first, because it may complete before `submit` returns.
     this.#writes.add(command, sizeBytes, isTimed);
-    const refusal = host.writePath.submit(buffer, start, end, this.#client, this.#userId());
+    const refusal = host.writePath.submit(buffer, start, end, this, this.#client.userId);
     return this.#submitted(command, sizeBytes, refusal);
   }
 
@@ -144,30 +152,32 @@ export class Pipeline {
     const version = versionMark(this.#client, command);
     const record = inDatabase(this.#client.database, withVersionMark(version, marked));
     const { length } = record;
-    const room = this.#writes.roomFor(length, this.#client.host);
-    if (room !== TAKEN) return room;
     const { host } = this.#client;
+    const room = this.#writes.roomFor(length, host);
+    if (room !== TAKEN) return room;
     this.#writes.add(command, length, host.watch.times(host.statistics.of(command), length));
-    const refusal = host.writePath.submitRecord(record, 0, length, this.#client, this.#userId());
+    const refusal = host.writePath.submitRecord(record, 0, length, this, this.#client.userId);
     return this.#submitted(command, length, refusal);
   }
 
-  /** Like `submit`, for the transaction `record[0, length)`. */
+  /** Like `submit`, for the transaction `record[0, length)`. `spelling` is the letter case of EXEC. */
   submitTransaction(
     command: RunnableCommand,
     record: Buffer,
     length: number,
-    { isBrief, spelling, rehearses }: SubmittedTransaction,
+    spelling: number,
+    { isBrief, changesConnection, searches, hasReads }: Transaction,
   ): number {
-    const room = this.#writes.roomFor(length, this.#client.host);
-    if (room !== TAKEN) return room;
     const { host } = this.#client;
+    const room = this.#writes.roomFor(length, host);
+    if (room !== TAKEN) return room;
     stampVersionMark(record, versionMark(this.#client, command));
     const isTimed = !isBrief || host.watch.times(host.statistics.of(command), length);
-    this.rehearses = rehearses || (this.rehearses && !this.isEmpty);
+    const rehearses = changesConnection || searches || (hasReads && this.#client.tracking !== null);
+    this.rehearsesTransaction = rehearses || (this.rehearsesTransaction && !this.isEmpty);
     this.#writes.add(command, length, isTimed, spelling);
-    const refusal = host.writePath.submitRecord(record, 0, length, this.#client, this.#userId());
-    if (refusal !== null) this.#showExec(spelling);
+    const refusal = host.writePath.submitRecord(record, 0, length, this, this.#client.userId);
+    if (refusal !== null) host.watch.showExec(this.#client, spelling);
     return this.#submitted(command, length, refusal, isBrief);
   }
 
@@ -200,12 +210,13 @@ export class Pipeline {
 
   /** Keeps the request `buffer[start, end)` until the writes before it are answered. */
   putAside(
+    command: RunnableCommand,
     buffer: Buffer,
     start: number,
     end: number,
-    mayBeLong: boolean,
     kind: DeferredKind,
   ): number {
+    const mayBeLong = command.kind === "read" && !this.#client.host.statistics.of(command).isBrief;
     if (mayBeLong && !this.#takesLongRead()) return 0;
     return this.#defer(buffer, start, end, kind);
   }
@@ -248,12 +259,8 @@ export class Pipeline {
 
   /** Replies with an error, in request order. */
   answerError(text: string): void {
-    if (this.isEmpty) {
-      this.#client.nextReply().error(text);
-      this.#client.flushWhenLarge();
-    } else {
-      this.#deferred.pushText(this.#writes.added, text, Deferred.Error);
-    }
+    if (this.isEmpty) this.#answerPutAside(Deferred.Error, text);
+    else this.#deferred.pushText(this.#writes.added, text, Deferred.Error);
   }
 
   /** Replies with a simple string, in request order. */
@@ -268,24 +275,27 @@ export class Pipeline {
     else this.#deferred.pushText(this.#writes.added, "", Deferred.Nothing);
   }
 
-  /** The user under which the current write was authorized. */
-  #userId(): number {
-    const { user } = this.#client.access;
-    if (user === null) throw new Error("invariant: nobody submits nothing");
-    return user.id;
-  }
-
   // ---- replies to writes ----------------------------------------------------------------------------------------
 
   /** The oldest write is about to run. Returns its reply. */
-  beginAnswer(): Reply {
+  replyForWrite(): Reply {
+    this.#client.host.writer = this.#client;
     this.#paused?.beginReply();
     this.#client.nextReply();
     return this.#beginAttempt(0);
   }
 
+  writePaused(): void {
+    this.#client.host.writer = null;
+  }
+
+  get scriptOutlet(): ScriptOutput {
+    return (this.#scriptOutput ??= new ScriptOutput(this.#client));
+  }
+
   /** The oldest write runs again, after it has waited for the disk. */
-  resumeAnswer(): Reply {
+  writeResumes(): Reply {
+    this.#client.host.writer = this.#client;
     this.#client.beforeAnswer();
     return this.#beginAttempt(this.#client.repeats.reported);
   }
@@ -300,12 +310,12 @@ export class Pipeline {
   }
 
   /** Called after each command of the oldest write. The time of each command starts where that of the previous one ended. */
-  ran(command: WriteCommand, argv: Argv): void {
+  writeRan(command: WriteCommand, argv: Argv): void {
     const { watch, tracking } = this.#client.host;
     const isNew = this.#client.repeats.isNew();
     if (command !== this.#writes.oldest && isNew) this.#countPart(command);
     if (this.#paused?.isEmpty === false) this.#paused.overtake(slotOfRequest(command, argv, 0));
-    if (watch.monitors.count > 0 && isNew) watch.show(command, argv, this.#client);
+    if (watch.monitors.size > 0 && isNew) watch.show(command, argv, this.#client);
     if (this.#client.tracking !== null) tracking.ran(this.#client, command, argv);
     if (this.#startedMs === 0) return;
     this.#startedMs = isNew
@@ -314,17 +324,17 @@ export class Pipeline {
   }
 
   /** The oldest write, whose reply has begun, did not run because of its slot. */
-  redirected(slot: number, record: Buffer): void {
+  writeRedirected(slot: number, record: Buffer): void {
     const client = this.#client;
     const { oldest, oldestSpelling } = this.#writes;
     const copy = Buffer.from(record);
     const aclRevision = client.host.guard.users().revision;
     const userId = client.access.user?.id;
     if (userId === undefined) return;
-    (this.#paused ??= new PausedRequests(client, this)).add(slot, () => {
+    this.#pausedRequests().add(slot, () => {
       this.#writes.add(oldest!, copy.length, false, oldestSpelling);
-      const refusal = client.host.writePath.resubmit(copy, client, { userId, aclRevision });
-      if (refusal !== null) client.writeFailed(refusal);
+      const refusal = client.host.writePath.resubmit(copy, this, { userId, aclRevision });
+      if (refusal !== null) this.writeFailed(refusal);
     });
   }
 
@@ -336,15 +346,12 @@ export class Pipeline {
   }
 
   /** Called when a command of the oldest write is denied in apply. Its error reply follows. */
-  denied(command: WriteCommand): void {
+  writeDenied(command: WriteCommand, errorText: string): void {
+    const isInTransaction = this.#writes.oldest?.kind === "transaction";
+    this.#client.host.guard.deniedLate(command, errorText, this.#client, isInTransaction);
     if (command === this.#writes.oldest) return;
     this.#client.host.statistics.of(command).rejectedCalls++;
     this.#errorsBefore = this.#client.errorCount + 1;
-  }
-
-  /** Whether the write that runs now is a transaction. */
-  get isInTransaction(): boolean {
-    return this.#writes.oldest?.kind === "transaction";
   }
 
   /** Whether the running write is neither a transaction nor a script. */
@@ -362,7 +369,9 @@ export class Pipeline {
   }
 
   /** Called after the oldest write has run and written its reply. */
-  endAnswer(): void {
+  writeApplied(index: number): void {
+    this.#client.host.writer = null;
+    this.#client.lastWriteIndex = index;
     this.#hasLastWriteFailed = false;
     this.#client.repeats.reset();
     const spelling = this.#writes.oldestSpelling;
@@ -371,29 +380,25 @@ export class Pipeline {
     const tookMs = this.#startedMs - this.#writeStartedMs;
     if (tookMs > 0) statistics.of(command).recentWork.took(tookMs);
     if (this.#client.tracking !== null) tracking.ended(this.#client, command);
-    if (command.name === "exec") this.#showExec(spelling);
+    if (command.name === "exec") this.#client.host.watch.showExec(this.#client, spelling);
     if (this.#client.errorCount !== this.#errorsBefore) countFailure(this.#client, command);
     this.#paused?.endReply();
+    this.#client.writeAnswered();
   }
 
   /** Called when the oldest write did not run or its outcome is unknown. */
-  failAnswer(errorText: string): void {
+  writeFailed(errorText: string): void {
     this.#hasLastWriteFailed = true;
     const spelling = this.#writes.oldestSpelling;
     const command = this.#writes.end();
-    if (command.name === "exec") this.#showExec(spelling);
+    if (command.name === "exec") this.#client.host.watch.showExec(this.#client, spelling);
     if (this.#client.tracking !== null) this.#client.host.tracking.ended(this.#client, command);
     if (errorText.startsWith("UNKNOWNOUTCOME")) this.#paused?.overtake(null);
     this.#paused?.beginReply();
     this.#client.nextReply().error(errorText);
     countFailure(this.#client, command);
     this.#paused?.endReply();
-  }
-
-  /** Shows monitors the end of a transaction, whatever its outcome. */
-  #showExec(spelling: number): void {
-    const { watch } = this.#client.host;
-    if (watch.monitors.count > 0) watch.showExec(this.#client, spelling);
+    this.#client.writeAnswered();
   }
 
   /** Runs the deferred commands whose preceding writes have completed. */
@@ -454,7 +459,7 @@ export class Pipeline {
     if (this.#client.host.shards.isSharded) {
       const slot = slotOfRequest(command, deferredArgv, this.#client.database);
       const rerun = (copy: Buffer): void => this.#runPutAside(copy, 0, copy.length);
-      if (this.#isHeldBySlot(slot, bytes.subarray(start, end), rerun)) return undefined;
+      if (this.#pausedRequests().holds(slot, bytes.subarray(start, end), rerun)) return undefined;
     }
     return runCommand(this.#context, command, deferredArgv);
   }
@@ -465,30 +470,13 @@ export class Pipeline {
       const slot = slotOfTransaction(table, bytes, start, end);
       const rerun = (copy: Buffer): void =>
         this.#runPutAsideTransaction(copy, 0, copy.length, spelling);
-      if (this.#isHeldBySlot(slot, bytes.subarray(start, end), rerun)) return;
+      if (this.#pausedRequests().holds(slot, bytes.subarray(start, end), rerun)) return;
     }
     runTransaction(this.#context, bytes, start, end, spelling);
   }
 
-  /** For a request that waited behind writes. True if it must not run now; its reply is then taken care of. */
-  #isHeldBySlot(slot: RequestSlot, request: Buffer, rerun: (copy: Buffer) => void): boolean {
-    const paused = (this.#paused ??= new PausedRequests(this.#client, this));
-    if (typeof slot === "string") this.#client.nextReply().error(slot);
-    else if (slot <= NO_SLOT || !paused.blocks(slot)) return false;
-    else {
-      const copy = Buffer.from(request);
-      const client = this.#client;
-      const hasLogTime = client.readsAtMs !== undefined;
-      client.nextReply();
-      paused.add(slot, () => {
-        paused.beginReply();
-        if (hasLogTime) client.readsAtMs = client.host.writePath.agreedTimeMs();
-        rerun(copy);
-        client.readsAtMs = undefined;
-        paused.endReply();
-      });
-    }
-    return true;
+  #pausedRequests(): PausedRequests {
+    return (this.#paused ??= new PausedRequests(this.#client, this));
   }
 
   /** Drops all deferred requests of a client that has disconnected. */

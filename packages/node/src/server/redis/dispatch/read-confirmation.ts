@@ -5,7 +5,7 @@ import { extractKeys, onlyKeyIndex } from "../../../engine/commands/registry/key
 import { Argv } from "../../../engine/resp/argv.ts";
 import { TransactionReader } from "../../../engine/state-machine/transaction-record.ts";
 import type { ClientStream } from "../client/client-stream.ts";
-import { Transaction } from "../transactions/transaction.ts";
+import { Transaction } from "../transaction.ts";
 
 /** One command, or all commands of a transaction. */
 export type Reading = { readonly command: CommandSpec; readonly argv: Argv } | Transaction;

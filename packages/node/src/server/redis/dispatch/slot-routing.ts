@@ -59,10 +59,28 @@ export class PausedRequests {
     return !this.isEmpty;
   }
 
-  /** Whether a request that was accepted earlier must go through `add` now. */
-  blocks(slot: number): boolean {
-    if (this.#client.host.shards.slots.stateOf(slot) > SlotState.Copying) return true;
-    return this.#state !== "running" && this.#requests.some((each) => each.slot === slot);
+  /** For a request that waited behind writes. True if it must not run now; its reply is then taken care of. */
+  holds(slot: RequestSlot, request: Buffer, rerun: (copy: Buffer) => void): boolean {
+    const client = this.#client;
+    if (typeof slot === "string") {
+      client.nextReply().error(slot);
+      return true;
+    }
+    if (slot <= NO_SLOT) return false;
+    const hasEarlier =
+      this.#state !== "running" && this.#requests.some((each) => each.slot === slot);
+    if (!hasEarlier && client.host.shards.slots.stateOf(slot) <= SlotState.Copying) return false;
+    const copy = Buffer.from(request);
+    const hasLogTime = client.readsAtMs !== undefined;
+    client.nextReply();
+    this.add(slot, () => {
+      this.beginReply();
+      if (hasLogTime) client.readsAtMs = client.host.writePath.agreedTimeMs();
+      rerun(copy);
+      client.readsAtMs = undefined;
+      this.endReply();
+    });
+    return true;
   }
 
   /** For the request whose reply has just begun. */

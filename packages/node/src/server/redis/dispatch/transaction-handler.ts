@@ -8,30 +8,38 @@
 import type { CommandSpec, RunnableCommand } from "../../../engine/commands/command.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import type { ClientStream } from "../client/client-stream.ts";
-import { isConfirmed, letsWritesPass } from "./command-runner.ts";
+import {
+  isConfirmed,
+  letsWritesPass,
+  loggedRenames,
+  type ConnectionContext,
+} from "./command-runner.ts";
 import { memoryRefusal, outOfMemory, runsScript, auditRefusal, neverWrites } from "./refusals.ts";
-import { Deferred } from "./deferred-queue.ts";
+import { Deferred } from "./pipeline-queues.ts";
 import { isGathered, notInTransaction } from "./late-requests.ts";
-import { loggedRenames } from "./record-marks.ts";
 import { PAUSED, TAKEN } from "./outcomes.ts";
 import type { Pipeline } from "./pipeline.ts";
-import { execSpelling } from "../../monitoring/monitors.ts";
-import { TOO_LARGE, type Transaction } from "../transactions/transaction.ts";
+import { execSpelling } from "../../monitoring/command-watch.ts";
+import { TOO_LARGE, type Transaction } from "../transaction.ts";
 import { usableDatabase } from "../../../engine/commands/arguments/database.ts";
 import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import { stampWithoutMemory } from "../../../engine/state-machine/transaction-record.ts";
 import type { RequestSlot } from "../../../engine/commands/registry/request-slot.ts";
 import { slotOfTransaction } from "../../../engine/state-machine/slot-check.ts";
+import type { ReadConfirmation, Reading } from "./read-confirmation.ts";
 
 const NOT_INSIDE = "ERR Command not allowed inside a transaction";
 const FAILED_BEFORE = "EXECABORT Transaction discarded because of previous errors.";
 
-export interface TransactionHandlerParts {
+/** What the dispatcher of a connection shares with its handlers. */
+export interface DispatchParts {
   readonly client: ClientStream;
-  readonly transaction: Transaction;
+  readonly context: ConnectionContext;
   readonly pipeline: Pipeline;
+  readonly reads: ReadConfirmation;
+  readonly transaction: Transaction;
   /** Returns null if a linearizable read of this size may run now, an error if it cannot run, or the outcome for which it waits. */
-  confirmation(sizeBytes: number): string | number | null;
+  confirmation(sizeBytes: number, reading: Reading): string | number | null;
 }
 
 export class TransactionHandler {
@@ -40,9 +48,9 @@ export class TransactionHandler {
   /** The database of the last SELECT that the open transaction has queued. */
   #selected: number | null = null;
   #hasScript = false;
-  readonly #parts: TransactionHandlerParts;
+  readonly #parts: DispatchParts;
 
-  constructor(parts: TransactionHandlerParts) {
+  constructor(parts: DispatchParts) {
     this.#parts = parts;
   }
 
@@ -64,8 +72,8 @@ export class TransactionHandler {
     return slotOfTransaction(client.host.table, transaction.bytes, 0, length);
   }
 
-  /** EXEC gets this error unchanged, so that cluster clients follow it. */
-  redirected(command: RunnableCommand, argv: Argv, errorText: string): number {
+  /** EXEC gets this error unchanged, so that cluster clients can follow a redirection. */
+  rejectExec(command: RunnableCommand, argv: Argv, errorText: string): number {
     this.#parts.client.host.statistics.of(command).rejectedCalls++;
     return this.#end(argv, errorText);
   }
@@ -113,7 +121,7 @@ export class TransactionHandler {
     const { client } = this.#parts;
     const { watch } = client.host;
     this.#count(command);
-    if (watch.monitors.count > 0) watch.show(command, argv, client);
+    if (watch.monitors.size > 0) watch.show(command, argv, client);
   }
 
   #count(command: RunnableCommand): void {
@@ -136,8 +144,7 @@ export class TransactionHandler {
     const { client, transaction, pipeline } = this.#parts;
     const { host } = client;
     if (isGathered(command, host)) return this.#refuse(command, argv, notInTransaction(command));
-    const refusal = answersLater(command, argv) ? NOT_INSIDE : null;
-    if (refusal !== null) return this.#refuse(command, argv, refusal);
+    if (answersLater(command, argv)) return this.#refuse(command, argv, NOT_INSIDE);
     const { revision } = host.guard.users();
     if (!transaction.add(buffer, start, end, revision)) {
       return this.#refuse(command, argv, TOO_LARGE(host.limits.transactionBytesMax));
@@ -177,12 +184,9 @@ export class TransactionHandler {
       transaction.changesConnection || transaction.isWatching || host.shards.isSharded;
     const needsConfirmation = looksAtKeys && client.confirmsReads;
     if (needsConfirmation && !pipeline.confirmsByWrite) {
-      const confirmation = this.#parts.confirmation(sizeBytes);
+      const confirmation = this.#parts.confirmation(sizeBytes, transaction);
       if (typeof confirmation === "number") return confirmation;
-      if (confirmation !== null) {
-        host.statistics.of(command).rejectedCalls++;
-        return this.#end(argv, confirmation);
-      }
+      if (confirmation !== null) return this.rejectExec(command, argv, confirmation);
     }
     const isOfSession = transaction.hasReads && client.consistency === "session";
     const refusal = isOfSession ? host.writePath.readRefusal() : null;
@@ -208,16 +212,19 @@ export class TransactionHandler {
     const refusal = transaction.needsMemory || isRefused ? memoryRefusal(host) : null;
     if (refusal !== null) return this.#refuse(command, argv, refusal);
     const length = transaction.write(host.replica.keyChanges(), client.database);
-    const { changesConnection, searches, hasReads } = transaction;
+
     const renames = this.#hasScript ? loggedRenames(client) : null;
     const { bytes } = transaction;
     if (scriptsLackMemory) stampWithoutMemory(bytes);
     const record = renames === null ? bytes : Buffer.concat([bytes.subarray(0, length), renames]);
-    const outcome = pipeline.submitTransaction(command, record, length + (renames?.length ?? 0), {
-      isBrief: transaction.isBrief,
-      rehearses: changesConnection || searches || (hasReads && client.tracking !== null),
-      spelling: execSpelling(argv),
-    });
+    const end = length + (renames?.length ?? 0);
+    const outcome = pipeline.submitTransaction(
+      command,
+      record,
+      end,
+      execSpelling(argv),
+      transaction,
+    );
     if (outcome !== TAKEN) return outcome;
     this.holdsBack = transaction.changesConnection;
     transaction.discard();
@@ -247,7 +254,7 @@ export class TransactionHandler {
   #end(argv: Argv, errorText: string | null): number {
     const { client, transaction, pipeline } = this.#parts;
     const { watch } = client.host;
-    if (watch.monitors.count > 0) watch.showEnd(argv, client);
+    if (watch.monitors.size > 0) watch.showEnd(argv, client);
     transaction.discard();
     this.#ended(null);
     if (errorText === null) pipeline.answerNothing();

@@ -14,12 +14,10 @@ import {
   unixEndpoints,
   type ClientEndpoints,
 } from "../../../security/authentication/client-endpoints.ts";
-import type { ByteStream } from "../sockets/byte-stream.ts";
+import { directSocket, type ByteStream } from "../sockets/byte-stream.ts";
 import { ClientReader } from "../sockets/client-reader.ts";
-import type { ConnectedClients } from "../connection/connected-clients.ts";
 import type { ConnectionHost } from "../client/connection-host.ts";
 import { Connection } from "../connection/connection.ts";
-import { directSocket } from "../sockets/direct-socket.ts";
 import { Listeners, type ListenerKind } from "./listeners.ts";
 import { TlsService, type TlsServiceOptions, type TlsServiceParts } from "./tls-service.ts";
 import { notePlaintext } from "../client/wrong-protocol.ts";
@@ -47,25 +45,29 @@ export interface Manner {
 
 export class Acceptor {
   readonly #host: ConnectionHost;
-  readonly #clients: ConnectedClients;
+  readonly #connections: Map<number, Connection>;
   readonly reader: ClientReader;
   /** Null if TLS is not configured. */
   readonly tls: TlsService | null;
   readonly listeners: Listeners;
   #nextClientId: number;
 
-  constructor(host: ConnectionHost, clients: ConnectedClients, options: AcceptorOptions) {
+  constructor(
+    host: ConnectionHost,
+    connections: Map<number, Connection>,
+    options: AcceptorOptions,
+  ) {
     const { tls, staticReads = true, firstClientId = 1 } = options;
     this.#nextClientId = firstClientId;
     this.#host = host;
-    this.#clients = clients;
+    this.#connections = connections;
     this.reader = new ClientReader(staticReads, host.logger);
     const serve: TlsServiceParts["serve"] = (socket, ends, clientTls) => {
       const connection = this.#serve(socket, ends, { tls: clientTls });
       this.reader.readTls(socket, connection);
       return connection;
     };
-    const connections = clients.byId;
+
     this.tls = tls === undefined ? null : new TlsService({ ...tls, host, connections, serve });
     const accept = this.#accept.bind(this);
     this.listeners = new Listeners({ logger: host.logger, tls: this.tls, accept });
@@ -74,7 +76,7 @@ export class Acceptor {
   applyConfig(changed: ReadonlySet<keyof NodeConfig>): void {
     this.tls?.applyConfig(changed);
     if (!changed.has("requireTls")) return;
-    for (const connection of this.#clients.byId.values()) {
+    for (const connection of this.#connections.values()) {
       connection.mustUseTls = this.#mustUseTls(connection);
       if (!connection.mustUseTls || !connection.isSentUnasked) continue;
       notePlaintext(this.#host, connection);
@@ -130,7 +132,8 @@ export class Acceptor {
     const connection = new Connection(identity, stream, this.#host, isImplicitDefault);
     connection.mustUseTls = this.#mustUseTls(connection);
     connection.isOverHttp = isOverHttp;
-    this.#clients.add(connection);
+    this.#connections.set(connection.id, connection);
+    this.#host.admissionControl.entered(connection);
     return connection;
   }
 

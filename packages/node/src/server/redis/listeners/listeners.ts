@@ -8,6 +8,34 @@ import { once } from "node:events";
 import { chmodSync, unlinkSync } from "node:fs";
 import { socketPathState } from "../../../platform/os/socket-file.ts";
 
+/** What the TCP and Unix listeners have in common. */
+abstract class SocketSource<Options> {
+  protected readonly options: Options;
+  protected readonly logger: ServerLogger;
+  readonly #onSocket: (socket: Socket) => void;
+  readonly #servers: Server[] = [];
+
+  constructor(options: Options, logger: ServerLogger, onSocket: (socket: Socket) => void) {
+    this.options = options;
+    this.logger = logger;
+    this.#onSocket = onSocket;
+  }
+
+  /** Stops accepting, and removes the file of a Unix socket. Connections that were accepted are not touched. */
+  stop(): void {
+    // `close` stops accepting immediately, but would call back only after the last connection has ended.
+    for (const server of this.#servers.splice(0)) if (server.listening) server.close();
+  }
+
+  protected acceptFrom(server: Server, fields: object): void {
+    server.on("error", ({ message }) =>
+      this.logger.warn({ ...fields, error: message }, "could not accept a connection"),
+    );
+    server.on("connection", this.#onSocket);
+    this.#servers.push(server);
+  }
+}
+
 export interface ListenOptions {
   /** `bind`: "*" and "::*" mean every interface. */
   readonly hosts: readonly string[];
@@ -15,8 +43,6 @@ export interface ListenOptions {
   readonly optionalHosts: ReadonlySet<string>;
   /** 0 picks a free one, the same for all hosts. */
   readonly port: number;
-  /** The length of the kernel's accept queue. */
-  readonly backlog: number;
   /** 0 = off. */
   readonly keepaliveSeconds: number;
 }
@@ -33,53 +59,35 @@ const PICKED_PORT_ATTEMPTS = 20;
  * Listens on the configured addresses and hands over accepted sockets. A failed accept (no file descriptors, a client
  * that left already) is logged and does not stop listening.
  */
-export class Listener {
-  readonly #options: ListenOptions;
-  readonly #logger: ServerLogger;
-  readonly #onSocket: (socket: Socket) => void;
-  readonly #servers: Server[] = [];
-
-  constructor(options: ListenOptions, logger: ServerLogger, onSocket: (socket: Socket) => void) {
-    this.#options = options;
-    this.#logger = logger;
-    this.#onSocket = onSocket;
-  }
-
+export class Listener extends SocketSource<ListenOptions> {
   /** Returns the bound addresses. On failure it closes all of them and throws LISTEN_FAILED with the host and port. */
   async start(): Promise<readonly ListenAddress[]> {
     for (let attempt = 1; ; attempt++) {
       try {
         return await this.#listenOnAll();
       } catch (error) {
-        await this.stop();
+        this.stop();
         const taken = (error as NodeError).code === "EADDRINUSE";
-        if (this.#options.port === 0 && taken && attempt < PICKED_PORT_ATTEMPTS) continue;
-        throw error instanceof ServerError ? error : describe(error, this.#options.port);
+        if (this.options.port === 0 && taken && attempt < PICKED_PORT_ATTEMPTS) continue;
+        throw error instanceof ServerError ? error : describe(error, this.options.port);
       }
     }
   }
 
-  /** Stops accepting. Connections that were accepted are not touched. */
-  async stop(): Promise<void> {
-    // `close` stops accepting immediately, but would call back only after the last connection has ended.
-    for (const server of this.#servers.splice(0)) if (server.listening) server.close();
-    await Promise.resolve();
-  }
-
   async #listenOnAll(): Promise<readonly ListenAddress[]> {
     const addresses: ListenAddress[] = [];
-    let port = this.#options.port;
+    let port = this.options.port;
     let lacking: unknown = null;
-    for (const host of this.#options.hosts) {
+    for (const host of this.options.hosts) {
       try {
         const address = await this.#listen(interfaceName(host), port);
         port = address.port;
         addresses.push(address);
       } catch (error) {
         const { code = "" } = error as NodeError;
-        if (!mayLack(interfaceName(host), code, this.#options.optionalHosts.has(host))) throw error;
+        if (!mayLack(interfaceName(host), code, this.options.optionalHosts.has(host))) throw error;
         lacking = error;
-        this.#logger.info({ host, port }, "address is not available, not listening on it");
+        this.logger.info({ host, port }, "address is not available, not listening on it");
       }
     }
     if (addresses.length > 0) return addresses;
@@ -89,7 +97,7 @@ export class Listener {
   }
 
   async #listen(host: string, port: number): Promise<ListenAddress> {
-    const { backlog, keepaliveSeconds } = this.#options;
+    const { keepaliveSeconds } = this.options;
     const server = createServer({
       allowHalfOpen: true,
       pauseOnConnect: true,
@@ -97,24 +105,15 @@ export class Listener {
       keepAlive: keepaliveSeconds > 0,
       keepAliveInitialDelay: keepaliveSeconds * 1000,
     });
-    await once(server.listen({ host, port, backlog, ipv6Only: host.includes(":") }), "listening");
-    acceptFrom(server, { host, port }, this.#logger, this.#onSocket);
-    this.#servers.push(server);
+    await once(
+      server.listen({ host, port, backlog: LISTEN_BACKLOG, ipv6Only: host.includes(":") }),
+      "listening",
+    );
+    this.acceptFrom(server, { host, port });
+
     const bound = server.address() as AddressInfo;
     return { host: bound.address, port: bound.port };
   }
-}
-
-function acceptFrom(
-  server: Server,
-  fields: object,
-  logger: ServerLogger,
-  onSocket: (socket: Socket) => void,
-): void {
-  server.on("error", ({ message }) =>
-    logger.warn({ ...fields, error: message }, "could not accept a connection"),
-  );
-  server.on("connection", onSocket);
 }
 
 function interfaceName(host: string): string {
@@ -143,8 +142,6 @@ export interface UnixListenOptions {
   readonly path: string;
   /** The mode of the socket file, such as 0o700. */
   readonly permissions: number;
-  /** The length of the kernel's accept queue. */
-  readonly backlog: number;
 }
 
 /** Keeps the socket private while it is created. The umask is process-wide, but this one is harmless for other threads' files. */
@@ -154,38 +151,23 @@ const PRIVATE_UMASK = 0o077;
  * Listens on a Unix socket, which gives administrators access that is controlled by file permissions instead of a certificate or password.
  * No other user can connect before the configured permissions are set.
  */
-export class UnixListener {
-  readonly #options: UnixListenOptions;
-  readonly #logger: ServerLogger;
-  readonly #onSocket: (socket: Socket) => void;
-  #server: Server | null = null;
-
-  constructor(
-    options: UnixListenOptions,
-    logger: ServerLogger,
-    onSocket: (socket: Socket) => void,
-  ) {
-    this.#options = options;
-    this.#logger = logger;
-    this.#onSocket = onSocket;
-  }
-
+export class UnixListener extends SocketSource<UnixListenOptions> {
   /**
    * Starts listening, and replaces a stale socket. Throws LISTEN_FAILED if another process listens there, the path is too long, or it names
    * something other than a socket, which is left untouched.
    */
   async start(): Promise<void> {
-    const { path, permissions, backlog } = this.#options;
+    const { path, permissions } = this.options;
     const state = await socketPathState(path);
     if (state === "left") {
       unlinkSync(path);
-      this.#logger.info({ path }, "removed a stale Unix socket");
+      this.logger.info({ path }, "removed a stale Unix socket");
     } else if (state !== "free") throw failed(path, state.problem);
     const server = createServer({ allowHalfOpen: true, pauseOnConnect: true });
     const umask = process.umask(PRIVATE_UMASK);
     try {
       // The file is created before this returns, although "listening" is emitted later.
-      server.listen({ path, backlog });
+      server.listen({ path, backlog: LISTEN_BACKLOG });
     } finally {
       process.umask(umask);
     }
@@ -196,16 +178,7 @@ export class UnixListener {
       if (server.listening) server.close();
       throw failed(path, (error as Error).message, error);
     }
-    acceptFrom(server, { path }, this.#logger, this.#onSocket);
-    this.#server = server;
-  }
-
-  /** Stops accepting and removes the file. Connections that were accepted are not touched. */
-  stop(): void {
-    const server = this.#server;
-    this.#server = null;
-    // Closing removes the file.
-    if (server?.listening === true) server.close();
+    this.acceptFrom(server, { path });
   }
 }
 
@@ -254,14 +227,14 @@ export class Listeners {
       await this.#listenOnPath(config);
       return addresses;
     } catch (error) {
-      await this.close();
+      this.close();
       throw error;
     }
   }
 
   /** Stops accepting connections. Existing ones stay open. */
-  async close(): Promise<void> {
-    for (const listener of this.#open) await listener.stop();
+  close(): void {
+    for (const listener of this.#open) listener.stop();
     this.#parts.tls?.stop?.();
   }
 
@@ -277,7 +250,6 @@ export class Listeners {
       hosts: isTls ? config.tlsBind : config.bind,
       optionalHosts: new Set(isTls ? config.tlsBindOptional : config.bindOptional),
       port,
-      backlog: LISTEN_BACKLOG,
       keepaliveSeconds: config.tcpKeepaliveSeconds,
     };
     const listener = new Listener(options, this.#parts.logger, (socket) =>
@@ -290,7 +262,7 @@ export class Listeners {
   async #listenOnPath(config: NodeConfig): Promise<void> {
     const { unixSocket: path, unixSocketPermissions: permissions } = config;
     if (path === null) return;
-    const options = { path, permissions, backlog: LISTEN_BACKLOG };
+    const options = { path, permissions };
     const accept = (socket: Socket): void => this.#parts.accept(socket, "unix");
     const listener = new UnixListener(options, this.#parts.logger, accept);
     this.#open.push(listener);

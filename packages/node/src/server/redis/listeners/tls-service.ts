@@ -20,12 +20,7 @@ import {
   type ClientEndpoints,
 } from "../../../security/authentication/client-endpoints.ts";
 import { clientCertificate, type ClientTls } from "../../../platform/tls/client-tls.ts";
-import {
-  REVIEW_SLICE_MS,
-  TLS_HANDSHAKES_MAX,
-  TLS_HANDSHAKES_PER_ADDRESS_MAX,
-  HANDSHAKE_LOG_INTERVAL_MS,
-} from "../limits.ts";
+import * as limits from "../limits.ts";
 import {
   asksForCertificates,
   clientContextOptions,
@@ -117,7 +112,7 @@ export class TlsService {
   readonly #parts: TlsServiceParts;
   readonly #handshakes: TlsHandshakes;
   readonly #review: CertificateReview<Connection>;
-  readonly #logLimiter = new LogLimiter(HANDSHAKE_LOG_INTERVAL_MS);
+  readonly #logLimiter = new LogLimiter(limits.HANDSHAKE_LOG_INTERVAL_MS);
   #endListening: () => void = () => undefined;
   /** Replacing these keys invalidates all sessions, which happens whenever the trust settings change. */
   #ticketKeys: Buffer = randomBytes(TICKET_KEY_BYTES);
@@ -126,8 +121,8 @@ export class TlsService {
     this.#parts = parts;
     this.#handshakes = new TlsHandshakes({
       limits: () => ({
-        clientsMax: TLS_HANDSHAKES_MAX,
-        clientsPerAddressMax: TLS_HANDSHAKES_PER_ADDRESS_MAX,
+        clientsMax: limits.TLS_HANDSHAKES_MAX,
+        clientsPerAddressMax: limits.TLS_HANDSHAKES_PER_ADDRESS_MAX,
         timeoutMs: parts.host.config().tlsHandshakeTimeoutMs,
       }),
       nowMs: () => parts.host.clock.nowMs(),
@@ -138,7 +133,7 @@ export class TlsService {
       connections: () => parts.connections.values(),
       examine: ({ certificate }) => this.#refusalOf(certificate?.chain ?? []),
       refuse: (connection, refusal) => this.#close(connection, refusal),
-      sliceMs: REVIEW_SLICE_MS,
+      sliceMs: limits.REVIEW_SLICE_MS,
       monotonicNowMs: () => performance.now(),
     });
   }

@@ -7,21 +7,21 @@ import type { Reply } from "../../../engine/resp/reply.ts";
 import { ReplyQueue, type HeldReply } from "./reply-queue.ts";
 import { writeLast, type ByteStream } from "../sockets/byte-stream.ts";
 import { LINE_PLACES_MAX, PUSHED_STEP_BYTES, type ConnectionLimits } from "../limits.ts";
-import { codeOf, type ServerCounters, type ErrorCounts } from "../../monitoring/statistics.ts";
+import { codeOf, type ServerCounters, type Statistics } from "../../monitoring/statistics.ts";
 import { RespReply, SilentReply } from "../../../engine/resp/encoder.ts";
 import type { ServerView } from "../../commands/server-view.ts";
 
 /** The replies of one client, with its errors counted for INFO stats and errorstats. */
 export class CountingReply extends RespReply {
-  readonly #errors: ErrorCounts;
+  readonly #statistics: Statistics;
   /** The number of error replies on this connection. Compare it before and after a command to detect a failure. */
   errorCount = 0;
   /** The code of the last error reply. */
   lastErrorCode = "";
 
-  constructor(pool: ChunkPool, errors: ErrorCounts, bytesMax: () => number) {
+  constructor(pool: ChunkPool, statistics: Statistics, bytesMax: () => number) {
     super(pool, bytesMax);
-    this.#errors = errors;
+    this.#statistics = statistics;
   }
 
   override error(text: string): void {
@@ -32,7 +32,7 @@ export class CountingReply extends RespReply {
   countError(text: string): void {
     this.errorCount++;
     this.lastErrorCode = codeOf(text);
-    this.#errors.count(this.lastErrorCode);
+    this.#statistics.countError(this.lastErrorCode);
   }
 }
 
@@ -173,7 +173,7 @@ export class Output {
   constructor(options: OutputOptions) {
     const { pool, counters, statistics, limits } = options.host;
     this.#options = options;
-    this.reply = new CountingReply(pool, statistics.errorCounts, options.bytesMax);
+    this.reply = new CountingReply(pool, statistics, options.bytesMax);
     this.#stream = options.stream;
     this.#pool = pool;
     this.#counters = counters;
@@ -216,10 +216,8 @@ export class Output {
 
   /** Supplies a held reply. */
   answerHeld(place: HeldReply, write: (reply: Reply) => void): void {
-    if (!this.#line.isOnly(place) || this.reply.pendingBytes > 0) {
-      this.#line.answer(place, write);
-      return;
-    }
+    const mustQueue = !this.#line.isOnly(place) || this.reply.pendingBytes > 0;
+    if (mustQueue) return this.#line.answer(place, write);
     this.#line.leave(place);
     write(this.reply);
   }

@@ -1,6 +1,5 @@
 /** What happens to a client that reads its replies slowly or not at all. */
-import type { ByteStream } from "../sockets/byte-stream.ts";
-import { unsentBytesOf } from "../sockets/direct-socket.ts";
+import { unsentBytesOf, type ByteStream } from "../sockets/byte-stream.ts";
 import type { ConnectionLimits } from "../limits.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { outputBufferLimitsOf, subscriberLimitOf } from "../../../config/output-buffers.ts";

@@ -12,13 +12,18 @@ import type {
   AccessControl,
   AccessSubject,
 } from "../../../security/authorization/access-control.ts";
-import { permissionFor, sentinelTable } from "./commands.ts";
-import { LeaderWatch, Topology, type SentinelPortOf, type SentinelRecord } from "./topology.ts";
+import {
+  permissionFor,
+  sentinelTable,
+  LeaderWatch,
+  Topology,
+  type SentinelPortOf,
+  type SentinelRecord,
+} from "./commands.ts";
 import type { SubscriptionKind } from "../../../engine/commands/views/pubsub-view.ts";
 import type { ClientView, SentinelPort } from "../../../security/client/client-view.ts";
 import type { MemberView } from "../../../cluster/replica/replica-view.ts";
-import { Deliveries } from "../../pubsub/deliveries.ts";
-import { Subscriptions } from "../../pubsub/subscriptions.ts";
+import { Deliveries, Subscriptions } from "../../pubsub/subscriptions.ts";
 
 /** One Sentinel port with its subscribers. Its channels are separate from the data ports', so no client can forge an event. */
 class SentinelEndpoint extends Topology implements SentinelPort {

@@ -74,8 +74,7 @@ export class TlsHandshakes {
     if (this.#server === null || this.#registry.refusal(placeOf(ends)) !== null) {
       socket.destroy();
       const text = "too many handshakes are in progress";
-      this.#parts.onFailed({ reason: "tooMany", text }, ends);
-      return;
+      return this.#parts.onFailed({ reason: "tooMany", text }, ends);
     }
     const handshake = { id: this.#nextId++, socket, ends };
     this.#inProgress.set(keyOf(ends), handshake);
@@ -121,10 +120,7 @@ export class TlsHandshakes {
 
   #succeeded(socket: TLSSocket): void {
     const handshake = this.#of(socket);
-    if (handshake === null) {
-      socket.destroy();
-      return;
-    }
+    if (handshake === null) return void socket.destroy();
     this.#remove(handshake);
     socket.allowHalfOpen = true;
     this.#parts.onSecure(socket, handshake.ends);
@@ -132,8 +128,10 @@ export class TlsHandshakes {
 
   #broke(error: Error, socket: TLSSocket): void {
     // After a failed verification, Node closes the connection first, and a closed socket has no addresses.
-    const handshake = this.#of(socket) ?? this.#closing ?? this.#destroyed();
-    if (handshake === null) return;
+    // It reports an error inside OpenSSL when the connection is destroyed but not yet closed.
+    const handshake =
+      this.#of(socket) ?? this.#closing ?? this.#ids.values().find((each) => each.socket.destroyed);
+    if (handshake === undefined) return;
     this.#fail(handshake, handshakeFailure(error, socket.authorizationError));
     handshake.socket.destroy();
   }
@@ -141,12 +139,6 @@ export class TlsHandshakes {
   #of(socket: TLSSocket): Handshake | null {
     const ends = tcpEndpoints(socket);
     return ends === null ? null : (this.#inProgress.get(keyOf(ends)) ?? null);
-  }
-
-  /** Node reports an error inside OpenSSL when the connection is destroyed but not yet closed. */
-  #destroyed(): Handshake | null {
-    for (const handshake of this.#ids.values()) if (handshake.socket.destroyed) return handshake;
-    return null;
   }
 
   #fail(handshake: Handshake, failure: HandshakeFailure): void {

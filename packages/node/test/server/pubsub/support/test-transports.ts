@@ -2,7 +2,7 @@
  * In-memory Pub/Sub transports that deliver in order, one event loop iteration later. Links can break and nodes can
  * pause.
  */
-import type { PubSubTransport } from "../../../../src/server/pubsub/transport.ts";
+import type { PubSubTransport } from "../../../../src/server/pubsub/peer-questions.ts";
 import type { MessageWord } from "../../../../src/cluster/replica/transport.ts";
 
 export class TestPubSubTransport implements PubSubTransport {

@@ -11,9 +11,9 @@ import type { LiveCredentials } from "../../../../src/platform/tls/live-credenti
 import type { NodeConfig } from "../../../../src/config/node-config.ts";
 import type { EarlyLogins } from "../../../../src/security/authorization/early-logins.ts";
 import { Readiness } from "../../../../src/cluster/replica/readiness.ts";
-import type { ServerClock } from "../../../../src/server/redis/clock.ts";
+import type { ServerClock } from "../../../../src/server/redis/client/connection-host.ts";
 import type { SettingsView } from "../../../../src/config/settings-view.ts";
-import type { PubSubTransport } from "../../../../src/server/pubsub/transport.ts";
+import type { PubSubTransport } from "../../../../src/server/pubsub/peer-questions.ts";
 import type { ConnectionLimits } from "../../../../src/server/redis/limits.ts";
 import { RespServer } from "../../../../src/server/redis/server.ts";
 import { FakeReplica } from "./fake-replica.ts";

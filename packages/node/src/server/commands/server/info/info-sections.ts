@@ -31,7 +31,7 @@ function clientLines(server: ServerView): readonly InfoLine[] {
     ["client_recent_max_input_buffer", inputBytesMax],
     ["client_recent_max_output_buffer", outputBytesMax],
     ["blocked_clients", blocked],
-    ["tracking_clients", server.tracking.clientCount],
+    ["tracking_clients", server.tracking.clients.size],
     ["clients_in_timeout_table", 0],
     ["tls_connected_clients", server.tls.connectedClients],
   ];

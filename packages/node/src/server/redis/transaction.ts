@@ -2,21 +2,22 @@
  * One client's open transaction and watched keys. Requests are queued in the format of the log record, so they are copied only once
  * (engine/state-machine/transaction-record.ts).
  */
-import type { RunnableCommand } from "../../../engine/commands/command.ts";
-import type { TransactionView } from "../../../security/client/client-view.ts";
+import type { RunnableCommand } from "../../engine/commands/command.ts";
+import type { TransactionView } from "../../security/client/client-view.ts";
 import {
   TRANSACTION_HEADER_BYTES,
   WATCHED_KEY_HEADER_BYTES,
   writeTransactionHeader,
   writeWatchedKey,
-} from "../../../engine/state-machine/transaction-record.ts";
-import { withDatabase } from "../../../engine/commands/arguments/database.ts";
-import { KeyEvent } from "../../../engine/commands/key-event.ts";
-import { keyHash } from "../../../engine/state-machine/key-hash.ts";
-import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
-import type { KeyListener, KeyEvents } from "../key-events.ts";
-import type { ConnectionLimits } from "../limits.ts";
-import type { ReplicaView } from "../../../cluster/replica/replica-view.ts";
+} from "../../engine/state-machine/transaction-record.ts";
+import { withDatabase } from "../../engine/commands/arguments/database.ts";
+import { KeyEvent } from "../../engine/commands/key-event.ts";
+import { keyHash } from "../../engine/state-machine/key-hash.ts";
+import { ReleasingMap } from "../../engine/state-machine/releasing-map.ts";
+import type { KeyListener, KeyEvents } from "./key-events.ts";
+import type { ConnectionLimits } from "./limits.ts";
+import type { ReplicaView } from "../../cluster/replica/replica-view.ts";
+import type { KeyChangeListener } from "../../engine/state-machine/key-changes.ts";
 
 export interface WatchedKey {
   readonly key: Buffer;
@@ -89,13 +90,7 @@ export class WatchedKeys implements KeyListener {
     return keys.some((watched) => this.#isThere(watched) !== watched.wasThere);
   }
 
-  keyChanged(
-    buffer: Uint8Array,
-    start: number,
-    end: number,
-    kind: KeyEvent,
-    database: number,
-  ): void {
+  readonly keyChanged: KeyChangeListener["keyChanged"] = (buffer, start, end, kind, database) => {
     const watched = this.#byHash.get(keyHash(buffer, start, end, database));
     if (watched === undefined) return;
     for (const { key, database: keyDatabase, wasThere, watch } of watched.slice()) {
@@ -105,11 +100,7 @@ export class WatchedKeys implements KeyListener {
       if (key.length === end - start && key.compare(buffer, start, end) === 0)
         this.#overtake(watch);
     }
-  }
-
-  keyEvent(): void {
-    // `keyChanged` already receives every event that changes a key.
-  }
+  };
 
   allChanged(database: number | null): void {
     for (const watched of [...this.#byHash.values()].flat()) {
@@ -135,16 +126,6 @@ export class WatchedKeys implements KeyListener {
 }
 
 type TransactionLimits = Pick<ConnectionLimits, "transactionBytesMax" | "watchedKeysMax">;
-
-/** What the pipeline needs to know about a transaction that goes to the log. */
-export interface SubmittedTransaction {
-  /** Covers all its commands. */
-  readonly isBrief: boolean;
-  /** The letter case of EXEC. */
-  readonly spelling: number;
-  /** See `WriteClient.rehearsesTransaction`. */
-  readonly rehearses: boolean;
-}
 
 export class Transaction implements TransactionView {
   isOpen = false;
