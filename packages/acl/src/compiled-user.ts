@@ -177,7 +177,8 @@ export class CompiledSelector {
 
   check(request: AccessRequest): Verdict {
     this.deniedIndex = 0;
-    if (!this.#allowsCommand(request)) return Verdict.Command;
+    if (!this.#hasBit(request.commandId) && this.firstArgumentRule(request) < 0)
+      return Verdict.Command;
     if ((request.databases & this.#deniedDatabases) !== 0) return Verdict.Database;
     if (!this.#allowsAllKeys) {
       for (let index = 0; index < request.keyCount; index++) {
@@ -268,10 +269,6 @@ export class CompiledSelector {
       if (equalsFolded(allowed[rule], buffer, firstArgumentStart, firstArgumentEnd)) return rule;
     }
     return -1;
-  }
-
-  #allowsCommand(request: AccessRequest): boolean {
-    return this.#hasBit(request.commandId) || this.firstArgumentRule(request) >= 0;
   }
 
   #hasBit(id: number): boolean {

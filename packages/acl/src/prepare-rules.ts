@@ -2,16 +2,7 @@
  * Converts the arguments of ACL SETUSER into rules that can be replicated, with slow password hashes and absolute times. It works from
  * left to right, because order matters: `>a <a` adds and then removes a password, and `resetpass >a` replaces all.
  */
-import {
-  AclError,
-  MALFORMED_HASH,
-  NO_SUCH_PASSWORD,
-  refuse,
-  SYNTAX_ERROR,
-  modifierError,
-  unmatchedParenthesis,
-  NOT_A_NUMBER,
-} from "./errors.ts";
+import * as errors from "./errors.ts";
 import { DEFAULT_ACL_LIMITS } from "./limits.ts";
 import { fastDigest, storedFormOfRule } from "./password.ts";
 import { isSelectorRule, mergeSelectorArguments, splitSelectorWords } from "./tokens.ts";
@@ -58,7 +49,7 @@ export async function prepareRules(
   work: PasswordWork,
 ): Promise<PreparedRules> {
   const merged = mergeSelectorArguments(rules);
-  if (!merged.ok) return { ok: false, errorText: unmatchedParenthesis(merged.unmatched) };
+  if (!merged.ok) return { ok: false, errorText: errors.unmatchedParenthesis(merged.unmatched) };
   const expanded = expandExpiry(merged.rules, work.nowMs());
   if (!expanded.ok) return expanded;
   if (expanded.rules.filter((rule) => PASSWORD_RULE.test(rule)).length > PASSWORD_RULES_MAX) {
@@ -70,8 +61,8 @@ export async function prepareRules(
     try {
       prepared.push(await preparation.prepare(rule));
     } catch (error) {
-      if (!(error instanceof AclError) || error.code !== "INVALID_RULE") throw error;
-      return { ok: false, errorText: modifierError(rule, error.message) };
+      if (!(error instanceof errors.AclError) || error.code !== "INVALID_RULE") throw error;
+      return { ok: false, errorText: errors.modifierError(rule, error.message) };
     }
   }
   return { ok: true, rules: prepared };
@@ -94,7 +85,7 @@ class Preparation {
     else if (isSelectorRule(rule)) refuseSecretsInside(rule);
     // Reject anything unrecognised before it is replicated. It could be a password without its `>`, or have one after a space.
     else if (rule !== "" && !USER_RULE.test(rule) && !ACCESS_RULE.test(rule)) {
-      throw refuse(SYNTAX_ERROR);
+      throw errors.refuse(errors.SYNTAX_ERROR);
     }
     return rule;
   }
@@ -105,12 +96,12 @@ class Preparation {
       ? this.#storedForm(rule, isAdded)
       : await this.#find(digestOf(rule));
     if (!isAdded) {
-      if (found === undefined) throw refuse(NO_SUCH_PASSWORD);
+      if (found === undefined) throw errors.refuse(errors.NO_SUCH_PASSWORD);
       this.#stored = this.#stored.filter((stored) => stored !== found);
       return `!${found}`;
     }
     if (found === undefined && this.#stored.length >= DEFAULT_ACL_LIMITS.passwordsPerUserMax) {
-      throw refuse(`A user has at most ${DEFAULT_ACL_LIMITS.passwordsPerUserMax} passwords`);
+      throw errors.refuse(`A user has at most ${DEFAULT_ACL_LIMITS.passwordsPerUserMax} passwords`);
     }
     const stored = found ?? (await this.#work.hash(digestOf(rule)));
     if (!this.#stored.includes(stored)) this.#stored = [...this.#stored, stored];
@@ -135,11 +126,11 @@ class Preparation {
 function digestOf(rule: string): Buffer {
   const text = rule.slice(1);
   if (rule[0] === "#" || rule[0] === "!") {
-    if (!/^[0-9a-f]{64}$/.test(text)) throw refuse(MALFORMED_HASH);
+    if (!/^[0-9a-f]{64}$/.test(text)) throw errors.refuse(errors.MALFORMED_HASH);
     return Buffer.from(text, "hex");
   }
   if (text.length > PASSWORD_BYTES_MAX) {
-    throw refuse(`A password has at most ${PASSWORD_BYTES_MAX} bytes`);
+    throw errors.refuse(`A password has at most ${PASSWORD_BYTES_MAX} bytes`);
   }
   return fastDigest(Buffer.from(text, "latin1"));
 }
@@ -148,7 +139,7 @@ function digestOf(rule: string): Buffer {
 function refuseSecretsInside(rule: string): void {
   const words = splitSelectorWords(rule.slice(1, -1));
   if (words === undefined || !words.every((word) => ACCESS_RULE.test(word))) {
-    throw refuse(SYNTAX_ERROR);
+    throw errors.refuse(errors.SYNTAX_ERROR);
   }
 }
 
@@ -170,15 +161,13 @@ export function expandExpiry(rules: readonly string[], nowMs: number): PreparedR
     const keyword = parts.groups?.["keyword"] ?? "";
     const value = parts.groups?.["value"] ?? rules[++index] ?? "";
     if (!/^[0-9]{1,10}$/.test(value)) {
-      return { ok: false, errorText: modifierError(keyword, NOT_A_NUMBER) };
+      return { ok: false, errorText: errors.modifierError(keyword, errors.NOT_A_NUMBER) };
     }
-    expanded.push(`expire-at=${secondsOf(keyword, Number(value), nowMs)}`);
+    // Round up, so that a user never expires earlier than requested.
+    const isRelative = keyword.toLowerCase() === "expire-in" && Number(value) > 0;
+    expanded.push(
+      `expire-at=${Number(value) + (isRelative ? Math.ceil(nowMs / MS_PER_SECOND) : 0)}`,
+    );
   }
   return { ok: true, rules: expanded };
-}
-
-/** Rounds up, so that a user never expires earlier than requested. */
-function secondsOf(keyword: string, value: number, nowMs: number): number {
-  const isRelative = keyword.toLowerCase() === "expire-in" && value > 0;
-  return isRelative ? Math.ceil(nowMs / MS_PER_SECOND) + value : value;
 }

@@ -3,15 +3,7 @@ import type { CatalogueIndex, CommandEntry } from "./catalogue.ts";
 import type { CommandRules } from "./command-rules.ts";
 import { KeyAccess, ALL_DATABASES, DATABASE_COUNT } from "./access-request.ts";
 import type { AclLimits } from "./limits.ts";
-import {
-  FIRST_ARGUMENT_OF_SUBCOMMAND,
-  PATTERN_AFTER_ALL_CHANNELS,
-  PATTERN_AFTER_ALL_KEYS,
-  refuse,
-  SYNTAX_ERROR,
-  tooManyRules,
-  UNKNOWN_COMMAND,
-} from "./errors.ts";
+import * as errors from "./errors.ts";
 import { hasSpaceOrNul, quoteWord } from "./tokens.ts";
 
 const ONE_ACCESS: Readonly<Record<string, KeyAccess>> = { R: KeyAccess.Read, W: KeyAccess.Write };
@@ -65,13 +57,13 @@ export class SelectorDefinition {
     if (sign === "~" || sign === "%") this.#addKeyPattern(rule);
     else if (sign === "&") this.#addChannelPattern(rule.slice(1));
     else if (/^db=/i.test(rule)) this.databases = readDatabases(rule.slice(3));
-    else if (sign !== "+" && sign !== "-") throw refuse(SYNTAX_ERROR);
+    else if (sign !== "+" && sign !== "-") throw errors.refuse(errors.SYNTAX_ERROR);
     else if (rule[1] === "@") this.#setCategory(rule.slice(2), sign === "+");
     else if (sign === "+") this.#allow(rule.slice(1));
     else this.commands.setCommand(this.#find(rule.slice(1)), false);
     // Check after every rule, not just the last, because adding a rule takes time proportional to their number.
     if (this.ruleCount > this.#limits.rulesPerUserMax) {
-      throw refuse(tooManyRules(this.#limits.rulesPerUserMax));
+      throw errors.refuse(errors.tooManyRules(this.#limits.rulesPerUserMax));
     }
   }
 
@@ -157,10 +149,10 @@ export class SelectorDefinition {
   }
 
   #addKeyPattern(rule: string): void {
-    if (this.allowsAllKeys) throw refuse(PATTERN_AFTER_ALL_KEYS);
+    if (this.allowsAllKeys) throw errors.refuse(errors.PATTERN_AFTER_ALL_KEYS);
     // Redis accepts "%R" without "~" as a pattern, and once crashed on it. Require the full syntax.
     const parts = /^(?:%(?<access>[RW]|RW|WR))?~/i.exec(rule);
-    if (parts === null) throw refuse(SYNTAX_ERROR);
+    if (parts === null) throw errors.refuse(errors.SYNTAX_ERROR);
     const pattern = this.#checkPattern(rule.slice(parts[0].length));
     const access = ONE_ACCESS[parts.groups?.["access"]?.toUpperCase() ?? ""] ?? KeyAccess.ReadWrite;
     if (!this.keys.some((key) => key.pattern === pattern)) {
@@ -173,28 +165,28 @@ export class SelectorDefinition {
   }
 
   #addChannelPattern(text: string): void {
-    if (this.allowsAllChannels) throw refuse(PATTERN_AFTER_ALL_CHANNELS);
+    if (this.allowsAllChannels) throw errors.refuse(errors.PATTERN_AFTER_ALL_CHANNELS);
     const pattern = this.#checkPattern(text);
     if (!this.channels.includes(pattern)) this.channels = [...this.channels, pattern];
   }
 
   #checkPattern(pattern: string): string {
-    if (hasSpaceOrNul(pattern)) throw refuse(SYNTAX_ERROR);
+    if (hasSpaceOrNul(pattern)) throw errors.refuse(errors.SYNTAX_ERROR);
     if (pattern.length > this.#limits.patternBytesMax) {
-      throw refuse(`The pattern is longer than ${this.#limits.patternBytesMax} bytes`);
+      throw errors.refuse(`The pattern is longer than ${this.#limits.patternBytesMax} bytes`);
     }
     return pattern;
   }
 
   #setCategory(name: string, isAllowed: boolean): void {
     const category = name.toLowerCase();
-    if (!this.index.hasCategory(category)) throw refuse(UNKNOWN_COMMAND);
+    if (!this.index.hasCategory(category)) throw errors.refuse(errors.UNKNOWN_COMMAND);
     this.commands.setCategory(category, isAllowed);
   }
 
   #find(name: string): CommandEntry {
     const entry = this.index.catalogue.find(name);
-    if (entry === undefined) throw refuse(UNKNOWN_COMMAND);
+    if (entry === undefined) throw errors.refuse(errors.UNKNOWN_COMMAND);
     return entry;
   }
 
@@ -207,8 +199,9 @@ export class SelectorDefinition {
     }
     const command = this.#find(name.slice(0, bar));
     const argument = name.slice(bar + 1);
-    if (this.index.parentOf(command) !== undefined) throw refuse(FIRST_ARGUMENT_OF_SUBCOMMAND);
-    if (argument === "") throw refuse(SYNTAX_ERROR);
+    if (this.index.parentOf(command) !== undefined)
+      throw errors.refuse(errors.FIRST_ARGUMENT_OF_SUBCOMMAND);
+    if (argument === "") throw errors.refuse(errors.SYNTAX_ERROR);
     if (command.subcommands.length > 0) this.commands.setCommand(this.#find(name), true);
     else this.commands.addFirstArgument(command, this.#checkPattern(argument));
   }
@@ -217,10 +210,10 @@ export class SelectorDefinition {
 function readDatabases(list: string): number {
   let mask = 0;
   for (const text of list.split(",")) {
-    if (!/^-?\d+$/.test(text)) throw refuse(SYNTAX_ERROR);
+    if (!/^-?\d+$/.test(text)) throw errors.refuse(errors.SYNTAX_ERROR);
     const database = Number(text);
     if (database < 0 || database >= DATABASE_COUNT)
-      throw refuse("The provided database ID is out of range");
+      throw errors.refuse("The provided database ID is out of range");
     mask |= 1 << database;
   }
   return mask;

@@ -1,17 +1,7 @@
 /** A user before compilation. Rules are applied to it from left to right, and the first invalid one throws. */
 import type { CatalogueIndex } from "./catalogue.ts";
 import { CommandRules } from "./command-rules.ts";
-import {
-  AclError,
-  DEFAULT_USER_EXPIRES,
-  MALFORMED_HASH,
-  NO_SUCH_PASSWORD,
-  NOT_A_NUMBER,
-  NOT_HASHED,
-  refuse,
-  SYNTAX_ERROR,
-  tooManyRules,
-} from "./errors.ts";
+import * as errors from "./errors.ts";
 import type { AclLimits } from "./limits.ts";
 import { SelectorDefinition } from "./selector-definition.ts";
 import {
@@ -146,7 +136,7 @@ export class UserDefinition {
   #addSelector(text: string): void {
     const words = splitSelectorWords(text);
     // Redis treats unbalanced quotes as an empty selector, which is never the intent.
-    if (words === undefined) throw refuse(SYNTAX_ERROR);
+    if (words === undefined) throw errors.refuse(errors.SYNTAX_ERROR);
     const selector = this.#newSelector();
     for (const word of words) selector.apply(word);
     this.selectors = [...this.selectors, selector];
@@ -161,7 +151,7 @@ export class UserDefinition {
         this.passwords = [...this.passwords, stored];
       }
     } else if (stored !== null) {
-      if (!this.passwords.includes(stored)) throw refuse(NO_SUCH_PASSWORD);
+      if (!this.passwords.includes(stored)) throw errors.refuse(errors.NO_SUCH_PASSWORD);
       this.passwords = this.passwords.filter((password) => password !== stored);
     }
   }
@@ -171,9 +161,9 @@ export class UserDefinition {
     const forms = this.#options.passwordForms;
     if (STORED_RULE.test(rule)) return storedFormOfRule(rule);
     const isPlain = rule[0] === ">" || rule[0] === "<";
-    if (!isPlain && !SHA256_RULE.test(rule)) throw refuse(MALFORMED_HASH);
+    if (!isPlain && !SHA256_RULE.test(rule)) throw errors.refuse(errors.MALFORMED_HASH);
     if (forms === "stored" || (forms === "file" && (isPlain || rule[0] === "!"))) {
-      throw refuse(NOT_HASHED);
+      throw errors.refuse(errors.NOT_HASHED);
     }
     return forms === "file" ? rule.slice(1) : null;
   }
@@ -182,11 +172,12 @@ export class UserDefinition {
     const parts = NUMBER_RULE.exec(rule);
     if (parts === null) return false;
     const [, keyword, digits] = parts;
-    if (!/^[0-9]{1,10}$/.test(digits)) throw refuse(NOT_A_NUMBER);
+    if (!/^[0-9]{1,10}$/.test(digits)) throw errors.refuse(errors.NOT_A_NUMBER);
     const value = Number(digits);
     if (keyword === "max-clients") this.clientsMax = value;
     else if (keyword === "ops-per-sec") this.operationsPerSecondMax = value;
-    else if (this.name === DEFAULT_USER_NAME && value > 0) throw refuse(DEFAULT_USER_EXPIRES);
+    else if (this.name === DEFAULT_USER_NAME && value > 0)
+      throw errors.refuse(errors.DEFAULT_USER_EXPIRES);
     else this.expiresAtSeconds = value;
     return true;
   }
@@ -197,12 +188,12 @@ export class UserDefinition {
       (count, selector) => count + selector.ruleCount,
       this.root.ruleCount,
     );
-    if (rules > rulesPerUserMax) throw refuse(tooManyRules(rulesPerUserMax));
+    if (rules > rulesPerUserMax) throw errors.refuse(errors.tooManyRules(rulesPerUserMax));
     if (this.selectors.length > selectorsPerUserMax) {
-      throw refuse(`A user has at most ${selectorsPerUserMax} selectors`);
+      throw errors.refuse(`A user has at most ${selectorsPerUserMax} selectors`);
     }
     if (this.passwords.length > passwordsPerUserMax) {
-      throw refuse(`A user has at most ${passwordsPerUserMax} passwords`);
+      throw errors.refuse(`A user has at most ${passwordsPerUserMax} passwords`);
     }
   }
 }
@@ -217,20 +208,21 @@ export function formatUserLine(name: string, rules: readonly string[]): string {
 /** @throws AclError INVALID_RULE */
 export function parseUserLine(line: string, options: DefinitionOptions): UserDefinition {
   const [keyword, name, ...words] = line.split(" ");
-  if (keyword !== "user" || name === undefined) throw refuse("A line begins with 'user <name>'");
-  if (hasSpaceOrNul(name)) throw refuse("Usernames can't contain spaces or null characters");
+  if (keyword !== "user" || name === undefined)
+    throw errors.refuse("A line begins with 'user <name>'");
+  if (hasSpaceOrNul(name)) throw errors.refuse("Usernames can't contain spaces or null characters");
   if (name.length > options.limits.nameBytesMax) {
-    throw refuse(`A user's name has at most ${options.limits.nameBytesMax} bytes`);
+    throw errors.refuse(`A user's name has at most ${options.limits.nameBytesMax} bytes`);
   }
   const merged = mergeSelectorArguments(words);
-  if (!merged.ok) throw refuse(`Unmatched parenthesis in a selector`);
+  if (!merged.ok) throw errors.refuse(`Unmatched parenthesis in a selector`);
   const definition = new UserDefinition(name, options);
   applyRules(definition, merged.rules);
   return definition;
 }
 
 /** A rule that was refused, and why. */
-export class RefusedRule extends AclError {
+export class RefusedRule extends errors.AclError {
   readonly rule: string;
 
   constructor(rule: string, reason: string) {
@@ -248,7 +240,7 @@ export function applyRules(definition: UserDefinition, rules: readonly string[])
     try {
       definition.apply(rule);
     } catch (error) {
-      if (error instanceof AclError) throw new RefusedRule(rule, error.message);
+      if (error instanceof errors.AclError) throw new RefusedRule(rule, error.message);
       throw error;
     }
   }

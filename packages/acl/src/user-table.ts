@@ -1,12 +1,5 @@
 /** The replicated table of users, and its stored form. */
-import {
-  AclError,
-  EXPIRED_ALREADY,
-  DEFAULT_USER_REMOVED,
-  INVALID_USER_NAME,
-  modifierError,
-  unmatchedParenthesis,
-} from "./errors.ts";
+import * as errors from "./errors.ts";
 import { CatalogueIndex, type CommandCatalogue } from "./catalogue.ts";
 import { User } from "./compiled-user.ts";
 import { expandExpiry } from "./prepare-rules.ts";
@@ -78,8 +71,8 @@ function parseKnownCommands(commands: unknown): KnownCommands {
   return { policy, known };
 }
 
-function malformed(what: string): AclError {
-  return new AclError("MALFORMED_USERS", `the record of users ${what}`);
+function malformed(what: string): errors.AclError {
+  return new errors.AclError("MALFORMED_USERS", `the record of users ${what}`);
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {
@@ -122,13 +115,10 @@ export type ApplyOutcome =
   | { readonly ok: false; readonly errorText: string };
 
 /** A change that is refused, with the text for the client. */
-class Refusal {
-  readonly ok = false;
-  readonly errorText: string;
+type Refusal = Extract<ApplyOutcome, { ok: false }>;
 
-  constructor(errorText: string) {
-    this.errorText = errorText;
-  }
+function refusal(errorText: string): Refusal {
+  return { ok: false, errorText };
 }
 
 /**
@@ -189,20 +179,20 @@ export class UserTable {
     const expanded = expandExpiry(rules, nowMs);
     if (!expanded.ok) return expanded.errorText;
     const definition = this.#define(name, expanded.rules, nowMs, "client");
-    return definition instanceof Refusal ? definition.errorText : null;
+    return "ok" in definition ? definition.errorText : null;
   }
 
   /** ACL SETUSER: applies all rules or none, and creates the user if necessary. */
   setUser(name: string, rules: readonly string[], nowMs: number): ApplyOutcome {
     const definition = this.#define(name, rules, nowMs, "stored");
-    if (definition instanceof Refusal) return definition;
+    if ("ok" in definition) return definition;
     const before = this.#byName.get(name) ?? null;
     const id = before?.id ?? this.#nextId;
     const after = new User(id, definition, this.#index);
     const bytes = after.describe().length;
     const total = this.#lineBytes + bytes - (before?.describe().length ?? 0);
-    const refusal = sizeRefusal(this.#limits, bytes, total, this.size + (before === null ? 1 : 0));
-    if (refusal !== null) return refusal;
+    const tooLarge = sizeRefusal(this.#limits, bytes, total, this.size + (before === null ? 1 : 0));
+    if (tooLarge !== null) return tooLarge;
     if (before === null) this.#nextId++;
     this.#remove(before);
     this.#put(after);
@@ -211,7 +201,7 @@ export class UserTable {
 
   /** ACL DELUSER: `count` is the number of users deleted. Deleting the default user is an error. */
   deleteUsers(names: readonly string[]): ApplyOutcome {
-    if (names.includes(DEFAULT_USER_NAME)) return new Refusal(DEFAULT_USER_REMOVED);
+    if (names.includes(DEFAULT_USER_NAME)) return refusal(errors.DEFAULT_USER_REMOVED);
     const removed = [...new Set(names.flatMap((name) => this.#byName.get(name) ?? []))];
     if (removed.length === 0) return { ok: true, change: null, count: 0 };
     for (const user of removed) this.#remove(user);
@@ -283,10 +273,10 @@ export class UserTable {
     const options = { ...this.#verbatim(), index };
     const restored = users.map(([id, line]) => restoreUser(id, line, options));
     if (new Set(restored.map((user) => user.name)).size !== restored.length) {
-      throw new AclError("MALFORMED_USERS", "stored users: a name is there twice");
+      throw new errors.AclError("MALFORMED_USERS", "stored users: a name is there twice");
     }
     if (!restored.some(({ id, name }) => id === DEFAULT_USER_ID && name === DEFAULT_USER_NAME)) {
-      throw new AclError("MALFORMED_USERS", "stored users: the default user is missing");
+      throw new errors.AclError("MALFORMED_USERS", "stored users: the default user is missing");
     }
     this.revision = revision;
     this.#nextId = nextId;
@@ -318,12 +308,12 @@ export class UserTable {
     nowMs: number,
     passwordForms: PasswordForms,
   ): UserDefinition | Refusal {
-    if (hasSpaceOrNul(name)) return new Refusal(INVALID_USER_NAME);
+    if (hasSpaceOrNul(name)) return refusal(errors.INVALID_USER_NAME);
     if (name.length > this.#limits.nameBytesMax) {
-      return new Refusal(`ERR A user's name has at most ${this.#limits.nameBytesMax} bytes`);
+      return refusal(`ERR A user's name has at most ${this.#limits.nameBytesMax} bytes`);
     }
     const merged = mergeSelectorArguments(rules);
-    if (!merged.ok) return new Refusal(unmatchedParenthesis(merged.unmatched));
+    if (!merged.ok) return refusal(errors.unmatchedParenthesis(merged.unmatched));
     const options = this.#options(passwordForms);
     const before = this.#byName.get(name);
     const definition = before?.definition.clone(options) ?? new UserDefinition(name, options);
@@ -331,15 +321,15 @@ export class UserTable {
       applyRules(definition, merged.rules);
     } catch (error) {
       if (error instanceof RefusedRule) {
-        return new Refusal(modifierError(error.rule, error.message));
+        return refusal(errors.modifierError(error.rule, error.message));
       }
       throw error;
     }
     const expiresAtMs = definition.expiresAtSeconds * MS_PER_SECOND;
     const isNew = definition.expiresAtSeconds !== (before?.definition.expiresAtSeconds ?? 0);
     if (isNew && expiresAtMs > 0 && expiresAtMs <= nowMs) {
-      return new Refusal(
-        modifierError(`expire-at=${definition.expiresAtSeconds}`, EXPIRED_ALREADY),
+      return refusal(
+        errors.modifierError(`expire-at=${definition.expiresAtSeconds}`, errors.EXPIRED_ALREADY),
       );
     }
     return definition;
@@ -347,7 +337,7 @@ export class UserTable {
 
   #replace(kind: "replace" | "seed", lines: readonly string[], nowMs: number): ApplyOutcome {
     const next = this.#compileLines(lines, nowMs);
-    if (next instanceof Refusal) return next;
+    if ("ok" in next) return next;
     const removed = [...this.#byName.values()].filter((user) => !next.has(user.name));
     const changed: { before: User | null; after: User }[] = [];
     for (const [name, after] of next) {
@@ -367,33 +357,28 @@ export class UserTable {
     let nextId = this.#nextId;
     let total = 0;
     for (const [position, line] of lines.entries()) {
-      const definition = this.#defineLine(line, position + 1);
-      if (definition instanceof Refusal) return definition;
+      let definition: UserDefinition;
+      try {
+        definition = parseUserLine(line, this.#options("stored"));
+      } catch (error) {
+        if (!(error instanceof errors.AclError)) throw error;
+        return refusal(`ERR User ${position + 1} of the list: ${error.message}`);
+      }
       const { name } = definition;
-      if (users.has(name))
-        return new Refusal(`ERR User ${position + 1} of the list is there twice`);
+      if (users.has(name)) return refusal(`ERR User ${position + 1} of the list is there twice`);
       const id = this.#byName.get(name)?.id ?? nextId++;
       const user = new User(id, definition, this.#index);
       if (isExpired(user, nowMs)) continue;
       const bytes = user.describe().length;
       total += bytes;
       users.set(name, user);
-      const refusal = sizeRefusal(this.#limits, bytes, total, users.size);
-      if (refusal !== null) return refusal;
+      const tooLarge = sizeRefusal(this.#limits, bytes, total, users.size);
+      if (tooLarge !== null) return tooLarge;
     }
     if (!users.has(DEFAULT_USER_NAME)) {
-      return new Refusal("ERR The 'default' user is missing: give it rules, or disable it");
+      return refusal("ERR The 'default' user is missing: give it rules, or disable it");
     }
     return users;
-  }
-
-  #defineLine(line: string, position: number): UserDefinition | Refusal {
-    try {
-      return parseUserLine(line, this.#options("stored"));
-    } catch (error) {
-      if (!(error instanceof AclError)) throw error;
-      return new Refusal(`ERR User ${position} of the list: ${error.message}`);
-    }
   }
 
   #changed(
@@ -450,9 +435,9 @@ function restoreUser(id: number, line: string, options: DefinitionOptions): User
   try {
     return new User(id, parseUserLine(line, options), options.index);
   } catch (error) {
-    if (!(error instanceof AclError)) throw error;
+    if (!(error instanceof errors.AclError)) throw error;
     const name = JSON.stringify(line.split(" ")[1] ?? "");
-    throw new AclError(
+    throw new errors.AclError(
       "MALFORMED_USERS",
       `stored user ${name} cannot be read by this version: ${error.message}`,
     );
@@ -469,12 +454,12 @@ function sizeRefusal(
   total: number,
   count: number,
 ): Refusal | null {
-  if (count > limits.usersMax) return new Refusal(`ERR There are at most ${limits.usersMax} users`);
+  if (count > limits.usersMax) return refusal(`ERR There are at most ${limits.usersMax} users`);
   if (bytes > limits.userBytesMax) {
-    return new Refusal(`ERR The rules of a user have at most ${limits.userBytesMax} bytes`);
+    return refusal(`ERR The rules of a user have at most ${limits.userBytesMax} bytes`);
   }
   if (total > limits.tableBytesMax) {
-    return new Refusal(`ERR The rules of all users have at most ${limits.tableBytesMax} bytes`);
+    return refusal(`ERR The rules of all users have at most ${limits.tableBytesMax} bytes`);
   }
   return null;
 }

@@ -5,6 +5,9 @@ import type { EntryRef } from "./entries/ports.ts";
 import type { HashIndex } from "./entries/hash-index.ts";
 import type { BroughtUse } from "./entries/access-clock.ts";
 import { assertInvariant } from "./entries/errors.ts";
+import { isCanonicalInteger, INTEGER_TEXT_BYTES_MAX } from "./values/canonical-integer.ts";
+import { CHANGED_STRING_TYPE_BYTE, STRING_TYPE_BYTE } from "./values/strings.ts";
+import { wordsOf, copyWords } from "./entries/copy-bytes.ts";
 
 /** Skipping this many keys of other databases costs about as much as visiting one key. */
 const PASSED_PER_VISITED = 32;
@@ -130,6 +133,31 @@ export class KeyspaceReader {
     return this.live.store.entries.valueStart(ref);
   }
 
+  /** Copies a value of up to `WORD_COPY_BYTES_MAX` bytes to `target[at...]`. */
+  copyValue(ref: EntryRef, target: DataView, at: number): void {
+    const { entries } = this.live.store;
+    const source = entries.isWide(ref)
+      ? wordsOf(entries.valueBuffer(ref))
+      : entries.arena.viewOf(ref);
+    copyWords(source, entries.valueStart(ref), entries.valueLength(ref), target, at);
+  }
+
+  /** Whether the value is the canonical form of a 64-bit integer (OBJECT ENCODING int). */
+  isInteger(ref: EntryRef): boolean {
+    const entries = this.live.store.entries;
+    const length = entries.valueLength(ref);
+    if (length > INTEGER_TEXT_BYTES_MAX || entries.typeByte(ref) !== STRING_TYPE_BYTE) {
+      return false;
+    }
+    const start = entries.valueStart(ref);
+    return isCanonicalInteger(entries.valueBuffer(ref), start, start + length);
+  }
+
+  /** Whether the string was last modified in place, which OBJECT ENCODING reports as "raw". */
+  isChangedString(ref: EntryRef): boolean {
+    return this.live.store.entries.typeByte(ref) === CHANGED_STRING_TYPE_BYTE;
+  }
+
   /** Samples about `count` keys with an expiry, including expired ones. It visits all of them if there are at most `count`. */
   sampleVolatile(count: number, random: () => number, visit: (ref: EntryRef) => void): void {
     this.live.store.volatile.sample(count, random, visit);
@@ -251,34 +279,18 @@ function pickRandom(
   for (let tries = 0; tries < TRIES_MAX; tries += 1) {
     const from = Math.floor(random() * 2 ** rangeBits) * rangeHashes;
     const number = Math.floor(random() * RANGE_ENTRIES_MAX);
-    const reference = entryInRange(index, { from, end: from + rangeHashes, number }, among);
+    let reference = 0;
+    let passed = 0;
+    index.walk(from, Infinity, (each, hash) => {
+      if (hash >= from + rangeHashes) return false;
+      if (among(each) && passed++ === number) reference = each;
+      return reference === 0;
+    });
     if (reference !== 0 && accepts(reference)) {
       return reference;
     }
   }
   return firstBehind(index, Math.floor(random() * HASH_END), accepts, FALLBACK_ENTRIES_MAX);
-}
-
-/** Returns the entry at index `number` within the range, or 0. */
-function entryInRange(
-  index: HashIndex,
-  range: { readonly from: number; readonly end: number; readonly number: number },
-  among: (reference: number) => boolean,
-): number {
-  let before = 0;
-  let found = 0;
-  index.walk(range.from, Infinity, (reference, hash) => {
-    if (hash >= range.end) {
-      return false;
-    }
-    if (!among(reference)) return true;
-    if (before === range.number) {
-      found = reference;
-    }
-    before += 1;
-    return found === 0;
-  });
-  return found;
 }
 
 function firstBehind(

@@ -36,7 +36,13 @@ import { Collections, pagedValueOf } from "./values/stored-types.ts";
 import type { Hashes } from "./values/hash/hashes.ts";
 import type { Lists } from "./values/list/lists.ts";
 import type { Sets } from "./values/set/sets.ts";
-import { CHANGED_STRING_TYPE_BYTE, Strings, type Sketches } from "./values/strings.ts";
+import {
+  CHANGED_STRING_TYPE_BYTE,
+  Strings,
+  resizePadded,
+  STRING_TYPE_BYTE,
+  type Sketches,
+} from "./values/strings.ts";
 import type { SortedSets } from "./values/sorted-set/sorted-sets.ts";
 import type { Streams } from "./values/stream/streams.ts";
 import { Pages } from "./pages/pages.ts";
@@ -64,6 +70,8 @@ export type KeyspaceApi = Omit<
 export class Keyspace extends KeyspaceReader {
   /** Cluster-wide settings, which only apply may change. */
   readonly limits: CollectionLimits = defaultCollectionLimits();
+  /** Whether strings that are modified in place get their own encoding. This stays off until all members support it. */
+  marksChangedStrings = true;
   readonly lists: Lists;
   readonly sets: Sets;
   readonly sortedSets: SortedSets;
@@ -195,26 +203,6 @@ export class Keyspace extends KeyspaceReader {
     return arena.reservedBytes + this.#pages.live.store.entries.arena.reservedBytes;
   }
 
-  /** Copies a value of up to `WORD_COPY_BYTES_MAX` bytes to `target[at...]`. */
-  copyValue(ref: EntryRef, target: DataView, at: number): void {
-    this.#strings.copy(ref, target, at);
-  }
-
-  /** Whether the value is the canonical form of a 64-bit integer (OBJECT ENCODING int). */
-  isInteger(ref: EntryRef): boolean {
-    return this.#strings.isInteger(ref);
-  }
-
-  /** Whether the string was last modified in place, which OBJECT ENCODING reports as "raw". */
-  isChangedString(ref: EntryRef): boolean {
-    return this.live.store.entries.typeByte(ref) === CHANGED_STRING_TYPE_BYTE;
-  }
-
-  /** Whether strings that are modified in place get their own encoding. This stays off until all members support it. */
-  set marksChangedStrings(marks: boolean) {
-    this.#strings.marksChanges = marks;
-  }
-
   /**
    * The entry's size for MEMORY USAGE and OBJECT. `isAgreed` excludes the parts that differ between replicas. Counts the entry's
    * block and external Buffers, its share of the index, and an estimate of its pages.
@@ -274,7 +262,12 @@ export class Keyspace extends KeyspaceReader {
     from?: number,
     to?: number,
   ): EntryRef {
-    return this.#strings.resize(ref, length, isChange, from, to);
+    const { entries } = this.live.store;
+    const moved = resizePadded(this.live, ref, length, from, to);
+    const typeByte =
+      isChange && this.marksChangedStrings ? CHANGED_STRING_TYPE_BYTE : STRING_TYPE_BYTE;
+    if (entries.typeByte(moved) !== typeByte) entries.setTypeByte(moved, typeByte);
+    return moved;
   }
 
   /** 0 removes the expiry. May move the entry. */

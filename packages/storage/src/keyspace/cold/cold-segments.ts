@@ -219,17 +219,11 @@ export class ColdSegments implements StubOwner {
 
   /** Returns a function that undoes the `clear` that follows. */
   capture(): () => void {
-    const { count, liveBytes, storedBytes, isExhausted } = this;
-    const before = [
-      this.#sealed,
-      this.openId,
-      this.#open,
-      this.openBytes,
-      this.#openLiveBytes,
-    ] as const;
+    const { count, liveBytes, storedBytes, isExhausted, openId, openBytes } = this;
+    const [sealed, open, openLiveBytes] = [this.#sealed, this.#open, this.#openLiveBytes];
     return () => {
-      Object.assign(this, { count, liveBytes, storedBytes, isExhausted });
-      [this.#sealed, this.openId, this.#open, this.openBytes, this.#openLiveBytes] = before;
+      Object.assign(this, { count, liveBytes, storedBytes, isExhausted, openId, openBytes });
+      [this.#sealed, this.#open, this.#openLiveBytes] = [sealed, open, openLiveBytes];
     };
   }
 

@@ -1,4 +1,4 @@
-/** Types that the entry store shares with its callers. */
+/** The types and byte ranges that the entry store shares with its callers. */
 
 /** A reference to an entry, or 0 for none. It is valid until the next change to the keyspace. */
 export type EntryRef = number;
@@ -8,6 +8,12 @@ export interface ByteRange {
   readonly buffer: Uint8Array;
   readonly start: number;
   readonly end: number;
+}
+
+export const NO_BYTES: Buffer = Buffer.alloc(0);
+
+export function wholeOf(buffer: Buffer): ByteRange {
+  return { buffer, start: 0, end: buffer.length };
 }
 
 /** Where a snapshot's records go. */

@@ -5,12 +5,11 @@
  * smaller. The keys that remain undecided are compared byte by byte.
  */
 import type { EntryStore } from "../entries/entry-store.ts";
-import type { EntryRef } from "../entries/ports.ts";
+import { NO_BYTES, type EntryRef } from "../entries/ports.ts";
 import { wordsOf } from "../entries/copy-bytes.ts";
 import { compareBytes, headOf, wordAt } from "./byte-order.ts";
 import { endAt, SHORT_BYTES_MAX, startAt } from "./prefixed.ts";
 
-const NO_BYTES = Buffer.alloc(0);
 const WORD_BYTES = 4;
 /** Enough for the longest internally generated key: a consumer number followed by a stream ID. */
 const WORDS = 6;

@@ -1,5 +1,5 @@
 /** Chooses where to split a page (a B+ tree node) that has become too long. */
-import type { ByteRange } from "../entries/ports.ts";
+import { NO_BYTES, type ByteRange } from "../entries/ports.ts";
 import { innerCount, innerEnd, INNER_HEAD_BYTES, type InnerChild } from "./inner-page.ts";
 import { endAt, lengthAt, startAt, stringBytes, writeString } from "./prefixed.ts";
 import type { TreePath } from "./tree-path.ts";
@@ -96,8 +96,6 @@ function sum(buffer: Buffer, start: number, end: number): number {
   for (let at = start; at < end; at = innerEnd(buffer, at)) count += innerCount(buffer, at);
   return count;
 }
-
-const NO_BYTES = Buffer.alloc(0);
 
 /** Whether the current leaf holds a single oversized element that is too long for a block of the arena. */
 export function holdsOneLongElement(pages: Pages, at: TreePath, shape: TreeShape): boolean {

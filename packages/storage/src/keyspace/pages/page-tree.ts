@@ -4,7 +4,7 @@
  *
  * Key and value arguments must not point into this keyspace's memory.
  */
-import type { ByteRange, EntryRef } from "../entries/ports.ts";
+import { NO_BYTES, type ByteRange, type EntryRef } from "../entries/ports.ts";
 import {
   addToInnerCount,
   innerBytes,
@@ -31,7 +31,6 @@ import {
 import { copyPages } from "./whole-tree.ts";
 import { TreePath } from "./tree-path.ts";
 
-const NO_BYTES = Buffer.alloc(0);
 /** A leaf below this fraction of its limit merges with a neighbour if together they fill at most `JOINED_PART`. */
 const SPARSE_PART = 0.25;
 const JOINED_PART = 0.75;

@@ -94,7 +94,7 @@ export class TreeWatchers {
 export const PAGE_TYPE_BYTE = 0x0f;
 
 export const BOOKS = 0;
-/** Each database has a reserved page for the root of its tree of field expiries (values/hash/field-calendar.ts). */
+/** Each database has a reserved page for the root of its tree of field expiries (values/hash/field-deadlines.ts). */
 const FIRST_CALENDAR_PAGE: number = 2 ** 48 - 1;
 
 export function calendarPage(database: number): number {

@@ -4,12 +4,11 @@
  *
  * A row must not point into this keyspace's memory, and must fit in a leaf unless it has only one element.
  */
-import type { ByteRange } from "../entries/ports.ts";
+import { NO_BYTES, type ByteRange } from "../entries/ports.ts";
 import { PageTree } from "./page-tree.ts";
 import { endAt } from "./prefixed.ts";
 import type { TreeRoot } from "./tree-root.ts";
 
-const NO_BYTES = Buffer.alloc(0);
 const REJOINED_BYTES_MAX = 8000;
 
 export interface Row extends ByteRange {

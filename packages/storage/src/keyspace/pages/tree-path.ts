@@ -3,15 +3,13 @@
  * changes, with the exceptions noted in `page-tree.ts`.
  */
 import { assertInvariant } from "../entries/errors.ts";
-import type { EntryRef } from "../entries/ports.ts";
+import { NO_BYTES, type EntryRef } from "../entries/ports.ts";
 import { compareBytes } from "./byte-order.ts";
 import { innerBytes, innerCount, innerEnd, innerPageId, INNER_HEAD_BYTES } from "./inner-page.ts";
 import { KeySearch } from "./key-search.ts";
 import type { Pages } from "./pages.ts";
 import { endAt, lengthAt, passStrings, startAt } from "./prefixed.ts";
 import type { TreeRoot, TreeShape } from "./tree-root.ts";
-
-const NO_BYTES = Buffer.alloc(0);
 
 export class TreePath {
   readonly #pages: Pages;

@@ -1,7 +1,7 @@
 /** Copies values of any size between keyspaces. See "Large values in chunks" in packages/storage/DESIGN.md. */
 import { VALUE_BYTES_MAX } from "../entries/entry-layout.ts";
 import { HAS_PAGES, type LiveEntries } from "../entries/live-entries.ts";
-import type { ByteRange, EntryRef } from "../entries/ports.ts";
+import { wholeOf, type ByteRange, type EntryRef } from "../entries/ports.ts";
 import { TREE_ROOT_BYTES, type TreeRoot } from "../pages/tree-root.ts";
 import { rootIn, type CollectionEntries, type TreePlace } from "../values/collection-entries.ts";
 import {
@@ -349,8 +349,4 @@ function changeRoot(value: Buffer, place: TreePlace, change: (root: TreeRoot) =>
   } finally {
     root.write(value, place.offset);
   }
-}
-
-function wholeOf(buffer: Buffer): ByteRange {
-  return { buffer, start: 0, end: buffer.length };
 }

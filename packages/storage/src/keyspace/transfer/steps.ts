@@ -7,7 +7,7 @@
  * element `parent`, such as the pending entries of a consumer group. Steps are stored in logs.
  */
 import { KeyspaceError } from "../entries/errors.ts";
-import type { EntryRef } from "../entries/ports.ts";
+import { NO_BYTES, type EntryRef } from "../entries/ports.ts";
 import type { WalkPosition } from "../pages/pages.ts";
 
 export const StepKind = {
@@ -32,7 +32,6 @@ export type StepKind = (typeof StepKind)[keyof typeof StepKind];
 
 export const NO_INNER_TREE = 255;
 const HEADER_BYTES = 23;
-const NO_BYTES = Buffer.alloc(0);
 
 export interface TreeName {
   readonly tree: number;

@@ -4,7 +4,7 @@
  * consumer group.
  */
 import { HAS_PAGES } from "../entries/live-entries.ts";
-import type { ByteRange, EntryRef } from "../entries/ports.ts";
+import { NO_BYTES, type ByteRange, type EntryRef } from "../entries/ports.ts";
 import type { WalkPosition, TreeWatcher } from "../pages/pages.ts";
 import { TreeCursor } from "../pages/tree-walk.ts";
 import { TreeRoot } from "../pages/tree-root.ts";
@@ -23,7 +23,6 @@ import {
 
 /** Storing an element under its key takes about as long as storing this many plain bytes. */
 const KEYED_ELEMENT_COST_BYTES = 48;
-const NO_BYTES = Buffer.alloc(0);
 
 interface SentTree extends TreeWatcher {
   readonly name: TreeName;

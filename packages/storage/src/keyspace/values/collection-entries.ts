@@ -128,9 +128,8 @@ export function bytesOfTrees(
 }
 
 /**
- * A large collection keeps its elements in B+ trees, whose nodes are called pages, and its value begins with their roots. This
- * module frees, copies, measures and validates those trees, which is all that the keyspace itself does with a collection. The
- * operations that the keyspace needs from each type with pages.
+ * A large collection keeps its elements in B+ trees, whose nodes are called pages, and its value begins with their roots. Each
+ * type with pages frees, copies, measures and validates its trees, which is all that the keyspace itself does with a collection.
  */
 export interface PagedValue {
   /** All trees of the type. Log entries refer to them by index (transfer/steps.ts), so new ones must be appended. */

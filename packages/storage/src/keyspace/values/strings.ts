@@ -1,7 +1,6 @@
 /** Values that are plain bytes to the keyspace: strings, probabilistic structures and JSON documents. */
 import type { EntryRef, ByteRange } from "../entries/ports.ts";
 import { ValueType } from "./value-type.ts";
-import { isCanonicalInteger, INTEGER_TEXT_BYTES_MAX } from "./canonical-integer.ts";
 import {
   ENCODING_RAW,
   checkExpiry,
@@ -9,7 +8,7 @@ import {
   checkValueLength,
 } from "../entries/entry-layout.ts";
 import type { LiveEntries } from "../entries/live-entries.ts";
-import { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "../entries/copy-bytes.ts";
+import { copyWords, WORD_COPY_BYTES_MAX } from "../entries/copy-bytes.ts";
 import type { CollectionEntries } from "./collection-entries.ts";
 
 export const STRING_TYPE_BYTE: number = (ENCODING_RAW << 4) | ValueType.String;
@@ -20,8 +19,6 @@ const KEEP_EXPIRY = -1;
 
 /** Strings: values that are plain bytes. */
 export class Strings {
-  /** False while any member of the cluster does not support `CHANGED_STRING_TYPE_BYTE`. */
-  marksChanges = true;
   readonly #live: LiveEntries;
 
   constructor(live: LiveEntries) {
@@ -101,40 +98,6 @@ export class Strings {
       copyWords(words, start, end - start, entries.arena.viewOf(ref), entries.valueStart(ref));
     else if (value.length > 0) entries.writeValue(ref, value, start, end);
   }
-
-  /** See Keyspace.copyValue. */
-  copy(ref: EntryRef, target: DataView, at: number): void {
-    const { entries } = this.#live.store;
-    const source = entries.isWide(ref)
-      ? wordsOf(entries.valueBuffer(ref))
-      : entries.arena.viewOf(ref);
-    copyWords(source, entries.valueStart(ref), entries.valueLength(ref), target, at);
-  }
-
-  /** See Keyspace.resizeString. */
-  resize(ref: EntryRef, length: number, isChange: boolean, from?: number, to?: number): EntryRef {
-    const { entries } = this.#live.store;
-    const oldLength = entries.valueLength(ref);
-    const moved = this.#live.resizeValue(ref, length, from, to);
-    const typeByte = isChange && this.marksChanges ? CHANGED_STRING_TYPE_BYTE : STRING_TYPE_BYTE;
-    if (entries.typeByte(moved) !== typeByte) entries.setTypeByte(moved, typeByte);
-    if (length > oldLength) {
-      const start = entries.valueStart(moved);
-      entries.valueBuffer(moved).fill(0, start + oldLength, start + length);
-    }
-    return moved;
-  }
-
-  /** See Keyspace.isInteger. */
-  isInteger(ref: EntryRef): boolean {
-    const entries = this.#live.store.entries;
-    const length = entries.valueLength(ref);
-    if (length > INTEGER_TEXT_BYTES_MAX || entries.typeByte(ref) !== STRING_TYPE_BYTE) {
-      return false;
-    }
-    const start = entries.valueStart(ref);
-    return isCanonicalInteger(entries.valueBuffer(ref), start, start + length);
-  }
 }
 
 export type SketchType = Extract<ValueType, 6 | 7 | 8 | 9 | 10 | 12>;
@@ -153,7 +116,9 @@ export class Sketches {
   /** Replaces the key's value with `length` zero bytes and no expiry. */
   make(key: ByteRange, type: SketchType, length: number, nowMs: number): EntryRef {
     const made = this.#entries.make(key, type, length, nowMs);
-    this.#clear(made, 0, length);
+    const { entries } = this.#entries.live.store;
+    const start = entries.valueStart(made);
+    entries.valueBuffer(made).fill(0, start, start + length);
     return made;
   }
 
@@ -162,16 +127,24 @@ export class Sketches {
    * unchanged length, so that a running snapshot can save the old image. See `Keyspace.resizeString` for `from` and `to`.
    */
   resize(ref: EntryRef, length: number, from?: number, to?: number): EntryRef {
-    const { live } = this.#entries;
-    const oldLength = live.store.entries.valueLength(ref);
-    const resized = live.resizeValue(ref, length, from, to);
-    if (length > oldLength) this.#clear(resized, oldLength, length);
-    return resized;
+    return resizePadded(this.#entries.live, ref, length, from, to);
   }
+}
 
-  #clear(ref: EntryRef, from: number, to: number): void {
-    const { entries } = this.#entries.live.store;
-    const start = entries.valueStart(ref);
-    entries.valueBuffer(ref).fill(0, start + from, start + to);
+/** `LiveEntries.resizeValue` that fills the new bytes with zeros. */
+export function resizePadded(
+  live: LiveEntries,
+  ref: EntryRef,
+  length: number,
+  from?: number,
+  to?: number,
+): EntryRef {
+  const { entries } = live.store;
+  const oldLength = entries.valueLength(ref);
+  const moved = live.resizeValue(ref, length, from, to);
+  if (length > oldLength) {
+    const start = entries.valueStart(moved);
+    entries.valueBuffer(moved).fill(0, start + oldLength, start + length);
   }
+  return moved;
 }

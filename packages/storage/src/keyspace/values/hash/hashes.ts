@@ -6,7 +6,7 @@
  * whose location is valid until the next change.
  */
 import { HAS_PAGES } from "../../entries/live-entries.ts";
-import type { ByteRange, EntryRef } from "../../entries/ports.ts";
+import { NO_BYTES, type ByteRange, type EntryRef } from "../../entries/ports.ts";
 import { startsWith } from "../../pages/byte-order.ts";
 import { PageTree } from "../../pages/page-tree.ts";
 import {
@@ -36,7 +36,7 @@ import type { FieldsAndValues } from "../stream/row-writer.ts";
 
 /** The most expired fields that one write removes from a hash, about 1 ms of work. */
 export const SWEPT_FIELDS_MAX = 200;
-const NO_BYTES = Buffer.alloc(0);
+
 const NO_RANGE: ByteRange = { buffer: NO_BYTES, start: 0, end: 0 };
 
 const packedRows = new StringRows(0);

@@ -1,6 +1,6 @@
 /** Sets. `open` returns a reader, and `edit` selects the set that `add` and `delete` modify. set-reader.ts describes the encodings. */
 import { NARROW_CONTENT_BYTES_MAX } from "../../entries/entry-layout.ts";
-import type { ByteRange, EntryRef } from "../../entries/ports.ts";
+import { NO_BYTES, type ByteRange, type EntryRef } from "../../entries/ports.ts";
 import { PageTree } from "../../pages/page-tree.ts";
 import {
   endAt,
@@ -32,8 +32,6 @@ import {
   type SetLayout,
 } from "./set-reader.ts";
 import { MemberList } from "../member-list.ts";
-
-const NO_BYTES = Buffer.alloc(0);
 
 export class Sets {
   readonly paged: TreesInValue;

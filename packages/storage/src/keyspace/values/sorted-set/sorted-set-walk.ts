@@ -2,7 +2,7 @@
 import { endAt, lengthAt, passStrings, SHORT_BYTES_MAX, startAt } from "../../pages/prefixed.ts";
 import { StringRows, type ElementSink } from "../../pages/string-rows.ts";
 import { readScore, SCORE_BYTES } from "../score-bytes.ts";
-import type { ByteRange } from "../../entries/ports.ts";
+import { NO_BYTES, type ByteRange } from "../../entries/ports.ts";
 import type { TreeWalk } from "../../pages/tree-walk.ts";
 import { HASH_PREFIX_BYTES, hashAt } from "../hashed-tree.ts";
 
@@ -19,7 +19,6 @@ export interface MemberRow {
 /** Returns the row that holds this rank. */
 export type RowOf = (rank: number) => MemberRow;
 
-const NO_BYTES = Buffer.alloc(0);
 const members = new StringRows(SCORE_BYTES);
 
 export class SortedSetWalk {

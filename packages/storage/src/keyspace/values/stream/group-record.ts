@@ -119,6 +119,7 @@ export const NO_CONSUMER = 0;
 const OFFSET_DELIVERIES: number = 2 * PAGE_ID_BYTES;
 const SHORT_PENDING_BYTES: number = OFFSET_DELIVERIES + 1;
 const LONG_PENDING_BYTES: number = OFFSET_DELIVERIES + COUNTER_BYTES;
+export const PENDING_LENGTHS: readonly number[] = [SHORT_PENDING_BYTES, LONG_PENDING_BYTES];
 const SHORT_DELIVERIES_MAX = 0xff;
 
 /**
@@ -169,9 +170,4 @@ export class PendingRecord implements ByteRange {
     else writeCounter(buffer, OFFSET_DELIVERIES, deliveries);
     return this;
   }
-}
-
-/** Whether this is a valid length for a record. */
-export function isPendingLength(length: number): boolean {
-  return length === SHORT_PENDING_BYTES || length === LONG_PENDING_BYTES;
 }

@@ -10,7 +10,7 @@
  *   producer: | length 16 bits | bytes |       stamp: | Unix ms | IDs added before |       Other numbers have 48 bits. All are big-endian.
  */
 import { KeyspaceError } from "../../entries/errors.ts";
-import type { ByteRange } from "../../entries/ports.ts";
+import { wholeOf, NO_BYTES, type ByteRange } from "../../entries/ports.ts";
 import type { PageTree } from "../../pages/page-tree.ts";
 import type { TreeRoot } from "../../pages/tree-root.ts";
 import { STREAM_ID_BYTES, type StreamId } from "./stream-id.ts";
@@ -21,7 +21,7 @@ const [BY_ID, BY_PRODUCER, BY_AGE, NEWEST, SUMMARY] = [0, 1, 2, 3, 4].map((kind)
 const NUMBER_BYTES = 6;
 const STAMP_BYTES = 2 * NUMBER_BYTES;
 const LAST_STAMP = Buffer.alloc(STAMP_BYTES, 0xff);
-const NO_BYTES = Buffer.alloc(0);
+
 /** The limit per added ID. It exceeds one, so expired IDs cannot pile up. */
 const EXPIRED_IDS_REMOVED_MAX = 2;
 
@@ -231,6 +231,5 @@ function withLength(bytes: Buffer): Buffer {
 }
 
 function joined(parts: readonly Buffer[]): ByteRange {
-  const buffer = Buffer.concat(parts);
-  return { buffer, start: 0, end: buffer.length };
+  return wholeOf(Buffer.concat(parts));
 }

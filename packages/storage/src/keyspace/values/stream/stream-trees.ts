@@ -17,8 +17,8 @@ import {
   GROUP_RECORD_BYTES,
   GroupRecord,
   OFFSET_ROOTS,
-  isPendingLength,
   NO_CONSUMER,
+  PENDING_LENGTHS,
 } from "./group-record.ts";
 import { ROW_SIZE_BYTES, RowSize } from "./row-writer.ts";
 import {
@@ -162,7 +162,7 @@ export class StreamTrees implements PagedValue {
     for (let rank = 0; rank < pending.count; rank += 1) {
       this.pending.seek(pending, rank);
       const { buffer, keyStart, keyEnd, valueStart, valueEnd } = this.pending.at;
-      demand(isPendingLength(valueEnd - valueStart), "a pending entry is cut");
+      demand(PENDING_LENGTHS.includes(valueEnd - valueStart), "a pending entry is cut");
       buffer.copy(key, 0, valueStart, valueStart + PAGE_ID_BYTES);
       buffer.copy(key, PAGE_ID_BYTES, keyStart, keyEnd);
       demand(this.owned.find(owned, key, 0, key.length), "a pending entry is not its owner's");
@@ -318,7 +318,7 @@ export function repairStaleStreams(
     if (entries.typeByte(ref) !== STREAM_TYPE_BYTE) return;
     if (entries.valueLength(ref) !== STREAM_HEAD_BYTES) return;
     const head = new StreamHead().read(live, ref);
-    if (!isWhole(() => trees.checkEntries(head))) stale.push(head);
+    if (treeProblem(() => trees.checkEntries(head)) !== null) stale.push(head);
     else for (const { id, height } of [head.rows, head.sizes]) claim(pages, id, height, unclaimed);
   });
   for (const head of stale) {
@@ -326,7 +326,7 @@ export function repairStaleStreams(
     const sizeRoots = possibleRoots(pages, trees.sizes.shape, head.sizes, unclaimed);
     const fitting = possibleRoots(pages, trees.rows.shape, head.rows, unclaimed)
       .flatMap((rows) => sizeRoots.map((sizes) => ({ rows, sizes })))
-      .filter((roots) => isWhole(() => trees.checkEntries(withRoots(meant, roots))));
+      .filter((roots) => treeProblem(() => trees.checkEntries(withRoots(meant, roots))) === null);
     // If several candidates fit, the others belong to other streams, and the right one cannot be identified.
     if (fitting.length !== 1) return false;
     withRoots(meant, fitting[0]).write(live);
@@ -348,7 +348,7 @@ function possibleRoots(
   return ids.flatMap((id) =>
     heights
       .map((height) => Object.assign(new TreeRoot(), { id, height, count: stale.count - 1 }))
-      .filter((root) => isWhole(() => checkTree(pages, shape, root))),
+      .filter((root) => treeProblem(() => checkTree(pages, shape, root)) === null),
   );
 }
 
@@ -362,8 +362,4 @@ function withRoots(head: StreamHead, roots: { rows: TreeRoot; sizes: TreeRoot })
 function claim(pages: Pages, id: number, height: number, unclaimed: Set<number>): void {
   if (id === 0 || !unclaimed.delete(id) || height === 0) return;
   for (const child of pages.childrenOf(id)) claim(pages, child, height - 1, unclaimed);
-}
-
-function isWhole(check: () => unknown): boolean {
-  return treeProblem(check) === null;
 }

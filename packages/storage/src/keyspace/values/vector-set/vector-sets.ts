@@ -8,7 +8,7 @@
  * the next change.
  */
 import { treeAssertion } from "../../entries/errors.ts";
-import type { EntryRef, ByteRange } from "../../entries/ports.ts";
+import { wholeOf, NO_BYTES, type EntryRef, type ByteRange } from "../../entries/ports.ts";
 import { startsWith } from "../../pages/byte-order.ts";
 import { PageTree } from "../../pages/page-tree.ts";
 import { endAt, lengthAt, startAt } from "../../pages/prefixed.ts";
@@ -115,7 +115,7 @@ class VectorSetTrees extends TreesInValue {
 }
 
 const TYPE_BYTE: number = (ENCODING_PAGED << 4) | ValueType.VectorSet;
-const NO_BYTES = Buffer.alloc(0);
+
 const NO_RANGE: ByteRange = { buffer: NO_BYTES, start: 0, end: 0 };
 
 /** A listener for external indexes. They can discover new elements by their higher IDs, but must be notified of removals. */
@@ -281,8 +281,7 @@ export class VectorSets extends VectorSetHead {
   }
 
   #copyAttribute(): ByteRange {
-    const buffer = Buffer.from(this.buffer.subarray(this.attributeStart, this.attributeEnd));
-    return { buffer, start: 0, end: buffer.length };
+    return wholeOf(Buffer.from(this.buffer.subarray(this.attributeStart, this.attributeEnd)));
   }
 
   #stand(at: TreeElement): true {
