@@ -46,11 +46,7 @@ export { sha1 } from "./platform/os/sha1.ts";
 export { ContinuousClock } from "./platform/os/continuous-clock.ts";
 export type { EventLoop, LoopTimer } from "./platform/os/event-loop.ts";
 export { FEATURE_LEVEL_MAX, RELEASED_LEVEL } from "./engine/feature-level.ts";
-export {
-  underWay,
-  type MemberChange,
-  type MemberRecord,
-} from "./engine/membership/member-record.ts";
+export { underWay, type MemberChange, type MemberRecord } from "./engine/membership/member.ts";
 export type {
   JoinRequest,
   LinkedMembers,
@@ -105,7 +101,7 @@ export type {
   Transport,
   TransportEvents,
 } from "./cluster/replica/transport.ts";
-export type { UsersProposal } from "./engine/state-machine/users-writes.ts";
+export type { UsersProposal } from "./engine/state-machine/internal-writes.ts";
 export type { AccessPorts } from "./engine/state-machine/write-check.ts";
 export type { WriteClient } from "./engine/state-machine/write-client.ts";
 export type { ProcessFacts } from "./server/monitoring/process-facts.ts";

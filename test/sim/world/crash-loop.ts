@@ -101,7 +101,7 @@ export class CrashLoop {
   }
 
   /** The running command fails because of the node's disk, so it does not count towards safe mode. */
-  commandExcused(): void {
+  commandInterrupted(): void {
     this.#progress = { ...this.#progress, running: null };
   }
 

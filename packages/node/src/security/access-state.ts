@@ -4,7 +4,7 @@
  */
 import type { UsersChange, UserTable } from "@ferrite/acl";
 import type { Index } from "@ferrite/raft";
-import type { UsersProposal } from "../engine/state-machine/users-writes.ts";
+import type { UsersProposal } from "../engine/state-machine/internal-writes.ts";
 
 interface CommittedUsers {
   readonly ok: true;

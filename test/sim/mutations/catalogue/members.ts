@@ -2,10 +2,9 @@
 import { inScenario, type Mutation } from "../mutation.ts";
 
 const BOOTSTRAP = "packages/node/src/cluster/transport/bootstrap/bootstrap.ts";
-const HEADER = "packages/node/src/engine/state-machine/state-header.ts";
-const SEATS = "packages/node/src/engine/membership/member-lists.ts";
+const HEADER = "packages/node/src/engine/state-machine/snapshot-format.ts";
 const TABLE = "packages/node/src/engine/membership/members-table.ts";
-const WANTED = "packages/node/src/engine/membership/wanted-configuration.ts";
+const WANTED = "packages/node/src/engine/membership/configuration-roles.ts";
 
 export const members: readonly Mutation[] = [
   {
@@ -73,7 +72,7 @@ export const members: readonly Mutation[] = [
     source: "https://github.com/etcd-io/etcd/issues/20340",
     patches: [
       {
-        file: SEATS,
+        file: TABLE,
         find: "    return this.#removed.has(id);",
         replace: '    return this.#removed.has(id) && id === "";',
       },

@@ -97,10 +97,10 @@ export const shards: readonly Mutation[] = [
     patches: [
       {
         file: "packages/node/src/engine/state-machine/internal-writes-in-apply.ts",
-        find: "    if (words[0] === InternalWrite.Skipped) {",
+        find: "  const outcome = run(machine, words, index);",
         replace:
           '    if (words[1]?.includes("kind\\xa3own") && reply.constructor.name === "SilentReply") return;\n' +
-          "    if (words[0] === InternalWrite.Skipped) {",
+          "  const outcome = run(machine, words, index);",
       },
     ],
     hunts: inMoves("target leader crashes", "own"),
@@ -130,9 +130,9 @@ export const shards: readonly Mutation[] = [
     patches: [
       {
         file: MOVES,
-        find: "isNext ? importBatch(parts, incoming, write, index) : OUTDATED;",
+        find: "isNext ? importBatch(machine, incoming, write, index) : OUTDATED;",
         replace:
-          "isNext ? importBatch(parts, incoming, write, index) : storeKeys(parts, asBuffer(write.keys));",
+          "isNext ? importBatch(machine, incoming, write, index) : storeKeys(machine, asBuffer(write.keys));",
       },
       { file: MOVES, find: "!== SlotState.Importing) {", replace: "=== SlotState.Elsewhere) {" },
     ],
@@ -159,8 +159,8 @@ export const shards: readonly Mutation[] = [
     title: "The target keeps its own time, so keys that expired at the source come back",
     source: "Expired keys stay gone",
     patches: [
-      { file: MOVES, find: "  parts.advanceTime(write.timeMs);\n", replace: "" },
-      { file: MOVES, find: "    parts.advanceTime(frozen.timeMs);\n", replace: "" },
+      { file: MOVES, find: "  machine.advanceTime(write.timeMs);\n", replace: "" },
+      { file: MOVES, find: "    machine.advanceTime(frozen.timeMs);\n", replace: "" },
     ],
     hunts: inMoves("first leader crashes", "own"),
   },
@@ -170,10 +170,14 @@ export const shards: readonly Mutation[] = [
     title: "The target keeps its own change counter, so fencing tokens decrease",
     source: "Fencing tokens keep rising",
     patches: [
-      { file: MOVES, find: "  parts.changes.stamps.advanceTo(write.changeCount);\n", replace: "" },
       {
         file: MOVES,
-        find: "    parts.changes.stamps.advanceTo(frozen.changeCount);\n",
+        find: "  machine.changes.stamps.advanceTo(write.changeCount);\n",
+        replace: "",
+      },
+      {
+        file: MOVES,
+        find: "    machine.changes.stamps.advanceTo(frozen.changeCount);\n",
         replace: "",
       },
     ],
@@ -291,8 +295,8 @@ export const shards: readonly Mutation[] = [
     patches: [
       {
         file: `${MAPS}/shard-state.ts`,
-        find: "outgoing?.intactEpoch === undefined\n      ? []",
-        replace: "outgoing?.intactEpoch !== -1\n      ? []",
+        find: "if (outgoing?.intactEpoch !== undefined)",
+        replace: "if (outgoing?.intactEpoch === -1)",
       },
     ],
     hunts: inMoves("target is restored from a backup", "give"),
@@ -360,14 +364,14 @@ export const shards: readonly Mutation[] = [
   ofRevocation(
     "shards-small-majority",
     "Two of five shards count as a majority",
-    { file: `${MAPS}/majority.ts`, find: "> voting.length;", replace: ">= voting.length - 1;" },
+    { file: `${MAPS}/slot-map.ts`, find: "> voting.length;", replace: ">= voting.length - 1;" },
     "two of five shards are isolated together",
   ),
   ofRevocation(
     "shards-old-voters",
     "The first shard assumes that isolated shards know which shards vote",
     {
-      file: "packages/node/src/engine/state-machine/shards/isolation-in-apply.ts",
+      file: "packages/node/src/engine/state-machine/shards/shards-in-apply.ts",
       find: 'rule === "majority" ? votingShards(record!.map) : [];',
       replace: "votingShards(record!.map).slice(0, 1);",
     },

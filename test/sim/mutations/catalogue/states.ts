@@ -4,7 +4,7 @@ import { inScenario, type Mutation } from "../mutation.ts";
 const CHECKS = "packages/node/src/cluster/replica/checks/state-checks.ts";
 const PORTS = "packages/node/src/cluster/replica/checks/state-checks.ts";
 const VERDICT = "packages/node/src/cluster/replica/checks/state-verdict.ts";
-const HEADER = "packages/node/src/engine/state-machine/state-header.ts";
+const HEADER = "packages/node/src/engine/state-machine/snapshot-format.ts";
 
 const SOURCE = "https://github.com/etcd-io/etcd/issues/14039";
 
@@ -168,8 +168,8 @@ export const states: readonly Mutation[] = [
     patches: [
       {
         file: HEADER,
-        find: "  const small = canonicalJson([",
-        replace: "  const small = JSON.stringify([",
+        find: "  const small = canonicalJson(",
+        replace: "  const small = JSON.stringify(",
       },
     ],
     hunts: [inScenario("restored-and-compared")],

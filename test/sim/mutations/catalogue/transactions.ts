@@ -2,7 +2,7 @@
 import { inFaults, type Mutation } from "../mutation.ts";
 
 const IN_APPLY = "packages/node/src/engine/state-machine/transactions-in-apply.ts";
-const HEADER = "packages/node/src/engine/state-machine/state-header.ts";
+const HEADER = "packages/node/src/engine/state-machine/snapshot-format.ts";
 
 export const transactions: readonly Mutation[] = [
   {
@@ -43,10 +43,10 @@ export const transactions: readonly Mutation[] = [
     patches: [
       {
         file: IN_APPLY,
-        find: "      commands.runWrite(command, context, listener, client, asker);\n",
+        find: "      commands.runWrite(command, context, client, asker);\n",
         replace:
           "      if (left === 1 && nowMs % 8 === 0) reply.integer(0);\n" +
-          "      else commands.runWrite(command, context, listener, client, asker);\n",
+          "      else commands.runWrite(command, context, client, asker);\n",
       },
     ],
     hunts: [inFaults(40)],

@@ -5,7 +5,7 @@ const SERVICE = "packages/node/src/engine/state-machine/waiting-service.ts";
 const BLOCKED = "packages/node/src/cluster/replica/blocking/blocked-writes.ts";
 const WRITE = "packages/node/src/cluster/replica/blocking/blocked-write.ts";
 const GIVE_BACKS = "packages/node/src/cluster/replica/blocking/element-requeue.ts";
-const HEADER = "packages/node/src/engine/state-machine/state-header.ts";
+const HEADER = "packages/node/src/engine/state-machine/snapshot-format.ts";
 
 const SOURCE = "An element goes to one client, and none is lost with a connection or a node";
 
@@ -79,7 +79,7 @@ export const waiters: readonly Mutation[] = [
     patches: [
       {
         file: HEADER,
-        find: "    ...(waiting === null ? {} : { waiting }),\n",
+        find: "    waiting: parts.waiting.clients.record(),\n",
         replace: "",
       },
     ],

@@ -135,9 +135,8 @@ export const writes: readonly Mutation[] = [
       },
       {
         file: MACHINE,
-        find: "    this.#context.nowMs = this.#timeMs;",
-        replace:
-          '    this.#context.nowMs = Number(Reflect.get(this, "localNowMs") ?? this.#timeMs);',
+        find: "    this.context.nowMs = this.timeMs;",
+        replace: '    this.context.nowMs = Number(Reflect.get(this, "localNowMs") ?? this.timeMs);',
       },
     ],
     hunts: [inFaults(20)],

@@ -90,7 +90,7 @@ export class NodeCold {
         coldDirectoryFailed: failed,
         failed,
         blockingReadFailed: ({ id }, isLost) => {
-          if (!isLost) node.crashLoop.commandExcused();
+          if (!isLost) node.crashLoop.commandInterrupted();
           if (id === notedId) return;
           notedId = id;
           unlessDiskFails(() => noteCorruptSegment(node.disk, DATA_DIRECTORY, id));

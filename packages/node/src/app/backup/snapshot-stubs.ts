@@ -9,8 +9,10 @@ import {
   readStub,
   type ColdSegment,
 } from "@ferrite/storage";
-import { SnapshotHeaderReader } from "../../engine/state-machine/snapshot-format.ts";
-import type { StateHeader } from "../../engine/state-machine/state-header.ts";
+import {
+  SnapshotHeaderReader,
+  type StateHeader,
+} from "../../engine/state-machine/snapshot-format.ts";
 import { keyAt, partsBySegment, type LostKey, type ValuePlace } from "../export/segment-reading.ts";
 
 /** One pass collects the stubs of this many segments. It trades passes against memory when many segments are corrupt. */

@@ -3,8 +3,10 @@
  * the storage package's keyspace/entries/snapshot-format.ts.
  */
 import { decodeMessagePack, segmentsOf, type ColdSegment } from "@ferrite/storage";
-import { SNAPSHOT_HEADER_BYTES_MAX } from "../../engine/state-machine/snapshot-format.ts";
-import type { StateHeader } from "../../engine/state-machine/state-header.ts";
+import {
+  SNAPSHOT_HEADER_BYTES_MAX,
+  type StateHeader,
+} from "../../engine/state-machine/snapshot-format.ts";
 import type { ShardRecord } from "../../engine/shards/shard-state.ts";
 import { BackupError } from "./errors.ts";
 

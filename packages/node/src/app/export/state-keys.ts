@@ -6,7 +6,7 @@ import { VALUE_TYPES } from "../../engine/commands/value-types.ts";
 import { ANY_REDIS, canRead, OLDEST_SERVERS, type RdbTarget } from "../../engine/rdb/target.ts";
 import { ValueOutput } from "../../engine/rdb/value-output.ts";
 import { ShardState } from "../../engine/shards/shard-state.ts";
-import type { StateHeader } from "../../engine/state-machine/state-header.ts";
+import type { StateHeader } from "../../engine/state-machine/snapshot-format.ts";
 import { BackupError } from "./errors.ts";
 import { GatheredValues } from "./gathered-values.ts";
 import {

@@ -5,7 +5,7 @@
 import { randomInt } from "node:crypto";
 import { SemanticCacheIndex } from "../../search/semantic-cache/cache-index.ts";
 import { AGREED_FIELDS } from "../../engine/commands/agreed-settings.ts";
-import { isolationRule } from "../../engine/shards/majority.ts";
+import { isolationRule } from "../../engine/shards/slot-map.ts";
 import { ElementIndex } from "../../search/vector-set-index/element-index.ts";
 import { KeyEvents } from "../../server/redis/key-events.ts";
 import { formatHostPort } from "../../config/host-port.ts";
@@ -39,7 +39,7 @@ import type { LiveNode } from "../../diagnostics/doctor/checked-node.ts";
 import { NodeCheckup } from "../../diagnostics/doctor/checkup.ts";
 import { hasEvictable } from "../../engine/commands/memory-refusals.ts";
 import { ClockSteps } from "../../platform/os/clock-steps.ts";
-import { writeCeiling } from "../../engine/state-machine/budget/memory-ceiling.ts";
+import { writeCeiling } from "../../engine/state-machine/budget/budget.ts";
 import { memoryLimit } from "../../platform/os/memory-limit.ts";
 import { DocumentIndexes } from "../../search/document-index/document-indexes.ts";
 import type { RunningNode } from "./wiring/running-node.ts";

@@ -5,7 +5,7 @@
  */
 import { createSecretKey, hkdfSync, type KeyObject } from "node:crypto";
 import type { NodeId } from "@ferrite/raft";
-import type { ProbeKey } from "../../engine/membership/probe-links.ts";
+import type { ProbeKey } from "../../engine/membership/membership-ports.ts";
 import { KEY_KEPT_MS, KEY_SETTLE_MS, KEYS_MAX } from "./limits.ts";
 import { idBytes } from "./message.ts";
 

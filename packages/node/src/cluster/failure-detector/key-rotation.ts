@@ -7,7 +7,7 @@ import {
   PROBE_SECRET_BYTES,
   type ProbeKey,
   type ProbeLinks,
-} from "../../engine/membership/probe-links.ts";
+} from "../../engine/membership/membership-ports.ts";
 import type { KeyRing } from "./key-ring.ts";
 import { KEY_INTERVAL_MS, KEY_REPEAT_MS } from "./limits.ts";
 

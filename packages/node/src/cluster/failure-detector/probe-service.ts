@@ -8,7 +8,7 @@ import {
 } from "../replica/members/liveness-view.ts";
 import { formatHostPort, type HostPort } from "../../config/host-port.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
-import type { ProbeContact, ProbeLinks } from "../../engine/membership/probe-links.ts";
+import type { ProbeContact, ProbeLinks } from "../../engine/membership/membership-ports.ts";
 import { AddressCache } from "./address-cache.ts";
 import { BlockedMembers } from "./blocked-members.ts";
 import { BusyNotifier, type BusyThread } from "./busy-notifier.ts";

@@ -10,7 +10,7 @@
  */
 import { createCipheriv, createDecipheriv } from "node:crypto";
 import type { NodeId } from "@ferrite/raft";
-import type { ProbeContact } from "../../engine/membership/probe-links.ts";
+import type { ProbeContact } from "../../engine/membership/membership-ports.ts";
 import type { ClusterKey, KeyRing } from "./key-ring.ts";
 import {
   decodeMessage,

@@ -30,7 +30,7 @@ import { SnapshotManager } from "./snapshots/snapshot-manager.ts";
 import { StateChecks } from "./checks/state-checks.ts";
 import { tieringOf, type Tiering } from "./tiering/tiering.ts";
 import { UsersAccess } from "./users/users-access.ts";
-import { readCeiling } from "../../engine/state-machine/budget/memory-ceiling.ts";
+import { readCeiling } from "../../engine/state-machine/budget/budget.ts";
 import { ReplicatedShards } from "./metadata/replicated-shards.ts";
 import { ReplicaContext, type ContextEvents, type ContextPorts } from "./context/context.ts";
 import type { ColdTier } from "./tiering/cold-tier.ts";

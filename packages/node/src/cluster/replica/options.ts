@@ -12,7 +12,7 @@ import type {
 import type { LeftEntries } from "@ferrite/storage";
 import type { Genesis } from "../../engine/membership/member.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
-import type { NodeMemory } from "../../engine/state-machine/budget/memory-ceiling.ts";
+import type { NodeMemory } from "../../engine/state-machine/budget/budget.ts";
 
 export interface ProposalLimits {
   /** New writes are rejected once pending writes reach this size. The last accepted write may exceed it. */

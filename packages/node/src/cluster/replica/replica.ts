@@ -19,7 +19,7 @@ import type { Reply } from "../../engine/resp/reply.ts";
 import { ReplicaError } from "../../engine/state-machine/errors.ts";
 import { isInternalWrite } from "../../engine/state-machine/internal-writes.ts";
 import type { KeyChangeListener } from "../../engine/state-machine/key-changes.ts";
-import { NO_CHANGE } from "../../engine/state-machine/waiting-writes.ts";
+import { NO_CHANGE } from "../../engine/state-machine/waiting-service.ts";
 import type { WriteClient } from "../../engine/state-machine/write-client.ts";
 import type { ReadRunner } from "./reads/read-runner.ts";
 import { InternalClient } from "./context/internal-client.ts";

@@ -1,8 +1,7 @@
 /** Decides when the first shard may acknowledge a change of the shared state. DESIGN.md has the safety argument. */
 import { copyHolders } from "../../engine/commands/shared-level.ts";
 import { incompleteText } from "./shards-view.ts";
-import { isMajority } from "../../engine/shards/majority.ts";
-import { FIRST_SHARD, type Shard } from "../../engine/shards/slot-map.ts";
+import { isMajority, FIRST_SHARD, type Shard } from "../../engine/shards/slot-map.ts";
 import type { Confirmation } from "../replica/users/freshness.ts";
 import { STOPPED_BEFORE_SETTLED } from "../replica/users/users-access.ts";
 import type { LinkedCalls } from "./linked-calls.ts";

@@ -3,7 +3,7 @@
  * (slot map, users, function libraries, index definitions, settings), and propagates changes of that state.
  */
 import type { UsersOutcome } from "../../security/access-state.ts";
-import type { UsersProposal } from "../../engine/state-machine/users-writes.ts";
+import type { UsersProposal } from "../../engine/state-machine/internal-writes.ts";
 import { isIncomplete, type CallOutcome, type SharedCommand } from "./shards-view.ts";
 import type { ShardActor } from "../../engine/shards/shard-state.ts";
 import type { AgreedChange } from "../replica/metadata/replicated-settings.ts";
@@ -18,7 +18,7 @@ import {
 import { sharedLevel } from "../../engine/commands/shared-level.ts";
 import { FIRST_SHARD, joinedShards, shardOf, type SlotMap } from "../../engine/shards/slot-map.ts";
 import { commonSlots } from "../../engine/shards/slots.ts";
-import { coversRule } from "../../engine/state-machine/shards/isolation-in-apply.ts";
+import { coversRule } from "../../engine/state-machine/shards/shards-in-apply.ts";
 import { errorOf, type InternalOutcome } from "../replica/context/internal-client.ts";
 import { SETTLE_TIMEOUT_MS, spreadChange, type SpreadingParts } from "./change-spreading.ts";
 import { FormerGroups } from "./former-groups.ts";

@@ -1,7 +1,6 @@
 /** Establishes that this shard is in contact with a majority of the shards. DESIGN.md has the safety argument. */
 import type { CallOutcome } from "./shards-view.ts";
-import { isMajority, votingShards } from "../../engine/shards/majority.ts";
-import { FIRST_SHARD } from "../../engine/shards/slot-map.ts";
+import { isMajority, votingShards, FIRST_SHARD } from "../../engine/shards/slot-map.ts";
 import type { Confirmation } from "../replica/users/freshness.ts";
 import { refused, type LinkedCalls } from "./linked-calls.ts";
 import type { ShardNode } from "./shard-node.ts";

@@ -3,7 +3,7 @@
  * libraries, index definitions, settings) into its own Raft group's log, and forwards changes of that state.
  */
 import type { UsersOutcome } from "../../security/access-state.ts";
-import type { UsersProposal } from "../../engine/state-machine/users-writes.ts";
+import type { UsersProposal } from "../../engine/state-machine/internal-writes.ts";
 import { isIncomplete, type CallOutcome } from "./shards-view.ts";
 import type { ShardActor, ShardRecord } from "../../engine/shards/shard-state.ts";
 import { FIRST_SHARD } from "../../engine/shards/slot-map.ts";

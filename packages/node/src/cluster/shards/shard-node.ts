@@ -1,8 +1,13 @@
 /** The context that all parts of the shard service share: this node's replica, settings and ports. */
 import { claimsOf, type ShardActor, type ShardRecord } from "../../engine/shards/shard-state.ts";
-import { isolationRule, type IsolationRule } from "../../engine/shards/majority.ts";
+import {
+  isolationRule,
+  FIRST_SHARD,
+  joinedShards,
+  type IsolationRule,
+  type ShardMember,
+} from "../../engine/shards/slot-map.ts";
 import type { GroupReport, GroupStatus } from "../../engine/shards/map-changes.ts";
-import { FIRST_SHARD, joinedShards, type ShardMember } from "../../engine/shards/slot-map.ts";
 import {
   encodeShardWrite,
   type ShardWrite,

@@ -1,7 +1,7 @@
 /** The bodies of the requests between shards, and their validation. Each kind has one handler on the receiving node. */
 import { AGREED_FIELDS, OPTIONAL_FIELDS } from "../../engine/commands/agreed-settings.ts";
 import type { AgreedChange } from "../replica/metadata/replicated-settings.ts";
-import type { UsersProposal } from "../../engine/state-machine/users-writes.ts";
+import type { UsersProposal } from "../../engine/state-machine/internal-writes.ts";
 import type { SharedCommand } from "./shards-view.ts";
 import type { ShardActor } from "../../engine/shards/shard-state.ts";
 import { SHARED_COMMANDS } from "../../engine/commands/registry/request-slot.ts";

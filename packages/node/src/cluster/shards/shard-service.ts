@@ -3,7 +3,7 @@
  * (shard 0) holds the slot map, users and other state that all shards share.
  */
 import type { UsersOutcome } from "../../security/access-state.ts";
-import type { UsersProposal } from "../../engine/state-machine/users-writes.ts";
+import type { UsersProposal } from "../../engine/state-machine/internal-writes.ts";
 import type { SharedCommand, ShardStatus, ShardsView } from "./shards-view.ts";
 import { isPaused, type ShardActor, type SlotOwnership } from "../../engine/shards/shard-state.ts";
 import type { AgreedChange } from "../replica/metadata/replicated-settings.ts";

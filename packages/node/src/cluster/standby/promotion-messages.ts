@@ -1,7 +1,7 @@
 /** What `ferrite standby promote` and the nodes exchange. Every receiver validates it with these schemas. */
 import { z } from "zod";
 import { MEMBERS_MAX } from "../../engine/membership/limits.ts";
-import { addressSchema, nameSchema } from "../../engine/membership/member-schema.ts";
+import { addressSchema, nameSchema } from "../../engine/membership/member-writes.ts";
 import { SHARDS_MAX } from "../../engine/shards/slot-map.ts";
 import { genesisSchema } from "../transport/codec/hello.ts";
 import type { Validated } from "../../platform/files/validated.ts";

@@ -18,8 +18,10 @@ import type {
   GossipIntroduction,
   GossipIntroductions,
   IntroducedMember,
+  ProbeContact,
+  ProbeKey,
+  ProbeLinks,
 } from "../../engine/membership/membership-ports.ts";
-import type { ProbeContact, ProbeKey, ProbeLinks } from "../../engine/membership/probe-links.ts";
 import { NOWHERE, type Location } from "../../engine/membership/regions.ts";
 import type { PeerPayload, Transport, TransportEvents } from "../replica/transport.ts";
 import type { PeerRefusalReason } from "./connection-refusal.ts";

@@ -2,8 +2,7 @@
 import type { Location } from "../../engine/membership/regions.ts";
 import { parseHostPort, type HostPort } from "../../config/host-port.ts";
 import type { LiveCredentials } from "../../platform/tls/live-credentials.ts";
-import type { Genesis, NodeIdentity } from "../../engine/membership/member.ts";
-import { isNodeId } from "../../engine/membership/node-id.ts";
+import { isNodeId, type Genesis, type NodeIdentity } from "../../engine/membership/member.ts";
 import { MEMBERS_MAX, type SentinelPorts } from "./codec/hello.ts";
 import { PeerError } from "./errors.ts";
 import { checkPeerLimits, type PeerLimits } from "./limits.ts";

@@ -1,7 +1,7 @@
 /** Metrics of Raft: leadership, the log and its disk, members, state checks and leases. */
 import type { Metric } from "prom-client";
 import { counter, gauge, gaugeBy } from "./metric.ts";
-import { underWay } from "../../engine/membership/member-record.ts";
+import { underWay } from "../../engine/membership/member.ts";
 import type { ReplicaView, StandbyLag } from "../../cluster/replica/replica-view.ts";
 
 export type RaftMetricsSource = Pick<

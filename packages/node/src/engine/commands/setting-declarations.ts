@@ -22,7 +22,7 @@ export const EVICTION_POLICIES = [
 ] as const;
 export type EvictionPolicy = (typeof EVICTION_POLICIES)[number];
 
-/** The values of `acl-isolated-shards` (engine/shards/majority.ts). */
+/** The values of `acl-isolated-shards` (engine/shards/slot-map.ts). */
 export const ISOLATION_RULES = ["majority", "serve"] as const;
 
 export const SCRIPT_STEPS_MAX = 5_000_000;

@@ -4,33 +4,114 @@
  *
  *   raise the feature level ─▶ clean up an abandoned change ─▶ continue the current change ─▶ admit a joining node
  */
-import { isJoint, type NodeId, type Index } from "@ferrite/raft";
-import { isVoterIn, namedIn } from "./configuration-roles.ts";
-import { DriverView, type DriverFacts, type DriverStep } from "./driver-view.ts";
-import { RELEASED_LEVEL } from "../feature-level.ts";
 import {
-  ABSENT_JOINER_MS,
-  DEPARTURE_NOTICE_MS,
-  MEMBERS_MAX,
-  PROMOTE_LAG_ENTRIES_MAX,
-  RAISE_WAIT_MS,
-  TRANSFER_ATTEMPTS_MAX,
-  WAIT_FOR_JOINER_MS,
-} from "./limits.ts";
-import { departing, underWay, type ChangePhase, type MemberChange } from "./member-record.ts";
-import type { Joiner, MemberEntry } from "./member-schema.ts";
-import type { PhaseStep } from "./member-writes.ts";
+  isJoint,
+  type NodeId,
+  type Index,
+  type Configuration,
+  type PeerProgress,
+  type RaftStatus,
+} from "@ferrite/raft";
 import {
+  isVoterIn,
+  namedIn,
   becomesVoter,
   isFulfilled,
   stepTowards,
   wantedConfiguration,
-  withLearner,
-  withoutLearner,
-} from "./wanted-configuration.ts";
+} from "./configuration-roles.ts";
+import { RELEASED_LEVEL } from "../feature-level.ts";
+import * as limits from "./limits.ts";
+import { departing, underWay, type ChangePhase, type MemberChange } from "./member.ts";
+import type {
+  Joiner,
+  MemberEntry,
+  PhaseStep,
+  LeaderMemberWrite,
+  BegunChange,
+} from "./member-writes.ts";
+import type { MembersTable } from "./members-table.ts";
+
+export type DriverStep =
+  /** Append a leader entry. */
+  | { readonly step: "write"; readonly write: LeaderMemberWrite }
+  | { readonly step: "raise"; readonly level: number }
+  | { readonly step: "configure"; readonly configuration: Configuration }
+  /** Transfer leadership; the next leader continues the change. */
+  | { readonly step: "handOver" };
+
+export interface DriverFacts {
+  /** The applied state. */
+  readonly members: MembersTable;
+  /** The status of this node, which is the leader, with the latest configuration. */
+  readonly status: RaftStatus;
+  /** For measuring durations. */
+  readonly monotonicMs: number;
+  /** The cluster time, as in log entries. */
+  readonly timeMs: number;
+  readonly electionTimeoutMs: number;
+  /** The highest feature level of this version. */
+  readonly supportedLevel: number;
+  connected(id: NodeId): boolean;
+  /** The feature level that a node has announced; null if it is not connected. */
+  levelOf(id: NodeId): number | null;
+}
+
+export class DriverView {
+  readonly facts: DriverFacts;
+  readonly members: MembersTable;
+  readonly selfId: NodeId;
+  /** The latest configuration, committed or not. */
+  readonly configuration: Configuration;
+
+  constructor(facts: DriverFacts) {
+    this.facts = facts;
+    this.members = facts.members;
+    this.selfId = facts.status.id;
+    this.configuration = facts.status.configuration;
+  }
+
+  progressOf(id: NodeId): PeerProgress | undefined {
+    return this.facts.status.progress.get(id);
+  }
+
+  /** The leader has heard from the node within the last election timeout. */
+  isActive(id: NodeId): boolean {
+    return id === this.selfId || this.progressOf(id)?.active === true;
+  }
+
+  isConnected(id: NodeId): boolean {
+    return id === this.selfId || this.facts.connected(id);
+  }
+
+  /** The node is certainly running. */
+  isAlive(id: NodeId): boolean {
+    return this.isActive(id) && this.isConnected(id);
+  }
+
+  /** The node is neither active nor connected. */
+  isGone(id: NodeId): boolean {
+    return !this.isActive(id) && !this.isConnected(id);
+  }
+
+  /**
+   * Null if a quorum of these voters is in contact with the leader; otherwise the reason for refusing. A lost link
+   * counts at once, because a recently active node may have died, and a configuration cannot be undone.
+   */
+  quorumLoss(voters: readonly NodeId[]): string | null {
+    const inContact = voters.filter((id) => this.isAlive(id)).length;
+    const majority = Math.floor(voters.length / 2) + 1;
+    if (inContact >= majority) return null;
+    return (
+      `would lose quorum: of the ${voters.length} voters that there would be ${inContact} are in contact with the leader, ` +
+      `and it takes ${majority}`
+    );
+  }
+}
 
 export class MemberDriver {
-  readonly #catchUp: CatchUp = new CatchUp();
+  /** The current round of replication to a learner (see `#isCaughtUp`). */
+  #round: { readonly id: NodeId; readonly goal: Index; readonly sinceMs: number } | null = null;
   /** Since when the joining node has been unreachable, on the monotonic clock. */
   #absent: { readonly id: NodeId; readonly sinceMs: number } | null = null;
   /** Leadership transfer attempts for a change. */
@@ -43,7 +124,7 @@ export class MemberDriver {
 
   /** Resets the timers, as a new term requires. */
   forget(): void {
-    this.#catchUp.forget();
+    this.#round = null;
     this.#absent = null;
     this.#handOver = null;
     this.#notice = null;
@@ -60,9 +141,17 @@ export class MemberDriver {
     const leftover = clearLeftovers(view);
     if (leftover !== null) return leftover;
     const change = underWay(view.members.change);
-    if (change !== null) return this.#goOn(view, change);
+    if (change?.phase === "asked") return look(view, change);
+    if (change?.phase === "waiting") return waitForJoiner(view, change);
+    if (change?.phase === "catchingUp") return this.#bringUp(view, change);
+    if (change !== null) return this.#bringAbout(view, change);
     this.forget();
-    return takeJoiner(view);
+    // With no change in progress, a permitted join request starts one.
+    for (const joiner of view.members.joiners()) {
+      const step = welcome(view, joiner);
+      if (step !== null) return step;
+    }
+    return null;
   }
 
   /**
@@ -75,22 +164,9 @@ export class MemberDriver {
     const levels = others.map((id) => facts.levelOf(id));
     const level = Math.min(facts.supportedLevel, ...levels.map((each) => each ?? RELEASED_LEVEL));
     if (level <= members.level) return null;
-    this.#raiseAtMs ??= facts.monotonicMs + RAISE_WAIT_MS;
+    this.#raiseAtMs ??= facts.monotonicMs + limits.RAISE_WAIT_MS;
     const waits = levels.includes(null) && facts.monotonicMs < this.#raiseAtMs;
     return waits ? null : { step: "raise", level };
-  }
-
-  #goOn(view: DriverView, change: MemberChange): DriverStep | null {
-    switch (change.phase) {
-      case "asked":
-        return look(view, change);
-      case "waiting":
-        return waitForJoiner(view, change);
-      case "catchingUp":
-        return this.#bringUp(view, change);
-      default:
-        return this.#bringAbout(view, change);
-    }
   }
 
   #bringUp(view: DriverView, change: MemberChange): DriverStep | null {
@@ -101,35 +177,43 @@ export class MemberDriver {
       return move(change, "catchingUp", { target: successor.record.id });
     }
     if (!namedIn(configuration).has(target)) {
-      return { step: "configure", configuration: withLearner(configuration, target) };
+      const learners = [...configuration.learners, target];
+      return { step: "configure", configuration: { ...configuration, learners } };
     }
     if (this.#isAbsentForLong(view, target)) {
       return move(change, "cancelled", {
-        reason: `${target} was out of reach for ${ABSENT_JOINER_MS / 60_000} minutes`,
+        reason: `${target} was out of reach for ${limits.ABSENT_JOINER_MS / 60_000} minutes`,
       });
     }
     if (becomesVoter(change, configuration) && !this.#isCaughtUp(view, target)) return null;
     const { voters } = wantedConfiguration(change, configuration);
-    return view.quorumLoss(voters) === null ? move(change, "changing", {}) : null;
+    return view.quorumLoss(voters) === null ? move(change, "changing") : null;
   }
 
+  /**
+   * Each round of replication lasts until the learner has the log as it was at the round's start. A round shorter than
+   * an election timeout shows that the rest takes less time than an election would (Raft thesis, section 4.2.1).
+   */
   #isCaughtUp(view: DriverView, id: NodeId): boolean {
     const progress = view.progressOf(id);
     if (progress === undefined || !view.isAlive(id)) {
-      this.#catchUp.forget();
+      this.#round = null;
       return false;
     }
     const { status, electionTimeoutMs, monotonicMs: nowMs } = view.facts;
-    const { lastIndex } = status;
-    const { matchIndex } = progress;
-    return this.#catchUp.isDone({ id, matchIndex }, { lastIndex, electionTimeoutMs, nowMs });
+    const next = { id, goal: status.lastIndex, sinceMs: nowMs };
+    if (this.#round?.id !== id) this.#round = next;
+    if (progress.matchIndex < this.#round.goal) return false;
+    if (nowMs - this.#round.sinceMs <= electionTimeoutMs) return true;
+    this.#round = next;
+    return false;
   }
 
   #isAbsentForLong(view: DriverView, id: NodeId): boolean {
     const nowMs = view.facts.monotonicMs;
     if (!view.isGone(id)) this.#absent = null;
     else if (this.#absent?.id !== id) this.#absent = { id, sinceMs: nowMs };
-    return this.#absent !== null && nowMs - this.#absent.sinceMs >= ABSENT_JOINER_MS;
+    return this.#absent !== null && nowMs - this.#absent.sinceMs >= limits.ABSENT_JOINER_MS;
   }
 
   #bringAbout(view: DriverView, change: MemberChange): DriverStep | null {
@@ -157,7 +241,7 @@ export class MemberDriver {
     if (id === null || id === view.selfId || !view.isAlive(id)) return false;
     const nowMs = view.facts.monotonicMs;
     if (this.#notice?.changeId !== change.id) {
-      this.#notice = { changeId: change.id, untilMs: nowMs + DEPARTURE_NOTICE_MS };
+      this.#notice = { changeId: change.id, untilMs: nowMs + limits.DEPARTURE_NOTICE_MS };
     }
     return nowMs < this.#notice.untilMs;
   }
@@ -170,7 +254,7 @@ export class MemberDriver {
     if (this.#handOver?.changeId !== change.id) {
       this.#handOver = { changeId: change.id, attempts: 0 };
     }
-    if (this.#handOver.attempts >= TRANSFER_ATTEMPTS_MAX) return false;
+    if (this.#handOver.attempts >= limits.TRANSFER_ATTEMPTS_MAX) return false;
     const others = view.configuration.voters.filter((id) => id !== view.selfId);
     if (!others.some((id) => view.isActive(id))) return false;
     this.#handOver.attempts++;
@@ -184,23 +268,24 @@ function clearLeftovers(view: DriverView): DriverStep | null {
   if (leftover === undefined) return null;
   const { id } = leftover.record;
   if (!namedIn(view.configuration).has(id)) return { step: "write", write: { write: "drop", id } };
-  return { step: "configure", configuration: withoutLearner(view.configuration, id) };
+  const learners = view.configuration.learners.filter((learner) => learner !== id);
+  return { step: "configure", configuration: { ...view.configuration, learners } };
 }
 
 /** Accepts or refuses a requested change. */
 function look(view: DriverView, change: MemberChange): DriverStep {
   const { kind, name, target } = change;
-  if (kind === "add" || (kind === "replace" && target === null)) return move(change, "waiting", {});
+  if (kind === "add" || (kind === "replace" && target === null)) return move(change, "waiting");
   if (target === null || view.members.get(target) === undefined) {
     return move(change, "refused", { reason: `unknown member: ${name}` });
   }
-  if (kind === "replace") return move(change, "catchingUp", {});
+  if (kind === "replace") return move(change, "catchingUp");
   const wanted = wantedConfiguration(change, view.configuration);
   const reason =
     (wanted.voters.length === 0 ? `${name} is the last voter` : null) ??
     (kind === "promote" ? lagOf(view, target) : null) ??
     view.quorumLoss(wanted.voters);
-  return reason === null ? move(change, "changing", {}) : move(change, "refused", { reason });
+  return reason === null ? move(change, "changing") : move(change, "refused", { reason });
 }
 
 /** Why a learner cannot be promoted now, or null. */
@@ -210,15 +295,15 @@ function lagOf(view: DriverView, id: NodeId): string | null {
     return "not caught up: the leader does not hear of it";
   }
   const lag = view.facts.status.lastIndex - progress.matchIndex;
-  if (lag <= PROMOTE_LAG_ENTRIES_MAX) return null;
-  return `not caught up: it lacks ${lag} entries, more than ${PROMOTE_LAG_ENTRIES_MAX}`;
+  if (lag <= limits.PROMOTE_LAG_ENTRIES_MAX) return null;
+  return `not caught up: it lacks ${lag} entries, more than ${limits.PROMOTE_LAG_ENTRIES_MAX}`;
 }
 
 function waitForJoiner(view: DriverView, change: MemberChange): DriverStep | null {
   const waitedMs = view.facts.timeMs - change.startedMs;
-  if (waitedMs >= WAIT_FOR_JOINER_MS) {
+  if (waitedMs >= limits.WAIT_FOR_JOINER_MS) {
     return move(change, "cancelled", {
-      reason: `nobody came to join as ${change.newcomer} within ${WAIT_FOR_JOINER_MS / 60_000} minutes`,
+      reason: `nobody came to join as ${change.newcomer} within ${limits.WAIT_FOR_JOINER_MS / 60_000} minutes`,
     });
   }
   const joiner = view.members.joiners().find(({ record }) => record.name === change.newcomer);
@@ -257,28 +342,19 @@ function newerDisk(view: DriverView, change: MemberChange): Joiner | undefined {
     .find(({ record }) => record.name === newcomer && record.id !== target);
 }
 
-/** With no change in progress, a permitted join request starts one. */
-function takeJoiner(view: DriverView): DriverStep | null {
-  for (const joiner of view.members.joiners()) {
-    const step = welcome(view, joiner);
-    if (step !== null) return step;
-  }
-  return null;
-}
-
 function welcome(view: DriverView, { record, anybody }: Joiner): DriverStep | null {
   const { id, name } = record;
   const seat = view.members.named(name);
   if (seat !== undefined) return replaceDisk(view, seat, id);
   if (!anybody) return { step: "write", write: { write: "drop", id } };
-  const isFull = view.members.all().length >= MEMBERS_MAX;
+  const isFull = view.members.all().length >= limits.MEMBERS_MAX;
   return begin({
     kind: "add",
     name,
     target: id,
     replaces: null,
     phase: isFull ? "refused" : "catchingUp",
-    reason: isFull ? `there are ${MEMBERS_MAX} members already` : null,
+    reason: isFull ? `there are ${limits.MEMBERS_MAX} members already` : null,
   });
 }
 
@@ -297,63 +373,15 @@ function replaceDisk(view: DriverView, seat: MemberEntry, id: NodeId): DriverSte
   return begin({ ...about, phase: "catchingUp", reason: null });
 }
 
-function begin(change: {
-  readonly kind: MemberChange["kind"];
-  readonly name: string;
-  readonly target: NodeId;
-  readonly replaces: NodeId | null;
-  readonly phase: ChangePhase;
-  readonly reason: string | null;
-}): DriverStep {
+function begin(change: Omit<BegunChange, "write">): DriverStep {
   return { step: "write", write: { write: "begin", ...change } };
 }
 
 function move(
   change: MemberChange,
   to: ChangePhase,
-  { target = null, reason = null }: Partial<Pick<PhaseStep, "target" | "reason">>,
+  { target = null, reason = null }: Partial<Pick<PhaseStep, "target" | "reason">> = {},
 ): DriverStep {
   const { id: changeId, phase: from } = change;
   return { step: "write", write: { write: "phase", changeId, from, to, target, reason } };
-}
-
-/**
- * Decides whether a learner has caught up. Each round of replication lasts until the learner has the log as it was at
- * the round's start. A round shorter than an election timeout shows that the rest takes less time than an election
- * would (Raft thesis, section 4.2.1).
- */
-class CatchUp {
-  #learner: NodeId | null = null;
-  #goal: Index = 0;
-  #beganAtMs = 0;
-
-  /** Restarts the rounds. */
-  forget(): void {
-    this.#learner = null;
-  }
-
-  /** Poll this. It returns true once a round was short enough. */
-  isDone(
-    learner: { readonly id: NodeId; readonly matchIndex: Index },
-    leader: {
-      readonly lastIndex: Index;
-      readonly electionTimeoutMs: number;
-      readonly nowMs: number;
-    },
-  ): boolean {
-    if (this.#learner !== learner.id) {
-      this.#learner = learner.id;
-      this.#begin(leader);
-    }
-    if (learner.matchIndex < this.#goal) return false;
-    const tookMs = leader.nowMs - this.#beganAtMs;
-    if (tookMs <= leader.electionTimeoutMs) return true;
-    this.#begin(leader);
-    return false;
-  }
-
-  #begin({ lastIndex, nowMs }: { readonly lastIndex: Index; readonly nowMs: number }): void {
-    this.#goal = lastIndex;
-    this.#beganAtMs = nowMs;
-  }
 }

@@ -7,22 +7,126 @@
  *   an operator, through any node       change, cancel, priority
  *   the leader itself                   begin, phase, drop, alarm
  *
- * The leader's writes are in entries of BatchKind.Leader, which other nodes cannot forward to it.
+ * The leader's writes are in entries of BatchKind.Leader, which other nodes cannot forward to it. The membership in a
+ * snapshot is validated with the same schemas of fields.
  */
 import type { NodeId } from "@ferrite/raft";
 import { z } from "zod";
-import type { ChangeKind, ChangePhase, MemberRecord } from "./member-record.ts";
 import {
-  addressSchema,
-  alarmKindSchema,
-  changeKindSchema,
-  nameSchema,
-  nodeIdSchema,
-  phaseSchema,
-  prioritySchema,
-  reasonSchema,
-  recordSchema,
-} from "./member-schema.ts";
+  CHANGE_PHASES,
+  CHANGE_KINDS,
+  isNodeId,
+  type ChangePhase,
+  type MemberRecord,
+  type MemberAlarm,
+  type MemberChange,
+} from "./member.ts";
+import * as limits from "./limits.ts";
+
+/** A member's record with internal bookkeeping. */
+export interface MemberEntry {
+  readonly record: MemberRecord;
+  /** The priority that the member's settings last announced. An operator's PRIORITY holds until this changes. */
+  readonly announcedPriority: number;
+  /** The ID of the change that added it; 0 for initial members. Of two nodes with one name, the higher is newer. */
+  readonly since: number;
+  /** The node joined with a change that was abandoned. */
+  readonly isLeaving: boolean;
+}
+
+/** A node that asks to join. */
+export interface Joiner {
+  readonly record: MemberRecord;
+  /** The member that received the request admits it without an invitation. */
+  readonly anybody: boolean;
+  readonly sinceMs: number;
+}
+
+/** The membership as stored in a snapshot. */
+export interface MembersSnapshot {
+  readonly seats: readonly MemberEntry[];
+  readonly joiners: readonly Joiner[];
+  /** Oldest first. */
+  readonly removed: readonly (readonly [id: string, name: string])[];
+  readonly change: MemberChange | null;
+  readonly lastChangeId: number;
+  readonly level: number;
+  /** The release that raised the level, and so certainly supports it. */
+  readonly levelVersion: string;
+  readonly alarms: readonly MemberAlarm[];
+}
+
+const count = z.int().min(0);
+const printable = (lengthMax: number): z.ZodString =>
+  z
+    .string()
+    .min(1)
+    .max(lengthMax)
+    .regex(/^[\x21-\x7e]+$/, "not printable");
+
+const nodeIdSchema = z.string().refine(isNodeId, "not a node id");
+export const nameSchema: z.ZodType<string> = printable(limits.NAME_LENGTH_MAX);
+export const addressSchema: z.ZodType<string> = printable(limits.ADDRESS_LENGTH_MAX);
+const prioritySchema = z.int().min(0).max(limits.PRIORITY_MAX);
+const versionSchema = z.string().max(limits.VERSION_LENGTH_MAX);
+const levelSchema = z.int().min(0).max(1_000_000);
+const reasonSchema = z.string().max(limits.REASON_LENGTH_MAX);
+const alarmKindSchema = printable(limits.ALARM_KIND_LENGTH_MAX);
+
+const recordSchema: z.ZodType<MemberRecord> = z.object({
+  id: nodeIdSchema,
+  name: nameSchema,
+  peerAddress: z.string().max(limits.ADDRESS_LENGTH_MAX),
+  clientAddress: z.string().max(limits.ADDRESS_LENGTH_MAX),
+  tlsAddress: z.string().max(limits.ADDRESS_LENGTH_MAX).nullable(),
+  priority: prioritySchema,
+  featureLevel: levelSchema,
+  version: versionSchema,
+});
+
+const changeKindSchema = z.enum(CHANGE_KINDS);
+
+const phaseSchema = z.enum(CHANGE_PHASES);
+
+const changeSchema: z.ZodType<MemberChange> = z.object({
+  id: count,
+  kind: changeKindSchema,
+  name: nameSchema,
+  target: nodeIdSchema.nullable(),
+  replaces: nodeIdSchema.nullable(),
+  asLearner: z.boolean(),
+  newcomer: nameSchema.nullable(),
+  address: addressSchema.nullable(),
+  phase: phaseSchema,
+  reason: reasonSchema.nullable(),
+  startedMs: z.number(),
+});
+
+const seatSchema = z.object({
+  record: recordSchema,
+  announcedPriority: prioritySchema,
+  since: count,
+  isLeaving: z.boolean(),
+});
+const joinerSchema = z.object({ record: recordSchema, anybody: z.boolean(), sinceMs: z.number() });
+const alarmSchema = z.object({
+  kind: alarmKindSchema,
+  nodeId: nodeIdSchema,
+  text: reasonSchema,
+  sinceMs: z.number(),
+});
+
+/** Validates the membership in a snapshot. */
+export const snapshotSchema: z.ZodType<MembersSnapshot> = z.object({
+  seats: z.array(seatSchema).max(2 * limits.MEMBERS_MAX),
+  joiners: z.array(joinerSchema).max(limits.JOINERS_MAX),
+  removed: z.array(z.tuple([nodeIdSchema, nameSchema])).max(limits.REMOVED_MEMBERS_MAX),
+  change: changeSchema.nullable(),
+  lastChangeId: count,
+  level: levelSchema,
+  levelVersion: versionSchema,
+  alarms: z.array(alarmSchema).max(limits.ALARMS_MAX),
+});
 
 /** A member's update of its own record. */
 export interface AnnounceWrite {
@@ -30,46 +134,33 @@ export interface AnnounceWrite {
   readonly record: MemberRecord;
 }
 
-export interface JoinWrite {
+export interface JoinWrite extends Omit<Joiner, "sinceMs"> {
   readonly write: "join";
-  readonly record: MemberRecord;
-  /** The member that received the request admits it without an invitation. */
-  readonly anybody: boolean;
 }
 
 /** A change that an operator requests. */
-export interface AskedChange {
+export interface AskedChange extends Pick<MemberChange, "kind" | "name" | "address" | "asLearner"> {
   readonly write: "change";
-  readonly kind: ChangeKind;
-  readonly name: string;
   /** REPLACE ... BY; null for the same name on a new disk. */
   readonly newcomer: string | null;
-  /** ADD ... ADDRESS: the node must join from this address. */
-  readonly address: string | null;
-  readonly asLearner: boolean;
 }
 
-export interface PriorityWrite {
-  readonly write: "priority";
-  readonly name: string;
-  readonly priority: number;
-}
-
-export type OperatorMemberWrite = AskedChange | { readonly write: "cancel" } | PriorityWrite;
+export type OperatorMemberWrite =
+  | AskedChange
+  | { readonly write: "cancel" }
+  | { readonly write: "priority"; readonly name: string; readonly priority: number };
 export type MemberWrite = AnnounceWrite | JoinWrite | OperatorMemberWrite;
 
 /**
  * A change that the leader starts for a join request. With the phase "refused", it records that the node cannot be
  * admitted.
  */
-export interface BegunChange {
+export interface BegunChange extends Pick<
+  MemberChange,
+  "kind" | "name" | "replaces" | "phase" | "reason"
+> {
   readonly write: "begin";
-  readonly kind: ChangeKind;
-  readonly name: string;
   readonly target: NodeId;
-  readonly replaces: NodeId | null;
-  readonly phase: ChangePhase;
-  readonly reason: string | null;
 }
 
 export interface PhaseStep {
@@ -149,14 +240,12 @@ export function memberWriteText(write: MemberWrite | LeaderMemberWrite): string 
 
 /** Returns null for invalid input. */
 export function readMemberWrite(text: string): MemberWrite | null {
-  const parsed = memberWriteSchema.safeParse(parseJson(text));
-  return parsed.success ? parsed.data : null;
+  return memberWriteSchema.safeParse(parseJson(text)).data ?? null;
 }
 
 /** Returns null for invalid input. */
 export function readLeaderWrite(text: string): LeaderMemberWrite | null {
-  const parsed = leaderWriteSchema.safeParse(parseJson(text));
-  return parsed.success ? parsed.data : null;
+  return leaderWriteSchema.safeParse(parseJson(text)).data ?? null;
 }
 
 /** The command for which the operator needs permission. */

@@ -11,28 +11,30 @@
  * entry has no effect.
  */
 import type { Configuration, NodeId } from "@ferrite/raft";
-import type { Member } from "./member.ts";
-import { isLearnerIn, isVoterIn, namedIn } from "./configuration-roles.ts";
+import {
+  underWay,
+  type Member,
+  type MemberAlarm,
+  type MemberChange,
+  type MemberRole,
+  type MemberRecord,
+} from "./member.ts";
+import { isLearnerIn, isVoterIn, namedIn, isFulfilled } from "./configuration-roles.ts";
 import { FEATURE_LEVEL_MIN, RELEASED_LEVEL } from "../feature-level.ts";
-import { ALARMS_MAX, MEMBERS_MAX, PRIORITY_DEFAULT } from "./limits.ts";
-import { underWay, type MemberAlarm, type MemberChange, type MemberRole } from "./member-record.ts";
+import * as limits from "./limits.ts";
 import {
   snapshotSchema,
   type Joiner,
   type MembersSnapshot,
   type MemberEntry,
-} from "./member-schema.ts";
-import type {
-  AlarmWrite,
-  AnnounceWrite,
-  AskedChange,
-  BegunChange,
-  JoinWrite,
-  LeaderMemberWrite,
-  PhaseStep,
+  type AlarmWrite,
+  type AnnounceWrite,
+  type AskedChange,
+  type BegunChange,
+  type JoinWrite,
+  type LeaderMemberWrite,
+  type PhaseStep,
 } from "./member-writes.ts";
-import { MemberLists } from "./member-lists.ts";
-import { isFulfilled } from "./wanted-configuration.ts";
 
 /** The members that an applied entry removed. */
 export interface Departures {
@@ -48,70 +50,69 @@ export type AskOutcome =
 const NOBODY: Departures = { removed: [], forgotten: [] };
 
 export class MembersTable {
-  readonly #founders: readonly Member[];
-  readonly #seats: MemberLists = new MemberLists();
-  readonly #alarms: Map<string, MemberAlarm> = new Map();
-  #change: MemberChange | null = null;
+  readonly #initial: MembersSnapshot;
+  #seats: Map<NodeId, MemberEntry> = new Map();
+  #joiners: Map<NodeId, Joiner> = new Map();
+  /** Oldest first, with names for display. */
+  #removed: Map<NodeId, string> = new Map();
+  #alarms: Map<string, MemberAlarm> = new Map();
+  /** The current or most recent change. */
+  change: MemberChange | null = null;
   #lastChangeId = 0;
-  #level = FEATURE_LEVEL_MIN;
-  #levelVersion = "";
+  /** The feature level that the cluster has reached. */
+  level: number = FEATURE_LEVEL_MIN;
+  /** The version that raised it. */
+  levelVersion = "";
 
   constructor(founders: readonly Member[]) {
-    this.#founders = founders;
-    this.#found();
+    const facts = {
+      priority: limits.PRIORITY_DEFAULT,
+      featureLevel: FEATURE_LEVEL_MIN,
+      version: "",
+    };
+    for (const member of founders) this.#seat({ ...member, tlsAddress: null, ...facts }, 0);
+    this.#initial = this.record();
   }
 
   // ---- Queries ----
 
-  /** The current or most recent change. */
-  get change(): MemberChange | null {
-    return this.#change;
-  }
-
-  /** The feature level that the cluster has reached. */
-  get level(): number {
-    return this.#level;
-  }
-
   /** The cluster is new, or was last run by a release before the previous one. Nodes propose nothing until the leader has raised it. */
   get awaitsRaise(): boolean {
-    return this.#level < RELEASED_LEVEL;
-  }
-
-  /** The version that raised it. */
-  get levelVersion(): string {
-    return this.#levelVersion;
+    return this.level < RELEASED_LEVEL;
   }
 
   get(id: NodeId): MemberEntry | undefined {
     return this.#seats.get(id);
   }
 
-  /** Initial members first, then in the order of joining. */
-  all(): readonly MemberEntry[] {
-    return this.#seats.all();
+  /** Initial members first, then in the order of joining, with ties broken by name. */
+  all(): MemberEntry[] {
+    return [...this.#seats.values()].sort(
+      (left, right) => left.since - right.since || (left.record.name < right.record.name ? -1 : 1),
+    );
   }
 
   /** The newest node with this name. */
   named(name: string): MemberEntry | undefined {
-    return this.#seats.named(name);
+    return this.all().findLast(({ record }) => record.name === name);
   }
 
   /** Whether the node was once a member. */
   isRemoved(id: NodeId): boolean {
-    return this.#seats.isRemoved(id);
+    return this.#removed.has(id);
   }
 
-  removedIds(): readonly NodeId[] {
-    return this.#seats.removedIds();
+  removedIds(): NodeId[] {
+    return [...this.#removed.keys()];
   }
 
-  joiners(): readonly Joiner[] {
-    return this.#seats.joiners();
+  /** In the order of arrival. */
+  joiners(): Joiner[] {
+    return [...this.#joiners.values()];
   }
 
   joiner(id: NodeId): Joiner | undefined {
-    return this.#seats.joiner(id);
+    return this.#joiners.get(id);
   }
 
   alarms(): readonly MemberAlarm[] {
@@ -140,44 +141,54 @@ export class MembersTable {
     // An operator's priority holds until the member's own setting changes.
     const isChange = announcedPriority !== seat.announcedPriority;
     const priority = isChange ? announcedPriority : seat.record.priority;
-    this.#seats.put({ ...seat, announcedPriority, record: { ...facts, priority } });
+    this.#put({ ...seat, announcedPriority, record: { ...facts, priority } });
     return null;
   }
 
-  /** Records a join request that a member has received. */
+  /** Records a join request that a member has received, after dropping expired ones. */
   join(origin: NodeId, asked: JoinWrite, timeMs: number): string | null {
     const { record, anybody } = asked;
     const { id, name } = record;
     if (this.#seats.get(origin) === undefined) return "ERR only a member may say who wants to join";
-    if (this.#seats.isRemoved(id))
-      return `REFUSED the disk ${id} of ${name} was removed from the cluster`;
+    if (this.isRemoved(id)) return `REFUSED the disk ${id} of ${name} was removed from the cluster`;
     if (this.#seats.get(id) !== undefined) return `ERR ${name} (${id}) is a member`;
-    if (record.featureLevel < this.#level) {
-      return `REFUSED ${name} supports feature level ${record.featureLevel}, the cluster is at ${this.#level}: run ${this.#levelVersion} or later`;
+    if (record.featureLevel < this.level) {
+      return `REFUSED ${name} supports feature level ${record.featureLevel}, the cluster is at ${this.level}: run ${this.levelVersion} or later`;
     }
     if (!anybody && !this.isWelcome(name)) {
       return `REFUSED ${name} is not invited: FERRITE.MEMBER ADD ${name}`;
     }
-    return this.#seats.ask({ record, anybody, sinceMs: timeMs });
+    for (const [other, joiner] of this.#joiners) {
+      if (timeMs - joiner.sinceMs >= limits.JOINER_KEPT_MS || other === id)
+        this.#joiners.delete(other);
+      else if (joiner.record.name === name) {
+        return `ERR another new node of the name ${name} (${other}) asks to join already`;
+      }
+    }
+    if (this.#joiners.size >= limits.JOINERS_MAX) {
+      return `ERR ${limits.JOINERS_MAX} nodes ask to join already; try again later`;
+    }
+    this.#joiners.set(id, { record, anybody, sinceMs: timeMs });
+    return null;
   }
 
   /** Whether a node of this name may join: a current member with a new disk, or a name that an operator has invited. */
   isWelcome(name: string): boolean {
-    if (this.#seats.named(name) !== undefined) return true;
-    return underWay(this.#change)?.newcomer === name;
+    if (this.named(name) !== undefined) return true;
+    return underWay(this.change)?.newcomer === name;
   }
 
   // ---- Writes by operators ----
 
   /** Starts a change or refuses it. The leader later checks whether it is safe. */
   ask(asked: AskedChange, configuration: Configuration, timeMs: number): AskOutcome {
-    const current = underWay(this.#change);
+    const current = underWay(this.change);
     if (current !== null) return refuse(`change in progress: ${describeChange(current)}`);
-    const seat = this.#seats.named(asked.name);
+    const seat = this.named(asked.name);
     if (asked.kind === "add") {
       if (seat !== undefined) return refuse(`name taken: ${asked.name} is a member`);
-      if (this.#seats.size >= MEMBERS_MAX)
-        return refuse(`there are ${MEMBERS_MAX} members already`);
+      if (this.#seats.size >= limits.MEMBERS_MAX)
+        return refuse(`there are ${limits.MEMBERS_MAX} members already`);
       return this.#begin(asked, { target: null, replaces: null, newcomer: asked.name }, timeMs);
     }
     if (seat === undefined) return refuse(`unknown member: ${asked.name}`);
@@ -208,12 +219,12 @@ export class MembersTable {
     timeMs: number,
   ): AskOutcome {
     const newcomer = asked.newcomer ?? asked.name;
-    const other = newcomer === asked.name ? undefined : this.#seats.named(newcomer);
+    const other = newcomer === asked.name ? undefined : this.named(newcomer);
     if (other !== undefined && !isLearnerIn(configuration, other.record.id)) {
       return refuse(`name taken: ${newcomer} is a voter and can not take the place of another`);
     }
-    if (other === undefined && this.#seats.size >= MEMBERS_MAX) {
-      return refuse(`there are ${MEMBERS_MAX} members already`);
+    if (other === undefined && this.#seats.size >= limits.MEMBERS_MAX) {
+      return refuse(`there are ${limits.MEMBERS_MAX} members already`);
     }
     return this.#begin(asked, { target: other?.record.id ?? null, replaces: id, newcomer }, timeMs);
   }
@@ -224,9 +235,8 @@ export class MembersTable {
     timeMs: number,
   ): AskOutcome {
     const { kind, name, asLearner, address } = asked;
-    this.#lastChangeId++;
-    this.#change = {
-      id: this.#lastChangeId,
+    this.change = {
+      id: ++this.#lastChangeId,
       kind,
       name,
       ...about,
@@ -241,7 +251,7 @@ export class MembersTable {
 
   /** Cancels the current change, unless its configuration may already be in the log. */
   cancel(): AskOutcome {
-    const change = underWay(this.#change);
+    const change = underWay(this.change);
     if (change === null) return refuse("no change is under way");
     if (change.phase === "changing") {
       return refuse(`${describeChange(change)} is being made and can not be cancelled any more`);
@@ -251,9 +261,9 @@ export class MembersTable {
   }
 
   prioritize(name: string, priority: number): string | null {
-    const seat = this.#seats.named(name);
+    const seat = this.named(name);
     if (seat === undefined) return `REFUSED unknown member: ${name}`;
-    this.#seats.amend(seat.record.id, { priority });
+    this.#put({ ...seat, record: { ...seat.record, priority } });
     return null;
   }
 
@@ -261,40 +271,31 @@ export class MembersTable {
 
   /** Stale or obsolete writes have no effect. Returns the removed members. */
   lead(write: LeaderMemberWrite, configuration: Configuration, timeMs: number): Departures {
-    switch (write.write) {
-      case "begin":
-        this.#beginByLeader(write, timeMs);
-        return NOBODY;
-      case "phase":
-        this.#moveOn(write);
-        return NOBODY;
-      case "drop":
-        return this.#drop(write.id, configuration);
-      default:
-        this.#alarm(write, timeMs);
-        return NOBODY;
-    }
+    if (write.write === "drop") return this.#drop(write.id, configuration);
+    if (write.write === "begin") this.#beginByLeader(write, timeMs);
+    else if (write.write === "phase") this.#moveOn(write);
+    else this.#alarm(write, timeMs);
+    return NOBODY;
   }
 
   #beginByLeader(begun: BegunChange, timeMs: number): void {
-    const joiner = this.#seats.joiner(begun.target);
-    if (underWay(this.#change) !== null || joiner === undefined) return;
+    const joiner = this.joiner(begun.target);
+    if (underWay(this.change) !== null || joiner === undefined) return;
     const { write: _write, ...about } = begun;
-    this.#lastChangeId++;
-    this.#change = {
-      id: this.#lastChangeId,
+    this.change = {
+      id: ++this.#lastChangeId,
       ...about,
       asLearner: false,
       newcomer: joiner.record.name,
       address: null,
       startedMs: timeMs,
     };
-    this.#seats.answered(begun.target);
-    if (underWay(this.#change) !== null) this.#seat(joiner, this.#lastChangeId);
+    this.#joiners.delete(begun.target);
+    if (underWay(this.change) !== null) this.#seat(joiner.record, this.#lastChangeId);
   }
 
   #moveOn(step: PhaseStep): void {
-    const change = underWay(this.#change);
+    const change = underWay(this.change);
     if (change === null || change.id !== step.changeId || change.phase !== step.from) return;
     if (step.to === "refused" || step.to === "cancelled") {
       this.#end(change, step.to, step.reason);
@@ -302,21 +303,30 @@ export class MembersTable {
     }
     const target = step.target ?? change.target;
     if (target !== null && this.#seats.get(target) === undefined) {
-      const joiner = this.#seats.joiner(target);
-      if (joiner === undefined || this.#seats.size >= 2 * MEMBERS_MAX) return;
-      if (change.target !== null) this.#seats.markLeaving(change.target);
-      this.#seats.answered(target);
-      this.#seat(joiner, change.id);
+      const joiner = this.joiner(target);
+      if (joiner === undefined || this.#seats.size >= 2 * limits.MEMBERS_MAX) return;
+      if (change.target !== null) this.#markLeaving(change.target);
+      this.#joiners.delete(target);
+      this.#seat(joiner.record, change.id);
     }
-    this.#change = { ...change, target, phase: step.to, reason: step.reason };
+    this.change = { ...change, target, phase: step.to, reason: step.reason };
   }
 
-  #seat({ record }: Joiner, since: number): void {
-    this.#seats.put({ record, announcedPriority: record.priority, since, isLeaving: false });
+  #seat(record: MemberRecord, since: number): void {
+    this.#put({ record, announcedPriority: record.priority, since, isLeaving: false });
+  }
+
+  #put(seat: MemberEntry): void {
+    this.#seats.set(seat.record.id, seat);
+  }
+
+  #markLeaving(id: NodeId): void {
+    const seat = this.#seats.get(id);
+    if (seat !== undefined) this.#put({ ...seat, isLeaving: true });
   }
 
   #drop(id: NodeId, configuration: Configuration): Departures {
-    this.#seats.answered(id);
+    this.#joiners.delete(id);
     const seat = this.#seats.get(id);
     if (seat?.isLeaving !== true || namedIn(configuration).has(id)) return NOBODY;
     return this.#remove([id]);
@@ -327,15 +337,15 @@ export class MembersTable {
     const key = `${kind} ${nodeId}`;
     const known = this.#alarms.get(key);
     this.#alarms.delete(key);
-    if (text === null || this.#alarms.size >= ALARMS_MAX) return;
+    if (text === null || this.#alarms.size >= limits.ALARMS_MAX) return;
     this.#alarms.set(key, { kind, nodeId, text, sinceMs: known?.sinceMs ?? timeMs });
   }
 
   /** The level never decreases. */
   raise(level: number, version: string): void {
-    if (level <= this.#level) return;
-    this.#level = level;
-    this.#levelVersion = version;
+    if (level <= this.level) return;
+    this.level = level;
+    this.levelVersion = version;
   }
 
   // ---- Configurations ----
@@ -347,9 +357,9 @@ export class MembersTable {
   configured(before: Configuration, now: Configuration): Departures {
     const after = namedIn(now);
     const gone = [...namedIn(before)].filter((id) => !after.has(id));
-    const change = underWay(this.#change);
+    const change = underWay(this.change);
     const isDone = change !== null && isFulfilled(change, now);
-    if (isDone) this.#change = { ...change, phase: "done", reason: null };
+    if (isDone) this.change = { ...change, phase: "done", reason: null };
     // A replaced node is removed even if no configuration ever named it.
     if (isDone && change.replaces !== null && !gone.includes(change.replaces))
       gone.push(change.replaces);
@@ -359,7 +369,13 @@ export class MembersTable {
   #remove(ids: readonly NodeId[]): Departures {
     const forgotten: NodeId[] = [];
     for (const id of ids) {
-      forgotten.push(...this.#seats.remove(id));
+      this.#removed.set(id, this.#seats.get(id)?.record.name ?? id);
+      this.#seats.delete(id);
+      for (const oldest of this.#removed.keys()) {
+        if (this.#removed.size <= limits.REMOVED_MEMBERS_MAX) break;
+        this.#removed.delete(oldest);
+        forgotten.push(oldest);
+      }
       for (const [key, { nodeId }] of this.#alarms) {
         if (nodeId === id) this.#alarms.delete(key);
       }
@@ -371,64 +387,50 @@ export class MembersTable {
   #end(change: MemberChange, phase: "refused" | "cancelled", reason: string | null): void {
     const { target } = change;
     if (target !== null && this.#seats.get(target)?.since === change.id) {
-      this.#seats.markLeaving(target);
+      this.#markLeaving(target);
     }
-    this.#change = { ...change, phase, reason };
+    this.change = { ...change, phase, reason };
   }
 
   // ---- Snapshots --------------------------------------------------------------------------------------------
 
   record(): MembersSnapshot {
     return {
-      ...this.#seats.record(),
-      change: this.#change,
+      seats: this.all(),
+      joiners: this.joiners(),
+      removed: [...this.#removed],
+      change: this.change,
       lastChangeId: this.#lastChangeId,
-      level: this.#level,
-      levelVersion: this.#levelVersion,
+      level: this.level,
+      levelVersion: this.levelVersion,
       alarms: this.alarms(),
     };
   }
 
   /**
    * Restores from a snapshot. `undefined`, from versions without membership data, gives the initial members.
-   * @throws MembersError BAD_MEMBERS if the data is invalid
+   * @throws RangeError if the data is invalid
    */
   restore(value: unknown): void {
-    this.#alarms.clear();
-    if (value === undefined) return this.#found();
+    if (value === undefined) return this.#load(this.#initial);
     const parsed = snapshotSchema.safeParse(value);
     if (!parsed.success) {
       const [issue] = parsed.error.issues;
       const place = issue.path.join(".");
-      throw new MembersError("BAD_MEMBERS", `${place}: ${issue.message}`, { cause: parsed.error });
+      throw new RangeError(`${place}: ${issue.message}`, { cause: parsed.error });
     }
-    const { alarms, change, lastChangeId, level, levelVersion } = parsed.data;
-    this.#seats.restore(parsed.data);
-    for (const alarm of alarms) this.#alarms.set(`${alarm.kind} ${alarm.nodeId}`, alarm);
-    this.#change = change;
-    this.#lastChangeId = lastChangeId;
-    this.#level = level;
-    this.#levelVersion = levelVersion;
+    this.#load(parsed.data);
   }
 
-  #found(): void {
-    const seats = this.#founders.map((member): MemberEntry => ({
-      record: {
-        ...member,
-        tlsAddress: null,
-        priority: PRIORITY_DEFAULT,
-        featureLevel: FEATURE_LEVEL_MIN,
-        version: "",
-      },
-      announcedPriority: PRIORITY_DEFAULT,
-      since: 0,
-      isLeaving: false,
-    }));
-    this.#seats.restore({ seats, joiners: [], removed: [] });
-    this.#change = null;
-    this.#lastChangeId = 0;
-    this.#level = FEATURE_LEVEL_MIN;
-    this.#levelVersion = "";
+  #load(from: MembersSnapshot): void {
+    this.#seats = new Map(from.seats.map((seat) => [seat.record.id, seat]));
+    this.#joiners = new Map(from.joiners.map((joiner) => [joiner.record.id, joiner]));
+    this.#removed = new Map(from.removed);
+    this.#alarms = new Map(from.alarms.map((alarm) => [`${alarm.kind} ${alarm.nodeId}`, alarm]));
+    this.change = from.change;
+    this.#lastChangeId = from.lastChangeId;
+    this.level = from.level;
+    this.levelVersion = from.levelVersion;
   }
 }
 
@@ -443,20 +445,4 @@ function isLastVoter({ voters }: Configuration, id: NodeId): boolean {
 
 function refuse(reason: string): AskOutcome {
   return { ok: false, errorText: `REFUSED ${reason}` };
-}
-
-type MembersErrorCode =
-  /** The membership data in a snapshot is invalid. */
-  | "BAD_MEMBERS"
-  /** The cluster has reached a feature level that this version does not know. */
-  | "FEATURE_LEVEL";
-
-class MembersError extends Error {
-  readonly code: MembersErrorCode;
-
-  constructor(code: MembersErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.name = "MembersError";
-    this.code = code;
-  }
 }

@@ -1,16 +1,9 @@
 /** Interfaces between the replicated membership and the peer network. */
 import type { NodeId } from "@ferrite/raft";
-import type { Member } from "./member.ts";
+import type { Member, MemberRecord } from "./member.ts";
 
 /** A request from a non-member whose certificate proves its name. */
-export interface JoinRequest {
-  readonly id: NodeId;
-  readonly name: string;
-  readonly peerAddress: string;
-  readonly clientAddress: string;
-  readonly tlsAddress: string | null;
-  readonly featureLevel: number;
-  readonly version: string;
+export interface JoinRequest extends Omit<MemberRecord, "priority"> {
   readonly region: string;
   /** The node presented the join token, so it needs no invitation. */
   readonly hasJoinToken: boolean;
@@ -67,4 +60,43 @@ export interface GossipIntroductions {
    * links are down.
    */
   onIntroduced(listener: (members: readonly IntroducedMember[]) => void): void;
+}
+
+// The interface between the UDP failure detector and the mutual-TLS links, which carry the keys and addresses that
+// authenticate its datagrams.
+
+/** A node's datagram endpoint, as announced on its links. */
+export interface ProbeContact {
+  /** host:port, UDP. */
+  readonly address: string;
+  /** 32 random hex digits per start, so that datagrams from an earlier run of the node are rejected. */
+  readonly session: string;
+}
+
+/**
+ * The key with which all members encrypt their datagrams, created by the leader of `term`. The highest term and
+ * serial wins.
+ */
+export interface ProbeKey {
+  readonly term: number;
+  readonly serial: number;
+  /** `PROBE_SECRET_BYTES` random bytes, never written to disk or to a log. */
+  readonly secret: Buffer;
+}
+
+export const PROBE_SECRET_BYTES = 32;
+
+/** Implemented by the peer network. */
+export interface ProbeLinks {
+  /** Announces the contact to every peer, including on open links. */
+  announceProbes(contact: ProbeContact): void;
+  /** The member's contact; null if it takes no datagrams or is not connected. */
+  probeContactOf(id: NodeId): ProbeContact | null;
+  /** Bytes received from the member; null without a link. Any change shows that it is alive. */
+  heardBytes(id: NodeId): number | null;
+  /** Restarts the link's stall timer, because the member is known to be busy. */
+  excuseStall(id: NodeId): void;
+  /** Returns false if there is no link or the member does not support probe keys. */
+  sendProbeKey(to: NodeId, key: ProbeKey): boolean;
+  onProbeKey(listener: (from: NodeId, key: ProbeKey) => void): void;
 }

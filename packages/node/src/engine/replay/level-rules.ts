@@ -14,93 +14,64 @@ import {
   LEVEL_FIRST_RELEASE,
 } from "../feature-level.ts";
 
+/** Whether a rule holds for entries at this feature level. */
+type Rule = (level: number) => boolean;
+
 /** No release wrote the levels between those of the first release and of 0.1.0, so their rules are gone. */
-export function canReplay(level: number): boolean {
-  return level <= LEVEL_FIRST_RELEASE || level >= LEVEL_0_1;
-}
+export const canReplay: Rule = (level) => level <= LEVEL_FIRST_RELEASE || level >= LEVEL_0_1;
 
 /** A membership change that was requested before the cluster's first raise was refused. */
-export function changesMembers(level: number): boolean {
-  return level >= LEVEL_FIRST_RELEASE;
-}
+export const changesMembers: Rule = (level) => level >= LEVEL_FIRST_RELEASE;
 
 // Since release 0.1.0.
 
 /** Before, `denyoom` commands ran although the keyspace was full. */
-export function refusesFullKeyspace(level: number): boolean {
-  return level >= LEVEL_0_1;
-}
+export const refusesFullKeyspace: Rule = (level) => level >= LEVEL_0_1;
 
 /** Changes of keys are counted, and strings that were changed in place are marked. Both are part of the state hash. */
-export function tracksChanges(level: number): boolean {
-  return level >= LEVEL_0_1;
-}
+export const tracksChanges: Rule = (level) => level >= LEVEL_0_1;
 
 /** Before, COPY failed for any database but 0. */
-export function hasDatabases(level: number): boolean {
-  return level >= LEVEL_0_1;
-}
+export const hasDatabases: Rule = (level) => level >= LEVEL_0_1;
 
 // Since release 0.2.0.
 
 /** Requests have a budget of work and memory. Before, only scripts were limited, by their steps. */
-export function hasBudget(level: number): boolean {
-  return level >= LEVEL_0_2;
-}
+export const hasBudget: Rule = (level) => level >= LEVEL_0_2;
 
 /**
  * The syntax that release 0.2.0 added to existing commands, such as SET IFEQ, BITOP DIFF, blocking pops in scripts and
  * RESTORE of JSON. Before, such a command failed and changed nothing.
  */
-export function hasRedis8Options(level: number): boolean {
-  return level >= LEVEL_0_2;
-}
+export const hasRedis8Options: Rule = (level) => level >= LEVEL_0_2;
 
 /** A consumer group's `entries-read` accounts for entries that were deleted before the group read them. */
-export function countsSkippedEntries(level: number): boolean {
-  return level >= LEVEL_0_2;
-}
+export const countsSkippedEntries: Rule = (level) => level >= LEVEL_0_2;
 
 /** FLUSHDB ASYNC frees its keys later, which decides when memory is available again. */
-export function flushesLazily(level: number): boolean {
-  return level >= LEVEL_0_2;
-}
+export const flushesLazily: Rule = (level) => level >= LEVEL_0_2;
 
 // Since release 0.3.0.
 
 /** `request-work-limit` limits the work. Before, every positive `busy-reply-threshold` did. */
-export function hasWorkLimitSetting(level: number): boolean {
-  return level >= LEVEL_0_3;
-}
+export const hasWorkLimitSetting: Rule = (level) => level >= LEVEL_0_3;
 
 /** Before, the first script of a process was charged for declaring KEYS and ARGV, so a limit stopped it earlier. */
-export function chargesScriptsEqually(level: number): boolean {
-  return level >= LEVEL_0_3;
-}
+export const chargesScriptsEqually: Rule = (level) => level >= LEVEL_0_3;
 
 /** An edit of JSON arrays reaches the nested arrays that it has moved. */
-export function followsMovedArrays(level: number): boolean {
-  return level >= LEVEL_0_3;
-}
+export const followsMovedArrays: Rule = (level) => level >= LEVEL_0_3;
 
 /** A JSON command parses and is charged for only the part of a document that its path leads into. */
-export function parsesJsonParts(level: number): boolean {
-  return level >= LEVEL_0_4;
-}
+export const parsesJsonParts: Rule = (level) => level >= LEVEL_0_4;
 
 /** The state of a shard has epochs, the status of groups, repairs and a copy of the shared settings. */
-export function hasShardRepair(level: number): boolean {
-  return level >= LEVEL_0_3;
-}
+export const hasShardRepair: Rule = (level) => level >= LEVEL_0_3;
 
 /** A move of slots sends large values in chunks, and each of its entries frees a bounded number of pages. */
-export function movesInChunks(level: number): boolean {
-  return level >= LEVEL_0_3;
-}
+export const movesInChunks: Rule = (level) => level >= LEVEL_0_3;
 
 // Until release 0.3.0. This one also holds during a rolling upgrade.
 
 /** A script is stopped after the steps of the former setting `lua-step-limit`. */
-export function obeysStepLimit(level: number): boolean {
-  return level < LEVEL_0_4;
-}
+export const obeysStepLimit: Rule = (level) => level < LEVEL_0_4;

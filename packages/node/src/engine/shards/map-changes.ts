@@ -3,7 +3,6 @@
  * map if nothing changes, or an error reply. A group is the Raft group that serves a shard. A repair decides who owns
  * which slots after a group was restored or recovered (repair.ts).
  */
-import { inRounds, planMove, planRebalance } from "./move-plan.ts";
 import {
   asParticipant,
   repairParticipants,
@@ -23,11 +22,11 @@ import {
   VACANT,
   withoutShards,
   withShard,
-  type SlotClaims,
   FIRST_SHARD,
   joinedShards,
   shardOf,
   SHARDS_MAX,
+  type SlotClaims,
   type PlannedMove,
   type Shard,
   type ShardChange,
@@ -42,6 +41,8 @@ import {
   isSlotRanges,
   joinSlots,
   withoutSlots,
+  lastSlots,
+  SLOT_COUNT,
   type SlotRanges,
 } from "./slots.ts";
 
@@ -133,13 +134,9 @@ export function withGroup(map: SlotMap, group: GroupReport, isInvited: boolean):
   if (isKnown && (membersIndex <= shard.membersIndex || haveSameMembers(shard, group))) {
     return status === undefined ? map : withStatus(map, shard, status);
   }
+  const names = members.map(({ name }) => name);
   const refusal =
-    (isKnown ? null : joinRefusal(map, shard, group, isInvited)) ??
-    nameConflict(
-      map,
-      id,
-      members.map(({ name }) => name),
-    );
+    (isKnown ? null : joinRefusal(map, shard, group, isInvited)) ?? nameConflict(map, id, names);
   if (refusal !== null) return refusal;
   const updated = { ...shard, clusterId, members, membersIndex, invited: [] };
   return isKnown ? withShard(map, updated) : withJoined(map, updated, group);
@@ -356,4 +353,72 @@ function withPlan(map: SlotMap, plan: readonly PlannedMove[]): SlotMap | string 
 function withoutLeftShards(map: SlotMap): SlotMap {
   const left = map.moves.length > 0 ? [] : map.shards.filter(({ isLeaving }) => isLeaving);
   return withoutShards(map, left);
+}
+
+// Plans the moves that divide the slots evenly.
+
+/**
+ * Each move scans its source's keys once, and starts over after a failover. Larger moves need fewer scans, but repeat
+ * more work.
+ */
+export const MOVE_SLOTS_MAX = 1024;
+
+/** The fewest slots that must move so that all shards have equally many, except those that leave. */
+export function planRebalance(map: SlotMap, leavingId: number | null = null): PlannedMove[] {
+  const shards = joinedShards(map).map(({ id, slots, isLeaving }) => ({
+    id,
+    slots,
+    stays: !isLeaving && id !== leavingId,
+    surplus: countSlots(slots),
+  }));
+  const staying = shards.filter(({ stays }) => stays).toSorted((a, b) => b.surplus - a.surplus);
+  for (const [rank, shard] of staying.entries()) {
+    shard.surplus -= Math.ceil((SLOT_COUNT - rank) / staying.length);
+  }
+  const moves: PlannedMove[] = [];
+  // Each source gives away its highest slots first, so visit the targets in descending order of ID.
+  for (const target of shards.toReversed()) {
+    for (const source of shards) {
+      const count = Math.min(source.surplus, -target.surplus);
+      if (count <= 0) continue;
+      const slots = lastSlots(source.slots, count);
+      source.slots = withoutSlots(source.slots, slots);
+      source.surplus -= count;
+      target.surplus += count;
+      moves.push(...split(source.id, target.id, slots));
+    }
+  }
+  return moves;
+}
+
+/** The moves that bring these slots to one shard. */
+export function planMove(map: SlotMap, slots: SlotRanges, to: number): PlannedMove[] {
+  return map.shards
+    .filter(({ id }) => id !== to)
+    .flatMap((source) => split(source.id, to, commonSlots(source.slots, slots)));
+}
+
+/** Orders the moves so that those between different pairs of shards are next to each other, and therefore run together. */
+export function inRounds(moves: readonly PlannedMove[]): PlannedMove[] {
+  const ordered: PlannedMove[] = [];
+  for (let left = moves; left.length > 0;) {
+    const busy = new Set<number>();
+    left = left.filter((move) => {
+      if (busy.has(move.from) || busy.has(move.to)) return true;
+      busy.add(move.from).add(move.to);
+      ordered.push(move);
+      return false;
+    });
+  }
+  return ordered;
+}
+
+function split(from: number, to: number, all: SlotRanges): PlannedMove[] {
+  const moves: PlannedMove[] = [];
+  for (let left = all; left.length > 0;) {
+    const slots = lastSlots(left, MOVE_SLOTS_MAX);
+    moves.push({ from, to, slots });
+    left = withoutSlots(left, slots);
+  }
+  return moves;
 }

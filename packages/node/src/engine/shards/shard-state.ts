@@ -3,7 +3,7 @@
  * slots to the target, freezes them, and then decides to give them away or to abort (DESIGN.md). The first shard (shard
  * 0) owns the slot map, users, definitions and shared settings, and the further shards copy them.
  */
-import { FIRST_SHARD, hasEnded, type SlotClaims, type SlotMap } from "./slot-map.ts";
+import { FIRST_SHARD, hasEnded, type SlotClaims, type SlotMap, type SlotData } from "./slot-map.ts";
 import { isSlotRanges, SLOT_COUNT, slotOf, type SlotRanges } from "./slots.ts";
 
 /** A user, and the revision of the user table under which a node has checked the request. Both mean the same on all shards. */
@@ -59,7 +59,7 @@ export interface IncomingMove extends MoveAttempt {
   readonly epoch?: number;
 }
 
-/** Which groups are known to follow the current rule that stops an isolated shard (majority.ts). */
+/** Which groups are known to follow the current rule that stops an isolated shard (`isolationRule`). */
 export interface StrictRule {
   /** The revision of the settings when the rule or the voting shards last changed. */
   readonly revision: number;
@@ -110,22 +110,11 @@ export interface ShardRecord {
 export const NO_OWNER = -1;
 
 /** The read-only view for commands. In an unsharded cluster every slot is owned. */
-export interface SlotOwnership {
-  readonly isSharded: boolean;
-  /** Users, function libraries and index definitions are copies of the first shard's. */
-  readonly isSecondary: boolean;
-  readonly record: ShardRecord | null;
-  /** Whether keys of other shards' slots are stored here, so that walks over the keyspace must ask `hides`. */
-  readonly hasHiddenKeys: boolean;
-  stateOf(slot: number): SlotState;
-  /** Whether the key `buffer[start, end)` is in a slot that this shard does not own. */
-  hides(buffer: Uint8Array, start: number, end: number): boolean;
-  /** The shard to which this node redirects requests for a slot. Its own log overrides its copy of the map. */
-  ownerOf(slot: number): number;
-}
+export type SlotOwnership = Readonly<Omit<ShardState, "update" | "restore" | "onCopiedKeyChanged">>;
 
-export class ShardState implements SlotOwnership {
+export class ShardState {
   isSharded = false;
+  /** Whether keys of other shards' slots are stored here, so that walks over the keyspace must ask `hides`. */
   hasHiddenKeys = false;
   /** Set on the node that copies slots, and called for every key in them that may have changed. It never affects apply. */
   onCopiedKeyChanged: ((key: string) => void) | null = null;
@@ -137,6 +126,7 @@ export class ShardState implements SlotOwnership {
     return this.#record;
   }
 
+  /** Users, function libraries and index definitions are copies of the first shard's. */
   get isSecondary(): boolean {
     return this.#record !== null && this.#record.id !== FIRST_SHARD;
   }
@@ -145,10 +135,12 @@ export class ShardState implements SlotOwnership {
     return this.isSharded ? (this.#states[slot] as SlotState) : SlotState.Owned;
   }
 
+  /** Whether the key `buffer[start, end)` is in a slot that this shard does not own. */
   hides(buffer: Uint8Array, start: number, end: number): boolean {
     return this.hasHiddenKeys && this.#states[slotOf(buffer, start, end)] > SlotState.Frozen;
   }
 
+  /** The shard to which this node redirects requests for a slot. Its own log overrides its copy of the map. */
   ownerOf(slot: number): number {
     return this.isSharded ? this.#owners[slot] : FIRST_SHARD;
   }
@@ -205,28 +197,16 @@ export function isReceiving(
 }
 
 /** The slots that this shard has data for, as it reports them in a repair. Null unless it takes part in one. */
-export function claimsOf({
-  repair,
-  owned,
-  epoch = 0,
-  outgoing,
-  incoming,
-}: ShardRecord): SlotClaims | null {
+export function claimsOf(record: ShardRecord): SlotClaims | null {
+  const { repair, owned, epoch = 0, outgoing, incoming } = record;
   if (repair === undefined) return null;
-  const copies = [
-    ...(incoming?.phase === "prepared"
-      ? [{ slots: incoming.slots, epoch: incoming.epoch ?? 0 }]
-      : []),
-    ...(outgoing?.intactEpoch === undefined
-      ? []
-      : [{ slots: outgoing.slots, epoch: outgoing.intactEpoch }]),
-  ];
-  return {
-    repairId: repair.id,
-    isRestored: repair.isRestored,
-    owned: { slots: owned, epoch },
-    copies,
-  };
+  const copies: SlotData[] = [];
+  if (incoming?.phase === "prepared")
+    copies.push({ slots: incoming.slots, epoch: incoming.epoch ?? 0 });
+  if (outgoing?.intactEpoch !== undefined)
+    copies.push({ slots: outgoing.slots, epoch: outgoing.intactEpoch });
+  const { id: repairId, isRestored } = repair;
+  return { repairId, isRestored, owned: { slots: owned, epoch }, copies };
 }
 
 /** Call when the deletion of the given-away slots' keys begins. */

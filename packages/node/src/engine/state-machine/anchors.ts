@@ -5,6 +5,7 @@
 import type { Configuration } from "@ferrite/raft";
 import { uuidText } from "./batch.ts";
 import { encodeInternalWrite, InternalWrite } from "./internal-writes.ts";
+import { namedIn } from "../membership/configuration-roles.ts";
 
 export interface Anchor {
   readonly sequence: number;
@@ -40,7 +41,7 @@ export class Anchors {
    */
   apply(originKey: string, words: readonly string[], configuration: Configuration): string | null {
     const nodeId = uuidText(originKey);
-    if (!members(configuration).has(nodeId)) return "ERR only a member may anchor its audit trail";
+    if (!namedIn(configuration).has(nodeId)) return "ERR only a member may anchor its audit trail";
     const anchor: Anchor = { sequence: Number(words[1]), head: words[2] ?? "" };
     if (words.length !== 3 || !isAnchor(anchor)) return "ERR this is no anchor of an audit trail";
     const before = this.#anchors.get(nodeId);
@@ -54,7 +55,7 @@ export class Anchors {
 
   /** Drops the anchors of nodes that are no longer members. */
   keepMembers(configuration: Configuration): void {
-    const kept = members(configuration);
+    const kept = namedIn(configuration);
     for (const nodeId of this.#anchors.keys()) {
       if (!kept.has(nodeId)) this.#anchors.delete(nodeId);
     }
@@ -81,9 +82,4 @@ export function isAnchor(anchor: Anchor): boolean {
   const { sequence, head } = anchor;
   if (!Number.isSafeInteger(sequence) || sequence < 0) return false;
   return typeof head === "string" && head.length <= ANCHOR_HEAD_LENGTH_MAX && HEAD.test(head);
-}
-
-function members(configuration: Configuration): Set<string> {
-  const { voters, votersOutgoing, learners, learnersNext } = configuration;
-  return new Set([...voters, ...votersOutgoing, ...learners, ...learnersNext]);
 }

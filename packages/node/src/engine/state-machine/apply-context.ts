@@ -8,7 +8,6 @@ import type { ScriptOutlet, ScriptsView } from "../commands/views/scripts-view.t
 import { NO_VERSION_MARK, olderRedisOf, type OlderRedis } from "../replay/older-redis.ts";
 import { Argv } from "../resp/argv.ts";
 import type { Reply } from "../resp/reply.ts";
-import { Audience } from "./audience.ts";
 import {
   databaseMarkEnd,
   databaseOfRecord,
@@ -18,6 +17,9 @@ import {
   renamesIn,
   versionMarkAt,
   versionMarkEnd,
+  AUDIENCE_HEADER_BYTES,
+  audienceEnd,
+  SUBSCRIBED_CHANNEL_BYTES,
 } from "./command-record.ts";
 import type { ChangeFeed } from "./feed/change-feed.ts";
 import type { KeyChanges } from "./key-changes.ts";
@@ -27,6 +29,7 @@ import type { SearchIndexes } from "../commands/search-indexes.ts";
 import type { UnnamedKeysView } from "../commands/views/unnamed-keys-view.ts";
 import type { SlotOwnership } from "../shards/shard-state.ts";
 import { hasBudget } from "../replay/level-rules.ts";
+import type { AudienceView, Publication } from "../commands/views/pubsub-view.ts";
 
 /** The mulberry32 generator. The leader chooses the seed for each batch. */
 class EntryRandom {
@@ -162,3 +165,53 @@ export class ApplyContext implements WriteContext {
     this.changes.exchanged(first, second);
   }
 }
+
+// The subscriber counts for channels that a script publishes to, as the client's node saw them when it proposed the script. They are part
+// of the record (command-record.ts) below feature level 12, which replicates the counts instead (subscriber-table.ts).
+
+export class Audience implements AudienceView {
+  /** Whether the record has published a message that this node does not send. */
+  awaitsMessage = false;
+  readonly #argv: Argv;
+  #buffer: Buffer = EMPTY;
+  #start = 0;
+  #end = 0;
+
+  /** `argv` is filled with the command's arguments later. */
+  constructor(argv: Argv) {
+    this.#argv = argv;
+  }
+
+  /**
+   * Reads the audience mark, the record prefix with these counts, if there is one at `start`. Returns the offset of the
+   * command.
+   */
+  take(buffer: Buffer, start: number, end: number): number {
+    const behind = audienceEnd(buffer, start, end);
+    this.#buffer = buffer;
+    this.#start = start + AUDIENCE_HEADER_BYTES;
+    this.#end = behind;
+    return behind;
+  }
+
+  receivers({ isShard, channel }: Pick<Publication, "isShard" | "channel">): number {
+    const buffer = this.#buffer;
+    for (let at = this.#start; at < this.#end; at += SUBSCRIBED_CHANNEL_BYTES) {
+      if (this.#isArgument(buffer.readUInt32LE(at), channel)) {
+        return buffer.readUInt32LE(at + (isShard ? 8 : 4));
+      }
+    }
+    return 0;
+  }
+
+  publishedElsewhere(): void {
+    this.awaitsMessage = true;
+  }
+
+  #isArgument(index: number, channel: Uint8Array): boolean {
+    const { buffer, count, starts, ends } = this.#argv;
+    return index < count && buffer.subarray(starts[index], ends[index]).equals(channel);
+  }
+}
+
+const EMPTY: Buffer = Buffer.alloc(0);

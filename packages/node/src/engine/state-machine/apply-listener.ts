@@ -4,8 +4,9 @@ import type { Entry, Index, NodeId } from "@ferrite/raft";
 import type { DiskWait } from "../commands/views/cold-keys.ts";
 import type { BatchReader } from "./batch.ts";
 import type { SessionVerdict } from "./sessions.ts";
-import type { WaitingListener } from "./waiting-listener.ts";
 import type { WriteClient } from "./write-client.ts";
+import type { Reply } from "../resp/reply.ts";
+import type { Waiter } from "./waiting-clients.ts";
 
 export interface ApplyListener {
   /** Called before a batch of commands. Returns its clients in record order if the batch is this node's and will run, else null. */
@@ -45,5 +46,28 @@ export interface CommandObserver {
   /** Called before the command's client is notified. */
   commandFinished(command: number): void;
   /** The command has not run after all, through no fault of its own. */
-  commandExcused?(): void;
+  commandInterrupted?(): void;
+}
+
+/** Limits how long apply runs without yielding to the event loop. */
+export interface ApplyTimeSlice {
+  /** Checked between the commands of an entry, and while many unblocked clients are served. True postpones the rest. */
+  isOver(): boolean;
+}
+
+/** This many unblocked clients are served without yielding, so no read runs between them and the record that unblocked them. */
+export const SERVED_AT_ONCE_MIN = 128;
+
+/** Connects the wait queues to this node's clients. The methods are called for the waiters of every node. */
+export interface WaitingListener {
+  /** The waiter is about to be served. Returns its reply, or null if the client is on another node. */
+  beginAnswer(waiter: Waiter): Reply | null;
+  endAnswer(waiter: Waiter, index: number): void;
+  /**
+   * The key at argument `index` has data for the waiter. Before it is served, its node must propose a claim: a log
+   * entry that proves that the client still waits.
+   */
+  offered(waiter: Waiter, index: number): void;
+  /** The waiter was removed from its queues, for example because its node was unreachable or has restarted. */
+  dropped(waiter: Waiter): void;
 }

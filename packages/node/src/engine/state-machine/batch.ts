@@ -20,7 +20,6 @@
  * budgets write 0 there and ignore the value.
  */
 import { copyWords, DATABASES } from "@ferrite/storage";
-import { entryBytes } from "./entry-bytes.ts";
 
 export const BATCH_HEADER_BYTES = 64;
 export const RECORD_HEADER_BYTES = 8;
@@ -91,15 +90,11 @@ export class BatchBuilder {
   #source: Uint8Array | null = null;
   #sourceWords: DataView | null = null;
   #length = BATCH_HEADER_BYTES;
-  #count = 0;
+  count = 0;
 
   constructor(kind: BatchKind, memory: BatchMemory | null = null) {
     this.#memory = memory;
     this.#kind = kind;
-  }
-
-  get count(): number {
-    return this.#count;
   }
 
   get sizeBytes(): number {
@@ -110,7 +105,7 @@ export class BatchBuilder {
     const length = end - start;
     const at = this.#length;
     const needed = at + RECORD_HEADER_BYTES + length;
-    if (this.#count === 0 && this.#memory !== null && needed >= this.#memory.bytesMin) {
+    if (this.count === 0 && this.#memory !== null && needed >= this.#memory.bytesMin) {
       this.#buffer = this.#memory.take(needed);
     } else if (needed > this.#buffer.length) this.#grow(needed);
     const buffer = this.#buffer;
@@ -118,7 +113,9 @@ export class BatchBuilder {
     if (words === null || buffer !== this.#reused) {
       buffer.writeUInt32LE(length, at);
       buffer.writeUInt32LE(userId, at + 4);
-      copyRange(source, start, end, buffer, at + RECORD_HEADER_BYTES);
+      // Prefers `Buffer.copy`, because `Uint8Array.set` needs a temporary view.
+      if (Buffer.isBuffer(source)) source.copy(buffer, at + RECORD_HEADER_BYTES, start, end);
+      else buffer.set(source.subarray(start, end), at + RECORD_HEADER_BYTES);
     } else {
       const target = (this.#reusedWords ??= viewOf(buffer));
       target.setUint32(at, length, true);
@@ -126,7 +123,7 @@ export class BatchBuilder {
       copyWords(words, start, length, target, at + RECORD_HEADER_BYTES);
     }
     this.#length = needed;
-    this.#count++;
+    this.count++;
   }
 
   /** A view of `source` if the previous record came from it too, as the commands of a pipeline and of all plain sockets do. */
@@ -144,13 +141,13 @@ export class BatchBuilder {
     batch[0] = FORMAT;
     batch[1] = this.#kind;
     batch.writeUInt16LE(database, 2);
-    batch.writeUInt32LE(this.#count, 4);
+    batch.writeUInt32LE(this.count, 4);
     origin.nodeBytes.copy(batch, 8);
     batch.writeDoubleLE(origin.incarnation, 24);
     batch.writeDoubleLE(origin.sequence, 32);
     batch.writeDoubleLE(origin.aclRevision, 56);
     this.#length = BATCH_HEADER_BYTES;
-    this.#count = 0;
+    this.count = 0;
     this.#source = this.#sourceWords = null;
     return batch;
   }
@@ -187,18 +184,6 @@ const SHORT_RECORD_BYTES_MAX = 128;
 
 function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-}
-
-/** Prefers `Buffer.copy`, because `Uint8Array.set` needs a temporary view. */
-function copyRange(
-  source: Uint8Array,
-  start: number,
-  end: number,
-  target: Buffer,
-  at: number,
-): void {
-  if (Buffer.isBuffer(source)) source.copy(target, at, start, end);
-  else target.set(source.subarray(start, end), at);
 }
 
 /** Moves the batch to another session incarnation. Allowed only for a batch that has never been sent. */
@@ -338,3 +323,27 @@ export function asBuffer(data: Uint8Array): Buffer {
 }
 
 const EMPTY: Buffer = Buffer.alloc(0);
+
+/**
+ * Allocates the data of log entries. Small entries share a block, because a separate allocation costs more than copying the batch.
+ *
+ * Node's Buffer pool is not used, because any long-lived buffer from it would pin a whole block of entries. Entries themselves are freed in
+ * allocation order.
+ */
+export const BLOCK_BYTES: number = 32 * 1024;
+/** Longer data gets memory of its own. */
+export const CUT_BYTES_MAX = 4096;
+
+let block: ArrayBuffer = new ArrayBuffer(BLOCK_BYTES);
+let usedBytes = 0;
+
+/** The caller must fill the returned buffer. */
+export function entryBytes(length: number): Buffer {
+  if (length > CUT_BYTES_MAX) return Buffer.allocUnsafeSlow(length);
+  if (usedBytes + length > BLOCK_BYTES) {
+    block = new ArrayBuffer(BLOCK_BYTES);
+    usedBytes = 0;
+  }
+  usedBytes += length;
+  return Buffer.from(block, usedBytes - length, length);
+}

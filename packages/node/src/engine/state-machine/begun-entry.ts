@@ -4,6 +4,12 @@ import type { ApplyListener } from "./apply-listener.ts";
 import { ValueAwaited } from "./atomic-requests.ts";
 import type { ServicePlace } from "./waiting-service.ts";
 import type { WriteClient } from "./write-client.ts";
+import { BatchReader } from "./batch.ts";
+import { readCommandRecord } from "./command-record.ts";
+import { isInternalWrite } from "./internal-writes.ts";
+import { announceMembers, mayReadCold } from "./needed-values.ts";
+import { isTransaction, TransactionReader } from "./transaction-record.ts";
+import type { StateMachine } from "./state-machine.ts";
 
 /** Apply has paused for the disk. The next `apply` repeats the step that was undone. */
 export interface AwaitedValue extends Pick<ValueAwaited, "place" | "cause"> {
@@ -21,7 +27,7 @@ export interface BegunEntry {
   records: "commands" | "removals" | "done";
   /** The number of records that have run. */
   ran: number;
-  /** The number of records that have run or been rehearsed (write-rehearsal.ts). */
+  /** The number of records that have run or been rehearsed (`rehearseLaterWrites`). */
   rehearsed: number;
   awaited: AwaitedValue | null;
   /** The reply of the next record, if that has begun and was undone. It is empty. */
@@ -58,4 +64,66 @@ export function failRemainingClients({ clients, place, ran, reply }: BegunEntry)
     begun?.writeApplied(place.index);
   }
   for (const client of left) client.writeFailed(GIVEN_UP);
+}
+
+// When a write waits for the disk, the later writes of its entry are tried and undone one by one, so that the pages that they
+// lack are read at the same time. Only a command itself can tell which page it needs.
+
+/** The records that one wait looks ahead. */
+export const REHEARSED_RECORDS_MAX = 256;
+/** Lists and streams are used in order, so read-ahead covers them. */
+const RANDOMLY_ACCESSED: ReadonlySet<string> = new Set(["hash", "set", "sorted-set"]);
+
+const reader = new BatchReader();
+const transaction = new TransactionReader();
+
+/** `data` is that of the entry, which has paused before its next record. */
+export function rehearseLaterWrites(
+  machine: StateMachine,
+  begun: BegunEntry,
+  data: Uint8Array,
+): void {
+  const { atomic, commands, table, silentContext: context, listener } = machine;
+  const { keyspace, argv } = context;
+  if (keyspace.cold.pages.count === 0) return;
+  reader.open(data);
+  for (let count = 0; count <= begun.ran; count++) reader.next();
+  atomic.rehearse(context, () => announceRecord(machine));
+  keyspace.database = 0;
+  if (begun.ran < begun.rehearsed) return;
+  begun.rehearsed = begun.ran + 1 + REHEARSED_RECORDS_MAX;
+  // The real run reports a defect.
+  machine.listener = { ...listener, commandThrew: () => undefined };
+  context.nowMs = begun.place.timeMs;
+  for (let count = begun.ran + 1; count < begun.rehearsed && reader.next(); count++) {
+    const { buffer, recordStart: start, recordEnd: end } = reader;
+    if (isInternalWrite(buffer, start, end) || isTransaction(buffer, start, end)) continue;
+    if (!readCommandRecord(buffer, context.takeMarks(buffer, start, end), end, argv)) continue;
+    const command = table.lookupWrite(argv);
+    if (command === null || !RANDOMLY_ACCESSED.has(command.group)) continue;
+    keyspace.database = context.database;
+    if (!command.flags.includes("fast") || !mayReadCold(keyspace, command, argv)) continue;
+    context.budget!.begin();
+    atomic.rehearse(context, () => commands.runWrite(command, context, undefined, reader));
+  }
+  machine.listener = listener;
+  keyspace.database = 0;
+}
+
+/** Announces the members that the reader's record names, which is the one that has been interrupted. */
+function announceRecord({ table, silentContext: context }: StateMachine): void {
+  const { keyspace, argv } = context;
+  const { buffer, recordStart: start, recordEnd: end } = reader;
+  const announce = (): void => {
+    const command = table.lookup(argv);
+    if (command !== null) announceMembers(keyspace, command, argv);
+  };
+  if (isInternalWrite(buffer, start, end)) return;
+  if (transaction.open(buffer, start, end)) {
+    keyspace.database = transaction.database;
+    while (transaction.nextCommand(argv)) announce();
+  } else if (readCommandRecord(buffer, context.takeMarks(buffer, start, end), end, argv)) {
+    keyspace.database = context.database;
+    announce();
+  }
 }

@@ -5,7 +5,6 @@
  * Bloom filter. A key counts as changed only if both of its cells are newer. No change is ever missed. A false positive, which makes the
  * client retry its transaction, occurs about once per million intervening changes.
  */
-import { keyHash } from "./key-hash.ts";
 
 /** The number of cells (places) in each half of the table. A key has one cell in each half. */
 const PLACES = 32_768;
@@ -28,7 +27,8 @@ export interface ChangeStampsRecord {
 }
 
 export class ChangeStamps {
-  #count = 0;
+  /** The number of changes so far, which is the current logical time. */
+  count = 0;
   /** Null until something changes. */
   #stamps: Float64Array | null = null;
 
@@ -36,11 +36,6 @@ export class ChangeStamps {
   #held: number[] = [];
   /** Their number, or -1 outside such a request. */
   #heldCount = -1;
-
-  /** The number of changes so far, which is the current logical time. */
-  get count(): number {
-    return this.#count;
-  }
 
   /** Records a change of the key `buffer[start, end)`. */
   note(buffer: Uint8Array, start: number, end: number, database = 0): void {
@@ -60,13 +55,13 @@ export class ChangeStamps {
   }
 
   rollBack(): void {
-    this.#count -= this.#heldCount;
+    this.count -= this.#heldCount;
     if (this.#heldCount > HELD_KEPT_MAX) this.#held = [];
     this.#heldCount = -1;
   }
 
   #add(hash: number): void {
-    const count = ++this.#count;
+    const count = ++this.count;
     if (this.#heldCount >= 0) {
       this.#held[this.#heldCount++] = hash;
       return;
@@ -81,7 +76,7 @@ export class ChangeStamps {
    * higher numbers.
    */
   advanceTo(count: number): void {
-    this.#count = Math.max(this.#count, count);
+    this.count = Math.max(this.count, count);
   }
 
   /**
@@ -105,7 +100,7 @@ export class ChangeStamps {
     end: number,
     database = 0,
   ): boolean {
-    if (this.#count - count > AGE_MAX) return true;
+    if (this.count - count > AGE_MAX) return true;
     const stamps = this.#stamps;
     if (stamps === null) return false;
     const hash = keyHash(buffer, start, end, database);
@@ -115,7 +110,7 @@ export class ChangeStamps {
   /** Runs once per snapshot, too rarely for V8 to keep it optimized, so it is one plain loop. */
   record(): ChangeStampsRecord {
     const stamps = this.#stamps ?? NOTHING;
-    const count = this.#count;
+    const count = this.count;
     const ages = Buffer.allocUnsafe(stamps.length * RECORD_BYTES);
     const view = new DataView(ages.buffer, ages.byteOffset, ages.length);
     let used = 0;
@@ -133,14 +128,14 @@ export class ChangeStamps {
 
   /** @throws RangeError if the record is malformed */
   restore(record: ChangeStampsRecord | null): void {
-    this.#count = 0;
+    this.count = 0;
     this.#stamps = null;
     if (record === null) return;
     const { count, ages } = record;
     const isOne =
       Number.isSafeInteger(count) && ages instanceof Uint8Array && ages.length % RECORD_BYTES === 0;
     if (!isOne) throw new RangeError("these are no changes of keys");
-    this.#count = count;
+    this.count = count;
     if (ages.length === 0) return;
     const stamps = new Float64Array(2 * PLACES);
     const view = new DataView(ages.buffer, ages.byteOffset, ages.length);
@@ -158,12 +153,12 @@ export class ChangeStamps {
     for (let place = 0; place < stamps.length; place++) {
       const stamp = stamps[place];
       if (stamp === 0) continue;
-      const age = this.#count - stamp;
+      const age = this.count - stamp;
       if (age > AGE_MAX) continue;
       one = Math.imul(one ^ place, 0x9e3779b1) + age;
       other = Math.imul(other ^ age, 0x85ebca6b) + place;
     }
-    return `${this.#count}-${(one >>> 0).toString(16)}-${(other >>> 0).toString(16)}`;
+    return `${this.count}-${(one >>> 0).toString(16)}-${(other >>> 0).toString(16)}`;
   }
 }
 
@@ -173,4 +168,23 @@ function firstPlace(hash: number): number {
 
 function secondPlace(hash: number): number {
   return PLACES + ((hash >>> PLACE_BITS) & (PLACES - 1));
+}
+
+/**
+ * A fast hash of a key and its database, in [0, 2^31) with 30 good bits. It is unkeyed and clients can craft collisions, so use it only
+ * where they are harmless.
+ */
+export function keyHash(buffer: Uint8Array, start: number, end: number, database = 0): number {
+  let hash = (end - start) ^ (database << 24);
+  let at = start;
+  for (; at + 4 <= end; at += 4) {
+    const word =
+      buffer[at] | (buffer[at + 1] << 8) | (buffer[at + 2] << 16) | (buffer[at + 3] << 24);
+    hash = Math.imul(hash ^ word, 0x9e3779b1);
+    hash ^= hash >>> 15;
+  }
+  for (; at < end; at++) hash = Math.imul(hash ^ buffer[at], 0x85ebca6b) ^ (hash >>> 13);
+  hash = Math.imul(hash ^ (hash >>> 16), 0x7feb352d);
+  hash = Math.imul(hash ^ (hash >>> 15), 0x846ca68b);
+  return (hash ^ (hash >>> 16)) >>> 1;
 }

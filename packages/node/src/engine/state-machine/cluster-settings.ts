@@ -20,6 +20,7 @@ import {
 import { LEVEL_0_1 } from "../feature-level.ts";
 
 const INITIAL: AgreedSettings = initialAgreedSettings();
+const ALL_FIELDS = [...STORED_FIELDS, ...OPTIONAL_FIELDS];
 const COLLECTION_LIMITS = Object.keys(defaultCollectionLimits()) as (keyof CollectionLimits)[];
 
 /** The form for snapshots and the state hash. `values` is keyed by setting name. */
@@ -32,8 +33,10 @@ type Change = readonly [keyof AgreedSettings, number | string];
 
 export class ClusterSettings {
   readonly #keyspace: Pick<KeyspaceApi, "limits" | "countsUses" | "cold">;
-  #current: AgreedSettings = INITIAL;
-  #revision = 0;
+  /** Each change replaces this object. */
+  current: AgreedSettings = INITIAL;
+  /** Counts the changes in this Raft group. It is 0 until the group has committed its initial settings. */
+  revision = 0;
   /** Not part of the replicated state, because snapshots below feature level 12 do not record it. */
   #isConsistencyChosen = false;
   #hasReplacedSession = false;
@@ -42,40 +45,30 @@ export class ClusterSettings {
     this.#keyspace = keyspace;
   }
 
-  /** Each change replaces this object. */
-  get current(): AgreedSettings {
-    return this.#current;
-  }
-
-  /** Counts the changes in this Raft group. It is 0 until the group has committed its initial settings. */
-  get revision(): number {
-    return this.#revision;
-  }
-
   /** `words` alternates names and values. Applies all of them, or none and returns an error. */
   change(words: readonly string[]): string | null {
     const changes = readChanges(words);
     if (typeof changes === "string") return changes;
     this.#change(changes);
-    this.#revision++;
+    this.revision++;
     return null;
   }
 
   #change(changes: readonly Change[]): void {
-    const { maxDiskBytes } = this.#current;
+    const { maxDiskBytes } = this.current;
     this.#take(changes);
     if (changes.some(([field]) => field === "defaultReadConsistency")) {
       this.#isConsistencyChosen = true;
       this.#hasReplacedSession = false;
     }
     // Writes must not get OOM between a rise of the quota and the leader's next move.
-    if (this.#current.maxDiskBytes !== maxDiskBytes)
+    if (this.current.maxDiskBytes !== maxDiskBytes)
       this.#keyspace.cold.segments.isExhausted = false;
   }
 
   /** Sets the default read consistency of a newly formed cluster. */
   adoptNewDefaults(): void {
-    if (this.#revision > 0) return;
+    if (this.revision > 0) return;
     this.#take([["defaultReadConsistency", defaultAgreedSettings().defaultReadConsistency]]);
   }
 
@@ -84,11 +77,11 @@ export class ClusterSettings {
    * every member replaces it, and a node that knows of the choice proposes it again.
    */
   replaceSessionDefault(): void {
-    if (this.#current.defaultReadConsistency !== "session") return;
+    if (this.current.defaultReadConsistency !== "session") return;
     this.#take([["defaultReadConsistency", "lease"]]);
     this.#hasReplacedSession = true;
     // The other shards copy the settings when the revision rises. At 0, `begin` must still accept the initial ones.
-    if (this.#revision > 0) this.#revision++;
+    if (this.revision > 0) this.revision++;
   }
 
   /** Not null from `replaceSessionDefault` until the next change of that setting. It is `chosen` if this node's log had the choice. */
@@ -99,14 +92,14 @@ export class ClusterSettings {
 
   /** Called when sharding is turned on at feature level 11. Sets the default of release 0.3.0, unless the operator has chosen a value. */
   adoptIsolationDefault(): void {
-    if (this.#current.isolatedShards === "unset") this.#take([["isolatedShards", "serve"]]);
+    if (this.current.isolatedShards === "unset") this.#take([["isolatedShards", "serve"]]);
   }
 
   /** The settings that other shards copy, as alternating names and values: all, or only `SHARED_FIELDS`. */
   sharedWords(all = false): readonly string[] {
     const fields = all ? [...AGREED_FIELDS, ...OPTIONAL_FIELDS] : SHARED_FIELDS;
     return fields.flatMap((field) =>
-      this.#current[field] === undefined ? [] : [agreedName(field), String(this.#current[field])],
+      this.current[field] === undefined ? [] : [agreedName(field), String(this.current[field])],
     );
   }
 
@@ -127,30 +120,21 @@ export class ClusterSettings {
    * the defaults, and keeps them.
    */
   begin(words: readonly string[], hasKeys: boolean): string | null {
-    if (this.#revision > 0) return null;
+    if (this.revision > 0) return null;
     return this.change(hasKeys ? [] : words);
   }
 
   /** Null until settings are committed, so that the state equals that of versions without cluster-wide settings. */
   record(): ClusterSettingsRecord | null {
-    const isUntouched =
-      OPTIONAL_FIELDS.every((field) => this.#current[field] === undefined) &&
-      STORED_FIELDS.every((field) => this.#current[field] === INITIAL[field]);
-    if (this.#revision === 0 && isUntouched) return null;
-    const fields = [...STORED_FIELDS, ...OPTIONAL_FIELDS].filter((field) =>
-      this.#isReported(field),
-    );
-    const values = fields.map((field) => [agreedName(field), String(this.#current[field])]);
-    return {
-      revision: this.#revision,
-      values: Object.fromEntries(values) as Record<string, string>,
-    };
-  }
-
-  /** Newer settings are omitted while they have their default, so that the state equals that of versions without them. */
-  #isReported(field: keyof AgreedSettings): boolean {
-    const isOriginal = levelOfField(field) === LEVEL_0_1 && field !== "scriptStepsMax";
-    return isOriginal || this.#current[field] !== INITIAL[field];
+    const isChanged = (field: keyof AgreedSettings): boolean =>
+      this.current[field] !== INITIAL[field];
+    if (this.revision === 0 && !ALL_FIELDS.some(isChanged)) return null;
+    // Newer settings are omitted while they have their default, so that the state equals that of versions without them.
+    const values = ALL_FIELDS.filter(
+      (field) =>
+        (levelOfField(field) === LEVEL_0_1 && field !== "scriptStepsMax") || isChanged(field),
+    ).map((field) => [agreedName(field), String(this.current[field])] as const);
+    return { revision: this.revision, values: Object.fromEntries(values) };
   }
 
   /** @throws RangeError if this version cannot read the record */
@@ -161,25 +145,23 @@ export class ClusterSettings {
     }
     const changes = readChanges(Object.entries(values).flat());
     if (typeof changes === "string") throw new RangeError(changes);
-    this.#current = INITIAL;
+    this.current = INITIAL;
     this.#take(changes);
-    this.#revision = revision;
+    this.revision = revision;
     this.#hasReplacedSession = false;
   }
 
   #take(changes: readonly Change[]): void {
-    this.#current = { ...this.#current, ...Object.fromEntries(changes) };
-    for (const limit of COLLECTION_LIMITS) this.#keyspace.limits[limit] = this.#current[limit];
-    this.#keyspace.countsUses = this.#current.maxMemoryPolicy.endsWith("-lfu");
+    this.current = { ...this.current, ...Object.fromEntries(changes) };
+    for (const limit of COLLECTION_LIMITS) this.#keyspace.limits[limit] = this.current[limit];
+    this.#keyspace.countsUses = this.current.maxMemoryPolicy.endsWith("-lfu");
   }
 }
 
 function readChanges(words: readonly string[]): readonly Change[] | string {
   const changes: Change[] = [];
   for (let at = 0; at < words.length; at += 2) {
-    const field =
-      agreedField(words[at]) ??
-      [...STORED_FIELDS, ...OPTIONAL_FIELDS].find((one) => agreedName(one) === words[at]);
+    const field = agreedField(words[at]) ?? ALL_FIELDS.find((one) => agreedName(one) === words[at]);
     const value = field === undefined ? null : readValue(field, words[at + 1]);
     if (field === undefined || value === null) {
       return `ERR the cluster can not agree on ${words[at]} ${words[at + 1]}`;

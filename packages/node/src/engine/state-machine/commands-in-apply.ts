@@ -2,71 +2,60 @@
  * Runs a command in apply. It checks that the command may run at this log position, and contains its exceptions so that later commands
  * still run. The caller puts the arguments and the reply into the context.
  */
-import type { Keyspace } from "@ferrite/storage";
 import type { WriteCommand } from "../commands/command.ts";
 import { isImportCommand } from "../commands/import.ts";
 import { isFull, KEYSPACE_FULL } from "../commands/memory-refusals.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
-import { RequestStopped, type AtomicRequests } from "./atomic-requests.ts";
+import { RequestStopped } from "./atomic-requests.ts";
 import { LEVEL_0_4 } from "../feature-level.ts";
-import type { BatchReader } from "./batch.ts";
 import { ownMemoryError } from "./errors.ts";
-import type { ImportTable } from "./import-table.ts";
-import { ImportsInApply } from "./imports-in-apply.ts";
 import { mayReadCold } from "./needed-values.ts";
-import type { Waiter } from "./waiter.ts";
+import type { Waiter } from "./waiting-clients.ts";
 import type { Asker, WriteCheck } from "./write-check.ts";
-import type { WriteClient, WriteLookup } from "./write-client.ts";
+import type { WriteClient } from "./write-client.ts";
 import { OverBudget } from "../commands/views/budget-view.ts";
 import type { UnnamedKeysView } from "../commands/views/unnamed-keys-view.ts";
-import type { ShardState } from "../shards/shard-state.ts";
 import { admitWrite, refuseSlot } from "./slot-check.ts";
+import { applyImport } from "./imports-in-apply.ts";
+import type { StateMachine } from "./state-machine.ts";
 
-export interface CommandsInApplyParts {
-  readonly keyspace: Keyspace;
-  readonly commands: WriteLookup;
-  readonly check: WriteCheck;
-  readonly shards: ShardState;
-  readonly atomic: AtomicRequests;
-  readonly imports: ImportTable;
-  /** Positioned at the current record, which names the user. */
-  readonly reader: BatchReader;
-  /** Whether `denyoom` commands are rejected when the keyspace is full. */
-  refusesWhenFull(): boolean;
-}
+export type CommandsInApplyParts = Pick<
+  StateMachine,
+  | "keyspace"
+  | "table"
+  | "check"
+  | "shards"
+  | "atomic"
+  | "imports"
+  | "reader"
+  | "listener"
+  | "refusesWhenFull"
+>;
 
 export class CommandsInApply {
   readonly #parts: CommandsInApplyParts;
-  readonly #imports: ImportsInApply;
 
   constructor(parts: CommandsInApplyParts) {
     this.#parts = parts;
-    this.#imports = new ImportsInApply(parts);
   }
 
   /** Runs the current record's command from `context.argv` and replies to `context.reply`. */
-  run(context: ApplyContext, listener: ApplyListener, client: WriteClient | undefined): void {
-    const { commands, reader } = this.#parts;
-    const command = commands.lookupWrite(context.argv);
+  run(context: ApplyContext, client: WriteClient | undefined): void {
+    const { table, reader } = this.#parts;
+    const command = table.lookupWrite(context.argv);
     context.budget?.begin();
     // Only a peer of another version, or a faulty one, can put this into the log.
     if (command === null) context.reply.error("ERR unknown write command in the log");
-    else if (isImportCommand(command)) this.#runImport(command, context, listener, client);
-    else if (this.#mayStopMidway(command, context))
-      this.#runAtomically(command, context, listener, client);
-    else this.runWrite(command, context, listener, client, reader);
+    else if (isImportCommand(command)) this.#runImport(command, context, client);
+    else if (this.#mayStopMidway(command, context)) this.#runAtomically(command, context, client);
+    else this.runWrite(command, context, client, reader);
   }
 
-  #runImport(
-    command: WriteCommand,
-    context: ApplyContext,
-    listener: ApplyListener,
-    client: WriteClient | undefined,
-  ): void {
+  #runImport(command: WriteCommand, context: ApplyContext, client: WriteClient | undefined): void {
     context.client = client;
-    this.#imports.run(command, context, (imported) =>
-      this.runWrite(imported, context, listener, undefined, this.#parts.reader),
+    applyImport(this.#parts, command, context, (imported) =>
+      this.runWrite(imported, context, undefined, this.#parts.reader),
     );
     client?.writeRan?.(command, context.argv);
   }
@@ -80,13 +69,12 @@ export class CommandsInApply {
   #runAtomically(
     command: WriteCommand,
     context: ApplyContext,
-    listener: ApplyListener,
     client: WriteClient | undefined,
   ): void {
     const { atomic, reader } = this.#parts;
     atomic.begin(context);
     try {
-      this.runWrite(command, context, listener, client, reader);
+      this.runWrite(command, context, client, reader);
     } catch (error) {
       // A plain command gives the same reply as it does without the journal.
       const note = command.group === "scripting" ? undefined : "";
@@ -102,7 +90,6 @@ export class CommandsInApply {
   runWrite(
     command: WriteCommand,
     context: ApplyContext,
-    listener: ApplyListener,
     client: WriteClient | undefined,
     asker: Asker,
   ): void {
@@ -115,8 +102,7 @@ export class CommandsInApply {
     const refusal = check.refusal(asker, nowMs, command, argv);
     if (refusal !== null) {
       client?.writeDenied?.(command, refusal);
-      reply.error(refusal);
-      return;
+      return reply.error(refusal);
     }
     const misplaced = shards.isSharded
       ? admitWrite(shards, command, argv, keyspace.database)
@@ -124,10 +110,9 @@ export class CommandsInApply {
     if (misplaced !== null) return refuseSlot(misplaced, reply, client, this.#parts.reader);
     keyspace.makeRoom();
     // The client's node checks this too, but cannot account for writes in flight.
-    if (isFull(keyspace) && command.flags.includes("denyoom") && this.#parts.refusesWhenFull()) {
+    if (isFull(keyspace) && command.flags.includes("denyoom") && this.#parts.refusesWhenFull) {
       if (keyspace.journal.isOpen) throw new RequestStopped(KEYSPACE_FULL);
-      reply.error(KEYSPACE_FULL);
-      return;
+      return reply.error(KEYSPACE_FULL);
     }
     try {
       budget?.admit(command.cost, argv, nowMs);
@@ -137,8 +122,8 @@ export class CommandsInApply {
       client?.writeRan?.(command, argv);
     } catch (error) {
       budget?.release();
-      if (keyspace.journal.isOpen) throw stopFor(command, error, listener);
-      threw(command, error, context, listener);
+      if (keyspace.journal.isOpen) throw stopFor(command, error, this.#parts.listener);
+      threw(command, error, context, this.#parts.listener);
     }
   }
 
@@ -146,7 +131,7 @@ export class CommandsInApply {
    * Runs a node's own write that puts back elements popped for a blocked client that had disconnected. There is no ACL
    * check. Returns false if the slot has moved.
    */
-  runForNode(command: WriteCommand, context: ApplyContext, listener: ApplyListener): boolean {
+  runForNode(command: WriteCommand, context: ApplyContext): boolean {
     const { keyspace, shards } = this.#parts;
     if (shards.isSharded && admitWrite(shards, command, context.argv, keyspace.database) !== null) {
       return false;
@@ -157,7 +142,7 @@ export class CommandsInApply {
         command.run(context);
         context.effects?.ran(command, context);
       } catch (error) {
-        threw(command, error, context, listener);
+        threw(command, error, context, this.#parts.listener);
       }
     });
     return true;
@@ -168,7 +153,6 @@ export class CommandsInApply {
     context: ApplyContext,
     { userId, aclRevision }: Waiter,
     { command, index }: { readonly command: WriteCommand; readonly index: number },
-    listener: ApplyListener,
   ): void {
     const { keyspace, check, shards } = this.#parts;
     const { argv, reply, nowMs, budget } = context;
@@ -187,7 +171,7 @@ export class CommandsInApply {
       context.effects?.ran(command, context);
       context.effects?.endRequest();
     } catch (error) {
-      threw(command, error, context, listener);
+      threw(command, error, context, this.#parts.listener);
     }
   }
 }

@@ -28,14 +28,10 @@ export class EntryPool {
   #references = new WeakMap<ArrayBufferLike, number>();
   /** Oldest first. */
   readonly #spare: Buffer[] = [];
-  #spareBytes = 0;
+  spareBytes = 0;
 
   constructor(bytesMin: number = POOLED_BYTES_MIN) {
     this.bytesMin = bytesMin;
-  }
-
-  get spareBytes(): number {
-    return this.#spareBytes;
   }
 
   /** Returns memory with undefined content. It belongs to the caller, like a new buffer, until it is adopted. */
@@ -94,14 +90,14 @@ export class EntryPool {
   clear(): void {
     this.#references = new WeakMap();
     this.#spare.length = 0;
-    this.#spareBytes = 0;
+    this.spareBytes = 0;
   }
 
   /** The simulator overrides this to poison the memory. */
   protected keepSpare(memory: Buffer): void {
     this.#spare.push(memory);
-    this.#spareBytes += memory.length;
-    while (this.#spareBytes > this.spareBytesMax) this.#spareBytes -= this.#spare.shift()!.length;
+    this.spareBytes += memory.length;
+    while (this.spareBytes > this.spareBytesMax) this.spareBytes -= this.#spare.shift()!.length;
   }
 
   #countOf(data: Uint8Array): number {
@@ -115,7 +111,7 @@ export class EntryPool {
     );
     if (at < 0) return null;
     const [memory] = this.#spare.splice(at, 1);
-    this.#spareBytes -= memory.length;
+    this.spareBytes -= memory.length;
     return memory;
   }
 }

@@ -1,5 +1,6 @@
 import { KeyspaceError } from "@ferrite/storage";
 import { AWAITED_VALUES } from "../commands/views/cold-keys.ts";
+import { canReplay } from "../replay/level-rules.ts";
 
 /** The reasons for which a replica stops. The error message adds the details. */
 export type ReplicaErrorCode =
@@ -83,4 +84,25 @@ export function isColdUnreadable(error: unknown): boolean {
 /** The entry comes from a newer version, or has corruption that no checksum detected. */
 export function unreadableEntry(index: number, what: string): ReplicaError {
   return new ReplicaError("UNKNOWN_ENTRY", `entry ${index} contains ${what} that cannot be read`);
+}
+
+/** @throws ReplicaError with `code` if this version does not support the level. The message names a version that does. */
+export function checkLevel(
+  { level, version }: { readonly level: number; readonly version: string },
+  supportedLevel: number,
+  code: "UNKNOWN_ENTRY" | "BAD_SNAPSHOT",
+): void {
+  if (!canReplay(level)) {
+    throw new ReplicaError(
+      code,
+      `this data has feature level ${level}, which only development builds before 0.1.0 wrote; run version 0.3.0 on ` +
+        "all members, then send SAVE to each and take a new backup before you upgrade",
+    );
+  }
+  if (level <= supportedLevel) return;
+  throw new ReplicaError(
+    code,
+    `the cluster is at feature level ${level}, this version knows levels up to ${supportedLevel}; run version ` +
+      `${version === "" ? "that raised it" : version} or later on this node`,
+  );
 }

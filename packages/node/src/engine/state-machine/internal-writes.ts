@@ -12,6 +12,7 @@
 import type { Argv } from "../resp/argv.ts";
 import type { BatchReader } from "./batch.ts";
 import { readCommandRecord } from "./command-record.ts";
+import type { ApplyOutcome, UserTable, NewCommandsPolicy } from "@ferrite/acl";
 
 const INTERNAL_MARK = 0;
 
@@ -30,7 +31,7 @@ export const InternalWrite = {
   ChangeSettings: "settings.change",
   /** The initial settings of a new cluster, proposed by a starting node. */
   FirstSettings: "settings.first",
-  /** Writes about blocked clients (waiting-writes.ts). */
+  /** Writes about blocked clients (waiting-service.ts). */
   ClaimForWaiter: "waiting.claim",
   CancelWaiter: "waiting.cancel",
   DropWaiters: "waiting.drop",
@@ -74,4 +75,77 @@ export function readInternalWrite(reader: BatchReader, argv: Argv): readonly str
   const { buffer, recordStart, recordEnd } = reader;
   if (!readCommandRecord(buffer, recordStart + 1, recordEnd, argv)) return null;
   return Array.from({ length: argv.count }, (_, at) => argv.latin1(at));
+}
+
+// Encodes ACL changes as internal writes, and applies them to the user table deterministically, with the entry's time.
+
+/** A change of users, to be proposed to the log. Passwords are already hashed. Names, rules and lines are byte strings. */
+export type UsersProposal =
+  | { readonly kind: "set"; readonly name: string; readonly rules: readonly string[] }
+  | { readonly kind: "delete"; readonly names: readonly string[] }
+  /** ACL LOAD: the lines replace all users. */
+  | { readonly kind: "replace"; readonly lines: readonly string[] }
+  /** Like "replace", but only if the cluster's users have never been changed. */
+  | { readonly kind: "seed"; readonly lines: readonly string[] }
+  /** `acl-new-commands`: the known commands, and the policy for all others. */
+  | {
+      readonly kind: "policy";
+      readonly policy: NewCommandsPolicy;
+      readonly known: readonly string[];
+    };
+
+export type UsersWriteKind = UsersProposal["kind"];
+
+const KINDS: ReadonlyMap<string, UsersWriteKind> = new Map([
+  [InternalWrite.SetUser, "set"],
+  [InternalWrite.DeleteUsers, "delete"],
+  [InternalWrite.ReplaceUsers, "replace"],
+  [InternalWrite.SeedUsers, "seed"],
+  [InternalWrite.SetPolicy, "policy"],
+]);
+
+/** @throws RangeError if a name, rule or line is not a byte string */
+export function encodeUsersWrite(proposal: UsersProposal): Buffer {
+  switch (proposal.kind) {
+    case "set":
+      return encodeInternalWrite(InternalWrite.SetUser, [proposal.name, ...proposal.rules]);
+    case "delete":
+      return encodeInternalWrite(InternalWrite.DeleteUsers, proposal.names);
+    case "replace":
+      return encodeInternalWrite(InternalWrite.ReplaceUsers, proposal.lines);
+    case "policy":
+      return encodeInternalWrite(InternalWrite.SetPolicy, [proposal.policy, ...proposal.known]);
+    default:
+      return encodeInternalWrite(InternalWrite.SeedUsers, proposal.lines);
+  }
+}
+
+/** Undefined if the write does not change the users. */
+export function usersWriteKind(words: readonly string[]): UsersWriteKind | undefined {
+  return KINDS.get(words[0]);
+}
+
+export function applyUsersWrite(
+  users: UserTable,
+  kind: UsersWriteKind,
+  words: readonly string[],
+  timeMs: number,
+): ApplyOutcome {
+  const rest = words.slice(1);
+  switch (kind) {
+    case "set":
+      if (rest.length === 0) return { ok: false, errorText: "ERR the change names no user" };
+      return users.setUser(rest[0], rest.slice(1), timeMs);
+    case "delete":
+      return users.deleteUsers(rest);
+    case "replace":
+      return users.replaceAll(rest, timeMs);
+    case "policy": {
+      const [policy, ...known] = rest;
+      if (policy === "allow" || policy === "deny") return users.setCommandPolicy({ policy, known });
+      return { ok: false, errorText: "ERR the policy for new commands is neither allow nor deny" };
+    }
+    default:
+      return users.seed(rest, timeMs);
+  }
 }

@@ -1,11 +1,12 @@
 /** Distributes key changes during apply. Commands report each change once, in order, and this module notifies all listeners. */
+import { byteString } from "../resp/byte-strings.ts";
 import type { Journal, KeyObserver } from "@ferrite/storage";
 import { ENTRIES_RELEASED, KeyEvent } from "../commands/key-event.ts";
-import type { ApplyTimeSlice } from "./apply-time-slice.ts";
+import type { ApplyTimeSlice } from "./apply-listener.ts";
 import type { ChangedKey } from "./spills.ts";
 import { ChangeStamps } from "./change-stamps.ts";
 import type { ChangeFeed, FeedListener } from "./feed/change-feed.ts";
-import { HELD_EVENT_BYTES, HeldEvents } from "./held-events.ts";
+import type { WaitingService } from "./waiting-service.ts";
 
 /** A local listener for key changes, such as WATCH, client-side caching or keyspace notifications. */
 export interface KeyChangeListener {
@@ -53,14 +54,6 @@ export interface AwaitedKeys {
   allChanged(): void;
 }
 
-/** Blocked writes, such as BLPOP, whose wait queues (lines) are replicated. */
-export interface AwaitedLines extends AwaitedKeys {
-  /** A stream's or group's last ID was set, which may change the entries that are new to a group. This alone serves no client. */
-  lastIdSet(buffer: Uint8Array, start: number, end: number, database: number): void;
-  /** The number of keys whose queues are served next. Lowering it forgets the keys that were added last. */
-  readyCount: number;
-}
-
 /** Blocked reads, which are local to this node. */
 export interface AwaitedReads extends AwaitedKeys {
   /** An awaited key has changed, and some of its blocked readers have not been checked since. */
@@ -72,11 +65,24 @@ export interface AwaitedReads extends AwaitedKeys {
 /** Destroying a consumer group does not count as a change of the key, but must wake the group's blocked consumers. */
 const GROUP_IS_GONE = "xgroup-destroy";
 
+/** A notification of a request that may still be rolled back. */
+interface HeldEvent {
+  readonly key: string;
+  readonly kind: KeyEvent;
+  readonly event: string;
+  readonly database: number;
+  readonly isChange: boolean;
+}
+
+/** The memory of a held event besides its key. */
+export const HELD_EVENT_BYTES = 96;
+
 export class KeyChanges implements KeyObserver {
   /** Supplies the database of the running command. */
   readonly #place: { readonly database: number };
   changeListener: KeyChangeListener | null = null;
-  waiting: AwaitedLines | null = null;
+  /** Blocked writes, such as BLPOP, whose wait queues are replicated. */
+  waiting: WaitingService | null = null;
   reads: AwaitedReads | null = null;
   /** Part of the replicated state from the feature level that introduces WATCH. */
   readonly stamps: ChangeStamps = new ChangeStamps();
@@ -90,7 +96,8 @@ export class KeyChanges implements KeyObserver {
   changedKeys: ChangedKey[] | null = null;
   #expiredCount = 0;
   readonly #journal: Journal;
-  readonly #held: HeldEvents;
+  /** Consecutive held events share one effect of the journal. */
+  #held: { readonly events: HeldEvent[]; readonly effect: () => void } | null = null;
   /** The counts that a rollback restores. */
   #readyBefore = 0;
   #expiredBefore = 0;
@@ -99,10 +106,6 @@ export class KeyChanges implements KeyObserver {
   constructor(keyspace: { readonly database: number; readonly journal: Journal }) {
     this.#place = keyspace;
     this.#journal = keyspace.journal;
-    this.#held = new HeldEvents(keyspace.journal, (key, kind, event, database, isChange) => {
-      if (isChange) this.changeListener?.keyChanged(key, 0, key.length, kind, database);
-      this.changeListener?.keyEvent(key, 0, key.length, kind, event, database);
-    });
   }
 
   /** A request that can be rolled back begins. */
@@ -116,14 +119,14 @@ export class KeyChanges implements KeyObserver {
 
   commit(): void {
     this.stamps.commit();
-    this.#held.forget();
+    this.#held = null;
   }
 
   rollBack(): void {
     this.stamps.rollBack();
     this.feed?.rollBack();
     if (this.waiting !== null) this.waiting.readyCount = this.#readyBefore;
-    this.#held.forget();
+    this.#held = null;
     this.#expiredCount = this.#expiredBefore;
     this.changedKeys?.splice(this.#changedBefore);
   }
@@ -145,7 +148,7 @@ export class KeyChanges implements KeyObserver {
     if (journal.isOpen) journal.copiedBytes += HELD_EVENT_BYTES + end - start;
     if (changeListener === null || !changeListener.listens) return;
     if (journal.holdsEffects)
-      return this.#held.add(buffer, start, end, { kind, event, database, isChange: true });
+      return this.#hold(buffer, start, end, { kind, event, database, isChange: true });
     changeListener.keyChanged(buffer, start, end, kind, database);
     changeListener.keyEvent(buffer, start, end, kind, event, database);
   }
@@ -162,7 +165,7 @@ export class KeyChanges implements KeyObserver {
       waiting?.lastIdSet(buffer, start, end, database);
     if (changeListener === null || !changeListener.listens) return;
     if (this.#journal.holdsEffects)
-      this.#held.add(buffer, start, end, { kind, event, database, isChange: false });
+      this.#hold(buffer, start, end, { kind, event, database, isChange: false });
     else changeListener.keyEvent(buffer, start, end, kind, event, database);
   }
 
@@ -177,9 +180,30 @@ export class KeyChanges implements KeyObserver {
     if (changeListener === null || !changeListener.listens) return;
     const kind = KeyEvent.Transferred;
     if (this.#journal.holdsEffects)
-      return this.#held.add(buffer, start, end, { kind, event, database: 0, isChange: true });
+      return this.#hold(buffer, start, end, { kind, event, database: 0, isChange: true });
     changeListener.keyChanged(buffer, start, end, kind, 0);
     changeListener.keyEvent(buffer, start, end, kind, event, 0);
+  }
+
+  /** Delays a notification until the request commits. */
+  #hold(buffer: Uint8Array, start: number, end: number, rest: Omit<HeldEvent, "key">): void {
+    if (this.#held === null || !this.#journal.isLastEffect(this.#held.effect)) this.#beginHolding();
+    const { kind, event, database, isChange } = rest;
+    const key = byteString(buffer, start, end);
+    this.#held!.events.push({ key, kind, event, database, isChange });
+  }
+
+  #beginHolding(): void {
+    const events: HeldEvent[] = [];
+    const effect = (): void => {
+      for (const { key: name, kind, event, database, isChange } of events) {
+        const key = Buffer.from(name, "latin1");
+        if (isChange) this.changeListener?.keyChanged(key, 0, key.length, kind, database);
+        this.changeListener?.keyEvent(key, 0, key.length, kind, event, database);
+      }
+    };
+    this.#held = { events, effect };
+    this.#journal.afterCommit(effect);
   }
 
   keyMade(buffer: Uint8Array, start: number, end: number): void {

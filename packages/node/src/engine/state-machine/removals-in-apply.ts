@@ -6,23 +6,12 @@ import type { Keyspace } from "@ferrite/storage";
 import type { EvictionPolicy } from "../commands/setting-declarations.ts";
 import { isVolatileOnly } from "../commands/memory-refusals.ts";
 import { KeyEvent } from "../commands/key-event.ts";
-import type { ApplyListener } from "./apply-listener.ts";
 import { BatchKind, type BatchReader } from "./batch.ts";
-import type { ClusterSettings } from "./cluster-settings.ts";
-import type { ImportTable } from "./import-table.ts";
 import type { KeyChanges } from "./key-changes.ts";
-import { SlotState, type ShardState } from "../shards/shard-state.ts";
+import { SlotState } from "../shards/shard-state.ts";
 import { slotOf } from "../shards/slots.ts";
-
-interface RemovalParts {
-  readonly keyspace: Keyspace;
-  readonly changes: KeyChanges;
-  readonly shards: ShardState;
-  readonly settings: ClusterSettings;
-  readonly imports: ImportTable;
-  readonly timeMs: number;
-  readonly expiryTimeMs: number;
-}
+import type { BegunEntry } from "./begun-entry.ts";
+import type { StateMachine } from "./state-machine.ts";
 
 /** How far an expiry entry has come, and how a step of it runs so that it can wait for the disk. */
 interface ExpiryProgress {
@@ -31,26 +20,26 @@ interface ExpiryProgress {
 }
 
 /** Applies a batch of kind "expiry" or "eviction" from the reader's position on. @throws ValueAwaited */
-export function applyRemovals(
-  parts: RemovalParts,
-  reader: BatchReader,
-  listener: ApplyListener,
-  progress: ExpiryProgress,
-): void {
-  const { keyspace, changes, shards, timeMs } = parts;
-  const { maxMemoryPolicy: policy } = parts.settings.current;
+export function applyRemovals(machine: StateMachine, begun: BegunEntry): void {
+  const { keyspace, changes, shards, timeMs, reader, listener } = machine;
+  const progress = {
+    begun,
+    attempt: (step: () => void) => machine.atomic.attempt(machine.context, step),
+  };
+  const { maxMemoryPolicy: policy } = machine.settings.current;
   const isExpiry = reader.kind === BatchKind.Expiry;
   let evicted = 0;
   keyspace.database = reader.database;
   listener.removing?.(isExpiry ? "expire-cycle" : "eviction-cycle");
   try {
-    if (isExpiry) applyExpiry(keyspace, reader, { timeMs: parts.expiryTimeMs, changes }, progress);
+    if (isExpiry)
+      applyExpiry(keyspace, reader, { timeMs: machine.expiryTimeMs, changes }, progress);
     else evicted = applyEviction(keyspace, reader, { policy, timeMs, changes, shards });
   } finally {
     listener.removing?.(null);
   }
   keyspace.database = 0;
-  parts.imports.countEvicted(evicted);
+  machine.imports.countEvicted(evicted);
   if (evicted > 0) listener.evicted?.(evicted);
 }
 
@@ -84,18 +73,9 @@ export function applyExpiry(
 export function applyEviction(
   keyspace: Keyspace,
   reader: BatchReader,
-  {
-    policy,
-    timeMs,
-    changes,
-    shards,
-  }: {
-    readonly policy: EvictionPolicy;
-    readonly timeMs: number;
-    readonly changes: KeyChanges;
-    readonly shards: ShardState;
-  },
+  parts: Pick<StateMachine, "timeMs" | "changes" | "shards"> & { readonly policy: EvictionPolicy },
 ): number {
+  const { policy, timeMs, changes, shards } = parts;
   let removed = 0;
   keyspace.makeRoom();
   while (reader.next()) {

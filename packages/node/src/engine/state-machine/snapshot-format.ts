@@ -8,10 +8,25 @@ import {
   encodeMessagePack,
   type InvalidKey,
   type Keyspace,
+  type ColdRecord,
 } from "@ferrite/storage";
 import { isAnchor, type AnchorRecord } from "./anchors.ts";
-import { ReplicaError } from "./errors.ts";
-import type { StateHeader } from "./state-header.ts";
+import { ReplicaError, checkLevel } from "./errors.ts";
+import type { UserTableRecord } from "@ferrite/acl";
+import type { ComputationRecord } from "../commands/computations.ts";
+import type { MembersSnapshot } from "../membership/member-writes.ts";
+import type { ChangeStampsRecord } from "./change-stamps.ts";
+import type { ClusterSettingsRecord } from "./cluster-settings.ts";
+import { ChangeFeed, type FeedRecord } from "./feed/change-feed.ts";
+import type { RunningImport } from "./imports-in-apply.ts";
+import type { ScriptsRecord } from "./scripts/scripts.ts";
+import type { Sessions } from "./sessions.ts";
+import type { SubscribersRecord } from "./subscriber-table.ts";
+import type { WaitingClientsRecord } from "./waiting-clients.ts";
+import type { SearchIndexesRecord } from "../commands/search-indexes.ts";
+import type { ShardRecord } from "../shards/shard-state.ts";
+import { tracksChanges } from "../replay/level-rules.ts";
+import type { StateMachine } from "./state-machine.ts";
 
 /** The format of the first versions, which is still written while the cluster is at feature level 0. */
 const FORMAT = 2;
@@ -47,9 +62,7 @@ export class SnapshotHeaderReader {
     const head = Buffer.concat(this.#pieces);
     this.#pieces = [head];
     const length = head.readUInt32LE(0);
-    if (length > SNAPSHOT_HEADER_BYTES_MAX) {
-      throw new ReplicaError("BAD_SNAPSHOT", `the snapshot's header claims ${length} bytes`);
-    }
+    if (length > SNAPSHOT_HEADER_BYTES_MAX) throw badHeader(`claims ${length} bytes`);
     this.#wantedBytes = 4 + length;
     if (head.length < this.#wantedBytes) return null;
     const header = checkHeader(decodeMessagePack(head.subarray(4, 4 + length)));
@@ -91,65 +104,189 @@ export class SnapshotReader {
   }
 }
 
+/** Each of these is validated by the module that restores it (`restoreParts`). */
+const OPTIONAL_PARTS = (
+  "members settings waiting scripts subscribers computations searchIndexes imports shard cold " +
+  "feed hashSeed changes"
+).split(" ") as (keyof StateHeader)[];
+
 function checkHeader(value: unknown): StateHeader {
   const header = value as Partial<StateHeader & { format: number }> | null;
   const format = typeof header === "object" ? header?.format : undefined;
   if (header === null || (format !== FORMAT && format !== FORMAT_WITH_MEMBERS)) {
-    throw new ReplicaError(
-      "BAD_SNAPSHOT",
-      "the snapshot's header has a format this version does not know; run the version that wrote it",
-    );
+    throw badHeader("has a format this version does not know; run the version that wrote it");
   }
-  const { sessions, timeMs, users, anchors, members, settings, hashSeed, auditNameKey } = header;
-  const { waiting, scripts, computations, searchIndexes, shard, changes, cold } = header;
-  if (!Array.isArray(sessions) || typeof timeMs !== "number" || !Number.isFinite(timeMs)) {
-    throw new ReplicaError("BAD_SNAPSHOT", "the snapshot's header lacks sessions or time");
-  }
-  for (const record of sessions as unknown[]) {
-    if (
-      !Array.isArray(record) ||
-      typeof record[0] !== "string" ||
-      !Number.isSafeInteger(record[1]) ||
-      !Number.isSafeInteger(record[2])
-    ) {
-      throw new ReplicaError("BAD_SNAPSHOT", "the snapshot's header holds a session that is none");
-    }
-  }
-  if (typeof users !== "object" || users === null) {
-    throw new ReplicaError("BAD_SNAPSHOT", "the snapshot's header lacks the users");
-  }
-  if (hashSeed !== undefined && !(Number.isSafeInteger(hashSeed) && hashSeed >= 0)) {
-    throw new ReplicaError("BAD_SNAPSHOT", "the snapshot's header holds a seed that is none");
-  }
-  const parts = { sessions, timeMs, users, anchors: checkAnchors(anchors) };
-  // Each optional part is validated by the module that restores it (see `restoreParts` in state-header.ts).
+  const { sessions, timeMs, users, anchors, hashSeed, auditNameKey } = header;
+  if (!Array.isArray(sessions) || typeof timeMs !== "number" || !Number.isFinite(timeMs))
+    throw badHeader("lacks sessions or time");
+  if (!sessions.every(isSessionRecord)) throw badHeader("holds a session that is none");
+  if (typeof users !== "object" || users === null) throw badHeader("lacks the users");
+  if (hashSeed !== undefined && !(Number.isSafeInteger(hashSeed) && hashSeed >= 0))
+    throw badHeader("holds a seed that is none");
+  if (!Array.isArray(anchors) || !anchors.every(isAnchorRecord))
+    throw badHeader("holds an anchor that is none");
+  const optional = OPTIONAL_PARTS.filter((name) => header[name] !== undefined);
   return {
-    ...parts,
+    sessions,
+    timeMs,
+    users,
+    anchors,
     ...(typeof auditNameKey === "string" ? { auditNameKey } : {}),
-    ...(members === undefined ? {} : { members }),
-    ...(settings === undefined ? {} : { settings }),
-    ...(waiting === undefined ? {} : { waiting }),
-    ...(scripts === undefined ? {} : { scripts }),
-    ...(header.subscribers === undefined ? {} : { subscribers: header.subscribers }),
-    ...(computations === undefined ? {} : { computations }),
-    ...(searchIndexes === undefined ? {} : { searchIndexes }),
-    ...(header.imports === undefined ? {} : { imports: header.imports }),
-    ...(shard === undefined ? {} : { shard }),
-    ...(cold === undefined ? {} : { cold }),
-    ...(header.feed === undefined ? {} : { feed: header.feed }),
-    ...(hashSeed === undefined ? {} : { hashSeed }),
-    ...(changes === undefined ? {} : { changes }),
+    ...Object.fromEntries(optional.map((name) => [name, header[name]])),
   };
 }
 
-function checkAnchors(value: unknown): readonly AnchorRecord[] {
-  const isRecord = (record: unknown): boolean => {
-    if (!Array.isArray(record) || record.length !== 3) return false;
-    const [nodeId, sequence, head] = record as [unknown, number, string];
-    return typeof nodeId === "string" && isAnchor({ sequence, head });
+function isSessionRecord(record: unknown): boolean {
+  if (!Array.isArray(record) || typeof record[0] !== "string") return false;
+  return Number.isSafeInteger(record[1]) && Number.isSafeInteger(record[2]);
+}
+
+function isAnchorRecord(record: unknown): boolean {
+  if (!Array.isArray(record) || record.length !== 3) return false;
+  const [nodeId, sequence, head] = record as [unknown, number, string];
+  return typeof nodeId === "string" && isAnchor({ sequence, head });
+}
+
+function badHeader(fault: string): ReplicaError {
+  return new ReplicaError("BAD_SNAPSHOT", `the snapshot's header ${fault}`);
+}
+
+// The replicated state outside the keyspace's records, in its snapshot form and as a hash.
+
+export interface StateHeader {
+  readonly sessions: ReturnType<Sessions["records"]>;
+  readonly timeMs: number;
+  readonly users: UserTableRecord;
+  readonly anchors: readonly AnchorRecord[];
+  /** See `Anchors.nameKey`. */
+  readonly auditNameKey?: string;
+  /** Absent in snapshots of versions without a members table. */
+  readonly members?: MembersSnapshot;
+  /** Absent until settings are committed. */
+  readonly settings?: ClusterSettingsRecord;
+  /** Blocked clients. Absent until the first client has blocked. */
+  readonly waiting?: WaitingClientsRecord;
+  /** Absent if there are no scripts or functions. */
+  readonly scripts?: ScriptsRecord;
+  /** Absent if no node has subscribers. */
+  readonly subscribers?: SubscribersRecord;
+  /** The keyspace's hash seed, which determines the order of large collections. Absent in snapshots of earlier versions. */
+  readonly hashSeed?: number;
+  /** Locks of clients that are computing a missing cache value. Absent if there are none. */
+  readonly computations?: readonly ComputationRecord[];
+  /** Absent if there are no indexes. */
+  readonly searchIndexes?: SearchIndexesRecord;
+  /** Absent if no import is running. */
+  readonly imports?: readonly RunningImport[];
+  /** Absent in an unsharded cluster. */
+  readonly shard?: ShardRecord;
+  /** The segments of cold values. Absent until tiering is used. */
+  readonly cold?: ColdRecord;
+  /** The position of the stream for Redis replicas. Absent while there is none. */
+  readonly feed?: FeedRecord;
+  /** When keys changed last, for WATCH. Absent in snapshots of the first release. */
+  readonly changes?: ChangeStampsRecord;
+}
+
+export function headerOf(parts: StateMachine): StateHeader {
+  const header: { [Part in keyof StateHeader]: StateHeader[Part] | null | undefined } = {
+    sessions: parts.sessions.records(),
+    timeMs: parts.timeMs,
+    users: parts.users.record(),
+    anchors: parts.anchors.records(),
+    auditNameKey: parts.anchors.nameKey,
+    members: parts.members.record(),
+    settings: parts.settings.record(),
+    waiting: parts.waiting.clients.record(),
+    scripts: parts.scripts.record(),
+    subscribers: parts.scripts.subscribers.record(),
+    computations: parts.computations.record(),
+    searchIndexes: parts.searchIndexes.record(),
+    imports: parts.imports.record(),
+    shard: parts.shards.record,
+    cold: parts.keyspace.cold.segments.record(),
+    feed: parts.changes.feed?.record(),
+    hashSeed: parts.keyspace.hashSeed,
+    changes: parts.changes.stamps.record(),
   };
-  if (!Array.isArray(value) || !value.every(isRecord)) {
-    throw new ReplicaError("BAD_SNAPSHOT", "the snapshot's header holds an anchor that is none");
+  const present = Object.entries(header).filter(([, part]) => part !== null && part !== undefined);
+  return Object.fromEntries(present) as unknown as StateHeader;
+}
+
+/**
+ * Restores everything in the header except the time.
+ * @throws ReplicaError BAD_SNAPSHOT if a part is unreadable or needs a higher feature level
+ */
+export function restoreParts(parts: StateMachine, header: StateHeader): void {
+  readable("users", () => parts.users.restore(header.users));
+  readable("members", () => parts.members.restore(header.members));
+  readable("settings", () => parts.settings.restore(header.settings ?? null));
+  readable("changes", () => parts.changes.stamps.restore(header.changes ?? null));
+  readable("waiting clients", () => parts.waiting.clients.restore(header.waiting ?? null));
+  readable("scripts", () => parts.scripts.restore(header.scripts ?? null));
+  readable("subscribers", () => parts.scripts.subscribers.restore(header.subscribers ?? null));
+  readable("computations", () => parts.computations.restore(header.computations ?? null));
+  readable("search indexes", () => parts.searchIndexes.restore(header.searchIndexes ?? null));
+  readable("imports", () => parts.imports.restore(header.imports ?? null));
+  readable("slots", () => parts.shards.restore(header.shard ?? null));
+  readable("cold segments", () => parts.keyspace.cold.segments.restore(header.cold ?? null));
+  readable("position of the replication stream", () => {
+    const { feed } = header;
+    parts.changes.feed = feed
+      ? new ChangeFeed(feed, parts.keyspace, parts.scripts.libraries)
+      : null;
+  });
+  const { level, levelVersion: version } = parts.members;
+  checkLevel({ level, version }, parts.supportedLevel, "BAD_SNAPSHOT");
+  if (header.hashSeed !== undefined) parts.keyspace.hashSeed = header.hashSeed;
+  parts.sessions.restore(header.sessions);
+  parts.anchors.restore(header.anchors);
+  parts.anchors.nameKey = header.auditNameKey;
+}
+
+export function partsHash(parts: StateMachine): string {
+  const named = (name: string, part: unknown): unknown => (part === null ? null : { [name]: part });
+  const all = [
+    parts.sessions.records(),
+    parts.anchors.records(),
+    parts.members.record(),
+    parts.settings.record(),
+    tracksChanges(parts.members.level) ? parts.changes.stamps.digest() : null,
+    parts.waiting.clients.record(),
+    parts.scripts.digest(),
+    named("subscribers", parts.scripts.subscribersDigest()),
+    parts.computations.record(),
+    named("searchIndexes", parts.searchIndexes.digest()),
+    named("imports", parts.imports.record()),
+    named("shard", parts.shards.record),
+    named("cold", parts.keyspace.cold.segments.digest()),
+    named("feed", parts.changes.feed?.record() ?? null),
+  ];
+  // Empty parts are omitted, so that the hash matches that of versions without them.
+  const small = canonicalJson(all.filter((part) => part !== null));
+  return `${parts.timeMs}-${parts.users.stateHash()}-${small}`;
+}
+
+/** @throws ReplicaError BAD_SNAPSHOT, wrapping any error from `restore` */
+function readable(what: string, restore: () => void): void {
+  try {
+    restore();
+  } catch (error) {
+    const reason = (error as Error).message;
+    throw new ReplicaError("BAD_SNAPSHOT", `the ${what} in the snapshot: ${reason}`, {
+      cause: error,
+    });
   }
-  return value as readonly AnchorRecord[];
+}
+
+/**
+ * JSON with object fields sorted by name, so that equal values give equal text. The insertion order may differ between a node that applied
+ * the log and one that restored a snapshot.
+ */
+export function canonicalJson(value: unknown): string {
+  return JSON.stringify(value, (_name, part: unknown) => {
+    if (part === null || typeof part !== "object" || Array.isArray(part)) return part;
+    const fields = Object.entries(part);
+    return Object.fromEntries(fields.sort(([left], [right]) => (left < right ? -1 : 1)));
+  });
 }

@@ -19,7 +19,11 @@ import {
   type KeyspaceApi,
   type PageRange,
 } from "@ferrite/storage";
-import type { BatchReader } from "./batch.ts";
+import { BatchKind, CEILING_UNIT_BYTES, type BatchReader } from "./batch.ts";
+import { withDatabase } from "../commands/arguments/database.ts";
+import { dataBytesBelow, maxMemoryOf } from "./budget/budget.ts";
+import { unreadableEntry } from "./errors.ts";
+import type { StateMachine } from "./state-machine.ts";
 
 const PARAMETER_BYTES = 5;
 const COMPACTS = 1;
@@ -28,6 +32,7 @@ const HAS_PARTS = 4;
 const PROMOTES = 8;
 const NUMBER_BYTES = 6;
 const PART_BYTES = 2 * NUMBER_BYTES;
+const ALL_PAGES: PageRange = { from: 0, to: Infinity };
 
 export const SEGMENT_BYTES_MIN: number = 4 * 1024;
 /** Every snapshot's header holds the open segment. */
@@ -45,13 +50,8 @@ export interface SpillParameters {
   readonly promotes?: boolean;
 }
 
-export function spillRecord({
-  segmentBytes,
-  compacts,
-  isExhausted,
-  hasParts,
-  promotes,
-}: SpillParameters): Buffer {
+export function spillRecord(parameters: SpillParameters): Buffer {
+  const { segmentBytes, compacts, isExhausted, hasParts, promotes } = parameters;
   const record = Buffer.alloc(PARAMETER_BYTES);
   record.writeUInt32LE(segmentBytes);
   record[4] =
@@ -100,11 +100,8 @@ function readPart(
   const from = buffer.readUIntLE(recordStart, NUMBER_BYTES);
   const to = buffer.readUIntLE(recordStart + NUMBER_BYTES, NUMBER_BYTES);
   const isPage = compacts && from !== 0;
-  return {
-    from,
-    to,
-    ref: isPage ? 0 : keyspace.find(buffer, recordStart + PART_BYTES, recordEnd, 0),
-  };
+  const ref = isPage ? 0 : keyspace.find(buffer, recordStart + PART_BYTES, recordEnd, 0);
+  return { from, to, ref };
 }
 
 /** The value or page that the current record of a compaction will read, if any. The batch's database must be selected. */
@@ -117,18 +114,24 @@ export function compactedPlace(
   return ref === 0 ? keyspace.cold.pages.placeOf(from) : keyspace.cold.placeOf(ref);
 }
 
+export function applySpillEntry(machine: StateMachine, index: number): void {
+  const { keyspace, reader } = machine;
+  const parameters = readSpillParameters(reader);
+  if (parameters === null) throw unreadableEntry(index, "parameters");
+  keyspace.database = reader.database;
+  (parameters.promotes ? applyPromotion : applySpill)(machine, parameters);
+  keyspace.database = 0;
+}
+
 /**
  * Moves the values and pages of the reader's remaining records. Each is checked again, because it may have changed since the leader
  * chose it. Expired keys move too, so that they cannot keep a segment alive.
  */
-export function applySpill(
-  keyspace: Keyspace,
-  reader: BatchReader,
+function applySpill(
+  { keyspace, reader, settings }: StateMachine,
   parameters: SpillParameters,
-  maxDiskBytes: number,
-  timeMs: number,
 ): void {
-  if (parameters.promotes) return applyPromotion(keyspace, reader, parameters, timeMs);
+  const { maxDiskBytes } = settings.current;
   const { segmentBytes, compacts, isExhausted } = parameters;
   const { cold } = keyspace;
   while (reader.next()) {
@@ -149,10 +152,8 @@ export function applySpill(
 }
 
 function applyPromotion(
-  keyspace: Keyspace,
-  reader: BatchReader,
+  { keyspace, reader, timeMs }: StateMachine,
   parameters: SpillParameters,
-  timeMs: number,
 ): void {
   let leftBytes = parameters.segmentBytes;
   while (reader.next()) {
@@ -171,7 +172,6 @@ export interface ChangedKey {
 }
 
 const DEBUG_SEGMENT_BYTES = 64 * 1024;
-const ALL_PAGES: PageRange = { from: 0, to: Infinity };
 
 /** Implements `debug-spill-bytes`, and empties `keys`. */
 export function spillChanged(keyspace: Keyspace, keys: ChangedKey[], bytesMin: number): void {
@@ -186,4 +186,62 @@ export function spillChanged(keyspace: Keyspace, keys: ChangedKey[], bytesMin: n
       cold.pages.spill(ref, ALL_PAGES, { bytesMin, bytesMax: Infinity }, DEBUG_SEGMENT_BYTES);
   }
   keyspace.database = 0;
+}
+
+// Keeps writes from filling the memory with cold data. A write that modifies a cold value or page makes it resident, and most such
+// writes must work when memory is full, because they remove data. So apply moves the result back to disk instead of refusing them.
+
+/** A segment has about the size that the leader would choose, which is a 64th of `maxmemory`. */
+const SEGMENT_PART = 1 / 64;
+/** A value that has grown more than this has been replaced by other data, which moves only within the quota. */
+const GROWTH_FACTOR_MAX = 4;
+
+/**
+ * The size of the data above which values return to disk. A batch's ceiling is rounded down to 16 MiB. While the leader can make room,
+ * the result is rounded up again, so that the ends of a queue stay in memory while it is drained. Otherwise it leaves room for other writes.
+ */
+function dataBytesMax({ kind, memoryCeilingBytes }: BatchReader, canMove: boolean): number {
+  // No client uses a hash when its fields expire.
+  if (kind === BatchKind.Expiry) return 0;
+  return canMove
+    ? maxMemoryOf(memoryCeilingBytes + CEILING_UNIT_BYTES)
+    : dataBytesBelow(memoryCeilingBytes);
+}
+
+/** Called after each record, and at the end of an entry. The quota does not apply, because these values have just counted towards it. */
+export function returnToDisk(machine: StateMachine): void {
+  if (machine.keyspace.cold.returns.warmed.size > 0) returnWarmed(machine);
+}
+
+function returnWarmed({ keyspace, settings, reader }: StateMachine): void {
+  const { cold, sizes } = keyspace;
+  const names = [...cold.returns.warmed.values()];
+  cold.returns.warmed.clear();
+  const { totalBytes } = sizes;
+  const { isExhausted, liveBytes } = cold.segments;
+  const canMove = !isExhausted && liveBytes < settings.current.maxDiskBytes;
+  cold.returns.areGoingBack = cold.movesPages && totalBytes > dataBytesMax(reader, canMove);
+  if (!cold.returns.areGoingBack) return;
+  const segmentBytes = Math.min(
+    Math.max(Math.floor(totalBytes * SEGMENT_PART), SEGMENT_BYTES_MIN),
+    SEGMENT_BYTES_MAX,
+  );
+  for (const { page, key, database, coldBytes } of names) {
+    keyspace.makeRoom(false);
+    if (page !== 0) {
+      if (cold.returns.residentPageBytes(page) >= COLD_VALUE_BYTES_MIN)
+        cold.pages.relocate(page, segmentBytes);
+      continue;
+    }
+    withDatabase(keyspace, database, () => {
+      const ref = keyspace.find(key, 0, key.length, 0);
+      if (ref === 0) return;
+      const bytesMax = coldBytes * GROWTH_FACTOR_MAX;
+      if (keyspace.sizes.sampledBytes(ref, true) - key.length > bytesMax) return;
+      const limits = { bytesMin: COLD_VALUE_BYTES_MIN, bytesMax };
+      if (cold.isEligible(ref)) cold.spill(ref, segmentBytes);
+      // The write may have converted a packed collection into pages.
+      else cold.pages.spill(ref, ALL_PAGES, limits, segmentBytes);
+    });
+  }
 }

@@ -58,8 +58,7 @@ export class SubscriberTable implements SubscribersView {
       return "ERR the subscriber counts have changed";
     if (base === "" || version === "") this.drop(name);
     if (version === "") return 0;
-    const source = this.#sources.get(name) ?? newSource();
-    this.#sources.set(name, source);
+    const source = this.#sources.getOrInsertComputed(name, newSource);
     source.version = version;
     let leftOut = 0;
     for (let at = 3; at < words.length; at += 3) {

@@ -2,37 +2,23 @@
  * Applies EXEC. The commands run with nothing between them, or not at all if a watched key has changed. That verdict depends only on
  * replicated state: the change stamps and whether the keys exist.
  */
-import type { Keyspace } from "@ferrite/storage";
 import { selectedDatabase } from "../commands/arguments/database.ts";
 import { lateDenialText } from "../commands/denial.ts";
 import type { RunnableCommand } from "../commands/command.ts";
 import type { Argv } from "../resp/argv.ts";
 import type { ApplyContext } from "./apply-context.ts";
-import type { ApplyListener } from "./apply-listener.ts";
-import type { BatchReader } from "./batch.ts";
-import type { ChangeStamps } from "./change-stamps.ts";
-import type { CommandsInApply } from "./commands-in-apply.ts";
 import { TransactionReader } from "./transaction-record.ts";
-import type { WriteCheck } from "./write-check.ts";
-import type { WriteClient, WriteLookup } from "./write-client.ts";
-import { admitRead, transactionRefusal } from "./budget/transaction-cost.ts";
-import type { AtomicRequests } from "./atomic-requests.ts";
+import type { WriteClient } from "./write-client.ts";
+import { admitRead, transactionRefusal } from "./budget/budget.ts";
 import { LEVEL_0_4 } from "../feature-level.ts";
 import { SilentReply } from "../resp/silent-reply.ts";
-import type { ShardState } from "../shards/shard-state.ts";
 import { refuseSlot, slotOfTransaction, slotRefusal } from "./slot-check.ts";
+import type { StateMachine } from "./state-machine.ts";
 
-export interface TransactionsInApplyParts {
-  readonly keyspace: Keyspace;
-  readonly stamps: ChangeStamps;
-  readonly lookup: WriteLookup;
-  readonly commands: CommandsInApply;
-  readonly check: WriteCheck;
-  readonly atomic: AtomicRequests;
-  readonly shards: ShardState;
-  /** Positioned at the record being applied. */
-  readonly reader: BatchReader;
-}
+export type TransactionsInApplyParts = Pick<
+  StateMachine,
+  "keyspace" | "changes" | "table" | "commands" | "check" | "atomic" | "shards" | "reader"
+>;
 
 export class TransactionsInApply {
   readonly #parts: TransactionsInApplyParts;
@@ -45,23 +31,18 @@ export class TransactionsInApply {
     this.#parts = parts;
   }
 
-  /** Runs the current record and replies to `context.reply`. */
-  run(context: ApplyContext, listener: ApplyListener, client: WriteClient | undefined): void {
-    const { keyspace } = this.#parts;
-    this.#run(context, listener, client);
-    keyspace.database = 0;
-  }
-
-  #run(context: ApplyContext, listener: ApplyListener, client: WriteClient | undefined): void {
-    const { keyspace, reader, lookup, shards } = this.#parts;
+  /** Runs the current record and replies to `context.reply`. The caller selects database 0 afterwards. */
+  run(context: ApplyContext, client: WriteClient | undefined): void {
+    const { keyspace, reader, table, shards } = this.#parts;
+    const { buffer, recordStart, recordEnd } = reader;
     const { reply, nowMs } = context;
     const transaction = this.#transaction;
     const asker = this.#asker;
-    if (!transaction.open(reader.buffer, reader.recordStart, reader.recordEnd)) {
+    if (!transaction.open(buffer, recordStart, recordEnd)) {
       return reply.error("ERR Protocol error: the record is not a transaction");
     }
     if (shards.isSharded) {
-      const slot = slotOfTransaction(lookup, reader.buffer, reader.recordStart, reader.recordEnd);
+      const slot = slotOfTransaction(table, buffer, recordStart, recordEnd);
       const misplaced = slotRefusal(shards, slot);
       if (misplaced !== null) return refuseSlot(misplaced, reply, client, reader);
     }
@@ -72,31 +53,21 @@ export class TransactionsInApply {
     context.versionMark = transaction.versionMark;
     context.renames = transaction.renames;
     context.lacksMemory = transaction.lacksMemory;
-    if (context.featureLevel >= LEVEL_0_4) return this.#runAtomically(context, listener, client);
-    const refusal = transactionRefusal(
-      context,
-      lookup,
-      reader.buffer,
-      reader.recordStart,
-      reader.recordEnd,
-    );
+    if (context.featureLevel >= LEVEL_0_4) return this.#runAtomically(context, client);
+    const refusal = transactionRefusal(context, table, buffer, recordStart, recordEnd);
     if (refusal !== null) return reply.error(refusal);
-    this.#runCommands(context, listener, client);
+    this.#runCommands(context, client);
   }
 
-  #runAtomically(
-    context: ApplyContext,
-    listener: ApplyListener,
-    client: WriteClient | undefined,
-  ): void {
+  #runAtomically(context: ApplyContext, client: WriteClient | undefined): void {
     const { atomic, reader } = this.#parts;
     const { reply } = context;
     const rehearses = client?.rehearsesTransaction === true;
     try {
-      if (rehearses) this.#rehearse(context, listener);
+      if (rehearses) this.#rehearse(context);
       atomic.begin(context, rehearses);
       context.budget!.beginTransaction(reader.recordEnd - reader.recordStart);
-      this.#runCommands(context, listener, client);
+      this.#runCommands(context, client);
     } catch (error) {
       const reason = atomic.stop(context, error).replace(/^(?:ERR|OOM) /, "");
       context.reply = reply;
@@ -106,25 +77,21 @@ export class TransactionsInApply {
   }
 
   /** Runs the transaction as the other nodes do, and undoes it. If it throws, the journal is still open. */
-  #rehearse(context: ApplyContext, listener: ApplyListener): void {
+  #rehearse(context: ApplyContext): void {
     const { atomic, keyspace, reader } = this.#parts;
     const { reply } = context;
     context.reply = this.#silent;
     atomic.begin(context);
     context.budget!.beginTransaction(reader.recordEnd - reader.recordStart);
-    this.#runCommands(context, listener, undefined);
+    this.#runCommands(context, undefined);
     atomic.rewind(context);
     context.reply = reply;
     this.#transaction.open(reader.buffer, reader.recordStart, reader.recordEnd);
     keyspace.database = this.#transaction.database;
   }
 
-  #runCommands(
-    context: ApplyContext,
-    listener: ApplyListener,
-    client: WriteClient | undefined,
-  ): void {
-    const { keyspace, lookup, commands } = this.#parts;
+  #runCommands(context: ApplyContext, client: WriteClient | undefined): void {
+    const { keyspace, table, commands } = this.#parts;
     const { reply, argv, nowMs, budget } = context;
     const transaction = this.#transaction;
     const asker = this.#asker;
@@ -135,21 +102,21 @@ export class TransactionsInApply {
         reply.error("ERR Protocol error: the record is not a command");
         continue;
       }
-      const command = lookup.lookupWrite(argv);
+      const command = table.lookupWrite(argv);
       if (command === null) {
         // All nodes charge a read, so that a later write cannot delete what the client has failed to get.
-        if (keyspace.journal.isOpen) admitRead(budget!, lookup.lookup(argv), context);
+        if (keyspace.journal.isOpen) admitRead(budget!, table.lookup(argv), context);
         const selected = selectedDatabase(argv);
         if (selected !== null && this.#isAllowed(argv, nowMs)) keyspace.database = selected;
-        if (client === undefined && isPublish(lookup.lookup(argv))) this.#awaitMessage(context);
+        if (client === undefined && isPublish(table.lookup(argv))) this.#awaitMessage(context);
         // The command changes no replicated state, so only the client's node runs it.
         client?.runInTransaction?.(argv, nowMs, hasRead ? "next" : "first");
         this.#parts.atomic.checkRead();
-        hasRead ||= client !== undefined && lookup.lookup(argv)?.kind === "read";
+        hasRead ||= client !== undefined && table.lookup(argv)?.kind === "read";
         continue;
       }
       client?.writeInTransaction?.(command);
-      commands.runWrite(command, context, listener, client, asker);
+      commands.runWrite(command, context, client, asker);
     }
   }
 
@@ -160,14 +127,15 @@ export class TransactionsInApply {
 
   /** Whether the user may run this command. The client's node checks it too, and reaches the same verdict. */
   #isAllowed(argv: Argv, nowMs: number): boolean {
-    const { check, lookup } = this.#parts;
-    const command = lookup.resolve(argv);
+    const { check, table } = this.#parts;
+    const command = table.resolve(argv);
     return command !== null && check.refusal(this.#asker, nowMs, command, argv) === null;
   }
 
   /** Whether a watched key was modified or has expired. */
   #hasWatchedKeyChanged(nowMs: number): boolean {
-    const { keyspace, stamps, reader } = this.#parts;
+    const { keyspace, reader } = this.#parts;
+    const { stamps } = this.#parts.changes;
     const transaction = this.#transaction;
     const { buffer } = reader;
     while (transaction.nextWatched()) {

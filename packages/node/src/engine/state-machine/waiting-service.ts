@@ -8,7 +8,7 @@
  * before those of earlier waiters stays valid for CLAIM_STANDS_MS.
  */
 import { NameSet } from "../commands/registry/name-map.ts";
-import { DATABASES, ValueType, type Keyspace } from "@ferrite/storage";
+import { DATABASES, ValueType } from "@ferrite/storage";
 import type { WaitingWrite, WriteCommand } from "../commands/command.ts";
 import { databaseOfName, nameIn } from "../commands/arguments/database.ts";
 import {
@@ -22,37 +22,19 @@ import { Argv } from "../resp/argv.ts";
 import { byteString } from "../resp/byte-strings.ts";
 import { encodeRequest } from "../resp/multibulk.ts";
 import { SilentReply } from "../resp/silent-reply.ts";
-import type { ApplyContext } from "./apply-context.ts";
-import type { ApplyListener } from "./apply-listener.ts";
-import { SERVED_AT_ONCE_MIN, type ApplyTimeSlice } from "./apply-time-slice.ts";
-import { ValueAwaited, type AtomicRequests } from "./atomic-requests.ts";
-import type { BatchReader } from "./batch.ts";
+import { SERVED_AT_ONCE_MIN, type ApplyTimeSlice } from "./apply-listener.ts";
+import { ValueAwaited } from "./atomic-requests.ts";
 import { readCommandRecord } from "./command-record.ts";
-import type { CommandsInApply } from "./commands-in-apply.ts";
-import type { AwaitedLines } from "./key-changes.ts";
-import type { WriteLookup } from "./write-client.ts";
-import type { Waiter } from "./waiter.ts";
-import { WaitingClients } from "./waiting-clients.ts";
-import type { WaitingQueue } from "./waiting-queue.ts";
+import { WaitingClients, type Waiter, type WaitingQueue } from "./waiting-clients.ts";
+import { encodeInternalWrite, InternalWrite } from "./internal-writes.ts";
+import type { AwaitedKeys } from "./key-changes.ts";
+import type { StateMachine } from "./state-machine.ts";
 
 /** Claims from different nodes arrive in any order. An early claim waits this long, in log time, for those of earlier waiters. */
 export const CLAIM_STANDS_MS = 100;
 
 const TOO_MANY =
   "ERR too many clients wait for keys (WAITING_BYTES_MAX); this one was not served and does not wait";
-
-export interface ServiceParts {
-  readonly keyspace: Keyspace;
-  readonly lookup: WriteLookup;
-  readonly commands: CommandsInApply;
-  readonly atomic: AtomicRequests;
-  /** The record being applied. The context `asking` holds its arguments. */
-  readonly reader: BatchReader;
-  readonly asking: ApplyContext;
-  /** The context in which waiters' commands run. Its `argv` only aliases other argument lists. */
-  readonly serving: ApplyContext;
-  aclRevision(): number;
-}
 
 /** The log position at which waiters are served. `node` is the entry's origin, or "" for an entry of the leader itself. */
 export interface ServicePlace {
@@ -69,39 +51,39 @@ interface HeldQueue {
   readonly index: number;
 }
 
-export class WaitingService implements WaitQueues, AwaitedLines {
+export class WaitingService implements WaitQueues, AwaitedKeys {
   readonly clients: WaitingClients = new WaitingClients();
-  readonly #parts: ServiceParts;
+  readonly #machine: StateMachine;
   readonly #silent: SilentReply = new SilentReply();
   /** Keys that may have data for a waiter, in the order in which they became ready. */
   #ready = new NameSet();
   #serving: Generator<ValueAwaited | null> | null = null;
   #joined: Waiter | null = null;
 
-  constructor(parts: ServiceParts) {
-    this.#parts = parts;
+  constructor(machine: StateMachine) {
+    this.#machine = machine;
   }
 
   // ---- Clients that block -------------------------------------------------------------------------------------
 
   isTaken(index: number, queue: string): boolean {
     if (this.clients.count === 0) return false;
-    const { keyspace, asking } = this.#parts;
-    const key = nameIn(keyspace.database, asking.argv.latin1(index));
+    const { keyspace, context } = this.#machine;
+    const key = nameIn(keyspace.database, context.argv.latin1(index));
     return this.clients.queuesOf(key)?.has(queue) === true;
   }
 
   join(place: WaitTarget): void {
-    const { keyspace, reader, asking } = this.#parts;
+    const { keyspace, reader, context } = this.#machine;
     const waiter = this.clients.add({
       node: reader.originKey,
       userId: reader.recordUserId,
-      aclRevision: this.#parts.aclRevision(),
-      request: Buffer.from(reader.buffer.subarray(asking.commandStart, reader.recordEnd)),
+      aclRevision: this.#machine.users.revision,
+      request: Buffer.from(reader.buffer.subarray(context.commandStart, reader.recordEnd)),
       place,
       database: keyspace.database,
     });
-    if (waiter === null) return asking.reply.error(TOO_MANY);
+    if (waiter === null) return context.reply.error(TOO_MANY);
     this.#joined = waiter;
     // The keys may hold more elements than the earlier waiters will take.
     this.#look(waiter.keys);
@@ -120,6 +102,7 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     return this.clients.count > 0;
   }
 
+  /** The number of keys whose queues are served next. Lowering it forgets the keys that were added last. */
   get readyCount(): number {
     return this.#ready.size;
   }
@@ -143,8 +126,8 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     for (const queue of queues.values()) {
       if (event !== "xadd" || !queue.isSaturated) queue.settledIn = null;
     }
-    const { keyspace, asking } = this.#parts;
-    const ref = keyspace.find(buffer, start, end, asking.nowMs);
+    const { keyspace, context } = this.#machine;
+    const ref = keyspace.find(buffer, start, end, context.nowMs);
     const type = ref === 0 ? null : keyspace.type(ref);
     const isWanted =
       (type === ValueType.List && queues.has(LIST_QUEUE)) ||
@@ -154,6 +137,7 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     if (isWanted || queues.size > others) this.#ready.add(name);
   }
 
+  /** A stream's or group's last ID was set, which may change the entries that are new to a group. This alone serves no client. */
   lastIdSet(buffer: Uint8Array, start: number, end: number, database: number): void {
     this.#unsettle(nameIn(database, byteString(buffer, start, end)));
   }
@@ -175,9 +159,9 @@ export class WaitingService implements WaitQueues, AwaitedLines {
   }
 
   /** Serves as many waiters as `throttle` allows. One record can unblock thousands. @throws ValueAwaited, after which it can continue */
-  work(at: ServicePlace, listener: ApplyListener, throttle: ApplyTimeSlice | null): void {
+  work(at: ServicePlace, throttle: ApplyTimeSlice | null): void {
     if (this.#serving === null && this.#ready.size === 0) return;
-    const serving = (this.#serving ??= this.#serveReady(at, listener));
+    const serving = (this.#serving ??= this.#serveReady(at));
     let awaited: ValueAwaited | null = null;
     for (let count = 1; this.#serving !== null && awaited === null; count++) {
       const step = serving.next();
@@ -185,19 +169,19 @@ export class WaitingService implements WaitQueues, AwaitedLines {
       else if (step.value !== null) awaited = step.value;
       else if (count >= SERVED_AT_ONCE_MIN && throttle?.isOver() === true) break;
     }
-    this.#parts.keyspace.database = 0;
+    this.#machine.keyspace.database = 0;
     if (awaited !== null) throw awaited;
   }
 
   /** Yields after each client, and before one whose values are on disk. Serving one client may make another key ready, as BLMOVE does. */
-  *#serveReady(at: ServicePlace, listener: ApplyListener): Generator<ValueAwaited | null> {
+  *#serveReady(at: ServicePlace): Generator<ValueAwaited | null> {
     while (this.#ready.size > 0) {
       const keys = this.#ready;
       this.#ready = new NameSet();
       for (const key of keys) {
         for (const queue of this.clients.queuesOf(key)?.values() ?? []) {
           if (queue.settledIn === at.index) continue;
-          yield* this.#serveQueue(key, queue, at, listener);
+          yield* this.#serveQueue(key, queue, at);
           // A stream can have hundreds of groups, and each action of any consumer would otherwise recheck all of them.
           const { first } = queue;
           if (first !== null && isGroupQueue(first.waiter.place.queue)) queue.settledIn = at.index;
@@ -206,15 +190,10 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     }
   }
 
-  *#serveQueue(
-    key: string,
-    queue: WaitingQueue,
-    at: ServicePlace,
-    listener: ApplyListener,
-  ): Generator<ValueAwaited | null> {
+  *#serveQueue(key: string, queue: WaitingQueue, at: ServicePlace): Generator<ValueAwaited | null> {
     for (;;) {
       try {
-        if (!this.#serveFirst(key, queue, at, listener)) return;
+        if (!this.#serveFirst(key, queue, at)) return;
         yield null;
       } catch (error) {
         if (!(error instanceof ValueAwaited)) throw error;
@@ -224,14 +203,9 @@ export class WaitingService implements WaitQueues, AwaitedLines {
   }
 
   /** Returns false if the queue is empty, the key has nothing for its head, or the head's node must claim first. */
-  #serveFirst(
-    key: string,
-    queue: WaitingQueue,
-    at: ServicePlace,
-    listener: ApplyListener,
-  ): boolean {
+  #serveFirst(key: string, queue: WaitingQueue, at: ServicePlace): boolean {
     if (queue.first === null) return false;
-    const { keyspace, serving, atomic } = this.#parts;
+    const { keyspace, serving, atomic } = this.#machine;
     keyspace.database = databaseOfName(key);
     serving.nowMs = at.timeMs;
     const { waiter } = queue.first;
@@ -241,8 +215,8 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     const stock = atomic.attemptRead(() => waits.stock(serving, index, 1));
     if (stock === 0) return false;
     const isServed = notePresence(waiter, at) || stock === Infinity;
-    if (isServed) this.#answer(waiter, { command, index }, at, listener);
-    else this.#offer({ key, queue, waits, index }, at, listener);
+    if (isServed) this.#answer(waiter, { command, index }, at);
+    else this.#offer({ key, queue, waits, index }, at);
     return isServed;
   }
 
@@ -251,7 +225,7 @@ export class WaitingService implements WaitQueues, AwaitedLines {
    * element and each claim, so the scan resumes where it stopped: the waiters that it has passed in this entry need no
    * second offer.
    */
-  #offer({ key, queue, waits, index }: HeldQueue, at: ServicePlace, listener: ApplyListener): void {
+  #offer({ key, queue, waits, index }: HeldQueue, at: ServicePlace): void {
     const { requests } = this.clients;
     if (queue.walk?.entryIndex !== at.index) {
       queue.walk = { entryIndex: at.index, last: null, count: 0, stockMin: 1 };
@@ -259,7 +233,7 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     const { walk } = queue;
     let place = walk.last === null ? queue.first : walk.last.next;
     if (place === null) return;
-    const { atomic, serving } = this.#parts;
+    const { atomic, serving } = this.#machine;
     const stock = atomic.attemptRead(() => waits.stock(serving, index, Infinity));
     for (; place !== null; place = place.next) {
       const { waiter } = place;
@@ -271,7 +245,7 @@ export class WaitingService implements WaitQueues, AwaitedLines {
       walk.last = place;
       walk.count++;
       if (!notePresence(waiter, at))
-        listener.waiting?.offered(waiter, requests.indexOf(waiter, key));
+        this.#machine.listener.waiting?.offered(waiter, requests.indexOf(waiter, key));
     }
   }
 
@@ -279,23 +253,22 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     waiter: Waiter,
     served: { readonly command: WriteCommand; readonly index: number },
     at: ServicePlace,
-    listener: ApplyListener,
   ): void {
-    const { serving, commands, atomic } = this.#parts;
+    const { serving, commands, atomic } = this.#machine;
     // A waiter whose command may be undone keeps its place until that has run.
     const mayWait = atomic.hasColdData;
     if (!mayWait) this.cancel(waiter);
-    serving.reply = listener.waiting?.beginAnswer(waiter) ?? this.#silent;
-    atomic.attempt(serving, () => commands.serve(serving, waiter, served, listener));
+    serving.reply = this.#machine.listener.waiting?.beginAnswer(waiter) ?? this.#silent;
+    atomic.attempt(serving, () => commands.serve(serving, waiter, served));
     if (mayWait) this.cancel(waiter);
-    listener.waiting?.endAnswer(waiter, at.index);
+    this.#machine.listener.waiting?.endAnswer(waiter, at.index);
   }
 
   /** Loads the waiter's request into the `serving` context. */
   #commandOf(waiter: Waiter): WriteCommand {
-    const { serving, lookup } = this.#parts;
+    const { serving, table } = this.#machine;
     serving.argv.show(this.clients.requests.argvOf(waiter));
-    return lookup.lookupWrite(serving.argv)!;
+    return table.lookupWrite(serving.argv)!;
   }
 
   /** Marks the keys as ready if they have waiters. */
@@ -317,33 +290,33 @@ export class WaitingService implements WaitQueues, AwaitedLines {
   }
 
   /** Drops the waiters of `node` with IDs up to `lastId`. */
-  drop(node: string, lastId: number, listener: ApplyListener): void {
-    this.dropWhere((waiter) => waiter.node === node && waiter.id <= lastId, listener);
+  drop(node: string, lastId: number): void {
+    this.dropWhere((waiter) => waiter.node === node && waiter.id <= lastId);
   }
 
   /** Removes the matching waiters. Their nodes then submit the requests again. */
-  dropWhere(isDropped: (waiter: Waiter) => boolean, listener: ApplyListener): void {
+  dropWhere(isDropped: (waiter: Waiter) => boolean): void {
     for (const waiter of this.clients.all()) {
       if (!isDropped(waiter)) continue;
       this.cancel(waiter);
-      listener.waiting?.dropped(waiter);
+      this.#machine.listener.waiting?.dropped(waiter);
     }
   }
 
   /** Runs the command that puts back elements served to a client that had disconnected. Returns false if the slot has moved. */
-  giveBack(database: number, words: readonly string[], listener: ApplyListener): boolean {
-    const { keyspace, serving, asking, lookup, commands } = this.#parts;
+  giveBack(database: number, words: readonly string[]): boolean {
+    const { keyspace, serving, context, table, commands } = this.#machine;
     const request = encodeRequest(words.map((word) => Buffer.from(word, "latin1")));
     const argv = new Argv();
     readCommandRecord(request, 0, request.length, argv);
     serving.argv.show(argv);
-    const command = lookup.lookupWrite(serving.argv);
+    const command = table.lookupWrite(serving.argv);
     if (command === null) return true;
     serving.reply = this.#silent;
-    serving.nowMs = asking.nowMs;
+    serving.nowMs = context.nowMs;
     // Mask the number, because flushed keys wait for their deletion in internal databases with higher numbers.
     keyspace.database = database & (DATABASES - 1);
-    const hasRun = commands.runForNode(command, serving, listener);
+    const hasRun = commands.runForNode(command, serving);
     keyspace.database = 0;
     return hasRun;
   }
@@ -356,4 +329,63 @@ export class WaitingService implements WaitQueues, AwaitedLines {
 function notePresence(waiter: Waiter, at: ServicePlace): boolean {
   if (waiter.node === at.node) waiter.presentAtMs = at.timeMs;
   return at.timeMs - waiter.presentAtMs <= CLAIM_STANDS_MS;
+}
+
+// The internal writes about blocked clients (waiters). With a claim, a node confirms that its client still wants the
+// data at key argument `index`.
+
+export function encodeClaim({ id }: Waiter, index: number): Buffer {
+  return encodeInternalWrite(InternalWrite.ClaimForWaiter, [String(id), String(index)]);
+}
+
+export function encodeCancel(waiterId: number): Buffer {
+  return encodeInternalWrite(InternalWrite.CancelWaiter, [String(waiterId)]);
+}
+
+/** A no-op that only advances the log time, because no waiter has the ID 0. */
+export const NO_CHANGE: Buffer = encodeCancel(0);
+
+/** `node`: 16 bytes as a byte string. */
+export function encodeDrop(node: string, lastId: number): Buffer {
+  return encodeInternalWrite(InternalWrite.DropWaiters, [node, String(lastId)]);
+}
+
+/** For a database other than 0, this word and the database number precede the command. No command has an empty name. */
+const IN_DATABASE = "";
+
+/** `words` is the command that puts back elements served to a client that had disconnected. */
+export function encodeGiveBack(words: readonly string[], database: number): Buffer {
+  const place = database === 0 ? [] : [IN_DATABASE, String(database)];
+  return encodeInternalWrite(InternalWrite.GiveBack, [...place, ...words]);
+}
+
+/**
+ * Applies a write proposed by `node`. Returns the number of affected waiters (0 if the waiter is no longer blocked), an error reply, or
+ * null if the write is of another kind.
+ */
+export function applyWaitingWrite(
+  service: WaitingService,
+  [name, ...words]: readonly string[],
+  node: string,
+): number | string | null {
+  const [first, second] = words;
+  if (name === InternalWrite.GiveBack) {
+    const isBack =
+      first === IN_DATABASE
+        ? service.giveBack(Number(second), words.slice(2))
+        : service.giveBack(0, words);
+    return isBack ? 1 : "ERR the slot of the key is moving to another shard";
+  }
+  if (name === InternalWrite.DropWaiters) {
+    const before = service.clients.count;
+    service.drop(first, Number(second));
+    return before - service.clients.count;
+  }
+  if (name !== InternalWrite.ClaimForWaiter && name !== InternalWrite.CancelWaiter) return null;
+  const waiter = service.clients.get(Number(first));
+  // A node may claim or cancel only for its own clients.
+  if (waiter === undefined || waiter.node !== node) return 0;
+  if (name === InternalWrite.CancelWaiter) service.cancel(waiter);
+  else service.claim(waiter, Number(second));
+  return 1;
 }

@@ -12,7 +12,7 @@ import { denialText } from "../commands/denial.ts";
 import type { CommandSpec } from "../commands/command.ts";
 import type { Argv } from "../resp/argv.ts";
 import { NODE_ACTOR_ID, type BatchReader } from "./batch.ts";
-import type { UsersWriteKind } from "./users-writes.ts";
+import type { UsersWriteKind } from "./internal-writes.ts";
 
 /** The ACL functions that apply needs. Each depends only on its arguments. */
 export interface AccessPorts {

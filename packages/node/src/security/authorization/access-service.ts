@@ -13,7 +13,7 @@ import { settingChanged } from "../audit/events.ts";
 import { acceptsCount, asCString } from "../../engine/commands/registry/refusal.ts";
 import type { NumberedCatalogue } from "../../engine/commands/registry/catalogue.ts";
 import { committedOutcome, type UsersOutcome } from "../access-state.ts";
-import type { UsersProposal } from "../../engine/state-machine/users-writes.ts";
+import type { UsersProposal } from "../../engine/state-machine/internal-writes.ts";
 import { USERS_COMMANDS } from "../../engine/state-machine/write-check.ts";
 import { Argv } from "../../engine/resp/argv.ts";
 import type { ClientView } from "../client/client-view.ts";

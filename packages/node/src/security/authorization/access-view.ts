@@ -11,7 +11,7 @@ import type {
   Verdict,
 } from "@ferrite/acl";
 import type { UsersOutcome } from "../access-state.ts";
-import type { UsersProposal } from "../../engine/state-machine/users-writes.ts";
+import type { UsersProposal } from "../../engine/state-machine/internal-writes.ts";
 import type { ClientView } from "../client/client-view.ts";
 import type { AclLogReason } from "../../engine/commands/denial.ts";
 

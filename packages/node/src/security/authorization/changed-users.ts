@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fastDigest, prepareRules, type AclFileUser, type PasswordWork } from "@ferrite/acl";
 import { committedOutcome, type UsersOutcome } from "../access-state.ts";
-import type { UsersProposal } from "../../engine/state-machine/users-writes.ts";
+import type { UsersProposal } from "../../engine/state-machine/internal-writes.ts";
 import { requirepassRules } from "./access-service.ts";
 import type { BootUsersParts } from "./boot-users.ts";
 import { AccessError } from "./errors.ts";

@@ -3,7 +3,7 @@ import type { UsersChange } from "@ferrite/acl";
 import type { AuditClient, AuditEvent } from "../audit/audit-trail.ts";
 import { usersChanged, type UsersAction } from "../audit/events.ts";
 import type { UsersOutcome } from "../access-state.ts";
-import type { UsersProposal } from "../../engine/state-machine/users-writes.ts";
+import type { UsersProposal } from "../../engine/state-machine/internal-writes.ts";
 
 const ACTIONS: Readonly<Record<UsersProposal["kind"], UsersAction>> = {
   set: "setuser",

@@ -12,7 +12,7 @@ import {
 } from "../../engine/state-machine/transaction-record.ts";
 import { withDatabase } from "../../engine/commands/arguments/database.ts";
 import { KeyEvent } from "../../engine/commands/key-event.ts";
-import { keyHash } from "../../engine/state-machine/key-hash.ts";
+import { keyHash } from "../../engine/state-machine/change-stamps.ts";
 import { ReleasingMap } from "../../engine/state-machine/releasing-map.ts";
 import type { KeyListener, KeyEvents } from "./key-events.ts";
 import type { ConnectionLimits } from "./limits.ts";

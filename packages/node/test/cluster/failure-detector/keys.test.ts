@@ -1,7 +1,7 @@
 /** The shared key that seals datagrams: its creation, distribution and expiry. */
 import { randomBytes } from "node:crypto";
 import { beforeEach, describe, expect, it } from "vitest";
-import type { ProbeKey } from "../../../src/engine/membership/probe-links.ts";
+import type { ProbeKey } from "../../../src/engine/membership/membership-ports.ts";
 import { KeyRotation } from "../../../src/cluster/failure-detector/key-rotation.ts";
 import { KeyRing } from "../../../src/cluster/failure-detector/key-ring.ts";
 import {

@@ -11,7 +11,7 @@ import { Registry } from "prom-client";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { ProgressRecorder } from "../../../src/app/startup/safe-mode/progress-recorder.ts";
 import type { BusyThread } from "../../../src/cluster/failure-detector/busy-notifier.ts";
-import type { ProbeContact, ProbeKey } from "../../../src/engine/membership/probe-links.ts";
+import type { ProbeContact, ProbeKey } from "../../../src/engine/membership/membership-ports.ts";
 import { probeMetrics } from "../../../src/diagnostics/metrics/peer-metrics.ts";
 import { registerMetrics } from "../../../src/diagnostics/metrics/metric.ts";
 import { KeyRing } from "../../../src/cluster/failure-detector/key-ring.ts";

@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { ProbeContact } from "../../../src/engine/membership/probe-links.ts";
+import type { ProbeContact } from "../../../src/engine/membership/membership-ports.ts";
 import { KeyRing } from "../../../src/cluster/failure-detector/key-ring.ts";
 import { REPLAY_WINDOW } from "../../../src/cluster/failure-detector/limits.ts";
 import type { ProbeMessage } from "../../../src/cluster/failure-detector/message.ts";

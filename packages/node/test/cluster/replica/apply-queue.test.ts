@@ -1,8 +1,10 @@
 import { EntryKind, type Entry } from "@ferrite/raft";
 import { beforeEach, describe, expect, it } from "vitest";
 import { ApplyQueue, type ApplyBudget } from "../../../src/cluster/replica/writes/apply-queue.ts";
-import type { ApplyListener } from "../../../src/engine/state-machine/apply-listener.ts";
-import type { ApplyTimeSlice } from "../../../src/engine/state-machine/apply-time-slice.ts";
+import type {
+  ApplyListener,
+  ApplyTimeSlice,
+} from "../../../src/engine/state-machine/apply-listener.ts";
 import type { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
 
 const LISTENER = {} as ApplyListener;

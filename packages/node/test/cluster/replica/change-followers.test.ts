@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { ChangeFollowers } from "../../../src/cluster/replica/members/change-followers.ts";
-import type { ChangePhase, MemberChange } from "../../../src/engine/membership/member-record.ts";
+import type { ChangePhase, MemberChange } from "../../../src/engine/membership/member.ts";
 
 let followers: ChangeFollowers;
 let reported: (string | null)[];

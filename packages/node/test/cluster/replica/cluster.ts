@@ -1,6 +1,6 @@
 /** Replicas on virtual time, joined by a network in memory whose links can be cut one way at a time. */
 import type { UsersOutcome } from "../../../src/security/access-state.ts";
-import type { UsersProposal } from "../../../src/engine/state-machine/users-writes.ts";
+import type { UsersProposal } from "../../../src/engine/state-machine/internal-writes.ts";
 import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import {

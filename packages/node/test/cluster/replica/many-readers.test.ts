@@ -5,7 +5,7 @@ import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
-import { SERVED_AT_ONCE_MIN } from "../../../src/engine/state-machine/apply-time-slice.ts";
+import { SERVED_AT_ONCE_MIN } from "../../../src/engine/state-machine/apply-listener.ts";
 import { readCommandRecord } from "../../../src/engine/state-machine/command-record.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 import { waitAt } from "./waiting-client.ts";

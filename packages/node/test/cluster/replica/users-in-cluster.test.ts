@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { UsersProposal } from "../../../src/engine/state-machine/users-writes.ts";
+import type { UsersProposal } from "../../../src/engine/state-machine/internal-writes.ts";
 import { DEFAULT_REPLICA_LIMITS } from "../../../src/cluster/replica/options.ts";
 import { TestCluster, type TestNode, type Pending } from "./cluster.ts";
 

@@ -9,14 +9,17 @@ import {
 } from "../../../src/cluster/transport/codec/frame.ts";
 import { FrameWriter } from "../../../src/cluster/transport/codec/frame-writer.ts";
 import { clusterTokenHash, genesisOf } from "../../../src/cluster/transport/bootstrap/genesis.ts";
-import { MEMBERS_MAX, readHello, writeHello } from "../../../src/cluster/transport/codec/hello.ts";
-import type { Hello } from "../../../src/cluster/transport/codec/hello.ts";
-import { checkHello } from "../../../src/cluster/transport/peers/hello-check.ts";
-import type { HelloContext } from "../../../src/cluster/transport/peers/hello-check.ts";
+import {
+  MEMBERS_MAX,
+  readHello,
+  writeHello,
+  type Hello,
+} from "../../../src/cluster/transport/codec/hello.ts";
+import { checkHello, type HelloContext } from "../../../src/cluster/transport/peers/hello-check.ts";
 import { LogLimiter } from "../../../src/platform/logging/log-limiter.ts";
 import { DialTargets } from "../../../src/cluster/transport/dialing/dial-targets.ts";
 import type { LinkedMembers } from "../../../src/engine/membership/membership-ports.ts";
-import { isNodeId } from "../../../src/engine/membership/node-id.ts";
+import { isNodeId } from "../../../src/engine/membership/member.ts";
 import {
   REFUSAL_REASONS,
   readRefusal,

@@ -5,7 +5,7 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
 import { namedIn } from "../../../src/engine/membership/configuration-roles.ts";
-import type { MemberChange } from "../../../src/engine/membership/member-record.ts";
+import type { MemberChange } from "../../../src/engine/membership/member.ts";
 import { change, MemberCluster, type MemberNode } from "./member-cluster.ts";
 
 const SEEDS = Number(process.env["CHURN_SEEDS"] ?? scaled(12));

@@ -5,7 +5,7 @@ import {
   RETRY_MAX_MS,
   RETRY_MS,
   STAGGER_MS,
-} from "../../../src/engine/membership/join-requests.ts";
+} from "../../../src/engine/membership/membership-service.ts";
 import { JOINER_KEPT_MS } from "../../../src/engine/membership/limits.ts";
 import type { JoinRequest } from "../../../src/engine/membership/membership-ports.ts";
 import { MembersTable } from "../../../src/engine/membership/members-table.ts";

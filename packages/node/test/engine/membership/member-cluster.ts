@@ -4,7 +4,7 @@ import type {
   JoinRequest,
   LinkedMembers,
 } from "../../../src/engine/membership/membership-ports.ts";
-import type { MemberChange, MemberRecord } from "../../../src/engine/membership/member-record.ts";
+import type { MemberChange, MemberRecord } from "../../../src/engine/membership/member.ts";
 import type {
   AskedChange,
   OperatorMemberWrite,

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
-import type { MemberChange } from "../../../src/engine/membership/member-record.ts";
+import type { MemberChange } from "../../../src/engine/membership/member.ts";
 import type { FakeMembership } from "../../server/redis/support/fake-membership.ts";
 import type { RawClient } from "../../server/redis/support/raw-client.ts";
 import { startTestServer } from "../../server/redis/support/test-server.ts";

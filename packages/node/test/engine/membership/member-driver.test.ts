@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import type { Configuration, PeerProgress, RaftStatus } from "@ferrite/raft";
-import type { DriverStep } from "../../../src/engine/membership/driver-view.ts";
+import { MemberDriver, type DriverStep } from "../../../src/engine/membership/member-driver.ts";
 import {
   ABSENT_JOINER_MS,
   DEPARTURE_NOTICE_MS,
@@ -10,7 +10,6 @@ import {
   WAIT_FOR_JOINER_MS,
   RAISE_WAIT_MS,
 } from "../../../src/engine/membership/limits.ts";
-import { MemberDriver } from "../../../src/engine/membership/member-driver.ts";
 import type {
   AskedChange,
   LeaderMemberWrite,

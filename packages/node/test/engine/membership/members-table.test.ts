@@ -7,7 +7,7 @@ import {
   MEMBERS_MAX,
   REMOVED_MEMBERS_MAX,
 } from "../../../src/engine/membership/limits.ts";
-import type { MemberRecord } from "../../../src/engine/membership/member-record.ts";
+import type { MemberRecord } from "../../../src/engine/membership/member.ts";
 import type { AskedChange } from "../../../src/engine/membership/member-writes.ts";
 import { MembersTable } from "../../../src/engine/membership/members-table.ts";
 

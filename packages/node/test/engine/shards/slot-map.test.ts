@@ -8,9 +8,9 @@ import {
   withDeclaration,
   withEndedMove,
   withGroup,
+  MOVE_SLOTS_MAX,
   type GroupReport,
 } from "../../../src/engine/shards/map-changes.ts";
-import { MOVE_SLOTS_MAX } from "../../../src/engine/shards/move-plan.ts";
 import { SHARDS_MAX, type SlotMap } from "../../../src/engine/shards/slot-map.ts";
 import {
   ALL_SLOTS,

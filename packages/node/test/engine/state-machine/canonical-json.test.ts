@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { canonicalJson } from "../../../src/engine/state-machine/canonical-json.ts";
+import { canonicalJson } from "../../../src/engine/state-machine/snapshot-format.ts";
 
 describe("canonical JSON", () => {
   it("is the same for equal objects, whatever their key order (R32)", () => {

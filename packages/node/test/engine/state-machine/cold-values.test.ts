@@ -6,9 +6,9 @@ import {
   FORESEEN_WAITERS_MAX,
   NEEDED_BYTES_MAX,
 } from "../../../src/engine/state-machine/needed-values.ts";
-import { FREE_KEYS_MAX } from "../../../src/engine/state-machine/scripts/cold-charges.ts";
+import { FREE_KEYS_MAX } from "../../../src/engine/state-machine/scripts/script-read-ahead.ts";
 import { SEGMENT_BYTES_MAX, SEGMENT_BYTES_MIN } from "../../../src/engine/state-machine/spills.ts";
-import { encodeClaim } from "../../../src/engine/state-machine/waiting-writes.ts";
+import { encodeClaim } from "../../../src/engine/state-machine/waiting-service.ts";
 import { ColdMachine, request, transaction } from "./cold-machine.ts";
 
 const LONG = "v".repeat(300);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Audience } from "../../../src/engine/state-machine/audience.ts";
+import { Audience } from "../../../src/engine/state-machine/apply-context.ts";
 import {
   readCommandRecord,
   withAudience,

@@ -19,8 +19,8 @@ import {
   FRUITLESS_COMMANDS_MAX,
   NUMBERED_KEYS_AHEAD,
 } from "../../../src/engine/state-machine/scripts/script-read-ahead.ts";
-import { encodeGiveBack } from "../../../src/engine/state-machine/waiting-writes.ts";
-import { REHEARSED_RECORDS_MAX } from "../../../src/engine/state-machine/write-rehearsal.ts";
+import { encodeGiveBack } from "../../../src/engine/state-machine/waiting-service.ts";
+import { REHEARSED_RECORDS_MAX } from "../../../src/engine/state-machine/begun-entry.ts";
 import { ColdMachine, request, transaction } from "./cold-machine.ts";
 import { WaitingMachine } from "./waiting-machine.ts";
 

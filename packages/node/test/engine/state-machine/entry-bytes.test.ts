@@ -1,9 +1,5 @@
 import { expect, it } from "vitest";
-import {
-  BLOCK_BYTES,
-  CUT_BYTES_MAX,
-  entryBytes,
-} from "../../../src/engine/state-machine/entry-bytes.ts";
+import { BLOCK_BYTES, CUT_BYTES_MAX, entryBytes } from "../../../src/engine/state-machine/batch.ts";
 
 it("never hands out overlapping bytes, across many blocks", () => {
   const lengths = Array.from({ length: 200 }, (_, at) => (at * 997) % CUT_BYTES_MAX);

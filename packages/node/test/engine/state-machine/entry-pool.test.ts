@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from "vitest";
 import { BatchBuilder, BatchKind, NO_ORIGIN } from "../../../src/engine/state-machine/batch.ts";
-import { conditionalWrite } from "../../../src/engine/state-machine/conditional-write.ts";
+import { conditionalWrite } from "../../../src/engine/state-machine/transaction-record.ts";
 import {
   EntryPool,
   OVERSIZE_FACTOR_MAX,

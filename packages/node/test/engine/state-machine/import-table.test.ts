@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
-import { IMPORT_IDLE_MS_MAX, ImportTable } from "../../../src/engine/state-machine/import-table.ts";
+import {
+  IMPORT_IDLE_MS_MAX,
+  ImportTable,
+} from "../../../src/engine/state-machine/imports-in-apply.ts";
 
 test("an import keeps expired keys until it has been silent for IMPORT_IDLE_MS_MAX", () => {
   const table = new ImportTable();

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { BatchKind } from "../../../src/engine/state-machine/batch.ts";
-import { writeCeiling } from "../../../src/engine/state-machine/budget/memory-ceiling.ts";
+import { writeCeiling } from "../../../src/engine/state-machine/budget/budget.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { spillChanged } from "../../../src/engine/state-machine/spills.ts";
 import { ColdMachine, transaction } from "./cold-machine.ts";

@@ -17,7 +17,7 @@ import { inDatabase } from "../../../src/engine/state-machine/command-record.ts"
 import { encodeHeader, SnapshotReader } from "../../../src/engine/state-machine/snapshot-format.ts";
 import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
 import type { ApplyListener } from "../../../src/engine/state-machine/apply-listener.ts";
-import { encodeGiveBack } from "../../../src/engine/state-machine/waiting-writes.ts";
+import { encodeGiveBack } from "../../../src/engine/state-machine/waiting-service.ts";
 import type { WriteClient } from "../../../src/engine/state-machine/write-client.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";

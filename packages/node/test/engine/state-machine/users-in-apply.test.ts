@@ -21,7 +21,7 @@ import type { ApplyListener } from "../../../src/engine/state-machine/apply-list
 import {
   encodeUsersWrite,
   type UsersProposal,
-} from "../../../src/engine/state-machine/users-writes.ts";
+} from "../../../src/engine/state-machine/internal-writes.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";

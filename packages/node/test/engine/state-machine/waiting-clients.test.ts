@@ -2,10 +2,10 @@ import { expect, it } from "vitest";
 import { nameIn } from "../../../src/engine/commands/arguments/database.ts";
 import { LIST_QUEUE } from "../../../src/engine/commands/wait-queues.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
-import type { Newcomer } from "../../../src/engine/state-machine/waiter.ts";
 import {
   WAITING_BYTES_MAX,
   WaitingClients,
+  type Newcomer,
 } from "../../../src/engine/state-machine/waiting-clients.ts";
 
 function client(node: string, ...keys: readonly string[]): Newcomer {

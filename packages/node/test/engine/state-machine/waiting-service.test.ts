@@ -5,7 +5,10 @@ import { expect, it, vi } from "vitest";
 import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
-import type { ApplyListener } from "../../../src/engine/state-machine/apply-listener.ts";
+import {
+  SERVED_AT_ONCE_MIN,
+  type ApplyListener,
+} from "../../../src/engine/state-machine/apply-listener.ts";
 import {
   BatchBuilder,
   BatchKind,
@@ -13,9 +16,8 @@ import {
   stamp,
 } from "../../../src/engine/state-machine/batch.ts";
 import { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
-import type { Waiter } from "../../../src/engine/state-machine/waiter.ts";
-import { SERVED_AT_ONCE_MIN } from "../../../src/engine/state-machine/apply-time-slice.ts";
-import { encodeCancel, encodeClaim } from "../../../src/engine/state-machine/waiting-writes.ts";
+import type { Waiter } from "../../../src/engine/state-machine/waiting-clients.ts";
+import { encodeCancel, encodeClaim } from "../../../src/engine/state-machine/waiting-service.ts";
 import { mixedNumber } from "../../../src/engine/vectors/mixed-number.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";
 import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";

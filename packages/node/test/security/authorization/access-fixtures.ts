@@ -13,7 +13,7 @@ import { AclFile } from "../../../src/security/authorization/acl-file.ts";
 import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { commandCatalogue } from "../../../src/engine/commands/registry/catalogue.ts";
 import type { AccessState, UsersOutcome } from "../../../src/security/access-state.ts";
-import type { UsersProposal } from "../../../src/engine/state-machine/users-writes.ts";
+import type { UsersProposal } from "../../../src/engine/state-machine/internal-writes.ts";
 import type { ServerLogger } from "../../../src/platform/logging/server-logger.ts";
 
 export const catalogue = commandCatalogue(createCommandTable());

@@ -15,7 +15,7 @@ import { fastDigest, hashDigestSync } from "@ferrite/acl";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { parseConfig } from "../../../src/config/index.ts";
 import type { UsersOutcome } from "../../../src/security/access-state.ts";
-import type { UsersProposal } from "../../../src/engine/state-machine/users-writes.ts";
+import type { UsersProposal } from "../../../src/engine/state-machine/internal-writes.ts";
 import type { AuditEvent } from "../../../src/security/audit/audit-trail.ts";
 import type { SealingKeys } from "../../../src/security/authorization/file-sealing.ts";
 import { newKeyring, storageKeys } from "../../../src/security/encryption-at-rest/keyring.ts";

@@ -94,7 +94,7 @@ function openColdTier(node: JoinedNode, store: ColdStore, signals: ReplicaSignal
       failed: (error) => signals.failed(error),
       blockingReadFailed: ({ id }, isLost) => {
         // A command that needs a lost value stops every node, and only safe mode can skip it.
-        if (!isLost) node.safeMode.recorder.commandExcused();
+        if (!isLost) node.safeMode.recorder.commandInterrupted();
         if (id === notedId) return;
         notedId = id;
         try {

@@ -107,7 +107,7 @@ export class ProgressRecorder implements CommandObserver, BusyThread {
   }
 
   /** The running command fails through no fault of its own, so it must not count towards safe mode. */
-  commandExcused(): void {
+  commandInterrupted(): void {
     this.#cells[shared.STEP] &= ~1;
     if (this.#cells[shared.MARKED] === 1) this.#writeNow();
   }

@@ -5,7 +5,7 @@
 import type { NodeId } from "@ferrite/raft";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
-import { departing } from "../../../engine/membership/member-record.ts";
+import { departing } from "../../../engine/membership/member.ts";
 import type { AgreedMembers } from "../../../engine/membership/membership-service.ts";
 
 /** Caps the wait for a leadership transfer, whatever the election timeout is. */

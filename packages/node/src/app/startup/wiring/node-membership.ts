@@ -1,7 +1,7 @@
 /** Runs the services that track who belongs to the cluster: the members of this shard, and the shards. */
 import { membershipChanged, type MembershipAction } from "../../../security/audit/events.ts";
 import { FEATURE_LEVEL_MAX } from "../../../engine/feature-level.ts";
-import type { MemberChange } from "../../../engine/membership/member-record.ts";
+import type { MemberChange } from "../../../engine/membership/member.ts";
 import { MembershipService } from "../../../engine/membership/membership-service.ts";
 import { everyInterval } from "../../../platform/os/shared-wakes.ts";
 import type { Promotion } from "../../../cluster/standby/promotion.ts";

@@ -2,9 +2,9 @@
  * Removes the clients of unreachable or departing nodes from the wait queues, so that later clients get the available elements. Only the
  * leader knows which nodes are alive. A returning node queues its clients again.
  */
-import { departing } from "../../../engine/membership/member-record.ts";
+import { departing } from "../../../engine/membership/member.ts";
 import { uuidText } from "../../../engine/state-machine/batch.ts";
-import { encodeDrop } from "../../../engine/state-machine/waiting-writes.ts";
+import { encodeDrop } from "../../../engine/state-machine/waiting-service.ts";
 import type { ReplicaContext } from "../context/context.ts";
 
 /** The interval between checks. */

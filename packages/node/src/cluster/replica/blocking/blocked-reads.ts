@@ -10,7 +10,7 @@ import type { Argv } from "../../../engine/resp/argv.ts";
 import {
   SERVED_AT_ONCE_MIN,
   type ApplyTimeSlice,
-} from "../../../engine/state-machine/apply-time-slice.ts";
+} from "../../../engine/state-machine/apply-listener.ts";
 import { asBuffer } from "../../../engine/state-machine/batch.ts";
 import type { AwaitedReads } from "../../../engine/state-machine/key-changes.ts";
 import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";

@@ -17,11 +17,13 @@ import {
 } from "../../../engine/state-machine/command-record.ts";
 import { BatchKind, BatchReader, uuidText } from "../../../engine/state-machine/batch.ts";
 import { ReleasingMap } from "../../../engine/state-machine/releasing-map.ts";
-import type { Waiter } from "../../../engine/state-machine/waiter.ts";
-import type { WaitingListener } from "../../../engine/state-machine/waiting-listener.ts";
-import { CLAIM_STANDS_MS } from "../../../engine/state-machine/waiting-service.ts";
-import { encodeCancel, encodeClaim } from "../../../engine/state-machine/waiting-writes.ts";
-import type { WaitingQueue } from "../../../engine/state-machine/waiting-queue.ts";
+import type { Waiter, WaitingQueue } from "../../../engine/state-machine/waiting-clients.ts";
+import type { WaitingListener } from "../../../engine/state-machine/apply-listener.ts";
+import {
+  CLAIM_STANDS_MS,
+  encodeCancel,
+  encodeClaim,
+} from "../../../engine/state-machine/waiting-service.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import type { BlockedWriteRequest } from "../write-path.ts";
@@ -30,7 +32,7 @@ import { Argv } from "../../../engine/resp/argv.ts";
 import { ElementRequeue } from "./element-requeue.ts";
 import { BlockedWrite, type BlockedWriteOwner } from "./blocked-write.ts";
 import type { ReplicaContext } from "../context/context.ts";
-import { departing } from "../../../engine/membership/member-record.ts";
+import { departing } from "../../../engine/membership/member.ts";
 
 /** The interval between scans for orphaned waiters of this node. */
 const REVIEW_MS = 1000;

@@ -4,7 +4,7 @@
  */
 import { Argv } from "../../../engine/resp/argv.ts";
 import { readCommandRecord } from "../../../engine/state-machine/command-record.ts";
-import { encodeGiveBack } from "../../../engine/state-machine/waiting-writes.ts";
+import { encodeGiveBack } from "../../../engine/state-machine/waiting-service.ts";
 import type { InternalOutcome } from "../context/internal-client.ts";
 import { PORTION_BYTES_MAX, type TakenElements } from "./taken-elements.ts";
 import type { ReplicaContext } from "../context/context.ts";

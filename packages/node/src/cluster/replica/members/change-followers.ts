@@ -1,5 +1,5 @@
 /** Requests that wait for a membership change to be accepted or to finish. */
-import { underWay, type MemberChange } from "../../../engine/membership/member-record.ts";
+import { underWay, type MemberChange } from "../../../engine/membership/member.ts";
 
 /** The number of past changes that are remembered for late requests. */
 const REMEMBERED_MAX = 16;

@@ -10,8 +10,7 @@ import {
   encodeInternalWrite,
   InternalWrite,
 } from "../../../engine/state-machine/internal-writes.ts";
-import type { DriverStep } from "../../../engine/membership/driver-view.ts";
-import { MemberDriver } from "../../../engine/membership/member-driver.ts";
+import { MemberDriver, type DriverStep } from "../../../engine/membership/member-driver.ts";
 import {
   memberWriteText,
   type LeaderMemberWrite,

@@ -16,7 +16,7 @@ import {
   type MemberChange,
   type MemberRecord,
   type MemberRole,
-} from "../../../engine/membership/member-record.ts";
+} from "../../../engine/membership/member.ts";
 import {
   memberWriteText,
   type AlarmWrite,

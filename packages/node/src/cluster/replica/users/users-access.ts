@@ -9,7 +9,7 @@ import type { AccessState, UsersOutcome } from "../../../security/access-state.t
 import {
   encodeUsersWrite,
   type UsersProposal,
-} from "../../../engine/state-machine/users-writes.ts";
+} from "../../../engine/state-machine/internal-writes.ts";
 import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
 import type { InternalOutcome } from "../context/internal-client.ts";
 import { LOADING } from "../../../engine/commands/error-texts.ts";

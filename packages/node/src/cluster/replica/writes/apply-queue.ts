@@ -3,8 +3,10 @@
  * the event loop stays responsive.
  */
 import type { Entry, Index } from "@ferrite/raft";
-import type { ApplyListener } from "../../../engine/state-machine/apply-listener.ts";
-import type { ApplyTimeSlice } from "../../../engine/state-machine/apply-time-slice.ts";
+import type {
+  ApplyListener,
+  ApplyTimeSlice,
+} from "../../../engine/state-machine/apply-listener.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { SafeMode } from "../safe-mode/safe-mode.ts";
 import type { EntryGate } from "../tiering/entry-gate.ts";

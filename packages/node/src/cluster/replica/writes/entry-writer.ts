@@ -18,7 +18,7 @@ import type { OwnBatch } from "./proposals.ts";
 import { WaitingWrites } from "./waiting-writes.ts";
 import type { ReplicaContext } from "../context/context.ts";
 import type { Evictor } from "../eviction/evictor.ts";
-import { writeCeiling } from "../../../engine/state-machine/budget/memory-ceiling.ts";
+import { writeCeiling } from "../../../engine/state-machine/budget/budget.ts";
 
 interface WriterContext extends ReplicaContext {
   readonly eviction: Pick<Evictor, "holds" | "limits">;
@@ -134,7 +134,7 @@ export class EntryWriter {
   }
 
   #take(from: NodeId, batch: Buffer): void {
-    // A batch from a non-member is dropped without a reply (see engine/state-machine/members-in-apply.ts).
+    // A batch from a non-member is dropped without a reply (see engine/state-machine/internal-writes-in-apply.ts).
     if (this.#replica.machine.members.get(from) === undefined)
       return void this.#nodeKeys.delete(from);
     const key = this.#nodeKeys.getOrInsertComputed(from, keyOf);

@@ -1,5 +1,5 @@
 /** Lets the entry pool count the references to a received frame, so that its buffer is reused when the log has released its entries. */
-import { entryBytes } from "../../../engine/state-machine/entry-bytes.ts";
+import { entryBytes } from "../../../engine/state-machine/batch.ts";
 import type { EntryPool } from "../../../engine/state-machine/entry-pool.ts";
 import type { LinkPayload } from "./payload-codec.ts";
 

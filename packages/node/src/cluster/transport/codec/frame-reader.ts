@@ -1,6 +1,6 @@
 /** Reads the body of one frame, with bounds checks. Each link reuses one reader. */
 import type { NodeId } from "@ferrite/raft";
-import { entryBytes } from "../../../engine/state-machine/entry-bytes.ts";
+import { entryBytes } from "../../../engine/state-machine/batch.ts";
 import { PeerError } from "../errors.ts";
 import { NODE_ID_BYTES, readNodeId } from "./node-id-bytes.ts";
 

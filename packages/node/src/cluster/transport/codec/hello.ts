@@ -19,10 +19,11 @@ import {
 } from "./frame.ts";
 import { malformed, type FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
-import type { GossipIntroduction } from "../../../engine/membership/membership-ports.ts";
-import type { Genesis, Member } from "../../../engine/membership/member.ts";
-import { isNodeId } from "../../../engine/membership/node-id.ts";
-import type { ProbeContact } from "../../../engine/membership/probe-links.ts";
+import type {
+  GossipIntroduction,
+  ProbeContact,
+} from "../../../engine/membership/membership-ports.ts";
+import { isNodeId, type Genesis, type Member } from "../../../engine/membership/member.ts";
 import { isLocationName } from "../../../engine/membership/regions.ts";
 import type { Validated } from "../../../platform/files/validated.ts";
 

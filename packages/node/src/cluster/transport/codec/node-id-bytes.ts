@@ -1,6 +1,6 @@
 /** A node id is a UUID in text; on the wire it is its 16 bytes. */
 import type { NodeId } from "@ferrite/raft";
-import { isNodeId } from "../../../engine/membership/node-id.ts";
+import { isNodeId } from "../../../engine/membership/member.ts";
 import { PeerError } from "../errors.ts";
 
 export const NODE_ID_BYTES = 16;

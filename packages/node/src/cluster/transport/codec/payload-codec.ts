@@ -4,7 +4,7 @@
  */
 import type { NodeId } from "@ferrite/raft";
 import type { LeadershipOperation, PeerPayload } from "../../replica/transport.ts";
-import { PROBE_SECRET_BYTES, type ProbeKey } from "../../../engine/membership/probe-links.ts";
+import { PROBE_SECRET_BYTES, type ProbeKey } from "../../../engine/membership/membership-ports.ts";
 import { PeerError } from "../errors.ts";
 import {
   BOOLEAN,

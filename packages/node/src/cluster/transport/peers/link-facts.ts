@@ -1,6 +1,6 @@
 /** Queries about the certificates and hellos of the open links. */
 import type { NodeId } from "@ferrite/raft";
-import type { ProbeContact } from "../../../engine/membership/probe-links.ts";
+import type { ProbeContact } from "../../../engine/membership/membership-ports.ts";
 import type { Hello, HintedMember } from "../codec/hello.ts";
 import type { PeerLink } from "../link/link.ts";
 import { linksOf, type PeerDirectory } from "./peer-directory.ts";

@@ -10,8 +10,7 @@ import type { TransportEvents } from "../../replica/transport.ts";
 import type { LinkCertificates, PeerGate } from "../handshake/peer-gate.ts";
 import type { Formation } from "../bootstrap/formation.ts";
 import type { Hello } from "../codec/hello.ts";
-import type { JoinRequest } from "../../../engine/membership/membership-ports.ts";
-import type { ProbeKey } from "../../../engine/membership/probe-links.ts";
+import type { JoinRequest, ProbeKey } from "../../../engine/membership/membership-ports.ts";
 import type { RefusalHandler } from "./refusal-handler.ts";
 
 /** The links to other shards use the same port and certificates as those to members. */

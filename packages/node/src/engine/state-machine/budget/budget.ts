@@ -13,9 +13,13 @@ import {
   type Cost,
   type ValueSize,
 } from "../../commands/views/budget-view.ts";
-import type { Argv } from "../../resp/argv.ts";
+import { Argv } from "../../resp/argv.ts";
 import { CommandEstimate, fixedWorkNs } from "./command-estimate.ts";
-import { dataBytesBelow } from "./memory-ceiling.ts";
+import { selectedDatabase } from "../../commands/arguments/database.ts";
+import type { KeyContext, RunnableCommand } from "../../commands/command.ts";
+import { ownMemoryError } from "../errors.ts";
+import { TransactionReader } from "../transaction-record.ts";
+import type { WriteLookup } from "../write-client.ts";
 
 const MIB = 1024 * 1024;
 const NS_PER_MS = 1e6;
@@ -336,4 +340,106 @@ function ceilingRefusal(neededBytes: number, roomBytes: number): OverBudget {
     `the request exceeds the memory limit: its estimate is at least ${Math.ceil(neededBytes / MIB)} MiB more, and ` +
       `${Math.max(Math.floor(roomBytes / MIB), 0)} MiB are left. Split it, delete keys, or add memory and raise maxmemory`,
   );
+}
+
+// The memory ceiling: what the data and the memory of one request may take together.
+
+/** Code, connections, the log cache, writes in flight and fragmentation. A node under load was measured at about 400 MiB. */
+const NODE_OVERHEAD_BYTES = 448 * MIB;
+/** The ceiling is above `maxmemory` by this part of it, and by at least `MARGIN_BYTES_MIN`. */
+const MARGIN_PART = 1 / 8;
+export const MARGIN_BYTES_MIN: number = 64 * MIB;
+/**
+ * The replicated size of the data is a little below the memory usage that is compared with `maxmemory`. This factor
+ * allows for that.
+ */
+const COUNTED_PART = 15 / 16;
+
+export interface NodeMemory {
+  /** The memory of the container or machine. */
+  readonly processBytes: number;
+  /** The limit of the JavaScript heap. */
+  readonly heapBytes: number;
+}
+
+/** `maxMemoryBytes` is 0 for no limit. */
+export function writeCeiling(maxMemoryBytes: number, { processBytes }: NodeMemory): number {
+  const marginBytes = Math.max(maxMemoryBytes * MARGIN_PART, MARGIN_BYTES_MIN);
+  return Math.min((maxMemoryBytes || Infinity) + marginBytes, processBytes - NODE_OVERHEAD_BYTES);
+}
+
+/** A read affects only its own node, so a full cache may send large replies if that node has memory to spare. */
+export function readCeiling(maxMemoryBytes: number, memory: NodeMemory): number {
+  const spareBytes = Math.min(
+    maxMemoryBytes + memory.heapBytes * MARGIN_PART,
+    memory.processBytes - NODE_OVERHEAD_BYTES,
+  );
+  return Math.max(writeCeiling(maxMemoryBytes, memory), spareBytes);
+}
+
+/** The `maxmemory` from which a write ceiling was computed, or less if the memory of the process has limited it. */
+export function maxMemoryOf(ceilingBytes: number): number {
+  return Math.min(ceilingBytes / (1 + MARGIN_PART), ceilingBytes - MARGIN_BYTES_MIN);
+}
+
+/** An amount of data that is safely below the `maxmemory` from which a write ceiling was computed. */
+export function dataBytesBelow(ceilingBytes: number): number {
+  return maxMemoryOf(ceilingBytes) * COUNTED_PART;
+}
+
+// The costs of the commands in a transaction.
+
+const reader = new TransactionReader();
+const argv = new Argv();
+
+/** INFO, PUBLISH and the like touch no key. */
+const serverCost: Cost = (estimate) => estimate.work(5000);
+
+export function costOf(command: RunnableCommand | null): Cost {
+  if (command === null) return basicCost;
+  return command.kind === "read" || command.kind === "write" ? command.cost : serverCost;
+}
+
+/** Charges a command of a transaction that only the client's node runs. @throws OverBudget */
+export function admitRead(
+  budget: Budget,
+  command: RunnableCommand | null,
+  context: KeyContext,
+): void {
+  try {
+    budget.admit(costOf(command), context.argv, context.nowMs);
+  } catch (error) {
+    throw ownMemoryError("a read in a transaction", error) ?? error;
+  }
+  budget.release();
+}
+
+/**
+ * The reply to EXEC if the valid transaction in `record[start, end)` is over budget, or null. It estimates a transaction that cannot be
+ * rolled back: one that only reads, or one in a log before release 0.4.0.
+ */
+export function transactionRefusal(
+  { budget, keyspace, nowMs }: KeyContext,
+  commands: Pick<WriteLookup, "lookup">,
+  record: Buffer,
+  start: number,
+  end: number,
+): string | null {
+  if (!(budget instanceof Budget)) return null;
+  const { database } = keyspace;
+  reader.open(record, start, end);
+  try {
+    budget.admitTransaction(end - start, argv, nowMs, () => {
+      if (!reader.nextCommand(argv)) return null;
+      const command = commands.lookup(argv);
+      if (command?.kind === "edge") keyspace.database = selectedDatabase(argv) ?? keyspace.database;
+      return costOf(command);
+    });
+    return null;
+  } catch (error) {
+    if (!(error instanceof OverBudget)) throw error;
+    return `EXECABORT Transaction discarded because of: ${error.message}`;
+  } finally {
+    keyspace.database = database;
+  }
 }

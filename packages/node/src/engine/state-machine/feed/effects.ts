@@ -15,6 +15,7 @@ import { ANY_REDIS } from "../../rdb/target.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { formatScore } from "../../resp/double.ts";
+import type { ChangeFeed } from "./change-feed.ts";
 
 export interface KeyChange {
   readonly key: Uint8Array;
@@ -23,17 +24,7 @@ export interface KeyChange {
   readonly event: string;
 }
 
-export interface Effects {
-  readonly hasJson: boolean;
-  /** The default is the selected database. */
-  add(words: readonly EffectWord[], database?: number): void;
-  /** Reports a change that Redis has no form for. */
-  skip(nouns: string): void;
-  /** Ends the stream, because only a full copy can express the change. */
-  giveUp(): void;
-}
-
-type Rule = (effects: Effects, context: WriteContext, changes: readonly KeyChange[]) => void;
+type Rule = (effects: ChangeFeed, context: WriteContext, changes: readonly KeyChange[]) => void;
 
 /** The number of fields in one HSET of a whole hash. */
 const FIELDS_PER_COMMAND = 512;
@@ -43,46 +34,6 @@ const SCORE_OPTIONS = ["NX", "XX", "GT", "LT", "CH", "INCR"];
 const asRequested: Rule = (effects, { argv }) => effects.add(wordsOf(argv, 0));
 /** The command adds its effects itself (`WriteContext.effects`), or has none. */
 const addedByCommand: Rule = () => undefined;
-
-const RULES: ReadonlyMap<string, Rule> = rulesByName([
-  ["append setrange setbit bitfield pfadd pfdebug", asRequested],
-  ["lpush lpushx rpush rpushx lpop rpop lset linsert lrem ltrim lmove rpoplpush", asRequested],
-  ["sadd srem smove hset hmset hdel", asRequested],
-  ["zrem zpopmin zpopmax", asRequested],
-  ["zadd zincrby geoadd", addScores],
-  ["zremrangebylex zremrangebyrank zremrangebyscore", addedByCommand],
-  ["xack xackdel xdel xdelex xnack xsetid xcfgset", asRequested],
-  ["xgroup|destroy xgroup|delconsumer", asRequested],
-  ["xgroup|create xgroup|setid", addGroupPosition],
-  ["spop xreadgroup xclaim xautoclaim xgroup|createconsumer", addedByCommand],
-  ["fetch_or_compute_error", addedByCommand],
-  [
-    "blpop brpop bzpopmin bzpopmax",
-    (effects, _, [{ event, key }]) => effects.add([upper(event), key]),
-  ],
-  ["lmpop blmpop zmpop bzmpop", addCountedPop],
-  ["blmove", (effects, { argv }) => effects.add(["LMOVE", ...wordsOf(argv, 1, 5)])],
-  ["brpoplpush", (effects, { argv }) => effects.add(["RPOPLPUSH", ...wordsOf(argv, 1, 3)])],
-  ["rename renamenx copy move", addTransfer],
-  ["hsetnx hincrby hincrbyfloat", addOneField],
-  ["hsetex", (effects, context) => addNamedFields(effects, context, true)],
-  [
-    "hexpire hpexpire hexpireat hpexpireat hpersist hgetex hgetdel",
-    (effects, context) => addNamedFields(effects, context, false),
-  ],
-  ["xadd xtrim", addEntryOrTrim],
-]);
-
-export function addEffects(
-  effects: Effects,
-  { name, group }: WriteCommand,
-  context: WriteContext,
-  changes: readonly KeyChange[],
-): void {
-  // A JSON command that is not sent counts as a new value, which is reported, or as a deletion.
-  const isOfModule = (group === "json" && effects.hasJson) || group === "vector-set";
-  (RULES.get(name) ?? (isOfModule ? asRequested : addNewValues))(effects, context, changes);
-}
 
 function rulesByName(rules: readonly (readonly [string, Rule])[]): ReadonlyMap<string, Rule> {
   return new Map(rules.flatMap(([names, rule]) => names.split(" ").map((name) => [name, rule])));
@@ -94,19 +45,11 @@ function wordsOf(argv: Argv, start: number, end: number = argv.count): EffectWor
   return words;
 }
 
-function isLeftOut({ hasJson }: Effects, type: ValueType): boolean {
+function isLeftOut({ hasJson }: ChangeFeed, type: ValueType): boolean {
   return type === ValueType.Json ? !hasJson : VALUE_TYPES[type].rdb === null;
 }
 
-function upper(event: string): string {
-  return event.toUpperCase();
-}
-
-function addNewValues(
-  effects: Effects,
-  context: WriteContext,
-  changes: readonly KeyChange[],
-): void {
+const addNewValues: Rule = (effects, context, changes) => {
   const { keyspace, nowMs } = context;
   for (const change of changes) {
     const { key, event } = change;
@@ -115,10 +58,10 @@ function addNewValues(
     else if (event === "expire" || event === "persist") addExpiry(effects, context, key, ref);
     else addValue(effects, context, change, ref);
   }
-}
+};
 
 function addExpiry(
-  effects: Effects,
+  effects: ChangeFeed,
   { keyspace }: WriteContext,
   key: Uint8Array,
   ref: EntryRef,
@@ -128,7 +71,7 @@ function addExpiry(
 }
 
 function addValue(
-  effects: Effects,
+  effects: ChangeFeed,
   context: WriteContext,
   { key, event }: KeyChange,
   ref: EntryRef,
@@ -157,7 +100,7 @@ function addValue(
 }
 
 /** Redis and Valkey cannot restore each other's hashes with expiring fields, so a hash is sent as commands. */
-function addHash(effects: Effects, context: WriteContext, key: Uint8Array, ref: EntryRef): void {
+function addHash(effects: ChangeFeed, context: WriteContext, key: Uint8Array, ref: EntryRef): void {
   const { hashes } = context.keyspace;
   const fields: Buffer[] = [];
   for (hashes.open(ref, 0); hashes.next();) {
@@ -170,13 +113,13 @@ function addHash(effects: Effects, context: WriteContext, key: Uint8Array, ref: 
   if (context.keyspace.expireAtMs(ref) !== 0) addExpiry(effects, context, key, ref);
 }
 
-function addOneField(effects: Effects, context: WriteContext): void {
+function addOneField(effects: ChangeFeed, context: WriteContext): void {
   const { argv } = context;
   addFields(effects, context, { key: argv.bytes(1), fields: [argv.bytes(2)] }, true);
 }
 
 /** The fields follow `FIELDS numfields`, and with `hasValues` each is followed by its value. */
-function addNamedFields(effects: Effects, context: WriteContext, hasValues: boolean): void {
+function addNamedFields(effects: ChangeFeed, context: WriteContext, hasValues: boolean): void {
   const { argv } = context;
   let at = 2;
   while (!argv.isWord(at, "FIELDS")) at++;
@@ -188,7 +131,7 @@ function addNamedFields(effects: Effects, context: WriteContext, hasValues: bool
 
 /** Sends the present state of hash fields. Expired fields count until they are removed, as they do on a replica. */
 function addFields(
-  effects: Effects,
+  effects: ChangeFeed,
   { keyspace, nowMs }: WriteContext,
   { key, fields }: { readonly key: Uint8Array; readonly fields: readonly Buffer[] },
   withValues: boolean,
@@ -204,9 +147,7 @@ function addFields(
       continue;
     }
     if (withValues) pairs.push(field, hashes.buffer.subarray(hashes.valueStart, hashes.valueEnd));
-    const { deadlineMs } = hashes;
-    if (!byDeadline.has(deadlineMs)) byDeadline.set(deadlineMs, []);
-    byDeadline.get(deadlineMs)!.push(field);
+    byDeadline.getOrInsertComputed(hashes.deadlineMs, () => []).push(field);
   }
   if (pairs.length > 0) effects.add(["HSET", key, ...pairs]);
   for (const [deadlineMs, names] of byDeadline) {
@@ -219,11 +160,7 @@ function addFields(
 }
 
 /** Servers parse and round numbers differently, so each member is sent with the score that it has now. */
-function addScores(
-  effects: Effects,
-  { argv, keyspace, nowMs }: WriteContext,
-  [{ key }]: readonly KeyChange[],
-): void {
+const addScores: Rule = (effects, { argv, keyspace, nowMs }, [{ key }]) => {
   const ref = keyspace.find(key, 0, key.length, nowMs);
   const step = argv.isWord(0, "GEOADD") ? 3 : 2;
   const words: EffectWord[] = ["ZADD", key];
@@ -234,20 +171,16 @@ function addScores(
     if (!Number.isNaN(score)) words.push(formatScore(score), argv.bytes(at));
   }
   effects.add(words);
-}
+};
 
 /** The request ends with a side, or with `COUNT count`. */
-function addCountedPop(
-  effects: Effects,
-  { argv }: WriteContext,
-  [{ event, key }]: readonly KeyChange[],
-): void {
+const addCountedPop: Rule = (effects, { argv }, [{ event, key }]) => {
   const last = argv.latin1(argv.count - 1);
-  effects.add([upper(event), key, /^\d+$/.test(last) ? last : "1"]);
-}
+  effects.add([event.toUpperCase(), key, /^\d+$/.test(last) ? last : "1"]);
+};
 
 /** The last change is that of the destination. */
-function addTransfer(effects: Effects, context: WriteContext, changes: readonly KeyChange[]): void {
+const addTransfer: Rule = (effects, context, changes) => {
   const { keyspace, nowMs } = context;
   const { key, database, event } = changes.at(-1)!;
   const type = withDatabase(keyspace, database, () =>
@@ -258,14 +191,10 @@ function addTransfer(effects: Effects, context: WriteContext, changes: readonly 
   if (!isLeftOut(effects, type)) return asRequested(effects, context, changes);
   effects.add(["UNLINK", key], database);
   effects.skip(VALUE_TYPES[type].nouns[1]);
-}
+};
 
 /** Names the ID of the new entry, and the exact length that a trim has left. */
-function addEntryOrTrim(
-  effects: Effects,
-  context: WriteContext,
-  changes: readonly KeyChange[],
-): void {
+const addEntryOrTrim: Rule = (effects, context, changes) => {
   const { argv, keyspace, nowMs } = context;
   const [{ key, event }] = changes;
   const options = new TrimOptions(context, event === "xadd");
@@ -278,31 +207,58 @@ function addEntryOrTrim(
   if (event === "xtrim") return effects.add(["XTRIM", key, ...trim]);
   const idempotency =
     producer === 0 ? [] : wordsOf(argv, producer - 1, (idempotentId || producer) + 1);
-  effects.add([
-    "XADD",
-    key,
-    ...idempotency,
-    ...trim,
-    idText(head.lastId),
-    ...wordsOf(argv, index + 1),
-  ]);
-}
+  const entry = [idText(head.lastId), ...wordsOf(argv, index + 1)];
+  effects.add(["XADD", key, ...idempotency, ...trim, ...entry]);
+};
 
 /** Servers correct an impossible ENTRIESREAD differently, so the group is sent as it is now. */
-function addGroupPosition(
-  effects: Effects,
-  context: WriteContext,
-  [{ key, event }]: readonly KeyChange[],
-): void {
+const addGroupPosition: Rule = (effects, context, [{ key, event }]) => {
   const { argv, keyspace, nowMs } = context;
   const ref = keyspace.find(key, 0, key.length, nowMs);
   keyspace.streams.open(ref);
   openGroup(context, ref, 3);
   const { lastId, entriesRead } = keyspace.streams.group.record;
-  const options = [
-    ...(event === "xgroup-create" ? ["MKSTREAM"] : []),
-    "ENTRIESREAD",
-    String(entriesRead),
-  ];
-  effects.add([...wordsOf(argv, 0, 4), idText(lastId), ...options]);
+  const creation = event === "xgroup-create" ? ["MKSTREAM"] : [];
+  const position = [idText(lastId), ...creation, "ENTRIESREAD", String(entriesRead)];
+  effects.add([...wordsOf(argv, 0, 4), ...position]);
+};
+
+const RULES: ReadonlyMap<string, Rule> = rulesByName([
+  ["append setrange setbit bitfield pfadd pfdebug", asRequested],
+  ["lpush lpushx rpush rpushx lpop rpop lset linsert lrem ltrim lmove rpoplpush", asRequested],
+  ["sadd srem smove hset hmset hdel", asRequested],
+  ["zrem zpopmin zpopmax", asRequested],
+  ["zadd zincrby geoadd", addScores],
+  ["zremrangebylex zremrangebyrank zremrangebyscore", addedByCommand],
+  ["xack xackdel xdel xdelex xnack xsetid xcfgset", asRequested],
+  ["xgroup|destroy xgroup|delconsumer", asRequested],
+  ["xgroup|create xgroup|setid", addGroupPosition],
+  ["spop xreadgroup xclaim xautoclaim xgroup|createconsumer", addedByCommand],
+  ["fetch_or_compute_error", addedByCommand],
+  [
+    "blpop brpop bzpopmin bzpopmax",
+    (effects, _, [{ event, key }]) => effects.add([event.toUpperCase(), key]),
+  ],
+  ["lmpop blmpop zmpop bzmpop", addCountedPop],
+  ["blmove", (effects, { argv }) => effects.add(["LMOVE", ...wordsOf(argv, 1, 5)])],
+  ["brpoplpush", (effects, { argv }) => effects.add(["RPOPLPUSH", ...wordsOf(argv, 1, 3)])],
+  ["rename renamenx copy move", addTransfer],
+  ["hsetnx hincrby hincrbyfloat", addOneField],
+  ["hsetex", (effects, context) => addNamedFields(effects, context, true)],
+  [
+    "hexpire hpexpire hexpireat hpexpireat hpersist hgetex hgetdel",
+    (effects, context) => addNamedFields(effects, context, false),
+  ],
+  ["xadd xtrim", addEntryOrTrim],
+]);
+
+export function addEffects(
+  effects: ChangeFeed,
+  { name, group }: WriteCommand,
+  context: WriteContext,
+  changes: readonly KeyChange[],
+): void {
+  // A JSON command that is not sent counts as a new value, which is reported, or as a deletion.
+  const isOfModule = (group === "json" && effects.hasJson) || group === "vector-set";
+  (RULES.get(name) ?? (isOfModule ? asRequested : addNewValues))(effects, context, changes);
 }

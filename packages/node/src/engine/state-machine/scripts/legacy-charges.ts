@@ -36,8 +36,8 @@ const STEPS_PER_ELEMENT: ReadonlyMap<string, number> = new Map([
   ...["zinterstore", "zdiffstore", "zunionstore", "geosearchstore"].map(paying(STORED)),
 ]);
 
-function paying(steps: number): (name: string) => readonly [string, number] {
-  return (name) => [name, steps];
+function paying<Price>(price: Price): (name: string) => readonly [string, Price] {
+  return (name) => [name, price];
 }
 
 /** The number of arguments before the options of each scan command. */
@@ -80,13 +80,18 @@ function elementsOf(command: CommandSpec, context: KeyContext): number {
   const size = keyspace.sizeOf(keyspace.database);
   if (command.name === "flushdb") return keyspace.size - size;
   if (command.name === "randomkey") return size === 0 ? 0 : Math.floor(keyspace.size / size) - 1;
-  return sizes(command, context).reduce((sum, size) => sum + size, 0);
+  return sumOfKeys(command, context);
 }
 
-function sizes(command: CommandSpec, { argv, keyspace, nowMs }: KeyContext): readonly number[] {
+/** The size of each of the command's keys, or 0 if it is missing. */
+function sizes(
+  command: CommandSpec,
+  { argv, keyspace, nowMs }: KeyContext,
+  measure = sizeOf,
+): readonly number[] {
   return (extractKeys(command, argv) ?? []).map(({ index }) => {
     const ref = keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], nowMs);
-    return ref === 0 ? 0 : sizeOf(keyspace, ref);
+    return ref === 0 ? 0 : measure(keyspace, ref);
   });
 }
 
@@ -129,19 +134,15 @@ const measuring: Work = (command, context) =>
   });
 
 const WORK: ReadonlyMap<string, Work> = new Map([
-  ...["sinter", "sintercard", "sdiff", "sunion", "sort", "sort_ro"].map(doing(reading)),
-  ...["zinter", "zintercard", "zdiff", "zunion"].map(doing(reading)),
-  ...["sinterstore", "sdiffstore", "sunionstore"].map(doing(reading)),
-  ...["zinterstore", "zdiffstore", "zunionstore"].map(doing(reading)),
-  ...["copy", "rename", "renamenx"].map(doing(copying)),
-  ...["restore", "restore-asking"].map(doing(restoring)),
-  ...["memory|usage", "keyinfo", "ferricstore.key_info"].map(doing(measuring)),
-  ...["flushall", "flushdb"].map(doing(() => FLUSH_WORK)),
+  ...["sinter", "sintercard", "sdiff", "sunion", "sort", "sort_ro"].map(paying(reading)),
+  ...["zinter", "zintercard", "zdiff", "zunion"].map(paying(reading)),
+  ...["sinterstore", "sdiffstore", "sunionstore"].map(paying(reading)),
+  ...["zinterstore", "zdiffstore", "zunionstore"].map(paying(reading)),
+  ...["copy", "rename", "renamenx"].map(paying(copying)),
+  ...["restore", "restore-asking"].map(paying(restoring)),
+  ...["memory|usage", "keyinfo", "ferricstore.key_info"].map(paying(measuring)),
+  ...["flushall", "flushdb"].map(paying(() => FLUSH_WORK)),
 ]);
-
-function doing(work: Work): (name: string) => readonly [string, Work] {
-  return (name) => [name, work];
-}
 
 /** The work to charge for a command that has just run and has allocated `madePageBytes` of pages. */
 export function legacyWork(
@@ -154,15 +155,6 @@ export function legacyWork(
   return Math.floor(effort.steps + own + given + madePageBytes / PAGE_BYTES_PER_STEP);
 }
 
-function sumOfKeys(
-  command: CommandSpec,
-  { argv, keyspace, nowMs }: KeyContext,
-  measure: (keyspace: KeyspaceApi, ref: EntryRef) => number,
-): number {
-  let sum = 0;
-  for (const { index } of extractKeys(command, argv) ?? []) {
-    const ref = keyspace.find(argv.buffer, argv.starts[index], argv.ends[index], nowMs);
-    if (ref !== 0) sum += measure(keyspace, ref);
-  }
-  return sum;
+function sumOfKeys(command: CommandSpec, context: KeyContext, measure = sizeOf): number {
+  return sizes(command, context, measure).reduce((sum, size) => sum + size, 0);
 }

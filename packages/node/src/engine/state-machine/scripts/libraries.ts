@@ -7,8 +7,13 @@ import type {
 } from "../../commands/views/scripts-view.ts";
 import type { Journal, Restorable } from "@ferrite/storage";
 import { readLibrary } from "./first-line.ts";
-import { libraryBytes, LibraryCode, type LibraryEngine } from "./library-code.ts";
-import { isName, WRONG_NAME, type FunctionFacts } from "./registration.ts";
+import {
+  libraryBytes,
+  LibraryCode,
+  isName,
+  WRONG_NAME,
+  type LibraryEngine,
+} from "./library-code.ts";
 import { chargeCode } from "./script-budget.ts";
 import type { BudgetView } from "../../commands/views/budget-view.ts";
 
@@ -118,13 +123,9 @@ export class Libraries implements LibrariesView, Restorable {
       const code = Buffer.from(bytes).toString("latin1");
       const facts = readLibrary(code);
       if (typeof facts === "string") throw new RangeError(facts);
-      const registered = functions.map(([name, description, flags]) => ({
-        name,
-        description,
-        flags,
-      }));
+      const all = functions.map(([name, description, flags]) => ({ name, description, flags }));
       const loaded = new LibraryCode(facts.code, this.#engine);
-      restored.put(libraryOf(facts.name, code, loaded, registered));
+      restored.put({ name: facts.name, code, functions: loaded.functions(all) });
     }
     this.#stored = restored;
   }
@@ -155,24 +156,13 @@ export class Libraries implements LibrariesView, Restorable {
     const registered = loaded.register(budget);
     if (typeof registered === "string") return registered;
     if (registered.length === 0) return "ERR No functions registered";
-    const library = libraryOf(name, text, loaded, registered);
+    const library = { name, code: text, functions: loaded.functions(registered) };
     const error = stored.refusal(library, former);
     if (error !== null) return error;
     if (former !== undefined) stored.remove(former);
     stored.put(library);
     return library;
   }
-}
-function libraryOf(
-  name: string,
-  code: string,
-  loaded: LibraryCode,
-  functions: readonly FunctionFacts[],
-): Library {
-  const made = functions.map(({ name: own, description, flags }) =>
-    loaded.function({ name: own, description, flags }),
-  );
-  return { name, code, functions: made };
 }
 
 class Stored {

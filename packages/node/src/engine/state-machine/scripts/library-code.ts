@@ -1,3 +1,6 @@
+/** Loads a library's code, collects the functions that it registers, and runs them. */
+
+import { FIRST_KEY } from "./script-read-ahead.ts";
 import type {
   ScriptCall,
   ScriptCaller,
@@ -8,21 +11,23 @@ import {
   compile,
   LuaError,
   saveState,
-  type LuaFunction,
+  compiledBytes,
+  LuaFunction,
+  LuaTable,
+  NOTHING,
   type LuaValue,
   type SavedState,
-  compiledBytes,
+  type LuaCall,
 } from "../../lua/index.ts";
-import type { FunctionFacts, Registered } from "./registration.ts";
-import { argumentList, messageOf, type Runner } from "./runner.ts";
+import { argumentList, messageOf, runScript, type ScriptEngine } from "./runner.ts";
 import type { Runtimes } from "./runtimes.ts";
-import type { Sha1 } from "../../commands/digest.ts";
 import { LoadMeter } from "./script-budget.ts";
 import type { BudgetView } from "../../commands/views/budget-view.ts";
+import { scriptFlag } from "../../commands/scripting/script-flags.ts";
+import { describe } from "../../lua/library/base.ts";
+import { errorTable, entriesOf } from "./lua-reply.ts";
 
 const CHUNK_NAME = "@user_function";
-/** Arguments of FCALL before the keys. */
-const KEYS_AT = 3;
 /**
  * The most variables and table fields that are saved between calls, per byte of code. The code size is limited, but one
  * line can build a table of 100 MB.
@@ -42,10 +47,7 @@ export function libraryBytes(code: string): number {
   return compiledBytes(code) + keptBytesMax(code);
 }
 
-export interface LibraryEngine {
-  readonly runner: Runner;
-  readonly runtimes: Runtimes;
-  readonly sha1: Sha1;
+export interface LibraryEngine extends ScriptEngine {
   /** What the library that is being loaded has registered. */
   readonly registered: Map<string, Registered>;
 }
@@ -117,8 +119,11 @@ export class LibraryCode {
     return loaded;
   }
 
-  function(facts: FunctionFacts): ScriptFunction {
-    return { ...facts, run: (caller, call) => this.#run(facts, caller, call) };
+  functions(all: readonly FunctionFacts[]): ScriptFunction[] {
+    return all.map(({ name, description, flags }) => {
+      const facts = { name, description, flags };
+      return { ...facts, run: (caller, call) => this.#run(facts, caller, call) };
+    });
   }
 
   #run(facts: FunctionFacts, caller: ScriptCaller, call: ScriptCall): void {
@@ -128,21 +133,23 @@ export class LibraryCode {
     if (found === undefined) return caller.reply.error("ERR Function not found");
     // Charges for restoring the upvalues.
     caller.budget?.require((loaded.cost?.bytes ?? 0) / 8, 0);
-    const { runner, runtimes } = this.#engine;
+    const { commands, runtimes } = this.#engine;
     const { argv } = caller;
-    const argumentsAt = KEYS_AT + call.keyCount;
+    const argumentsAt = FIRST_KEY + call.keyCount;
     const values = (): readonly [LuaValue, LuaValue] => [
-      argumentList(argv, KEYS_AT, argumentsAt),
+      argumentList(argv, FIRST_KEY, argumentsAt),
       argumentList(argv, argumentsAt, argv.count),
     ];
-    const start = {
-      runtime: runtimes.running("function", caller.olderRedis),
-      callee: found.callback,
-      values,
-      outerState: loaded.saved ?? saveState([found.callback], Infinity)!,
-    };
+    const runtime = runtimes.running("function", caller.olderRedis);
+    const outerState = loaded.saved ?? saveState([found.callback], Infinity)!;
     try {
-      runner.run(facts, start, caller, call);
+      runScript(
+        commands,
+        facts,
+        { runtime, callee: found.callback, values, outerState },
+        caller,
+        call,
+      );
     } finally {
       loaded.saved?.restore();
     }
@@ -153,4 +160,121 @@ export class LibraryCode {
 function textOf(error: unknown): string {
   if (!(error instanceof LuaError)) throw error;
   return messageOf(error);
+}
+
+// Implements `redis.register_function`, which takes a name and a callback, or a table of named arguments.
+
+export interface FunctionFacts {
+  readonly name: string;
+  readonly description: string | null;
+  readonly flags: number;
+}
+
+export interface Registered extends FunctionFacts {
+  readonly callback: LuaFunction;
+}
+
+export const WRONG_NAME =
+  "Library names can only contain letters, numbers, or underscores(_) and must be at least one character long";
+
+export function isName(name: string): boolean {
+  return /^\w+$/.test(name);
+}
+
+/** The error for a function that has saved `redis.register_function` during loading and calls it later. */
+export function refuseRegistration(call: LuaCall): never {
+  const text = "ERR redis.register_function can only be called on FUNCTION LOAD command";
+  return call.raise(errorTable(text, false));
+}
+
+/** Reads a call of `redis.register_function` and adds what it registers. */
+export function registerFunction(
+  call: LuaCall,
+  functions: Map<string, Registered>,
+): readonly LuaValue[] {
+  const read = readArguments(call);
+  const refuse = (text: string): never => call.raise(errorTable(`ERR ${text}`, false));
+  if (typeof read === "string") return refuse(read);
+  if (!isName(read.name)) return refuse(WRONG_NAME);
+  if (functions.has(read.name)) return refuse("Function already exists in the library");
+  functions.set(read.name, read);
+  return NOTHING;
+}
+
+function readArguments(call: LuaCall): Registered | string {
+  if (call.count === 1) return readNamed(call.get(1));
+  if (call.count !== 2) return "wrong number of arguments to redis.register_function";
+  const name = asText(call.get(1));
+  if (name === null) return "first argument to redis.register_function must be a string";
+  const callback = call.get(2);
+  return callback instanceof LuaFunction
+    ? { name, description: null, flags: 0, callback }
+    : "second argument to redis.register_function must be a function";
+}
+
+interface Named {
+  name: string | null;
+  description: string | null;
+  flags: number;
+  callback: LuaFunction | null;
+}
+
+function readNamed(table: LuaValue): Registered | string {
+  if (!(table instanceof LuaTable)) {
+    return "calling redis.register_function with a single argument is only applicable to Lua table (representing named arguments).";
+  }
+  const named: Named = { name: null, description: null, flags: 0, callback: null };
+  for (const [name, value] of entriesOf(table)) {
+    const key = asText(name);
+    if (key === null) return "named argument key given to redis.register_function is not a string";
+    const error = readField(named, key.toLowerCase(), value);
+    if (error !== null) return error;
+  }
+  const { name, description, flags, callback } = named;
+  if (name === null) return "redis.register_function must get a function name argument";
+  if (callback === null) return "redis.register_function must get a callback argument";
+  return { name, description, flags, callback };
+}
+
+function readField(named: Named, key: string, value: LuaValue): string | null {
+  switch (key) {
+    case "function_name":
+      named.name = asText(value);
+      return named.name === null ? mustBe("function_name", "string") : null;
+    case "description":
+      named.description = asText(value);
+      return named.description === null ? mustBe("description", "string") : null;
+    case "callback":
+      named.callback = value instanceof LuaFunction ? value : null;
+      return named.callback === null ? mustBe("callback", "function") : null;
+    case "flags": {
+      if (!(value instanceof LuaTable)) {
+        return "flags argument to redis.register_function must be a table representing function flags";
+      }
+      const flags = readFlags(value);
+      named.flags = flags ?? 0;
+      return flags === null ? "unknown flag given" : null;
+    }
+    default:
+      return "unknown argument given to redis.register_function";
+  }
+}
+
+function mustBe(name: string, type: string): string {
+  return `${name} argument given to redis.register_function must be a ${type}`;
+}
+
+function readFlags(list: LuaTable): number | null {
+  let flags = 0;
+  for (let at = 1; list.get(at) !== undefined; at++) {
+    const flag = scriptFlag((asText(list.get(at)) ?? "").toLowerCase());
+    if (flag === 0) return null;
+    flags |= flag;
+  }
+  return flags;
+}
+
+/** Follows Lua's coercion, which accepts numbers. */
+function asText(value: LuaValue): string | null {
+  return typeof value === "string" || typeof value === "number" ? describe(value) : null;
 }

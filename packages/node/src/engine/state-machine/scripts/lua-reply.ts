@@ -4,14 +4,14 @@
  */
 import { addEffort } from "../../commands/effort.ts";
 import { formatScore } from "../../resp/double.ts";
-import { byteString } from "../../resp/byte-strings.ts";
+import { byteString, writeByteString } from "../../resp/byte-strings.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { CharacterFinder } from "../../lua/values/character-classes.ts";
 import { ENTRY_BYTES, meter } from "../../lua/values/meter.ts";
 import { hashString } from "../../lua/values/string-hash.ts";
-import { LuaTable } from "../../lua/values/table.ts";
-import type { LuaValue } from "../../lua/values/value.ts";
+import { LuaTable, type LuaValue } from "../../lua/index.ts";
 import type { Budget } from "../budget/budget.ts";
+import { asCString } from "../../commands/registry/refusal.ts";
 
 const OK_HASH: number = hashString("ok");
 const ERR_HASH: number = hashString("err");
@@ -244,4 +244,184 @@ export function isCountedError(value: LuaValue): boolean {
 function parseDecimal(text: string): number {
   if (text === "nan") return NaN;
   return text.endsWith("inf") ? (text.startsWith("-") ? -Infinity : Infinity) : Number(text);
+}
+
+// Converts a Lua value to a reply as Redis does. Numbers are truncated, lists end at their first nil, and tables with special fields
+// represent the RESP types that Lua lacks ({ok = ...}, {err = ...}, {double = ...}, {map = ...}).
+
+/** The nesting limit of tables. Redis returns the same error at a depth of some thousands, or crashes. */
+export const DEPTH_MAX = 500;
+const TOO_DEEP = "ERR reached lua stack limit";
+const SHORT_BYTES_MAX = 1024;
+const short = Buffer.allocUnsafeSlow(SHORT_BYTES_MAX);
+const INT64_MIN = -(2n ** 63n);
+
+/** `protocol` is the version selected by `redis.setresp`, which determines how booleans are converted. */
+export function replyWithValue(reply: Reply, value: LuaValue, protocol: 2 | 3, depth = 0): void {
+  if (typeof value === "string") answerText(reply, value);
+  else if (typeof value === "number") answerNumber(reply, value);
+  else if (typeof value === "boolean") answerBoolean(reply, value, protocol);
+  else if (!(value instanceof LuaTable)) reply.nullBulk();
+  else if (depth === DEPTH_MAX) reply.error(TOO_DEEP);
+  else if (!answerSpecial(reply, value, protocol, depth)) {
+    const length = listLength(value);
+    reply.array(length);
+    for (let at = 1; at <= length; at++) replyWithValue(reply, value.get(at), protocol, depth + 1);
+  }
+}
+
+/** Short strings, the common case, reuse one buffer. */
+function answerText(reply: Reply, text: string): void {
+  if (text.length > SHORT_BYTES_MAX) return reply.bulk(Buffer.from(text, "latin1"));
+  writeByteString(text, short, 0);
+  reply.bulkRange(short, 0, text.length);
+}
+
+function answerNumber(reply: Reply, value: number): void {
+  const whole = Math.trunc(value);
+  if (Number.isSafeInteger(whole)) reply.integer(whole);
+  // A value outside the int64 range becomes INT64_MIN, as the conversion does on x86-64.
+  else reply.integer(Math.abs(whole) < 2 ** 63 ? BigInt(whole) : INT64_MIN);
+}
+
+function answerBoolean(reply: Reply, value: boolean, protocol: 2 | 3): void {
+  if (protocol === 3) reply.boolean(value);
+  else if (value) reply.integer(1);
+  else reply.nullBulk();
+}
+
+/** False when the table is a list. */
+function answerSpecial(reply: Reply, table: LuaTable, protocol: 2 | 3, depth: number): boolean {
+  if (table.hashSize === 0) return false;
+  let field: LuaValue;
+  if (typeof (field = table.get("err")) === "string") reply.error(asCString(field));
+  else if (typeof (field = table.get("ok")) === "string") reply.simple(asCString(field));
+  else if (typeof (field = table.get("double")) === "number") reply.double(field);
+  else if (typeof (field = table.get("big_number")) === "string")
+    reply.bigNumber(field.replace(/[\r\n]/g, " "));
+  else if (!answerVerbatim(reply, table.get("verbatim_string")))
+    return answerEntries(reply, table, protocol, depth);
+  return true;
+}
+
+function answerVerbatim(reply: Reply, verbatim: LuaValue): boolean {
+  if (!(verbatim instanceof LuaTable)) return false;
+  const format = verbatim.get("format");
+  const text = verbatim.get("string");
+  if (typeof format !== "string" || typeof text !== "string") return false;
+  reply.verbatim(format.slice(0, 3).padEnd(3), Buffer.from(text, "latin1"));
+  return true;
+}
+
+function answerEntries(reply: Reply, table: LuaTable, protocol: 2 | 3, depth: number): boolean {
+  const map = table.get("map");
+  const set = map instanceof LuaTable ? undefined : table.get("set");
+  const entries = map instanceof LuaTable ? map : set;
+  if (!(entries instanceof LuaTable)) return false;
+  const all = entriesOf(entries);
+  if (entries === map) reply.map(all.length);
+  else reply.set(all.length);
+  for (const [key, value] of all) {
+    replyWithValue(reply, key, protocol, depth + 1);
+    if (entries === map) replyWithValue(reply, value, protocol, depth + 1);
+  }
+  return true;
+}
+
+function listLength(table: LuaTable): number {
+  let length = 0;
+  while (table.get(length + 1) !== undefined) length++;
+  return length;
+}
+
+/** Keys and values in the order of `pairs`. */
+export function entriesOf(table: LuaTable): readonly (readonly [key: LuaValue, value: LuaValue])[] {
+  const entries: [LuaValue, LuaValue][] = [];
+  for (let at = table.entryFrom(0); at >= 0; at = table.entryAfter(at)) {
+    entries.push([table.keyAt(at), table.valueAt(at)]);
+  }
+  return entries;
+}
+
+// Measures the reply that `replyWithValue` would produce from a Lua value. A script can cheaply build a table that contains itself twice,
+// or one long string a thousand times, and a reply cannot be withdrawn once it has begun.
+
+/** A script can exceed this only by referencing a value more than once. */
+export const REPLY_BYTES_MAX: number = 512 * 1024 * 1024;
+/** Overheads besides the bytes of strings, weighted by the time that they take to encode. */
+const VALUE_BYTES = 16;
+const LIST_BYTES = 128;
+const FIELDS_BYTES = 256;
+const PLACE_BYTES = 8;
+
+type Field = readonly [name: string, hash: number];
+const field = (name: string): Field => [name, hashString(name)];
+const [ERR, OK, DOUBLE, BIG_NUMBER] = ["err", "ok", "double", "big_number"].map(field);
+const [MAP, SET, VERBATIM] = ["map", "set", "verbatim_string"].map(field);
+
+/** Counting stops above `REPLY_BYTES_MAX`. */
+export function replyBytes(value: LuaValue): number {
+  return REPLY_BYTES_MAX - roomBehind(value, REPLY_BYTES_MAX, 0);
+}
+
+/** Returns `roomBytes` minus the size of the value, and stops counting once that is negative. */
+function roomBehind(value: LuaValue, roomBytes: number, depth: number): number {
+  if (!(value instanceof LuaTable)) return roomBytes - VALUE_BYTES - lengthOf(value);
+  let left = roomBytes - LIST_BYTES;
+  if (depth === DEPTH_MAX) return left;
+  if (value.hashSize > 0) {
+    left -= FIELDS_BYTES + value.hashSize * PLACE_BYTES;
+    const verbatim = valueOf(value, VERBATIM);
+    if (verbatim instanceof LuaTable) left -= verbatim.hashSize * PLACE_BYTES;
+    const single = singleOf(value, verbatim);
+    if (single !== undefined) return left - lengthOf(single);
+    const map = valueOf(value, MAP);
+    const entries = map instanceof LuaTable ? map : valueOf(value, SET);
+    if (entries instanceof LuaTable)
+      return roomBehindEntries(entries, entries === map, left, depth);
+  }
+  for (let at = 1; left >= 0; at++) {
+    const element = value.get(at);
+    if (element === undefined) break;
+    left = roomBehind(element, left, depth + 1);
+  }
+  return left;
+}
+
+function roomBehindEntries(
+  table: LuaTable,
+  isMap: boolean,
+  roomBytes: number,
+  depth: number,
+): number {
+  let left = roomBytes - (table.arraySize + table.hashSize) * PLACE_BYTES;
+  for (let at = table.entryFrom(0); at >= 0 && left >= 0; at = table.entryAfter(at)) {
+    left = roomBehind(table.keyAt(at), left, depth + 1);
+    if (isMap) left = roomBehind(table.valueAt(at), left, depth + 1);
+  }
+  return left;
+}
+
+/** The scalar that a special table such as {err = ...} represents, regardless of its other fields. */
+function singleOf(table: LuaTable, verbatim: LuaValue): string | number | undefined {
+  const text = textOf(valueOf(table, ERR)) ?? textOf(valueOf(table, OK));
+  if (text !== undefined) return text;
+  const double = valueOf(table, DOUBLE);
+  if (typeof double === "number") return double;
+  const isVerbatim = verbatim instanceof LuaTable && typeof verbatim.get("format") === "string";
+  return (
+    textOf(valueOf(table, BIG_NUMBER)) ?? (isVerbatim ? textOf(verbatim.get("string")) : undefined)
+  );
+}
+
+function textOf(value: LuaValue): string | undefined {
+  return typeof value === "string" ? value : undefined;
+}
+
+function valueOf(table: LuaTable, named: Field): LuaValue {
+  return table.getString(named[0], named[1]);
+}
+
+function lengthOf(value: LuaValue): number {
+  return typeof value === "string" ? value.length : 0;
 }

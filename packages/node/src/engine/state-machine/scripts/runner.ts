@@ -17,14 +17,14 @@ import {
 } from "../../lua/index.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { byteString } from "../../resp/byte-strings.ts";
-import { REPLY_BYTES_MAX, replyBytes } from "./reply-size.ts";
-import { isCountedError } from "./lua-reply.ts";
+import { REPLY_BYTES_MAX, replyBytes, replyWithValue, isCountedError } from "./lua-reply.ts";
 import type { ScriptCommands } from "./script-commands.ts";
-import { replyWithValue } from "./value-reply.ts";
 import { scriptAbort, ScriptBudget } from "./script-budget.ts";
 import { RequestStopped } from "../atomic-requests.ts";
 import { LEVEL_0_4 } from "../../feature-level.ts";
 import { READ_NS } from "../../commands/costs.ts";
+import type { Sha1 } from "../../commands/digest.ts";
+import type { Runtimes } from "./runtimes.ts";
 
 const ONLY_READS = "ERR Can not execute a script with write flag using *_ro command.";
 const OUTER_STATE_CHANGED =
@@ -47,54 +47,46 @@ export interface Running {
   readonly flags: number | null;
 }
 
-export class Runner {
-  readonly #commands: ScriptCommands;
-
-  constructor(commands: ScriptCommands) {
-    this.#commands = commands;
-  }
-
-  /** `values` is called after the script's limits take effect. */
-  run(
-    running: Running,
-    { runtime, callee, values, outerState }: ScriptStart,
-    caller: ScriptCaller,
-    call: ScriptCall,
-  ): void {
-    const commands = this.#commands;
-    const { reply } = caller;
-    const refusal = refusalOf(running.flags, call);
-    if (refusal !== null) return reply.error(refusal);
-    const script = ScriptBudget.of(caller.budget);
-    commands.begin(caller, call, running.flags ?? 0, script);
-    const losesState = (): boolean =>
-      outerState !== undefined && commands.runsAt(LEVEL_0_4) && outerState.hasChanged();
-    let outcome: LuaValue;
-    try {
-      [outcome] = runtime.call(callee, () => {
-        script?.start();
-        const given = values();
-        if (commands.runsAt(LEVEL_0_4)) script?.refundGarbage({ runtime, commands });
-        return given;
-      });
-      commands.checkValues();
-      if (losesState()) throw new LuaError(OUTER_STATE_CHANGED, "stop");
-      const bytes = replyBytes(outcome);
-      if (script !== null) chargeResult(script, outcome, bytes);
-      if (bytes > REPLY_BYTES_MAX) throw new LuaError(TOO_LARGE, "stop");
-      replyWithValue(reply, outcome, commands.answer.protocol);
-    } catch (thrown) {
-      commands.checkValues();
-      if (!(thrown instanceof LuaError)) throw thrown;
-      const error =
-        thrown.limit === null && losesState() ? new LuaError(OUTER_STATE_CHANGED, "stop") : thrown;
-      outcome = error.value;
-      const isUndone = error.limit !== null && caller.keyspace.journal.isOpen;
-      if (isUndone) throw new RequestStopped(errorText(error, running.name));
-      reply.error(errorText(error, running.name));
-    } finally {
-      commands.end(isCountedError(outcome));
-    }
+/** `values` is called after the script's limits take effect. */
+export function runScript(
+  commands: ScriptCommands,
+  running: Running,
+  { runtime, callee, values, outerState }: ScriptStart,
+  caller: ScriptCaller,
+  call: ScriptCall,
+): void {
+  const { reply } = caller;
+  const refusal = refusalOf(running.flags, call);
+  if (refusal !== null) return reply.error(refusal);
+  const script = ScriptBudget.of(caller.budget);
+  commands.begin(caller, call, running.flags ?? 0, script);
+  const losesState = (): boolean =>
+    outerState !== undefined && commands.runsAt(LEVEL_0_4) && outerState.hasChanged();
+  let outcome: LuaValue;
+  try {
+    [outcome] = runtime.call(callee, () => {
+      script?.start();
+      const given = values();
+      if (commands.runsAt(LEVEL_0_4)) script?.refundGarbage({ runtime, commands });
+      return given;
+    });
+    commands.checkValues();
+    if (losesState()) throw new LuaError(OUTER_STATE_CHANGED, "stop");
+    const bytes = replyBytes(outcome);
+    if (script !== null) chargeResult(script, outcome, bytes);
+    if (bytes > REPLY_BYTES_MAX) throw new LuaError(TOO_LARGE, "stop");
+    replyWithValue(reply, outcome, commands.answer.protocol);
+  } catch (thrown) {
+    commands.checkValues();
+    if (!(thrown instanceof LuaError)) throw thrown;
+    const error =
+      thrown.limit === null && losesState() ? new LuaError(OUTER_STATE_CHANGED, "stop") : thrown;
+    outcome = error.value;
+    const isUndone = error.limit !== null && caller.keyspace.journal.isOpen;
+    if (isUndone) throw new RequestStopped(errorText(error, running.name));
+    reply.error(errorText(error, running.name));
+  } finally {
+    commands.end(isCountedError(outcome));
   }
 }
 
@@ -109,6 +101,12 @@ function chargeResult(script: ScriptBudget, result: LuaValue, bytes: number): vo
   if (bytes > RESULT_BYTES_UNCHECKED && bytes > budget.memoryLeftBytes)
     throw scriptAbort(budget.memoryRefusal(bytes));
   budget.temporaryBytes += bytes;
+}
+
+export interface ScriptEngine {
+  readonly commands: ScriptCommands;
+  readonly runtimes: Runtimes;
+  readonly sha1: Sha1;
 }
 
 export interface ScriptStart {

@@ -2,16 +2,28 @@
  * The Lua environments. Scripts and functions see the same libraries, except for a few fields of `redis`. A library that is loading sees
  * only a reduced `redis` table.
  */
-import type { AgreedSettings } from "../../commands/agreed-settings.ts";
-import { LuaRuntime, type LuaLimits, type LuaTable, type NativeFunction } from "../../lua/index.ts";
+import {
+  LuaRuntime,
+  nativeFunction,
+  NOTHING,
+  LuaError,
+  LuaTable,
+  type LuaLimits,
+  type LuaCall,
+  type NativeFunction,
+  type LuaValue,
+} from "../../lua/index.ts";
 import { hashString } from "../../lua/values/string-hash.ts";
 import { REDIS_VERSION } from "../../commands/redis-version.ts";
 import { NO_VERSION_MARK, olderRedisOf, type OlderRedis } from "../../replay/older-redis.ts";
-import { loadingLibrary, redisLibrary, osLibrary } from "./redis-library.ts";
 import type { ScriptCommands } from "./script-commands.ts";
-import { entriesOf } from "./table-entries.ts";
+import { entriesOf, errorTable } from "./lua-reply.ts";
 import type { Sha1 } from "../../commands/digest.ts";
 import { chargesScriptsEqually, obeysStepLimit } from "../../replay/level-rules.ts";
+import { formatNumber } from "../../lua/numbers/format-number.ts";
+import { parseNumber } from "../../lua/numbers/parse-number.ts";
+import { spendSteps, spendText, spendWork, spendUnderBudget } from "../../lua/values/meter.ts";
+import type { ScriptsParts } from "./scripts.ts";
 
 /** `lua-memory-limit`: the total that one script may allocate, including garbage. V8 may hold a multiple of it. */
 const SCRIPT_BYTES_MAX = 128 * 1024 * 1024;
@@ -30,12 +42,8 @@ const LOADING_FIRST: Partial<LuaLimits> = {
 export const KEYS_HASH: number = hashString("KEYS");
 export const ARGV_HASH: number = hashString("ARGV");
 
-export interface RuntimesParts {
-  readonly settings: { readonly current: AgreedSettings };
+export interface RuntimesParts extends Pick<ScriptsParts, "settings" | "sha1" | "level"> {
   readonly commands: ScriptCommands;
-  readonly sha1: Sha1;
-  /** The cluster's feature level. */
-  readonly level: () => number;
   /** Implements `redis.register_function`. */
   readonly register: NativeFunction;
 }
@@ -84,8 +92,7 @@ export class Runtimes {
   /** `isFirst` is true for a new library, and false when a stored one is reloaded. */
   loading(isFirst: boolean): LuaRuntime {
     const rules = this.loadingRules;
-    if (!this.#loading.has(rules)) this.#loading.set(rules, this.#bare(rules));
-    const runtime = this.#loading.get(rules)!;
+    const runtime = this.#loading.getOrInsertComputed(rules, () => this.#bare(rules));
     runtime.limits = { ...runtime.limits, ...(isFirst ? LOADING_FIRST : LOADING_AGAIN) };
     return runtime;
   }
@@ -130,4 +137,217 @@ function install(
 ): void {
   globals.set("redis", library);
   if (!olderRedis?.lacksNewerLua) globals.set("server", library);
+}
+
+// The `redis` table that scripts see. Its fields are set in Redis's order, which determines the order of `pairs`. Error messages match
+// Redis's.
+
+/** The levels of `redis.log`, from least to most severe. */
+const LOG_LEVELS = ["debug", "verbose", "notice", "warning"] as const;
+
+/** Accepted for compatibility. A script's writes always reach all nodes. */
+const REPLICATION_FLAGS: Readonly<Record<string, number>> = {
+  REPL_NONE: 0,
+  REPL_AOF: 1,
+  REPL_SLAVE: 2,
+  REPL_REPLICA: 2,
+  REPL_ALL: 3,
+};
+
+/** A longer message of `redis.abort` is truncated. */
+const ABORT_TEXT_BYTES_MAX = 64 * 1024;
+
+type Field = readonly [name: string, value: LuaValue | NativeFunction];
+
+export interface RedisLibraryKind {
+  /** True for EVAL scripts, which have a few more fields than library functions. */
+  readonly forTexts: boolean;
+  readonly olderRedis: OlderRedis | undefined;
+}
+
+/** The table for running code. */
+export function redisLibrary(
+  commands: ScriptCommands,
+  sha1: Sha1,
+  { forTexts, olderRedis }: RedisLibraryKind,
+): LuaTable {
+  return tableOf([
+    ["call", (call) => runCommand(commands, call, true)],
+    ["pcall", (call) => runCommand(commands, call, false)],
+    ...logFields(commands),
+    ...versionFields(olderRedis?.version ?? REDIS_VERSION),
+    ["setresp", (call) => setProtocol(commands, call)],
+    ["sha1hex", (call) => hashText(sha1, call)],
+    ["error_reply", errorReply],
+    ["status_reply", statusReply],
+    ["set_repl", setReplication],
+    ...Object.entries(REPLICATION_FLAGS),
+    ["acl_check_cmd", (call) => checkRights(commands, call)],
+    ...(forTexts ? TEXT_FIELDS : []),
+    ...(olderRedis?.lacksNewerLua ? [] : [["abort", abort] as const]),
+  ]);
+}
+
+export function osLibrary(commands: ScriptCommands): LuaTable {
+  return tableOf([["clock", () => commands.workSeconds()]]);
+}
+
+/** The reduced table that is available while a library loads. */
+export function loadingLibrary(
+  register: NativeFunction,
+  commands: ScriptCommands,
+  version: string,
+): LuaTable {
+  return tableOf([
+    ["register_function", register],
+    ...logFields(commands),
+    ...versionFields(version),
+  ]);
+}
+
+/** Stubs, because there is no debugger and scripts are always replicated. */
+const TEXT_FIELDS: readonly Field[] = [
+  ["breakpoint", () => false],
+  ["debug", () => NOTHING],
+  ["replicate_commands", () => true],
+];
+
+function tableOf(fields: readonly Field[]): LuaTable {
+  const table = new LuaTable();
+  for (const [name, value] of fields) {
+    table.set(name, typeof value === "function" ? nativeFunction(value) : value);
+  }
+  return table;
+}
+
+function logFields(commands: ScriptCommands): readonly Field[] {
+  return [
+    ["log", (call) => writeLog(commands, call)],
+    ...LOG_LEVELS.map((level, number) => [`LOG_${level.toUpperCase()}`, number] as const),
+  ];
+}
+
+function versionFields(text: string): readonly Field[] {
+  const [major, minor, patch] = text.split(".").map(Number);
+  return [
+    ["REDIS_VERSION_NUM", (major << 16) | (minor << 8) | patch],
+    ["REDIS_VERSION", text],
+  ];
+}
+
+function runCommand(commands: ScriptCommands, call: LuaCall, raises: boolean): LuaValue {
+  const misuse = commands.read(call);
+  if (misuse !== null) return refuse(call, errorTable(misuse, false), raises);
+  const refusal = commands.run();
+  if (refusal !== null) return refuse(call, errorTable(refusal, true), raises);
+  const { value, errorText } = commands.answer;
+  // The reply must become garbage when the script drops it.
+  commands.answer.value = undefined;
+  return errorText === null ? value : refuse(call, value, raises);
+}
+
+function refuse(call: LuaCall, error: LuaValue, raises: boolean): LuaValue {
+  return raises ? call.raise(error) : error;
+}
+
+/** Raises `text` with the code ERR. */
+function fail(call: LuaCall, text: string): never {
+  return call.raise(errorTable(`ERR ${text}`, false));
+}
+
+/** Ends the script and undoes its changes. It does so whatever its argument is, because a script that got here must not commit. */
+function abort(call: LuaCall): never {
+  const given = call.get(1);
+  const reason = given instanceof LuaTable ? given.get("err") : given;
+  const text = (asText(reason) ?? "no reason given").slice(0, ABORT_TEXT_BYTES_MAX);
+  throw new LuaError(`the script called redis.abort: ${text}`, "stop");
+}
+
+/** Logging is expensive, because writing a line is slow and a verbose script could fill the disk. */
+const LOG_STEPS = 5000;
+
+function writeLog(commands: ScriptCommands, call: LuaCall): LuaValue | readonly LuaValue[] {
+  if (call.count < 2) fail(call, "redis.log() requires two arguments or more.");
+  const number = asNumber(call.get(1));
+  if (number === undefined) fail(call, "First argument must be a number (log level).");
+  const level = LOG_LEVELS[Math.trunc(number)];
+  if (level === undefined) fail(call, "Invalid log level.");
+  spendSteps(LOG_STEPS);
+  const words = call
+    .values(2)
+    .map(asText)
+    .filter((word) => word !== null);
+  spendText(words.reduce((length, word) => length + word.length, 0));
+  commands.log(level, words.join(" "));
+  return NOTHING;
+}
+
+function setProtocol(commands: ScriptCommands, call: LuaCall): readonly LuaValue[] {
+  if (call.count !== 1) fail(call, "redis.setresp() requires one argument.");
+  const version = Math.trunc(asNumber(call.get(1)) ?? 0);
+  if (version !== 2 && version !== 3) fail(call, "RESP version must be 2 or 3.");
+  commands.answer.protocol = version;
+  return NOTHING;
+}
+
+/** The fixed cost of a hash. Each byte costs one more step. */
+const HASH_STEPS = 100;
+
+function hashText(sha1: Sha1, call: LuaCall): LuaValue {
+  if (call.count !== 1) fail(call, "wrong number of arguments");
+  const text = asText(call.get(1)) ?? "";
+  spendSteps(HASH_STEPS + text.length);
+  spendUnderBudget(64, 64);
+  return sha1(Buffer.from(text, "latin1")).toString("hex");
+}
+
+const WRONG_REPLY = "ERR wrong number or type of arguments";
+
+function errorReply(call: LuaCall): LuaValue {
+  const text = call.get(1);
+  if (call.count !== 1 || typeof text !== "string") return errorTable(WRONG_REPLY, false);
+  spendText(text.length);
+  return errorTable(withCode(text.startsWith("-") ? text.slice(1) : text), false);
+}
+
+/** The text before the first space is the error code. A text without a space gets ERR. */
+function withCode(text: string): string {
+  const blank = text.indexOf(" ");
+  const message = text.slice(blank + 1).replace(/^[\r\n]+|(?<![\r\n])[\r\n]+$/g, "");
+  return `${blank < 0 ? "ERR" : text.slice(0, blank)} ${message}`;
+}
+
+function statusReply(call: LuaCall): LuaValue {
+  const text = call.get(1);
+  if (call.count !== 1 || typeof text !== "string") return errorTable(WRONG_REPLY, false);
+  return tableOf([["ok", text]]);
+}
+
+function setReplication(call: LuaCall): readonly LuaValue[] {
+  if (call.count !== 1) fail(call, "redis.set_repl() requires one argument.");
+  const flags = Math.trunc(asNumber(call.get(1)) ?? 0);
+  if ((flags & ~REPLICATION_FLAGS["REPL_ALL"]) !== 0) {
+    fail(call, "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
+  }
+  return NOTHING;
+}
+
+function checkRights(commands: ScriptCommands, call: LuaCall): LuaValue {
+  const misuse = commands.read(call);
+  if (misuse !== null) call.raise(errorTable(misuse, false));
+  const mayRun = commands.mayRun();
+  return typeof mayRun === "string" ? fail(call, mayRun) : mayRun;
+}
+
+/** Follows Lua's coercion, which accepts numeric strings. */
+function asNumber(value: LuaValue): number | undefined {
+  if (typeof value !== "string") return typeof value === "number" ? value : undefined;
+  spendWork(value.length >>> 3);
+  return parseNumber(value);
+}
+
+/** Follows Lua's coercion, which accepts numbers. */
+function asText(value: LuaValue): string | null {
+  if (typeof value === "string") return value;
+  return typeof value === "number" ? formatNumber(value) : null;
 }

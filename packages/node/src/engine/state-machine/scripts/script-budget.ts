@@ -4,9 +4,8 @@ import type { BudgetView, OverBudget } from "../../commands/views/budget-view.ts
 import { compiledBytes, LuaError, type LuaRuntime, type LuaValue } from "../../lua/index.ts";
 import { Collection } from "../../lua/values/collection.ts";
 import { meter, type MeterBudget } from "../../lua/values/meter.ts";
-import { Budget, LASTING_GARBAGE_BYTES_MIN } from "../budget/budget.ts";
+import { Budget, LASTING_GARBAGE_BYTES_MIN, MARGIN_BYTES_MIN } from "../budget/budget.ts";
 import { limitError } from "../../lua/values/errors.ts";
-import { MARGIN_BYTES_MIN } from "../budget/memory-ceiling.ts";
 
 /** The work of one step of the interpreter. */
 const STEP_NS = 30;

@@ -3,12 +3,25 @@
  * update it.
  */
 import type { Journal, Restorable } from "@ferrite/storage";
-import type { CachedScript, ScriptCacheView } from "../../commands/views/scripts-view.ts";
-import { readScript } from "./first-line.ts";
-import { ScriptText, type ScriptEngine } from "./script-text.ts";
+import type {
+  CachedScript,
+  ScriptCacheView,
+  ScriptCall,
+  ScriptCaller,
+} from "../../commands/views/scripts-view.ts";
+import { readScript, type Described } from "./first-line.ts";
 import { chargeCode } from "./script-budget.ts";
 import type { BudgetView } from "../../commands/views/budget-view.ts";
-import { compiledBytes } from "../../lua/index.ts";
+import {
+  compiledBytes,
+  chunkFunction,
+  compile,
+  LuaError,
+  type LuaFunction,
+} from "../../lua/index.ts";
+import { FIRST_KEY } from "./script-read-ahead.ts";
+import { argumentList, messageOf, runScript, type ScriptEngine } from "./runner.ts";
+import { ARGV_HASH, KEYS_HASH } from "./runtimes.ts";
 
 /** The size limit of one script, because compiling it stalls every node. */
 export const SCRIPT_BYTES_MAX: number = 1024 * 1024;
@@ -123,8 +136,7 @@ export class ScriptCache implements ScriptCacheView, Restorable {
         const text = Buffer.from(bytes).toString("latin1");
         const facts = readScript(text);
         if (typeof facts === "string") throw new RangeError(facts);
-        const hash = this.#engine.sha1(bytes).toString("hex");
-        this.#keep(new ScriptText({ text, hash }, facts, this.#engine), stored);
+        this.#keep(new ScriptText(text, facts, this.#engine), stored);
       }
     }
   }
@@ -139,8 +151,7 @@ export class ScriptCache implements ScriptCacheView, Restorable {
     chargeCode(budget, text);
     const facts = readScript(text);
     if (typeof facts === "string") return `ERR ${facts}`;
-    const hash = this.#engine.sha1(Buffer.from(text, "latin1")).toString("hex");
-    const script = new ScriptText({ text, hash }, facts, this.#engine);
+    const script = new ScriptText(text, facts, this.#engine);
     const error = script.compile();
     if (error !== null) return error;
     if (reason === "loaded") {
@@ -236,5 +247,60 @@ class Stored {
 
   texts(): readonly Uint8Array[] {
     return Array.from(this.scripts.values(), ({ text }) => Buffer.from(text, "latin1"));
+  }
+}
+
+const CHUNK_NAME = "@user_script";
+
+/** A script as it came by EVAL or SCRIPT LOAD. It is compiled when it first runs on this node. */
+export class ScriptText implements CachedScript {
+  /** Orders the scripts of the cache by their last use. */
+  lastUse = 0;
+  readonly hash: string;
+  /** A byte string. */
+  readonly text: string;
+  readonly flags: number | null;
+  readonly #code: string;
+  readonly #engine: ScriptEngine;
+  #chunk: LuaFunction | null = null;
+
+  constructor(
+    text: string,
+    { code, flags }: Described<{ flags: number | null }>,
+    engine: ScriptEngine,
+  ) {
+    this.text = text;
+    this.hash = engine.sha1(Buffer.from(text, "latin1")).toString("hex");
+    this.#code = code;
+    this.flags = flags;
+    this.#engine = engine;
+  }
+
+  /** Returns the compilation error, or null. */
+  compile(): string | null {
+    try {
+      this.#chunk = chunkFunction(compile(this.#code, CHUNK_NAME));
+      return null;
+    } catch (error) {
+      if (!(error instanceof LuaError)) throw error;
+      const text = messageOf(error).replace(/^ERR /, "");
+      return `ERR Error compiling script (new function): ${text}`;
+    }
+  }
+
+  run(caller: ScriptCaller, call: ScriptCall): void {
+    const error = this.#chunk === null ? this.compile() : null;
+    if (error !== null) return caller.reply.error(error);
+    const { commands, runtimes } = this.#engine;
+    const runtime = runtimes.running("script", caller.olderRedis);
+    const { argv } = caller;
+    const argumentsAt = FIRST_KEY + call.keyCount;
+    const values = (): readonly [] => {
+      runtime.globals.setString("KEYS", KEYS_HASH, argumentList(argv, FIRST_KEY, argumentsAt));
+      runtime.globals.setString("ARGV", ARGV_HASH, argumentList(argv, argumentsAt, argv.count));
+      return [];
+    };
+    const running = { name: this.hash, flags: this.flags };
+    runScript(commands, running, { runtime, callee: this.#chunk!, values }, caller, call);
   }
 }

@@ -2,7 +2,8 @@
  * Runs the commands that a script calls, with the time, randomness and permissions of the script's own log entry. Arguments go into a
  * reused buffer, and replies become Lua values directly.
  */
-import type { Keyspace, KeyspaceApi } from "@ferrite/storage";
+import { FIRST_KEY, ColdCharges, ScriptReadAhead } from "./script-read-ahead.ts";
+import type { KeyspaceApi } from "@ferrite/storage";
 import { Verdict, type User } from "@ferrite/acl";
 import type { AgreedSettings } from "../../commands/agreed-settings.ts";
 import { denialText } from "../../commands/denial.ts";
@@ -26,8 +27,7 @@ import type {
   ScriptOutlet,
   ScriptsView,
 } from "../../commands/views/scripts-view.ts";
-import type { LuaValue } from "../../lua/index.ts";
-import type { LuaCall } from "../../lua/values/function.ts";
+import type { LuaValue, LuaCall } from "../../lua/index.ts";
 import {
   meter,
   spendExactBytes,
@@ -40,21 +40,16 @@ import type { Reply } from "../../resp/reply.ts";
 import type { Computations } from "../../commands/computations.ts";
 import type { ChangeFeed } from "../feed/change-feed.ts";
 import type { KeyChanges } from "../key-changes.ts";
-import type { WriteCheck } from "../write-check.ts";
-import type { WriteLookup } from "../write-client.ts";
 import { RequestStopped } from "../atomic-requests.ts";
-import { ColdCharges } from "./cold-charges.ts";
-import { ScriptReadAhead } from "./script-read-ahead.ts";
 import { ScriptArgv } from "./script-argv.ts";
 import { ScriptRenames } from "./script-renames.ts";
-import type { Sha1 } from "../../commands/digest.ts";
 import { LuaReply } from "./lua-reply.ts";
 import { legacySteps, legacyWork } from "./legacy-charges.ts";
 import { acceptsCount } from "../../commands/registry/refusal.ts";
 import { scriptAbort, type ScriptBudget } from "./script-budget.ts";
 import { OverBudget } from "../../commands/views/budget-view.ts";
 import { AWAITED_VALUES } from "../../commands/views/cold-keys.ts";
-import { costOf } from "../budget/transaction-cost.ts";
+import { costOf } from "../budget/budget.ts";
 import type { SearchIndexes } from "../../commands/search-indexes.ts";
 import {
   NO_SLOT,
@@ -65,6 +60,7 @@ import {
 import type { ShardState } from "../../shards/shard-state.ts";
 import { slotOf } from "../../shards/slots.ts";
 import { admitWrite, scriptRefusal } from "../slot-check.ts";
+import type { ScriptsParts } from "./scripts.ts";
 
 /** The fixed cost of a command, excluding its reply, in interpreter steps of about the same duration. */
 const COMMAND_STEPS = 64;
@@ -75,8 +71,6 @@ const FRACTION_WORK = 32;
 const EXPONENT_WORK = 512;
 /** A meter value that no command can use up. */
 const AMPLE = 2 ** 50;
-/** The first key follows the command name, the script and the number of keys. */
-const FIRST_KEY = 3;
 
 const NO_ARGUMENTS = "ERR Please specify at least one argument for this redis lib call";
 const WRONG_ARGUMENT = "ERR Lua redis lib command arguments must be strings or integers";
@@ -85,18 +79,9 @@ const WRONG_COUNT = "ERR Wrong number of args calling Redis command from script"
 const NOT_ALLOWED = "ERR This Redis command is not allowed from script";
 const READ_ONLY = "ERR Write commands are not allowed from read-only scripts.";
 
-export interface ScriptCommandsParts {
-  readonly keyspace: Keyspace;
+export interface ScriptCommandsParts extends ScriptsParts {
   readonly scripts: ScriptsView;
-  readonly commands: WriteLookup;
-  readonly check: WriteCheck;
-  readonly sha1: Sha1;
   readonly subscribers: SubscribersView;
-  readonly changes: KeyChanges;
-  readonly computations: Computations;
-  readonly searchIndexes: SearchIndexes;
-  readonly shards: ShardState;
-  readonly settings: { readonly current: AgreedSettings };
 }
 
 export class ScriptCommands {
@@ -111,7 +96,8 @@ export class ScriptCommands {
   /** Unlike that of the context, it stays when the run becomes one that is discarded. */
   #outlet: ScriptOutlet | null = null;
   #renames: ScriptRenames | null = null;
-  #isRunning = false;
+  /** Whether a script or function is running. Loading a library does not count. */
+  isRunning = false;
   #lacksMemory = false;
   /** The caller's database, restored afterwards because SELECT lasts only until the script finishes. */
   #database = 0;
@@ -127,19 +113,14 @@ export class ScriptCommands {
     this.#readAhead = new ScriptReadAhead(parts.keyspace, this.answer);
   }
 
-  /** Whether a script or function is running. Loading a library does not count. */
-  get isRunning(): boolean {
-    return this.#isRunning;
-  }
-
   /** Whether a script or function is running at this feature level or above. */
   runsAt(featureLevel: number): boolean {
-    return this.#isRunning && this.#context.featureLevel >= featureLevel;
+    return this.isRunning && this.#context.featureLevel >= featureLevel;
   }
 
   begin(caller: ScriptCaller, call: ScriptCall, flags: number, budget: ScriptBudget | null): void {
     this.#budget = budget;
-    this.#isRunning = true;
+    this.isRunning = true;
     this.#database = caller.keyspace.database;
     const hasSlot = this.#parts.shards.isSharded && call.keyCount > 0;
     this.#slot = hasSlot ? slotOf(caller.argv.bytes(FIRST_KEY)) : NO_SLOT;
@@ -190,7 +171,7 @@ export class ScriptCommands {
 
   end(passesErrorOn: boolean): void {
     this.#outlet?.ended(passesErrorOn);
-    this.#isRunning = false;
+    this.isRunning = false;
     this.#context.keyspace.database = this.#database;
     this.#context.argv.forget();
     if (this.#coldCharges !== null) this.#readAhead.end();

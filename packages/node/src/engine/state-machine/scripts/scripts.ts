@@ -1,31 +1,24 @@
 /** The replicated scripts and functions, and the engine that runs them. */
-import type { Keyspace } from "@ferrite/storage";
-import type { AgreedSettings } from "../../commands/agreed-settings.ts";
 import type { ScriptsView } from "../../commands/views/scripts-view.ts";
-import type { Computations } from "../../commands/computations.ts";
-import type { KeyChanges } from "../key-changes.ts";
-import type { WriteCheck } from "../write-check.ts";
 import type { WriteLookup } from "../write-client.ts";
 import { Libraries, type LibraryRecord } from "./libraries.ts";
-import { refuseRegistration, registerFunction, type Registered } from "./registration.ts";
-import { Runner } from "./runner.ts";
+import { refuseRegistration, registerFunction, type Registered } from "./library-code.ts";
 import { Runtimes } from "./runtimes.ts";
 import { ScriptCache, type ScriptCacheRecord } from "./script-cache.ts";
 import { ScriptCommands } from "./script-commands.ts";
 import { SubscriberTable } from "../subscriber-table.ts";
 import type { Sha1 } from "../../commands/digest.ts";
-import type { SearchIndexes } from "../../commands/search-indexes.ts";
-import type { ShardState } from "../../shards/shard-state.ts";
+import type { CommandSpec, RunnableCommand, WriteCommand } from "../../commands/command.ts";
+import type { Argv } from "../../resp/argv.ts";
+import type { StateMachine } from "../state-machine.ts";
+import type { AgreedSettings } from "../../commands/agreed-settings.ts";
 
-export interface ScriptsParts {
-  readonly keyspace: Keyspace;
+export interface ScriptsParts extends Pick<
+  StateMachine,
+  "keyspace" | "check" | "changes" | "computations" | "searchIndexes" | "shards"
+> {
   readonly commands: WriteLookup;
-  readonly check: WriteCheck;
   readonly sha1: Sha1;
-  readonly changes: KeyChanges;
-  readonly computations: Computations;
-  readonly searchIndexes: SearchIndexes;
-  readonly shards: ShardState;
   readonly settings: { readonly current: AgreedSettings };
   /** The cluster's feature level. */
   readonly level: () => number;
@@ -54,17 +47,17 @@ export class Scripts implements ScriptsView {
     const commands = new ScriptCommands({ ...parts, scripts: this, subscribers: this.subscribers });
     const registered = new Map<string, Registered>();
     const runtimes = new Runtimes({
+      ...parts,
       commands,
-      sha1,
-      settings: parts.settings,
-      level: parts.level,
       register: (call) =>
         commands.isRunning ? refuseRegistration(call) : registerFunction(call, registered),
     });
     this.#runtimes = runtimes;
-    const runner = new Runner(commands);
-    this.cache = new ScriptCache({ runner, runtimes, sha1 }, parts.keyspace.journal);
-    this.libraries = new Libraries({ runner, runtimes, sha1, registered }, parts.keyspace.journal);
+    this.cache = new ScriptCache({ commands, runtimes, sha1 }, parts.keyspace.journal);
+    this.libraries = new Libraries(
+      { commands, runtimes, sha1, registered },
+      parts.keyspace.journal,
+    );
     parts.keyspace.sizes.extra = this;
   }
 
@@ -99,5 +92,35 @@ export class Scripts implements ScriptsView {
 
   #isEmpty(): boolean {
     return this.cache.isEmpty && this.libraries.isEmpty;
+  }
+}
+
+// Hides commands above the cluster's feature level from scripts. Members of the previous release and replayed logs do not know those commands, and a script must behave
+// identically on every node.
+
+export class CommandsOfLevel implements WriteLookup {
+  readonly #commands: WriteLookup;
+  readonly #level: () => number;
+
+  /** `level` returns the cluster's feature level at the entry being applied. */
+  constructor(commands: WriteLookup, level: () => number) {
+    this.#commands = commands;
+    this.#level = level;
+  }
+
+  lookup(argv: Argv): RunnableCommand | null {
+    return this.#known(this.#commands.lookup(argv));
+  }
+
+  lookupWrite(argv: Argv): WriteCommand | null {
+    return this.#known(this.#commands.lookupWrite(argv));
+  }
+
+  resolve(argv: Argv): CommandSpec | null {
+    return this.#known(this.#commands.resolve(argv));
+  }
+
+  #known<Command extends CommandSpec>(command: Command | null): Command | null {
+    return (command?.needsLevel ?? 0) > this.#level() ? null : command;
   }
 }

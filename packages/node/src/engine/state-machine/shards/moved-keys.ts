@@ -125,12 +125,9 @@ export function* readMovedKeys(buffer: Buffer, mayHaveChunks: boolean): Generato
 export function storeMovedKey(
   keyspace: Keyspace,
   { key, value, expireAtMs }: MovedKey,
-  {
-    type,
-    nowMs,
-    featureLevel,
-  }: { readonly type: ValueType; readonly nowMs: number; readonly featureLevel: number },
+  how: { readonly type: ValueType; readonly nowMs: number; readonly featureLevel: number },
 ): void {
+  const { type, nowMs, featureLevel } = how;
   keyspace.exchange(0, key, () => {
     if (type === ValueType.String) {
       keyspace.setString(key, wholeOf(value), { expireAtMs: 0, nowMs });

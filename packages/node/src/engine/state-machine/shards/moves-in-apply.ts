@@ -3,7 +3,7 @@
  * keys, freezes the slots against writes, and gives them up; the target imports the keys and then owns the slots. Keys
  * in slots that a shard does not own are hidden from clients. engine/shards/DESIGN.md describes the protocol.
  */
-import { KeyspaceError, type Keyspace } from "@ferrite/storage";
+import { KeyspaceError } from "@ferrite/storage";
 import { isFull, KEYSPACE_FULL } from "../../commands/memory-refusals.ts";
 import { LEVEL_0_4 } from "../../feature-level.ts";
 import { RdbValueError } from "../../rdb/errors.ts";
@@ -15,13 +15,10 @@ import {
   type IncomingMove,
   type MoveAttempt,
   type ShardRecord,
-  type ShardState,
 } from "../../shards/shard-state.ts";
 import { hasEnded, moveOf } from "../../shards/slot-map.ts";
 import { commonSlots, isSlotRanges, joinSlots, slotOf, withoutSlots } from "../../shards/slots.ts";
 import { asBuffer } from "../batch.ts";
-import type { ClusterSettings } from "../cluster-settings.ts";
-import type { KeyChanges } from "../key-changes.ts";
 import {
   chainedChecksum,
   CHUNK,
@@ -31,20 +28,10 @@ import {
 } from "./moved-keys.ts";
 import type { LoneTargetWrite, PurgeWrite, SourceWrite, TargetWrite } from "./shard-writes.ts";
 import { hasShardRepair, movesInChunks } from "../../replay/level-rules.ts";
-
-export interface MoveParts {
-  readonly shards: ShardState;
-  readonly keyspace: Keyspace;
-  readonly changes: KeyChanges;
-  readonly members: { readonly level: number };
-  readonly settings: ClusterSettings;
-  readonly timeMs: number;
-  readonly expiryTimeMs: number;
-  advanceTime(timeMs: number): void;
-}
+import type { StateMachine } from "../state-machine.ts";
 
 /** Call when the shard gets slots without a move, because their former owner may have issued higher fencing tokens. */
-export function skipLostTokens({ changes, members, timeMs }: MoveParts): void {
+export function skipLostTokens({ changes, members, timeMs }: StateMachine): void {
   if (members.level >= LEVEL_0_4) changes.stamps.skipLostHistory(timeMs);
 }
 
@@ -54,8 +41,12 @@ export type StepOutcome = string | number;
 const OUTDATED = "RETRY this attempt to move slots has ended";
 const CLEANING = "RETRY the target still deletes keys of an earlier move";
 
-export function applySourceWrite(parts: MoveParts, write: SourceWrite, index: number): StepOutcome {
-  const { shards } = parts;
+export function applySourceWrite(
+  machine: StateMachine,
+  write: SourceWrite,
+  index: number,
+): StepOutcome {
+  const { shards } = machine;
   const { id, map, owned, outgoing, hiddenKeys, epoch } = shards.record!;
   if (write.kind === "begin" || write.kind === "fail") {
     const move = moveOf(map, id);
@@ -74,15 +65,15 @@ export function applySourceWrite(parts: MoveParts, write: SourceWrite, index: nu
   if (write.kind !== "give") {
     shards.update({
       outgoing: { ...outgoing, phase: write.kind === "freeze" ? "frozen" : "aborted" },
-      ...(write.kind === "freeze" ? nextEpoch(parts) : {}),
+      ...(write.kind === "freeze" ? nextEpoch(machine) : {}),
     });
     return 0;
   }
   if (outgoing.phase !== "frozen") return OUTDATED;
-  const handover = { timeMs: parts.timeMs, changeCount: parts.changes.stamps.count };
+  const handover = { timeMs: machine.timeMs, changeCount: machine.changes.stamps.count };
   const intact = epoch === undefined ? {} : { intactEpoch: epoch };
   shards.update({
-    ...nextEpoch(parts),
+    ...nextEpoch(machine),
     owned: withoutSlots(owned, outgoing.slots),
     outgoing: { ...outgoing, ...handover, ...intact, phase: "given" },
     cleanupIndex: index,
@@ -91,25 +82,29 @@ export function applySourceWrite(parts: MoveParts, write: SourceWrite, index: nu
   return 0;
 }
 
-export function applyTargetWrite(parts: MoveParts, write: TargetWrite, index: number): StepOutcome {
-  if (write.kind === "open") return open(parts, write, index);
-  const { shards } = parts;
+export function applyTargetWrite(
+  machine: StateMachine,
+  write: TargetWrite,
+  index: number,
+): StepOutcome {
+  if (write.kind === "open") return open(machine, write, index);
+  const { shards } = machine;
   const { owned, incoming } = shards.record!;
   if (incoming === null) return OUTDATED;
   const order = compareAttempts(write, incoming);
   if (write.kind === "import") {
     const isNext =
       order === 0 && incoming.phase === "importing" && write.batch === incoming.batches + 1;
-    return isNext ? importBatch(parts, incoming, write, index) : OUTDATED;
+    return isNext ? importBatch(machine, incoming, write, index) : OUTDATED;
   }
   if (order === 0 && incoming.phase === "owned") return 0;
   if (order !== 0 || incoming.phase !== "prepared") return OUTDATED;
   // Catch up with the source's time and change counter, so that expired keys stay expired and fencing tokens, which
   // come from that counter, keep rising.
-  parts.advanceTime(write.timeMs);
-  parts.changes.stamps.advanceTo(write.changeCount);
+  machine.advanceTime(write.timeMs);
+  machine.changes.stamps.advanceTo(write.changeCount);
   shards.update({
-    ...nextEpoch(parts),
+    ...nextEpoch(machine),
     owned: joinSlots(owned, incoming.slots),
     incoming: { ...incoming, phase: "owned" },
     hiddenKeys: 0,
@@ -118,11 +113,11 @@ export function applyTargetWrite(parts: MoveParts, write: TargetWrite, index: nu
 }
 
 export function applyLoneTargetWrite(
-  parts: MoveParts,
+  machine: StateMachine,
   write: LoneTargetWrite,
   index: number,
 ): StepOutcome {
-  const record = parts.shards.record!;
+  const record = machine.shards.record!;
   const move = moveOf(record.map, record.id);
   if (move?.id !== write.moveId || move.to !== record.id) return OUTDATED;
   const { id: moveId, slots } = move;
@@ -130,14 +125,14 @@ export function applyLoneTargetWrite(
     if (move.from !== move.to) return OUTDATED;
     // Keys that are left from a partial copy must not appear.
     if (record.cleanupIndex !== 0) return CLEANING;
-    skipLostTokens(parts);
-    parts.shards.update({ ...nextEpoch(parts), owned: joinSlots(record.owned, slots) });
+    skipLostTokens(machine);
+    machine.shards.update({ ...nextEpoch(machine), owned: joinSlots(record.owned, slots) });
     return 0;
   }
   if (!mayDecline(record, moveId)) return OUTDATED;
   // No attempt has a higher number than this one, so all later attempts of the source are rejected as outdated.
   const declined = { moveId, attempt: Number.MAX_SAFE_INTEGER, slots, batches: 0, checksum: "" };
-  parts.shards.update({
+  machine.shards.update({
     ...withoutImport(record, index),
     incoming: { ...declined, phase: "discarded" },
   });
@@ -157,18 +152,22 @@ export function mayDecline({ incoming }: ShardRecord, moveId: number): boolean {
 /**
  * Increments the epoch, which orders changes of slot ownership so that a repair can find the latest owner.
  */
-export function nextEpoch({ shards, members }: MoveParts): Partial<ShardRecord> {
+export function nextEpoch({ shards, members }: StateMachine): Partial<ShardRecord> {
   return hasShardRepair(members.level) ? { epoch: (shards.record!.epoch ?? 0) + 1 } : {};
 }
 
-function open(parts: MoveParts, write: TargetWrite & { kind: "open" }, index: number): StepOutcome {
-  const { shards } = parts;
+function open(
+  machine: StateMachine,
+  write: TargetWrite & { kind: "open" },
+  index: number,
+): StepOutcome {
+  const { shards } = machine;
   const { map, owned, incoming } = shards.record!;
   const { moveId, attempt, slots } = write;
   if (hasEnded(map, moveId) || (incoming !== null && compareAttempts(write, incoming) <= 0)) {
     return OUTDATED;
   }
-  if (write.featureLevel > parts.members.level) {
+  if (write.featureLevel > machine.members.level) {
     return "ERR the target runs an older version than the source; finish the upgrade first";
   }
   if (!isSlotRanges(slots) || commonSlots(owned, slots).length > 0) {
@@ -185,16 +184,16 @@ function open(parts: MoveParts, write: TargetWrite & { kind: "open" }, index: nu
 
 /** Returns the number of imported keys. */
 function importBatch(
-  parts: MoveParts,
+  machine: StateMachine,
   incoming: IncomingMove,
   write: TargetWrite & { kind: "import" },
   index: number,
 ): StepOutcome {
-  const { shards } = parts;
+  const { shards } = machine;
   const checksum = chainedChecksum(incoming.checksum, write.keys);
   const isIntact = write.checksum === null || write.checksum === checksum;
   const added = isIntact
-    ? storeKeys(parts, asBuffer(write.keys))
+    ? storeKeys(machine, asBuffer(write.keys))
     : "ERR the target has received other keys than the source has sent";
   const phase = write.checksum === null ? "importing" : "prepared";
   shards.update({ incoming: { ...incoming, phase, batches: write.batch, checksum } });
@@ -205,10 +204,10 @@ function importBatch(
   const hiddenKeys = shards.record!.hiddenKeys + added;
   shards.update({ hiddenKeys });
   const { frozen } = write;
-  if (frozen !== undefined && hasShardRepair(parts.members.level)) {
+  if (frozen !== undefined && hasShardRepair(machine.members.level)) {
     const { epoch = 0, incoming: prepared } = shards.record!;
-    parts.advanceTime(frozen.timeMs);
-    parts.changes.stamps.advanceTo(frozen.changeCount);
+    machine.advanceTime(frozen.timeMs);
+    machine.changes.stamps.advanceTo(frozen.changeCount);
     shards.update({
       epoch: Math.max(epoch, frozen.epoch),
       incoming: { ...prepared!, epoch: frozen.epoch },
@@ -218,12 +217,12 @@ function importBatch(
 }
 
 /** Returns the change in the number of keys, or an error reply. */
-function storeKeys(parts: MoveParts, batch: Buffer): StepOutcome {
-  const { shards, keyspace, changes, expiryTimeMs: nowMs } = parts;
+function storeKeys(machine: StateMachine, batch: Buffer): StepOutcome {
+  const { shards, keyspace, changes, expiryTimeMs: nowMs } = machine;
   const sizeBefore = keyspace.size;
-  const makeRoom = roomMaker(parts);
+  const makeRoom = roomMaker(machine);
   try {
-    for (const moved of readMovedKeys(batch, movesInChunks(parts.members.level))) {
+    for (const moved of readMovedKeys(batch, movesInChunks(machine.members.level))) {
       const { buffer, start, end } = moved.key;
       if (shards.stateOf(slotOf(buffer, start, end)) !== SlotState.Importing) {
         throw new RdbValueError("it is in a slot that is not being moved");
@@ -232,13 +231,13 @@ function storeKeys(parts: MoveParts, batch: Buffer): StepOutcome {
       if (isFull(keyspace)) return KEYSPACE_FULL;
       const { type, expireAtMs } = moved;
       if (type === CHUNK) {
-        storeChunk(parts, moved);
+        storeChunk(machine, moved);
         continue;
       }
       keyspace.remove(buffer, start, end, nowMs);
       changes.transferred(buffer, start, end, "del");
       if (type === null || (expireAtMs !== 0 && expireAtMs <= nowMs)) continue;
-      storeMovedKey(keyspace, moved, { type, nowMs, featureLevel: parts.members.level });
+      storeMovedKey(keyspace, moved, { type, nowMs, featureLevel: machine.members.level });
       changes.transferred(buffer, start, end, "restore");
     }
   } catch (error) {
@@ -249,8 +248,8 @@ function storeKeys(parts: MoveParts, batch: Buffer): StepOutcome {
   return keyspace.size - sizeBefore;
 }
 
-function storeChunk(parts: MoveParts, { key, value, expireAtMs }: MovedKey): void {
-  const { keyspace, changes, settings, expiryTimeMs: nowMs } = parts;
+function storeChunk(machine: StateMachine, { key, value, expireAtMs }: MovedKey): void {
+  const { keyspace, changes, settings, expiryTimeMs: nowMs } = machine;
   const { buffer, start, end } = key;
   const outcome = keyspace.largeValues.import(key, value, nowMs);
   // The earlier chunks may have been evicted. An unfinished value has no expiry, so only the `allkeys-` policies can
@@ -271,7 +270,7 @@ function storeChunk(parts: MoveParts, { key, value, expireAtMs }: MovedKey): voi
  * Returns a function to call before each key of a batch. Only its first call frees memory of deleted values, because
  * doing so for every key could take a second.
  */
-function roomMaker({ keyspace, members }: MoveParts): () => void {
+function roomMaker({ keyspace, members }: StateMachine): () => void {
   let calls = 0;
   return () => keyspace.makeRoom(calls++ === 0 || !movesInChunks(members.level));
 }
@@ -283,13 +282,13 @@ export function withoutImport({ incoming }: ShardRecord, index: number): Partial
   return { incoming: { ...incoming, phase: "discarded" }, ...cleanup };
 }
 
-export function applyPurge(parts: MoveParts, { keys, endsCleanup }: PurgeWrite): StepOutcome {
-  const { shards, keyspace, changes, timeMs } = parts;
+export function applyPurge(machine: StateMachine, { keys, endsCleanup }: PurgeWrite): StepOutcome {
+  const { shards, keyspace, changes, timeMs } = machine;
   const { cleanupIndex, hiddenKeys, outgoing } = shards.record!;
   if (cleanupIndex === 0) return OUTDATED;
   if (outgoing?.intactEpoch !== undefined) shards.update({ outgoing: withoutIntactCopy(outgoing) });
   const sizeBefore = keyspace.size;
-  const makeRoom = roomMaker(parts);
+  const makeRoom = roomMaker(machine);
   for (const name of keys) {
     const key = Buffer.from(name, "latin1");
     if (shards.stateOf(slotOf(key)) !== SlotState.Elsewhere) continue;

@@ -3,37 +3,32 @@
  * of moves (slot migrations). The first shard owns the map and the shared state. A repair rebuilds the map from the
  * slots that each shard claims to hold, for example after a restore from a backup.
  */
-import type { User, UsersChange, UserTable, UserTableRecord } from "@ferrite/acl";
+import type { User, UsersChange, UserTable } from "@ferrite/acl";
 import { isSharedSetting } from "../../commands/agreed-settings.ts";
 import { sharedLevel } from "../../commands/shared-level.ts";
-import type { SearchIndexes } from "../../commands/search-indexes.ts";
 import { LEVEL_0_2, LEVEL_0_3, LEVEL_0_4 } from "../../feature-level.ts";
+import * as maps from "../../shards/map-changes.ts";
 import {
-  firstMap,
-  restoredMap,
-  withChange,
-  withDeclaration,
-  withEndedMove,
-  withGroup,
-  withSharedSettings,
-  type GroupReport,
-} from "../../shards/map-changes.ts";
-import { ISOLATION_SETTING } from "../../shards/majority.ts";
+  ISOLATION_SETTING,
+  isolationRule,
+  votingShards,
+  FIRST_SHARD,
+  hasEnded,
+  shardOf,
+  type SlotMap,
+} from "../../shards/slot-map.ts";
 import { withClaims, withoutEmptyParticipants } from "../../shards/repair.ts";
-import { claimsOf, isSending, SlotState, type ShardRecord } from "../../shards/shard-state.ts";
-import { FIRST_SHARD, hasEnded, shardOf, type SlotMap } from "../../shards/slot-map.ts";
+import {
+  claimsOf,
+  isSending,
+  SlotState,
+  type ShardRecord,
+  type ShardState,
+  type StrictRule,
+} from "../../shards/shard-state.ts";
 import { ALL_SLOTS, formatSlots, slotOf } from "../../shards/slots.ts";
-import type { ApplyListener } from "../apply-listener.ts";
 import { ValueAwaited } from "../atomic-requests.ts";
 import { ownMemoryError, ReplicaError } from "../errors.ts";
-import type { Scripts } from "../scripts/scripts.ts";
-import type { WaitingService } from "../waiting-service.ts";
-import {
-  applyIsolationWrite,
-  forgetConfirmedRules,
-  isIsolationWrite,
-  watchingRule,
-} from "./isolation-in-apply.ts";
 import {
   applyLoneTargetWrite,
   applyPurge,
@@ -42,7 +37,6 @@ import {
   applySourceWrite,
   applyTargetWrite,
   withoutImport,
-  type MoveParts,
   type StepOutcome,
 } from "./moves-in-apply.ts";
 import {
@@ -51,24 +45,14 @@ import {
   type CopyWrite,
   type MapWrite,
   type ShardWrite,
+  type IsolationWrite,
 } from "./shard-writes.ts";
 import { hasShardRepair } from "../../replay/level-rules.ts";
-
-export interface ShardParts extends MoveParts {
-  readonly users: UserTable;
-  readonly scripts: Scripts;
-  readonly searchIndexes: SearchIndexes;
-  readonly waiting: WaitingService;
-}
-
-export interface ShardWritePlace {
-  readonly index: number;
-  readonly listener: ApplyListener;
-  /** Why the author of the record may not run this command, or null. Without a command, only a node may write the record. */
-  refusal(command: string | null): string | null;
-  /** See `AtomicRequests.attempt`. */
-  attempt(step: () => void): void;
-}
+import type { ClusterSettings } from "../cluster-settings.ts";
+import { NODE_ONLY } from "../write-check.ts";
+import { NODE_ACTOR_ID } from "../batch.ts";
+import type { StateMachine } from "../state-machine.ts";
+import { firstMap } from "../../shards/map-changes.ts";
 
 export const NOT_SHARDED = "ERR this cluster is not sharded; FERRITE.SHARD ADD adds a shard";
 export const NOT_EMPTY =
@@ -85,73 +69,78 @@ const UNUSED = {
   hiddenKeys: 0,
 };
 
-export function applyShardWrite(
-  parts: ShardParts,
-  word: string,
-  place: ShardWritePlace,
-): StepOutcome {
-  return guarded(place, () => run(parts, decodeShardWrite(word), place));
+export function applyShardWrite(machine: StateMachine, word: string, index: number): StepOutcome {
+  return guarded(machine, () => run(machine, decodeShardWrite(word), index));
 }
 
-function guarded(place: ShardWritePlace, step: () => StepOutcome): StepOutcome {
+function guarded(machine: StateMachine, step: () => StepOutcome): StepOutcome {
   try {
     return step();
   } catch (error) {
     if (error instanceof ValueAwaited || error instanceof ReplicaError) throw error;
     const own = ownMemoryError("shard write", error);
     if (own !== null) throw own;
-    place.listener.commandThrew("shard write", error);
+    machine.listener.commandThrew("shard write", error);
     return "ERR internal error in a write of the shards";
   }
 }
 
-function run(parts: ShardParts, write: ShardWrite, place: ShardWritePlace): StepOutcome {
-  const { shards, waiting } = parts;
-  const { index, listener } = place;
-  const refusal = place.refusal(commandOf(write));
+function run(machine: StateMachine, write: ShardWrite, index: number): StepOutcome {
+  const { shards } = machine;
+  const refusal = refusalOf(machine, write);
   if (refusal !== null) return refusal;
-  if (write.kind === "copy") return copy(parts, write, place);
+  if (write.kind === "copy") return copy(machine, write, index);
   if (write.kind === "first" || write.kind === "change") {
-    if (!shards.isSharded) return enable(parts, write, listener);
+    if (!shards.isSharded) return enable(machine, write);
   } else if (!shards.isSharded) return NOT_SHARDED;
   if (isMapWrite(write)) {
     if (shards.isSecondary) return "ERR this is not the first shard";
-    return watchingRule(shards, parts.settings, () => changeMap(parts, write, place));
+    return watchingRule(shards, machine.settings, () => changeMap(machine, write, index));
   }
-  if (isIsolationWrite(write)) return applyIsolationWrite(shards, write, index);
+  if (write.kind === "confirmRule" || write.kind === "exclude" || write.kind === "readmit")
+    return applyIsolationWrite(shards, write, index);
   // The slots that this shard has claimed in a repair must not change until the repair ends.
   if (shards.record!.repair !== undefined) return REPAIRING;
   switch (write.kind) {
     case "freeze": {
-      const outcome = applySourceWrite(parts, write, index);
+      const outcome = applySourceWrite(machine, write, index);
       // Serving a blocked client would change a frozen key. Its node submits the request again and is redirected.
-      const isFrozen = (key: string): boolean =>
-        shards.stateOf(slotOf(Buffer.from(key, "latin1"))) === SlotState.Frozen;
-      waiting.dropWhere(({ keys }) => keys.some(isFrozen), listener);
+      dropWaiters(machine, (state) => state === SlotState.Frozen);
       return outcome;
     }
     case "begin":
     case "abort":
     case "give":
     case "fail":
-      return applySourceWrite(parts, write, index);
+      return applySourceWrite(machine, write, index);
     case "import": {
       // A chunk may change pages that have moved to disk since the earlier chunks.
       let outcome: StepOutcome = 0;
-      place.attempt(() => (outcome = guarded(place, () => applyTargetWrite(parts, write, index))));
+      machine.atomic.attempt(
+        machine.silentContext,
+        () => (outcome = guarded(machine, () => applyTargetWrite(machine, write, index))),
+      );
       return outcome;
     }
     case "open":
     case "own":
-      return applyTargetWrite(parts, write, index);
+      return applyTargetWrite(machine, write, index);
     case "purge":
-      return applyPurge(parts, write);
+      return applyPurge(machine, write);
     case "decline":
     case "adopt":
-      return applyLoneTargetWrite(parts, write, index);
+      return applyLoneTargetWrite(machine, write, index);
     default:
       return "ERR unknown write of the shards";
   }
+}
+
+function dropWaiters(
+  { shards, waiting }: StateMachine,
+  isLost: (state: SlotState) => boolean,
+): void {
+  const stateOf = (key: string): SlotState => shards.stateOf(slotOf(Buffer.from(key, "latin1")));
+  waiting.dropWhere(({ keys }) => keys.some((key) => isLost(stateOf(key))));
 }
 
 function isMapWrite(write: ShardWrite): write is MapWrite {
@@ -160,17 +149,17 @@ function isMapWrite(write: ShardWrite): write is MapWrite {
   );
 }
 
-function commandOf(write: ShardWrite): string | null {
-  if (write.kind !== "change") return null;
-  return write.change.kind === "move"
-    ? "cluster|migrateslots"
-    : `ferrite.shard|${write.change.kind}`;
+/** A user may request a change of the map. Only a node itself may make the other writes. */
+function refusalOf({ check, reader, timeMs }: StateMachine, write: ShardWrite): string | null {
+  if (write.kind !== "change") return reader.recordUserId === NODE_ACTOR_ID ? null : NODE_ONLY;
+  const { kind } = write.change;
+  const command = kind === "move" ? "cluster|migrateslots" : `ferrite.shard|${kind}`;
+  return check.commandRefusal(reader, timeMs, command);
 }
 
 function enable(
-  { shards, keyspace, waiting, members, settings }: ShardParts,
-  write: MapWrite & { readonly first: GroupReport },
-  listener: ApplyListener,
+  { shards, keyspace, waiting, members, settings }: StateMachine,
+  write: MapWrite & { readonly first: maps.GroupReport },
 ): StepOutcome {
   if (write.kind === "change" && write.change.kind !== "add") return NOT_SHARDED;
   if (keyspace.sizeOf(0) !== keyspace.size) {
@@ -181,30 +170,30 @@ function enable(
     ...firstMap(write.first),
     ...(members.level >= LEVEL_0_4 && { sharedSettings: isServeChosen ? [ISOLATION_SETTING] : [] }),
   };
-  const map = write.kind === "change" ? withChange(first, write.change) : first;
+  const map = write.kind === "change" ? maps.withChange(first, write.change) : first;
   if (typeof map === "string") return map;
   shards.restore({ id: FIRST_SHARD, clusterId: map.lineage, map, owned: ALL_SLOTS, ...UNUSED });
   if (members.level === LEVEL_0_3) settings.adoptIsolationDefault();
   // The keys of a blocked client may span slots, so its node must submit the request again to have it checked.
-  waiting.dropWhere(() => true, listener);
+  waiting.dropWhere(() => true);
   return 0;
 }
 
-function changeMap(parts: ShardParts, write: MapWrite, place: ShardWritePlace): StepOutcome {
-  const { shards, members } = parts;
+function changeMap(machine: StateMachine, write: MapWrite, index: number): StepOutcome {
+  const { shards, members } = machine;
   const record = shards.record!;
   if (write.kind === "first" && write.first.clusterId !== record.clusterId) {
     const first = reportAtLevel({ ...write.first, owned: record.owned }, members.level);
-    const before = first.status === undefined ? withoutMoves(record, place.index) : RESTORED;
+    const before = first.status === undefined ? withoutMoves(record, index) : RESTORED;
     shards.update({ ...before, clusterId: first.clusterId });
-    if (hasShardRepair(members.level)) forgetConfirmedRules(shards, parts.settings);
-    adoptMap(parts, restoredMap(record.map, first), place);
+    if (hasShardRepair(members.level)) forgetConfirmedRules(shards, machine.settings);
+    adoptMap(machine, maps.restoredMap(record.map, first), index);
     return 0;
   }
-  if (write.kind === "group" && cannotCopyIndexes(parts, write.group)) return OUTDATED;
+  if (write.kind === "group" && cannotCopyIndexes(machine, write.group)) return OUTDATED;
   const map = changedMap(record.map, write, members.level);
   if (typeof map === "string") return map;
-  if (map !== record.map) adoptMap(parts, map, place);
+  if (map !== record.map) adoptMap(machine, map, index);
   return 0;
 }
 
@@ -212,7 +201,10 @@ function changeMap(parts: ShardParts, write: MapWrite, place: ShardWritePlace): 
  * Whether a Raft group that joins as a shard runs a feature level too low for the search indexes. Groups that have
  * already joined are exempt.
  */
-function cannotCopyIndexes({ shards, searchIndexes }: ShardParts, group: GroupReport): boolean {
+function cannotCopyIndexes(
+  { shards, searchIndexes }: StateMachine,
+  group: maps.GroupReport,
+): boolean {
   const hasJoined = shardOf(shards.record!.map, group.id)?.clusterId === group.clusterId;
   return !hasJoined && (group.status?.level ?? LEVEL_0_2) < searchIndexes.neededLevel();
 }
@@ -220,49 +212,47 @@ function cannotCopyIndexes({ shards, searchIndexes }: ShardParts, group: GroupRe
 function changedMap(map: SlotMap, write: MapWrite, level: number): SlotMap | string {
   switch (write.kind) {
     case "first":
-      return withGroup(map, reportAtLevel(write.first, level), false);
+      return maps.withGroup(map, reportAtLevel(write.first, level), false);
     case "group":
-      return withGroup(map, reportAtLevel(write.group, level), write.isInvited);
+      return maps.withGroup(map, reportAtLevel(write.group, level), write.isInvited);
     case "change":
-      return withChange(map, write.change);
+      return maps.withChange(map, write.change);
     case "declare":
-      return withDeclaration(map, write.count);
+      return maps.withDeclaration(map, write.count);
     case "upgrade":
       if (Math.min(level, sharedLevel(map)) < LEVEL_0_4 || map.sharedSettings !== undefined)
         return map;
-      return withSharedSettings(map, write.keepsServe ? [ISOLATION_SETTING] : []);
+      return maps.withSharedSettings(map, write.keepsServe ? [ISOLATION_SETTING] : []);
     case "skipEmpty":
       return withoutEmptyParticipants(map);
     case "ended":
-      return withEndedMove(map, write.moveId, write.failure);
+      return maps.withEndedMove(map, write.moveId, write.failure);
     default:
       return "ERR unknown write of the shards";
   }
 }
 
-function adoptMap(parts: ShardParts, map: SlotMap, place: ShardWritePlace): void {
-  const { shards, members } = parts;
+function adoptMap(machine: StateMachine, map: SlotMap, index: number): void {
+  const { shards, members } = machine;
   const record = shards.record!;
   const entry = shardOf(map, record.id);
   if (entry?.repair !== undefined && hasShardRepair(members.level)) {
-    shards.update({ map, ...fenced(record, entry.repair.id, place.index) });
+    shards.update({ map, ...fenced(record, entry.repair.id, index) });
     // The first shard adds its own claims to the map here. Other shards send theirs with their next request to it.
     const claimed = shards.isSecondary
       ? map
       : withClaims(map, record.id, claimsOf(shards.record!)!);
-    if (claimed !== map) adoptMap(parts, claimed, place);
+    if (claimed !== map) adoptMap(machine, claimed, index);
   } else if (entry !== undefined && record.repair !== undefined) {
     const { repair: _repair, ...rest } = record;
-    skipLostTokens(parts);
-    const idle = { outgoing: null, incoming: null, cleanupIndex: place.index };
-    shards.restore({ ...rest, ...nextEpoch(parts), ...idle, map, owned: entry.slots });
-    const isLost = (key: string): boolean =>
-      shards.stateOf(slotOf(Buffer.from(key, "latin1"))) !== SlotState.Owned;
-    parts.waiting.dropWhere(({ keys }) => keys.some(isLost), place.listener);
+    skipLostTokens(machine);
+    const idle = { outgoing: null, incoming: null, cleanupIndex: index };
+    shards.restore({ ...rest, ...nextEpoch(machine), ...idle, map, owned: entry.slots });
+    dropWaiters(machine, (state) => state !== SlotState.Owned);
   } else {
     // A move ends only when its target owns the slots or never will, so an import of an ended move can be deleted.
     const isAbandoned = record.incoming !== null && hasEnded(map, record.incoming.moveId);
-    shards.update({ map, ...(isAbandoned ? withoutImport(record, place.index) : {}) });
+    shards.update({ map, ...(isAbandoned ? withoutImport(record, index) : {}) });
   }
 }
 
@@ -287,63 +277,62 @@ function withoutMoves(record: ShardRecord, index: number): Partial<ShardRecord> 
   return { ...withoutImport(record, index), outgoing: null, incoming: null };
 }
 
-function copy(parts: ShardParts, write: CopyWrite, place: ShardWritePlace): StepOutcome {
-  const { shards, users } = parts;
-  const { index, listener } = place;
+function copy(machine: StateMachine, write: CopyWrite, index: number): StepOutcome {
+  const { shards, users } = machine;
   const { id, clusterId, parts: shared } = write;
   const { record } = shards;
   const knownFirst = record?.map.shards[0].clusterId ?? null;
   const joins = record?.clusterId !== clusterId || knownFirst !== write.first;
   if (joins) {
     if (knownFirst !== write.knownFirst) return "RETRY the first shard has changed";
-    const refusal = joinRefusal(parts, write);
+    const refusal = joinRefusal(machine, write);
     if (refusal !== null) return refusal;
     const map = shared.map!;
     if (record === null) shards.restore({ ...UNUSED, owned: [], id, clusterId, map });
-    else if (!isInRepair(parts, map, id))
+    else if (!isInRepair(machine, map, id))
       shards.update({ ...withoutMoves(record, index), clusterId });
     else if (record.clusterId !== clusterId) shards.update({ ...RESTORED, clusterId });
-    adoptMap(parts, map, place);
+    adoptMap(machine, map, index);
   } else if (shared.map !== undefined && shared.map.revision > record.map.revision) {
-    adoptMap(parts, shared.map, place);
+    adoptMap(machine, shared.map, index);
   }
   const { definitions, settings } = shared;
   if (
     settings !== undefined &&
-    hasShardRepair(parts.members.level) &&
+    hasShardRepair(machine.members.level) &&
     (joins || settings.revision > (shards.record!.settingsRevision ?? -1))
   ) {
     const { sharedSettings = [] } = shards.record!.map;
     const isCopied = (name: string): boolean =>
       joins || isSharedSetting(name) || sharedSettings.includes(name);
     const { words } = settings;
-    parts.settings.copyShared(words.filter((_word, at) => isCopied(words[at - (at % 2)])));
+    machine.settings.copyShared(words.filter((_word, at) => isCopied(words[at - (at % 2)])));
     shards.update({ settingsRevision: settings.revision });
   }
   if (
     definitions !== undefined &&
     (joins || definitions.revision > shards.record!.definitionsRevision)
   ) {
-    parts.scripts.libraries.restoreRecord(definitions.libraries);
-    parts.searchIndexes.restore(definitions.searchIndexes);
+    machine.scripts.libraries.restoreRecord(definitions.libraries);
+    machine.searchIndexes.restore(definitions.searchIndexes);
     shards.update({ definitionsRevision: definitions.revision });
   }
   if (shared.users !== undefined && (joins || shared.users.revision > users.revision)) {
-    listener.usersChanged(copyUsers(users, shared.users), index);
+    // The copy is exact, so user IDs and revisions mean the same on all shards.
+    const before = users.all();
+    users.restore(shared.users);
+    machine.listener.usersChanged(usersDifference(before, users, "replace"), index);
   }
   return 0;
 }
 
-function isInRepair({ members }: ShardParts, map: SlotMap, id: number): boolean {
+function isInRepair({ members }: StateMachine, map: SlotMap, id: number): boolean {
   return hasShardRepair(members.level) && shardOf(map, id)?.repair !== undefined;
 }
 
-function joinRefusal(state: ShardParts, { id, parts }: CopyWrite): string | null {
-  const {
-    shards: { record },
-    keyspace,
-    users,
-  } = state;
+function joinRefusal(machine: StateMachine, { id, parts }: CopyWrite): string | null {
+  const { keyspace, users } = machine;
+  const { record } = machine.shards;
   const { map } = parts;
   if (map === undefined || parts.users === undefined || parts.definitions === undefined) {
     return "RETRY the first shard has changed";
@@ -353,16 +342,9 @@ function joinRefusal(state: ShardParts, { id, parts }: CopyWrite): string | null
   const isSame = record === null || (record.id === id && record.map.lineage === map.lineage);
   const hasItsSlots =
     slots !== undefined && formatSlots(slots) === formatSlots(record?.owned ?? []);
-  return isSame && (hasItsSlots || isInRepair(state, map, id))
+  return isSame && (hasItsSlots || isInRepair(machine, map, id))
     ? null
     : "ERR this group's data does not match the first shard's slot map";
-}
-
-/** The copy is exact, so user IDs and revisions mean the same on all shards. */
-function copyUsers(users: UserTable, record: UserTableRecord): UsersChange {
-  const before = users.all();
-  users.restore(record);
-  return usersDifference(before, users, "replace");
 }
 
 export function usersDifference(
@@ -377,4 +359,64 @@ export function usersDifference(
     .filter((pair) => pair.before?.describe() !== pair.after.describe());
   const removed = before.filter(({ id }) => users.byId(id) === undefined);
   return { revision: users.revision, kind, changed, removed };
+}
+
+// Applies the writes that decide whether a shard serves clients while it cannot reach the others.
+// cluster/shards/DESIGN.md has the safety argument.
+
+/** A write that is outdated changes nothing. */
+export function applyIsolationWrite(
+  shards: ShardState,
+  write: IsolationWrite,
+  index: number,
+): number {
+  const record = shards.record!;
+  if (write.kind === "exclude") shards.update({ excludedIndex: index });
+  else if (write.kind === "readmit") {
+    const { excludedIndex, ...rest } = record;
+    if (excludedIndex === write.excludedIndex) shards.restore(rest);
+  } else if (record.strictRule !== undefined && coversRule(write, record.strictRule)) {
+    const before = record.strictRule.confirmed;
+    const confirmed = record.map.shards
+      .flatMap(({ clusterId }) => clusterId ?? [])
+      .filter((clusterId) => clusterId === write.clusterId || before.includes(clusterId));
+    shards.update({ strictRule: { ...record.strictRule, confirmed } });
+  }
+  return 0;
+}
+
+/** Whether a group that has copied these revisions follows the rule. */
+export function coversRule(
+  copied: Pick<StrictRule, "revision" | "mapRevision">,
+  rule: StrictRule,
+): boolean {
+  return copied.revision >= rule.revision && (copied.mapRevision ?? 0) >= (rule.mapRevision ?? 0);
+}
+
+/** Runs a change of the first shard's map or settings. If it alters the rule or the voting shards, each group must confirm them again. */
+export function watchingRule<Result>(
+  shards: ShardState,
+  settings: ClusterSettings,
+  change: () => Result,
+): Result {
+  const before = ruleText(shards, settings);
+  const result = change();
+  const after = ruleText(shards, settings);
+  if (after !== null && after !== before) forgetConfirmedRules(shards, settings);
+  return result;
+}
+
+/** Identifies what an isolated shard needs in order to serve. Null if it needs nothing. */
+function ruleText({ record }: ShardState, { current }: ClusterSettings): string | null {
+  const rule = record === null ? "serve" : isolationRule(record.map, current.isolatedShards);
+  if (rule === "serve") return null;
+  const voting = rule === "majority" ? votingShards(record!.map) : [];
+  return [rule, ...voting.map(({ id, clusterId }) => `${id}=${clusterId}`)].join();
+}
+
+/** Any other shard may still follow an earlier rule, so each must confirm the current one. */
+export function forgetConfirmedRules(shards: ShardState, { revision }: ClusterSettings): void {
+  const { map } = shards.record!;
+  const ofMap = map.sharedSettings === undefined ? {} : { mapRevision: map.revision };
+  shards.update({ strictRule: { revision, ...ofMap, confirmed: [] } });
 }

@@ -4,7 +4,7 @@
  */
 import type { CommandCatalogue } from "@ferrite/acl";
 import { FIRST_SHARD, type Shard } from "../../../engine/shards/slot-map.ts";
-import type { UsersProposal } from "../../../engine/state-machine/users-writes.ts";
+import type { UsersProposal } from "../../../engine/state-machine/internal-writes.ts";
 import { RELEASED_LEVEL } from "../../../engine/feature-level.ts";
 
 /** Matches the command name after `+` or `-` at the start of a rule, including a rule inside a selector. */

@@ -3,7 +3,7 @@ import type { SelectorDescription } from "@ferrite/acl";
 import { edge, type LaterContext, type LateAnswer } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { secretsFrom } from "../../../engine/commands/secret-arguments.ts";
-import type { UsersProposal } from "../../../engine/state-machine/users-writes.ts";
+import type { UsersProposal } from "../../../engine/state-machine/internal-writes.ts";
 import { levelForRules, newCommandRefusal } from "./new-commands.ts";
 import {
   answerLater,

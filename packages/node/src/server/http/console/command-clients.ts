@@ -10,7 +10,7 @@ import { encodeRequest } from "../../../engine/resp/multibulk.ts";
 import type {
   WriteCondition,
   WriteConditions,
-} from "../../../engine/state-machine/conditional-write.ts";
+} from "../../../engine/state-machine/transaction-record.ts";
 import { InProcessConnection } from "./inner-connection.ts";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { HttpError } from "../http-error.ts";

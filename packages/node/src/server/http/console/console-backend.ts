@@ -2,7 +2,7 @@
 import type { ClientView } from "../../../security/client/client-view.ts";
 import type { ShardsView, CallOutcome } from "../../../cluster/shards/shards-view.ts";
 import type { ShardMember } from "../../../engine/shards/slot-map.ts";
-import type { WriteConditions } from "../../../engine/state-machine/conditional-write.ts";
+import type { WriteConditions } from "../../../engine/state-machine/transaction-record.ts";
 import type { HttpError } from "../http-error.ts";
 import type { TokenRights } from "../tokens/token.ts";
 import type { ClientEndpoints } from "../../../security/authentication/client-endpoints.ts";

@@ -31,7 +31,7 @@ import { SemanticCacheError } from "../../../search/semantic-cache/errors.ts";
 import { cosine, rounded, SIMILARITY_STEPS } from "../../../search/vectors/cosine.ts";
 import { eventLoop, type EventLoop } from "../../../platform/os/event-loop.ts";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
-import type { WriteCondition } from "../../../engine/state-machine/conditional-write.ts";
+import type { WriteCondition } from "../../../engine/state-machine/transaction-record.ts";
 import { HttpError } from "../http-error.ts";
 import type { SemanticCacheCounts } from "./cache-counts.ts";
 import type { Neighbourhood, NewCacheEntry, Question } from "./cache-requests.ts";

@@ -17,7 +17,7 @@ import {
 } from "../../../search/semantic-cache/cache-namespace.ts";
 import type { SemanticCacheView } from "../../../search/semantic-cache/cache-view.ts";
 import { encodeRequest } from "../../../engine/resp/multibulk.ts";
-import type { WriteCondition } from "../../../engine/state-machine/conditional-write.ts";
+import type { WriteCondition } from "../../../engine/state-machine/transaction-record.ts";
 import { HttpError } from "../http-error.ts";
 import type { SemanticCacheBackend } from "./semantic-cache-backend.ts";
 

@@ -25,7 +25,7 @@ import type {
   ClientTracking,
   TransactionView,
 } from "../../../security/client/client-view.ts";
-import type { WriteConditions } from "../../../engine/state-machine/conditional-write.ts";
+import type { WriteConditions } from "../../../engine/state-machine/transaction-record.ts";
 import type { QueuedRead } from "../../../engine/state-machine/write-client.ts";
 import type { ClientEndpoints } from "../../../security/authentication/client-endpoints.ts";
 import type { ConnectionHost } from "./connection-host.ts";

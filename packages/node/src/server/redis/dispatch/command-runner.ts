@@ -23,7 +23,7 @@ import { KeyspaceError } from "@ferrite/storage";
 import { lateDenialText } from "../../../engine/commands/denial.ts";
 import type { CommandTable } from "../../../engine/commands/registry/table.ts";
 import { TransactionReader } from "../../../engine/state-machine/transaction-record.ts";
-import { transactionRefusal } from "../../../engine/state-machine/budget/transaction-cost.ts";
+import { transactionRefusal } from "../../../engine/state-machine/budget/budget.ts";
 import { basicCost } from "../../../engine/commands/costs.ts";
 import { SilentReply } from "../../../engine/resp/silent-reply.ts";
 import type { QueuedRead } from "../../../engine/state-machine/write-client.ts";

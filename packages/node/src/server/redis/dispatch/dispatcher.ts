@@ -34,7 +34,7 @@ import {
   FOR_SUBSCRIBERS,
 } from "./refusals.ts";
 import { ColdRequests } from "./cold-request.ts";
-import { conditionalWrite } from "../../../engine/state-machine/conditional-write.ts";
+import { conditionalWrite } from "../../../engine/state-machine/transaction-record.ts";
 import {
   looksLikeHttp,
   isAnsweredInPlaintext,

@@ -2,12 +2,12 @@ import { describe, expect, it } from "vitest";
 import { encodeWords } from "../../../../../../test/compat/requests.ts";
 import type { AgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
 import { LEVEL_0_2, LEVEL_0_3, LEVEL_0_4 } from "../../../../src/engine/feature-level.ts";
-import { MEMORY_ROOM_BYTES_MIN } from "../../../../src/engine/state-machine/budget/budget.ts";
 import {
+  MEMORY_ROOM_BYTES_MIN,
   dataBytesBelow,
   readCeiling,
   writeCeiling,
-} from "../../../../src/engine/state-machine/budget/memory-ceiling.ts";
+} from "../../../../src/engine/state-machine/budget/budget.ts";
 import { UNCOUNTED_BYTES } from "../../../../src/engine/state-machine/scripts/scripts.ts";
 import { Evaluator } from "../../commands/evaluator.ts";
 

@@ -4,7 +4,7 @@ import { LEVEL_0_1, LEVEL_0_2 } from "../../../../src/engine/feature-level.ts";
 import { Argv } from "../../../../src/engine/resp/argv.ts";
 import { Decoder } from "../../../../src/engine/resp/decoder.ts";
 import { encodeRequest } from "../../../../src/engine/resp/multibulk.ts";
-import { CommandsOfLevel } from "../../../../src/engine/state-machine/scripts/commands-of-level.ts";
+import { CommandsOfLevel } from "../../../../src/engine/state-machine/scripts/scripts.ts";
 
 it("Scripts can call a command only when all members support it", () => {
   let level = LEVEL_0_1;

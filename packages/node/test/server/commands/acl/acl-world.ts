@@ -20,7 +20,7 @@ import {
 import { createCommandTable } from "../../../../src/server/commands/all-commands.ts";
 import { commandCatalogue } from "../../../../src/engine/commands/registry/catalogue.ts";
 import type { UsersOutcome } from "../../../../src/security/access-state.ts";
-import type { UsersProposal } from "../../../../src/engine/state-machine/users-writes.ts";
+import type { UsersProposal } from "../../../../src/engine/state-machine/internal-writes.ts";
 import { Argv } from "../../../../src/engine/resp/argv.ts";
 import { RespReply } from "../../../../src/engine/resp/encoder.ts";
 import type { ClientView } from "../../../../src/security/client/client-view.ts";

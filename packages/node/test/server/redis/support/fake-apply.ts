@@ -9,7 +9,7 @@ import { ApplyContext } from "../../../../src/engine/state-machine/apply-context
 import type { ApplyListener } from "../../../../src/engine/state-machine/apply-listener.ts";
 import { BatchReader } from "../../../../src/engine/state-machine/batch.ts";
 import { readCommandRecord } from "../../../../src/engine/state-machine/command-record.ts";
-import { ImportTable } from "../../../../src/engine/state-machine/import-table.ts";
+import { ImportTable } from "../../../../src/engine/state-machine/imports-in-apply.ts";
 import { CommandsInApply } from "../../../../src/engine/state-machine/commands-in-apply.ts";
 import { KeyChanges } from "../../../../src/engine/state-machine/key-changes.ts";
 import { isTransaction } from "../../../../src/engine/state-machine/transaction-record.ts";
@@ -69,28 +69,14 @@ export class FakeApply {
     });
     const check = { refusal: () => null, prefixRefusal: () => null } as unknown as WriteCheck;
     const atomic = new AtomicRequests({ keyspace, changes, shards, members: this.members });
-    this.#commands = new CommandsInApply({
+    const parts = { atomic, keyspace, table, check, shards, reader };
+    const commands = (this.#commands = new CommandsInApply({
+      ...parts,
       imports: new ImportTable(),
-      atomic,
-      keyspace,
-      commands: table,
-      check,
-      shards,
-      reader,
-      refusesWhenFull: () => false,
-    });
-    const { stamps } = this.changes;
-    const commands = this.#commands;
-    this.#transactions = new TransactionsInApply({
-      atomic,
-      keyspace,
-      stamps,
-      lookup: table,
-      commands,
-      check,
-      shards,
-      reader,
-    });
+      listener: LISTENER,
+      refusesWhenFull: false,
+    }));
+    this.#transactions = new TransactionsInApply({ ...parts, changes, commands });
   }
 
   run(record: Buffer, client: WriteClient, nowMs: number): void {
@@ -103,14 +89,15 @@ export class FakeApply {
     reader.recordEnd = record.length;
     const start = context.takeMarks(record, 0, record.length);
     if (isTransaction(record, 0, record.length)) {
-      this.#transactions.run(context, LISTENER, client);
+      this.#transactions.run(context, client);
+      context.keyspace.database = 0;
       return;
     }
     if (!readCommandRecord(record, start, record.length, context.argv)) {
       throw new Error("only commands and transactions are submitted");
     }
     context.keyspace.database = context.database;
-    this.#commands.run(context, LISTENER, client);
+    this.#commands.run(context, client);
     context.keyspace.database = 0;
   }
 }

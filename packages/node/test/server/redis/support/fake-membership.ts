@@ -1,6 +1,6 @@
 /** A fake membership control. A test sets its state and inspects its calls. */
 import { FEATURE_LEVEL_MAX } from "../../../../src/engine/feature-level.ts";
-import type { MemberAlarm, MemberChange } from "../../../../src/engine/membership/member-record.ts";
+import type { MemberAlarm, MemberChange } from "../../../../src/engine/membership/member.ts";
 import type {
   ReplicatedMembers,
   MemberOutcome,

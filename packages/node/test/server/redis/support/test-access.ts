@@ -7,7 +7,7 @@ import type { AuditEvent, AuditTrail } from "../../../../src/security/audit/audi
 import { commandCatalogue } from "../../../../src/engine/commands/registry/catalogue.ts";
 import type { CommandTable } from "../../../../src/engine/commands/registry/table.ts";
 import type { AccessState, UsersOutcome } from "../../../../src/security/access-state.ts";
-import type { UsersProposal } from "../../../../src/engine/state-machine/users-writes.ts";
+import type { UsersProposal } from "../../../../src/engine/state-machine/internal-writes.ts";
 import { Authenticator } from "../../../../src/security/authentication/authenticator.ts";
 import { AuthThrottle } from "../../../../src/security/authentication/auth-throttle.ts";
 import { runHashingJob } from "../../../../src/security/authentication/hashing/hashing-job.ts";

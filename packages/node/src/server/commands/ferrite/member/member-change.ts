@@ -5,7 +5,7 @@ import { staysBlocked } from "../../../../security/client/client-view.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../../engine/commands/error-texts.ts";
 import { parseSmallInteger } from "../../../../engine/commands/arguments/integer.ts";
 import { answerLater, replyValue, type ReplyValue } from "../../replies.ts";
-import type { MemberChange } from "../../../../engine/membership/member-record.ts";
+import type { MemberChange } from "../../../../engine/membership/member.ts";
 import type { MemberStatus } from "../../../../cluster/replica/members/replicated-members.ts";
 
 export function memberFacts(member: MemberStatus): ReplyValue {
