@@ -9,7 +9,7 @@ import { readCommandRecord } from "./command-record.ts";
 import { isInternalWrite } from "./internal-writes.ts";
 import { announceMembers, mayReadCold } from "./needed-values.ts";
 import { isTransaction, TransactionReader } from "./transaction-record.ts";
-import type { StateMachine } from "./state-machine.ts";
+import type { ReplicatedState } from "./replicated-state.ts";
 
 /** Apply has paused for the disk. The next `apply` repeats the step that was undone. */
 export interface AwaitedValue extends Pick<ValueAwaited, "place" | "cause"> {
@@ -79,7 +79,7 @@ const transaction = new TransactionReader();
 
 /** `data` is that of the entry, which has paused before its next record. */
 export function rehearseLaterWrites(
-  machine: StateMachine,
+  machine: ReplicatedState,
   begun: BegunEntry,
   data: Uint8Array,
 ): void {
@@ -111,7 +111,7 @@ export function rehearseLaterWrites(
 }
 
 /** Announces the members that the reader's record names, which is the one that has been interrupted. */
-function announceRecord({ table, silentContext: context }: StateMachine): void {
+function announceRecord({ table, silentContext: context }: ReplicatedState): void {
   const { keyspace, argv } = context;
   const { buffer, recordStart: start, recordEnd: end } = reader;
   const announce = (): void => {

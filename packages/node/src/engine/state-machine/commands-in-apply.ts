@@ -17,21 +17,15 @@ import type { WriteClient } from "./write-client.ts";
 import { OverBudget } from "../commands/views/budget-view.ts";
 import type { UnnamedKeysView } from "../commands/views/unnamed-keys-view.ts";
 import { admitWrite, refuseSlot } from "./slot-check.ts";
-import { applyImport } from "./imports-in-apply.ts";
-import type { StateMachine } from "./state-machine.ts";
+import { applyImport, type ImportsInApplyParts } from "./imports-in-apply.ts";
+import type { ShardState } from "../shards/shard-state.ts";
 
-export type CommandsInApplyParts = Pick<
-  StateMachine,
-  | "keyspace"
-  | "table"
-  | "check"
-  | "shards"
-  | "atomic"
-  | "imports"
-  | "reader"
-  | "listener"
-  | "refusesWhenFull"
->;
+export interface CommandsInApplyParts extends ImportsInApplyParts {
+  readonly shards: ShardState;
+  readonly listener: ApplyListener;
+  /** Whether `denyoom` commands are rejected when the keyspace is full. */
+  readonly refusesWhenFull: boolean;
+}
 
 export class CommandsInApply {
   readonly #parts: CommandsInApplyParts;

@@ -1,4 +1,5 @@
 /** Applies FERRITE.IMPORT. See "Imports" in DESIGN.md. */
+import type { Keyspace } from "@ferrite/storage";
 import { selectedDatabase } from "../commands/arguments/database.ts";
 import { parseSmallInteger } from "../commands/arguments/integer.ts";
 import type { WriteCommand } from "../commands/command.ts";
@@ -8,10 +9,10 @@ import { extractKeys } from "../commands/registry/key-extraction.ts";
 import { Argv } from "../resp/argv.ts";
 import { SilentReply } from "../resp/silent-reply.ts";
 import type { ApplyContext } from "./apply-context.ts";
-import { RequestStopped } from "./atomic-requests.ts";
-import type { Asker } from "./write-check.ts";
-import type { WriteClient } from "./write-client.ts";
-import type { CommandsInApplyParts } from "./commands-in-apply.ts";
+import { RequestStopped, type AtomicRequests } from "./atomic-requests.ts";
+import type { Asker, WriteCheck } from "./write-check.ts";
+import type { WriteClient, WriteLookup } from "./write-client.ts";
+import type { BatchReader } from "./batch.ts";
 
 /** An import that has sent nothing for this long is over. The importer retries for ten minutes during an outage. */
 export const IMPORT_IDLE_MS_MAX: number = 15 * 60_000;
@@ -88,6 +89,16 @@ const NOT_APPLIED = "NOTAPPLIED the request with this sequence number was refuse
 const NOT_IMPORTABLE = "ERR only commands that write named keys can be imported";
 const NEW_KEY = { idleSeconds: null, frequency: null };
 
+export interface ImportsInApplyParts {
+  readonly keyspace: Keyspace;
+  readonly table: WriteLookup;
+  readonly check: WriteCheck;
+  readonly atomic: AtomicRequests;
+  readonly imports: ImportTable;
+  /** Positioned at the current record, which names the user. */
+  readonly reader: BatchReader;
+}
+
 /** Runs the command in the context's arguments. */
 type RunWrite = (command: WriteCommand) => void;
 
@@ -102,7 +113,7 @@ class ErrorReply extends SilentReply {
 
 /** Runs the subcommand in `context.argv`, and replies to `context.reply`. */
 export function applyImport(
-  parts: CommandsInApplyParts,
+  parts: ImportsInApplyParts,
   command: WriteCommand,
   context: ApplyContext,
   runWrite: RunWrite,
@@ -143,7 +154,7 @@ export function applyImport(
 
 /** Returns the error reply if the request was undone. @throws ValueAwaited */
 function applyAtomically(
-  parts: CommandsInApplyParts,
+  parts: ImportsInApplyParts,
   context: ApplyContext,
   runWrite: RunWrite,
 ): string | null {
@@ -160,7 +171,7 @@ function applyAtomically(
 }
 
 /** @throws RequestStopped if any command has failed */
-function applyAll(parts: CommandsInApplyParts, context: ApplyContext, runWrite: RunWrite): void {
+function applyAll(parts: ImportsInApplyParts, context: ApplyContext, runWrite: RunWrite): void {
   const { argv, reply, nowMs, client } = context;
   const request = new Argv();
   request.copyFrom(argv);
@@ -190,7 +201,7 @@ function applyAll(parts: CommandsInApplyParts, context: ApplyContext, runWrite: 
 }
 
 function applyOne(
-  parts: CommandsInApplyParts,
+  parts: ImportsInApplyParts,
   context: ApplyContext,
   asker: Asker,
   client: WriteClient | undefined,

@@ -19,7 +19,7 @@ import { NODE_ONLY } from "./write-check.ts";
 import { withSharedSettings } from "../shards/map-changes.ts";
 import { ALL_SLOTS, formatSlots } from "../shards/slots.ts";
 import { watchingRule, applyShardWrite } from "./shards/shards-in-apply.ts";
-import type { StateMachine } from "./state-machine.ts";
+import type { ReplicatedState } from "./replicated-state.ts";
 import { changesMembers } from "../replay/level-rules.ts";
 import type { Departures } from "../membership/members-table.ts";
 
@@ -29,7 +29,7 @@ type Outcome = string | number | null;
 const UNKNOWN = "ERR unknown internal write in the log";
 
 /** Applies the current record of a batch of commands. */
-export function applyInternalWrite(machine: StateMachine, index: number, reply: Reply): void {
+export function applyInternalWrite(machine: ReplicatedState, index: number, reply: Reply): void {
   const words = readInternalWrite(machine.reader, machine.context.argv);
   if (words === null) return reply.error("ERR Protocol error: the record is not a write");
   const outcome = run(machine, words, index);
@@ -39,7 +39,7 @@ export function applyInternalWrite(machine: StateMachine, index: number, reply: 
   if (words[0] === InternalWrite.Members) machine.listener.membersChanged(index);
 }
 
-function run(machine: StateMachine, words: readonly string[], index: number): Outcome {
+function run(machine: ReplicatedState, words: readonly string[], index: number): Outcome {
   const kind = usersWriteKind(words);
   if (kind !== undefined) return changeUsers(machine, kind, words, index);
   switch (words[0]) {
@@ -61,7 +61,7 @@ function run(machine: StateMachine, words: readonly string[], index: number): Ou
 }
 
 /** Applies a write that no user may request. */
-function runForNode(machine: StateMachine, words: readonly string[], index: number): Outcome {
+function runForNode(machine: ReplicatedState, words: readonly string[], index: number): Outcome {
   const { originKey } = machine.reader;
   switch (words[0]) {
     case InternalWrite.CheckState:
@@ -80,7 +80,7 @@ function runForNode(machine: StateMachine, words: readonly string[], index: numb
 }
 
 function changeUsers(
-  machine: StateMachine,
+  machine: ReplicatedState,
   kind: UsersWriteKind,
   words: readonly string[],
   index: number,
@@ -95,7 +95,7 @@ function changeUsers(
   return outcome.count;
 }
 
-function changeShards(machine: StateMachine, word: string, index: number): Outcome {
+function changeShards(machine: ReplicatedState, word: string, index: number): Outcome {
   const { shards, changes } = machine;
   const ownedSlots = (): string => formatSlots(shards.record?.owned ?? ALL_SLOTS);
   const before = ownedSlots();
@@ -107,11 +107,11 @@ function changeShards(machine: StateMachine, word: string, index: number): Outco
   return outcome;
 }
 
-function checkFeedSetting({ changes, settings }: StateMachine): void {
+function checkFeedSetting({ changes, settings }: ReplicatedState): void {
   if (changes.feed?.hasJson === (settings.current.replicatesJson !== "yes")) changes.endFeed();
 }
 
-function renewFeed(machine: StateMachine, id: string): Outcome {
+function renewFeed(machine: ReplicatedState, id: string): Outcome {
   const { changes, keyspace, scripts, members, settings, timeMs } = machine;
   if (members.level < LEVEL_0_4) return UNKNOWN;
   const hasJson = settings.current.replicatesJson === "yes";
@@ -120,7 +120,7 @@ function renewFeed(machine: StateMachine, id: string): Outcome {
   return null;
 }
 
-function changeSettings(machine: StateMachine, [name, ...words]: readonly string[]): Outcome {
+function changeSettings(machine: ReplicatedState, [name, ...words]: readonly string[]): Outcome {
   const { settings, keyspace, check, shards, reader, timeMs } = machine;
   const isFirst = name === InternalWrite.FirstSettings;
   const sharesAll = shards.record?.map.sharedSettings !== undefined;
@@ -145,7 +145,7 @@ function changeSettings(machine: StateMachine, [name, ...words]: readonly string
 }
 
 /** Applies a membership write from any node. Returns an error reply, the ID of an accepted change, or 0. */
-function changeMembers(machine: StateMachine, text: string): Outcome {
+function changeMembers(machine: ReplicatedState, text: string): Outcome {
   const { members, check, reader, timeMs, configuration } = machine;
   const write = readMemberWrite(text);
   if (write === null) return "ERR this is no write of the membership";
@@ -167,7 +167,7 @@ function changeMembers(machine: StateMachine, text: string): Outcome {
 }
 
 /** Applies a batch that only the leader itself may append: a feature level raise or a step of a membership change. */
-export function applyLeaderWrites(machine: StateMachine, index: number): void {
+export function applyLeaderWrites(machine: ReplicatedState, index: number): void {
   const { reader } = machine;
   let records = 0;
   for (; reader.next(); records++) {
@@ -181,7 +181,7 @@ export function applyLeaderWrites(machine: StateMachine, index: number): void {
   machine.listener.membersChanged(index);
 }
 
-function leadMembers(machine: StateMachine, [name, text = ""]: readonly string[]): void {
+function leadMembers(machine: ReplicatedState, [name, text = ""]: readonly string[]): void {
   if (name !== InternalWrite.LeadMembers) throw unknownWrite(name);
   const write = readLeaderWrite(text);
   if (write === null) throw unknownWrite(text);
@@ -193,7 +193,7 @@ function leadMembers(machine: StateMachine, [name, text = ""]: readonly string[]
  * identifies a new cluster.
  * @throws ReplicaError UNKNOWN_ENTRY if this version does not support the level, as it could misinterpret later entries
  */
-function raiseLevel(machine: StateMachine, words: readonly string[]): void {
+function raiseLevel(machine: ReplicatedState, words: readonly string[]): void {
   const { members, settings, shards } = machine;
   const [name, levelText = "", version = ""] = words;
   const level = Number(levelText);
@@ -212,7 +212,7 @@ function raiseLevel(machine: StateMachine, words: readonly string[]): void {
 }
 
 /** Applies a Raft configuration entry. */
-export function applyConfiguration(machine: StateMachine, { index, data }: Entry): void {
+export function applyConfiguration(machine: ReplicatedState, { index, data }: Entry): void {
   const before = machine.configuration;
   machine.configuration = decodeConfiguration(data);
   machine.anchors.keepMembers(machine.configuration);
@@ -221,7 +221,7 @@ export function applyConfiguration(machine: StateMachine, { index, data }: Entry
 }
 
 /** A removed member loses its write session and its audit log hash at the same log position on every node. */
-function depart({ sessions, anchors }: StateMachine, { removed, forgotten }: Departures): void {
+function depart({ sessions, anchors }: ReplicatedState, { removed, forgotten }: Departures): void {
   for (const id of removed) {
     sessions.end(uuidBytes(id).toString("latin1"));
     anchors.forget(id);

@@ -6,7 +6,6 @@ import type { ApplyTimeSlice } from "./apply-listener.ts";
 import type { ChangedKey } from "./spills.ts";
 import { ChangeStamps } from "./change-stamps.ts";
 import type { ChangeFeed, FeedListener } from "./feed/change-feed.ts";
-import type { WaitingService } from "./waiting-service.ts";
 
 /** A local listener for key changes, such as WATCH, client-side caching or keyspace notifications. */
 export interface KeyChangeListener {
@@ -54,6 +53,14 @@ export interface AwaitedKeys {
   allChanged(): void;
 }
 
+/** Blocked writes, such as BLPOP, whose wait queues (lines) are replicated. */
+export interface AwaitedLines extends AwaitedKeys {
+  /** A stream's or group's last ID was set, which may change the entries that are new to a group. This alone serves no client. */
+  lastIdSet(buffer: Uint8Array, start: number, end: number, database: number): void;
+  /** The number of keys whose queues are served next. Lowering it forgets the keys that were added last. */
+  readyCount: number;
+}
+
 /** Blocked reads, which are local to this node. */
 export interface AwaitedReads extends AwaitedKeys {
   /** An awaited key has changed, and some of its blocked readers have not been checked since. */
@@ -81,8 +88,7 @@ export class KeyChanges implements KeyObserver {
   /** Supplies the database of the running command. */
   readonly #place: { readonly database: number };
   changeListener: KeyChangeListener | null = null;
-  /** Blocked writes, such as BLPOP, whose wait queues are replicated. */
-  waiting: WaitingService | null = null;
+  waiting: AwaitedLines | null = null;
   reads: AwaitedReads | null = null;
   /** Part of the replicated state from the feature level that introduces WATCH. */
   readonly stamps: ChangeStamps = new ChangeStamps();

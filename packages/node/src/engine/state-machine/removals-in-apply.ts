@@ -11,7 +11,7 @@ import type { KeyChanges } from "./key-changes.ts";
 import { SlotState } from "../shards/shard-state.ts";
 import { slotOf } from "../shards/slots.ts";
 import type { BegunEntry } from "./begun-entry.ts";
-import type { StateMachine } from "./state-machine.ts";
+import type { ReplicatedState } from "./replicated-state.ts";
 
 /** How far an expiry entry has come, and how a step of it runs so that it can wait for the disk. */
 interface ExpiryProgress {
@@ -20,7 +20,7 @@ interface ExpiryProgress {
 }
 
 /** Applies a batch of kind "expiry" or "eviction" from the reader's position on. @throws ValueAwaited */
-export function applyRemovals(machine: StateMachine, begun: BegunEntry): void {
+export function applyRemovals(machine: ReplicatedState, begun: BegunEntry): void {
   const { keyspace, changes, shards, timeMs, reader, listener } = machine;
   const progress = {
     begun,
@@ -73,7 +73,9 @@ export function applyExpiry(
 export function applyEviction(
   keyspace: Keyspace,
   reader: BatchReader,
-  parts: Pick<StateMachine, "timeMs" | "changes" | "shards"> & { readonly policy: EvictionPolicy },
+  parts: Pick<ReplicatedState, "timeMs" | "changes" | "shards"> & {
+    readonly policy: EvictionPolicy;
+  },
 ): number {
   const { policy, timeMs, changes, shards } = parts;
   let removed = 0;

@@ -26,7 +26,7 @@ import type { WaitingClientsRecord } from "./waiting-clients.ts";
 import type { SearchIndexesRecord } from "../commands/search-indexes.ts";
 import type { ShardRecord } from "../shards/shard-state.ts";
 import { tracksChanges } from "../replay/level-rules.ts";
-import type { StateMachine } from "./state-machine.ts";
+import type { ReplicatedState } from "./replicated-state.ts";
 
 /** The format of the first versions, which is still written while the cluster is at feature level 0. */
 const FORMAT = 2;
@@ -188,7 +188,7 @@ export interface StateHeader {
   readonly changes?: ChangeStampsRecord;
 }
 
-export function headerOf(parts: StateMachine): StateHeader {
+export function headerOf(parts: ReplicatedState): StateHeader {
   const header: { [Part in keyof StateHeader]: StateHeader[Part] | null | undefined } = {
     sessions: parts.sessions.records(),
     timeMs: parts.timeMs,
@@ -217,7 +217,7 @@ export function headerOf(parts: StateMachine): StateHeader {
  * Restores everything in the header except the time.
  * @throws ReplicaError BAD_SNAPSHOT if a part is unreadable or needs a higher feature level
  */
-export function restoreParts(parts: StateMachine, header: StateHeader): void {
+export function restoreParts(parts: ReplicatedState, header: StateHeader): void {
   readable("users", () => parts.users.restore(header.users));
   readable("members", () => parts.members.restore(header.members));
   readable("settings", () => parts.settings.restore(header.settings ?? null));
@@ -244,7 +244,7 @@ export function restoreParts(parts: StateMachine, header: StateHeader): void {
   parts.anchors.nameKey = header.auditNameKey;
 }
 
-export function partsHash(parts: StateMachine): string {
+export function partsHash(parts: ReplicatedState): string {
   const named = (name: string, part: unknown): unknown => (part === null ? null : { [name]: part });
   const all = [
     parts.sessions.records(),

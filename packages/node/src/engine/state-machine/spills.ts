@@ -23,7 +23,6 @@ import { BatchKind, CEILING_UNIT_BYTES, type BatchReader } from "./batch.ts";
 import { withDatabase } from "../commands/arguments/database.ts";
 import { dataBytesBelow, maxMemoryOf } from "./budget/budget.ts";
 import { unreadableEntry } from "./errors.ts";
-import type { StateMachine } from "./state-machine.ts";
 
 const PARAMETER_BYTES = 5;
 const COMPACTS = 1;
@@ -114,7 +113,14 @@ export function compactedPlace(
   return ref === 0 ? keyspace.cold.pages.placeOf(from) : keyspace.cold.placeOf(ref);
 }
 
-export function applySpillEntry(machine: StateMachine, index: number): void {
+interface SpillParts {
+  readonly keyspace: Keyspace;
+  readonly reader: BatchReader;
+  readonly settings: { readonly current: { readonly maxDiskBytes: number } };
+  readonly timeMs: number;
+}
+
+export function applySpillEntry(machine: SpillParts, index: number): void {
   const { keyspace, reader } = machine;
   const parameters = readSpillParameters(reader);
   if (parameters === null) throw unreadableEntry(index, "parameters");
@@ -127,10 +133,7 @@ export function applySpillEntry(machine: StateMachine, index: number): void {
  * Moves the values and pages of the reader's remaining records. Each is checked again, because it may have changed since the leader
  * chose it. Expired keys move too, so that they cannot keep a segment alive.
  */
-function applySpill(
-  { keyspace, reader, settings }: StateMachine,
-  parameters: SpillParameters,
-): void {
+function applySpill({ keyspace, reader, settings }: SpillParts, parameters: SpillParameters): void {
   const { maxDiskBytes } = settings.current;
   const { segmentBytes, compacts, isExhausted } = parameters;
   const { cold } = keyspace;
@@ -152,7 +155,7 @@ function applySpill(
 }
 
 function applyPromotion(
-  { keyspace, reader, timeMs }: StateMachine,
+  { keyspace, reader, timeMs }: SpillParts,
   parameters: SpillParameters,
 ): void {
   let leftBytes = parameters.segmentBytes;
@@ -209,11 +212,11 @@ function dataBytesMax({ kind, memoryCeilingBytes }: BatchReader, canMove: boolea
 }
 
 /** Called after each record, and at the end of an entry. The quota does not apply, because these values have just counted towards it. */
-export function returnToDisk(machine: StateMachine): void {
+export function returnToDisk(machine: SpillParts): void {
   if (machine.keyspace.cold.returns.warmed.size > 0) returnWarmed(machine);
 }
 
-function returnWarmed({ keyspace, settings, reader }: StateMachine): void {
+function returnWarmed({ keyspace, settings, reader }: SpillParts): void {
   const { cold, sizes } = keyspace;
   const names = [...cold.returns.warmed.values()];
   cold.returns.warmed.clear();

@@ -3,16 +3,9 @@
  * deterministic: it does no I/O, and takes time and randomness from the entry. The same entries give the same state and replies on every
  * node, but only the client's node keeps the reply.
  */
-import type { UserTable } from "@ferrite/acl";
 import { EntryKind, type Configuration, type Entry, type Index } from "@ferrite/raft";
-import { Keyspace, type KeyspaceOptions } from "@ferrite/storage";
-import { FEATURE_LEVEL_MAX, FEATURE_LEVEL_MIN, LEVEL_0_4 } from "../feature-level.ts";
-import { Computations } from "../commands/computations.ts";
-import { MembersTable } from "../membership/members-table.ts";
-import { SilentReply } from "../resp/encoder.ts";
+import { FEATURE_LEVEL_MIN, LEVEL_0_4 } from "../feature-level.ts";
 import type { Reply } from "../resp/reply.ts";
-import { Anchors } from "./anchors.ts";
-import { AtomicRequests } from "./atomic-requests.ts";
 import {
   beginEntry,
   failRemainingClients,
@@ -21,176 +14,36 @@ import {
   type AwaitedValue,
   type BegunEntry,
 } from "./begun-entry.ts";
-import { BatchKind, BatchReader, uuidText } from "./batch.ts";
-import { ClusterSettings } from "./cluster-settings.ts";
-import { CommandsInApply } from "./commands-in-apply.ts";
+import { BatchKind, uuidText } from "./batch.ts";
 import { readCommandRecord } from "./command-record.ts";
 import { ReplicaError, unreadableEntry } from "./errors.ts";
-import { BEFORE_EXPIRY_MS } from "../commands/import.ts";
-import { ImportTable } from "./imports-in-apply.ts";
-import { KeyChanges } from "./key-changes.ts";
 import { isInternalWrite } from "./internal-writes.ts";
 import { Lookahead } from "./lookahead.ts";
 import { applyRemovals } from "./removals-in-apply.ts";
 import { returnToDisk, spillChanged, applySpillEntry } from "./spills.ts";
-import { CommandsOfLevel, Scripts } from "./scripts/scripts.ts";
-import { Sessions } from "./sessions.ts";
 import { headerOf, partsHash, restoreParts, type StateHeader } from "./snapshot-format.ts";
 import { isTransaction } from "./transaction-record.ts";
 import { TransactionsInApply } from "./transactions-in-apply.ts";
-import { WaitingService, type ServicePlace } from "./waiting-service.ts";
-import { WriteCheck, type AccessPorts } from "./write-check.ts";
-import type { WriteClient, WriteLookup } from "./write-client.ts";
-import { ApplyContext } from "./apply-context.ts";
+import type { ServicePlace } from "./waiting-service.ts";
+import type { WriteClient } from "./write-client.ts";
 import type { ApplyListener, CommandObserver, ApplyTimeSlice } from "./apply-listener.ts";
-import { Budget, type BudgetParts } from "./budget/budget.ts";
-import { SearchIndexes } from "../commands/search-indexes.ts";
-import { ShardState } from "../shards/shard-state.ts";
-import { noteFlush } from "./slot-check.ts";
-import { refusesFullKeyspace, tracksChanges } from "../replay/level-rules.ts";
-import type { Sha1 } from "../commands/digest.ts";
-import type { Member } from "../membership/member.ts";
+import { tracksChanges } from "../replay/level-rules.ts";
 import {
   applyLeaderWrites,
   applyConfiguration,
   applyInternalWrite,
 } from "./internal-writes-in-apply.ts";
+import { ReplicatedState, type StateMachineOptions } from "./replicated-state.ts";
 
-export interface StateMachineOptions extends Pick<
-  KeyspaceOptions,
-  "useCounting" | "touchMemory" | "coldValues"
-> {
-  readonly observer?: CommandObserver;
-  readonly commands: WriteLookup;
-  /**
-   * The keyspace's hash seed. It derives from the cluster ID, so that SCAN cursors are valid on every node. A cluster restored from a
-   * backup keeps the seed of its first snapshot.
-   */
-  readonly hashSeed: number;
-  /** The Raft configuration at index 0. */
-  readonly configuration: Configuration;
-  /** The members with which the cluster was bootstrapped. */
-  readonly members: readonly Member[];
-  readonly access: AccessPorts;
-  readonly sha1: Sha1;
-  /** The highest feature level that this node supports. Defaults to the highest that this version knows. */
-  readonly supportedLevel?: number;
-  /** See KeyspaceOptions. */
-  readonly keyspaceChunksMax?: number | undefined;
-  readonly collectGarbage?: BudgetParts["collectGarbage"];
-}
-
-export class StateMachine {
-  readonly keyspace: Keyspace;
-  readonly sessions: Sessions = new Sessions();
-  readonly users: UserTable;
-  readonly anchors: Anchors = new Anchors();
-  readonly members: MembersTable;
-  readonly settings: ClusterSettings;
-  readonly budget: Budget;
-  readonly changes: KeyChanges;
-  /** Serves blocked clients. */
-  readonly waiting: WaitingService = new WaitingService(this);
-  readonly scripts: Scripts;
-  readonly computations: Computations;
-  readonly searchIndexes: SearchIndexes;
-  readonly shards: ShardState = new ShardState();
-  readonly imports: ImportTable = new ImportTable();
-  readonly supportedLevel: number;
-  readonly table: WriteLookup;
-  /** The entry that upgraded an existing cluster to the level of this version, if this machine has applied it. Otherwise 0. */
-  upgradeIndex = 0;
-  /** The configuration as of the applied index (the core's may be newer). */
-  configuration: Configuration;
-  appliedIndex = 0;
-  appliedTerm = 0;
-  /** Time of the newest applied batch, in Unix ms. */
-  timeMs = 0;
-
-  // The modules that `apply` calls share these. Nothing else uses them.
-  /** The listener of the running `apply`. */
-  listener!: ApplyListener;
-  /** Positioned at the record being applied, which names the user. */
-  readonly reader: BatchReader = new BatchReader();
-  readonly check: WriteCheck;
-  readonly atomic: AtomicRequests = new AtomicRequests(this);
-  readonly commands: CommandsInApply = new CommandsInApply(this);
-  /** Holds the arguments and the reply of the record being applied. */
-  readonly context: ApplyContext;
-  /** The context of blocked clients' commands. Its `argv` only aliases other argument lists. */
-  readonly serving: ApplyContext;
-  /** The context of rehearsals and of the steps of a slot move, which have no reply. */
-  readonly silentContext: ApplyContext;
-
+export class StateMachine extends ReplicatedState {
   readonly #transactions: TransactionsInApply = new TransactionsInApply(this);
-  readonly #silent: SilentReply = new SilentReply();
   readonly #lookahead: Lookahead = new Lookahead();
   readonly #observer: CommandObserver | undefined;
   #begun: BegunEntry | null = null;
 
   constructor(options: StateMachineOptions) {
-    const { hashSeed, useCounting, touchMemory, coldValues } = options;
-    const chunksMax = options.keyspaceChunksMax;
-    this.keyspace = new Keyspace({ hashSeed, chunksMax, useCounting, touchMemory, coldValues });
+    super(options);
     this.#observer = options.observer;
-    this.table = options.commands;
-    this.changes = new KeyChanges(this.keyspace);
-    this.keyspace.observer = this.changes;
-    this.changes.onFlush = () => {
-      if (this.shards.isSharded) noteFlush(this.shards);
-    };
-    this.settings = new ClusterSettings(this.keyspace);
-    this.members = new MembersTable(options.members);
-    this.budget = new Budget({
-      keyspace: this.keyspace,
-      settings: this.settings,
-      members: this.members,
-      ceilingBytes: () => this.reader.memoryCeilingBytes,
-      collectGarbage: options.collectGarbage,
-    });
-    this.computations = new Computations(this.keyspace.journal);
-    this.searchIndexes = new SearchIndexes(options.sha1, this.keyspace.journal);
-    this.users = options.access.newUsers();
-    this.supportedLevel = options.supportedLevel ?? FEATURE_LEVEL_MAX;
-    this.check = new WriteCheck(this.users, options.access, this.keyspace);
-    const level = (): number => this.members.level;
-    this.scripts = new Scripts({
-      keyspace: this.keyspace,
-      commands: new CommandsOfLevel(options.commands, level),
-      level,
-      check: this.check,
-      sha1: options.sha1,
-      changes: this.changes,
-      computations: this.computations,
-      searchIndexes: this.searchIndexes,
-      shards: this.shards,
-      settings: this.settings,
-    });
-    this.configuration = options.configuration;
-    this.context = new ApplyContext(this.keyspace, this.#silent, this);
-    this.serving = new ApplyContext(this.keyspace, this.#silent, this);
-    this.silentContext = new ApplyContext(this.keyspace, this.#silent, this);
-    this.changes.waiting = this.waiting;
-  }
-
-  /** Whether `denyoom` commands are rejected when the keyspace is full. */
-  get refusesWhenFull(): boolean {
-    return refusesFullKeyspace(this.members.level);
-  }
-
-  /** The time by which keys are removed or left out of a slot move. While an import runs, no key has expired by it. */
-  get expiryTimeMs(): number {
-    return this.imports.keepsExpired(this.timeMs) ? BEFORE_EXPIRY_MS : this.timeMs;
-  }
-
-  /**
-   * Moves the state's time forward when this shard takes over slots from one whose clock is ahead. Call it only during
-   * apply.
-   */
-  advanceTime(timeMs: number): void {
-    if (timeMs <= this.timeMs) return;
-    this.timeMs = timeMs;
-    this.context.nowMs = timeMs;
   }
 
   /** True while the next entry is partly applied. The state corresponds to no log index until `apply` has finished it. */
@@ -324,7 +177,7 @@ export class StateMachine {
     begun.awaited = null;
     try {
       if (begun.records === "commands") return this.#runCommands(begun, entry, throttle);
-      this.context.reply = this.#silent;
+      this.context.reply = this.silent;
       if (begun.records === "removals") applyRemovals(this, begun);
       begun.records = "done";
       return this.#serveWaiting(begun.place, throttle);
@@ -351,7 +204,7 @@ export class StateMachine {
       const client = clients === null ? undefined : clients[begun.ran];
       const reply = (begun.reply =
         begun.reply === null
-          ? (client?.replyForWrite() ?? this.#silent)
+          ? (client?.replyForWrite() ?? this.silent)
           : (client?.writeResumes?.() ?? begun.reply));
       this.#observer?.commandStarts(entry, begun.ran + 1);
       if (isInternalWrite(reader.buffer, reader.recordStart, reader.recordEnd)) {

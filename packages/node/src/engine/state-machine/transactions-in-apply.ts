@@ -13,10 +13,10 @@ import { admitRead, transactionRefusal } from "./budget/budget.ts";
 import { LEVEL_0_4 } from "../feature-level.ts";
 import { SilentReply } from "../resp/silent-reply.ts";
 import { refuseSlot, slotOfTransaction, slotRefusal } from "./slot-check.ts";
-import type { StateMachine } from "./state-machine.ts";
+import type { ReplicatedState } from "./replicated-state.ts";
 
 export type TransactionsInApplyParts = Pick<
-  StateMachine,
+  ReplicatedState,
   "keyspace" | "changes" | "table" | "commands" | "check" | "atomic" | "shards" | "reader"
 >;
 

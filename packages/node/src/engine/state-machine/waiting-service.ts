@@ -27,14 +27,23 @@ import { ValueAwaited } from "./atomic-requests.ts";
 import { readCommandRecord } from "./command-record.ts";
 import { WaitingClients, type Waiter, type WaitingQueue } from "./waiting-clients.ts";
 import { encodeInternalWrite, InternalWrite } from "./internal-writes.ts";
-import type { AwaitedKeys } from "./key-changes.ts";
-import type { StateMachine } from "./state-machine.ts";
+import type { AwaitedLines } from "./key-changes.ts";
+import type { CommandsInApply, CommandsInApplyParts } from "./commands-in-apply.ts";
+import type { ApplyContext } from "./apply-context.ts";
 
 /** Claims from different nodes arrive in any order. An early claim waits this long, in log time, for those of earlier waiters. */
 export const CLAIM_STANDS_MS = 100;
 
 const TOO_MANY =
   "ERR too many clients wait for keys (WAITING_BYTES_MAX); this one was not served and does not wait";
+
+export interface ServiceParts extends CommandsInApplyParts {
+  readonly commands: CommandsInApply;
+  readonly users: { readonly revision: number };
+  /** Holds the arguments of the record being applied. */
+  readonly context: ApplyContext;
+  readonly serving: ApplyContext;
+}
 
 /** The log position at which waiters are served. `node` is the entry's origin, or "" for an entry of the leader itself. */
 export interface ServicePlace {
@@ -51,16 +60,16 @@ interface HeldQueue {
   readonly index: number;
 }
 
-export class WaitingService implements WaitQueues, AwaitedKeys {
+export class WaitingService implements WaitQueues, AwaitedLines {
   readonly clients: WaitingClients = new WaitingClients();
-  readonly #machine: StateMachine;
+  readonly #machine: ServiceParts;
   readonly #silent: SilentReply = new SilentReply();
   /** Keys that may have data for a waiter, in the order in which they became ready. */
   #ready = new NameSet();
   #serving: Generator<ValueAwaited | null> | null = null;
   #joined: Waiter | null = null;
 
-  constructor(machine: StateMachine) {
+  constructor(machine: ServiceParts) {
     this.#machine = machine;
   }
 
@@ -102,7 +111,6 @@ export class WaitingService implements WaitQueues, AwaitedKeys {
     return this.clients.count > 0;
   }
 
-  /** The number of keys whose queues are served next. Lowering it forgets the keys that were added last. */
   get readyCount(): number {
     return this.#ready.size;
   }
@@ -137,7 +145,6 @@ export class WaitingService implements WaitQueues, AwaitedKeys {
     if (isWanted || queues.size > others) this.#ready.add(name);
   }
 
-  /** A stream's or group's last ID was set, which may change the entries that are new to a group. This alone serves no client. */
   lastIdSet(buffer: Uint8Array, start: number, end: number, database: number): void {
     this.#unsettle(nameIn(database, byteString(buffer, start, end)));
   }

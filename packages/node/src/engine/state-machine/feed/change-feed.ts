@@ -5,7 +5,7 @@ import type { EffectsView, EffectWord } from "../../commands/views/feed-view.ts"
 import type { LibrariesView } from "../../commands/views/scripts-view.ts";
 import { RespReply } from "../../resp/encoder.ts";
 import { encodeRequest } from "../../resp/multibulk.ts";
-import { addEffects, type KeyChange } from "./effects.ts";
+import { addEffects, type Effects, type KeyChange } from "./effects.ts";
 
 /** The stream ends when no node has had a replica for this long, in log time. */
 export const FEED_IDLE_MS = 3_600_000;
@@ -38,7 +38,7 @@ export interface FeedListener {
   interrupted(): void;
 }
 
-export class ChangeFeed implements EffectsView {
+export class ChangeFeed implements EffectsView, Effects {
   readonly id: string;
   readonly hasJson: boolean;
   offset: number;
@@ -134,12 +134,10 @@ export class ChangeFeed implements EffectsView {
     this.#requestCommands++;
   }
 
-  /** Ends the stream, because only a full copy can express the change. */
   giveUp(): void {
     this.#heldBytes = Infinity;
   }
 
-  /** Reports a change that Redis has no form for. */
   skip(nouns: string): void {
     this.#skipped.push(nouns);
   }

@@ -15,7 +15,6 @@ import { ANY_REDIS } from "../../rdb/target.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { formatScore } from "../../resp/double.ts";
-import type { ChangeFeed } from "./change-feed.ts";
 
 export interface KeyChange {
   readonly key: Uint8Array;
@@ -24,7 +23,17 @@ export interface KeyChange {
   readonly event: string;
 }
 
-type Rule = (effects: ChangeFeed, context: WriteContext, changes: readonly KeyChange[]) => void;
+export interface Effects {
+  readonly hasJson: boolean;
+  /** The default is the selected database. */
+  add(words: readonly EffectWord[], database?: number): void;
+  /** Reports a change that Redis has no form for. */
+  skip(nouns: string): void;
+  /** Ends the stream, because only a full copy can express the change. */
+  giveUp(): void;
+}
+
+type Rule = (effects: Effects, context: WriteContext, changes: readonly KeyChange[]) => void;
 
 /** The number of fields in one HSET of a whole hash. */
 const FIELDS_PER_COMMAND = 512;
@@ -45,7 +54,7 @@ function wordsOf(argv: Argv, start: number, end: number = argv.count): EffectWor
   return words;
 }
 
-function isLeftOut({ hasJson }: ChangeFeed, type: ValueType): boolean {
+function isLeftOut({ hasJson }: Effects, type: ValueType): boolean {
   return type === ValueType.Json ? !hasJson : VALUE_TYPES[type].rdb === null;
 }
 
@@ -61,7 +70,7 @@ const addNewValues: Rule = (effects, context, changes) => {
 };
 
 function addExpiry(
-  effects: ChangeFeed,
+  effects: Effects,
   { keyspace }: WriteContext,
   key: Uint8Array,
   ref: EntryRef,
@@ -71,7 +80,7 @@ function addExpiry(
 }
 
 function addValue(
-  effects: ChangeFeed,
+  effects: Effects,
   context: WriteContext,
   { key, event }: KeyChange,
   ref: EntryRef,
@@ -100,7 +109,7 @@ function addValue(
 }
 
 /** Redis and Valkey cannot restore each other's hashes with expiring fields, so a hash is sent as commands. */
-function addHash(effects: ChangeFeed, context: WriteContext, key: Uint8Array, ref: EntryRef): void {
+function addHash(effects: Effects, context: WriteContext, key: Uint8Array, ref: EntryRef): void {
   const { hashes } = context.keyspace;
   const fields: Buffer[] = [];
   for (hashes.open(ref, 0); hashes.next();) {
@@ -113,13 +122,13 @@ function addHash(effects: ChangeFeed, context: WriteContext, key: Uint8Array, re
   if (context.keyspace.expireAtMs(ref) !== 0) addExpiry(effects, context, key, ref);
 }
 
-function addOneField(effects: ChangeFeed, context: WriteContext): void {
+function addOneField(effects: Effects, context: WriteContext): void {
   const { argv } = context;
   addFields(effects, context, { key: argv.bytes(1), fields: [argv.bytes(2)] }, true);
 }
 
 /** The fields follow `FIELDS numfields`, and with `hasValues` each is followed by its value. */
-function addNamedFields(effects: ChangeFeed, context: WriteContext, hasValues: boolean): void {
+function addNamedFields(effects: Effects, context: WriteContext, hasValues: boolean): void {
   const { argv } = context;
   let at = 2;
   while (!argv.isWord(at, "FIELDS")) at++;
@@ -131,7 +140,7 @@ function addNamedFields(effects: ChangeFeed, context: WriteContext, hasValues: b
 
 /** Sends the present state of hash fields. Expired fields count until they are removed, as they do on a replica. */
 function addFields(
-  effects: ChangeFeed,
+  effects: Effects,
   { keyspace, nowMs }: WriteContext,
   { key, fields }: { readonly key: Uint8Array; readonly fields: readonly Buffer[] },
   withValues: boolean,
@@ -253,7 +262,7 @@ const RULES: ReadonlyMap<string, Rule> = rulesByName([
 ]);
 
 export function addEffects(
-  effects: ChangeFeed,
+  effects: Effects,
   { name, group }: WriteCommand,
   context: WriteContext,
   changes: readonly KeyChange[],

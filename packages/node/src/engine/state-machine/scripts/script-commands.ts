@@ -3,7 +3,7 @@
  * reused buffer, and replies become Lua values directly.
  */
 import { FIRST_KEY, ColdCharges, ScriptReadAhead } from "./script-read-ahead.ts";
-import type { KeyspaceApi } from "@ferrite/storage";
+import type { Keyspace, KeyspaceApi } from "@ferrite/storage";
 import { Verdict, type User } from "@ferrite/acl";
 import type { AgreedSettings } from "../../commands/agreed-settings.ts";
 import { denialText } from "../../commands/denial.ts";
@@ -60,7 +60,9 @@ import {
 import type { ShardState } from "../../shards/shard-state.ts";
 import { slotOf } from "../../shards/slots.ts";
 import { admitWrite, scriptRefusal } from "../slot-check.ts";
-import type { ScriptsParts } from "./scripts.ts";
+import type { WriteLookup } from "../write-client.ts";
+import type { WriteCheck } from "../write-check.ts";
+import type { Sha1 } from "../../commands/digest.ts";
 
 /** The fixed cost of a command, excluding its reply, in interpreter steps of about the same duration. */
 const COMMAND_STEPS = 64;
@@ -78,6 +80,20 @@ const UNKNOWN = "ERR Unknown Redis command called from script";
 const WRONG_COUNT = "ERR Wrong number of args calling Redis command from script";
 const NOT_ALLOWED = "ERR This Redis command is not allowed from script";
 const READ_ONLY = "ERR Write commands are not allowed from read-only scripts.";
+
+export interface ScriptsParts {
+  readonly keyspace: Keyspace;
+  readonly commands: WriteLookup;
+  readonly check: WriteCheck;
+  readonly sha1: Sha1;
+  readonly changes: KeyChanges;
+  readonly computations: Computations;
+  readonly searchIndexes: SearchIndexes;
+  readonly shards: ShardState;
+  readonly settings: { readonly current: AgreedSettings };
+  /** The cluster's feature level. */
+  readonly level: () => number;
+}
 
 export interface ScriptCommandsParts extends ScriptsParts {
   readonly scripts: ScriptsView;

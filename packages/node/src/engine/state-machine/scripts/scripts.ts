@@ -5,24 +5,11 @@ import { Libraries, type LibraryRecord } from "./libraries.ts";
 import { refuseRegistration, registerFunction, type Registered } from "./library-code.ts";
 import { Runtimes } from "./runtimes.ts";
 import { ScriptCache, type ScriptCacheRecord } from "./script-cache.ts";
-import { ScriptCommands } from "./script-commands.ts";
+import { ScriptCommands, type ScriptsParts } from "./script-commands.ts";
 import { SubscriberTable } from "../subscriber-table.ts";
 import type { Sha1 } from "../../commands/digest.ts";
 import type { CommandSpec, RunnableCommand, WriteCommand } from "../../commands/command.ts";
 import type { Argv } from "../../resp/argv.ts";
-import type { StateMachine } from "../state-machine.ts";
-import type { AgreedSettings } from "../../commands/agreed-settings.ts";
-
-export interface ScriptsParts extends Pick<
-  StateMachine,
-  "keyspace" | "check" | "changes" | "computations" | "searchIndexes" | "shards"
-> {
-  readonly commands: WriteLookup;
-  readonly sha1: Sha1;
-  readonly settings: { readonly current: AgreedSettings };
-  /** The cluster's feature level. */
-  readonly level: () => number;
-}
 
 /** The snapshot form. */
 export interface ScriptsRecord {

@@ -28,10 +28,10 @@ import {
 } from "./moved-keys.ts";
 import type { LoneTargetWrite, PurgeWrite, SourceWrite, TargetWrite } from "./shard-writes.ts";
 import { hasShardRepair, movesInChunks } from "../../replay/level-rules.ts";
-import type { StateMachine } from "../state-machine.ts";
+import type { ReplicatedState } from "../replicated-state.ts";
 
 /** Call when the shard gets slots without a move, because their former owner may have issued higher fencing tokens. */
-export function skipLostTokens({ changes, members, timeMs }: StateMachine): void {
+export function skipLostTokens({ changes, members, timeMs }: ReplicatedState): void {
   if (members.level >= LEVEL_0_4) changes.stamps.skipLostHistory(timeMs);
 }
 
@@ -42,7 +42,7 @@ const OUTDATED = "RETRY this attempt to move slots has ended";
 const CLEANING = "RETRY the target still deletes keys of an earlier move";
 
 export function applySourceWrite(
-  machine: StateMachine,
+  machine: ReplicatedState,
   write: SourceWrite,
   index: number,
 ): StepOutcome {
@@ -83,7 +83,7 @@ export function applySourceWrite(
 }
 
 export function applyTargetWrite(
-  machine: StateMachine,
+  machine: ReplicatedState,
   write: TargetWrite,
   index: number,
 ): StepOutcome {
@@ -113,7 +113,7 @@ export function applyTargetWrite(
 }
 
 export function applyLoneTargetWrite(
-  machine: StateMachine,
+  machine: ReplicatedState,
   write: LoneTargetWrite,
   index: number,
 ): StepOutcome {
@@ -152,12 +152,12 @@ export function mayDecline({ incoming }: ShardRecord, moveId: number): boolean {
 /**
  * Increments the epoch, which orders changes of slot ownership so that a repair can find the latest owner.
  */
-export function nextEpoch({ shards, members }: StateMachine): Partial<ShardRecord> {
+export function nextEpoch({ shards, members }: ReplicatedState): Partial<ShardRecord> {
   return hasShardRepair(members.level) ? { epoch: (shards.record!.epoch ?? 0) + 1 } : {};
 }
 
 function open(
-  machine: StateMachine,
+  machine: ReplicatedState,
   write: TargetWrite & { kind: "open" },
   index: number,
 ): StepOutcome {
@@ -184,7 +184,7 @@ function open(
 
 /** Returns the number of imported keys. */
 function importBatch(
-  machine: StateMachine,
+  machine: ReplicatedState,
   incoming: IncomingMove,
   write: TargetWrite & { kind: "import" },
   index: number,
@@ -217,7 +217,7 @@ function importBatch(
 }
 
 /** Returns the change in the number of keys, or an error reply. */
-function storeKeys(machine: StateMachine, batch: Buffer): StepOutcome {
+function storeKeys(machine: ReplicatedState, batch: Buffer): StepOutcome {
   const { shards, keyspace, changes, expiryTimeMs: nowMs } = machine;
   const sizeBefore = keyspace.size;
   const makeRoom = roomMaker(machine);
@@ -248,7 +248,7 @@ function storeKeys(machine: StateMachine, batch: Buffer): StepOutcome {
   return keyspace.size - sizeBefore;
 }
 
-function storeChunk(machine: StateMachine, { key, value, expireAtMs }: MovedKey): void {
+function storeChunk(machine: ReplicatedState, { key, value, expireAtMs }: MovedKey): void {
   const { keyspace, changes, settings, expiryTimeMs: nowMs } = machine;
   const { buffer, start, end } = key;
   const outcome = keyspace.largeValues.import(key, value, nowMs);
@@ -270,7 +270,7 @@ function storeChunk(machine: StateMachine, { key, value, expireAtMs }: MovedKey)
  * Returns a function to call before each key of a batch. Only its first call frees memory of deleted values, because
  * doing so for every key could take a second.
  */
-function roomMaker({ keyspace, members }: StateMachine): () => void {
+function roomMaker({ keyspace, members }: ReplicatedState): () => void {
   let calls = 0;
   return () => keyspace.makeRoom(calls++ === 0 || !movesInChunks(members.level));
 }
@@ -282,7 +282,10 @@ export function withoutImport({ incoming }: ShardRecord, index: number): Partial
   return { incoming: { ...incoming, phase: "discarded" }, ...cleanup };
 }
 
-export function applyPurge(machine: StateMachine, { keys, endsCleanup }: PurgeWrite): StepOutcome {
+export function applyPurge(
+  machine: ReplicatedState,
+  { keys, endsCleanup }: PurgeWrite,
+): StepOutcome {
   const { shards, keyspace, changes, timeMs } = machine;
   const { cleanupIndex, hiddenKeys, outgoing } = shards.record!;
   if (cleanupIndex === 0) return OUTDATED;

@@ -51,7 +51,7 @@ import { hasShardRepair } from "../../replay/level-rules.ts";
 import type { ClusterSettings } from "../cluster-settings.ts";
 import { NODE_ONLY } from "../write-check.ts";
 import { NODE_ACTOR_ID } from "../batch.ts";
-import type { StateMachine } from "../state-machine.ts";
+import type { ReplicatedState } from "../replicated-state.ts";
 import { firstMap } from "../../shards/map-changes.ts";
 
 export const NOT_SHARDED = "ERR this cluster is not sharded; FERRITE.SHARD ADD adds a shard";
@@ -69,11 +69,15 @@ const UNUSED = {
   hiddenKeys: 0,
 };
 
-export function applyShardWrite(machine: StateMachine, word: string, index: number): StepOutcome {
+export function applyShardWrite(
+  machine: ReplicatedState,
+  word: string,
+  index: number,
+): StepOutcome {
   return guarded(machine, () => run(machine, decodeShardWrite(word), index));
 }
 
-function guarded(machine: StateMachine, step: () => StepOutcome): StepOutcome {
+function guarded(machine: ReplicatedState, step: () => StepOutcome): StepOutcome {
   try {
     return step();
   } catch (error) {
@@ -85,7 +89,7 @@ function guarded(machine: StateMachine, step: () => StepOutcome): StepOutcome {
   }
 }
 
-function run(machine: StateMachine, write: ShardWrite, index: number): StepOutcome {
+function run(machine: ReplicatedState, write: ShardWrite, index: number): StepOutcome {
   const { shards } = machine;
   const refusal = refusalOf(machine, write);
   if (refusal !== null) return refusal;
@@ -136,7 +140,7 @@ function run(machine: StateMachine, write: ShardWrite, index: number): StepOutco
 }
 
 function dropWaiters(
-  { shards, waiting }: StateMachine,
+  { shards, waiting }: ReplicatedState,
   isLost: (state: SlotState) => boolean,
 ): void {
   const stateOf = (key: string): SlotState => shards.stateOf(slotOf(Buffer.from(key, "latin1")));
@@ -150,7 +154,7 @@ function isMapWrite(write: ShardWrite): write is MapWrite {
 }
 
 /** A user may request a change of the map. Only a node itself may make the other writes. */
-function refusalOf({ check, reader, timeMs }: StateMachine, write: ShardWrite): string | null {
+function refusalOf({ check, reader, timeMs }: ReplicatedState, write: ShardWrite): string | null {
   if (write.kind !== "change") return reader.recordUserId === NODE_ACTOR_ID ? null : NODE_ONLY;
   const { kind } = write.change;
   const command = kind === "move" ? "cluster|migrateslots" : `ferrite.shard|${kind}`;
@@ -158,7 +162,7 @@ function refusalOf({ check, reader, timeMs }: StateMachine, write: ShardWrite): 
 }
 
 function enable(
-  { shards, keyspace, waiting, members, settings }: StateMachine,
+  { shards, keyspace, waiting, members, settings }: ReplicatedState,
   write: MapWrite & { readonly first: maps.GroupReport },
 ): StepOutcome {
   if (write.kind === "change" && write.change.kind !== "add") return NOT_SHARDED;
@@ -179,7 +183,7 @@ function enable(
   return 0;
 }
 
-function changeMap(machine: StateMachine, write: MapWrite, index: number): StepOutcome {
+function changeMap(machine: ReplicatedState, write: MapWrite, index: number): StepOutcome {
   const { shards, members } = machine;
   const record = shards.record!;
   if (write.kind === "first" && write.first.clusterId !== record.clusterId) {
@@ -202,7 +206,7 @@ function changeMap(machine: StateMachine, write: MapWrite, index: number): StepO
  * already joined are exempt.
  */
 function cannotCopyIndexes(
-  { shards, searchIndexes }: StateMachine,
+  { shards, searchIndexes }: ReplicatedState,
   group: maps.GroupReport,
 ): boolean {
   const hasJoined = shardOf(shards.record!.map, group.id)?.clusterId === group.clusterId;
@@ -232,7 +236,7 @@ function changedMap(map: SlotMap, write: MapWrite, level: number): SlotMap | str
   }
 }
 
-function adoptMap(machine: StateMachine, map: SlotMap, index: number): void {
+function adoptMap(machine: ReplicatedState, map: SlotMap, index: number): void {
   const { shards, members } = machine;
   const record = shards.record!;
   const entry = shardOf(map, record.id);
@@ -277,7 +281,7 @@ function withoutMoves(record: ShardRecord, index: number): Partial<ShardRecord> 
   return { ...withoutImport(record, index), outgoing: null, incoming: null };
 }
 
-function copy(machine: StateMachine, write: CopyWrite, index: number): StepOutcome {
+function copy(machine: ReplicatedState, write: CopyWrite, index: number): StepOutcome {
   const { shards, users } = machine;
   const { id, clusterId, parts: shared } = write;
   const { record } = shards;
@@ -326,11 +330,11 @@ function copy(machine: StateMachine, write: CopyWrite, index: number): StepOutco
   return 0;
 }
 
-function isInRepair({ members }: StateMachine, map: SlotMap, id: number): boolean {
+function isInRepair({ members }: ReplicatedState, map: SlotMap, id: number): boolean {
   return hasShardRepair(members.level) && shardOf(map, id)?.repair !== undefined;
 }
 
-function joinRefusal(machine: StateMachine, { id, parts }: CopyWrite): string | null {
+function joinRefusal(machine: ReplicatedState, { id, parts }: CopyWrite): string | null {
   const { keyspace, users } = machine;
   const { record } = machine.shards;
   const { map } = parts;
