@@ -5,9 +5,8 @@
 import { readFileSync } from "node:fs";
 import { inspect } from "node:util";
 import { beforeAll, describe, expect, test } from "vitest";
-import { ByteSource } from "../../packages/cli/src/rdb/byte-source.ts";
+import { ByteSource, RdbError } from "../../packages/cli/src/rdb/byte-source.ts";
 import { Crc64 } from "@ferrite/node/rdb";
-import { RdbError } from "../../packages/cli/src/rdb/errors.ts";
 import { RdbReader } from "../../packages/cli/src/rdb/rdb-reader.ts";
 import { announceSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";
 import { damageFile } from "./mutate.ts";

@@ -3,7 +3,18 @@
  * much as reading it. A parser that runs out of bytes is run again with more, so the source holds the record that is being read.
  */
 import { Crc64 } from "@ferrite/node/rdb";
-import { RdbError } from "./errors.ts";
+
+/** A parse error in an RDB file, with its position. */
+export class RdbError extends Error {
+  /** In bytes from the start of the file. */
+  readonly offset: number;
+
+  constructor(offset: number, reason: string) {
+    super(reason);
+    this.name = "RdbError";
+    this.offset = offset;
+  }
+}
 
 /** Interrupts a parser. It is created once, because a stack trace is expensive. */
 const OUT_OF_BYTES = new Error("invariant: bytes are taken outside ByteSource.parse");

@@ -2,7 +2,7 @@
  * The value types of RDB files up to Redis 8.10 and Valkey 9, and how to skip each. The layouts follow `rdbLoadObject`
  * in Redis.
  */
-import { RdbError } from "./errors.ts";
+import { RdbError } from "./byte-source.ts";
 import type { RdbInput } from "./rdb-input.ts";
 
 /** The type as TYPE names it. */

@@ -7,8 +7,7 @@
  *   11000000 + 1, 11000001 + 2, 11000010 + 4   a string stored as an integer, little-endian
  *   11000011 length length bytes               an LZF string: compressed length, original length, data
  */
-import { FIELD_BYTES_MAX, type ByteSource } from "./byte-source.ts";
-import { RdbError } from "./errors.ts";
+import { FIELD_BYTES_MAX, RdbError, type ByteSource } from "./byte-source.ts";
 import { listpack, RdbValueError, undoLzf } from "@ferrite/node/rdb";
 
 const LENGTH_32 = 0x80;

@@ -9,8 +9,7 @@
 import { isKnownValue, Part, ValueOutput } from "@ferrite/node/rdb";
 import { hasSlot, joinSlots, slotOf, type SlotRanges } from "@ferrite/node/slots";
 import { keyText } from "../terminal/key-text.ts";
-import type { ByteSource } from "./byte-source.ts";
-import { RdbError } from "./errors.ts";
+import { RdbError, type ByteSource } from "./byte-source.ts";
 import {
   ARRAY_TYPE,
   discardArray,

@@ -2,7 +2,7 @@
 import { contentsOf, payloadContent, ValueInput } from "@ferrite/node/rdb";
 import { describe, expect, it } from "vitest";
 
-import { ListpackOutput } from "../../../node/src/engine/rdb/listpack-output.ts";
+import { ListpackOutput } from "../../../node/src/engine/rdb/packed-rows.ts";
 import { Asked } from "../../../node/test/engine/commands/asked.ts";
 import { Requester } from "../../src/connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../../src/connection/resp-value.ts";

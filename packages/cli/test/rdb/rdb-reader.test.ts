@@ -1,10 +1,9 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { ByteSource } from "../../src/rdb/byte-source.ts";
+import { ByteSource, RdbError } from "../../src/rdb/byte-source.ts";
 import { contentsOf, Crc64 } from "@ferrite/node/rdb";
 import { rdbPieces, type WrittenKey } from "../../../node/test/engine/rdb/rdb-pieces.ts";
-import { ListpackOutput } from "../../../node/src/engine/rdb/listpack-output.ts";
-import { RdbError } from "../../src/rdb/errors.ts";
+import { ListpackOutput } from "../../../node/src/engine/rdb/packed-rows.ts";
 import { RdbReader, type RdbKey } from "../../src/rdb/rdb-reader.ts";
 
 const VALUE_BYTES_MAX = 1024 * 1024;

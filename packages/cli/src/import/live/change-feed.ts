@@ -4,7 +4,7 @@
  */
 import type { SlotRanges } from "@ferrite/node/slots";
 import { CliError } from "../../errors.ts";
-import { RdbError } from "../../rdb/errors.ts";
+import { RdbError } from "../../rdb/byte-source.ts";
 import { StreamReader, type Unit } from "../replay/stream-reader.ts";
 import type { Primary } from "../source/source-topology.ts";
 import type { ReplicaLink } from "./replica-link.ts";

@@ -1,5 +1,5 @@
 /** Splits a replication stream or an append-only file into commands and transactions. */
-import { RdbError } from "../../rdb/errors.ts";
+import { RdbError } from "../../rdb/byte-source.ts";
 
 const LINE_FEED = 0x0a;
 const ANNOTATION = 0x23;

@@ -2,9 +2,8 @@
 import { createCommandTable } from "../../server/commands/all-commands.ts";
 import { OverBudget } from "../../engine/commands/views/budget-view.ts";
 import { FEATURE_LEVEL_MAX } from "../../engine/feature-level.ts";
-import { Decoder } from "../../engine/resp/decoder.ts";
+import { Decoder, LOG_LIMITS } from "../../engine/resp/decoder.ts";
 import { RespReply } from "../../engine/resp/encoder.ts";
-import { LOG_LIMITS } from "../../engine/resp/limits.ts";
 import { ApplyContext } from "../../engine/state-machine/apply-context.ts";
 import { emptyState } from "./loaded-state.ts";
 

@@ -18,7 +18,7 @@ import {
   OLDEST_SERVERS,
   type FormReaders,
   type RdbTarget,
-} from "../../engine/rdb/target.ts";
+} from "../../engine/rdb/file-writer.ts";
 import { hasFullPermissions } from "../../security/authorization/full-permissions.ts";
 import { newAccessRequest } from "../../security/authorization/request-filler.ts";
 

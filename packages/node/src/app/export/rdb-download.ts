@@ -5,7 +5,7 @@ import type { SnapshotMeta } from "@ferrite/raft";
 import type { Logger } from "pino";
 import type { Backups } from "../../cluster/replica/snapshots/backups.ts";
 import type { SyncRequest } from "../../cluster/replica/replica-view.ts";
-import { ANY_REDIS, type RdbTarget } from "../../engine/rdb/target.ts";
+import { ANY_REDIS, type RdbTarget } from "../../engine/rdb/file-writer.ts";
 import type { FeedRecord } from "../../engine/state-machine/feed/change-feed.ts";
 import { OmissionCounts, type Omission } from "./omissions.ts";
 import { gather, type ReadSegment } from "./segment-reading.ts";

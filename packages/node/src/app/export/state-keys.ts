@@ -3,7 +3,12 @@ import { setImmediate } from "node:timers/promises";
 import { Keyspace, ValueType, type EntryRef, type SnapshotRecord } from "@ferrite/storage";
 import type { Exporter, StreamPart, ValueTypeSpec } from "../../engine/commands/value-type-spec.ts";
 import { VALUE_TYPES } from "../../engine/commands/value-types.ts";
-import { ANY_REDIS, canRead, OLDEST_SERVERS, type RdbTarget } from "../../engine/rdb/target.ts";
+import {
+  ANY_REDIS,
+  canRead,
+  OLDEST_SERVERS,
+  type RdbTarget,
+} from "../../engine/rdb/file-writer.ts";
 import { ValueOutput } from "../../engine/rdb/value-output.ts";
 import { ShardState } from "../../engine/shards/shard-state.ts";
 import type { StateHeader } from "../../engine/state-machine/snapshot-format.ts";

@@ -12,7 +12,7 @@ import {
   withAddedFields,
   wordBytes,
 } from "../search/definition-parser.ts";
-import { quoted, SearchError } from "../search/errors.ts";
+import { quoted, SearchError } from "../search/argument-reader.ts";
 import type { IndexDefinition } from "../search/index-definition.ts";
 import type { Sha1 } from "./digest.ts";
 

@@ -1,6 +1,6 @@
 /** What a value type declares for the commands and tools that handle keys of every type. `value-types.ts` lists the declarations. */
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
-import type { FormReaders, RdbTarget } from "../rdb/target.ts";
+import type { FormReaders, RdbTarget } from "../rdb/file-writer.ts";
 import type { ValueOutput } from "../rdb/value-output.ts";
 import type { Digest } from "./digest.ts";
 

@@ -1,4 +1,9 @@
-/** Limits and metering. The limits are constants because they decide what a write does. */
+/** Limits, metering and errors. The limits are constants because they decide what a write does. */
+
+/** Malformed input or an exceeded limit. The message is a byte string that can follow the code of an error reply. */
+export class JsonError extends Error {
+  override readonly name: string = "JsonError";
+}
 
 /** Maximum nesting of arrays and objects. */
 export const DEPTH_MAX = 128;

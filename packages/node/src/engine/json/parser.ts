@@ -1,8 +1,7 @@
 /** Parses JSON text (RFC 8259). `JSON.parse` would reorder members with numeric names and round 64-bit integers. */
 import { isUtf8 } from "node:buffer";
-import { startsWithByteOrderMark } from "./byte-order-mark.ts";
-import { JsonError } from "./errors.ts";
 import {
+  JsonError,
   BYTES_PER_STEP,
   DEPTH_MAX,
   DOCUMENT_BYTES_MAX,
@@ -17,6 +16,12 @@ import {
   type JsonObject,
   type JsonValue,
 } from "./value.ts";
+
+/** Whether an argument starts with the byte order mark of UTF-8 or UTF-16, which some editors and shells put before a file's text. */
+export function startsWithByteOrderMark(bytes: Uint8Array): boolean {
+  const pair = bytes.length < 2 ? 0 : (bytes[0] << 8) | bytes[1];
+  return pair === 0xfffe || pair === 0xfeff || (pair === 0xefbb && bytes[2] === 0xbf);
+}
 
 export const TOO_DEEP: string = `recursion limit exceeded: JSON may be nested at most ${DEPTH_MAX} levels deep`;
 export const TOO_LARGE: string = `the JSON text exceeds the limit of ${DOCUMENT_BYTES_MAX / 2 ** 20} MiB`;

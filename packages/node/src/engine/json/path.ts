@@ -1,6 +1,5 @@
 /** Parses JSONPath in RedisJSON's dialect, and legacy paths, which are JSONPath without the leading `$`. */
-import { JsonError } from "./errors.ts";
-import { PATH_BYTES_MAX, PATH_DEPTH_MAX } from "./limits.ts";
+import { JsonError, PATH_BYTES_MAX, PATH_DEPTH_MAX } from "./limits.ts";
 import { escapeAt, parseJson } from "./parser.ts";
 import type { JsonValue } from "./value.ts";
 

@@ -1,6 +1,6 @@
 /** Prints JSON text as RedisJSON does. */
-import { JsonError } from "./errors.ts";
 import {
+  JsonError,
   BYTES_PER_STEP,
   DEPTH_MAX,
   DOCUMENT_BYTES_MAX,

@@ -2,8 +2,7 @@
  * The regular expressions of the `=~` operator. A pattern becomes a nondeterministic automaton whose states advance together
  * (Thompson's construction), so a match takes at most states × characters steps and each one is charged.
  */
-import { JsonError } from "./errors.ts";
-import { PATH_DEPTH_MAX, REGEX_STATES_MAX, type Charge } from "./limits.ts";
+import { JsonError, PATH_DEPTH_MAX, REGEX_STATES_MAX, type Charge } from "./limits.ts";
 
 /** Pairs of a first and a last code point. */
 type Ranges = readonly (readonly [number, number])[];

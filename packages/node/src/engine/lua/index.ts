@@ -1,5 +1,5 @@
 export { compile } from "./source/parser.ts";
-export { LuaError, type LuaLimitName } from "./values/errors.ts";
+export { LuaError, type LuaLimitName } from "./values/meter.ts";
 export {
   chunkFunction,
   LuaFunction,
@@ -9,7 +9,7 @@ export {
   type NativeFunction,
 } from "./values/function.ts";
 export type { LuaLimits } from "./values/limits.ts";
-export { compiledBytes, type Prototype } from "./values/prototype.ts";
+export { compiledBytes, type Prototype } from "./values/function.ts";
 export { saveState, type SavedState } from "./values/saved-state.ts";
 export { LuaTable } from "./values/table.ts";
 export type { LuaTypeName, LuaValue } from "./values/value.ts";

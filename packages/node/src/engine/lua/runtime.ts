@@ -1,16 +1,10 @@
-import { baseFunctions, nextEntry } from "./library/base.ts";
+import { baseFunctions, nextEntry, protectedCalls } from "./library/base.ts";
 import { bitFunctions } from "./library/bit.ts";
 import { cjsonTable } from "./library/cjson.ts";
 import { cmsgpackTable } from "./library/cmsgpack.ts";
 import { coroutineFunctions } from "./library/coroutine.ts";
-import {
-  DEFAULT_JSON_SETTINGS,
-  resetJsonSettings,
-  type JsonSettings,
-} from "./library/json-settings.ts";
-import { mathFunctions } from "./library/math.ts";
-import { protectedCalls } from "./library/protected-calls.ts";
-import { FIRST_SEED, ScriptRandom } from "./library/random.ts";
+import { DEFAULT_JSON_SETTINGS, resetJsonSettings, type JsonSettings } from "./library/json.ts";
+import { mathFunctions, FIRST_SEED, ScriptRandom } from "./library/math.ts";
 import { stringFunctions } from "./library/string.ts";
 import { structFunctions } from "./library/struct.ts";
 import { tableFunctions } from "./library/table.ts";

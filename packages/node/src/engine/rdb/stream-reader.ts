@@ -4,11 +4,158 @@
  *   node:  live count | deleted count | field count | field names ... | 0 | entries ...
  *   entry: flags | ms and sequence relative to the base | (field count) | names and values, or only values | cell count
  */
-import { EntryFields } from "./entry-fields.ts";
-import { RdbValueError } from "./errors.ts";
+import { RdbValueError, ValueInput, INTEGER_BYTES_MAX, writeInteger } from "./value-input.ts";
 import { ListpackCursor } from "./packed-rows.ts";
-import type { ValueInput } from "./value-input.ts";
-import type { StreamFacts, StreamId, ValueVisitor } from "./value-visitor.ts";
+import type { StreamFacts, StreamId, ValueVisitor, StreamGroup } from "./value-visitor.ts";
+import { ValueOutput } from "./value-output.ts";
+
+const FIRST_BYTES = 256;
+/** Up to this length a loop copies faster than `Buffer.copy`. */
+const LOOP_COPY_BYTES_MAX = 32;
+
+/** The fields and values of a stream entry, as ranges of one buffer that is reused for the next entry. */
+export class EntryFields {
+  buffer: Buffer = Buffer.allocUnsafe(FIRST_BYTES);
+  readonly starts: number[] = [];
+  readonly ends: number[] = [];
+  /** Fields and values together. */
+  count = 0;
+  /** The total length of the fields and values. */
+  bytes = 0;
+  /** Where the field names of the node end. They lie at the start of the buffer, once for all its entries. */
+  readonly #nameEnds: number[] = [];
+  #namesBytes = 0;
+  #end = 0;
+
+  /** Adds a field name of the node, before its first entry. */
+  addNodeName(cell: ListpackCursor): void {
+    this.#copy(cell);
+    this.#nameEnds.push(this.#end);
+    this.#namesBytes = this.#end;
+  }
+
+  /** Begins the next entry. */
+  clear(): void {
+    this.count = 0;
+    this.bytes = 0;
+    this.#end = this.#namesBytes;
+  }
+
+  useNodeName(place: number): void {
+    this.#addRange(place === 0 ? 0 : this.#nameEnds[place - 1], this.#nameEnds[place]);
+  }
+
+  add(cell: ListpackCursor): void {
+    const start = this.#end;
+    this.#copy(cell);
+    this.#addRange(start, this.#end);
+  }
+
+  /** Copies, which stay valid. */
+  toBuffers(): Buffer[] {
+    return Array.from({ length: this.count }, (_, place) =>
+      Buffer.from(this.buffer.subarray(this.starts[place], this.ends[place])),
+    );
+  }
+
+  #addRange(start: number, end: number): void {
+    this.starts[this.count] = start;
+    this.ends[this.count++] = end;
+    this.bytes += end - start;
+  }
+
+  #copy({ buffer: source, start, end, integer }: ListpackCursor): void {
+    const neededBytes = this.#end + (integer === null ? end - start : INTEGER_BYTES_MAX);
+    if (neededBytes > this.buffer.length) {
+      const longer = Buffer.allocUnsafe(Math.max(neededBytes, 2 * this.buffer.length));
+      this.buffer.copy(longer, 0, 0, this.#end);
+      this.buffer = longer;
+    }
+    const { buffer } = this;
+    let at = this.#end;
+    if (integer !== null) at = writeInteger(buffer, at, integer);
+    else if (end - start > LOOP_COPY_BYTES_MAX) at += source.copy(buffer, at, start, end);
+    else for (let from = start; from < end; from += 1) buffer[at++] = source[from];
+    this.#end = at;
+  }
+}
+
+export interface StreamEntry {
+  readonly id: StreamId;
+  readonly fields: readonly Buffer[];
+}
+
+export interface CutStream {
+  /** The type and value of an empty stream with the original groups and highest deleted ID. */
+  readonly rest: Buffer;
+  /** Read lazily. */
+  readonly entries: Iterable<StreamEntry>;
+  readonly facts: StreamFacts;
+  readonly groups: readonly StreamGroup[];
+}
+
+/** 0-0, which precedes every entry. */
+const NO_ID = Buffer.alloc(16);
+
+const ignore = (): void => undefined;
+
+/**
+ * Splits a stream into its entries and the rest, so that RESTORE can create the rest and XADD can add the entries in
+ * batches.
+ * `encoded` is the type and value. Returns null for a stream that XADD or XSETID would refuse, which no server writes.
+ * @throws RdbValueError if it is not a valid stream
+ */
+export function cutStream(encoded: Buffer): CutStream | null {
+  const version = STREAM_VERSIONS.get(encoded[0]);
+  if (version === undefined) throw new RdbValueError("it is no stream");
+  const bytes = encoded.subarray(1);
+  const input = new ValueInput(bytes, Infinity);
+  let count = 0;
+  const topId: StreamId = Buffer.from(NO_ID);
+  let refusedCount = 0;
+  const entry = (id: StreamId, fields: EntryFields): void => {
+    if (id.compare(topId) <= 0 || fields.count === 0) refusedCount += 1;
+    topId.set(id);
+  };
+  for (let left = input.count(); left > 0; left -= 1) count += readNode(input, { entry });
+  const facts = readFacts(input, version, count);
+  const added = BigInt.asIntN(64, facts.entriesAdded ?? BigInt(count));
+  if (refusedCount > 0 || facts.lastId.compare(topId) < 0 || added < count) return null;
+  const groupBytes = bytes.subarray(input.at);
+  const groups: StreamGroup[] = [];
+  const group = (read: StreamGroup): void => void groups.push(read);
+  readGroups(
+    input,
+    { group, pending: ignore, consumer: ignore, consumerPending: ignore, released: ignore },
+    version,
+  );
+  const rest = Buffer.concat([emptyStream(encoded[0], facts.maxDeletedId), groupBytes]);
+  return { rest, entries: entriesOf(bytes), facts, groups };
+}
+
+/** An empty stream, without its groups. */
+function emptyStream(type: number, maxDeletedId: StreamId | null): Buffer {
+  const output = new ValueOutput();
+  output.byte(type);
+  // Node count, entry count and last ID.
+  for (const number of [0, 0, 0, 0]) output.length(number);
+  if (maxDeletedId === null) return output.bytes;
+  // First ID, highest deleted ID and count of entries ever added.
+  const deleted = [maxDeletedId.readBigUInt64BE(0), maxDeletedId.readBigUInt64BE(8)];
+  for (const number of [0, 0, ...deleted, 0]) output.length(number);
+  return output.bytes;
+}
+
+function* entriesOf(bytes: Buffer): Generator<StreamEntry> {
+  const input = new ValueInput(bytes, Infinity);
+  for (let left = input.count(); left > 0; left -= 1) {
+    const entries: StreamEntry[] = [];
+    readNode(input, {
+      entry: (id, fields) => void entries.push({ id: Buffer.from(id), fields: fields.toBuffers() }),
+    });
+    yield* entries;
+  }
+}
 
 const ID_BYTES = 16;
 const FLAG_DELETED = 1;

@@ -1,7 +1,6 @@
 /** A canonical form of a value's contents, for comparing values regardless of their encoding. */
-import type { EntryFields } from "./entry-fields.ts";
-import { RdbValueError } from "./errors.ts";
-import { ValueInput } from "./value-input.ts";
+import type { EntryFields } from "./stream-reader.ts";
+import { RdbValueError, ValueInput } from "./value-input.ts";
 import { readValue } from "./value-reader.ts";
 import type {
   StreamConsumer,

@@ -7,7 +7,7 @@ import { formatScore } from "./double.ts";
 import { Chunk, CHUNK_BYTES_MIN, ChunkPool } from "./chunk-pool.ts";
 import type { Reply } from "./reply.ts";
 
-export { SilentReply } from "./silent-reply.ts";
+export { SilentReply } from "./reply.ts";
 
 const CARRIAGE_RETURN = 0x0d;
 const LINE_FEED = 0x0a;

@@ -2,8 +2,7 @@
  * Parses the arguments of FT.CREATE and FT.ALTER. The log and snapshots hold those arguments, so whatever a release has accepted must keep its
  * meaning, and accepting more needs a new feature level.
  */
-import { ArgumentReader, keywordOf } from "./argument-reader.ts";
-import { quoted, SearchError, unsupported } from "./errors.ts";
+import { ArgumentReader, keywordOf, quoted, SearchError, unsupported } from "./argument-reader.ts";
 import {
   LANGUAGES,
   type IndexDefinition,

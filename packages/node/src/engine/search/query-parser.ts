@@ -20,12 +20,20 @@
  * There, the sequence after "-" ends before the next "-", "~" or phrase, and that after "~" before the next "~".
  * As in Redis, a stop word drops out of the query, which null stands for.
  */
-import { keywordOf, numberOf, wholeNumberOf } from "./argument-reader.ts";
-import { quoted, SearchError, unsupported } from "./errors.ts";
+import {
+  keywordOf,
+  numberOf,
+  wholeNumberOf,
+  quoted,
+  SearchError,
+  unsupported,
+} from "./argument-reader.ts";
 import type { IndexDefinition } from "./index-definition.ts";
 import type { NearestQuery, Proximity, Query, TextFields } from "./query.ts";
-import { FIELD_NAME, QueryScanner, WORD } from "./query-scanner.ts";
 import {
+  FIELD_NAME,
+  QueryScanner,
+  WORD,
   ALL,
   fieldNamed,
   fieldOfType,

@@ -7,7 +7,7 @@ import { SYNTAX_ERROR } from "../commands/error-texts.ts";
 import { BEFORE_EXPIRY_MS, forEachImported, ImportFailures } from "../commands/import.ts";
 import { extractKeys } from "../commands/registry/key-extraction.ts";
 import { Argv } from "../resp/argv.ts";
-import { SilentReply } from "../resp/silent-reply.ts";
+import { SilentReply } from "../resp/reply.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import { RequestStopped, type AtomicRequests } from "./atomic-requests.ts";
 import type { Asker, WriteCheck } from "./write-check.ts";

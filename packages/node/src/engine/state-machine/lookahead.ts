@@ -4,8 +4,7 @@
  */
 import type { KeyPrefetcher } from "@ferrite/storage";
 import { Argv } from "../resp/argv.ts";
-import { Decoder } from "../resp/decoder.ts";
-import type { DecoderLimits } from "../resp/limits.ts";
+import { Decoder, type DecoderLimits } from "../resp/decoder.ts";
 import { BatchReader } from "./batch.ts";
 import { commandStart, readCommand } from "./command-record.ts";
 import { isTransaction, TRANSACTION_HEADER_BYTES } from "./transaction-record.ts";

@@ -2,7 +2,7 @@
 import { write, type SharedFacts } from "../../engine/commands/builders.ts";
 import { KeyAccess } from "@ferrite/acl";
 import { LEVEL_0_3 } from "../../engine/feature-level.ts";
-import { SearchError } from "../../engine/search/errors.ts";
+import { SearchError } from "../../engine/search/argument-reader.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import type { WriteCommand, WriteContext } from "../../engine/commands/command.ts";
 import { READ_NS } from "../../engine/commands/costs.ts";

@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import { KeyAccess } from "@ferrite/acl";
 import { ValueType } from "@ferrite/storage";
 import { byteString } from "../../engine/resp/byte-strings.ts";
-import { SearchError, unsupported } from "../../engine/search/errors.ts";
+import { SearchError, unsupported } from "../../engine/search/argument-reader.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import type { WriteCommand, WriteContext } from "../../engine/commands/command.ts";
 import { coldReadNs, READ_NS, SEEK_NS } from "../../engine/commands/costs.ts";

@@ -14,8 +14,7 @@ import {
   type JsonValue,
 } from "../../engine/json/index.ts";
 import { byteString } from "../../engine/resp/byte-strings.ts";
-import { numberOf as numberOfText } from "../../engine/search/argument-reader.ts";
-import { quoted } from "../../engine/search/errors.ts";
+import { numberOf as numberOfText, quoted } from "../../engine/search/argument-reader.ts";
 import type {
   IndexDefinition,
   IndexField,

@@ -6,7 +6,7 @@ import {
 } from "../../engine/search/aggregate/hybrid-parser.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import type { SearchRequest } from "../../engine/search/query.ts";
-import { QUERY_BYTES_MAX } from "../../engine/search/query-scanner.ts";
+import { QUERY_BYTES_MAX } from "../../engine/search/query-terms.ts";
 import type { KeyContext, ReadCommand } from "../../engine/commands/command.ts";
 import { Page } from "./aggregate/collectors.ts";
 import { Identities, type Identity } from "./aggregate/identities.ts";

@@ -5,13 +5,13 @@ import { LEVEL_0_2, LEVEL_0_3 } from "../../engine/feature-level.ts";
 import { JsonError } from "../../engine/json/index.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
-import { SearchError } from "../../engine/search/errors.ts";
+import { SearchError } from "../../engine/search/argument-reader.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import { sharedLevel, SHARDS_NOT_UPGRADED } from "../../engine/commands/shared-level.ts";
 import { type SharedFacts } from "../../engine/commands/builders.ts";
 import type { CommandFacts, KeyContext, WriteContext } from "../../engine/commands/command.ts";
 import type { ParsedQuery } from "../../engine/search/query-parser.ts";
-import { QUERY_BYTES_MAX } from "../../engine/search/query-scanner.ts";
+import { QUERY_BYTES_MAX } from "../../engine/search/query-terms.ts";
 import { READ_NS } from "../../engine/commands/costs.ts";
 import type { Cost } from "../../engine/commands/views/budget-view.ts";
 import type {

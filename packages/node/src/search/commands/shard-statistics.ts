@@ -2,12 +2,12 @@
  * Scores depend on counts over all documents. So a scored query takes two rounds in a sharded cluster: the shards first send their
  * counts, and then search with the sums. A query without words needs only the second round.
  */
-import { hasTerms } from "../../engine/search/match-options.ts";
+import { hasTerms } from "../../engine/search/search-parser.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import type { MatchRequest, TextStatistics } from "../../engine/search/query.ts";
 import type { KeyContext } from "../../engine/commands/command.ts";
 import { checkedParts, definitionDigest, documentsOf, resultOf } from "./search-command.ts";
-import { SearchError } from "../../engine/search/errors.ts";
+import { SearchError } from "../../engine/search/argument-reader.ts";
 
 const TERM_NS = 1000;
 const TERM_BYTES = 128;

@@ -11,7 +11,7 @@ import type {
   VectorQuery,
 } from "../../engine/search/query.ts";
 import { foldCase } from "../../engine/search/terms.ts";
-import { hasTerms } from "../../engine/search/match-options.ts";
+import { hasTerms } from "../../engine/search/search-parser.ts";
 import { BestMatches, contenders, type Match } from "./best-matches.ts";
 import { FilterPlan } from "./filter-plan.ts";
 import { seek, type Matches } from "./id-sets.ts";

@@ -1,9 +1,8 @@
 /** A best-first search along the links of a graph. */
 import { CODE_STEP, type CompactQuery } from "./compact-vector.ts";
 import { LIVING, type GraphLinks, type GraphRows } from "./graph-rows.ts";
-import { LeastHeap } from "../../engine/vectors/least-heap.ts";
+import { LeastHeap, NearestFew } from "../../engine/vectors/nearest-few.ts";
 import { LISTED_MAX } from "./memory-map.ts";
-import { NearestFew } from "../../engine/vectors/nearest-few.ts";
 import { SAMPLE_BYTES, SAMPLE_STRIDE_BYTES } from "./row-form.ts";
 
 const ROUNDS_MAX = 255;

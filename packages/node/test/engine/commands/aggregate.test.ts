@@ -11,8 +11,8 @@ import {
   SAMPLE_SIZE_MAX,
   SORT_KEYS_MAX,
   STEPS_MAX,
-} from "../../../src/engine/search/aggregate/pipeline-parser.ts";
-import { PROPERTIES_MAX } from "../../../src/engine/search/aggregate/properties.ts";
+} from "../../../src/engine/search/aggregate/aggregate-parser.ts";
+import { PROPERTIES_MAX } from "../../../src/engine/search/aggregate/plan.ts";
 import { blob, SearchedDocuments } from "../../search/document-index/searched-documents.ts";
 import type { Answer } from "./asked.ts";
 

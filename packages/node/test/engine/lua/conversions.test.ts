@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
 import { Prng } from "../../../../../test/compat/prng.ts";
-import { StringBuilder } from "../../../src/engine/lua/library/string-builder.ts";
-import { formatFixed } from "../../../src/engine/lua/numbers/format-number.ts";
-import { parseNumber } from "../../../src/engine/lua/numbers/parse-number.ts";
+import { StringBuilder } from "../../../src/engine/lua/library/byte-strings.ts";
+import { formatFixed, parseNumber } from "../../../src/engine/lua/numbers/number-text.ts";
 import { CharacterFinder } from "../../../src/engine/lua/values/character-classes.ts";
 
 test("a string builder gives what concatenation gives", () => {

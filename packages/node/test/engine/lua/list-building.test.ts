@@ -1,7 +1,7 @@
 /** Fast paths for building tables must match `set`, both in what scripts see and in what they are charged. */
 import { describe, expect, it } from "vitest";
 import { meter, stopMeter } from "../../../src/engine/lua/values/meter.ts";
-import { hashString } from "../../../src/engine/lua/values/string-hash.ts";
+import { hashString } from "../../../src/engine/lua/values/table-layout.ts";
 import { LuaTable } from "../../../src/engine/lua/values/table.ts";
 
 const AMPLE = 2 ** 40;

@@ -1,8 +1,7 @@
 import { expect, it } from "vitest";
-import { ListpackOutput } from "../../../src/engine/rdb/listpack-output.ts";
-import { RdbValueError } from "../../../src/engine/rdb/errors.ts";
+import { ListpackOutput } from "../../../src/engine/rdb/packed-rows.ts";
+import { RdbValueError, ValueInput } from "../../../src/engine/rdb/value-input.ts";
 import { readValue } from "../../../src/engine/rdb/value-reader.ts";
-import { ValueInput } from "../../../src/engine/rdb/value-input.ts";
 import { ValueOutput } from "../../../src/engine/rdb/value-output.ts";
 import type { ValueVisitor } from "../../../src/engine/rdb/value-visitor.ts";
 

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { HEADS_MAX, unpackedLengthMax } from "../../../src/engine/rdb/unpacked-length.ts";
+import { HEADS_MAX, unpackedLengthMax } from "../../../src/engine/rdb/lzf.ts";
 import { ValueInput } from "../../../src/engine/rdb/value-input.ts";
 
 /** Every encoding that can hold the length. */

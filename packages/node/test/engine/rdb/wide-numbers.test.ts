@@ -1,7 +1,6 @@
 /** Small 64-bit numbers take a fast path. These tests cover the boundaries between the paths. */
 import { describe, expect, it } from "vitest";
-import { ListpackOutput } from "../../../src/engine/rdb/listpack-output.ts";
-import { listpack } from "../../../src/engine/rdb/packed-rows.ts";
+import { ListpackOutput, listpack } from "../../../src/engine/rdb/packed-rows.ts";
 import { Evaluator } from "../commands/evaluator.ts";
 import { request } from "../../server/redis/support/raw-client.ts";
 

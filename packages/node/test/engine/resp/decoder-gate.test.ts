@@ -6,9 +6,9 @@ import {
   Decoder,
   NEED_MORE,
   PROTOCOL_ERROR,
+  DEFAULT_LIMITS,
   type RequestGate,
 } from "../../../src/engine/resp/decoder.ts";
-import { DEFAULT_LIMITS } from "../../../src/engine/resp/limits.ts";
 
 const LARGE = DEFAULT_LIMITS.uncheckedBytesMax;
 

@@ -1,8 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { Argv } from "../../../src/engine/resp/argv.ts";
-import { Decoder, NEED_MORE, PROTOCOL_ERROR } from "../../../src/engine/resp/decoder.ts";
-import { DEFAULT_LIMITS, LOG_LIMITS } from "../../../src/engine/resp/limits.ts";
-import type { DecoderLimits } from "../../../src/engine/resp/limits.ts";
+import {
+  Decoder,
+  NEED_MORE,
+  PROTOCOL_ERROR,
+  DEFAULT_LIMITS,
+  LOG_LIMITS,
+  type DecoderLimits,
+} from "../../../src/engine/resp/decoder.ts";
 import { decodePieces, decodeWhole } from "./decoding.ts";
 
 function decoderWith(limits: Partial<DecoderLimits>, authenticated = true): Decoder {

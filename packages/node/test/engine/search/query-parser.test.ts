@@ -7,8 +7,7 @@ import {
   RESULTS_MAX,
   type ParsedQuery,
 } from "../../../src/engine/search/query-parser.ts";
-import { QUERY_BYTES_MAX } from "../../../src/engine/search/query-scanner.ts";
-import { QUERY_TERMS_MAX } from "../../../src/engine/search/query-terms.ts";
+import { QUERY_BYTES_MAX, QUERY_TERMS_MAX } from "../../../src/engine/search/query-terms.ts";
 
 const INDEX = parseDefinition(
   (

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
-import { DEFAULT_LIMITS } from "../../../src/engine/resp/limits.ts";
+import { DEFAULT_LIMITS } from "../../../src/engine/resp/decoder.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import {
   BatchBuilder,

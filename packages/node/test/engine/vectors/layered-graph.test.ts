@@ -1,6 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { LayeredGraph, type Distances } from "../../../src/engine/vectors/layered-graph.ts";
-import { topLayerOf, type LayeredLinks } from "../../../src/engine/vectors/layered-links.ts";
+import {
+  LayeredGraph,
+  topLayerOf,
+  type Distances,
+  type LayeredLinks,
+} from "../../../src/engine/vectors/layered-graph.ts";
 import { cosine } from "../../search/vectors/exact-space.ts";
 import { RandomVectors } from "./random-vectors.ts";
 

@@ -1,5 +1,5 @@
 import { encodeRequest } from "../../../engine/resp/multibulk.ts";
-import { SilentReply } from "../../../engine/resp/silent-reply.ts";
+import { SilentReply } from "../../../engine/resp/reply.ts";
 
 /** A pop with COUNT may take more than one write can hold or put back quickly. A larger element forms its own portion. */
 export const PORTION_BYTES_MAX: number = 256 * 1024;

@@ -1,7 +1,6 @@
 /** The client of an internal write, which captures the reply as a value instead of RESP bytes. */
 import type { Index } from "@ferrite/raft";
-import { SilentReply } from "../../../engine/resp/silent-reply.ts";
-import type { Reply } from "../../../engine/resp/reply.ts";
+import { SilentReply, type Reply } from "../../../engine/resp/reply.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 
 export type InternalOutcome =

@@ -1,6 +1,6 @@
 /** The commands that create and describe a Bloom filter. */
 import { ValueType } from "@ferrite/storage";
-import { formatGeneral } from "../../lua/numbers/format-number.ts";
+import { formatGeneral } from "../../lua/numbers/number-text.ts";
 import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { read, write } from "../builders.ts";

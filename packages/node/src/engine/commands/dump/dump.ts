@@ -1,7 +1,7 @@
 import { ValueType, type EntryRef } from "@ferrite/storage";
 import { LEVEL_0_4 } from "../../feature-level.ts";
 import { payloadFooter } from "../../rdb/payload.ts";
-import { ANY_REDIS } from "../../rdb/target.ts";
+import { ANY_REDIS } from "../../rdb/file-writer.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
 import { read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";

@@ -1,8 +1,7 @@
 import type { ByteRange } from "@ferrite/storage";
-import { RdbValueError } from "../../rdb/errors.ts";
+import { RdbValueError, ValueInput } from "../../rdb/value-input.ts";
 import { payloadContent } from "../../rdb/payload.ts";
-import { unpackedLengthMax } from "../../rdb/unpacked-length.ts";
-import { ValueInput } from "../../rdb/value-input.ts";
+import { unpackedLengthMax } from "../../rdb/lzf.ts";
 import { readValue } from "../../rdb/value-reader.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { keyAt, write } from "../builders.ts";

@@ -1,7 +1,7 @@
 /** Stores a stream under a key while its payload is being decoded. */
 import { StreamId, type ByteRange, type Streams } from "@ferrite/storage";
-import type { EntryFields } from "../../rdb/entry-fields.ts";
-import { RdbValueError } from "../../rdb/errors.ts";
+import type { EntryFields } from "../../rdb/stream-reader.ts";
+import { RdbValueError } from "../../rdb/value-input.ts";
 import { readUpTo } from "../stream/stream-lag.ts";
 import { IDEMPOTENT_ID_BYTES_MAX } from "../stream/trim-options.ts";
 import { IDEMPOTENCY_SETTINGS } from "../stream/xcfgset.ts";

@@ -1,7 +1,7 @@
 /** Stores the value of a RESTORE payload under a key while the payload is being decoded. */
 import type { ByteRange, EntryRef, KeyspaceApi } from "@ferrite/storage";
-import type { EntryFields } from "../../rdb/entry-fields.ts";
-import { RdbValueError } from "../../rdb/errors.ts";
+import type { EntryFields } from "../../rdb/stream-reader.ts";
+import { RdbValueError } from "../../rdb/value-input.ts";
 import type {
   StreamConsumer,
   StreamFacts,

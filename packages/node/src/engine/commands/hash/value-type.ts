@@ -1,7 +1,7 @@
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { ValueOutput } from "../../rdb/value-output.ts";
 import type { Digest } from "../digest.ts";
-import { canRead, OLDEST_SERVERS, VALKEY_9 } from "../../rdb/target.ts";
+import { canRead, OLDEST_SERVERS, VALKEY_9 } from "../../rdb/file-writer.ts";
 import { VALKEY_EXPIRING_HASH } from "../../rdb/value-reader.ts";
 import type { DumpOptions, ValueTypeSpec } from "../value-type-spec.ts";
 

@@ -2,9 +2,8 @@
  * Helpers for commands that apply one operation to every match of a JSON type. With JSONPath, the reply is a list with
  * null for matches of other types.
  */
-import type { Editor } from "../../json/edits.ts";
+import type { Editor, Match } from "../../json/select.ts";
 import type { JsonPath, JsonValue } from "../../json/index.ts";
-import type { Match } from "../../json/select.ts";
 import { typeNameOf } from "../../json/value.ts";
 import type { Result } from "./definition.ts";
 import {

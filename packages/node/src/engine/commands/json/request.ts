@@ -3,9 +3,16 @@
  * atomically.
  */
 import { ValueType } from "@ferrite/storage";
-import { Editor } from "../../json/edits.ts";
-import { JsonError, parseJson, parsePath, printJson, selectValues } from "../../json/index.ts";
-import type { JsonPath, JsonValue } from "../../json/index.ts";
+import { Editor } from "../../json/select.ts";
+import {
+  JsonError,
+  parseJson,
+  parsePath,
+  printJson,
+  selectValues,
+  type JsonPath,
+  type JsonValue,
+} from "../../json/index.ts";
 import {
   BYTES_PER_STEP,
   DOCUMENT_BYTES_MAX,

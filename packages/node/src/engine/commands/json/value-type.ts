@@ -1,8 +1,7 @@
 import type { ByteRange } from "@ferrite/storage";
 import { JsonError, parseJson, printJson } from "../../json/index.ts";
-import { RdbValueError } from "../../rdb/errors.ts";
-import { writeJson } from "../../rdb/json-value.ts";
-import { MODULE_VALUE } from "../../rdb/module-value.ts";
+import { RdbValueError } from "../../rdb/value-input.ts";
+import { writeJson, MODULE_VALUE } from "../../rdb/module-values.ts";
 import type { WriteContext } from "../command.ts";
 import { PLAIN_BYTES, REDIS_MODULE_TYPE, type ValueTypeSpec } from "../value-type-spec.ts";
 import { Meter, storedText, storeText } from "./stored-document.ts";

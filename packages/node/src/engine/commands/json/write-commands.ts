@@ -1,5 +1,5 @@
 /** The commands that set, merge, delete and clear values of any type. */
-import type { Editor } from "../../json/edits.ts";
+import type { Editor } from "../../json/select.ts";
 import { numberOf, type JsonPath, type JsonValue } from "../../json/index.ts";
 import { keyAt } from "../builders.ts";
 import type { CommandSpec } from "../command.ts";

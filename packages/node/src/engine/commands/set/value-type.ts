@@ -1,7 +1,7 @@
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { ValueOutput } from "../../rdb/value-output.ts";
 import type { Digest } from "../digest.ts";
-import { OLDEST_SERVERS } from "../../rdb/target.ts";
+import { OLDEST_SERVERS } from "../../rdb/file-writer.ts";
 import type { ValueTypeSpec } from "../value-type-spec.ts";
 
 const RDB_SET = 2;

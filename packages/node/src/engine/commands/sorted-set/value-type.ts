@@ -1,8 +1,8 @@
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { ValueOutput } from "../../rdb/value-output.ts";
-import { shortDecimal } from "../../resp/short-decimal.ts";
+import { shortDecimal } from "../../resp/double.ts";
 import type { Digest } from "../digest.ts";
-import { OLDEST_SERVERS } from "../../rdb/target.ts";
+import { OLDEST_SERVERS } from "../../rdb/file-writer.ts";
 import type { ValueTypeSpec } from "../value-type-spec.ts";
 
 const RDB_SORTED_SET = 5;

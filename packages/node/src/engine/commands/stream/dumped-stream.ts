@@ -3,7 +3,7 @@
  * first ID, then the consumer groups, and then the idempotent IDs. A higher type number adds parts to the layout.
  */
 import { StreamId, type EntryRef, type KeyspaceApi, type Streams } from "@ferrite/storage";
-import { ListpackOutput } from "../../rdb/listpack-output.ts";
+import { ListpackOutput } from "../../rdb/packed-rows.ts";
 import {
   STREAM_5_0,
   STREAM_7_0,
@@ -11,7 +11,7 @@ import {
   STREAM_8_6,
   STREAM_8_8,
 } from "../../rdb/stream-reader.ts";
-import { canRead, OLDEST_SERVERS, type RdbTarget } from "../../rdb/target.ts";
+import { canRead, OLDEST_SERVERS, type RdbTarget } from "../../rdb/file-writer.ts";
 import type { ValueOutput } from "../../rdb/value-output.ts";
 import type { DumpOptions, RdbSpec } from "../value-type-spec.ts";
 

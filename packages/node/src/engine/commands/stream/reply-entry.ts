@@ -1,8 +1,7 @@
 /** Writes entries to a reply: the ID, then alternating fields and values. */
 import type { EntryPlace, KeyspaceApi, RowReader, StreamId } from "@ferrite/storage";
-import type { Reply } from "../../resp/reply.ts";
+import { SilentReply, type Reply } from "../../resp/reply.ts";
 import { replyId } from "./stream-id-text.ts";
-import { SilentReply } from "../../resp/silent-reply.ts";
 import type { KeyContext } from "../command.ts";
 
 /** Writes the outer reply of XREAD and XREADGROUP: each stream's key with its entries. */

@@ -1,6 +1,6 @@
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
 import type { ValueOutput } from "../../rdb/value-output.ts";
-import { OLDEST_SERVERS } from "../../rdb/target.ts";
+import { OLDEST_SERVERS } from "../../rdb/file-writer.ts";
 import { PLAIN_BYTES, type ValueTypeSpec } from "../value-type-spec.ts";
 
 const RDB_STRING = 0;

@@ -1,7 +1,7 @@
 /** The commands on single elements of a vector set, apart from VADD. */
 import { Quantization } from "@ferrite/storage";
-import { readStoredVector } from "../../rdb/stored-vector.ts";
-import { shortDecimal } from "../../resp/short-decimal.ts";
+import { readStoredVector } from "../../rdb/module-values.ts";
+import { shortDecimal } from "../../resp/double.ts";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import { read, write } from "../builders.ts";
 import type { KeyContext, ReadCommand, WriteCommand } from "../command.ts";

@@ -6,7 +6,7 @@ import {
   type VectorForm,
   type VectorSets,
 } from "@ferrite/storage";
-import { RdbValueError } from "../../rdb/errors.ts";
+import { RdbValueError } from "../../rdb/value-input.ts";
 import type { VectorElement, VectorSetFacts } from "../../rdb/value-visitor.ts";
 import {
   ATTRIBUTE_BYTES_MAX,

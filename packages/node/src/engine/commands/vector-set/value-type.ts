@@ -5,7 +5,16 @@ import {
   type KeyspaceApi,
   type VectorSets,
 } from "@ferrite/storage";
-import { MODULE_VALUE } from "../../rdb/module-value.ts";
+import {
+  MODULE_VALUE,
+  END_MARK,
+  FLAG_ATTRIBUTES,
+  FLAG_REDUCED,
+  NUMBER_MARK,
+  OWN_VERSION,
+  STRING_MARK,
+  VECTOR_SET_MODULE,
+} from "../../rdb/module-values.ts";
 import type { ValueOutput } from "../../rdb/value-output.ts";
 import type { Digest } from "../digest.ts";
 import {
@@ -15,16 +24,11 @@ import {
   type ValueTypeSpec,
 } from "../value-type-spec.ts";
 import {
-  END_MARK,
-  FLAG_ATTRIBUTES,
-  FLAG_REDUCED,
-  NUMBER_MARK,
-  OWN_VERSION,
-  STRING_MARK,
-  VECTOR_SET_MODULE,
-} from "../../rdb/vector-set-reader.ts";
-import { LayeredGraph, type Distances } from "../../vectors/layered-graph.ts";
-import { topLayerOf, type LayeredLinks } from "../../vectors/layered-links.ts";
+  LayeredGraph,
+  topLayerOf,
+  type Distances,
+  type LayeredLinks,
+} from "../../vectors/layered-graph.ts";
 import { projectionRow } from "./projection.ts";
 import { StoredProducts } from "../../vectors/stored-products.ts";
 import { differingBits } from "./vector-distance.ts";

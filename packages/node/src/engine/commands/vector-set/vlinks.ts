@@ -1,10 +1,10 @@
-import { readStoredVector } from "../../rdb/stored-vector.ts";
+import { readStoredVector } from "../../rdb/module-values.ts";
 import { read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { findElement, openSetToRead } from "./found-set.ts";
 import { nearestOf, pickCandidates } from "./nearest-elements.ts";
-import { shortDecimal } from "../../resp/short-decimal.ts";
+import { shortDecimal } from "../../resp/double.ts";
 import { VectorCode } from "./vector-code.ts";
 import { VectorDistance } from "./vector-distance.ts";
 import { vectorSearchCost } from "./scan-cost.ts";

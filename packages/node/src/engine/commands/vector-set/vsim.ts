@@ -1,4 +1,4 @@
-import { readStoredVector } from "../../rdb/stored-vector.ts";
+import { readStoredVector } from "../../rdb/module-values.ts";
 import { read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import type { BestElements } from "./best-elements.ts";
@@ -7,7 +7,7 @@ import { nearestOf, pickCandidates } from "./nearest-elements.ts";
 import { project } from "./projection.ts";
 import { readSearchOptions, type SearchOptions } from "./search-options.ts";
 import { INVALID_VECTOR, RequestVector } from "./request-vector.ts";
-import { shortDecimal } from "../../resp/short-decimal.ts";
+import { shortDecimal } from "../../resp/double.ts";
 import { inputProblem } from "./vadd.ts";
 import { VectorCode } from "./vector-code.ts";
 import { VectorDistance } from "./vector-distance.ts";

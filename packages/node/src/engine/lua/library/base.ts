@@ -1,18 +1,10 @@
 import type { Interpreter } from "../machine/interpreter.ts";
-import { textOf, toNumber } from "../machine/conversion.ts";
+import { textOf, toNumber } from "../machine/native-call.ts";
 import { isTrue } from "../machine/metamethods.ts";
 import { compile } from "../source/parser.ts";
 import { flatCopy } from "../values/collection.ts";
-import { LuaError } from "../values/errors.ts";
 import {
-  chunkFunction,
-  nativeFunction,
-  NOTHING,
-  type LuaCall,
-  type NativeFunction,
-} from "../values/function.ts";
-import { STACK_VALUES_MAX } from "../values/limits.ts";
-import {
+  LuaError,
   meter,
   spendSteps,
   spendString,
@@ -21,9 +13,74 @@ import {
   spendUnderBudget,
   spendPieces,
 } from "../values/meter.ts";
+import {
+  chunkFunction,
+  nativeFunction,
+  NOTHING,
+  compiledBytes,
+  trackChunk,
+  type LuaCall,
+  type NativeFunction,
+} from "../values/function.ts";
+import { STACK_VALUES_MAX } from "../values/limits.ts";
 import { LuaTable } from "../values/table.ts";
 import { nils, NULL_POINTER, typeNameOf, type LuaValue } from "../values/value.ts";
-import { compiledBytes, trackChunk } from "../values/prototype.ts";
+
+/** `pcall` and `xpcall`. They do not catch limit errors. */
+export function protectedCalls(machine: Interpreter): Readonly<Record<string, NativeFunction>> {
+  return {
+    /** Like Redis, returns the text of a command's error instead of its table. */
+    pcall: (call) => {
+      // Redis's wrapper finds one of its own values in place of the function.
+      if (call.count === 0) return [false, "attempt to call a boolean value"];
+      const values = call.values(2);
+      return guarded(machine, () => call.call(call.get(1), values), messageOf);
+    },
+    xpcall: (call) => {
+      call.any(2);
+      const handler = call.get(2);
+      const handle = (value: LuaValue): readonly LuaValue[] => [
+        handleError(machine, handler, value),
+      ];
+      return guarded(machine, () => call.call(call.get(1), []), handle);
+    },
+  };
+}
+
+function guarded(
+  machine: Interpreter,
+  run: () => readonly LuaValue[],
+  handle: (value: LuaValue) => readonly LuaValue[],
+): readonly LuaValue[] {
+  const { thread, nestedCalls } = machine;
+  const { depth } = thread;
+  try {
+    return [true, ...run()];
+  } catch (error) {
+    if (!(error instanceof LuaError) || error.limit !== null) throw error;
+    // Runs before unwinding, so that the handler sees the failing calls.
+    const values = handle(error.value);
+    thread.close(thread.frames[depth].top);
+    machine.unwind(thread, depth, nestedCalls);
+    return [false, ...values];
+  }
+}
+
+function handleError(machine: Interpreter, handler: LuaValue, value: LuaValue): LuaValue {
+  try {
+    return machine.callOne(handler, value, undefined);
+  } catch (error) {
+    if (!(error instanceof LuaError) || error.limit !== null) throw error;
+    return "error in error handling";
+  }
+}
+
+/** If `err` is not a string or number, Redis returns the table and that value. */
+function messageOf(value: LuaValue): readonly LuaValue[] {
+  if (!(value instanceof LuaTable)) return [value];
+  const message = value.get("err");
+  return typeof message === "string" || typeof message === "number" ? [message] : [value, message];
+}
 
 /** The base of the fake addresses that `tostring` shows, chosen to resemble those in Redis. */
 const ADDRESS_BASE = 0x7f_00_00_00_00_00;

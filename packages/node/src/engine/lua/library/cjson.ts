@@ -1,9 +1,7 @@
 import { nativeFunction, type LuaCall, type NativeFunction } from "../values/function.ts";
 import { LuaTable } from "../values/table.ts";
 import { NULL_POINTER, type LuaValue } from "../values/value.ts";
-import { JsonDecoder } from "./json-decode.ts";
-import { encodeJson } from "./json-encode.ts";
-import { DEFAULT_JSON_SETTINGS, type JsonSettings } from "./json-settings.ts";
+import { JsonDecoder, encodeJson, DEFAULT_JSON_SETTINGS, type JsonSettings } from "./json.ts";
 
 const MAX_INT = 2 ** 31 - 1;
 

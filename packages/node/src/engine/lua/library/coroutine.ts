@@ -1,10 +1,9 @@
 import { YIELD_REFUSED } from "../machine/call-stack.ts";
 import type { Interpreter } from "../machine/interpreter.ts";
 import { LuaThread } from "../machine/thread.ts";
-import { LuaError } from "../values/errors.ts";
+import { LuaError, meter } from "../values/meter.ts";
 import { nativeClosure, NOTHING, type LuaCall, type NativeFunction } from "../values/function.ts";
 import { NESTED_CALLS_MAX } from "../values/limits.ts";
-import { meter } from "../values/meter.ts";
 import type { LuaValue } from "../values/value.ts";
 
 /**

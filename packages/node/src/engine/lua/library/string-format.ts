@@ -1,5 +1,5 @@
 import { toInteger } from "../machine/native-call.ts";
-import { formatExponential, formatFixed, formatGeneral } from "../numbers/format-number.ts";
+import { formatExponential, formatFixed, formatGeneral } from "../numbers/number-text.ts";
 import { codeAt, isDigit, untilZero } from "../values/character-classes.ts";
 import type { LuaCall } from "../values/function.ts";
 import {

@@ -11,8 +11,8 @@ import {
   readDouble,
   readFloat,
   readInteger,
-} from "./byte-order.ts";
-import { parseNumber } from "../numbers/parse-number.ts";
+} from "./byte-strings.ts";
+import { parseNumber } from "../numbers/number-text.ts";
 
 const MAX_INT = 2 ** 31 - 1;
 const INTEGER_SIZE_MAX = 32;

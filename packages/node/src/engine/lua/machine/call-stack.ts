@@ -1,9 +1,8 @@
-import { shortChunkName } from "../source/chunk-name.ts";
+import { shortChunkName } from "../source/lexer.ts";
 import { Op } from "../source/opcodes.ts";
-import { LuaError } from "../values/errors.ts";
+import { LuaError, meter, spendSteps, spendText, spendWork } from "../values/meter.ts";
 import { LuaFunction, NOTHING } from "../values/function.ts";
 import { FRAMES_MAX, NESTED_CALLS_MAX, NESTED_GENERATIONS_MAX } from "../values/limits.ts";
-import { meter, spendSteps, spendText, spendWork } from "../values/meter.ts";
 import { LuaTable } from "../values/table.ts";
 import { typeNameOf, type LuaValue } from "../values/value.ts";
 import { NativeCall, type CallHost } from "./native-call.ts";

@@ -3,7 +3,7 @@ import type { LuaFunction } from "../values/function.ts";
 import { LuaTable } from "../values/table.ts";
 import type { LuaValue } from "../values/value.ts";
 import { NO_PLACE } from "./call-stack.ts";
-import { toNumber } from "./conversion.ts";
+import { toNumber } from "./native-call.ts";
 import { Metamethods } from "./metamethods.ts";
 import type { Frame } from "./thread.ts";
 

@@ -1,11 +1,11 @@
-import { power, quickPower } from "../numbers/power.ts";
+import { power, quickPower } from "../numbers/elementary.ts";
 import { LuaFunction } from "../values/function.ts";
 import { spendJoin, spendSteps, spendWork } from "../values/meter.ts";
-import { FREE_HASH_BYTES, hashString } from "../values/string-hash.ts";
+import { FREE_HASH_BYTES, hashString } from "../values/table-layout.ts";
 import { LuaTable } from "../values/table.ts";
 import { typeNameOf, type LuaValue } from "../values/value.ts";
 import { CallStack, NO_PLACE } from "./call-stack.ts";
-import { textOf, toNumber } from "./conversion.ts";
+import { textOf, toNumber } from "./native-call.ts";
 
 const LONG_STRING = 1024;
 /** The maximum length of an `__index` or `__newindex` chain. */

@@ -1,7 +1,24 @@
 import { LuaFunction, type LuaCall } from "../values/function.ts";
 import { LuaTable } from "../values/table.ts";
 import { typeNameOf, type LuaValue } from "../values/value.ts";
-import { textOf, toNumber } from "./conversion.ts";
+import { formatNumber, parseNumber } from "../numbers/number-text.ts";
+import { spendSteps } from "../values/meter.ts";
+
+/** The cost of formatting a fraction or parsing a number. */
+const CONVERSION_STEPS = 20;
+
+export function textOf(value: number): string {
+  if (!Number.isInteger(value)) spendSteps(CONVERSION_STEPS);
+  return formatNumber(value);
+}
+
+/** Coerces a number or numeric string; otherwise returns undefined. */
+export function toNumber(value: LuaValue): number | undefined {
+  if (typeof value === "number") return value;
+  if (typeof value !== "string") return undefined;
+  spendSteps(CONVERSION_STEPS + (value.length >>> 3));
+  return parseNumber(value);
+}
 
 /** The interpreter operations that a native call needs. */
 export interface CallHost {

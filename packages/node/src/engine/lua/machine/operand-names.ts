@@ -4,7 +4,7 @@
  */
 import { Op, wordCount } from "../source/opcodes.ts";
 import { spendWork } from "../values/meter.ts";
-import type { Prototype } from "../values/prototype.ts";
+import type { Prototype } from "../values/function.ts";
 
 export interface OperandName {
   readonly kind: "local" | "global" | "field" | "method" | "upvalue";

@@ -7,9 +7,9 @@ import {
   PLACE_BYTES,
   Upvalue,
   UPVALUE_BYTES,
+  type Prototype,
 } from "../values/function.ts";
 import { meter, spendBytes, spendWork } from "../values/meter.ts";
-import type { Prototype } from "../values/prototype.ts";
 import {
   LuaObject,
   valueList,

@@ -10,10 +10,14 @@ import {
   toAnyRegister,
   toNextRegister,
   wantValues,
+  applyUnary,
+  beginBinary,
+  endBinary,
+  PRIORITIES,
+  UNARY_PRIORITY,
   type Operand,
 } from "./operand.ts";
 import { Op } from "./opcodes.ts";
-import { applyUnary, beginBinary, endBinary, PRIORITIES, UNARY_PRIORITY } from "./operators.ts";
 
 /** Elements of a table constructor per SETLIST instruction. */
 const ELEMENTS_PER_WRITE = 50;

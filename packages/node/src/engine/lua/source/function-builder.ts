@@ -1,5 +1,5 @@
-import { hashString } from "../values/string-hash.ts";
-import type { LocalName, Prototype } from "../values/prototype.ts";
+import { hashString } from "../values/table-layout.ts";
+import type { LocalName, Prototype } from "../values/function.ts";
 import { valueList, type LuaValue } from "../values/value.ts";
 import type { Lexer } from "./lexer.ts";
 import { Op } from "./opcodes.ts";

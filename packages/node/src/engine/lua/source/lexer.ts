@@ -1,7 +1,25 @@
-import { parseNumber } from "../numbers/parse-number.ts";
+import { parseNumber } from "../numbers/number-text.ts";
 import { classesOf, CONTROL, DIGIT, LETTER, SPACE } from "../values/character-classes.ts";
-import { LuaError } from "../values/errors.ts";
-import { READING_LENGTH, shortChunkName } from "./chunk-name.ts";
+import { LuaError } from "../values/meter.ts";
+
+/** Maximum lengths of a chunk name in runtime errors and in syntax errors. */
+export const RUNNING_LENGTH = 60;
+export const READING_LENGTH = 80;
+
+/** A chunk name as errors show it: `@file` and `=name` without their prefix, and source text as an excerpt. */
+export function shortChunkName(name: string, length: number = RUNNING_LENGTH): string {
+  if (name.startsWith("=")) return name.slice(1, length);
+  if (name.startsWith("@")) {
+    const room = length - " '...' ".length - 1;
+    const path = name.slice(1);
+    return path.length > room ? `...${path.slice(path.length - room)}` : path;
+  }
+  const line = /^[^\n\r]*/.exec(name.slice(0, length))![0];
+  const room = length - ' [string "..."] '.length - 1;
+  return line.length > room || line.length < name.length
+    ? `[string "${line.slice(0, room)}..."]`
+    : `[string "${line}"]`;
+}
 
 /** Tokens that have a value. Every other token is its own text. */
 export const NAME = "<name>";

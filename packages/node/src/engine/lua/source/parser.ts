@@ -1,4 +1,4 @@
-import type { Prototype } from "../values/prototype.ts";
+import type { Prototype } from "../values/function.ts";
 import { ExpressionParser } from "./expression-parser.ts";
 import { FunctionBuilder, type Block } from "./function-builder.ts";
 import { END_OF_FILE, Lexer, NAME } from "./lexer.ts";

@@ -3,9 +3,8 @@
  * free slots from the end. The layout decides the order of `pairs` and the result of `#` for an array with holes, so it
  * is followed exactly to match Redis on every node.
  */
-import { bitsFor, chooseArraySize, countElements, countIndex } from "./array-size.ts";
+import { bitsFor, chooseArraySize, countElements, countIndex, hashString } from "./table-layout.ts";
 import { ENTRY_BYTES, spendBytes, spendSteps, spendWork } from "./meter.ts";
-import { hashString } from "./string-hash.ts";
 import { LuaObject, nils, type LuaTypeName, type LuaValue, type Tracer } from "./value.ts";
 
 /** A hash entry takes three elements: key, value, and the index of the next entry in its chain or -1. */

@@ -9,8 +9,7 @@
  *   power      = primary ["^" power]
  *   primary    = ("-" | "+") primary | number | string | "NULL" | "@" name | "$" name | "(" or ")" | name "(" [or {"," or}] ")"
  */
-import { keywordOf } from "../argument-reader.ts";
-import { quoted, SearchError } from "../errors.ts";
+import { keywordOf, quoted, SearchError } from "../argument-reader.ts";
 
 /** The most brackets, calls, signs and powers around a value. */
 export const EXPRESSION_DEPTH_MAX = 128;

@@ -1,15 +1,19 @@
 /** Parses the arguments of FT.HYBRID that follow the index name. */
-import { ArgumentReader, numberOf, wholeNumberOf } from "../argument-reader.ts";
-import { quoted, SearchError, unsupported } from "../errors.ts";
+import {
+  ArgumentReader,
+  numberOf,
+  wholeNumberOf,
+  quoted,
+  SearchError,
+  unsupported,
+} from "../argument-reader.ts";
 import type { DistanceMetric, IndexDefinition } from "../index-definition.ts";
-import { MatchOptions } from "../match-options.ts";
+import { MatchOptions } from "../search-parser.ts";
 import type { Query, SearchRequest } from "../query.ts";
 import { RESULTS_MAX, type ParsedQuery } from "../query-parser.ts";
-import { fieldNamed, fieldOfType, queryVector } from "../query-terms.ts";
-import { boundedName, PipelineParser } from "./pipeline-parser.ts";
-import { parameterIn } from "../query-scanner.ts";
-import type { Plan } from "./plan.ts";
-import { KEY_PROPERTY, Properties, SCORE_PROPERTY } from "./properties.ts";
+import { fieldNamed, fieldOfType, queryVector, parameterIn } from "../query-terms.ts";
+import { boundedName, PipelineParser } from "./aggregate-parser.ts";
+import { KEY_PROPERTY, Properties, SCORE_PROPERTY, type Plan } from "./plan.ts";
 
 const COMMAND = "ft.hybrid";
 const YIELD = "YIELD_SCORE_AS";

@@ -11,7 +11,7 @@ import { TrimOptions } from "../../commands/stream/trim-options.ts";
 import { VALUE_TYPES } from "../../commands/value-types.ts";
 import type { EffectWord } from "../../commands/views/feed-view.ts";
 import { payloadFooter } from "../../rdb/payload.ts";
-import { ANY_REDIS } from "../../rdb/target.ts";
+import { ANY_REDIS } from "../../rdb/file-writer.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { formatScore } from "../../resp/double.ts";

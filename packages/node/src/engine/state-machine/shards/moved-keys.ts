@@ -20,9 +20,8 @@ import { BuiltValue } from "../../commands/dump/built-value.ts";
 import { wholeOf } from "../../commands/arguments/argument-range.ts";
 import { VALUE_TYPES } from "../../commands/value-types.ts";
 import { Crc64 } from "../../rdb/crc64.ts";
-import { RdbValueError } from "../../rdb/errors.ts";
-import { ANY_REDIS } from "../../rdb/target.ts";
-import { ValueInput } from "../../rdb/value-input.ts";
+import { RdbValueError, ValueInput } from "../../rdb/value-input.ts";
+import { ANY_REDIS } from "../../rdb/file-writer.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
 import { readValue } from "../../rdb/value-reader.ts";
 

@@ -6,7 +6,7 @@
 import { KeyspaceError } from "@ferrite/storage";
 import { isFull, KEYSPACE_FULL } from "../../commands/memory-refusals.ts";
 import { LEVEL_0_4 } from "../../feature-level.ts";
-import { RdbValueError } from "../../rdb/errors.ts";
+import { RdbValueError } from "../../rdb/value-input.ts";
 import {
   isReceiving,
   isSending,

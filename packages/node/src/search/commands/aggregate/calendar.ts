@@ -1,5 +1,5 @@
 /** Formats and parses times in UTC, as `strftime` and `strptime` do in the C locale. */
-import { quoted, unsupported } from "../../../engine/search/errors.ts";
+import { quoted, unsupported } from "../../../engine/search/argument-reader.ts";
 
 export const DAY_SECONDS = 86_400;
 /** About 30 million years. */

@@ -1,5 +1,5 @@
 /** A sum of doubles without rounding errors, so that neither the order of the terms nor the sharding can change it. */
-import { PRECISION, splitDouble, toDouble } from "../../../engine/lua/numbers/fixed-point.ts";
+import { PRECISION, splitDouble, toDouble } from "../../../engine/lua/numbers/elementary.ts";
 import { malformed, sentList, sentNumber, type Value } from "./values.ts";
 
 /** The exponent of the square of the smallest double. */

@@ -1,7 +1,7 @@
 /** Turns a parsed expression into a function of a row. */
-import { power, quickPower } from "../../../engine/lua/numbers/power.ts";
+import { power, quickPower } from "../../../engine/lua/numbers/elementary.ts";
 import type { Expression } from "../../../engine/search/aggregate/expression-parser.ts";
-import { quoted, SearchError, unsupported } from "../../../engine/search/errors.ts";
+import { quoted, SearchError, unsupported } from "../../../engine/search/argument-reader.ts";
 import { EXACT_MATH_NS, FUNCTIONS, requireNumber } from "./functions.ts";
 import type { Meter } from "./meter.ts";
 import { bytesOf, compareValues, numberIn, type Row, type Value } from "./values.ts";

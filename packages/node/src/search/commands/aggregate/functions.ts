@@ -1,8 +1,7 @@
 /** The functions of APPLY and FILTER, except for `exists` and `case`, which do not evaluate all their arguments. */
 import { Buffer } from "node:buffer";
-import { exp, log, logFixed } from "../../../engine/lua/numbers/elementary.ts";
-import { divide, toDouble } from "../../../engine/lua/numbers/fixed-point.ts";
-import { quoted, SearchError } from "../../../engine/search/errors.ts";
+import { exp, log, logFixed, divide, toDouble } from "../../../engine/lua/numbers/elementary.ts";
+import { quoted, SearchError } from "../../../engine/search/argument-reader.ts";
 import { isPosition } from "../../../engine/search/query-terms.ts";
 import type { Position } from "../../../engine/commands/geo/cells.ts";
 import { distanceMeters } from "../../../engine/commands/geo/distance.ts";

@@ -1,8 +1,7 @@
 /** The values and rows of a pipeline. */
-import { formatGeneral } from "../../../engine/lua/numbers/format-number.ts";
-import { parseNumber } from "../../../engine/lua/numbers/parse-number.ts";
+import { formatGeneral, parseNumber } from "../../../engine/lua/numbers/number-text.ts";
 import { formatDouble } from "../../../engine/resp/double.ts";
-import { SearchError } from "../../../engine/search/errors.ts";
+import { SearchError } from "../../../engine/search/argument-reader.ts";
 
 /** The significant digits of a number with a fraction, as in Redis. */
 const DIGITS = 12;

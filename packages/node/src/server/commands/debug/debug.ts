@@ -4,7 +4,7 @@ import { edge, type LaterContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { subcommandSyntaxText } from "../../../engine/commands/registry/refusal.ts";
 import type { ClientView } from "../../../security/client/client-view.ts";
-import { ANY_REDIS } from "../../../engine/rdb/target.ts";
+import { ANY_REDIS } from "../../../engine/rdb/file-writer.ts";
 import { ValueOutput } from "../../../engine/rdb/value-output.ts";
 import { withDatabase } from "../../../engine/commands/arguments/database.ts";
 import { NO_SUCH_KEY } from "../../../engine/commands/error-texts.ts";

@@ -1,7 +1,7 @@
 /** FUNCTION and its subcommands. */
 import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import { checksFooterAsRelease03 } from "../../../engine/commands/dump/payload-version.ts";
-import { dumpLibraries, readLibraries } from "../../../engine/rdb/libraries.ts";
+import { dumpLibraries, readLibraries } from "../../../engine/rdb/payload.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { container, write } from "../../../engine/commands/builders.ts";
 import { edge } from "../edge-command.ts";

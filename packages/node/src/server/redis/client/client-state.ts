@@ -8,8 +8,7 @@ import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import type { LateAnswer } from "../../commands/edge-command.ts";
 import { Decoder } from "../../../engine/resp/decoder.ts";
 import type { RespReply } from "../../../engine/resp/encoder.ts";
-import type { Reply } from "../../../engine/resp/reply.ts";
-import { SilentReply } from "../../../engine/resp/silent-reply.ts";
+import { SilentReply, type Reply } from "../../../engine/resp/reply.ts";
 import { MutedReply, type Output } from "../output/output.ts";
 import type { ClientTls } from "../../../platform/tls/client-tls.ts";
 import type {

@@ -24,7 +24,7 @@ import { PubSub, KeyspaceEvents } from "../../pubsub/pubsub.ts";
 import type { Readiness } from "../../../cluster/replica/readiness.ts";
 import type { WritePath } from "../../../cluster/replica/write-path.ts";
 import { ChunkPool } from "../../../engine/resp/chunk-pool.ts";
-import { DEFAULT_LIMITS, type DecoderLimits } from "../../../engine/resp/limits.ts";
+import { DEFAULT_LIMITS, type DecoderLimits } from "../../../engine/resp/decoder.ts";
 import { OtherNodes, type KillFilter } from "../../pubsub/other-nodes.ts";
 import { AdmissionControl } from "./admission-control.ts";
 import type { Consistency } from "../../../engine/commands/arguments/consistency-levels.ts";

@@ -9,8 +9,7 @@ import type {
 } from "../../../engine/commands/command.ts";
 import type { BlockedClient, BlockedRequest } from "../../../cluster/replica/write-path.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
-import type { Reply } from "../../../engine/resp/reply.ts";
-import { SilentReply } from "../../../engine/resp/silent-reply.ts";
+import { SilentReply, type Reply } from "../../../engine/resp/reply.ts";
 import {
   readCommandRecord,
   withVersionMark,

@@ -15,7 +15,7 @@ import type { LaterContext, LateAnswer, NodeCommand } from "../../commands/edge-
 import type { Unblock } from "../../../security/client/client-view.ts";
 import type { DiskWait } from "../../../engine/commands/views/cold-keys.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
-import type { Reply } from "../../../engine/resp/reply.ts";
+import { SilentReply, type Reply } from "../../../engine/resp/reply.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import type { ConnectionHost } from "../client/connection-host.ts";
 import type { ServerView } from "../../commands/server-view.ts";
@@ -25,7 +25,6 @@ import type { CommandTable } from "../../../engine/commands/registry/table.ts";
 import { TransactionReader } from "../../../engine/state-machine/transaction-record.ts";
 import { transactionRefusal } from "../../../engine/state-machine/budget/budget.ts";
 import { basicCost } from "../../../engine/commands/costs.ts";
-import { SilentReply } from "../../../engine/resp/silent-reply.ts";
 import type { QueuedRead } from "../../../engine/state-machine/write-client.ts";
 import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import { versionMarkFor } from "../../../engine/replay/older-redis.ts";

@@ -18,10 +18,9 @@ import type { CommandTable } from "../../../engine/commands/registry/table.ts";
 import type { CallOutcome } from "../../../cluster/shards/shards-view.ts";
 import type { ShardActor } from "../../../engine/shards/shard-state.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
-import { Decoder } from "../../../engine/resp/decoder.ts";
-import { LOG_LIMITS } from "../../../engine/resp/limits.ts";
+import { Decoder, LOG_LIMITS } from "../../../engine/resp/decoder.ts";
 import { encodeRequest, encodeMultibulk } from "../../../engine/resp/multibulk.ts";
-import { SilentReply } from "../../../engine/resp/silent-reply.ts";
+import { SilentReply } from "../../../engine/resp/reply.ts";
 import type { SearchProgress } from "../../../search/document-index/document-indexes.ts";
 import type { ConnectionHost } from "../client/connection-host.ts";
 import {

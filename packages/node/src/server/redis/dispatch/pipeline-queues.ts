@@ -12,7 +12,7 @@ import type { QueuedWork } from "../../monitoring/statistics.ts";
 import { ValueType } from "@ferrite/storage";
 import { extractKeys } from "../../../engine/commands/registry/key-extraction.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
-import { SilentReply } from "../../../engine/resp/silent-reply.ts";
+import { SilentReply } from "../../../engine/resp/reply.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import { basicCost } from "../../../engine/commands/costs.ts";
 

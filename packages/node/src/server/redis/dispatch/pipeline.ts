@@ -15,8 +15,7 @@ import { inDatabase, withVersionMark } from "../../../engine/state-machine/comma
 import type { WriteClient, QueuedRead } from "../../../engine/state-machine/write-client.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
-import { Decoder } from "../../../engine/resp/decoder.ts";
-import { LOG_LIMITS } from "../../../engine/resp/limits.ts";
+import { Decoder, LOG_LIMITS } from "../../../engine/resp/decoder.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import {
   countCommand,

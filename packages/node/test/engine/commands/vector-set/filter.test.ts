@@ -8,7 +8,7 @@ import {
   STEPS_MAX,
 } from "../../../../src/engine/commands/vector-set/filter/limits.ts";
 import { power } from "../../../../src/engine/commands/vector-set/filter/power.ts";
-import { power as exactPower } from "../../../../src/engine/lua/numbers/power.ts";
+import { power as exactPower } from "../../../../src/engine/lua/numbers/elementary.ts";
 import { answerOf, readRecording } from "./recorded-filters.ts";
 
 function matches(expression: string, attribute: object | string): boolean | string {

@@ -3,7 +3,7 @@
  * is deterministic too, but its 70 µs are too slow to spend per element. This one uses double-double arithmetic (about
  * 100 bits), and rounds correctly in all but a few of 10,000 cases.
  */
-import { quickPower } from "../../../lua/numbers/power.ts";
+import { quickPower } from "../../../lua/numbers/elementary.ts";
 
 /** A double-double: the unevaluated sum `high + low`. */
 interface Pair {

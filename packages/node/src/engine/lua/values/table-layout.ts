@@ -1,6 +1,22 @@
-/** Chooses the size of a table's array part as Lua 5.1 does: a rehash counts the integer keys, and then calls `chooseArraySize`. */
+/** The hash function and the size rules that decide the layout of a table. */
+import { spendSteps } from "./meter.ts";
 import type { LuaValue } from "./value.ts";
 
+/** Hashing a string up to this length is covered by the instruction's step. */
+export const FREE_HASH_BYTES = 64;
+
+/** The string hash of Redis's Lua, which gives `pairs` the same order as there. */
+export function hashString(text: string): number {
+  const length = text.length;
+  if (length > FREE_HASH_BYTES) spendSteps(length >>> 3);
+  let hash = length;
+  for (let at = length - 1; at >= 0; at--) {
+    hash ^= (hash << 5) + (hash >>> 2) + text.charCodeAt(at);
+  }
+  return hash;
+}
+
+/** Chooses the size of a table's array part as Lua 5.1 does: a rehash counts the integer keys, and then calls `chooseArraySize`. */
 const ARRAY_BITS_MAX = 26;
 /** The number of counted keys in (2^(n-1), 2^n]. All are 0 between rehashes. */
 const keyCounts = new Int32Array(ARRAY_BITS_MAX + 1);
