@@ -16,10 +16,11 @@ const IN_PLACE_OF_STRING = 3;
 const LZF_FORM = 3;
 
 /** The header of a string. */
-type StringHead =
-  | { readonly kind: "plain"; readonly length: number }
-  | { readonly kind: "integer"; readonly bytes: number }
-  | { readonly kind: "compressed"; readonly packedLength: number; readonly length: number };
+interface StringHead {
+  readonly kind: "plain" | "integer" | "compressed";
+  readonly storedBytes: number;
+  readonly length: number;
+}
 
 export class RdbInput {
   readonly source: ByteSource;
@@ -42,15 +43,11 @@ export class RdbInput {
   string(bytesMax: number): Buffer | number {
     const { source } = this;
     const { offset } = source;
-    const head = this.#stringHead();
-    if (head.kind === "integer") {
-      return Buffer.from(String(source.take(head.bytes).readIntLE(0, head.bytes)));
-    }
-    const storedLength = head.kind === "plain" ? head.length : head.packedLength;
-    if (Math.max(head.length, storedLength) > bytesMax) return storedLength;
-    const stored = source.take(storedLength);
-    if (head.kind === "plain") return stored;
-    const text = undoLzf(stored, head.length);
+    const { kind, storedBytes, length } = this.#stringHead();
+    if (kind !== "integer" && Math.max(length, storedBytes) > bytesMax) return storedBytes;
+    const stored = source.take(storedBytes);
+    if (kind === "integer") return Buffer.from(String(stored.readIntLE(0, storedBytes)));
+    const text = kind === "plain" ? stored : undoLzf(stored, length);
     if (text === null) throw new RdbError(offset, "a compressed string is corrupt");
     return text;
   }
@@ -76,9 +73,7 @@ export class RdbInput {
 
   /** Reads the header of a string, and returns the number of bytes that follow it. */
   storedBytes(): number {
-    const head = this.#stringHead();
-    if (head.kind === "integer") return head.bytes;
-    return head.kind === "plain" ? head.length : head.packedLength;
+    return this.#stringHead().storedBytes;
   }
 
   skipString(): void {
@@ -97,12 +92,13 @@ export class RdbInput {
     const { offset } = this.source;
     const first = this.source.takeByte();
     if (first >>> 6 !== IN_PLACE_OF_STRING) {
-      return { kind: "plain", length: this.#lengthAfter(first, offset) };
+      const length = this.#lengthAfter(first, offset);
+      return { kind: "plain", storedBytes: length, length };
     }
     const form = first & 0x3f;
-    if (form < LZF_FORM) return { kind: "integer", bytes: 1 << form };
+    if (form < LZF_FORM) return { kind: "integer", storedBytes: 1 << form, length: 0 };
     if (form === LZF_FORM)
-      return { kind: "compressed", packedLength: this.length(), length: this.length() };
+      return { kind: "compressed", storedBytes: this.length(), length: this.length() };
     throw new RdbError(offset, `a string begins with the unknown byte 0x${first.toString(16)}`);
   }
 

@@ -1,4 +1,4 @@
-import { baseFunctions, nextEntry, protectedCalls } from "./library/base.ts";
+import { baseFunctions, protectedCalls } from "./library/base.ts";
 import { bitFunctions } from "./library/bit.ts";
 import { cjsonTable } from "./library/cjson.ts";
 import { cmsgpackTable } from "./library/cmsgpack.ts";
@@ -136,7 +136,7 @@ export class LuaRuntime {
     for (const [name, native] of Object.entries(functions)) {
       globals.set(name, nativeFunction(native));
     }
-    globals.set("next", machine.next ?? nativeFunction(nextEntry));
+    globals.set("next", machine.next!);
     globals.set("coroutine", libraryTable(coroutineFunctions(machine)));
     globals.set("table", libraryTable(tableFunctions));
     const strings = libraryTable(stringFunctions);

@@ -99,14 +99,16 @@ export function readVectorSet(input: ValueInput, visitor: ValueVisitor, version:
     quantization,
     links: (config >>> 8) & 0xffff,
     inputDimensions: isReduced ? numberOf(input) : 0,
-    matrix: isReduced && version !== OWN_VERSION ? stringOf(input) : null,
+    matrix: isReduced && version !== OWN_VERSION ? marked(STRING_MARK, input).string() : null,
   });
   for (let left = count; left > 0; left -= 1) {
-    const name = stringOf(input);
-    const attribute = (flags & FLAG_ATTRIBUTES) === 0 ? NO_BYTES : stringOf(input);
-    const vector = stringOf(input);
+    const name = marked(STRING_MARK, input).string();
+    const attribute =
+      (flags & FLAG_ATTRIBUTES) === 0 ? NO_BYTES : marked(STRING_MARK, input).string();
+    const vector = marked(STRING_MARK, input).string();
     let last = 0n;
-    for (let numbers = numberOf(input); numbers > 0; numbers -= 1) last = wideNumberOf(input);
+    for (let numbers = numberOf(input); numbers > 0; numbers -= 1)
+      last = marked(NUMBER_MARK, input).wideLength();
     FLOAT_PAIR.writeBigUInt64LE(last);
     const norm = FLOAT_PAIR.readFloatLE(0);
     const range = quantization === BYTES ? FLOAT_PAIR.readFloatLE(4) : 0;
@@ -122,23 +124,9 @@ const NO_BYTES = Buffer.alloc(0);
 const FLOAT_PAIR = Buffer.alloc(8);
 
 function numberOf(input: ValueInput): number {
-  const number = Number(wideNumberOf(input));
+  const number = Number(marked(NUMBER_MARK, input).wideLength());
   if (number > 0xffffffff) throw new RdbValueError("a number of a vector set is too large");
   return number;
-}
-
-function wideNumberOf(input: ValueInput): bigint {
-  expectMark(input, NUMBER_MARK);
-  return input.wideLength();
-}
-
-function stringOf(input: ValueInput): Buffer {
-  expectMark(input, STRING_MARK);
-  return input.string();
-}
-
-function expectMark(input: ValueInput, mark: number): void {
-  if (input.length() !== mark) throw new RdbValueError("a part of a vector set is of another kind");
 }
 
 /** The letters "ReJSON-RL". */
@@ -174,5 +162,10 @@ export function writeJson(text: Uint8Array, output: ValueOutput): void {
 
 function after(mark: number, input: ValueInput): ValueInput {
   if (input.length() !== mark) throw new RdbValueError("a JSON document has an unexpected part");
+  return input;
+}
+
+function marked(mark: number, input: ValueInput): ValueInput {
+  if (input.length() !== mark) throw new RdbValueError("a part of a vector set is of another kind");
   return input;
 }

@@ -297,13 +297,9 @@ function readGroup(input: ValueInput, visitor: GroupVisitor, version: number): v
 }
 
 function readId(input: ValueInput): StreamId {
-  return idOf(input.wideLength(), input.wideLength());
-}
-
-function idOf(ms: bigint, sequence: bigint): StreamId {
   const id = Buffer.allocUnsafe(ID_BYTES);
-  id.writeBigUInt64BE(BigInt.asUintN(64, ms), 0);
-  id.writeBigUInt64BE(BigInt.asUintN(64, sequence), 8);
+  id.writeBigUInt64BE(input.wideLength(), 0);
+  id.writeBigUInt64BE(input.wideLength(), 8);
   return id;
 }
 

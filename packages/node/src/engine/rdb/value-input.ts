@@ -52,7 +52,8 @@ export class ValueInput {
   readonly #bytes: Buffer;
   readonly #stringBytesMax: number;
   readonly #beforeUnpacking: ((length: number) => void) | undefined;
-  #at = 0;
+  /** The number of bytes consumed. */
+  at = 0;
 
   /** Strings longer than `stringBytesMax` are rejected. */
   constructor(bytes: Buffer, stringBytesMax: number, beforeUnpacking?: (length: number) => void) {
@@ -61,19 +62,14 @@ export class ValueInput {
     this.#stringBytesMax = stringBytesMax;
   }
 
-  /** The number of bytes consumed. */
-  get at(): number {
-    return this.#at;
-  }
-
   get isAtEnd(): boolean {
-    return this.#at === this.#bytes.length;
+    return this.at === this.#bytes.length;
   }
 
   /** Another reader of the remaining bytes. */
   fork(): ValueInput {
     return new ValueInput(
-      this.#bytes.subarray(this.#at),
+      this.#bytes.subarray(this.at),
       this.#stringBytesMax,
       this.#beforeUnpacking,
     );
@@ -81,13 +77,13 @@ export class ValueInput {
 
   /** Returns a view, not a copy. */
   take(count: number): Buffer {
-    return this.#bytes.subarray(this.#skip(count), this.#at);
+    return this.#bytes.subarray(this.#skip(count), this.at);
   }
 
   /** Reads an item count, and checks that at least one byte per item remains. */
   count(): number {
     const count = this.length();
-    if (count > this.#bytes.length - this.#at) throw new RdbValueError("it announces too much");
+    if (count > this.#bytes.length - this.at) throw new RdbValueError("it announces too much");
     return count;
   }
 
@@ -109,10 +105,10 @@ export class ValueInput {
 
   /** Passes the next string on as a list element, without creating a buffer for it unless it is compressed. */
   element(visitor: Pick<ValueVisitor, "element">): void {
-    const first = this.#bytes[this.#at];
+    const first = this.#bytes[this.at];
     if (first >>> 6 !== IN_PLACE_OF_STRING) {
       const start = this.#skip(this.#checked(Number(this.#anyLength())));
-      visitor.element(this.#bytes, start, this.#at);
+      visitor.element(this.#bytes, start, this.at);
     } else if ((first & 0x3f) < 3) {
       const width = 1 << (first & 0x3f);
       visitInteger(this.#bytes.readIntLE(this.#skip(1 + width) + 1, width), visitor);
@@ -167,9 +163,9 @@ export class ValueInput {
 
   /** Returns the start of the skipped bytes. */
   #skip(count: number): number {
-    const start = this.#at;
+    const start = this.at;
     if (count > this.#bytes.length - start) throw new RdbValueError("it ends in the middle");
-    this.#at = start + count;
+    this.at = start + count;
     return start;
   }
 }

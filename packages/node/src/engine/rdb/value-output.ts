@@ -18,48 +18,44 @@ const ZERO = 0x30;
 
 export class ValueOutput {
   #bytes: Buffer;
-  #length = 0;
+  sizeBytes = 0;
 
   constructor(roomBytes: number = ROOM_BYTES) {
     this.#bytes = Buffer.allocUnsafe(roomBytes);
   }
 
-  get sizeBytes(): number {
-    return this.#length;
-  }
-
   /** The output so far, valid until the next write. */
   get bytes(): Buffer {
-    return this.#bytes.subarray(0, this.#length);
+    return this.#bytes.subarray(0, this.sizeBytes);
   }
 
   byte(value: number): void {
     this.#room(1);
-    this.#bytes[this.#length++] = value;
+    this.#bytes[this.sizeBytes++] = value;
   }
 
   raw(bytes: Uint8Array, start = 0, end: number = bytes.length): void {
     this.#room(end - start);
     const target = this.#bytes;
-    const at = this.#length;
+    const at = this.sizeBytes;
     if (end - start > LOOP_BYTES_MAX) Buffer.prototype.copy.call(bytes, target, at, start, end);
     else for (let from = start; from < end; from++) target[at + from - start] = bytes[from];
-    this.#length += end - start;
+    this.sizeBytes += end - start;
   }
 
   length(length: number | bigint): void {
     this.#room(9);
-    const at = this.#length;
+    const at = this.sizeBytes;
     if (length < 0x40) {
-      this.#bytes[this.#length++] = Number(length);
+      this.#bytes[this.sizeBytes++] = Number(length);
     } else if (length < 0x4000) {
-      this.#length = this.#bytes.writeUInt16BE(0x4000 | Number(length), at);
+      this.sizeBytes = this.#bytes.writeUInt16BE(0x4000 | Number(length), at);
     } else if (length <= 0xffffffff) {
       this.#bytes[at] = 0x80;
-      this.#length = this.#bytes.writeUInt32BE(Number(length), at + 1);
+      this.sizeBytes = this.#bytes.writeUInt32BE(Number(length), at + 1);
     } else {
       this.#bytes[at] = 0x81;
-      this.#length = this.#bytes.writeBigUInt64BE(BigInt(length), at + 1);
+      this.sizeBytes = this.#bytes.writeBigUInt64BE(BigInt(length), at + 1);
     }
   }
 
@@ -76,7 +72,7 @@ export class ValueOutput {
 
   double(value: number): void {
     this.#room(8);
-    this.#length = this.#bytes.writeDoubleLE(value, this.#length);
+    this.sizeBytes = this.#bytes.writeDoubleLE(value, this.sizeBytes);
   }
 
   /** Signed and little-endian. */
@@ -88,7 +84,7 @@ export class ValueOutput {
   /** Signed and little-endian; `width` is at most 6. */
   signed(value: number, width: number): void {
     this.#room(width);
-    this.#length = this.#bytes.writeIntLE(value, this.#length, width);
+    this.sizeBytes = this.#bytes.writeIntLE(value, this.sizeBytes, width);
   }
 
   /** Writes the string as an integer and returns true if it is the canonical text of an int32. */
@@ -110,9 +106,9 @@ export class ValueOutput {
   }
 
   #room(bytes: number): void {
-    if (this.#length + bytes <= this.#bytes.length) return;
-    const larger = Buffer.allocUnsafe(Math.max(this.#bytes.length * 2, this.#length + bytes));
-    this.#bytes.copy(larger, 0, 0, this.#length);
+    if (this.sizeBytes + bytes <= this.#bytes.length) return;
+    const larger = Buffer.allocUnsafe(Math.max(this.#bytes.length * 2, this.sizeBytes + bytes));
+    this.#bytes.copy(larger, 0, 0, this.sizeBytes);
     this.#bytes = larger;
   }
 }

@@ -158,16 +158,14 @@ function readSortedSet(
 ): void {
   visitor.sortedSet();
   for (let left = input.count(); left > 0; left -= 1) {
-    const member = input.string();
-    visitor.scored(member, checkedScore(score(input)));
+    visitor.scored(input.string(), checkedScore(score(input)));
   }
 }
 
 function readHash(input: ValueInput, visitor: ValueVisitor): void {
   visitor.hash();
   for (let left = input.count(); left > 0; left -= 1) {
-    const name = input.string();
-    visitor.field(name, input.string(), 0);
+    visitor.field(input.string(), input.string(), 0);
   }
 }
 
@@ -238,16 +236,14 @@ function readNodes(input: ValueInput, visitor: ValueVisitor): void {
     const kind = input.length();
     const node = input.string();
     if (kind === NODE_PLAIN) visitor.element(node, 0, node.length);
-    else if (kind === NODE_PACKED) readPackedNode(node, visitor);
-    else throw new RdbValueError("a part of a list is of an unknown kind");
-  }
-}
-
-function readPackedNode(node: Buffer, visitor: ValueVisitor): void {
-  const cells = new ListpackCursor(node);
-  while (cells.next()) {
-    if (cells.integer === null) visitor.element(node, cells.start, cells.end);
-    else visitInteger(cells.integer, visitor);
+    else if (kind !== NODE_PACKED)
+      throw new RdbValueError("a part of a list is of an unknown kind");
+    else {
+      for (const cells = new ListpackCursor(node); cells.next();) {
+        if (cells.integer === null) visitor.element(node, cells.start, cells.end);
+        else visitInteger(cells.integer, visitor);
+      }
+    }
   }
 }
 
@@ -268,8 +264,7 @@ function readExpiringHash(input: ValueInput, visitor: ValueVisitor): void {
   const earliestMs = timeOf(input.take(8).readBigInt64LE(0));
   for (let left = input.count(); left > 0; left -= 1) {
     const later = input.length();
-    const name = input.string();
-    visitor.field(name, input.string(), later === 0 ? 0 : earliestMs + later - 1);
+    visitor.field(input.string(), input.string(), later === 0 ? 0 : earliestMs + later - 1);
   }
 }
 
@@ -278,14 +273,10 @@ function readExpiringPackedHash(input: ValueInput, visitor: ValueVisitor): void 
   visitor.hash();
   input.take(8);
   for (const [name, value, expiry] of groupsOf(listpack(input.string()), 3)) {
-    visitor.field(name, value, timeOf(BigInt(integerOf(expiry))));
+    const word = expiry.toString("latin1");
+    if (!/^\d{1,16}$/u.test(word)) throw new RdbValueError("a time is no number");
+    visitor.field(name, value, timeOf(BigInt(word)));
   }
-}
-
-function integerOf(text: Buffer): string {
-  const word = text.toString("latin1");
-  if (!/^\d{1,16}$/u.test(word)) throw new RdbValueError("a time is no number");
-  return word;
 }
 
 function timeOf(ms: bigint): number {

@@ -43,12 +43,9 @@ export const DEFAULT_LIMITS = {
 
 /** For requests read from the log. A committed request must always decode, whatever the client limits are. */
 export const LOG_LIMITS: Readonly<DecoderLimits> = {
-  inlineBytesMax: 64 * 1024,
+  ...DEFAULT_LIMITS,
   multibulkMax: 2 ** 31 - 1,
   bulkBytesMax: 2 ** 31 - 1,
-  unauthenticatedMultibulkMax: 10,
-  unauthenticatedBulkBytesMax: 16 * 1024,
-  uncheckedBytesMax: 16 * 1024,
 };
 
 /**
@@ -90,18 +87,26 @@ export class Decoder {
   /** Checks large requests; null accepts all. */
   gate: RequestGate | null = null;
 
-  /** Protocol error for the client, without the leading `-`. */
-  #errorText = "";
-  /** The gate's error for the request just refused, or null. */
-  #refusalText: string | null = null;
+  /** The error to pass to `Reply.error` after PROTOCOL_ERROR. */
+  errorText = "";
+  /**
+   * The error reply if the gate refused the request that `decode` just returned, or else null. `argv` then holds the
+   * arguments received so far, and must not be run.
+   */
+  refusalText: string | null = null;
   /** The gate has already checked the unfinished request. */
   #isGateChecked = false;
   /** Remaining arguments of a refused request, including the current one. */
   #skippedArguments = 0;
   /** Remaining bytes of the argument being skipped, with its line end; 0 before its `$n` line is read. */
   #skippedBytes = 0;
-  #isInline = false;
-  #requiredBytes = 0;
+  /** Whether the last request was inline. Its bytes are then not RESP, so encode `argv` (multibulk.ts) for the log. */
+  isInline = false;
+  /**
+   * After NEED_MORE: the minimum size of the request. It covers the whole current argument, so that a buffer needs to
+   * grow only once for it, and it is bounded by the limits.
+   */
+  requiredBytes = 0;
 
   /** The offset of the next line or argument in the unfinished request; 0 at its start. */
   #position = 0;
@@ -120,32 +125,6 @@ export class Decoder {
     this.limits = limits;
   }
 
-  /** The error to pass to `Reply.error` after PROTOCOL_ERROR. */
-  get errorText(): string {
-    return this.#errorText;
-  }
-
-  /** Whether the last request was inline. Its bytes are then not RESP, so encode `argv` (multibulk.ts) for the log. */
-  get isInline(): boolean {
-    return this.#isInline;
-  }
-
-  /**
-   * After NEED_MORE: the minimum size of the request. It covers the whole current argument, so that a buffer needs to
-   * grow only once for it, and it is bounded by the limits.
-   */
-  get requiredBytes(): number {
-    return this.#requiredBytes;
-  }
-
-  /**
-   * The error reply if the gate refused the request that `decode` just returned, or else null. `argv` then holds the
-   * arguments received so far, and must not be run.
-   */
-  get refusalText(): string | null {
-    return this.#refusalText;
-  }
-
   /** Whether the rest of a refused request is still being skipped. */
   get isSkipping(): boolean {
     return this.#skippedArguments > 0;
@@ -160,7 +139,7 @@ export class Decoder {
     this.#remaining = -1;
     this.#bulkLength = -1;
     this.#scanned = 0;
-    this.#requiredBytes = 0;
+    this.requiredBytes = 0;
     const partial = this.#partial;
     if (partial !== null) {
       if (partial.starts.length > PARTIAL_ARGUMENTS_KEPT) this.#partial = null;
@@ -176,9 +155,9 @@ export class Decoder {
    * requests.
    */
   decode(buffer: Buffer, from: number, to: number, argv: Argv): number {
-    this.#refusalText = null;
+    this.refusalText = null;
     if (from >= to) {
-      this.#requiredBytes = 1;
+      this.requiredBytes = 1;
       return NEED_MORE;
     }
     if (this.#skippedArguments > 0) return this.#skip(buffer, from, to, argv);
@@ -191,14 +170,18 @@ export class Decoder {
     let remaining = this.#remaining;
     let bulkLength = this.#bulkLength;
     const resumed = remaining >= 0;
-    this.#isInline = false;
+    this.isInline = false;
 
     if (!resumed) {
       const count = this.#readLine(buffer, from, to, "mbulk");
       if (count === LINE_INCOMPLETE)
         return this.#suspend(from, { at: from, remaining, bulkLength });
       if (count === LINE_INVALID) return PROTOCOL_ERROR;
-      if (!this.#acceptCount(count)) return PROTOCOL_ERROR;
+      if (count > this.limits.multibulkMax)
+        return this.#fail("invalid multibulk length", PROTOCOL_ERROR);
+      if (!this.authenticated && count > this.limits.unauthenticatedMultibulkMax) {
+        return this.#fail("unauthenticated multibulk length", PROTOCOL_ERROR);
+      }
       remaining = count > 0 ? count : 0;
       at = this.#lineEnd;
     }
@@ -247,15 +230,15 @@ export class Decoder {
   // ---- refusing incomplete requests ----
 
   #needsGateCheck(): boolean {
-    const isLarge = this.#requiredBytes > this.limits.uncheckedBytesMax;
+    const isLarge = this.requiredBytes > this.limits.uncheckedBytesMax;
     return isLarge && this.gate !== null && !this.#isGateChecked;
   }
 
   /** Whether the unfinished request may be buffered. The gate is asked once, when the request becomes large. */
   #evaluate(argv: Argv, remaining: number): boolean {
-    this.#refusalText = this.gate!.evaluate(argv, argv.count + remaining);
+    this.refusalText = this.gate!.evaluate(argv, argv.count + remaining);
     this.#isGateChecked = true;
-    return this.#refusalText === null;
+    return this.refusalText === null;
   }
 
   /** Discards the received part of a refused request, and returns its end. */
@@ -291,7 +274,7 @@ export class Decoder {
       if (this.#skippedBytes === 0) this.#skippedArguments -= 1;
     }
     if (at > from) return at;
-    this.#requiredBytes = this.#scanned + 1;
+    this.requiredBytes = this.#scanned + 1;
     return NEED_MORE;
   }
 
@@ -302,7 +285,7 @@ export class Decoder {
     this.#position = state.at - from;
     this.#remaining = state.remaining;
     this.#bulkLength = state.bulkLength;
-    this.#requiredBytes =
+    this.requiredBytes =
       state.bulkLength >= 0
         ? this.#position + state.bulkLength + 2
         : this.#position + this.#scanned + 1;
@@ -317,27 +300,15 @@ export class Decoder {
     }
   }
 
-  #acceptCount(count: number): boolean {
-    if (count > this.limits.multibulkMax) {
-      return this.#fail("ERR Protocol error: invalid multibulk length");
-    }
-    if (!this.authenticated && count > this.limits.unauthenticatedMultibulkMax) {
-      return this.#fail("ERR Protocol error: unauthenticated multibulk length");
-    }
-    return true;
-  }
-
   /** The length of the argument whose `$n` line starts at `at`. */
   #readBulkLine(buffer: Buffer, at: number, to: number): number {
     const length = this.#readLine(buffer, at, to, "bulk");
     if (length === LINE_INCOMPLETE || length === LINE_INVALID) return length;
     if (length < 0 || length > this.limits.bulkBytesMax) {
-      this.#fail("ERR Protocol error: invalid bulk length");
-      return LINE_INVALID;
+      return this.#fail("invalid bulk length", LINE_INVALID);
     }
     if (!this.authenticated && length > this.limits.unauthenticatedBulkBytesMax) {
-      this.#fail("ERR Protocol error: unauthenticated bulk length");
-      return LINE_INVALID;
+      return this.#fail("unauthenticated bulk length", LINE_INVALID);
     }
     return length;
   }
@@ -366,8 +337,7 @@ export class Decoder {
     let at = start + this.#scanned;
     while (at < to && buffer[at] !== CARRIAGE_RETURN) at++;
     if (at - start > this.limits.inlineBytesMax) {
-      this.#fail(`ERR Protocol error: too big ${what} count string`);
-      return LINE_INVALID;
+      return this.#fail(`too big ${what} count string`, LINE_INVALID);
     }
     if (at + 1 >= to) {
       this.#scanned = at - start;
@@ -376,14 +346,12 @@ export class Decoder {
     this.#scanned = 0;
     if (what === "bulk" && buffer[start] !== DOLLAR) {
       const got = buffer.toString("latin1", start, start + 1);
-      this.#fail(`ERR Protocol error: expected '$', got '${got}'`);
-      return LINE_INVALID;
+      return this.#fail(`expected '$', got '${got}'`, LINE_INVALID);
     }
     const value = parseInteger(buffer, start + 1, at);
     if (value === LINE_INVALID) {
       const name = what === "mbulk" ? "multibulk" : "bulk";
-      this.#fail(`ERR Protocol error: invalid ${name} length`);
-      return LINE_INVALID;
+      return this.#fail(`invalid ${name} length`, LINE_INVALID);
     }
     this.#lineEnd = at + 2;
     return value;
@@ -393,28 +361,27 @@ export class Decoder {
     let at = from + this.#scanned;
     while (at < to && buffer[at] !== LINE_FEED) at++;
     if (at - from > this.limits.inlineBytesMax) {
-      this.#fail("ERR Protocol error: too big inline request");
-      return PROTOCOL_ERROR;
+      return this.#fail("too big inline request", PROTOCOL_ERROR);
     }
     if (at === to) {
       this.#scanned = at - from;
-      this.#requiredBytes = this.#scanned + 1;
+      this.requiredBytes = this.#scanned + 1;
       return NEED_MORE;
     }
     const end = at > from && buffer[at - 1] === CARRIAGE_RETURN ? at - 1 : at;
-    this.#isInline = true;
+    this.isInline = true;
     if (!splitInline(buffer, from, end, argv)) {
-      this.#fail("ERR Protocol error: unbalanced quotes in request");
-      return PROTOCOL_ERROR;
+      return this.#fail("unbalanced quotes in request", PROTOCOL_ERROR);
     }
     if (this.#scanned !== 0) this.reset();
     return at + 1;
   }
 
-  #fail(text: string): false {
+  /** Sets `errorText`, and returns `result`. */
+  #fail(reason: string, result: number): number {
     this.reset();
-    this.#errorText = text;
-    return false;
+    this.errorText = `ERR Protocol error: ${reason}`;
+    return result;
   }
 }
 

@@ -24,19 +24,11 @@ export function shortDecimal(value: number): string {
   if (value === 0) return Object.is(value, -0) ? "-0" : "0";
   if (isPlainFraction(value)) return String(value);
   const sign = value < 0 ? "-" : "";
-  const [mantissa = "", power = "0"] = Math.abs(value).toExponential().split("e");
-  const digits = mantissa.replace(".", "");
-  const exponent = Number(power);
+  const { digits, exponent } = split(Math.abs(value).toExponential());
   const zeros = exponent + 1 - digits.length;
-  if (zeros >= 0 && exponent < digits.length + ZEROS_MAX) {
-    return sign + digits + "0".repeat(zeros);
-  }
-  if (zeros < 0 && (-zeros <= PLACES_MAX || Math.abs(exponent) < SMALL_EXPONENT)) {
-    if (exponent < 0) return `${sign}0.${"0".repeat(-exponent - 1)}${digits}`;
-    return `${sign}${digits.slice(0, exponent + 1)}.${digits.slice(exponent + 1)}`;
-  }
-  const fraction = digits.length > 1 ? `.${digits.slice(1)}` : "";
-  return `${sign}${digits[0]}${fraction}e${exponent < 0 ? "-" : "+"}${Math.abs(exponent)}`;
+  const isPlain =
+    zeros >= 0 ? zeros <= ZEROS_MAX : -zeros <= PLACES_MAX || Math.abs(exponent) < SMALL_EXPONENT;
+  return sign + (isPlain ? positional(digits, exponent) : scientific(digits, exponent, 1));
 }
 
 const SIGNIFICANT_DIGITS = 17;
@@ -70,15 +62,20 @@ export function formatDouble(value: number): string {
   const sign = value < 0 ? "-" : "";
   const { digits, exponent } = roundDigits(Math.abs(value));
   const trimmed = digits.replace(/(?<!0)0+$/, "");
-  if (exponent < -4 || exponent >= SIGNIFICANT_DIGITS) {
-    const fraction = trimmed.length > 1 ? `.${trimmed.slice(1)}` : "";
-    const magnitude = String(Math.abs(exponent)).padStart(2, "0");
-    return `${sign}${trimmed[0]}${fraction}e${exponent < 0 ? "-" : "+"}${magnitude}`;
-  }
-  if (exponent < 0) return `${sign}0.${"0".repeat(-exponent - 1)}${trimmed}`;
-  const whole = digits.slice(0, exponent + 1);
-  const fraction = trimmed.slice(exponent + 1);
-  return fraction === "" ? sign + whole : `${sign}${whole}.${fraction}`;
+  const isPlain = exponent >= -4 && exponent < SIGNIFICANT_DIGITS;
+  return sign + (isPlain ? positional(trimmed, exponent) : scientific(trimmed, exponent, 2));
+}
+
+/** `exponent` is the power of ten of the first digit. */
+function positional(digits: string, exponent: number): string {
+  if (exponent < 0) return `0.${"0".repeat(-exponent - 1)}${digits}`;
+  if (digits.length <= exponent + 1) return digits.padEnd(exponent + 1, "0");
+  return `${digits.slice(0, exponent + 1)}.${digits.slice(exponent + 1)}`;
+}
+
+function scientific(digits: string, exponent: number, exponentDigitsMin: number): string {
+  const power = String(Math.abs(exponent)).padStart(exponentDigitsMin, "0");
+  return `${positional(digits, 0)}e${exponent < 0 ? "-" : "+"}${power}`;
 }
 
 /** The fewest digits that identify the number, as Redis prints scores and other doubles in replies. */

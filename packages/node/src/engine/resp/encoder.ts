@@ -7,8 +7,6 @@ import { formatScore } from "./double.ts";
 import { Chunk, CHUNK_BYTES_MIN, ChunkPool } from "./chunk-pool.ts";
 import type { Reply } from "./reply.ts";
 
-export { SilentReply } from "./reply.ts";
-
 const CARRIAGE_RETURN = 0x0d;
 const LINE_FEED = 0x0a;
 const SPACE = 0x20;
@@ -272,10 +270,7 @@ export class RespReply implements Reply {
 
   verbatim(format: string, text: string | Uint8Array): void {
     const bytes = typeof text === "string" ? Buffer.from(text) : text;
-    if (this.protocol === 2) {
-      this.bulk(bytes);
-      return;
-    }
+    if (this.protocol === 2) return this.bulk(bytes);
     this.#reserve(bytes.length + HEADER_BYTES_MAX + 6);
     this.#header(EQUALS, bytes.length + 4);
     this.#length += this.#buffer.write(`${format}:`, this.#length, 4, "latin1");

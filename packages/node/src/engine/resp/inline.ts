@@ -12,6 +12,7 @@ import type { Argv } from "./argv.ts";
 const DOUBLE_QUOTE = 0x22;
 const SINGLE_QUOTE = 0x27;
 const BACKSLASH = 0x5c;
+const ESCAPES: Readonly<Record<string, number>> = { n: 0x0a, r: 0x0d, t: 0x09, b: 0x08, a: 0x07 };
 
 /**
  * Fills `argv` with the words of `buffer[start, end)`. Without quotes they are ranges of `buffer`; otherwise they are
@@ -20,9 +21,8 @@ const BACKSLASH = 0x5c;
 export function splitInline(buffer: Buffer, start: number, end: number, argv: Argv): boolean {
   for (let at = start; at < end; at++) {
     const byte = buffer[at];
-    if (byte === DOUBLE_QUOTE || byte === SINGLE_QUOTE) {
-      return splitQuoted(buffer, { start, end }, argv);
-    }
+    if (byte === DOUBLE_QUOTE || byte === SINGLE_QUOTE)
+      return splitQuoted(buffer, start, end, argv);
   }
   argv.reset(buffer);
   let at = start;
@@ -35,20 +35,16 @@ export function splitInline(buffer: Buffer, start: number, end: number, argv: Ar
   }
 }
 
-function splitQuoted(
-  buffer: Buffer,
-  line: { readonly start: number; readonly end: number },
-  argv: Argv,
-): boolean {
+function splitQuoted(buffer: Buffer, start: number, end: number, argv: Argv): boolean {
   // Unescaping never makes a word longer.
-  const out = Buffer.allocUnsafe(line.end - line.start);
+  const out = Buffer.allocUnsafe(end - start);
   argv.reset(out);
-  const cursor = { at: line.start, length: 0 };
+  const cursor = { at: start, length: 0 };
   for (;;) {
-    while (cursor.at < line.end && isBlank(buffer[cursor.at])) cursor.at++;
-    if (cursor.at >= line.end) return true;
+    while (cursor.at < end && isBlank(buffer[cursor.at])) cursor.at++;
+    if (cursor.at >= end) return true;
     const first = cursor.length;
-    if (!readWord(buffer, line.end, out, cursor)) return false;
+    if (!readWord(buffer, end, out, cursor)) return false;
     argv.push(first, cursor.length);
   }
 }
@@ -62,85 +58,37 @@ interface Cursor {
 
 /** Unescapes the word at `cursor` into `out`. Returns false if its quotes are not balanced. */
 export function readWord(buffer: Buffer, end: number, out: Buffer, cursor: Cursor): boolean {
+  // The open quote, if any.
+  let quote: number | null = null;
   while (cursor.at < end) {
     const byte = buffer[cursor.at];
-    if (endsWord(byte)) return true;
+    if (quote === null && endsWord(byte)) return true;
     cursor.at++;
-    if (byte === DOUBLE_QUOTE || byte === SINGLE_QUOTE) {
-      const closed =
-        byte === DOUBLE_QUOTE
-          ? readDoubleQuoted(buffer, end, out, cursor)
-          : readSingleQuoted(buffer, end, out, cursor);
-      return closed && (cursor.at === end || isBlank(buffer[cursor.at]));
-    }
-    out[cursor.length++] = byte;
-  }
-  return true;
-}
-
-/** Consumes input through the closing quote. Returns false if there is none. */
-function readDoubleQuoted(buffer: Buffer, end: number, out: Buffer, cursor: Cursor): boolean {
-  while (cursor.at < end) {
-    const byte = buffer[cursor.at];
-    if (byte === DOUBLE_QUOTE) {
-      cursor.at++;
-      return true;
-    }
-    if (byte === BACKSLASH && cursor.at + 1 < end) {
+    if (byte === quote) return cursor.at === end || isBlank(buffer[cursor.at]);
+    if (quote === null && (byte === DOUBLE_QUOTE || byte === SINGLE_QUOTE)) quote = byte;
+    else if (
+      byte === BACKSLASH &&
+      cursor.at < end &&
+      (quote === DOUBLE_QUOTE || buffer[cursor.at] === quote)
+    ) {
       out[cursor.length++] = readEscape(buffer, end, cursor);
-    } else {
-      out[cursor.length++] = byte;
-      cursor.at++;
-    }
+    } else out[cursor.length++] = byte;
   }
-  return false;
+  return quote === null;
 }
 
-function readSingleQuoted(buffer: Buffer, end: number, out: Buffer, cursor: Cursor): boolean {
-  while (cursor.at < end) {
-    const byte = buffer[cursor.at];
-    if (byte === SINGLE_QUOTE) {
-      cursor.at++;
-      return true;
-    }
-    const isEscapedQuote = byte === BACKSLASH && buffer[cursor.at + 1] === SINGLE_QUOTE;
-    if (isEscapedQuote && cursor.at + 1 < end) {
-      out[cursor.length++] = SINGLE_QUOTE;
-      cursor.at += 2;
-    } else {
-      out[cursor.length++] = byte;
-      cursor.at++;
-    }
-  }
-  return false;
-}
-
-/** Consumes the escape at `cursor` and returns its byte. At least one byte must follow the backslash. */
+/** Consumes the one or three bytes after a backslash, and returns the byte that they stand for. */
 function readEscape(buffer: Buffer, end: number, cursor: Cursor): number {
-  const code = buffer[cursor.at + 1];
-  if (code === 0x78 && cursor.at + 3 < end) {
-    const high = hexValue(buffer[cursor.at + 2]);
-    const low = hexValue(buffer[cursor.at + 3]);
+  const code = buffer[cursor.at++];
+  if (code === 0x78 && cursor.at + 1 < end) {
+    const high = hexValue(buffer[cursor.at]);
+    const low = hexValue(buffer[cursor.at + 1]);
     if (high >= 0 && low >= 0) {
-      cursor.at += 4;
+      cursor.at += 2;
       return high * 16 + low;
     }
   }
-  cursor.at += 2;
-  switch (code) {
-    case 0x6e:
-      return 0x0a;
-    case 0x72:
-      return 0x0d;
-    case 0x74:
-      return 0x09;
-    case 0x62:
-      return 0x08;
-    case 0x61:
-      return 0x07;
-    default:
-      return code;
-  }
+  return ESCAPES[String.fromCharCode(code)] ?? code;
 }
 
 function hexValue(byte: number): number {

@@ -17,6 +17,15 @@ export function unsupported(what: string): SearchError {
   return new SearchError(`ERR ${what} is not supported`);
 }
 
+export function unknownArgument(word: string, where: string): SearchError {
+  return new SearchError(`ERR Unknown argument ${quoted(word)} for ${where}`);
+}
+
+/** Throws an error such as "an index can have at most 64 prefixes" if `count` exceeds the limit. */
+export function checkLimit(count: number, subject: string, limit: number, unit: string): void {
+  if (count > limit) throw new SearchError(`ERR ${subject} at most ${limit} ${unit}`);
+}
+
 const WHOLE_NUMBER = /^\d{1,15}$/;
 const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 const INFINITY = /^[+-]?inf(?:inity)?$/i;

@@ -2,7 +2,15 @@
  * Parses the arguments of FT.CREATE and FT.ALTER. The log and snapshots hold those arguments, so whatever a release has accepted must keep its
  * meaning, and accepting more needs a new feature level.
  */
-import { ArgumentReader, keywordOf, quoted, SearchError, unsupported } from "./argument-reader.ts";
+import {
+  ArgumentReader,
+  keywordOf,
+  quoted,
+  SearchError,
+  unsupported,
+  checkLimit,
+  unknownArgument,
+} from "./argument-reader.ts";
 import {
   LANGUAGES,
   type IndexDefinition,
@@ -72,8 +80,7 @@ export function wordBytes(words: readonly string[]): number {
 }
 
 export function checkDefinitionBytes(bytes: number): void {
-  if (bytes <= DEFINITION_BYTES_MAX) return;
-  throw new SearchError(`ERR an index definition can have at most ${DEFINITION_BYTES_MAX} bytes`);
+  checkLimit(bytes, "an index definition can have", DEFINITION_BYTES_MAX, "bytes");
 }
 
 function withFields(
@@ -84,9 +91,7 @@ function withFields(
   if (reader.isDone) throw new SearchError("ERR SCHEMA needs at least one field");
   const fields = new Map(index.fields.map((field) => [field.name, field]));
   while (!reader.isDone) {
-    if (fields.size === FIELDS_MAX) {
-      throw new SearchError(`ERR an index can have at most ${FIELDS_MAX} fields`);
-    }
+    checkLimit(fields.size + 1, "an index can have", FIELDS_MAX, "fields");
     const field = readField(reader, index.keyType, types);
     if (fields.has(field.name)) {
       throw new SearchError(`ERR Duplicate field in schema - ${quoted(field.name)}`);
@@ -118,12 +123,10 @@ function readIndexOptions(
     else if (option === "LANGUAGE") language = readLanguage(reader, isLegacy);
     else if (UNSUPPORTED_INDEX_OPTIONS.has(option)) throw unsupported(`FT.CREATE ${option}`);
     else if (INDEX_FLAGS.has(option)) flags.add(option);
-    else throw new SearchError(`ERR Unknown argument ${quoted(option)} for FT.CREATE`);
+    else throw unknownArgument(option, "FT.CREATE");
   }
   if (defaultScore > 1) throw new SearchError("ERR SCORE must be between 0 and 1");
-  if (prefixes.length > PREFIXES_MAX) {
-    throw new SearchError(`ERR an index can have at most ${PREFIXES_MAX} prefixes`);
-  }
+  checkLimit(prefixes.length, "an index can have", PREFIXES_MAX, "prefixes");
   return {
     keyType,
     prefixes: prefixes.length === 0 ? [""] : prefixes,
@@ -222,7 +225,7 @@ function readVectorOptions(
     } else if (TUNING[algorithm].has(option)) {
       const value = option === "EPSILON" ? reader.number(option) : reader.wholeNumber(option);
       tuning[option.toLowerCase()] = value;
-    } else throw new SearchError(`ERR Unknown argument ${quoted(option)} for ${algorithm}`);
+    } else throw unknownArgument(option, algorithm);
   }
   if (dataType === undefined || dimensions === undefined || metric === undefined) {
     throw new SearchError("ERR a VECTOR field needs TYPE, DIM and DISTANCE_METRIC");

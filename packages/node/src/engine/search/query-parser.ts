@@ -27,12 +27,12 @@ import {
   quoted,
   SearchError,
   unsupported,
+  checkLimit,
 } from "./argument-reader.ts";
 import type { IndexDefinition } from "./index-definition.ts";
-import type { NearestQuery, Proximity, Query, TextFields } from "./query.ts";
+import type { NearestQuery, Query, TextFields } from "./query.ts";
 import {
   FIELD_NAME,
-  QueryScanner,
   WORD,
   ALL,
   fieldNamed,
@@ -40,26 +40,14 @@ import {
   NEGATIVE_NUMBER,
   NOTHING,
   QueryTerms,
+  type QueryOptions,
 } from "./query-terms.ts";
-import { stopWordsOf, TYPOGRAPHIC } from "./terms.ts";
+import { TYPOGRAPHIC } from "./terms.ts";
 
 /** The most brackets, negations and field names around a clause. */
 export const QUERY_DEPTH_MAX = 256;
 /** Limits KNN, and the offset and count of LIMIT together. */
 export const RESULTS_MAX = 1_000_000;
-
-export interface QueryOptions {
-  readonly dialect: number;
-  /** The client did not name the dialect, so a query that is invalid in dialect 1 is parsed as dialect 2. */
-  readonly isDefaultDialect?: boolean;
-  readonly parameters: ReadonlyMap<string, string>;
-  /** INFIELDS. */
-  readonly fields?: TextFields;
-  /** NOSTOPWORDS. */
-  readonly keepsStopWords?: boolean;
-  /** SLOP and INORDER, which apply to every intersection. */
-  readonly proximity?: Proximity | undefined;
-}
 
 export interface ParsedQuery {
   readonly filter: Query;
@@ -107,12 +95,8 @@ export function parseQuery(
   throw new SearchError("ERR Syntax error: this query needs DIALECT 2");
 }
 
-class QueryParser {
-  readonly #scanner: QueryScanner;
-  readonly #terms: QueryTerms;
-  readonly #index: IndexDefinition;
+class QueryParser extends QueryTerms {
   readonly #options: QueryOptions;
-  readonly #isDialect1: boolean;
   readonly #distanceNames = new Set<string>();
   /** The fields that INFIELDS and every enclosing `@field:` have in common. */
   #scope: TextFields;
@@ -120,56 +104,51 @@ class QueryParser {
   #depth = 0;
 
   constructor(text: string, index: IndexDefinition, options: QueryOptions) {
-    const stopWords = options.keepsStopWords === true ? new Set<string>() : stopWordsOf(index);
-    this.#isDialect1 = options.dialect === 1 && text.trim() !== "*";
-    this.#scanner = new QueryScanner(text, options.parameters);
-    this.#terms = new QueryTerms(this.#scanner, index, stopWords, this.#isDialect1);
-    this.#index = index;
+    super(text, index, options);
     this.#options = options;
     this.#scope = options.fields ?? null;
   }
 
   parse(): ParsedQuery {
-    const scanner = this.#scanner;
     const filter = this.#next() === "" ? null : this.#expression();
-    const nearest = scanner.accept("=>") ? this.#nearest() : null;
-    if (scanner.peek() !== "") throw scanner.error("expected the end of the query");
+    const nearest = this.accept("=>") ? this.#nearest() : null;
+    if (this.peek() !== "") throw this.error("expected the end of the query");
     return {
       filter: filter ?? (nearest === null ? NOTHING : ALL),
       nearest,
       distanceNames: [...this.#distanceNames],
-      termCount: this.#terms.count,
-      bytes: scanner.bytes,
+      termCount: this.count,
+      bytes: this.bytes,
     };
   }
 
   /** Returns the first character after the separators. */
   #next(): string {
-    this.#scanner.match(this.#isDialect1 ? SEPARATORS_1 : SEPARATORS_2);
-    return this.#scanner.peek();
+    this.match(this.isDialect1 ? SEPARATORS_1 : SEPARATORS_2);
+    return this.peek();
   }
 
   /** Like `#next`, but a minus sign that starts a number counts as a digit. */
   #nextOperator(): string {
     const next = this.#next();
-    return next === "-" && this.#scanner.sees(NEGATIVE_NUMBER) ? "0" : next;
+    return next === "-" && this.sees(NEGATIVE_NUMBER) ? "0" : next;
   }
 
   #expression(): Query | null {
-    return this.#isDialect1 ? this.#intersection("") : this.#union();
+    return this.isDialect1 ? this.#intersection("") : this.#union();
   }
 
   #union(): Query | null {
     const operands: (Query | null)[] = [];
-    do operands.push(this.#isDialect1 ? this.#clause() : this.#intersection(""));
-    while (this.#next() === "|" && this.#scanner.accept("|"));
+    do operands.push(this.isDialect1 ? this.#clause() : this.#intersection(""));
+    while (this.#next() === "|" && this.accept("|"));
     return this.#combined("or", operands);
   }
 
   /** `ends` holds further characters before which the intersection ends. */
   #intersection(ends: string): Query | null {
     const operands: (Query | null)[] = [];
-    do operands.push(this.#isDialect1 ? this.#union() : this.#clause());
+    do operands.push(this.isDialect1 ? this.#union() : this.#clause());
     while (!`|)=${ends}`.includes(this.#nextOperator()));
     return this.#combined("and", operands);
   }
@@ -182,15 +161,13 @@ class QueryParser {
   }
 
   #clause(): Query | null {
-    if (++this.#depth > QUERY_DEPTH_MAX) {
-      throw new SearchError(`ERR a query can be nested at most ${QUERY_DEPTH_MAX} levels deep`);
-    }
+    checkLimit(++this.#depth, "a query can be nested", QUERY_DEPTH_MAX, "levels deep");
     const operator = this.#nextOperator();
     let query: Query | null;
     if (operator === "-" || operator === "~") {
-      this.#scanner.at++;
+      this.at++;
       const ends = operator === "-" ? '-~"' : "~";
-      const operand = this.#isDialect1 ? this.#intersection(ends) : this.#clause();
+      const operand = this.isDialect1 ? this.#intersection(ends) : this.#clause();
       query = operand && { kind: operator === "-" ? "not" : "optional", operand };
     } else query = this.#withAttributes(this.#primary());
     this.#depth--;
@@ -198,35 +175,33 @@ class QueryParser {
   }
 
   #primary(): Query | null {
-    const scanner = this.#scanner;
     const first = this.#next();
-    if (scanner.accept("(")) {
+    if (this.accept("(")) {
       const inner = this.#expression();
-      scanner.expect(")");
+      this.expect(")");
       return inner;
     }
-    const isMissing = scanner.match(IS_MISSING) !== null;
+    const isMissing = this.match(IS_MISSING) !== null;
     if (!isMissing && first !== "@") return this.#text();
-    if (this.#isInField && !this.#isDialect1) {
-      throw scanner.error("a field cannot be named inside another field");
+    if (this.#isInField && !this.isDialect1) {
+      throw this.error("a field cannot be named inside another field");
     }
-    scanner.expect("@");
+    this.expect("@");
     const field = this.#field();
     return isMissing ? this.#missing(field) : this.#fieldClause(field);
   }
 
   /** In dialect 1, adjacent words form one clause. A stop word ends that clause unless two words precede it. */
   #text(): Query | null {
-    const scanner = this.#scanner;
-    const fields = this.#index.options.includes("NOFIELDS") ? null : this.#scope;
-    const isList = this.#isDialect1 && this.#seesPlainWord();
-    const words = [this.#terms.text(fields)];
+    const fields = this.index.options.includes("NOFIELDS") ? null : this.#scope;
+    const isList = this.isDialect1 && this.#seesPlainWord();
+    const words = [this.text(fields)];
     if (!isList || words[0] === null) return words[0];
     while (this.#seesPlainWord()) {
-      const start = scanner.at;
-      const word = this.#terms.text(fields);
+      const start = this.at;
+      const word = this.text(fields);
       if (word === null && words.length === 1) {
-        scanner.at = start;
+        this.at = start;
         break;
       }
       words.push(word);
@@ -235,52 +210,49 @@ class QueryParser {
   }
 
   #seesPlainWord(): boolean {
-    const scanner = this.#scanner;
     this.#next();
-    const start = scanner.at;
-    const isWord = (scanner.match(NEGATIVE_NUMBER) ?? scanner.match(WORD)) !== null;
-    const isPlain = isWord && !scanner.acceptAdjacent("*");
-    scanner.at = start;
+    const start = this.at;
+    const isWord = (this.match(NEGATIVE_NUMBER) ?? this.match(WORD)) !== null;
+    const isPlain = isWord && !this.acceptAdjacent("*");
+    this.at = start;
     return isPlain;
   }
 
   #missing(field: number): Query {
-    this.#terms.requireDialect2();
-    const { indexesMissing, name } = this.#index.fields[field];
+    this.requireDialect2();
+    const { indexesMissing, name } = this.index.fields[field];
     if (!indexesMissing) {
       throw new SearchError(`ERR ismissing needs INDEXMISSING on the field ${quoted(name)}`);
     }
-    this.#scanner.expect(")");
-    return this.#terms.counted({ kind: "missing", field });
+    this.expect(")");
+    return this.counted({ kind: "missing", field });
   }
 
   #fieldClause(field: number): Query | null {
-    const scanner = this.#scanner;
-    const terms = this.#terms;
-    scanner.peek();
-    const comparison = scanner.match(COMPARISON);
-    if (comparison !== null) return terms.comparison(field, comparison);
+    this.peek();
+    const comparison = this.match(COMPARISON);
+    if (comparison !== null) return this.comparison(field, comparison);
     const fields = new Set([field]);
-    while (scanner.accept("|")) fields.add(this.#field());
-    scanner.expect(":");
-    if (fields.size === 1 && scanner.accept("{")) {
-      const tags = terms.tags(field);
+    while (this.accept("|")) fields.add(this.#field());
+    this.expect(":");
+    if (fields.size === 1 && this.accept("{")) {
+      const tags = this.tags(field);
       // In dialect 1, Redis expects a further tag after this bar.
-      if (scanner.peek() === "|") terms.requireDialect2();
+      if (this.peek() === "|") this.requireDialect2();
       return tags;
     }
-    if (fields.size === 1 && scanner.match(TAG_SETS) !== null) return this.#tagSets(field);
-    if (fields.size === 1 && scanner.accept("[")) {
-      scanner.peek();
-      const range = scanner.match(VECTOR_RANGE) ? this.#vectorRange(field) : terms.range(field);
-      scanner.expect("]");
-      return terms.counted(range);
+    if (fields.size === 1 && this.match(TAG_SETS) !== null) return this.#tagSets(field);
+    if (fields.size === 1 && this.accept("[")) {
+      this.peek();
+      const range = this.match(VECTOR_RANGE) ? this.#vectorRange(field) : this.range(field);
+      this.expect("]");
+      return this.counted(range);
     }
-    for (const position of fields) fieldOfType(this.#index, position, "TEXT");
+    for (const position of fields) fieldOfType(this.index, position, "TEXT");
     const [outer, wasInField] = [this.#scope, this.#isInField];
     this.#scope = outer?.filter((position) => fields.has(position)) ?? [...fields];
     this.#isInField = true;
-    const query = this.#isDialect1 ? this.#union() : this.#clause();
+    const query = this.isDialect1 ? this.#union() : this.#clause();
     [this.#scope, this.#isInField] = [outer, wasInField];
     return query;
   }
@@ -289,42 +261,40 @@ class QueryParser {
   #tagSets(field: number): Query | null {
     const operands: Query[] = [];
     do {
-      this.#scanner.expect("{");
-      operands.push(this.#terms.tags(field));
-    } while (this.#scanner.accept("|"));
-    this.#scanner.expect(")");
+      this.expect("{");
+      operands.push(this.tags(field));
+    } while (this.accept("|"));
+    this.expect(")");
     return this.#combined("or", operands);
   }
 
   #field(): number {
-    return fieldNamed(this.#index, this.#scanner.word("the name of a field", FIELD_NAME));
+    return fieldNamed(this.index, this.word("the name of a field", FIELD_NAME));
   }
 
   #vectorRange(field: number): Query {
-    const radius = this.#scanner.number();
+    const radius = this.number();
     if (radius < 0) throw new SearchError("ERR the radius of VECTOR_RANGE must not be negative");
-    return { kind: "vectorRange", radius, ...this.#terms.vector(field) };
+    return { kind: "vectorRange", radius, ...this.vector(field) };
   }
 
   #nearest(): NearestQuery {
-    const scanner = this.#scanner;
-    scanner.expect("[");
-    if (keywordOf(scanner.word("KNN")) !== "KNN") throw scanner.error("expected KNN");
-    const count = wholeNumberOf(scanner.value("the count of KNN"), "the count of KNN");
-    if (count > RESULTS_MAX)
-      throw new SearchError(`ERR KNN can find at most ${RESULTS_MAX} results`);
-    scanner.expect("@");
-    const query = this.#terms.vector(this.#field());
+    this.expect("[");
+    if (keywordOf(this.word("KNN")) !== "KNN") throw this.error("expected KNN");
+    const count = wholeNumberOf(this.value("the count of KNN"), "the count of KNN");
+    checkLimit(count, "KNN can find", RESULTS_MAX, "results");
+    this.expect("@");
+    const query = this.vector(this.#field());
     const attributes = new Map<string, string>();
-    while (!scanner.accept("]")) {
-      const name = keywordOf(scanner.word("']'"));
-      attributes.set(name === "AS" ? "YIELD_DISTANCE_AS" : name, scanner.value("a value"));
+    while (!this.accept("]")) {
+      const name = keywordOf(this.word("']'"));
+      attributes.set(name === "AS" ? "YIELD_DISTANCE_AS" : name, this.value("a value"));
     }
     this.#readAttributes(attributes);
     const explored = wholeNumberOf(attributes.get("EF_RUNTIME") ?? "0", "EF_RUNTIME");
     attributes.delete("EF_RUNTIME");
     if (!attributes.has("YIELD_DISTANCE_AS")) {
-      attributes.set("YIELD_DISTANCE_AS", `__${this.#index.fields[query.field].name}_score`);
+      attributes.set("YIELD_DISTANCE_AS", `__${this.index.fields[query.field].name}_score`);
     }
     return { ...query, count, explored, distanceName: this.#distanceName(attributes) };
   }
@@ -356,18 +326,17 @@ class QueryParser {
 
   /** Adds the attributes that follow, by their uppercase names. It does not consume the arrow of KNN. */
   #readAttributes(attributes: Map<string, string>): void {
-    const scanner = this.#scanner;
-    const start = scanner.at;
-    if (!scanner.accept("=>") || !scanner.accept("{")) {
-      scanner.at = start;
+    const start = this.at;
+    if (!this.accept("=>") || !this.accept("{")) {
+      this.at = start;
       return;
     }
-    while (!scanner.accept("}")) {
-      scanner.expect("$");
-      const name = keywordOf(scanner.word("the name of an attribute"));
-      scanner.expect(":");
-      attributes.set(name, scanner.value("a value"));
-      scanner.accept(";");
+    while (!this.accept("}")) {
+      this.expect("$");
+      const name = keywordOf(this.word("the name of an attribute"));
+      this.expect(":");
+      attributes.set(name, this.value("a value"));
+      this.accept(";");
     }
   }
 
@@ -379,7 +348,7 @@ class QueryParser {
     }
     const name = attributes.get("YIELD_DISTANCE_AS");
     if (name === undefined) return null;
-    if (this.#index.fields.some((field) => field.name === name) || this.#distanceNames.has(name)) {
+    if (this.index.fields.some((field) => field.name === name) || this.#distanceNames.has(name)) {
       throw new SearchError(`ERR ${quoted(name)} already names a field or another distance`);
     }
     this.#distanceNames.add(name);

@@ -3,10 +3,18 @@
  * query; methods return null for it.
  */
 import { Buffer } from "node:buffer";
-import { keywordOf, numberOf, quoted, SearchError } from "./argument-reader.ts";
+import { keywordOf, numberOf, quoted, SearchError, checkLimit } from "./argument-reader.ts";
 import type { IndexDefinition, IndexField, TagField, VectorField } from "./index-definition.ts";
-import type { Query, TermMatch, TextFields, VectorQuery, Vector } from "./query.ts";
-import { foldCase, foldTag, normalTag, vectorOfBlob, wordsOf, TYPOGRAPHIC } from "./terms.ts";
+import type { Query, TermMatch, TextFields, VectorQuery, Vector, Proximity } from "./query.ts";
+import {
+  foldCase,
+  foldTag,
+  normalTag,
+  vectorOfBlob,
+  wordsOf,
+  TYPOGRAPHIC,
+  stopWordsOf,
+} from "./terms.ts";
 
 export function parameterIn(parameters: ReadonlyMap<string, string>, name: string): string {
   const value = parameters.get(name);
@@ -150,9 +158,11 @@ export class QueryScanner {
 
   #count(text: string): void {
     this.bytes += text.length;
-    if (this.bytes <= QUERY_BYTES_MAX) return;
-    throw new SearchError(
-      `ERR a query can have at most ${QUERY_BYTES_MAX} bytes, including the parameters that it uses`,
+    checkLimit(
+      this.bytes,
+      "a query can have",
+      QUERY_BYTES_MAX,
+      "bytes, including the parameters that it uses",
     );
   }
 }
@@ -177,28 +187,35 @@ const METERS_PER_UNIT = new Map([
 ]);
 const LATITUDE_MAX = 85.05112878;
 
-export class QueryTerms {
+export interface QueryOptions {
+  readonly dialect: number;
+  /** The client did not name the dialect, so a query that is invalid in dialect 1 is parsed as dialect 2. */
+  readonly isDefaultDialect?: boolean;
+  readonly parameters: ReadonlyMap<string, string>;
+  /** INFIELDS. */
+  readonly fields?: TextFields;
+  /** NOSTOPWORDS. */
+  readonly keepsStopWords?: boolean;
+  /** SLOP and INORDER, which apply to every intersection. */
+  readonly proximity?: Proximity | undefined;
+}
+
+export class QueryTerms extends QueryScanner {
   /** The amount counted against `QUERY_TERMS_MAX`. */
   count = 0;
-  readonly #scanner: QueryScanner;
-  readonly #index: IndexDefinition;
+  readonly index: IndexDefinition;
   readonly #stopWords: ReadonlySet<string>;
-  readonly #isDialect1: boolean;
+  readonly isDialect1: boolean;
 
-  constructor(
-    scanner: QueryScanner,
-    index: IndexDefinition,
-    stopWords: ReadonlySet<string>,
-    isDialect1: boolean,
-  ) {
-    this.#scanner = scanner;
-    this.#index = index;
-    this.#stopWords = stopWords;
-    this.#isDialect1 = isDialect1;
+  constructor(text: string, index: IndexDefinition, options: QueryOptions) {
+    super(text, options.parameters);
+    this.index = index;
+    this.#stopWords = options.keepsStopWords === true ? new Set() : stopWordsOf(index);
+    this.isDialect1 = options.dialect === 1 && text.trim() !== "*";
   }
 
   requireDialect2(): void {
-    if (this.#isDialect1) throw this.#scanner.error("this is not valid in dialect 1");
+    if (this.isDialect1) throw this.error("this is not valid in dialect 1");
   }
 
   counted(query: Query): Query {
@@ -208,64 +225,62 @@ export class QueryTerms {
 
   /** Reads a word, a pattern, a phrase or `*`. */
   text(fields: TextFields): Query | null {
-    const scanner = this.#scanner;
-    if (scanner.acceptAdjacent("%")) return this.#fuzzy(fields);
-    const pattern = this.#isDialect1 ? null : this.#wildcardPattern();
+    if (this.acceptAdjacent("%")) return this.#fuzzy(fields);
+    const pattern = this.isDialect1 ? null : this.#wildcardPattern();
     if (pattern !== null) return this.#word(fields, foldCase(pattern), "wildcard");
-    const isOpenAtStart = scanner.acceptAdjacent("*");
-    if (isOpenAtStart && !scanner.sees(STARTS_TERM)) {
+    const isOpenAtStart = this.acceptAdjacent("*");
+    if (isOpenAtStart && !this.sees(STARTS_TERM)) {
       this.requireDialect2();
       return this.counted(ALL);
     }
-    const parameter = scanner.textParameter();
-    const phrase = parameter === null ? scanner.string() : null;
-    const text = parameter ?? phrase ?? scanner.match(NEGATIVE_NUMBER) ?? scanner.match(WORD);
-    if (text === null) throw scanner.error("expected a word, a field or a bracket");
-    const match = matchOf(isOpenAtStart, scanner.acceptAdjacent("*"));
+    const parameter = this.textParameter();
+    const phrase = parameter === null ? this.string() : null;
+    const text = parameter ?? phrase ?? this.match(NEGATIVE_NUMBER) ?? this.match(WORD);
+    if (text === null) throw this.error("expected a word, a field or a bracket");
+    const match = matchOf(isOpenAtStart, this.acceptAdjacent("*"));
     if (phrase === "" || (phrase !== null && match !== "exact")) this.requireDialect2();
     if (match === "exact" && phrase) return this.#phrase(fields, phrase);
     if (match === "exact" && parameter === null && this.#stopWords.has(foldCase(text))) return null;
     const term = foldCase(parameter ?? unescaped(text));
-    if (term === "") this.#requireEmptyIndexed(fields ?? this.#index.fields.keys(), match);
+    if (term === "") this.#requireEmptyIndexed(fields ?? this.index.fields.keys(), match);
     return this.#word(fields, term, match, match === "exact");
   }
 
   /** Reads the tags after `{`. */
   tags(field: number): Query {
-    const definition = fieldOfType(this.#index, field, "TAG");
+    const definition = fieldOfType(this.index, field, "TAG");
     const operands = [this.#tag(field, definition)];
-    while (this.#scanner.accept("|")) operands.push(this.#tag(field, definition));
-    this.#scanner.expect("}");
+    while (this.accept("|")) operands.push(this.#tag(field, definition));
+    this.expect("}");
     return operands.length === 1 ? operands[0] : { kind: "or", operands };
   }
 
   /** Reads a numeric range, or the circle of a GEO field, after `[`. */
   range(field: number): Query {
-    const scanner = this.#scanner;
-    if (this.#index.fields[field].type === "GEO") {
+    if (this.index.fields[field].type === "GEO") {
       const [longitude, latitude, radius] = [0, 1, 2].map(() => {
-        const number = scanner.number();
-        scanner.accept(",");
+        const number = this.number();
+        this.accept(",");
         return number;
       });
-      return circleOf(field, longitude, latitude, radius, scanner.value("a unit"));
+      return circleOf(field, longitude, latitude, radius, this.value("a unit"));
     }
-    fieldOfType(this.#index, field, "NUMERIC");
-    const excludesMin = scanner.accept("(");
-    const min = scanner.number();
-    if (!excludesMin && scanner.peek() === "]") {
+    fieldOfType(this.index, field, "NUMERIC");
+    const excludesMin = this.accept("(");
+    const min = this.number();
+    if (!excludesMin && this.peek() === "]") {
       this.requireDialect2();
       return rangeOf(field, min, min);
     }
-    scanner.accept(",");
-    const excludesMax = scanner.accept("(");
-    return rangeOf(field, min, scanner.number(), excludesMin, excludesMax);
+    this.accept(",");
+    const excludesMax = this.accept("(");
+    return rangeOf(field, min, this.number(), excludesMin, excludesMax);
   }
 
   comparison(field: number, operator: string): Query {
     this.requireDialect2();
-    fieldOfType(this.#index, field, "NUMERIC");
-    const number = this.#scanner.number();
+    fieldOfType(this.index, field, "NUMERIC");
+    const number = this.number();
     const min = operator.startsWith("<") ? -Infinity : number;
     const max = operator.startsWith(">") ? Infinity : number;
     const range = this.counted(rangeOf(field, min, max, operator === ">", operator === "<"));
@@ -273,10 +288,10 @@ export class QueryTerms {
   }
 
   vector(field: number): VectorQuery {
-    const definition = fieldOfType(this.#index, field, "VECTOR");
-    this.#scanner.peek();
-    const blob = this.#scanner.parameter();
-    if (blob === null) throw this.#scanner.error("expected a parameter that holds the vector");
+    const definition = fieldOfType(this.index, field, "VECTOR");
+    this.peek();
+    const blob = this.parameter();
+    if (blob === null) throw this.error("expected a parameter that holds the vector");
     return { field, vector: queryVector(blob, definition), distanceName: null };
   }
 
@@ -294,43 +309,41 @@ export class QueryTerms {
 
   /** The first percent sign is already read. */
   #fuzzy(fields: TextFields): Query {
-    const scanner = this.#scanner;
-    const distance = scanner.accept("%") ? (scanner.accept("%") ? 3 : 2) : 1;
-    scanner.peek();
-    const term = scanner.textParameter() ?? unescaped(scanner.match(WORD) ?? "");
-    if (term === "") throw scanner.error("expected a word between one to three percent signs");
-    for (let left = distance; left > 0; left--) scanner.expect("%");
+    const distance = this.accept("%") ? (this.accept("%") ? 3 : 2) : 1;
+    this.peek();
+    const term = this.textParameter() ?? unescaped(this.match(WORD) ?? "");
+    if (term === "") throw this.error("expected a word between one to three percent signs");
+    for (let left = distance; left > 0; left--) this.expect("%");
     return this.#word(fields, foldCase(term), distance);
   }
 
   /** Returns the pattern of `w'...'` with its escapes, or null if none is next. */
   #wildcardPattern(): string | null {
-    if (this.#scanner.match(WILDCARD_PATTERN) === null) return null;
-    const pattern = this.#scanner.string()!;
-    return /^\$\w+$/.test(pattern) ? this.#scanner.parameterNamed(pattern.slice(1)) : pattern;
+    if (this.match(WILDCARD_PATTERN) === null) return null;
+    const pattern = this.string()!;
+    return /^\$\w+$/.test(pattern) ? this.parameterNamed(pattern.slice(1)) : pattern;
   }
 
   #requireEmptyIndexed(fields: Iterable<number>, match: TermMatch): void {
-    if (match !== "exact") throw this.#scanner.error("a wildcard needs at least one character");
+    if (match !== "exact") throw this.error("a wildcard needs at least one character");
     for (const position of fields) {
-      const field = this.#index.fields[position];
+      const field = this.index.fields[position];
       if ("indexesEmpty" in field && field.indexesEmpty) return;
     }
     throw new SearchError("ERR Use `INDEXEMPTY` in field creation to search for the empty string");
   }
 
   #tag(field: number, definition: TagField): Query {
-    const scanner = this.#scanner;
-    const isOpenAtStart = scanner.accept("*");
+    const isOpenAtStart = this.accept("*");
     const pattern = isOpenAtStart ? null : this.#wildcardPattern();
     if (pattern !== null) {
       this.requireDialect2();
       const term = foldTag(pattern, definition);
       return this.counted({ kind: "tag", field, term, match: "wildcard" });
     }
-    if (scanner.sees(/"|''/y)) this.requireDialect2();
-    const text = scanner.textParameter() ?? unescaped(scanner.string() ?? this.#bareTag());
-    const match = matchOf(isOpenAtStart, scanner.acceptAdjacent("*"));
+    if (this.sees(/"|''/y)) this.requireDialect2();
+    const text = this.textParameter() ?? unescaped(this.string() ?? this.#bareTag());
+    const match = matchOf(isOpenAtStart, this.acceptAdjacent("*"));
     // A space next to a wildcard is inside the tag, so it must not be trimmed.
     const term = match === "exact" ? normalTag(text, definition) : foldTag(text, definition);
     if (term === "") this.#requireEmptyIndexed([field], match);
@@ -339,13 +352,12 @@ export class QueryTerms {
 
   /** Returns the tag with its escapes, and with one space for each run of whitespace inside it. */
   #bareTag(): string {
-    const scanner = this.#scanner;
     const pieces: string[] = [];
-    for (let piece = scanner.match(TAG_PIECE); piece !== null; piece = scanner.match(TAG_PIECE)) {
+    for (let piece = this.match(TAG_PIECE); piece !== null; piece = this.match(TAG_PIECE)) {
       pieces.push(piece);
-      scanner.peek();
+      this.peek();
     }
-    if (pieces.length === 0) throw scanner.error("expected a tag");
+    if (pieces.length === 0) throw this.error("expected a tag");
     const tag = pieces.join(" ");
     if (OPERATOR.test(tag.replaceAll(/\\[^]/g, ""))) this.requireDialect2();
     return tag;

@@ -1,5 +1,13 @@
 /** Parses the arguments of FT.SEARCH that follow the index name. */
-import { ArgumentReader, numberOf, quoted, SearchError, unsupported } from "./argument-reader.ts";
+import {
+  ArgumentReader,
+  numberOf,
+  quoted,
+  SearchError,
+  unsupported,
+  checkLimit,
+  unknownArgument,
+} from "./argument-reader.ts";
 import { LANGUAGES, type IndexDefinition } from "./index-definition.ts";
 import {
   SCORERS,
@@ -209,13 +217,9 @@ export function parseSearch(
       offset = reader.wholeNumber("the offset of LIMIT");
       limit = reader.wholeNumber("the count of LIMIT");
     } else if (UNSUPPORTED_OPTIONS.has(option)) throw unsupported(`FT.SEARCH ${option}`);
-    else if (!options.read(option, reader)) {
-      throw new SearchError(`ERR Unknown argument ${quoted(option)} for FT.SEARCH`);
-    }
+    else if (!options.read(option, reader)) throw unknownArgument(option, "FT.SEARCH");
   }
-  if (offset + limit > RESULTS_MAX) {
-    throw new SearchError(`ERR LIMIT can reach at most ${RESULTS_MAX} results`);
-  }
+  checkLimit(offset + limit, "LIMIT can reach", RESULTS_MAX, "results");
   const { request, query } = options.parse("ft.search", text, true);
   const order = sort && { by: sortKey(sort.name, index, query), isDescending: sort.isDescending };
   const hasScores = flags.has("WITHSCORES");
@@ -239,9 +243,7 @@ function readReturned(words: readonly string[]): ReadonlyMap<string, string> {
   while (!reader.isDone) {
     const source = reader.text("RETURN");
     returned.set(reader.accept("AS") ? reader.text("AS") : source, source);
-    if (returned.size > RETURNED_FIELDS_MAX) {
-      throw new SearchError(`ERR RETURN can name at most ${RETURNED_FIELDS_MAX} fields`);
-    }
+    checkLimit(returned.size, "RETURN can name", RETURNED_FIELDS_MAX, "fields");
   }
   return returned;
 }

@@ -103,7 +103,7 @@ export class LayeredGraph {
   /** The search in which each vector was last visited. */
   readonly #seen: Uint32Array;
   #searches = 0;
-  #size = 0;
+  size = 0;
   #entry = 0;
   #top = -1;
   /** The last vector added to each layer. */
@@ -116,13 +116,9 @@ export class LayeredGraph {
     this.links = new LayeredLinks(distances.count, 2 * wanted);
   }
 
-  get size(): number {
-    return this.#size;
-  }
-
   /** Links the next vector. */
   add(): void {
-    const vector = this.#size++;
+    const vector = this.size++;
     const top = topLayerOf(vector);
     let near = this.#entry;
     for (let layer = this.#top; layer > top; layer--) near = this.#near(vector, near, layer, 1);

@@ -26,12 +26,7 @@ export class LeastHeap {
   /** Removes the minimum, which is at `keys[0]` and `items[0]`. */
   shift(): void {
     this.size--;
-    this.#sink(this.keys[this.size], this.items[this.size]);
-  }
-
-  /** Replaces the minimum. */
-  replace(key: number, item: number): void {
-    this.#sink(key, item);
+    this.replace(this.keys[this.size], this.items[this.size]);
   }
 
   /** Sorts in place by descending key, which destroys the heap order. */
@@ -47,7 +42,8 @@ export class LeastHeap {
     this.size = size;
   }
 
-  #sink(key: number, item: number): void {
+  /** Replaces the minimum. */
+  replace(key: number, item: number): void {
     const { keys, items, size } = this;
     let place = 0;
     for (let child = 1; child < size; child = 2 * place + 1) {

@@ -8,7 +8,7 @@ import { DEFAULT_REPLICA_LIMITS } from "../../../src/cluster/replica/options.ts"
 import { Proposals } from "../../../src/cluster/replica/writes/proposals.ts";
 import type { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
 import type { PeerPayload } from "../../../src/cluster/replica/transport.ts";
-import { SilentReply } from "../../../src/engine/resp/encoder.ts";
+import { SilentReply } from "../../../src/engine/resp/reply.ts";
 import type { Replica } from "../../../src/cluster/replica/replica.ts";
 
 const SELF = "00112233-4455-4677-8899-aabbccddeeff";

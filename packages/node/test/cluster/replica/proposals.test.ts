@@ -1,15 +1,17 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { BatchReader, uuidBytes } from "../../../src/engine/state-machine/batch.ts";
 import { POOLED_BYTES_MIN } from "../../../src/engine/state-machine/entry-pool.ts";
-import { DEFAULT_REPLICA_LIMITS } from "../../../src/cluster/replica/options.ts";
+import {
+  DEFAULT_REPLICA_LIMITS,
+  type ProposalLimits,
+} from "../../../src/cluster/replica/options.ts";
 import {
   Proposals,
   SHARE_BYTES_MIN,
   type OwnBatch,
 } from "../../../src/cluster/replica/writes/proposals.ts";
-import type { ProposalLimits } from "../../../src/cluster/replica/options.ts";
 import type { WriteClient } from "../../../src/engine/state-machine/write-client.ts";
-import { SilentReply } from "../../../src/engine/resp/encoder.ts";
+import { SilentReply } from "../../../src/engine/resp/reply.ts";
 
 const NODE = uuidBytes("00112233-4455-4677-8899-aabbccddeeff");
 

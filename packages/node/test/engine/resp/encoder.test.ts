@@ -3,8 +3,8 @@ import { describe, expect, test } from "vitest";
 import { CHUNK_BYTES_MIN, ChunkPool } from "../../../src/engine/resp/chunk-pool.ts";
 import { formatScore } from "../../../src/engine/resp/double.ts";
 import { encodeReply } from "../../../src/engine/resp/encoded-reply.ts";
-import { RespReply, SilentReply } from "../../../src/engine/resp/encoder.ts";
-import type { Reply } from "../../../src/engine/resp/reply.ts";
+import { RespReply } from "../../../src/engine/resp/encoder.ts";
+import { SilentReply, type Reply } from "../../../src/engine/resp/reply.ts";
 
 function written(protocol: 2 | 3, write: (reply: RespReply) => void): string {
   const reply = new RespReply();

@@ -1,5 +1,5 @@
 import type { Interpreter } from "../machine/interpreter.ts";
-import { textOf, toNumber } from "../machine/native-call.ts";
+import { textOf, toNumber } from "../machine/conversion.ts";
 import { isTrue } from "../machine/metamethods.ts";
 import { compile } from "../source/parser.ts";
 import { flatCopy } from "../values/collection.ts";
@@ -39,9 +39,7 @@ export function protectedCalls(machine: Interpreter): Readonly<Record<string, Na
     xpcall: (call) => {
       call.any(2);
       const handler = call.get(2);
-      const handle = (value: LuaValue): readonly LuaValue[] => [
-        handleError(machine, handler, value),
-      ];
+      const handle = (value: LuaValue) => [handleError(machine, handler, value)];
       return guarded(machine, () => call.call(call.get(1), []), handle);
     },
   };
@@ -90,15 +88,7 @@ const STEPS_PER_CHARACTER = 8;
 const COMPILE_WORK = 128;
 /** The compiler leaves garbage of about twice the size of the chunk. A collection refunds it. */
 const COMPILER_PEAK_FACTOR = 3;
-const COLLECT_OPTIONS: ReadonlySet<string> = new Set([
-  "stop",
-  "restart",
-  "collect",
-  "count",
-  "step",
-  "setpause",
-  "setstepmul",
-]);
+const COLLECT_OPTIONS = new Set("stop restart collect count step setpause setstepmul".split(" "));
 
 /** The global functions, except `pcall` and `xpcall`. */
 export function baseFunctions(machine: Interpreter): Readonly<Record<string, NativeFunction>> {
@@ -106,8 +96,6 @@ export function baseFunctions(machine: Interpreter): Readonly<Record<string, Nat
   const nextElement = nativeFunction(nextArrayElement);
   machine.next = next;
   machine.nextElement = nextElement;
-
-  const metafield = (value: LuaValue, name: string): LuaValue => machine.metamethod(value, name);
 
   return {
     assert: (call) => {
@@ -130,7 +118,7 @@ export function baseFunctions(machine: Interpreter): Readonly<Record<string, Nat
     gcinfo: () => Math.floor(usedKilobytes()),
     getmetatable: (call) => {
       const value = call.any(1);
-      return metafield(value, "__metatable") ?? machine.metatableOf(value) ?? undefined;
+      return machine.metamethod(value, "__metatable") ?? machine.metatableOf(value) ?? undefined;
     },
     ipairs: (call) => [nextElement, call.table(1), 0],
     load: (call) => {
@@ -175,7 +163,7 @@ export function baseFunctions(machine: Interpreter): Readonly<Record<string, Nat
       if (call.count < 2 || (metatable === null && given !== undefined)) {
         call.failArgument(2, "nil or table expected");
       }
-      if (metafield(table, "__metatable") !== undefined) {
+      if (machine.metamethod(table, "__metatable") !== undefined) {
         call.fail("cannot change a protected metatable");
       }
       if (table.isReadonly) machine.runError("Attempt to modify a readonly table");
@@ -192,7 +180,7 @@ export function baseFunctions(machine: Interpreter): Readonly<Record<string, Nat
     },
     tostring: (call) => {
       const value = call.any(1);
-      const handler = metafield(value, "__tostring");
+      const handler = machine.metamethod(value, "__tostring");
       if (typeof value !== "string") spendUnderBudget(4, ENTRY_BYTES);
       return handler === undefined ? describe(value) : call.callOne(handler, value, undefined);
     },
@@ -229,21 +217,11 @@ function nextArrayElement(call: LuaCall): readonly LuaValue[] {
 
 /** The result of `tostring` for a value without `__tostring`. */
 export function describe(value: LuaValue): string {
-  switch (typeof value) {
-    case "undefined":
-      return "nil";
-    case "boolean":
-      return String(value);
-    case "number":
-      return textOf(value);
-    case "string":
-      return value;
-    default: {
-      if (value === NULL_POINTER) return "userdata: (nil)";
-      const address = ADDRESS_BASE + value.identity * ADDRESS_STEP;
-      return `${value.typeName}: 0x${address.toString(16)}`;
-    }
-  }
+  if (typeof value === "string") return value;
+  if (typeof value === "number") return textOf(value);
+  if (typeof value !== "object") return String(value ?? "nil");
+  if (value === NULL_POINTER) return "userdata: (nil)";
+  return `${value.typeName}: 0x${(ADDRESS_BASE + value.identity * ADDRESS_STEP).toString(16)}`;
 }
 
 /** Derived from the meter, which unlike the heap is the same on every node. */

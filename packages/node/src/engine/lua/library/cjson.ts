@@ -5,9 +5,19 @@ import { JsonDecoder, encodeJson, DEFAULT_JSON_SETTINGS, type JsonSettings } fro
 
 const MAX_INT = 2 ** 31 - 1;
 
+/** Returns the new value of a setting, or the current one if the argument is nil. */
+type Read<Value> = (call: LuaCall, current: Value) => Value;
+
 /** `cjson`, version 2.1.0. Settings belong to one table; `cjson.new()` creates another. */
 export function cjsonTable(settings: JsonSettings): LuaTable {
   const { knowsArrayMetatable } = settings;
+  /** A function that returns one setting, after changing it if it gets an argument. */
+  const setting =
+    <Name extends keyof JsonSettings>(name: Name, read: Read<JsonSettings[Name]>) =>
+    (call: LuaCall) => {
+      limitArguments(call, 1);
+      return (settings[name] = read(call, settings[name]));
+    };
   const functions: Readonly<Record<string, NativeFunction>> = {
     encode: (call) => {
       expectOne(call);
@@ -21,40 +31,18 @@ export function cjsonTable(settings: JsonSettings): LuaTable {
       }
       return new JsonDecoder(call, settings, text).decode();
     },
-    ...(knowsArrayMetatable && {
-      decode_array_with_array_mt: (call: LuaCall) => {
-        limitArguments(call, 1);
-        settings.marksArrays = flag(call, settings.marksArrays);
-        return settings.marksArrays;
-      },
-    }),
+    ...(knowsArrayMetatable && { decode_array_with_array_mt: setting("marksArrays", flag) }),
     encode_sparse_array: (call) => {
       limitArguments(call, 3);
       settings.convertsSparse = flag(call, settings.convertsSparse);
-      settings.sparseRatio = integer(call, 2, settings.sparseRatio, 0, MAX_INT);
-      settings.sparseSafe = integer(call, 3, settings.sparseSafe, 0, MAX_INT);
+      settings.sparseRatio = integer(0, MAX_INT, 2)(call, settings.sparseRatio);
+      settings.sparseSafe = integer(0, MAX_INT, 3)(call, settings.sparseSafe);
       return [settings.convertsSparse, settings.sparseRatio, settings.sparseSafe];
     },
-    encode_max_depth: (call) => {
-      limitArguments(call, 1);
-      settings.encodeDepthMax = integer(call, 1, settings.encodeDepthMax, 1, MAX_INT);
-      return settings.encodeDepthMax;
-    },
-    decode_max_depth: (call) => {
-      limitArguments(call, 1);
-      settings.decodeDepthMax = integer(call, 1, settings.decodeDepthMax, 1, MAX_INT);
-      return settings.decodeDepthMax;
-    },
-    encode_number_precision: (call) => {
-      limitArguments(call, 1);
-      settings.numberPrecision = integer(call, 1, settings.numberPrecision, 1, 14);
-      return settings.numberPrecision;
-    },
-    encode_keep_buffer: (call) => {
-      limitArguments(call, 1);
-      settings.keepsBuffer = flag(call, settings.keepsBuffer);
-      return settings.keepsBuffer;
-    },
+    encode_max_depth: setting("encodeDepthMax", integer(1, MAX_INT)),
+    decode_max_depth: setting("decodeDepthMax", integer(1, MAX_INT)),
+    encode_number_precision: setting("numberPrecision", integer(1, 14)),
+    encode_keep_buffer: setting("keepsBuffer", flag),
     encode_invalid_numbers: (call) => {
       limitArguments(call, 1);
       const value = call.get(1);
@@ -64,11 +52,7 @@ export function cjsonTable(settings: JsonSettings): LuaTable {
       const { encodeInvalidNumbers } = settings;
       return encodeInvalidNumbers === "null" ? "null" : encodeInvalidNumbers === "on";
     },
-    decode_invalid_numbers: (call) => {
-      limitArguments(call, 1);
-      settings.decodesInvalidNumbers = flag(call, settings.decodesInvalidNumbers);
-      return settings.decodesInvalidNumbers;
-    },
+    decode_invalid_numbers: setting("decodesInvalidNumbers", flag),
     new: () => cjsonTable({ ...DEFAULT_JSON_SETTINGS, knowsArrayMetatable }),
   };
   const table = new LuaTable();
@@ -97,17 +81,10 @@ function option<Name extends string>(call: LuaCall, names: readonly Name[]): Nam
   const given = call.string(1);
   return names.find((name) => name === given) ?? call.failArgument(1, `invalid option '${given}'`);
 }
-function integer(
-  call: LuaCall,
-  index: number,
-  current: number,
-  least: number,
-  most: number,
-): number {
-  if (call.get(index) === undefined) return current;
-  const value = call.int32(index);
-  if (value < least || value > most) {
-    call.failArgument(1, `expected integer between ${least} and ${most}`);
-  }
-  return value;
+function integer(least: number, most: number, index = 1): Read<number> {
+  return (call, current) => {
+    const value = call.optionalInt32(index, current);
+    if (value >= least && value <= most) return value;
+    return call.failArgument(1, `expected integer between ${least} and ${most}`);
+  };
 }

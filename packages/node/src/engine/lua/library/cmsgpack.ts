@@ -50,35 +50,16 @@ export class MessageReader {
   }
 
   #readLong(kind: number): LuaValue {
-    switch (kind) {
-      case 0xc0:
-        return this.#skip(1, undefined);
-      case 0xc2:
-      case 0xc3:
-        return this.#skip(1, kind === 0xc3);
-      case 0xca:
-        this.#need(5);
-        return this.#skip(5, readFloat(this.#text, this.at + 1));
-      case 0xcb:
-        this.#need(9);
-        return this.#skip(9, readDouble(this.#text, this.at + 1));
-      case 0xcc:
-      case 0xcd:
-      case 0xce:
-      case 0xcf:
-        return this.#integer(1 << (kind - 0xcc), kind === 0xcf);
-      case 0xd0:
-      case 0xd1:
-      case 0xd2:
-      case 0xd3:
-        return this.#integer(1 << (kind - 0xd0), true);
-      case 0xd9:
-      case 0xda:
-      case 0xdb:
-        return this.#string(0, this.#integer(1 << (kind - 0xd9), false));
-      default:
-        return this.#call.fail("Bad data format in input.");
+    if (kind === 0xc0) return this.#skip(1, undefined);
+    if (kind === 0xc2 || kind === 0xc3) return this.#skip(1, kind === 0xc3);
+    if (kind === 0xca || kind === 0xcb) {
+      const size = kind === 0xca ? 5 : 9;
+      this.#need(size);
+      return this.#skip(size, (kind === 0xca ? readFloat : readDouble)(this.#text, this.at + 1));
     }
+    if (kind >= 0xcc && kind <= 0xd3) return this.#integer(1 << (kind & 3), kind >= 0xcf);
+    if (kind >= 0xd9) return this.#string(0, this.#integer(1 << (kind - 0xd9), false));
+    return this.#call.fail("Bad data format in input.");
   }
 
   #need(count: number): void {

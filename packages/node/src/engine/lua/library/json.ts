@@ -22,38 +22,26 @@ import { NULL_POINTER, typeNameOf, type LuaValue } from "../values/value.ts";
 import { StringBuilder } from "./byte-strings.ts";
 
 /** The settings behind `cjson.encode_...` and `cjson.decode_...`. */
-export interface JsonSettings {
-  convertsSparse: boolean;
-  sparseRatio: number;
-  sparseSafe: number;
-  encodeDepthMax: number;
-  decodeDepthMax: number;
-  encodeInvalidNumbers: "off" | "on" | "null";
-  decodesInvalidNumbers: boolean;
-  numberPrecision: number;
-  keepsBuffer: boolean;
-  /** Decoded arrays get a metatable with `ARRAY_FIELD`, so that an empty one is encoded as an array again. */
-  marksArrays: boolean;
-  /** False for scripts of earlier releases, which have neither that setting nor the meaning of the field. */
-  readonly knowsArrayMetatable: boolean;
-}
+export type JsonSettings = typeof DEFAULT_JSON_SETTINGS;
 
 export const ARRAY_FIELD = "__is_cjson_array";
 
 /** A hard nesting limit regardless of the settings, because encoder and decoder are recursive. */
 export const JSON_DEPTH_MAX = 1000;
 
-export const DEFAULT_JSON_SETTINGS: Readonly<JsonSettings> = {
+export const DEFAULT_JSON_SETTINGS = {
   convertsSparse: false,
   sparseRatio: 2,
   sparseSafe: 10,
   encodeDepthMax: 1000,
   decodeDepthMax: 1000,
-  encodeInvalidNumbers: "off",
+  encodeInvalidNumbers: "off" as "off" | "on" | "null",
   decodesInvalidNumbers: true,
   numberPrecision: 14,
   keepsBuffer: true,
+  /** Decoded arrays get a metatable with `ARRAY_FIELD`, so that an empty one is encoded as an array again. */
   marksArrays: false,
+  /** False for scripts of earlier releases, which have neither that setting nor the meaning of the field. */
   knowsArrayMetatable: true,
 };
 
@@ -96,25 +84,24 @@ const DEFAULT_PRECISION = 14;
 
 /** Tables whose keys are all positive integers become arrays. Others become objects, in the order of `pairs`. */
 export function encodeJson(call: LuaCall, settings: JsonSettings, value: LuaValue): string {
-  const json = new StringBuilder();
-  new JsonEncoder(call, settings, json).encode(value, 0);
-  spendString(json.length);
-  return json.finish();
+  const encoder = new JsonEncoder(call, settings);
+  encoder.encode(value, 0);
+  spendString(encoder.json.length);
+  return encoder.json.finish();
 }
 
 class JsonEncoder {
   readonly #call: LuaCall;
   readonly #settings: JsonSettings;
-  readonly #json: StringBuilder;
+  readonly json = new StringBuilder();
 
-  constructor(call: LuaCall, settings: JsonSettings, json: StringBuilder) {
+  constructor(call: LuaCall, settings: JsonSettings) {
     this.#call = call;
     this.#settings = settings;
-    this.#json = json;
   }
 
   encode(value: LuaValue, depth: number): void {
-    const json = this.#json;
+    const { json } = this;
     spendSteps(1);
     spendPieces(2);
     if (typeof value === "string") return quote(json, value);
@@ -151,8 +138,8 @@ class JsonEncoder {
   }
 
   #key(key: LuaValue): void {
-    if (typeof key === "string") quote(this.#json, key);
-    else if (typeof key === "number") this.#json.text(`"${this.#number(key)}"`);
+    if (typeof key === "string") quote(this.json, key);
+    else if (typeof key === "number") this.json.text(`"${this.#number(key)}"`);
     else this.#refuse(key, "table key must be a number or string");
   }
 
@@ -219,18 +206,11 @@ function quote(json: StringBuilder, text: string): void {
 const MINUS = 0x2d;
 const POINT = 0x2e;
 const STRING_STOPS = new CharacterFinder(/["\\\0]/);
+const SYMBOL_NAMES = ["T_OBJ_BEGIN", "T_OBJ_END", "T_ARR_BEGIN", "T_ARR_END", "T_COMMA", "T_COLON"];
 /** The tokens of one character, by its code, with their names in error messages. */
 const SYMBOLS: readonly (string | undefined)[] = Array.from(
   { length: 128 },
-  (_, code) =>
-    ({
-      "{": "T_OBJ_BEGIN",
-      "}": "T_OBJ_END",
-      "[": "T_ARR_BEGIN",
-      "]": "T_ARR_END",
-      ",": "T_COMMA",
-      ":": "T_COLON",
-    })[String.fromCharCode(code)],
+  (_, code) => SYMBOL_NAMES["{}[],:".indexOf(String.fromCharCode(code))],
 );
 const ESCAPES: Readonly<Record<string, string>> = {
   '"': '"',
@@ -416,17 +396,13 @@ export class JsonDecoder {
     for (;;) {
       this.#at = STRING_STOPS.find(text, start);
       const code = codeAt(this.#text, this.#at);
-      if (code === 0) {
-        this.#fail("unexpected end of string");
-        return;
-      }
+      if (code === 0) return this.#fail("unexpected end of string");
       if (code === QUOTE) break;
       value += text.slice(start, this.#at);
       const escaped = text[this.#at + 1] ?? "\0";
       const piece = escaped === "u" ? this.#unicodeEscape() : ESCAPES[escaped];
       if (piece === undefined) {
-        this.#fail(escaped === "u" ? "invalid unicode escape code" : "invalid escape code");
-        return;
+        return this.#fail(escaped === "u" ? "invalid unicode escape code" : "invalid escape code");
       }
       spendPieces(2);
       value += piece;

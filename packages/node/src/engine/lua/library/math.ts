@@ -63,7 +63,7 @@ export function mathFunctions(random: ScriptRandom): Readonly<Record<string, Nat
     frexp: (call) => splitFraction(call.number(1)),
     ldexp: (call) => {
       const exponent = call.int32(2);
-      return scale(call.number(1), exponent);
+      return elementary.timesPowerOfTwo(call.number(1), exponent);
     },
     log10: slow(elementary.log10),
     log: slow(elementary.log),
@@ -120,18 +120,6 @@ function splitFraction(value: number): readonly LuaValue[] {
   const { mantissa, exponent } = splitDouble(value);
   const bits = (mantissa < 0n ? -mantissa : mantissa).toString(2).length;
   return [Number(mantissa) / 2 ** bits, exponent + bits];
-}
-
-function scale(value: number, exponent: number): number {
-  let result = value;
-  // Beyond this exponent, every result is 0 or infinite.
-  let left = Math.max(-2200, Math.min(2200, exponent));
-  while (left !== 0) {
-    const step = Math.max(-1000, Math.min(1000, left));
-    result *= 2 ** step;
-    left -= step;
-  }
-  return result;
 }
 
 function pick(call: LuaCall, random: ScriptRandom): number {

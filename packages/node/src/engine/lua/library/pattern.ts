@@ -1,16 +1,9 @@
 import {
-  classesOf,
   codeAt,
   isDigit,
   untilZero,
-  CONTROL,
-  DIGIT,
-  HEXADECIMAL,
-  LETTER,
-  LOWER,
-  PUNCTUATION,
-  SPACE,
-  UPPER,
+  CLASSES_BY_CODE,
+  isInClass,
 } from "../values/character-classes.ts";
 import type { LuaCall } from "../values/function.ts";
 import { CAPTURES_MAX, PATTERN_DEPTH_MAX } from "../values/limits.ts";
@@ -34,29 +27,10 @@ const DOLLAR = 36;
 const UNFINISHED = -1;
 const POSITION = -2;
 
-/** Character classes by lower-case letter. `%z`, the zero byte, is handled separately. */
-const CLASSES: Readonly<Record<string, number>> = {
-  a: LETTER,
-  c: CONTROL,
-  d: DIGIT,
-  l: LOWER,
-  p: PUNCTUATION,
-  s: SPACE,
-  u: UPPER,
-  w: LETTER | DIGIT,
-  x: HEXADECIMAL,
-};
-/** The same by character code, for both cases. */
-const CLASSES_BY_CODE = Uint8Array.from(
-  { length: 256 },
-  (_, code) => CLASSES[String.fromCharCode(code).toLowerCase()] ?? 0,
-);
 /** The first characters that do not stand for themselves. An empty pattern begins with the zero byte. */
 const IS_SPECIAL = Uint8Array.from({ length: 256 }, (_, code) =>
   Number("\0%()[^$".includes(String.fromCharCode(code))),
 );
-const CASE_BIT = 32;
-const SMALL_Z = 122;
 
 /**
  * Matches a Lua 5.1 pattern against one text. As in Lua, a pattern ends at its first zero byte.
@@ -310,12 +284,4 @@ function requiredItemEnd(pattern: string): number {
   const end = isClass ? 2 : 1;
   const suffix = codeAt(pattern, end);
   return suffix === STAR || suffix === MINUS || suffix === QUESTION ? 0 : end;
-}
-
-/** An upper-case letter negates its class. Any other character matches itself. */
-function isInClass(code: number, letter: number): boolean {
-  const isSmall = (letter & CASE_BIT) !== 0;
-  const classes = CLASSES_BY_CODE[letter];
-  if (classes > 0) return ((classesOf[code] & classes) !== 0) === isSmall;
-  return (letter | CASE_BIT) === SMALL_Z ? (code === 0) === isSmall : letter === code;
 }

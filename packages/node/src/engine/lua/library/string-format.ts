@@ -1,4 +1,4 @@
-import { toInteger } from "../machine/native-call.ts";
+import { toInteger, INTEGER_LIMIT } from "../machine/conversion.ts";
 import { formatExponential, formatFixed, formatGeneral } from "../numbers/number-text.ts";
 import { codeAt, isDigit, untilZero } from "../values/character-classes.ts";
 import type { LuaCall } from "../values/function.ts";
@@ -21,7 +21,6 @@ const DIGIT_0 = 48;
 const DIGITS_MAX = 2;
 /** Like Lua, `%s` without a precision copies strings of this length unformatted. */
 const LONG_STRING = 100;
-const INTEGER_LIMIT = 2 ** 63;
 
 interface Directive {
   readonly flags: string;

@@ -26,14 +26,6 @@ import { PatternMatcher } from "./pattern.ts";
 const SPECIAL = new CharacterFinder(/[$^*+?.([%-]/);
 const QUICK_WORD_BYTES = 64;
 
-/** The functions of `string` that take a pattern. */
-export const searchFunctions: Readonly<Record<string, NativeFunction>> = {
-  find: (call) => find(call, true),
-  gmatch: (call) => iterate(call),
-  gsub: (call) => replace(call),
-  match: (call) => find(call, false),
-};
-
 function find(call: LuaCall, wantsPlace: boolean): LuaValue | readonly LuaValue[] {
   const text = call.string(1);
   const pattern = call.string(2);
@@ -176,7 +168,7 @@ const OTHER_BYTES = /[\u0080-\u00FF]/;
 
 /** In the order of Lua's registration list. */
 export const stringFunctions: Readonly<Record<string, NativeFunction>> = {
-  byte: (call) => bytes(call),
+  byte: bytes,
   char: (call) => {
     let result = "";
     for (let index = 1; index <= call.count; index++) {
@@ -192,14 +184,14 @@ export const stringFunctions: Readonly<Record<string, NativeFunction>> = {
     call.function(1);
     return call.fail("unable to dump given function");
   },
-  find: searchFunctions["find"],
-  format: (call) => format(call),
-  gfind: searchFunctions["gmatch"],
-  gmatch: searchFunctions["gmatch"],
-  gsub: searchFunctions["gsub"],
+  find: (call) => find(call, true),
+  format,
+  gfind: iterate,
+  gmatch: iterate,
+  gsub: replace,
   len: (call) => call.string(1).length,
   lower: (call) => changeCase(call, (text) => text.toLowerCase()),
-  match: searchFunctions["match"],
+  match: (call) => find(call, false),
   rep: (call) => {
     const text = call.string(1);
     const count = Math.max(call.int32(2), 0);

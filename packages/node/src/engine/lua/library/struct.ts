@@ -1,4 +1,4 @@
-import { toInteger } from "../machine/native-call.ts";
+import { toInteger } from "../machine/conversion.ts";
 import { codeAt, isDigit, untilZero } from "../values/character-classes.ts";
 import { type LuaCall, type NativeFunction } from "../values/function.ts";
 import { STACK_VALUES_MAX } from "../values/limits.ts";
@@ -73,26 +73,15 @@ class StructFormat {
 
   /** Handles options without a value: byte order, alignment and spaces. */
   control(): void {
-    switch (this.option) {
-      case " ":
-        return;
-      case ">":
-        this.isBigEndian = true;
-        return;
-      case "<":
-        this.isBigEndian = false;
-        return;
-      case "!": {
-        const alignment = this.#number(ALIGNMENT);
-        if (alignment <= 0 || (alignment & (alignment - 1)) !== 0) {
-          this.#call.fail(`alignment ${alignment} is not a power of 2`);
-        }
-        this.#alignment = alignment;
-        return;
+    const { option } = this;
+    if (option === ">" || option === "<") this.isBigEndian = option === ">";
+    else if (option === "!") {
+      const alignment = this.#number(ALIGNMENT);
+      if (alignment <= 0 || (alignment & (alignment - 1)) !== 0) {
+        this.#call.fail(`alignment ${alignment} is not a power of 2`);
       }
-      default:
-        this.#call.failArgument(1, `invalid format option '${this.option}'`);
-    }
+      this.#alignment = alignment;
+    } else if (option !== " ") this.#call.failArgument(1, `invalid format option '${option}'`);
   }
 
   /** Converts between big-endian and the selected byte order. */
@@ -142,18 +131,15 @@ function pack(call: LuaCall): string {
     if (format.padding > 0) packed += "\0".repeat(format.padding);
     const { option, size } = format;
     if (format.isInteger) {
-      argument++;
-      expect(call, argument, "number");
+      expect(call, ++argument, "number");
       packed += format.ordered(integerBytes(toBits(call.number(argument)), size));
     } else if (option === "x") packed += "\0";
     else if (option === "f" || option === "d") {
-      argument++;
-      expect(call, argument, "number");
+      expect(call, ++argument, "number");
       const value = call.number(argument);
       packed += format.ordered(option === "f" ? floatBytes(value) : doubleBytes(value));
     } else if (option === "c" || option === "s") {
-      argument++;
-      expect(call, argument, "string");
+      expect(call, ++argument, "string");
       const text = call.string(argument);
       const length = size === 0 ? text.length : size;
       // The C library increments the argument index before this check.

@@ -10,13 +10,6 @@ const BAD_ORDER = "invalid order function for sorting";
  * `table.sort`: Lua's median-of-three quicksort, step for step, so that equal elements and inconsistent comparators
  * give the same result as in Redis.
  */
-export function sortTable(call: LuaCall): void {
-  const table = call.table(1);
-  const size = table.length;
-  if (call.get(2) !== undefined) call.function(2);
-  new TableSort(call, table, call.get(2)).sort(size);
-}
-
 class TableSort {
   readonly #call: LuaCall;
   readonly #table: LuaTable;
@@ -172,7 +165,10 @@ export const tableFunctions: Readonly<Record<string, NativeFunction>> = {
     return call.fail("'setn' is obsolete");
   },
   sort: (call) => {
-    sortTable(call);
+    const table = call.table(1);
+    const size = table.length;
+    if (call.get(2) !== undefined) call.function(2);
+    new TableSort(call, table, call.get(2)).sort(size);
     return NOTHING;
   },
 };

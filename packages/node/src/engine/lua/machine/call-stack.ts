@@ -1,11 +1,11 @@
 import { shortChunkName } from "../source/lexer.ts";
 import { Op } from "../source/opcodes.ts";
 import { LuaError, meter, spendSteps, spendText, spendWork } from "../values/meter.ts";
-import { LuaFunction, NOTHING } from "../values/function.ts";
+import { LuaFunction, NOTHING, type LuaCall } from "../values/function.ts";
 import { FRAMES_MAX, NESTED_CALLS_MAX, NESTED_GENERATIONS_MAX } from "../values/limits.ts";
 import { LuaTable } from "../values/table.ts";
 import { typeNameOf, type LuaValue } from "../values/value.ts";
-import { NativeCall, type CallHost } from "./native-call.ts";
+import { INTEGER_LIMIT, textOf, toInteger, toNumber } from "./conversion.ts";
 import { nameOfRegister } from "./operand-names.ts";
 import { LuaThread, type Frame } from "./thread.ts";
 
@@ -18,7 +18,7 @@ const CAUGHT_ERROR_STEPS = 200;
 export const YIELDED = -1;
 
 /** Function calls, and errors with their source positions. */
-export abstract class CallStack implements CallHost {
+export abstract class CallStack {
   thread: LuaThread = new LuaThread();
   /** The depth of calls made by library functions and metamethods, each of which uses JavaScript's stack. */
   nestedCalls = 0;
@@ -225,6 +225,7 @@ export abstract class CallStack implements CallHost {
     this.raise((isCompiled && thread.depth > 0 ? this.place(0) : "") + message);
   }
 
+  /** Raises a message with the position of the library function's caller. */
   fail(message: string): never {
     this.raise(this.place(1) + message);
   }
@@ -242,6 +243,7 @@ export abstract class CallStack implements CallHost {
     throw error;
   }
 
+  /** The message uses the name by which the function was called. */
   failArgument(index: number, reason: string): never {
     const name = this.#calledName();
     if (name?.kind !== "method") {
@@ -347,4 +349,109 @@ function argumentTable(values: readonly LuaValue[]): LuaTable {
   for (const [index, value] of values.entries()) table.set(index + 1, value);
   table.set("n", values.length);
   return table;
+}
+
+/** A view of the arguments on the stack. One object is reused for all calls at the same nesting depth. */
+class NativeCall implements LuaCall {
+  stack: readonly LuaValue[] = [];
+  first = 0;
+  count = 0;
+  readonly #host: CallStack;
+
+  constructor(host: CallStack) {
+    this.#host = host;
+  }
+
+  get(index: number): LuaValue {
+    return index <= this.count ? this.stack[this.first + index - 1] : undefined;
+  }
+
+  values(from = 1): LuaValue[] {
+    return this.stack.slice(this.first + from - 1, this.first + this.count);
+  }
+
+  any(index: number): LuaValue {
+    if (index > this.count) this.failArgument(index, "value expected");
+    return this.stack[this.first + index - 1];
+  }
+
+  string(index: number): string {
+    const value = this.get(index);
+    if (typeof value === "string") return value;
+    return typeof value === "number" ? textOf(value) : this.#wrongType(index, "string");
+  }
+
+  optionalString(index: number, otherwise: string): string {
+    return this.get(index) === undefined ? otherwise : this.string(index);
+  }
+
+  number(index: number): number {
+    const value = this.get(index);
+    if (typeof value === "number") return value;
+    return toNumber(value) ?? this.#wrongType(index, "number");
+  }
+
+  integer(index: number): number {
+    return toInteger(this.number(index));
+  }
+
+  optionalInteger(index: number, otherwise: number): number {
+    return this.get(index) === undefined ? otherwise : this.integer(index);
+  }
+
+  int32(index: number): number {
+    const value = this.number(index);
+    return Math.abs(value) < INTEGER_LIMIT ? value | 0 : 0;
+  }
+
+  optionalInt32(index: number, otherwise: number): number {
+    return this.get(index) === undefined ? otherwise : this.int32(index);
+  }
+
+  table(index: number): LuaTable {
+    const value = this.get(index);
+    return value instanceof LuaTable ? value : this.#wrongType(index, "table");
+  }
+
+  function(index: number): LuaFunction {
+    const value = this.get(index);
+    return value instanceof LuaFunction ? value : this.#wrongType(index, "function");
+  }
+
+  fail(message: string): never {
+    this.#host.fail(message);
+  }
+
+  raise(value: LuaValue): never {
+    this.#host.raise(value);
+  }
+
+  failArgument(index: number, reason: string): never {
+    this.#host.failArgument(index, reason);
+  }
+
+  call(callee: LuaValue, values: readonly LuaValue[]): readonly LuaValue[] {
+    return this.#host.callWith(callee, values);
+  }
+
+  callOne(callee: LuaValue, first: LuaValue, second: LuaValue): LuaValue {
+    return this.#host.callOne(callee, first, second);
+  }
+
+  index(object: LuaValue, key: LuaValue): LuaValue {
+    return this.#host.index(object, key);
+  }
+
+  lessThan(left: LuaValue, right: LuaValue): boolean {
+    return this.#host.lessThan(left, right);
+  }
+
+  rawSet(table: LuaTable, key: LuaValue, value: LuaValue): void {
+    this.#host.rawSet(table, key, value);
+  }
+
+  #wrongType(index: number, expected: string): never {
+    const found = index > this.count ? "no value" : typeNameOf(this.get(index));
+    this.failArgument(index, `${expected} expected, got ${found}`);
+  }
 }

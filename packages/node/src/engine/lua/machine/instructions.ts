@@ -3,12 +3,9 @@ import type { LuaFunction } from "../values/function.ts";
 import { LuaTable } from "../values/table.ts";
 import type { LuaValue } from "../values/value.ts";
 import { NO_PLACE } from "./call-stack.ts";
-import { toNumber } from "./native-call.ts";
+import { toNumber } from "./conversion.ts";
 import { Metamethods } from "./metamethods.ts";
 import type { Frame } from "./thread.ts";
-
-/** In the order of the opcodes from ADD, and again from ADDK. */
-const EVENTS = ["__add", "__sub", "__mul", "__div", "__mod", "__pow"] as const;
 
 /** The instructions that allocate, and the cases of the others that need coercion or metamethods. */
 export abstract class Instructions extends Metamethods {
@@ -74,7 +71,7 @@ export abstract class Instructions extends Metamethods {
       case 26: // POWK
         break;
       case 27: // UNM
-        stack[at] = this.arithmetic("__unm", stack[base + b], stack[base + b], b, b);
+        stack[at] = this.arithmetic(Op.UNM, stack[base + b], stack[base + b], b, b);
         return pc + 1;
       case 29: // LEN
         stack[at] = this.lengthOf(stack[base + b], b);
@@ -109,8 +106,8 @@ export abstract class Instructions extends Metamethods {
     const left = stack[base + b];
     const right = isConstant ? constants[c] : stack[base + c];
     if (op >= Op.EQ) return this.#compare(op, left, right) === (a === 1) ? code[pc + 1] : pc + 2;
-    const event = EVENTS[(op - Op.ADD) % EVENTS.length];
-    stack[at] = this.arithmetic(event, left, right, b, isConstant ? NO_PLACE : c);
+    const plainOp = isConstant ? op - (Op.ADDK - Op.ADD) : op;
+    stack[at] = this.arithmetic(plainOp, left, right, b, isConstant ? NO_PLACE : c);
     return pc + 1;
   }
 

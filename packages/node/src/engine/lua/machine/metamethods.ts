@@ -5,7 +5,8 @@ import { FREE_HASH_BYTES, hashString } from "../values/table-layout.ts";
 import { LuaTable } from "../values/table.ts";
 import { typeNameOf, type LuaValue } from "../values/value.ts";
 import { CallStack, NO_PLACE } from "./call-stack.ts";
-import { textOf, toNumber } from "./native-call.ts";
+import { textOf, toNumber } from "./conversion.ts";
+import { calculate, Op } from "../source/opcodes.ts";
 
 const LONG_STRING = 1024;
 /** The maximum length of an `__index` or `__newindex` chain. */
@@ -14,7 +15,8 @@ const CHAIN_WORK = 8;
 const INDEX_HASH = hashString("__index");
 const NEWINDEX_HASH = hashString("__newindex");
 
-type ArithmeticEvent = "__add" | "__sub" | "__mul" | "__div" | "__mod" | "__pow" | "__unm";
+/** In the order of the opcodes from ADD. */
+const EVENTS = ["__add", "__sub", "__mul", "__div", "__mod", "__pow"];
 
 /** The slow paths of instructions: metamethods, string coercion and errors. */
 export abstract class Metamethods extends CallStack {
@@ -91,7 +93,7 @@ export abstract class Metamethods extends CallStack {
     this.runError("loop in settable");
   }
   arithmetic(
-    event: ArithmeticEvent,
+    op: number,
     left: LuaValue,
     right: LuaValue,
     leftRegister: number,
@@ -99,15 +101,13 @@ export abstract class Metamethods extends CallStack {
   ): LuaValue {
     const a = toNumber(left);
     const b = toNumber(right);
-    if (a !== undefined && b !== undefined) return calculate(event, a, b);
+    if (a !== undefined && b !== undefined)
+      return op === Op.POW ? raiseTo(a, b) : calculate(op, a, b);
+    const event = op === Op.UNM ? "__unm" : EVENTS[op - Op.ADD];
     const handler = this.metamethod(left, event) ?? this.metamethod(right, event);
     if (handler !== undefined) return this.callOne(handler, left, right);
-    const isLeft = a === undefined;
-    return this.typeError(
-      "perform arithmetic on",
-      isLeft ? left : right,
-      isLeft ? leftRegister : rightRegister,
-    );
+    if (a === undefined) this.typeError("perform arithmetic on", left, leftRegister);
+    return this.typeError("perform arithmetic on", right, rightRegister);
   }
 
   lengthOf(value: LuaValue, register: number): LuaValue {
@@ -214,23 +214,4 @@ export function isTrue(value: LuaValue): boolean {
 
 function isText(value: LuaValue): value is string | number {
   return typeof value === "string" || typeof value === "number";
-}
-
-function calculate(event: ArithmeticEvent, a: number, b: number): number {
-  switch (event) {
-    case "__add":
-      return a + b;
-    case "__sub":
-      return a - b;
-    case "__mul":
-      return a * b;
-    case "__div":
-      return a / b;
-    case "__mod":
-      return a - Math.floor(a / b) * b;
-    case "__pow":
-      return raiseTo(a, b);
-    default:
-      return -a;
-  }
 }

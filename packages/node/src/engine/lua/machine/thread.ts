@@ -19,24 +19,24 @@ import {
 } from "../values/value.ts";
 
 /** An active call. The object is reused by the next call at the same depth. */
-export interface Frame {
-  callee: LuaFunction;
+export class Frame {
+  callee = NO_FUNCTION;
   /** The stack index of the function, and of its results. */
-  at: number;
+  at = 0;
   /** The stack index of the first argument or register. */
-  base: number;
+  base = 0;
   /** The first free stack index. */
-  top: number;
+  top = 0;
   /** The current instruction, saved before anything that can fail or call. */
-  pc: number;
+  pc = 0;
   /** How many results the caller wants, -1 for all. */
-  wanted: number;
+  wanted = 0;
   /** The number of arguments for `...`, which are below `base`. */
-  extraCount: number;
+  extraCount = 0;
   /** The number of tail calls that reused this frame. */
-  tailCalls: number;
+  tailCalls = 0;
   /** What a library function had allocated before it called the next frame. */
-  nativeBytes: number;
+  nativeBytes = 0;
 }
 
 export type ThreadStatus = "suspended" | "running" | "normal" | "dead";
@@ -51,7 +51,7 @@ const THREAD_BYTES = 500;
 /** The stack of a script, or of a coroutine in it. */
 export class LuaThread extends LuaObject {
   readonly stack: LuaValue[] = valueList();
-  readonly frames: Frame[] = [createFrame()];
+  readonly frames: Frame[] = [new Frame()];
   /** The index of the current frame. Frame 0 is a placeholder. */
   depth = 0;
   /** The end of a variable number of values. */
@@ -97,7 +97,7 @@ export class LuaThread extends LuaObject {
     const { frames } = this;
     if (depth === frames.length && depth < FRAMES_MAX) {
       this.#spendOnGrowth(FRAME_BYTES);
-      frames.push(createFrame());
+      frames.push(new Frame());
     }
     return frames[depth];
   }
@@ -187,20 +187,6 @@ export class LuaThread extends LuaObject {
     this.#used = 0;
     while (stack.length < KEPT_STACK_SLOTS) stack.push(undefined);
     if (frames.length > KEPT_FRAMES) frames.length = KEPT_FRAMES;
-    while (frames.length < KEPT_FRAMES) frames.push(createFrame());
+    while (frames.length < KEPT_FRAMES) frames.push(new Frame());
   }
-}
-
-function createFrame(): Frame {
-  return {
-    callee: NO_FUNCTION,
-    at: 0,
-    base: 0,
-    top: 0,
-    pc: 0,
-    wanted: 0,
-    extraCount: 0,
-    tailCalls: 0,
-    nativeBytes: 0,
-  };
 }

@@ -35,10 +35,13 @@ export function toFixedPoint(value: number, precision: number = PRECISION): bigi
 export function toDouble(value: bigint, exponent = 0): number {
   // A value too large for a double may fit after scaling.
   const excess = Math.max(0, value.toString(16).length * 4 - LARGE_BITS);
-  let result = Number(value >> BigInt(excess));
-  let left = exponent + excess - PRECISION;
-  // Scales in steps, because the full power of two may overflow or underflow.
-  while (left !== 0) {
+  return timesPowerOfTwo(Number(value >> BigInt(excess)), exponent + excess - PRECISION);
+}
+
+/** Scales in steps, because the power of two alone may be out of range although the product is not. */
+export function timesPowerOfTwo(value: number, exponent: number): number {
+  let result = value;
+  for (let left = exponent; left !== 0 && result !== 0 && Number.isFinite(result);) {
     const step = Math.max(-1000, Math.min(1000, left));
     result *= 2 ** step;
     left -= step;
@@ -125,15 +128,11 @@ export function power(x: number, y: number): number {
     return toDouble(mantissa ** BigInt(y), exponent * y + PRECISION);
   }
   const sign = x < 0 && Math.abs(y % 2) === 1 ? -1 : 1;
-  const product = scaled(logFixed(Math.abs(x)), y);
+  const product = multiply(logFixed(Math.abs(x)), toFixedPoint(y));
   const whole = product >> BigInt(PRECISION);
   if (whole > EXPONENT_MAX) return sign * Infinity;
   if (whole < -EXPONENT_MAX) return sign < 0 ? -0 : 0;
   return sign * expFixed(product);
-}
-
-function scaled(value: bigint, factor: number): bigint {
-  return (value * toFixedPoint(factor)) >> BigInt(PRECISION);
 }
 
 /** Below this, sin x, tan x, sinh x and their inverses round to x. */
@@ -246,16 +245,9 @@ function sineAndCosine(x: number): { sine: bigint; cosine: bigint } {
   const square = multiply(rest, rest);
   const sine = series(rest, (term, n) => -multiply(term, square) / (2n * n * (2n * n + 1n)));
   const cosine = series(ONE, (term, n) => -multiply(term, square) / (2n * n * (2n * n - 1n)));
-  switch (Number(turns & 3n)) {
-    case 0:
-      return { sine, cosine };
-    case 1:
-      return { sine: cosine, cosine: -sine };
-    case 2:
-      return { sine: -sine, cosine: -cosine };
-    default:
-      return { sine: -cosine, cosine: sine };
-  }
+  // Each quarter turn moves one step along this cycle.
+  const cycle = [sine, cosine, -sine, -cosine];
+  return { sine: cycle[Number(turns & 3n)], cosine: cycle[Number((turns + 1n) & 3n)] };
 }
 
 export function atan(x: number): number {

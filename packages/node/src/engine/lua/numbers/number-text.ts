@@ -1,5 +1,6 @@
 /** Converts between numbers and text as Lua 5.1 does through C. */
 import { spendWork } from "../values/meter.ts";
+import { splitDouble, timesPowerOfTwo } from "./elementary.ts";
 
 /** Lua formats numbers with %.14g. */
 const DIGITS = 14;
@@ -112,8 +113,7 @@ function scaledDigits(magnitude: number, decimals: number): string {
     const rounded = Math.round(scaled);
     if (scaled < 2 ** MANTISSA_BITS && rounded - scaled !== 0.5) return String(rounded);
   }
-  const fraction = double.getBigUint64(0) & ((1n << BigInt(MANTISSA_BITS)) - 1n);
-  let numerator = exponent === 0 ? fraction : fraction | (1n << BigInt(MANTISSA_BITS));
+  let numerator = splitDouble(magnitude).mantissa;
   let denominator = 1n;
   if (decimals >= 0) numerator *= 10n ** BigInt(decimals);
   else denominator = 10n ** BigInt(-decimals);
@@ -157,8 +157,6 @@ const BLANKS = " \t\n\v\f\r";
 const PLAIN_LENGTH_MAX = 15;
 const MINUS = 45;
 const POINT = 46;
-/** Powers of two up to this exponent, positive or negative, are normal doubles. */
-const EXPONENT_MAX = 1000;
 
 /** Returns undefined if the text is not a number. */
 export function parseNumber(text: string): number | undefined {
@@ -196,18 +194,10 @@ export function parsePlain(text: string, start: number, end: number): number | u
   return first === end ? undefined : -value;
 }
 
-function parseHexadecimal([, sign, whole = "", fraction = "", exponent = "0"]: RegExpExecArray):
-  | number
-  | undefined {
+function parseHexadecimal(parts: RegExpExecArray): number | undefined {
+  const [, sign, whole = "", fraction = "", exponent = "0"] = parts;
   if (whole === "" && fraction === "") return undefined;
   const mantissa = Number(BigInt(`0x${whole}${fraction}`));
-  let scale = Number(exponent) - fraction.length * 4;
-  let value = sign === "-" ? -mantissa : mantissa;
-  // Scales in steps, because the power of two alone may be out of range although the product is not.
-  while (scale !== 0 && value !== 0 && Number.isFinite(value)) {
-    const step = Math.max(-EXPONENT_MAX, Math.min(EXPONENT_MAX, scale));
-    value *= 2 ** step;
-    scale -= step;
-  }
-  return value;
+  const scale = Number(exponent) - fraction.length * 4;
+  return timesPowerOfTwo(sign === "-" ? -mantissa : mantissa, scale);
 }

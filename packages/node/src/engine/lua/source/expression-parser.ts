@@ -1,21 +1,12 @@
 import { NESTED_CALLS_MAX } from "../values/limits.ts";
-import type { FunctionBuilder } from "./function-builder.ts";
-import { describeToken, END_OF_FILE, type Lexer, NAME, NUMBER, STRING } from "./lexer.ts";
+import { describeToken, NAME, NUMBER, STRING, type Lexer } from "./lexer.ts";
 import {
-  discharge,
-  emitStore,
   hasJumps,
   operand,
-  releaseOperand,
-  toAnyRegister,
-  toNextRegister,
-  wantValues,
-  applyUnary,
-  beginBinary,
-  endBinary,
   PRIORITIES,
   UNARY_PRIORITY,
   type Operand,
+  type CodeGenerator,
 } from "./operand.ts";
 import { Op } from "./opcodes.ts";
 
@@ -26,7 +17,7 @@ const ELEMENTS_PER_WRITE = 50;
 export abstract class ExpressionParser {
   protected readonly lexer: Lexer;
   /** The function being compiled. */
-  protected abstract code: FunctionBuilder;
+  protected abstract code: CodeGenerator;
   /** The recursion depth, including the calls that enclose the compiler. */
   #levels: number;
 
@@ -88,16 +79,16 @@ export abstract class ExpressionParser {
     if (first === "not" || first === "-" || first === "#") {
       lexer.advance();
       result = this.expression(UNARY_PRIORITY);
-      applyUnary(this.code, first, result);
+      this.code.applyUnary(first, result);
     } else result = this.#simpleExpression();
     for (;;) {
       const operator = lexer.token;
-      const priority = isOperator(operator) ? PRIORITIES[operator] : undefined;
+      const priority = Object.hasOwn(PRIORITIES, operator) ? PRIORITIES[operator] : undefined;
       if (priority === undefined || priority[0] <= limit) break;
       lexer.advance();
-      beginBinary(this.code, operator, result);
+      this.code.beginBinary(operator, result);
       const right = this.expression(priority[1]);
-      endBinary(this.code, operator, result, right);
+      this.code.endBinary(operator, result, right);
     }
     this.leaveLevel();
     return result;
@@ -108,7 +99,7 @@ export abstract class ExpressionParser {
     let last = this.expression();
     let count = 1;
     while (this.accept(",")) {
-      toNextRegister(this.code, last);
+      this.code.toNextRegister(last);
       last = this.expression();
       count++;
     }
@@ -122,12 +113,10 @@ export abstract class ExpressionParser {
     for (;;) {
       switch (lexer.token) {
         case ".":
-          toAnyRegister(this.code, e);
-          lexer.advance();
-          e = this.#indexed(e, operand("constant", 0, this.expectName()));
+          e = this.field(e);
           break;
         case "[": {
-          toAnyRegister(this.code, e);
+          this.code.toAnyRegister(e);
           e = this.#indexed(e, this.#bracketed());
           break;
         }
@@ -139,7 +128,7 @@ export abstract class ExpressionParser {
         case "(":
         case "{":
         case STRING:
-          toNextRegister(this.code, e);
+          this.code.toNextRegister(e);
           this.#callArguments(e);
           break;
         default:
@@ -148,9 +137,9 @@ export abstract class ExpressionParser {
     }
   }
 
-  /** Parses `.name` or `:name` in a function name. */
+  /** Parses `.name`, or `:name` in a function name. */
   protected field(e: Operand): Operand {
-    toAnyRegister(this.code, e);
+    this.code.toAnyRegister(e);
     this.lexer.advance();
     return this.#indexed(e, operand("constant", 0, this.expectName()));
   }
@@ -171,7 +160,7 @@ export abstract class ExpressionParser {
     lexer.advance();
     const e = this.expression();
     this.expectClosing(")", "(", line);
-    discharge(this.code, e);
+    this.code.discharge(e);
     return e;
   }
 
@@ -210,14 +199,14 @@ export abstract class ExpressionParser {
 
   #indexed(object: Operand, key: Operand): Operand {
     const e = operand("indexed", object.info);
-    e.key = isPlainKey(key) ? ~this.code.constant(key.value) : toAnyRegister(this.code, key);
+    e.key = isPlainKey(key) ? ~this.code.constant(key.value) : this.code.toAnyRegister(key);
     return e;
   }
 
   #bracketed(): Operand {
     this.lexer.advance();
     const key = this.expression();
-    if (key.kind !== "constant" || hasJumps(key)) toAnyRegister(this.code, key);
+    if (key.kind !== "constant" || hasJumps(key)) this.code.toAnyRegister(key);
     this.expect("]");
     return key;
   }
@@ -225,8 +214,8 @@ export abstract class ExpressionParser {
   /** Turns `e` into the method, with the object in the next register. */
   #self(e: Operand, name: string): void {
     const { code } = this;
-    const object = toAnyRegister(code, e);
-    releaseOperand(code, e);
+    const object = code.toAnyRegister(e);
+    code.releaseOperand(e);
     const register = code.free;
     code.reserve(2);
     code.emitLong(Op.SELF, [register, object], code.constant(name));
@@ -244,7 +233,7 @@ export abstract class ExpressionParser {
       lexer.advance();
       if (!this.isAt(")")) {
         last = this.expressionList().last;
-        wantValues(code, last, -1);
+        code.wantValues(last, -1);
       }
       this.expectClosing(")", "(", line);
     } else if (lexer.token === "{") last = this.#tableConstructor();
@@ -254,7 +243,7 @@ export abstract class ExpressionParser {
     } else lexer.fail("function arguments expected");
     const register = callee.info;
     const isOpen = last !== null && (last.kind === "call" || last.kind === "vararg");
-    if (last !== null && !isOpen) toNextRegister(code, last);
+    if (last !== null && !isOpen) code.toNextRegister(last);
     const count = isOpen ? 0 : code.free - register;
     const at = code.emit(Op.CALL, register, count, 2);
     code.setLine(at, line);
@@ -268,7 +257,7 @@ export abstract class ExpressionParser {
     const at = code.emit(Op.NEWTABLE);
     code.emitWord(0);
     code.emitWord(0);
-    const table = toNextRegister(code, operand("unplaced", at));
+    const table = code.toNextRegister(operand("unplaced", at));
     let elements = 0;
     let fields = 0;
     let waiting = 0;
@@ -276,7 +265,7 @@ export abstract class ExpressionParser {
     this.expect("{");
     while (lexer.token !== "}") {
       if (last !== null) {
-        toNextRegister(code, last);
+        code.toNextRegister(last);
         last = null;
         if (waiting === ELEMENTS_PER_WRITE) {
           this.#writeElements(table, waiting, elements - waiting);
@@ -297,11 +286,11 @@ export abstract class ExpressionParser {
     if (waiting > 0) {
       const offset = elements - waiting;
       if (last !== null && (last.kind === "call" || last.kind === "vararg")) {
-        wantValues(code, last, -1);
+        code.wantValues(last, -1);
         this.#writeElements(table, 0, offset);
         elements--;
       } else {
-        if (last !== null) toNextRegister(code, last);
+        if (last !== null) code.toNextRegister(last);
         this.#writeElements(table, waiting, offset);
       }
     }
@@ -322,8 +311,8 @@ export abstract class ExpressionParser {
       this.lexer.token === NAME ? operand("constant", 0, this.expectName()) : this.#bracketed();
     this.expect("=");
     const target = this.#indexed(operand("register", table), key);
-    const value = toAnyRegister(code, this.expression());
-    emitStore(code, target, value);
+    const value = code.toAnyRegister(this.expression());
+    code.emitStore(target, value);
     code.free = free;
   }
 }
@@ -346,8 +335,4 @@ function roundedSize(size: number): number {
     shift++;
   }
   return digits * 2 ** shift;
-}
-
-function isOperator(token: string): boolean {
-  return token !== END_OF_FILE && Object.hasOwn(PRIORITIES, token);
 }

@@ -34,7 +34,6 @@ export class FunctionBuilder {
   isVararg = false;
   wantsArgumentTable = false;
   readonly #lexer: Lexer;
-  readonly #chunkName: string;
   readonly #lineDefined: number;
   readonly #lines: number[] = [];
   readonly #constants = valueList();
@@ -49,15 +48,9 @@ export class FunctionBuilder {
   readonly #registers = new Map<string, number[]>();
   #registerCount = 2;
 
-  constructor(
-    parent: FunctionBuilder | null,
-    lexer: Lexer,
-    chunkName: string,
-    lineDefined: number,
-  ) {
+  constructor(parent: FunctionBuilder | null, lexer: Lexer, lineDefined: number) {
     this.parent = parent;
     this.#lexer = lexer;
-    this.#chunkName = chunkName;
     this.#lineDefined = lineDefined;
   }
 
@@ -79,7 +72,7 @@ export class FunctionBuilder {
       isVararg: this.isVararg,
       wantsArgumentTable: this.wantsArgumentTable,
       registerCount: this.#registerCount,
-      chunkName: this.#chunkName,
+      chunkName: this.#lexer.chunkName,
     };
   }
 
@@ -153,9 +146,7 @@ export class FunctionBuilder {
     const local = { name, register: this.active.length, start: this.code.length, end: 0 };
     this.active.push(local);
     this.#locals.push(local);
-    const registers = this.#registers.get(name);
-    if (registers === undefined) this.#registers.set(name, [local.register]);
-    else registers.push(local.register);
+    this.#registers.getOrInsert(name, []).push(local.register);
     return local;
   }
 

@@ -62,7 +62,7 @@ export class Lexer {
   /** The line on which the previous token ended. */
   lastLine = 1;
   readonly #source: string;
-  readonly #chunkName: string;
+  readonly chunkName: string;
   #at = 0;
   /** The token as errors show it. */
   #text = "";
@@ -70,7 +70,7 @@ export class Lexer {
 
   constructor(source: string, chunkName: string) {
     this.#source = source;
-    this.#chunkName = chunkName;
+    this.chunkName = chunkName;
   }
 
   advance(): void {
@@ -96,22 +96,18 @@ export class Lexer {
 
   /** Raises a syntax error near the current token. */
   fail(message: string): never {
-    this.failNear(message, this.#describe(this.token));
+    const hasValue = this.token === NAME || this.token === NUMBER || this.token === STRING;
+    this.failNear(message, hasValue ? this.#text : describeToken(this.token));
   }
 
   /** Raises a syntax error that names no token. */
   failWithout(message: string): never {
-    const place = `${shortChunkName(this.#chunkName, READING_LENGTH)}:${this.line}: `;
+    const place = `${shortChunkName(this.chunkName, READING_LENGTH)}:${this.line}: `;
     throw new LuaError(place + message);
   }
 
   failNear(message: string, text: string): never {
     this.failWithout(`${message} near '${text.split("\0", 1)[0]}'`);
-  }
-
-  #describe(token: string): string {
-    if (token === NAME || token === NUMBER || token === STRING) return this.#text;
-    return describeToken(token);
   }
 
   #code(): number {
@@ -123,7 +119,7 @@ export class Lexer {
       const code = this.#code();
       if (code === END) return END_OF_FILE;
       const classes = classesOf[code];
-      if (code === LINE_FEED || code === CARRIAGE_RETURN) this.#skipLineEnd();
+      if (isLineEnd(code)) this.#skipLineEnd();
       else if ((classes & SPACE) !== 0) this.#at++;
       else if ((classes & LETTER) !== 0 || code === UNDERSCORE) return this.#scanName();
       else if ((classes & DIGIT) !== 0) return this.#scanNumber(this.#at);
@@ -160,7 +156,7 @@ export class Lexer {
     const first = this.#code();
     this.#at++;
     const second = this.#code();
-    if ((second === LINE_FEED || second === CARRIAGE_RETURN) && second !== first) this.#at++;
+    if (isLineEnd(second) && second !== first) this.#at++;
     this.line++;
   }
 
@@ -199,14 +195,9 @@ export class Lexer {
     this.#at += 2;
     if (this.#code() === OPENING) {
       const level = this.#bracketLevel();
-      if (level >= 0) {
-        this.#scanLong(level, false);
-        return;
-      }
+      if (level >= 0) return void this.#scanLong(level, false);
     }
-    while (this.#code() !== END && this.#code() !== LINE_FEED && this.#code() !== CARRIAGE_RETURN) {
-      this.#at++;
-    }
+    while (this.#code() !== END && !isLineEnd(this.#code())) this.#at++;
   }
 
   /** Skips a bracket and its `=` signs. Returns their count if the same bracket follows, or else a negative number. */
@@ -238,14 +229,14 @@ export class Lexer {
   /** Starts at the second opening bracket. */
   #scanLong(level: number, isString: boolean): string {
     this.#at++;
-    if (this.#code() === LINE_FEED || this.#code() === CARRIAGE_RETURN) this.#skipLineEnd();
+    if (isLineEnd(this.#code())) this.#skipLineEnd();
     let content = "";
     let start = this.#at;
     for (;;) {
       const code = this.#code();
       if (code === END) {
         this.failNear(`unfinished long ${isString ? "string" : "comment"}`, END_OF_FILE);
-      } else if (code === LINE_FEED || code === CARRIAGE_RETURN) {
+      } else if (isLineEnd(code)) {
         content += `${this.#source.slice(start, this.#at)}\n`;
         this.#skipLineEnd();
         start = this.#at;
@@ -267,7 +258,7 @@ export class Lexer {
       const code = this.#code();
       if (code === quote) break;
       if (code === END) this.failNear("unfinished string", END_OF_FILE);
-      if (code === LINE_FEED || code === CARRIAGE_RETURN) {
+      if (isLineEnd(code)) {
         const begun = content + this.#source.slice(start, this.#at);
         this.failNear("unfinished string", delimiter + begun);
       }
@@ -288,13 +279,12 @@ export class Lexer {
     this.#at++;
     const code = this.#code();
     if (code === END) return "";
-    if (code === LINE_FEED || code === CARRIAGE_RETURN) {
+    if (isLineEnd(code)) {
       this.#skipLineEnd();
       return "\n";
     }
     if ((classesOf[code] & DIGIT) === 0) {
-      const character = this.#source[this.#at];
-      this.#at++;
+      const character = this.#source[this.#at++];
       return ESCAPES[character] ?? character;
     }
     let byte = 0;
@@ -311,4 +301,8 @@ export class Lexer {
 export function describeToken(token: string): string {
   const isControl = token.length === 1 && (classesOf[token.charCodeAt(0)] & CONTROL) !== 0;
   return isControl ? `char(${token.charCodeAt(0)})` : token;
+}
+
+function isLineEnd(code: number): boolean {
+  return code === LINE_FEED || code === CARRIAGE_RETURN;
 }

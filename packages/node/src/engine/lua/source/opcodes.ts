@@ -110,3 +110,12 @@ export function wordCount(op: number): number {
       return op >= Op.JUMP && op <= Op.GEK ? 2 : 1;
   }
 }
+
+/** The result of UNM, which ignores `b`, or of an instruction from ADD to MOD. */
+export function calculate(op: number, a: number, b: number): number {
+  if (op === Op.ADD) return a + b;
+  if (op === Op.SUB) return a - b;
+  if (op === Op.MUL) return a * b;
+  if (op === Op.DIV) return a / b;
+  return op === Op.MOD ? a - Math.floor(a / b) * b : -a;
+}

@@ -1,19 +1,8 @@
 import type { Prototype } from "../values/function.ts";
 import { ExpressionParser } from "./expression-parser.ts";
-import { FunctionBuilder, type Block } from "./function-builder.ts";
+import type { Block } from "./function-builder.ts";
 import { END_OF_FILE, Lexer, NAME } from "./lexer.ts";
-import {
-  discharge,
-  goWhenTrue,
-  operand,
-  patchHere,
-  patchTo,
-  store,
-  toAnyRegister,
-  toNextRegister,
-  wantValues,
-  type Operand,
-} from "./operand.ts";
+import { operand, CodeGenerator, type Operand } from "./operand.ts";
 import { Op } from "./opcodes.ts";
 
 const BLOCK_ENDS: ReadonlySet<string> = new Set(["else", "elseif", "end", "until", END_OF_FILE]);
@@ -23,18 +12,11 @@ const BLOCK_ENDS: ReadonlySet<string> = new Set(["else", "elseif", "end", "until
  * `@` or `=` unless it is source text.
  */
 export function compile(source: string, chunkName: string, levels = 0): Prototype {
-  return new Parser(new Lexer(source, chunkName), chunkName, levels).chunk();
+  return new Parser(new Lexer(source, chunkName), levels).chunk();
 }
 
 class Parser extends ExpressionParser {
-  protected code: FunctionBuilder;
-  readonly #chunkName: string;
-
-  constructor(lexer: Lexer, chunkName: string, levels: number) {
-    super(lexer, levels);
-    this.#chunkName = chunkName;
-    this.code = new FunctionBuilder(null, lexer, chunkName, 0);
-  }
+  protected code = new CodeGenerator(null, this.lexer, 0);
 
   chunk(): Prototype {
     this.code.isVararg = true;
@@ -46,7 +28,7 @@ class Parser extends ExpressionParser {
 
   protected functionBody(hasSelf: boolean, line: number): Operand {
     const outer = this.code;
-    const code = new FunctionBuilder(outer, this.lexer, this.#chunkName, line);
+    const code = new CodeGenerator(outer, this.lexer, line);
     this.code = code;
     this.expect("(");
     if (hasSelf) this.#declare(["self"]);
@@ -85,53 +67,42 @@ class Parser extends ExpressionParser {
     this.enterLevel();
     let isLast = false;
     while (!isLast && !BLOCK_ENDS.has(this.lexer.token)) {
-      isLast = this.#statement();
+      isLast = this.isAt("return") || this.isAt("break");
+      this.#statement();
       this.accept(";");
       this.code.free = this.code.active.length;
     }
     this.leaveLevel();
   }
 
-  /** Returns true if the statement must be the last of its block. */
-  #statement(): boolean {
+  #statement(): void {
     const { lexer } = this;
     const { line } = lexer;
     switch (lexer.token) {
       case "if":
-        this.#if(line);
-        return false;
+        return this.#if(line);
       case "while":
-        this.#while(line);
-        return false;
+        return this.#while(line);
       case "do":
         lexer.advance();
         this.#block();
-        this.expectClosing("end", "do", line);
-        return false;
+        return this.expectClosing("end", "do", line);
       case "for":
-        this.#for(line);
-        return false;
+        return this.#for(line);
       case "repeat":
-        this.#repeat(line);
-        return false;
+        return this.#repeat(line);
       case "function":
-        this.#function(line);
-        return false;
+        return this.#function(line);
       case "local":
         lexer.advance();
-        if (this.accept("function")) this.#localFunction();
-        else this.#local();
-        return false;
+        return this.accept("function") ? this.#localFunction() : this.#local();
       case "return":
-        this.#return();
-        return true;
+        return this.#return();
       case "break":
         lexer.advance();
-        this.#break();
-        return true;
+        return this.#break();
       default:
-        this.#callOrAssignment();
-        return false;
+        return this.#callOrAssignment();
     }
   }
 
@@ -149,7 +120,7 @@ class Parser extends ExpressionParser {
     code.deactivate(block.activeCount);
     if (block.isShared) code.emit(Op.CLOSE, block.activeCount);
     code.free = code.active.length;
-    patchHere(code, block.breaks);
+    code.patchHere(block.breaks);
   }
 
   #block(): void {
@@ -161,7 +132,7 @@ class Parser extends ExpressionParser {
   /** Returns the jumps taken if the condition is false. */
   #condition(): readonly number[] {
     const e = this.expression();
-    goWhenTrue(this.code, e);
+    this.code.goWhenTrue(e);
     return e.whenFalse;
   }
 
@@ -171,18 +142,18 @@ class Parser extends ExpressionParser {
     let otherwise = this.#conditionalBlock();
     while (lexer.token === "elseif") {
       ends.push(code.emitJump());
-      patchHere(code, otherwise);
+      code.patchHere(otherwise);
       otherwise = this.#conditionalBlock();
     }
     if (lexer.token === "else") {
       ends.push(code.emitJump());
-      patchHere(code, otherwise);
+      code.patchHere(otherwise);
       otherwise = [];
       lexer.advance();
       this.#block();
     }
-    patchHere(code, otherwise);
-    patchHere(code, ends);
+    code.patchHere(otherwise);
+    code.patchHere(ends);
     this.expectClosing("end", "if", line);
   }
 
@@ -202,10 +173,10 @@ class Parser extends ExpressionParser {
     this.#enterBlock(true);
     this.expect("do");
     this.#block();
-    patchTo(code, [code.emitJump()], start);
+    code.patchTo([code.emitJump()], start);
     this.expectClosing("end", "while", line);
     this.#leaveBlock();
-    patchHere(code, end);
+    code.patchHere(end);
   }
 
   #repeat(line: number): void {
@@ -220,10 +191,10 @@ class Parser extends ExpressionParser {
     // Every back edge is a JUMP, because that is where steps are charged.
     if (scope.isShared) code.emit(Op.CLOSE, scope.activeCount);
     const done = code.emitJump();
-    patchHere(code, again);
+    code.patchHere(again);
     this.#leaveBlock();
-    patchTo(code, [code.emitJump()], start);
-    patchHere(code, [done]);
+    code.patchTo([code.emitJump()], start);
+    code.patchHere([done]);
     this.#leaveBlock();
   }
 
@@ -244,10 +215,10 @@ class Parser extends ExpressionParser {
     const base = code.free;
     code.checkLocal(3);
     this.lexer.advance();
-    toNextRegister(code, this.expression());
+    code.toNextRegister(this.expression());
     this.expect(",");
-    toNextRegister(code, this.expression());
-    toNextRegister(code, this.accept(",") ? this.expression() : operand("constant", 0, 1));
+    code.toNextRegister(this.expression());
+    code.toNextRegister(this.accept(",") ? this.expression() : operand("constant", 0, 1));
     this.#declare(["(for index)", "(for limit)", "(for step)"]);
     this.expect("do");
     const start = code.emitLong(Op.FORPREP, [base], 0);
@@ -274,7 +245,7 @@ class Parser extends ExpressionParser {
     this.expect("do");
     const start = code.emitJump();
     this.#forBlock(names);
-    patchHere(code, [start]);
+    code.patchHere([start]);
     const end = code.emitLong(Op.TFORLOOP, [base, 0, names.length], start + 2);
     code.setLine(end, callLine);
   }
@@ -293,7 +264,7 @@ class Parser extends ExpressionParser {
     const local = code.activate(this.expectName());
     code.reserve(1);
     const body = this.functionBody(false, this.lexer.line);
-    store(code, operand("local", local.register), body);
+    code.store(operand("local", local.register), body);
   }
 
   #local(): void {
@@ -315,11 +286,11 @@ class Parser extends ExpressionParser {
     let missing = wanted - count;
     if (last.kind === "call" || last.kind === "vararg") {
       missing = Math.max(missing + 1, 0);
-      wantValues(code, last, missing);
+      code.wantValues(last, missing);
       if (missing > 1) code.reserve(missing - 1);
       return;
     }
-    if (last.kind !== "none") toNextRegister(code, last);
+    if (last.kind !== "none") code.toNextRegister(last);
     if (missing > 0) {
       const register = code.free;
       code.reserve(missing);
@@ -335,7 +306,7 @@ class Parser extends ExpressionParser {
     const hasSelf = lexer.token === ":";
     if (hasSelf) target = this.field(target);
     const body = this.functionBody(hasSelf, line);
-    code.setLine(store(code, target, body), line);
+    code.setLine(code.store(target, body), line);
   }
 
   #return(): void {
@@ -348,14 +319,14 @@ class Parser extends ExpressionParser {
     const { last, count } = this.expressionList();
     const first = code.active.length;
     if (last.kind === "call" || last.kind === "vararg") {
-      wantValues(code, last, -1);
+      code.wantValues(last, -1);
       if (last.kind === "call" && count === 1) {
         code.code[last.info] = (code.code[last.info] & ~255) | Op.TAILCALL;
       }
       code.emit(Op.RETURN, first, 0);
-    } else if (count === 1) code.emit(Op.RETURN, toAnyRegister(code, last), 2);
+    } else if (count === 1) code.emit(Op.RETURN, code.toAnyRegister(last), 2);
     else {
-      toNextRegister(code, last);
+      code.toNextRegister(last);
       code.emit(Op.RETURN, first, count + 1);
     }
   }
@@ -406,16 +377,16 @@ class Parser extends ExpressionParser {
     const { code } = this;
     let left = targets.length;
     if (list.count === left) {
-      if (list.last.kind === "call" || list.last.kind === "vararg") discharge(code, list.last);
+      if (list.last.kind === "call" || list.last.kind === "vararg") code.discharge(list.last);
       left--;
-      store(code, targets[left], list.last);
+      code.store(targets[left], list.last);
     } else {
       this.#adjust(left, list);
       if (list.count > left) code.free -= list.count - left;
     }
     while (left > 0) {
       left--;
-      store(code, targets[left], operand("register", code.free - 1));
+      code.store(targets[left], operand("register", code.free - 1));
     }
   }
 

@@ -70,3 +70,33 @@ export class CharacterFinder {
 }
 
 const ZERO = new CharacterFinder(/\0/);
+
+/** Character classes by lower-case letter. `%z`, the zero byte, is handled separately. */
+const CLASSES: Readonly<Record<string, number>> = {
+  a: LETTER,
+  c: CONTROL,
+  d: DIGIT,
+  l: LOWER,
+  p: PUNCTUATION,
+  s: SPACE,
+  u: UPPER,
+  w: LETTER | DIGIT,
+  x: HEXADECIMAL,
+};
+
+/** The same by character code, for both cases. */
+export const CLASSES_BY_CODE = Uint8Array.from(
+  { length: 256 },
+  (_, code) => CLASSES[String.fromCharCode(code).toLowerCase()] ?? 0,
+);
+
+const CASE_BIT = 32;
+const SMALL_Z = 122;
+
+/** An upper-case letter negates its class. Any other character matches itself. */
+export function isInClass(code: number, letter: number): boolean {
+  const isSmall = (letter & CASE_BIT) !== 0;
+  const classes = CLASSES_BY_CODE[letter];
+  if (classes > 0) return ((classesOf[code] & classes) !== 0) === isSmall;
+  return (letter | CASE_BIT) === SMALL_Z ? (code === 0) === isSmall : letter === code;
+}

@@ -55,35 +55,23 @@ export interface MeterBudget {
   stopped(): void;
 }
 
-export interface Meter {
-  budget: MeterBudget | null;
-  stepsLeft: number;
-  workLeft: number;
-  bytesLeft: number;
-  /** `bytesLeft` when a library function last gained control. What it has allocated since then may be in its variables. */
-  bytesLeftAtNative: number;
-  /** Whether garbage is refunded. It is not in old log entries, nor while a library loads. */
-  collects: boolean;
-  /** The maximum length of a string. */
-  stringBytesMax: number;
-  countsClosures: boolean;
-  countsWork: boolean;
-}
-
-const state: Meter = {
-  budget: null,
+const state = {
+  budget: null as MeterBudget | null,
   stepsLeft: UNLIMITED,
   workLeft: UNLIMITED,
   bytesLeft: UNLIMITED,
+  /** `bytesLeft` when a library function last gained control. What it has allocated since then may be in its variables. */
   bytesLeftAtNative: UNLIMITED,
+  /** Whether garbage is refunded. It is not in old log entries, nor while a library loads. */
   collects: false,
+  /** The maximum length of a string. */
   stringBytesMax: UNLIMITED,
   countsClosures: true,
   countsWork: false,
 };
 
 /** The functions below use `state`, because V8 treats only a binding that is not exported as a constant. */
-export const meter: Meter = state;
+export const meter = state;
 
 /** Nothing is metered outside scripts. */
 export function stopMeter(): void {

@@ -92,16 +92,6 @@ class NullPointer extends LuaObject {
 export const NULL_POINTER: LuaObject = new NullPointer();
 
 export function typeNameOf(value: LuaValue): LuaTypeName {
-  switch (typeof value) {
-    case "undefined":
-      return "nil";
-    case "boolean":
-      return "boolean";
-    case "number":
-      return "number";
-    case "string":
-      return "string";
-    default:
-      return value.typeName;
-  }
+  if (typeof value === "object") return value.typeName;
+  return value === undefined ? "nil" : (typeof value as "boolean" | "number" | "string");
 }

@@ -1,5 +1,12 @@
 /** Parses the arguments of FT.AGGREGATE that follow the index name. */
-import { ArgumentReader, quoted, SearchError, unsupported } from "../argument-reader.ts";
+import {
+  ArgumentReader,
+  quoted,
+  SearchError,
+  unsupported,
+  checkLimit,
+  unknownArgument,
+} from "../argument-reader.ts";
 import type { IndexDefinition } from "../index-definition.ts";
 import { MatchOptions } from "../search-parser.ts";
 import type { MatchRequest } from "../query.ts";
@@ -128,11 +135,12 @@ export class PipelineParser {
       if (!word.startsWith("@")) {
         throw new SearchError(`ERR SORTBY expects @property, ASC or DESC, not ${quoted(word)}`);
       }
-      if (
-        keys.push({ name: propertyName(word), isDescending: readOrder(reader) }) > SORT_KEYS_MAX
-      ) {
-        throw new SearchError(`ERR SORTBY can name at most ${SORT_KEYS_MAX} properties`);
-      }
+      checkLimit(
+        keys.push({ name: propertyName(word), isDescending: readOrder(reader) }),
+        "SORTBY can name",
+        SORT_KEYS_MAX,
+        "properties",
+      );
     }
     const count = outer.accept("MAX") ? outer.wholeNumber("MAX") : 0;
     this.#pending.push(({ properties }) => {
@@ -177,8 +185,7 @@ export class PipelineParser {
   }
 
   #countStep(): void {
-    if (++this.#stepCount <= STEPS_MAX) return;
-    throw new SearchError(`ERR a pipeline can have at most ${STEPS_MAX} steps and reducers`);
+    checkLimit(++this.#stepCount, "a pipeline can have", STEPS_MAX, "steps and reducers");
   }
 }
 
@@ -203,16 +210,14 @@ function parseReduction(name: string, words: readonly string[], properties: Prop
     if (!reader.isDone) reader.wholeNumber("the resolution of QUANTILE");
   } else if (name === "RANDOM_SAMPLE") {
     reduction = { name, slot: slot(), size: reader.wholeNumber(name) };
-    if (reduction.size > SAMPLE_SIZE_MAX) {
-      throw new SearchError(`ERR RANDOM_SAMPLE can take at most ${SAMPLE_SIZE_MAX} values`);
-    }
+    checkLimit(reduction.size, "RANDOM_SAMPLE can take", SAMPLE_SIZE_MAX, "values");
   } else if (name === "FIRST_VALUE") {
     const value = slot();
     const by = reader.accept("BY") ? { slot: slot(), isDescending: readOrder(reader) } : null;
     reduction = { name, slot: value, by };
   } else throw new SearchError(`ERR No such reducer ${quoted(name)}`);
   if (reader.isDone) return reduction;
-  throw new SearchError(`ERR Unknown argument ${quoted(reader.text(name))} for ${name}`);
+  throw unknownArgument(reader.text(name), name);
 }
 
 /** Returns true for a descending order. */
@@ -282,9 +287,8 @@ export function parseAggregate(
       // The first batch holds all rows, so no cursor stays open.
       while (reader.accept("COUNT") || reader.accept("MAXIDLE")) reader.wholeNumber(option);
     } else if (UNSUPPORTED_OPTIONS.has(option)) throw unsupported(`FT.AGGREGATE ${option}`);
-    else if (!pipeline.read(option, reader) && !options.read(option, reader)) {
-      throw new SearchError(`ERR Unknown argument ${quoted(option)} for FT.AGGREGATE`);
-    }
+    else if (!pipeline.read(option, reader) && !options.read(option, reader))
+      throw unknownArgument(option, "FT.AGGREGATE");
   }
   const { request, query } = options.parse("ft.aggregate", text, hasScores);
   const names = [...query.distanceNames, ...(hasScores ? [SCORE_PROPERTY] : [])];

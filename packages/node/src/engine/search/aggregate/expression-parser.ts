@@ -9,7 +9,7 @@
  *   power      = primary ["^" power]
  *   primary    = ("-" | "+") primary | number | string | "NULL" | "@" name | "$" name | "(" or ")" | name "(" [or {"," or}] ")"
  */
-import { keywordOf, quoted, SearchError } from "../argument-reader.ts";
+import { keywordOf, quoted, SearchError, checkLimit } from "../argument-reader.ts";
 
 /** The most brackets, calls, signs and powers around a value. */
 export const EXPRESSION_DEPTH_MAX = 128;
@@ -124,11 +124,7 @@ class ExpressionParser {
   }
 
   #nested(parse: () => Expression): Expression {
-    if (++this.#depth > EXPRESSION_DEPTH_MAX) {
-      throw new SearchError(
-        `ERR an expression can be nested at most ${EXPRESSION_DEPTH_MAX} levels deep`,
-      );
-    }
+    checkLimit(++this.#depth, "an expression can be nested", EXPRESSION_DEPTH_MAX, "levels deep");
     const expression = parse();
     this.#depth--;
     return expression;

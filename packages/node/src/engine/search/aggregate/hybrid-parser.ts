@@ -6,6 +6,7 @@ import {
   quoted,
   SearchError,
   unsupported,
+  unknownArgument,
 } from "../argument-reader.ts";
 import type { DistanceMetric, IndexDefinition } from "../index-definition.ts";
 import { MatchOptions } from "../search-parser.ts";
@@ -74,9 +75,8 @@ export function parseHybrid(
     else if (option === "PARAMS" || option === "TIMEOUT") options.read(option, reader);
     else if (UNSUPPORTED_OPTIONS.has(option)) throw unsupported(`FT.HYBRID ${option}`);
     // NOSORT allows any order, and so also the usual one.
-    else if (option !== "NOSORT" && !pipeline.read(option, reader)) {
-      throw new SearchError(`ERR Unknown argument ${quoted(option)} for FT.HYBRID`);
-    }
+    else if (option !== "NOSORT" && !pipeline.read(option, reader))
+      throw unknownArgument(option, "FT.HYBRID");
   }
   const settings: Settings = combine?.settings ?? new Map();
   const window = countIn(settings, "WINDOW");
@@ -130,7 +130,7 @@ function readFilter(outer: ArgumentReader): string {
   const filter = reader.text("FILTER");
   while (reader.accept("POLICY") || reader.accept("BATCH_SIZE")) reader.text("FILTER");
   if (!isList || reader.isDone) return filter;
-  throw new SearchError(`ERR Unknown argument ${quoted(reader.peek())} for FILTER`);
+  throw unknownArgument(reader.peek(), "FILTER");
 }
 
 function readCombine(reader: ArgumentReader): { isLinear: boolean; settings: Settings } {
@@ -193,9 +193,7 @@ function readSettings(outer: ArgumentReader, clause: string, names: readonly str
   const settings: Settings = new Map();
   while (!reader.isDone) {
     const name = reader.keyword(clause);
-    if (name !== YIELD && !names.includes(name)) {
-      throw new SearchError(`ERR Unknown argument ${quoted(name)} for ${clause}`);
-    }
+    if (name !== YIELD && !names.includes(name)) throw unknownArgument(name, clause);
     setOnce(settings, name, reader);
   }
   return settings;

@@ -3,12 +3,12 @@
  * client costs only their bytes instead of a chunk per reply.
  */
 import type { ChunkPool } from "../../../engine/resp/chunk-pool.ts";
-import type { Reply } from "../../../engine/resp/reply.ts";
+import { SilentReply, type Reply } from "../../../engine/resp/reply.ts";
 import { ReplyQueue, type HeldReply } from "./reply-queue.ts";
 import { writeLast, type ByteStream } from "../sockets/byte-stream.ts";
 import { LINE_PLACES_MAX, PUSHED_STEP_BYTES, type ConnectionLimits } from "../limits.ts";
 import { codeOf, type ServerCounters, type Statistics } from "../../monitoring/statistics.ts";
-import { RespReply, SilentReply } from "../../../engine/resp/encoder.ts";
+import { RespReply } from "../../../engine/resp/encoder.ts";
 import type { ServerView } from "../../commands/server-view.ts";
 
 /** The replies of one client, with its errors counted for INFO stats and errorstats. */

@@ -2,7 +2,7 @@
 import type { Keyspace } from "@ferrite/storage";
 import { Computations } from "../../../../src/engine/commands/computations.ts";
 import type { CommandTable } from "../../../../src/engine/commands/registry/table.ts";
-import { SilentReply } from "../../../../src/engine/resp/encoder.ts";
+import { SilentReply } from "../../../../src/engine/resp/reply.ts";
 import { FEATURE_LEVEL_MAX } from "../../../../src/engine/feature-level.ts";
 import { AtomicRequests } from "../../../../src/engine/state-machine/atomic-requests.ts";
 import { ApplyContext } from "../../../../src/engine/state-machine/apply-context.ts";
