@@ -20,7 +20,7 @@ export class RdbError extends Error {
 const OUT_OF_BYTES = new Error("invariant: bytes are taken outside ByteSource.parse");
 
 /** The longest string that Redis accepts by default. A longer field is refused, because a corrupt length would fill the memory. */
-export const FIELD_BYTES_MAX: number = 512 * 1024 * 1024;
+export const FIELD_BYTES_MAX = 512 * 1024 * 1024;
 
 export class ByteSource {
   readonly #pieces: AsyncIterator<Uint8Array>;

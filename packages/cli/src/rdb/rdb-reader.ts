@@ -10,22 +10,12 @@ import { isKnownValue, Part, ValueOutput } from "@ferrite/node/rdb";
 import { hasSlot, joinSlots, slotOf, type SlotRanges } from "@ferrite/node/slots";
 import { keyText } from "../terminal/key-text.ts";
 import { RdbError, type ByteSource } from "./byte-source.ts";
-import {
-  ARRAY_TYPE,
-  discardArray,
-  discardModuleParts,
-  MODULE_END,
-  MODULE_TYPE,
-  OBJECT_TYPES,
-  STRING_TYPE,
-  VALKEY_TYPES,
-  type ValueKind,
-} from "./object-types.ts";
+import * as types from "./object-types.ts";
 import { RdbInput } from "./rdb-input.ts";
 
-export const TEMPLATE_OPCODE = 242;
+const TEMPLATE_OPCODE = 242;
 const PACKED_TYPE = 30;
-export const TEMPLATE_TYPES: readonly number[] = [PACKED_TYPE, 32];
+const TEMPLATE_TYPES: readonly number[] = [PACKED_TYPE, 32];
 const PLAIN_HASH_TYPE = 4;
 
 /**
@@ -35,7 +25,7 @@ const PLAIN_HASH_TYPE = 4;
  *   type 30:     listpack of the template ID and the values
  *   type 32:     template ID | a string for each value
  */
-export class HashTemplates {
+class HashTemplates {
   readonly #input: RdbInput;
   readonly #namesById = new Map<number, readonly Buffer[]>();
 
@@ -105,7 +95,7 @@ const FACT_BYTES_MAX = 4096;
 export interface RdbKey {
   readonly database: number;
   readonly name: Buffer;
-  readonly kind: ValueKind;
+  readonly kind: types.ValueKind;
   /** Unix ms. */
   readonly expireAtMs: number | null;
   /** The contents of a string of at most `valueBytesMax` bytes, and otherwise null. */
@@ -129,6 +119,7 @@ export class RdbReader {
   readonly #input: RdbInput;
   readonly #templates: HashTemplates;
   readonly #valueBytesMax: number;
+  /** Some type bytes mean something else in Valkey than in Redis. */
   #isValkey = false;
   #isAtEnd = false;
   /** Reads past the rest of the last part, which is not imported and may be too large for memory. */
@@ -209,22 +200,23 @@ export class RdbReader {
 
   #value(part: number, offset: number): RdbValue {
     const input = this.#input;
-    if (part === STRING_TYPE) {
+    if (part === types.STRING_TYPE) {
       const value = input.string(this.#valueBytesMax);
       if (typeof value !== "number") return { kind: "string", value, encoded: null };
       return this.#unsupported("string", () => input.source.discard(value));
     }
-    if (!this.#isValkey && part === ARRAY_TYPE)
-      return this.#unsupported("array", () => discardArray(input));
+    if (!this.#isValkey && part === types.ARRAY_TYPE)
+      return this.#unsupported("array", () => types.discardArray(input));
     if (!this.#isValkey && TEMPLATE_TYPES.includes(part))
       return { kind: "hash", value: null, encoded: this.#templates.readHash(part) };
-    const type = (this.#isValkey ? VALKEY_TYPES : OBJECT_TYPES)[part];
+    const type = (this.#isValkey ? types.VALKEY_TYPES : types.OBJECT_TYPES)[part];
     if (type === undefined) throw this.#unknown(`value type ${part}`, offset);
     const start = input.source.offset;
-    if (part === MODULE_TYPE) {
+    if (part === types.MODULE_TYPE) {
       input.skipLengths(1);
-      const empty = Buffer.of(part, ...input.source.takenSince(start), MODULE_END);
-      if (!isKnownValue(empty)) return this.#unsupported("module", () => discardModuleParts(input));
+      const empty = Buffer.of(part, ...input.source.takenSince(start), types.MODULE_END);
+      if (!isKnownValue(empty))
+        return this.#unsupported("module", () => types.discardModuleParts(input));
     }
     type.skip(input);
     // The byte before the value is a placeholder for the type.
@@ -233,7 +225,7 @@ export class RdbReader {
     return { kind: type.kind, value: null, encoded: isKnownValue(encoded) ? encoded : null };
   }
 
-  #unsupported(kind: ValueKind, discardRest: () => Promise<unknown>): RdbValue {
+  #unsupported(kind: types.ValueKind, discardRest: () => Promise<unknown>): RdbValue {
     this.#discardRest = discardRest;
     return { kind, value: null, encoded: null };
   }
@@ -301,7 +293,7 @@ export class RdbReader {
     this.#discardRest = async () => {
       for (let each = 0; each < count; each++) {
         await input.source.discard(METADATA_CLASS_BYTES);
-        await discardModuleParts(input);
+        await types.discardModuleParts(input);
       }
     };
   }
@@ -315,7 +307,7 @@ export class RdbReader {
     // An integer opcode, and a number that says whether this data precedes or follows the keys.
     input.skipLengths(2);
     this.#discardRest = async () => {
-      const first = await discardModuleParts(input);
+      const first = await types.discardModuleParts(input);
       if (isSearch) this.searchIndexes += first ?? 0;
     };
   }
@@ -353,12 +345,6 @@ export class RdbReader {
 
 const MAGIC_BYTES = 9;
 
-interface FileKind {
-  readonly version: number;
-  /** Some type bytes mean something else in Valkey than in Redis. */
-  readonly isValkey: boolean;
-}
-
 /** Formats that users mistake for RDB files, each with advice. */
 const OTHERS: readonly (readonly [RegExp, string])[] = [
   [/^FERRITEB/, "it is a Ferrite backup: `ferrite export dump.rdb --backup FILE` converts it"],
@@ -369,7 +355,7 @@ const OTHERS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Parses the first bytes of an RDB file. @throws RdbError for another kind of file */
-function checkMagic(bytes: Buffer): FileKind {
+function checkMagic(bytes: Buffer): { version: number; isValkey: boolean } {
   const text = bytes.toString("latin1");
   const [, name, digits] = /^(REDIS|VALKEY)(?!0+$)(\d{3,4})$/.exec(text) ?? [];
   if (name === undefined) {

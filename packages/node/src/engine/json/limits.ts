@@ -8,10 +8,10 @@ export class JsonError extends Error {
 /** Maximum nesting of arrays and objects. */
 export const DEPTH_MAX = 128;
 /** The length of a document's compact text. */
-export const DOCUMENT_BYTES_MAX: number = 64 * 1024 * 1024;
+export const DOCUMENT_BYTES_MAX = 64 * 1024 * 1024;
 /** A `Map` does not hash longer strings, so an object with many of them would take quadratic time. */
 export const MEMBER_NAME_BYTES_MAX = 16_383;
-export const PATH_BYTES_MAX: number = 64 * 1024;
+export const PATH_BYTES_MAX = 64 * 1024;
 /** Maximum nesting of filters, parentheses and negations in a path, and of groups in a regular expression. */
 export const PATH_DEPTH_MAX = 32;
 /** The number of states of a regular expression, after counted repetitions have been expanded. */

@@ -18,14 +18,14 @@ import {
 } from "./value.ts";
 
 /** Whether an argument starts with the byte order mark of UTF-8 or UTF-16, which some editors and shells put before a file's text. */
-export function startsWithByteOrderMark(bytes: Uint8Array): boolean {
+function startsWithByteOrderMark(bytes: Uint8Array): boolean {
   const pair = bytes.length < 2 ? 0 : (bytes[0] << 8) | bytes[1];
   return pair === 0xfffe || pair === 0xfeff || (pair === 0xefbb && bytes[2] === 0xbf);
 }
 
-export const TOO_DEEP: string = `recursion limit exceeded: JSON may be nested at most ${DEPTH_MAX} levels deep`;
-export const TOO_LARGE: string = `the JSON text exceeds the limit of ${DOCUMENT_BYTES_MAX / 2 ** 20} MiB`;
-export const NAME_TOO_LONG: string = `a member name exceeds the limit of ${MEMBER_NAME_BYTES_MAX} bytes`;
+export const TOO_DEEP = `recursion limit exceeded: JSON may be nested at most ${DEPTH_MAX} levels deep`;
+export const TOO_LARGE = `the JSON text exceeds the limit of ${DOCUMENT_BYTES_MAX / 2 ** 20} MiB`;
+export const NAME_TOO_LONG = `a member name exceeds the limit of ${MEMBER_NAME_BYTES_MAX} bytes`;
 
 const NOT_UTF_8 = "the JSON text is not valid UTF-8";
 const HAS_MARK = "the JSON text starts with a byte order mark; send it as UTF-8 without one";

@@ -141,11 +141,7 @@ export interface Match {
 const MATCH_BYTES = 64;
 
 /** @throws JsonError for an invalid regular expression */
-export function selectMatches(
-  segments: readonly Segment[],
-  root: JsonValue,
-  charge: Charge,
-): Match[] {
+function selectMatches(segments: readonly Segment[], root: JsonValue, charge: Charge): Match[] {
   return new Selection(root, charge).select(segments, root, MATCH_BYTES);
 }
 

@@ -5,11 +5,12 @@ export {
   LuaFunction,
   nativeFunction,
   NOTHING,
+  compiledBytes,
   type LuaCall,
   type NativeFunction,
+  type Prototype,
 } from "./values/function.ts";
 export type { LuaLimits } from "./values/limits.ts";
-export { compiledBytes, type Prototype } from "./values/function.ts";
 export { saveState, type SavedState } from "./values/saved-state.ts";
 export { LuaTable } from "./values/table.ts";
 export type { LuaTypeName, LuaValue } from "./values/value.ts";

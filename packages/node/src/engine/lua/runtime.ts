@@ -1,4 +1,4 @@
-import { baseFunctions, protectedCalls } from "./library/base.ts";
+import { baseFunctions } from "./library/base.ts";
 import { bitFunctions } from "./library/bit.ts";
 import { cjsonTable } from "./library/cjson.ts";
 import { cmsgpackTable } from "./library/cmsgpack.ts";
@@ -130,7 +130,7 @@ export class LuaRuntime {
   #install(): void {
     const machine = this.#machine;
     const { globals } = machine;
-    const functions = { ...baseFunctions(machine), ...protectedCalls(machine) };
+    const functions = baseFunctions(machine);
     globals.set("_G", globals);
     globals.set("_VERSION", "Lua 5.1");
     for (const [name, native] of Object.entries(functions)) {

@@ -61,7 +61,7 @@ function lengthIn(bytes: Buffer, start: number, end: number): number {
  *   lllddddd dddddddd            copy l + 2 bytes from d + 1 bytes back (l from 1 to 6)
  *   111ddddd llllllll dddddddd   copy l + 9 bytes
  */
-export const LITERAL_LENGTHS = 32;
+const LITERAL_LENGTHS = 32;
 const LONG_RUN = 7;
 const WORD_BYTES = 4;
 /** Three bytes expand to at most 264, so a larger claimed length is invalid. */

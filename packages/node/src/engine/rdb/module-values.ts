@@ -5,10 +5,10 @@ import type { ValueOutput } from "./value-output.ts";
 /** The values of Redis modules share one RDB type byte. An ID after it names the module's type and format version. */
 export const MODULE_VALUE = 7;
 
-export const UNKNOWN_MODULE = "the values of this module are not known";
+const UNKNOWN_MODULE = "the values of this module are not known";
 
 /** An ID has nine letters of six bits each, and ten bits for the version. */
-export const VERSION_BITS = 0x3ffn;
+const VERSION_BITS = 0x3ffn;
 
 /** Reads what follows the ID. */
 export type ReadModuleValue = (input: ValueInput, visitor: ValueVisitor, version: bigint) => void;
@@ -36,7 +36,7 @@ const BYTE_MAX = 127;
 const FLOAT_BYTES = 4;
 /** Values of `quantization`. */
 const FLOATS = 0;
-export const BYTES = 1;
+const BYTES = 1;
 const BITS = 2;
 
 /** Fills `numbers`, rounding each step to a float as Redis does. */
@@ -86,7 +86,7 @@ export function hasReducedVectors(encoded: Buffer): boolean {
  * 8-bit quantization; otherwise Redis writes uninitialized memory there.
  * Version 1 is Ferrite's own. It omits the links, which Redis needs, and the matrix, which is fixed.
  */
-export function readVectorSet(input: ValueInput, visitor: ValueVisitor, version: bigint): void {
+function readVectorSet(input: ValueInput, visitor: ValueVisitor, version: bigint): void {
   if (version > OWN_VERSION) throw new RdbValueError(UNKNOWN_MODULE);
   const dimensions = numberOf(input);
   const count = numberOf(input);
@@ -130,7 +130,7 @@ function numberOf(input: ValueInput): number {
 }
 
 /** The letters "ReJSON-RL". */
-export const JSON_MODULE = 0x45e25238df912c00n;
+const JSON_MODULE = 0x45e25238df912c00n;
 const JSON_VERSION = 3n;
 
 /**
@@ -139,7 +139,7 @@ const JSON_VERSION = 3n;
  *   version 3:  module ID and version | 5, JSON text | 0
  *   version 2:  module ID and version | 5, JSON text | 2, flag | if the flag is set: two strings about a search index | 0
  */
-export function readJson(input: ValueInput, visitor: ValueVisitor, version: bigint): void {
+function readJson(input: ValueInput, visitor: ValueVisitor, version: bigint): void {
   if (version !== JSON_VERSION && version !== 2n) {
     throw new RdbValueError(`version ${version} of RedisJSON's format is not supported`);
   }
@@ -168,4 +168,17 @@ function after(mark: number, input: ValueInput): ValueInput {
 function marked(mark: number, input: ValueInput): ValueInput {
   if (input.length() !== mark) throw new RdbValueError("a part of a vector set is of another kind");
   return input;
+}
+
+/** By the ID of the module type, without its version. */
+export const MODULE_READERS: ReadonlyMap<bigint | null, ReadModuleValue> = new Map([
+  [VECTOR_SET_MODULE, readVectorSet],
+  [JSON_MODULE, readJson],
+]);
+
+export function readModuleValue(input: ValueInput, visitor: ValueVisitor): void {
+  const id = input.wideLength();
+  const read = MODULE_READERS.get(id & ~VERSION_BITS);
+  if (read === undefined) throw new RdbValueError(UNKNOWN_MODULE);
+  read(input, visitor, id & VERSION_BITS);
 }

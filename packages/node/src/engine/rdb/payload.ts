@@ -12,7 +12,7 @@ import { ValueOutput } from "./value-output.ts";
 const LIBRARY = 0xf5;
 /** The format of Redis 7.0's release candidates. */
 const EARLY_LIBRARY = 0xf6;
-const CODE_BYTES_MAX: number = 512 * 1024 * 1024;
+const CODE_BYTES_MAX = 512 * 1024 * 1024;
 
 /**
  * The payload of FUNCTION DUMP and FUNCTION RESTORE: an opcode and the source for each library, as in RDB files, and
@@ -64,7 +64,7 @@ const REDIS_8_10 = 15;
 /** Valkey numbers its versions from here. Its types from `VALKEY_EXPIRING_HASH` on are not those of Redis. */
 const VALKEY_9_0 = 80;
 const CHECKSUM_BYTES = 8;
-const FOOTER_BYTES: number = 2 + CHECKSUM_BYTES;
+const FOOTER_BYTES = 2 + CHECKSUM_BYTES;
 
 /** The footer for a type and value. */
 export function payloadFooter(value: Uint8Array): Buffer {

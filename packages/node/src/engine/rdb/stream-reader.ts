@@ -4,81 +4,10 @@
  *   node:  live count | deleted count | field count | field names ... | 0 | entries ...
  *   entry: flags | ms and sequence relative to the base | (field count) | names and values, or only values | cell count
  */
-import { RdbValueError, ValueInput, INTEGER_BYTES_MAX, writeInteger } from "./value-input.ts";
-import { ListpackCursor } from "./packed-rows.ts";
+import { RdbValueError, ValueInput } from "./value-input.ts";
+import { ListpackCursor, EntryFields } from "./packed-rows.ts";
 import type { StreamFacts, StreamId, ValueVisitor, StreamGroup } from "./value-visitor.ts";
 import { ValueOutput } from "./value-output.ts";
-
-const FIRST_BYTES = 256;
-/** Up to this length a loop copies faster than `Buffer.copy`. */
-const LOOP_COPY_BYTES_MAX = 32;
-
-/** The fields and values of a stream entry, as ranges of one buffer that is reused for the next entry. */
-export class EntryFields {
-  buffer: Buffer = Buffer.allocUnsafe(FIRST_BYTES);
-  readonly starts: number[] = [];
-  readonly ends: number[] = [];
-  /** Fields and values together. */
-  count = 0;
-  /** The total length of the fields and values. */
-  bytes = 0;
-  /** Where the field names of the node end. They lie at the start of the buffer, once for all its entries. */
-  readonly #nameEnds: number[] = [];
-  #namesBytes = 0;
-  #end = 0;
-
-  /** Adds a field name of the node, before its first entry. */
-  addNodeName(cell: ListpackCursor): void {
-    this.#copy(cell);
-    this.#nameEnds.push(this.#end);
-    this.#namesBytes = this.#end;
-  }
-
-  /** Begins the next entry. */
-  clear(): void {
-    this.count = 0;
-    this.bytes = 0;
-    this.#end = this.#namesBytes;
-  }
-
-  useNodeName(place: number): void {
-    this.#addRange(place === 0 ? 0 : this.#nameEnds[place - 1], this.#nameEnds[place]);
-  }
-
-  add(cell: ListpackCursor): void {
-    const start = this.#end;
-    this.#copy(cell);
-    this.#addRange(start, this.#end);
-  }
-
-  /** Copies, which stay valid. */
-  toBuffers(): Buffer[] {
-    return Array.from({ length: this.count }, (_, place) =>
-      Buffer.from(this.buffer.subarray(this.starts[place], this.ends[place])),
-    );
-  }
-
-  #addRange(start: number, end: number): void {
-    this.starts[this.count] = start;
-    this.ends[this.count++] = end;
-    this.bytes += end - start;
-  }
-
-  #copy({ buffer: source, start, end, integer }: ListpackCursor): void {
-    const neededBytes = this.#end + (integer === null ? end - start : INTEGER_BYTES_MAX);
-    if (neededBytes > this.buffer.length) {
-      const longer = Buffer.allocUnsafe(Math.max(neededBytes, 2 * this.buffer.length));
-      this.buffer.copy(longer, 0, 0, this.#end);
-      this.buffer = longer;
-    }
-    const { buffer } = this;
-    let at = this.#end;
-    if (integer !== null) at = writeInteger(buffer, at, integer);
-    else if (end - start > LOOP_COPY_BYTES_MAX) at += source.copy(buffer, at, start, end);
-    else for (let from = start; from < end; from += 1) buffer[at++] = source[from];
-    this.#end = at;
-  }
-}
 
 export interface StreamEntry {
   readonly id: StreamId;
@@ -161,7 +90,7 @@ const ID_BYTES = 16;
 const FLAG_DELETED = 1;
 const FLAG_SAME_FIELDS = 2;
 /** Limits an entry's fields and a node's entries. No client request can have more words. */
-const COUNT_MAX: number = 1024 * 1024;
+const COUNT_MAX = 1024 * 1024;
 
 export const STREAM_5_0 = 15;
 export const STREAM_7_0 = 19;
@@ -206,7 +135,7 @@ export function readStream(input: ValueInput, visitor: ValueVisitor, version: nu
 }
 
 /** Reads the metadata after the nodes, which held `entries` entries. */
-export function readFacts(input: ValueInput, version: number, entries: number): StreamFacts {
+function readFacts(input: ValueInput, version: number, entries: number): StreamFacts {
   const length = input.length();
   if (length !== entries) throw new RdbValueError("a stream counts wrongly");
   const lastId = readId(input);
@@ -215,7 +144,7 @@ export function readFacts(input: ValueInput, version: number, entries: number): 
   return { length, lastId, maxDeletedId: readId(input), entriesAdded: input.wideLength() };
 }
 
-export function readGroups(input: ValueInput, visitor: GroupVisitor, version: number): void {
+function readGroups(input: ValueInput, visitor: GroupVisitor, version: number): void {
   for (let left = input.count(); left > 0; left -= 1) readGroup(input, visitor, version);
   if (version >= WITH_PRODUCERS) readProducers(input, visitor);
 }
@@ -237,7 +166,7 @@ function readProducers(input: ValueInput, visitor: GroupVisitor): void {
 }
 
 /** Returns the number of entries that are not deleted. Holds one entry at a time: a compressed node can be much longer. */
-export function readNode(input: ValueInput, visitor: EntryVisitor): number {
+function readNode(input: ValueInput, visitor: EntryVisitor): number {
   const base = input.string();
   if (base.length !== ID_BYTES) throw new RdbValueError("an id has not 16 bytes");
   const cells = new ListpackCursor(input.string());

@@ -3,7 +3,6 @@
  * untrusted, so every length is checked against the available bytes.
  */
 import { undoLzf, LZF_GROWTH_MAX } from "./lzf.ts";
-import type { ValueVisitor } from "./value-visitor.ts";
 
 /** A value is truncated, corrupt or of an unknown type. */
 export class RdbValueError extends Error {
@@ -18,11 +17,10 @@ const MINUS = 0x2d;
 
 const TEXT = Buffer.alloc(INTEGER_BYTES_MAX);
 
+type ElementVisitor = { element(buffer: Buffer, start: number, end: number): void };
+
 /** Passes the integer on as a list element. */
-export function visitInteger(
-  value: number | bigint,
-  visitor: { element(buffer: Buffer, start: number, end: number): void },
-): void {
+export function visitInteger(value: number | bigint, visitor: ElementVisitor): void {
   visitor.element(TEXT, 0, writeInteger(TEXT, 0, value));
 }
 
@@ -104,7 +102,7 @@ export class ValueInput {
   }
 
   /** Passes the next string on as a list element, without creating a buffer for it unless it is compressed. */
-  element(visitor: Pick<ValueVisitor, "element">): void {
+  element(visitor: ElementVisitor): void {
     const first = this.#bytes[this.at];
     if (first >>> 6 !== IN_PLACE_OF_STRING) {
       const start = this.#skip(this.#checked(Number(this.#anyLength())));

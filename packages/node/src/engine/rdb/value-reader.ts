@@ -1,24 +1,7 @@
 /** Parses a value by its RDB type. The layouts are those of `rdbLoadObject` in Redis 3.2 to 8.10 and Valkey 9. */
 import { RdbValueError, visitInteger, type ValueInput } from "./value-input.ts";
-import {
-  JSON_MODULE,
-  readJson,
-  MODULE_VALUE,
-  moduleOf,
-  UNKNOWN_MODULE,
-  VERSION_BITS,
-  readVectorSet,
-  VECTOR_SET_MODULE,
-  type ReadModuleValue,
-} from "./module-values.ts";
-import {
-  integerSet,
-  listpack,
-  ListpackCursor,
-  ziplist,
-  zipmap,
-  type PackedRow,
-} from "./packed-rows.ts";
+import { MODULE_VALUE, moduleOf, readModuleValue, MODULE_READERS } from "./module-values.ts";
+import * as rows from "./packed-rows.ts";
 import { readStream, STREAM_VERSIONS } from "./stream-reader.ts";
 import type { ValueVisitor } from "./value-visitor.ts";
 
@@ -32,19 +15,19 @@ import type { ValueVisitor } from "./value-visitor.ts";
  * In a file, the types 30 and 32 take their names from a table at its start. The reader of files resolves those.
  */
 export const TEMPLATE_HASH_PACKED = 29;
-export const TEMPLATE_HASH_PLAIN = 31;
+const TEMPLATE_HASH_PLAIN = 31;
 const NAMES_PACKED = 0;
 const NAMES_PLAIN = 1;
 
-export function readPlainTemplateHash(input: ValueInput, visitor: ValueVisitor): void {
+function readPlainTemplateHash(input: ValueInput, visitor: ValueVisitor): void {
   visitor.hash();
   for (const name of readNames(input)) visitor.field(name, input.string(), 0);
 }
 
-export function readPackedTemplateHash(input: ValueInput, visitor: ValueVisitor): void {
+function readPackedTemplateHash(input: ValueInput, visitor: ValueVisitor): void {
   visitor.hash();
   const names = readNames(input);
-  const values = listpack(input.string());
+  const values = rows.listpack(input.string());
   values.next();
   for (const name of names) {
     const value = values.next();
@@ -58,7 +41,7 @@ export function readPackedTemplateHash(input: ValueInput, visitor: ValueVisitor)
 /** Advances the input past the names at once, but decodes them lazily, so that they are never all in memory. */
 function readNames(input: ValueInput): Iterable<Buffer> {
   const form = input.length();
-  if (form === NAMES_PACKED) return listpack(input.string());
+  if (form === NAMES_PACKED) return rows.listpack(input.string());
   if (form !== NAMES_PLAIN) throw new RdbValueError("the names of a template have an unknown form");
   const count = input.count();
   const names = input.fork();
@@ -82,12 +65,6 @@ const NODE_PACKED = 2;
 /** Only the release candidates of Redis 7.4 gave this type another meaning. */
 export const VALKEY_EXPIRING_HASH = 22;
 
-/** By the ID of the module type, without its version. */
-const MODULE_READERS: ReadonlyMap<bigint | null, ReadModuleValue> = new Map([
-  [VECTOR_SET_MODULE, readVectorSet],
-  [JSON_MODULE, readJson],
-]);
-
 const READERS: Readonly<Record<number, ReadValue>> = {
   0: (input, visitor) => visitor.string(input.string()),
   1: readList,
@@ -96,16 +73,16 @@ const READERS: Readonly<Record<number, ReadValue>> = {
   4: readHash,
   5: (input, visitor) => readSortedSet(input, visitor, (scores) => scores.take(8).readDoubleLE(0)),
   [MODULE_VALUE]: readModuleValue,
-  9: packedHash(zipmap),
-  10: packedList(ziplist),
-  11: packedSet(integerSet),
-  12: packedSortedSet(ziplist),
-  13: packedHash(ziplist),
+  9: packedHash(rows.zipmap),
+  10: packedList(rows.ziplist),
+  11: packedSet(rows.integerSet),
+  12: packedSortedSet(rows.ziplist),
+  13: packedHash(rows.ziplist),
   14: readOldNodes,
-  16: packedHash(listpack),
-  17: packedSortedSet(listpack),
+  16: packedHash(rows.listpack),
+  17: packedSortedSet(rows.listpack),
   18: readNodes,
-  20: packedSet(listpack),
+  20: packedSet(rows.listpack),
   [VALKEY_EXPIRING_HASH]: readValkeyHash,
   24: readExpiringHash,
   25: readExpiringPackedHash,
@@ -132,13 +109,6 @@ export function readValue(type: number, input: ValueInput, visitor: ValueVisitor
   const read = READERS[type];
   if (read === undefined) throw new RdbValueError(`values of type ${type} are not known`);
   read(input, visitor);
-}
-
-function readModuleValue(input: ValueInput, visitor: ValueVisitor): void {
-  const id = input.wideLength();
-  const read = MODULE_READERS.get(id & ~VERSION_BITS);
-  if (read === undefined) throw new RdbValueError(UNKNOWN_MODULE);
-  read(input, visitor, id & VERSION_BITS);
 }
 
 function readList(input: ValueInput, visitor: ValueVisitor): void {
@@ -189,21 +159,21 @@ function numberOf(text: Buffer): number {
   return /^[-+0-9.e]+$/u.test(word) ? Number(word) : NaN;
 }
 
-function packedList(row: PackedRow): ReadValue {
+function packedList(row: rows.PackedRow): ReadValue {
   return (input, visitor) => {
     visitor.list();
     for (const element of row(input.string())) visitor.element(element, 0, element.length);
   };
 }
 
-function packedSet(row: PackedRow): ReadValue {
+function packedSet(row: rows.PackedRow): ReadValue {
   return (input, visitor) => {
     visitor.set();
     for (const member of row(input.string())) visitor.member(member);
   };
 }
 
-function packedSortedSet(row: PackedRow): ReadValue {
+function packedSortedSet(row: rows.PackedRow): ReadValue {
   return (input, visitor) => {
     visitor.sortedSet();
     for (const [member, score] of groupsOf(row(input.string()), 2)) {
@@ -212,7 +182,7 @@ function packedSortedSet(row: PackedRow): ReadValue {
   };
 }
 
-function packedHash(row: PackedRow): ReadValue {
+function packedHash(row: rows.PackedRow): ReadValue {
   return (input, visitor) => {
     visitor.hash();
     for (const [name, value] of groupsOf(row(input.string()), 2)) visitor.field(name, value, 0);
@@ -226,7 +196,7 @@ function stream(version: number): ReadValue {
 function readOldNodes(input: ValueInput, visitor: ValueVisitor): void {
   visitor.list();
   for (let left = input.count(); left > 0; left -= 1) {
-    for (const element of ziplist(input.string())) visitor.element(element, 0, element.length);
+    for (const element of rows.ziplist(input.string())) visitor.element(element, 0, element.length);
   }
 }
 
@@ -239,7 +209,7 @@ function readNodes(input: ValueInput, visitor: ValueVisitor): void {
     else if (kind !== NODE_PACKED)
       throw new RdbValueError("a part of a list is of an unknown kind");
     else {
-      for (const cells = new ListpackCursor(node); cells.next();) {
+      for (const cells = new rows.ListpackCursor(node); cells.next();) {
         if (cells.integer === null) visitor.element(node, cells.start, cells.end);
         else visitInteger(cells.integer, visitor);
       }
@@ -272,7 +242,7 @@ function readExpiringHash(input: ValueInput, visitor: ValueVisitor): void {
 function readExpiringPackedHash(input: ValueInput, visitor: ValueVisitor): void {
   visitor.hash();
   input.take(8);
-  for (const [name, value, expiry] of groupsOf(listpack(input.string()), 3)) {
+  for (const [name, value, expiry] of groupsOf(rows.listpack(input.string()), 3)) {
     const word = expiry.toString("latin1");
     if (!/^\d{1,16}$/u.test(word)) throw new RdbValueError("a time is no number");
     visitor.field(name, value, timeOf(BigInt(word)));

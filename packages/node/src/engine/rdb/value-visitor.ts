@@ -1,5 +1,5 @@
 /** The visitor that receives the parts of a value. Buffers may be views of the input. */
-import type { EntryFields } from "./stream-reader.ts";
+import type { EntryFields } from "./packed-rows.ts";
 
 /** 64 bits of milliseconds and 64 of sequence, big-endian, so that IDs sort bytewise. */
 export type StreamId = Buffer;

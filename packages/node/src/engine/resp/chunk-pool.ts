@@ -7,7 +7,7 @@
  * The smallest chunk, for ordinary replies. When a batch of writes is applied, every waiting client holds one, and
  * hundreds of large chunks would fit neither the CPU cache nor the pool.
  */
-export const CHUNK_BYTES_MIN: number = 1024;
+export const CHUNK_BYTES_MIN = 1024;
 /** Bytes of the largest chunk that is kept. */
 const CHUNK_BYTES_KEPT_MAX = 1024 * 1024;
 /** Bytes kept per size. */

@@ -62,7 +62,7 @@ export class RespReply implements Reply {
   /** Cached fields of the chunk. */
   #buffer: Buffer = NO_CHUNK.bytes;
   #capacity = 0;
-  #length = 0;
+  writtenBytes = 0;
 
   /**
    * `bytesMax` limits the pending bytes and is consulted when the buffer grows, because one command can produce more
@@ -74,14 +74,14 @@ export class RespReply implements Reply {
   }
 
   get pendingBytes(): number {
-    return this.#length;
+    return this.writtenBytes;
   }
 
   /** Takes all pending bytes for one socket write. The caller returns them to the pool once they are sent. */
   takePending(): Buffer {
     const taken = this.peekPending();
     this.#writeTo(NO_CHUNK);
-    this.#length = 0;
+    this.writtenBytes = 0;
     return taken;
   }
 
@@ -90,12 +90,12 @@ export class RespReply implements Reply {
    * added in between.
    */
   peekPending(): Buffer {
-    return this.#chunk.front(this.#length);
+    return this.#chunk.front(this.writtenBytes);
   }
 
   /** The start of the next reply; see `truncate`. */
   mark(): number {
-    return this.#length;
+    return this.writtenBytes;
   }
 
   /**
@@ -103,15 +103,15 @@ export class RespReply implements Reply {
    * `takePending`.
    */
   truncate(mark: number): void {
-    if (mark < this.#length) this.#length = mark;
-    if (this.#length === 0) this.discard();
+    if (mark < this.writtenBytes) this.writtenBytes = mark;
+    if (this.writtenBytes === 0) this.discard();
   }
 
   /** Drops all pending bytes and returns the buffer to the pool. */
   discard(): void {
     if (this.#capacity > 0) this.#pool.takeBack(this.#chunk);
     this.#writeTo(NO_CHUNK);
-    this.#length = 0;
+    this.writtenBytes = 0;
   }
 
   breakOff(): void {
@@ -122,13 +122,13 @@ export class RespReply implements Reply {
   ok(): void {
     this.#reserve(5);
     const buffer = this.#buffer;
-    const at = this.#length;
+    const at = this.writtenBytes;
     buffer[at] = PLUS;
     buffer[at + 1] = 0x4f;
     buffer[at + 2] = 0x4b;
     buffer[at + 3] = CARRIAGE_RETURN;
     buffer[at + 4] = LINE_FEED;
-    this.#length = at + 5;
+    this.writtenBytes = at + 5;
   }
 
   simple(text: string): void {
@@ -164,11 +164,11 @@ export class RespReply implements Reply {
 
   bulkRoom(length: number): number {
     if (this.hasOverflowed) return -1;
-    if (this.#length + length + BULK_BYTES_BESIDES > this.#capacity) {
+    if (this.writtenBytes + length + BULK_BYTES_BESIDES > this.#capacity) {
       this.#reserve(length + BULK_BYTES_BESIDES);
     }
     const { words } = this.#chunk;
-    let at = this.#length;
+    let at = this.writtenBytes;
     if (length < 100) {
       // Fast path: most strings are this short, and a large reply has thousands.
       words.setInt32(at, HEADS[length], true);
@@ -176,10 +176,10 @@ export class RespReply implements Reply {
       if (length >= 10) words.setUint8(at++, LINE_FEED);
     } else {
       this.#header(DOLLAR, length);
-      at = this.#length;
+      at = this.writtenBytes;
     }
     words.setInt16(at + length, LINE_END, true);
-    this.#length = at + length + 2;
+    this.writtenBytes = at + length + 2;
     return at;
   }
 
@@ -187,19 +187,11 @@ export class RespReply implements Reply {
     return this.#chunk.words;
   }
 
-  get writtenBytes(): number {
-    return this.#length;
-  }
-
-  set writtenBytes(bytes: number) {
-    this.#length = bytes;
-  }
-
   bulkText(text: string): void {
     const length = Buffer.byteLength(text);
     this.#reserve(length + HEADER_BYTES_MAX + 2);
     this.#header(DOLLAR, length);
-    this.#length += this.#buffer.write(text, this.#length, length, "utf8");
+    this.writtenBytes += this.#buffer.write(text, this.writtenBytes, length, "utf8");
     this.#lineEnd();
   }
 
@@ -227,17 +219,17 @@ export class RespReply implements Reply {
   }
 
   beginSet(): number {
-    return this.#length;
+    return this.writtenBytes;
   }
 
   endSet(begin: number, length: number): void {
     if (this.hasOverflowed) return;
     // Appends the header, then moves it in front of the elements.
-    const end = this.#length;
+    const end = this.writtenBytes;
     this.set(length);
     if (this.hasOverflowed) return;
-    const headerBytes = this.#length - end;
-    const header = Buffer.from(this.#buffer.subarray(end, this.#length));
+    const headerBytes = this.writtenBytes - end;
+    const header = Buffer.from(this.#buffer.subarray(end, this.writtenBytes));
     this.#buffer.copyWithin(begin + headerBytes, begin, end);
     this.#buffer.set(header, begin);
   }
@@ -273,17 +265,17 @@ export class RespReply implements Reply {
     if (this.protocol === 2) return this.bulk(bytes);
     this.#reserve(bytes.length + HEADER_BYTES_MAX + 6);
     this.#header(EQUALS, bytes.length + 4);
-    this.#length += this.#buffer.write(`${format}:`, this.#length, 4, "latin1");
-    this.#buffer.set(bytes, this.#length);
-    this.#length += bytes.length;
+    this.writtenBytes += this.#buffer.write(`${format}:`, this.writtenBytes, 4, "latin1");
+    this.#buffer.set(bytes, this.writtenBytes);
+    this.writtenBytes += bytes.length;
     this.#lineEnd();
   }
 
   /** Appends bytes that are already RESP, such as a reply that another node built. */
   raw(bytes: Uint8Array): void {
     this.#reserve(bytes.length);
-    this.#buffer.set(bytes, this.#length);
-    this.#length += bytes.length;
+    this.#buffer.set(bytes, this.writtenBytes);
+    this.writtenBytes += bytes.length;
   }
 
   /** Clamps to 64 bits, the most that clients can read. */
@@ -301,15 +293,15 @@ export class RespReply implements Reply {
 
   #null3(): void {
     this.#reserve(3);
-    this.#buffer[this.#length] = UNDERSCORE;
-    this.#length += 1;
+    this.#buffer[this.writtenBytes] = UNDERSCORE;
+    this.writtenBytes += 1;
     this.#lineEnd();
   }
 
   #header(type: number, value: number): void {
     this.#reserve(HEADER_BYTES_MAX);
     const buffer = this.#buffer;
-    let at = this.#length;
+    let at = this.writtenBytes;
     buffer[at++] = type;
     let rest = value;
     if (rest < 0) {
@@ -324,13 +316,13 @@ export class RespReply implements Reply {
     }
     buffer[at] = CARRIAGE_RETURN;
     buffer[at + 1] = LINE_FEED;
-    this.#length = at + 2;
+    this.writtenBytes = at + 2;
   }
 
   #line(type: number, text: string, length: number = text.length): void {
     this.#reserve(length + 3);
     const buffer = this.#buffer;
-    let at = this.#length;
+    let at = this.writtenBytes;
     buffer[at++] = type;
     for (let index = 0; index < length; index++) {
       const code = text.charCodeAt(index);
@@ -338,33 +330,36 @@ export class RespReply implements Reply {
       const isLineEnd = code === CARRIAGE_RETURN || code === LINE_FEED;
       buffer[at++] = isLineEnd ? SPACE : code > 0xff ? 0x3f : code;
     }
-    this.#length = at;
+    this.writtenBytes = at;
     this.#lineEnd();
   }
 
   /** The caller has reserved the room. */
   #lineEnd(): void {
-    this.#buffer[this.#length] = CARRIAGE_RETURN;
-    this.#buffer[this.#length + 1] = LINE_FEED;
-    this.#length += 2;
+    this.#buffer[this.writtenBytes] = CARRIAGE_RETURN;
+    this.#buffer[this.writtenBytes + 1] = LINE_FEED;
+    this.writtenBytes += 2;
   }
 
   #reserve(bytes: number): void {
-    if (this.#length + bytes <= this.#capacity) return;
-    if (this.#length + bytes > CHUNK_BYTES_MIN && this.#length + bytes > this.#bytesMax()) {
+    if (this.writtenBytes + bytes <= this.#capacity) return;
+    if (
+      this.writtenBytes + bytes > CHUNK_BYTES_MIN &&
+      this.writtenBytes + bytes > this.#bytesMax()
+    ) {
       this.hasOverflowed = true;
       this.discard();
     }
-    if (this.#length + bytes > this.#capacity) this.#grow(this.#length + bytes);
+    if (this.writtenBytes + bytes > this.#capacity) this.#grow(this.writtenBytes + bytes);
   }
 
   #grow(bytes: number): void {
     const growth = this.#capacity < STEEP_GROWTH_BYTES_MAX ? 4 : 2;
     const capacity = Math.max(bytes, this.#capacity * growth);
     // The earlier buffers stay in memory until they are collected.
-    if (capacity > METERED_BYTES_MIN) this.budget?.checkReply(capacity + 2 * this.#length);
+    if (capacity > METERED_BYTES_MIN) this.budget?.checkReply(capacity + 2 * this.writtenBytes);
     const next = this.#pool.acquire(capacity);
-    if (this.#length > 0) this.#buffer.copy(next.bytes, 0, 0, this.#length);
+    if (this.writtenBytes > 0) this.#buffer.copy(next.bytes, 0, 0, this.writtenBytes);
     if (this.#capacity > 0) this.#pool.takeBack(this.#chunk);
     this.#writeTo(next);
   }

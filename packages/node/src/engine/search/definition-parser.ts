@@ -20,10 +20,10 @@ import {
 import { foldCase } from "./terms.ts";
 
 /** The total size of the arguments, including those that FT.ALTER has added, counting one extra byte for each. */
-export const DEFINITION_BYTES_MAX: number = 64 * 1024;
+export const DEFINITION_BYTES_MAX = 64 * 1024;
 export const FIELDS_MAX = 256;
 export const PREFIXES_MAX = 64;
-export const DIMENSIONS_MAX = 32_768;
+const DIMENSIONS_MAX = 32_768;
 
 type FieldTypes = readonly IndexField["type"][];
 const FIELD_TYPES: FieldTypes = ["TAG", "TEXT", "NUMERIC", "GEO", "VECTOR"];

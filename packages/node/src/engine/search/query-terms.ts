@@ -23,19 +23,19 @@ export function parameterIn(parameters: ReadonlyMap<string, string>, name: strin
 }
 
 /** Limits the query together with each use of a parameter. */
-export const QUERY_BYTES_MAX: number = 1024 * 1024;
+export const QUERY_BYTES_MAX = 1024 * 1024;
 
 const NAME = /(?:[\w\u0080-\u00ff]|\\[^])+/y;
 /** Unlike in Redis, a dot needs no backslash. LangChain.js sends none. */
-export const FIELD_NAME: RegExp = /(?:[\w.\u0080-\u00ff]|\\[^])+/y;
+export const FIELD_NAME = /(?:[\w.\u0080-\u00ff]|\\[^])+/y;
 /** The same bytes that make up a word of a document. */
-export const WORD: RegExp = new RegExp(`(?:\\w|(?!${TYPOGRAPHIC})[\\u0080-\\u00ff]|\\\\[^])+`, "y");
+export const WORD = new RegExp(`(?:\\w|(?!${TYPOGRAPHIC})[\\u0080-\\u00ff]|\\\\[^])+`, "y");
 const NUMBER = /[\w.+-]+/y;
 const ESCAPE = /\\([^])/g;
 /** A backslash before ASCII punctuation or whitespace. */
 const PUNCTUATION_ESCAPE = /\\([\t-\r -/:-@[-`{-~])/g;
 
-export function unescaped(text: string): string {
+function unescaped(text: string): string {
   return text.includes("\\") ? text.replaceAll(ESCAPE, "$1") : text;
 }
 
@@ -43,7 +43,7 @@ export function unescaped(text: string): string {
  * The lexical level of a query: words, quoted strings, numbers and parameters. All texts are byte strings.
  * Methods that read something skip the whitespace before it, unless they say otherwise. They throw `SearchError`.
  */
-export class QueryScanner {
+class QueryScanner {
   at = 0;
   /** The amount counted against `QUERY_BYTES_MAX`. */
   bytes = 0;
@@ -172,7 +172,7 @@ export const QUERY_TERMS_MAX = 65_536;
 
 export const ALL: Query = { kind: "all" };
 export const NOTHING: Query = { kind: "or", operands: [] };
-export const NEGATIVE_NUMBER: RegExp = /-\d+/y;
+export const NEGATIVE_NUMBER = /-\d+/y;
 
 const STARTS_TERM = /[\w\u0080-\u00ff\\"'$]/y;
 const WILDCARD_PATTERN = /w(?=["'])/y;

@@ -21,7 +21,7 @@ import {
 import { RESULTS_MAX, parseQuery, slopOf, type ParsedQuery } from "./query-parser.ts";
 import { circleOf, fieldNamed, fieldOfType, rangeOf } from "./query-terms.ts";
 
-export const DIALECT_MAX = 4;
+const DIALECT_MAX = 4;
 
 /** Parses the options that decide which documents match and how they are scored. FT.SEARCH and FT.AGGREGATE share them. */
 export class MatchOptions {

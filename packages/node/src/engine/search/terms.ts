@@ -18,7 +18,7 @@ export function comparePrefix(
 }
 
 /** Redis leaves these out of TEXT fields and queries unless the index has its own list. */
-export const DEFAULT_STOP_WORDS: ReadonlySet<string> = new Set(
+const DEFAULT_STOP_WORDS: ReadonlySet<string> = new Set(
   (
     "a is the an and are as at be but by for if in into it no not of on or such that their " +
     "then there these they this to was will with"
@@ -29,7 +29,7 @@ export const DEFAULT_STOP_WORDS: ReadonlySet<string> = new Set(
  * The UTF-8 of typographic punctuation, as a pattern: no-break and other spaces, dashes and the minus sign, curly quotes and
  * guillemets, and the ellipsis.
  */
-export const TYPOGRAPHIC: string =
+export const TYPOGRAPHIC =
   "\u00c2[\u00a0\u00ab\u00bb]|\u00e2\u0080[\u0080-\u008a\u0090-\u0095\u0098-\u009f\u00a6\u00af\u00b9\u00ba]|\u00e2\u0088\u0092";
 const ESCAPE_OR_TYPOGRAPHIC = new RegExp(`\\\\[^]|${TYPOGRAPHIC}`, "g");
 /** Letters, digits, underscores, all bytes beyond ASCII, and whatever follows a backslash. */

@@ -5,7 +5,7 @@
 import { LeastHeap, NearestFew } from "./nearest-few.ts";
 import { mixedNumber } from "./mixed-number.ts";
 
-export const LAYERS_MAX = 16;
+const LAYERS_MAX = 16;
 
 /** The bidirectional links of a layered graph. A vector's first link in a layer is never removed. */
 export class LayeredLinks {

@@ -9,7 +9,7 @@ import { PAGE_BYTES, PlainMemory, webAssembly } from "./web-assembly.ts";
 
 const PAGES = 12;
 const QUERY_AT = 64;
-const ROWS_AT: number = 5 * PAGE_BYTES;
+const ROWS_AT = 5 * PAGE_BYTES;
 const FLOAT_BYTES = 4;
 /** Numbers per SIMD iteration. */
 const BLOCK = 16;

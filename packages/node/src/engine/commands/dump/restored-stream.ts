@@ -1,6 +1,6 @@
 /** Stores a stream under a key while its payload is being decoded. */
 import { StreamId, type ByteRange, type Streams } from "@ferrite/storage";
-import type { EntryFields } from "../../rdb/stream-reader.ts";
+import type { EntryFields } from "../../rdb/packed-rows.ts";
 import { RdbValueError } from "../../rdb/value-input.ts";
 import { readUpTo } from "../stream/stream-lag.ts";
 import { IDEMPOTENT_ID_BYTES_MAX } from "../stream/trim-options.ts";

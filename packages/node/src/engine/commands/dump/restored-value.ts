@@ -1,6 +1,6 @@
 /** Stores the value of a RESTORE payload under a key while the payload is being decoded. */
 import type { ByteRange, EntryRef, KeyspaceApi } from "@ferrite/storage";
-import type { EntryFields } from "../../rdb/stream-reader.ts";
+import type { EntryFields } from "../../rdb/packed-rows.ts";
 import { RdbValueError } from "../../rdb/value-input.ts";
 import type {
   StreamConsumer,

@@ -33,7 +33,7 @@ import { projectionRow } from "./projection.ts";
 import { StoredProducts } from "../../vectors/stored-products.ts";
 import { differingBits } from "./vector-distance.ts";
 
-// Serializes a vector set (`engine/rdb/vector-set-reader.ts` shows the format). Without a graph, only Ferrite can
+// Serializes a vector set (`engine/rdb/module-values.ts` shows the format). Without a graph, only Ferrite can
 // restore it. With a graph, as Redis requires, each element has these numbers:
 //
 //   ID | top layer | for each layer: link count, link capacity, neighbour IDs | norm and range, as two floats

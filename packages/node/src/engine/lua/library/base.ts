@@ -26,60 +26,6 @@ import { STACK_VALUES_MAX } from "../values/limits.ts";
 import { LuaTable } from "../values/table.ts";
 import { nils, NULL_POINTER, typeNameOf, type LuaValue } from "../values/value.ts";
 
-/** `pcall` and `xpcall`. They do not catch limit errors. */
-export function protectedCalls(machine: Interpreter): Readonly<Record<string, NativeFunction>> {
-  return {
-    /** Like Redis, returns the text of a command's error instead of its table. */
-    pcall: (call) => {
-      // Redis's wrapper finds one of its own values in place of the function.
-      if (call.count === 0) return [false, "attempt to call a boolean value"];
-      const values = call.values(2);
-      return guarded(machine, () => call.call(call.get(1), values), messageOf);
-    },
-    xpcall: (call) => {
-      call.any(2);
-      const handler = call.get(2);
-      const handle = (value: LuaValue) => [handleError(machine, handler, value)];
-      return guarded(machine, () => call.call(call.get(1), []), handle);
-    },
-  };
-}
-
-function guarded(
-  machine: Interpreter,
-  run: () => readonly LuaValue[],
-  handle: (value: LuaValue) => readonly LuaValue[],
-): readonly LuaValue[] {
-  const { thread, nestedCalls } = machine;
-  const { depth } = thread;
-  try {
-    return [true, ...run()];
-  } catch (error) {
-    if (!(error instanceof LuaError) || error.limit !== null) throw error;
-    // Runs before unwinding, so that the handler sees the failing calls.
-    const values = handle(error.value);
-    thread.close(thread.frames[depth].top);
-    machine.unwind(thread, depth, nestedCalls);
-    return [false, ...values];
-  }
-}
-
-function handleError(machine: Interpreter, handler: LuaValue, value: LuaValue): LuaValue {
-  try {
-    return machine.callOne(handler, value, undefined);
-  } catch (error) {
-    if (!(error instanceof LuaError) || error.limit !== null) throw error;
-    return "error in error handling";
-  }
-}
-
-/** If `err` is not a string or number, Redis returns the table and that value. */
-function messageOf(value: LuaValue): readonly LuaValue[] {
-  if (!(value instanceof LuaTable)) return [value];
-  const message = value.get("err");
-  return typeof message === "string" || typeof message === "number" ? [message] : [value, message];
-}
-
 /** The base of the fake addresses that `tostring` shows, chosen to resemble those in Redis. */
 const ADDRESS_BASE = 0x7f_00_00_00_00_00;
 const ADDRESS_STEP = 64;
@@ -90,7 +36,7 @@ const COMPILE_WORK = 128;
 const COMPILER_PEAK_FACTOR = 3;
 const COLLECT_OPTIONS = new Set("stop restart collect count step setpause setstepmul".split(" "));
 
-/** The global functions, except `pcall` and `xpcall`. */
+/** The global functions. `pcall` and `xpcall` do not catch limit errors. */
 export function baseFunctions(machine: Interpreter): Readonly<Record<string, NativeFunction>> {
   const next = nativeFunction(nextEntry);
   const nextElement = nativeFunction(nextArrayElement);
@@ -145,7 +91,7 @@ export function baseFunctions(machine: Interpreter): Readonly<Record<string, Nat
     rawset: (call) => {
       const table = call.table(1);
       call.any(2);
-      call.rawSet(table, call.get(2), call.any(3));
+      call.machine.rawSet(table, call.get(2), call.any(3));
       return table;
     },
     select: (call) => {
@@ -182,7 +128,9 @@ export function baseFunctions(machine: Interpreter): Readonly<Record<string, Nat
       const value = call.any(1);
       const handler = machine.metamethod(value, "__tostring");
       if (typeof value !== "string") spendUnderBudget(4, ENTRY_BYTES);
-      return handler === undefined ? describe(value) : call.callOne(handler, value, undefined);
+      return handler === undefined
+        ? describe(value)
+        : call.machine.callOne(handler, value, undefined);
     },
     type: (call) => typeNameOf(call.any(1)),
     unpack: (call) => {
@@ -197,11 +145,24 @@ export function baseFunctions(machine: Interpreter): Readonly<Record<string, Nat
       for (let index = 0; index < count; index++) values[index] = table.get(from + index);
       return values;
     },
+    /** Like Redis, returns the text of a command's error instead of its table. */
+    pcall: (call) => {
+      // Redis's wrapper finds one of its own values in place of the function.
+      if (call.count === 0) return [false, "attempt to call a boolean value"];
+      const values = call.values(2);
+      return guarded(machine, () => call.machine.callWith(call.get(1), values), messageOf);
+    },
+    xpcall: (call) => {
+      call.any(2);
+      const handler = call.get(2);
+      const handle = (value: LuaValue) => [handleError(machine, handler, value)];
+      return guarded(machine, () => call.machine.callWith(call.get(1), []), handle);
+    },
   };
 }
 
 /** The global function `next`. */
-export function nextEntry(call: LuaCall): LuaValue | readonly LuaValue[] {
+function nextEntry(call: LuaCall): LuaValue | readonly LuaValue[] {
   const table = call.table(1);
   const position = table.positionAfter(call.get(2));
   if (position < 0) return call.raise("invalid key to 'next'");
@@ -259,7 +220,7 @@ function load(
 function readAll(call: LuaCall, reader: LuaValue): string {
   let source = "";
   for (;;) {
-    const piece = call.callOne(reader, undefined, undefined);
+    const piece = call.machine.callOne(reader, undefined, undefined);
     if (piece === undefined || piece === "") return source;
     if (typeof piece !== "string" && typeof piece !== "number") {
       call.fail("reader function must return a string");
@@ -289,4 +250,39 @@ function parseUnsigned(text: string, base: number): number | undefined {
   }
   if (value > UNSIGNED_MAX) return Number(UNSIGNED_MAX);
   return Number(found[1] === "-" ? BigInt.asUintN(64, -value) : value);
+}
+
+function guarded(
+  machine: Interpreter,
+  run: () => readonly LuaValue[],
+  handle: (value: LuaValue) => readonly LuaValue[],
+): readonly LuaValue[] {
+  const { thread, nestedCalls } = machine;
+  const { depth } = thread;
+  try {
+    return [true, ...run()];
+  } catch (error) {
+    if (!(error instanceof LuaError) || error.limit !== null) throw error;
+    // Runs before unwinding, so that the handler sees the failing calls.
+    const values = handle(error.value);
+    thread.close(thread.frames[depth].top);
+    machine.unwind(thread, depth, nestedCalls);
+    return [false, ...values];
+  }
+}
+
+function handleError(machine: Interpreter, handler: LuaValue, value: LuaValue): LuaValue {
+  try {
+    return machine.callOne(handler, value, undefined);
+  } catch (error) {
+    if (!(error instanceof LuaError) || error.limit !== null) throw error;
+    return "error in error handling";
+  }
+}
+
+/** If `err` is not a string or number, Redis returns the table and that value. */
+function messageOf(value: LuaValue): readonly LuaValue[] {
+  if (!(value instanceof LuaTable)) return [value];
+  const message = value.get("err");
+  return typeof message === "string" || typeof message === "number" ? [message] : [value, message];
 }

@@ -12,12 +12,13 @@ import {
   readInteger,
   StringBuilder,
 } from "./byte-strings.ts";
+import { INTEGER_LIMIT } from "../machine/conversion.ts";
 
 /** Maximum nesting. Redis fails at a few thousand levels, when its stack runs out. */
 const DECODE_DEPTH_MAX = 1000;
 
 /** Decodes MessagePack like `cmsgpack`, which reads unsigned 64-bit integers as signed. */
-export class MessageReader {
+class MessageReader {
   at: number;
   readonly #call: LuaCall;
   readonly #text: string;
@@ -103,7 +104,7 @@ export class MessageReader {
     const table = new LuaTable();
     for (let index = 0; index < length; index++) {
       const key = this.read();
-      this.#call.rawSet(table, key, this.read());
+      this.#call.machine.rawSet(table, key, this.read());
     }
     this.#depth--;
     return table;
@@ -112,7 +113,6 @@ export class MessageReader {
 
 /** Tables nested deeper are encoded as nil. */
 const DEPTH_MAX = 16;
-const INTEGER_LIMIT = 2 ** 63;
 
 const functions: Readonly<Record<string, NativeFunction>> = {
   pack: (call) => {

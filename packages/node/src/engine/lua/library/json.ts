@@ -24,10 +24,10 @@ import { StringBuilder } from "./byte-strings.ts";
 /** The settings behind `cjson.encode_...` and `cjson.decode_...`. */
 export type JsonSettings = typeof DEFAULT_JSON_SETTINGS;
 
-export const ARRAY_FIELD = "__is_cjson_array";
+const ARRAY_FIELD = "__is_cjson_array";
 
 /** A hard nesting limit regardless of the settings, because encoder and decoder are recursive. */
-export const JSON_DEPTH_MAX = 1000;
+const JSON_DEPTH_MAX = 1000;
 
 export const DEFAULT_JSON_SETTINGS = {
   convertsSparse: false,

@@ -129,9 +129,9 @@ function replacementOf(
 ): string {
   let value: LuaValue;
   if (replacement instanceof LuaFunction) {
-    value = call.call(replacement, matcher.captures(start, end, true))[0];
+    value = call.machine.callWith(replacement, matcher.captures(start, end, true))[0];
   } else if (replacement instanceof LuaTable) {
-    value = call.index(replacement, matcher.capture(0, start, end));
+    value = call.machine.index(replacement, matcher.capture(0, start, end));
   } else return expand(matcher, describe(replacement), start, end);
   if (value === undefined || value === false) return matcher.text.slice(start, end);
   if (typeof value !== "string" && typeof value !== "number") {

@@ -85,13 +85,13 @@ class TableSort {
   }
 
   #set(index: number, value: LuaValue): void {
-    this.#call.rawSet(this.#table, index, value);
+    this.#call.machine.rawSet(this.#table, index, value);
   }
 
   #isLess(left: LuaValue, right: LuaValue): boolean {
     spendSteps(1);
-    if (this.#order === undefined) return this.#call.lessThan(left, right);
-    const answer = this.#call.callOne(this.#order, left, right);
+    if (this.#order === undefined) return this.#call.machine.lessThan(left, right);
+    const answer = this.#call.machine.callOne(this.#order, left, right);
     return answer !== undefined && answer !== false;
   }
 }
@@ -105,7 +105,7 @@ export const tableFunctions: Readonly<Record<string, NativeFunction>> = {
     let entry = table.entryFrom(0);
     while (entry >= 0) {
       const key = table.keyAt(entry);
-      const result = call.callOne(visit, key, table.valueAt(entry));
+      const result = call.machine.callOne(visit, key, table.valueAt(entry));
       if (result !== undefined) return result;
       const next = table.positionAfter(key);
       if (next < 0) call.raise("invalid key to 'next'");
@@ -118,7 +118,7 @@ export const tableFunctions: Readonly<Record<string, NativeFunction>> = {
     const size = table.length;
     const visit = call.function(2);
     for (let index = 1; index <= size; index++) {
-      const result = call.callOne(visit, index, table.get(index));
+      const result = call.machine.callOne(visit, index, table.get(index));
       if (result !== undefined) return result;
     }
     return NOTHING;
@@ -138,15 +138,16 @@ export const tableFunctions: Readonly<Record<string, NativeFunction>> = {
     const table = call.table(1);
     let end = table.length + 1;
     if (call.count === 2) {
-      call.rawSet(table, end, call.get(2));
+      call.machine.rawSet(table, end, call.get(2));
       return NOTHING;
     }
     if (call.count !== 3) call.fail("wrong number of arguments to 'insert'");
     const place = call.int32(2);
     end = Math.max(end, place);
     spendSteps(end - place);
-    for (let index = end; index > place; index--) call.rawSet(table, index, table.get(index - 1));
-    call.rawSet(table, place, call.get(3));
+    for (let index = end; index > place; index--)
+      call.machine.rawSet(table, index, table.get(index - 1));
+    call.machine.rawSet(table, place, call.get(3));
     return NOTHING;
   },
   remove: (call) => {
@@ -156,8 +157,9 @@ export const tableFunctions: Readonly<Record<string, NativeFunction>> = {
     if (place < 1 || place > end) return NOTHING;
     const removed = table.get(place);
     spendSteps(end - place);
-    for (let index = place; index < end; index++) call.rawSet(table, index, table.get(index + 1));
-    call.rawSet(table, end, undefined);
+    for (let index = place; index < end; index++)
+      call.machine.rawSet(table, index, table.get(index + 1));
+    call.machine.rawSet(table, end, undefined);
     return removed;
   },
   setn: (call) => {

@@ -356,10 +356,10 @@ class NativeCall implements LuaCall {
   stack: readonly LuaValue[] = [];
   first = 0;
   count = 0;
-  readonly #host: CallStack;
+  readonly machine: CallStack;
 
-  constructor(host: CallStack) {
-    this.#host = host;
+  constructor(machine: CallStack) {
+    this.machine = machine;
   }
 
   get(index: number): LuaValue {
@@ -419,35 +419,15 @@ class NativeCall implements LuaCall {
   }
 
   fail(message: string): never {
-    this.#host.fail(message);
+    this.machine.fail(message);
   }
 
   raise(value: LuaValue): never {
-    this.#host.raise(value);
+    this.machine.raise(value);
   }
 
   failArgument(index: number, reason: string): never {
-    this.#host.failArgument(index, reason);
-  }
-
-  call(callee: LuaValue, values: readonly LuaValue[]): readonly LuaValue[] {
-    return this.#host.callWith(callee, values);
-  }
-
-  callOne(callee: LuaValue, first: LuaValue, second: LuaValue): LuaValue {
-    return this.#host.callOne(callee, first, second);
-  }
-
-  index(object: LuaValue, key: LuaValue): LuaValue {
-    return this.#host.index(object, key);
-  }
-
-  lessThan(left: LuaValue, right: LuaValue): boolean {
-    return this.#host.lessThan(left, right);
-  }
-
-  rawSet(table: LuaTable, key: LuaValue, value: LuaValue): void {
-    this.#host.rawSet(table, key, value);
+    this.machine.failArgument(index, reason);
   }
 
   #wrongType(index: number, expected: string): never {

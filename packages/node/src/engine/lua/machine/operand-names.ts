@@ -65,7 +65,9 @@ function lastWriter(code: Int32Array, end: number, register: number): number {
 function writes(word: number, register: number): boolean {
   const a = (word >>> 8) & 255;
   const b = (word >>> 16) & 255;
-  switch (word & 255) {
+  const op = word & 255;
+  if (op >= Op.EQ && op <= Op.GEK) return false;
+  switch (op) {
     case Op.SETUPVALUE:
     case Op.SETGLOBAL:
     case Op.SETFIELD:
@@ -73,14 +75,6 @@ function writes(word: number, register: number): boolean {
     case Op.SETELEMENT:
     case Op.SETLIST:
     case Op.JUMP:
-    case Op.EQ:
-    case Op.LT:
-    case Op.LE:
-    case Op.EQK:
-    case Op.LTK:
-    case Op.LEK:
-    case Op.GTK:
-    case Op.GEK:
     case Op.RETURN:
     case Op.CLOSE:
       return false;

@@ -10,7 +10,7 @@
 export const PRECISION = 192;
 const SHIFT = BigInt(PRECISION);
 const LARGE_BITS = 512;
-export const ONE: bigint = 1n << SHIFT;
+const ONE = 1n << SHIFT;
 
 const double = new Float64Array(1);
 const doubleBits = new BigUint64Array(double.buffer);
@@ -25,7 +25,7 @@ export function splitDouble(value: number): { mantissa: bigint; exponent: number
 }
 
 /** Scales by 2^precision and drops the fraction. */
-export function toFixedPoint(value: number, precision: number = PRECISION): bigint {
+function toFixedPoint(value: number, precision: number = PRECISION): bigint {
   const { mantissa, exponent } = splitDouble(value);
   const shift = exponent + precision;
   return shift >= 0 ? mantissa << BigInt(shift) : mantissa >> BigInt(-shift);
@@ -49,7 +49,7 @@ export function timesPowerOfTwo(value: number, exponent: number): number {
   return result;
 }
 
-export function multiply(a: bigint, b: bigint): bigint {
+function multiply(a: bigint, b: bigint): bigint {
   return (a * b) >> SHIFT;
 }
 
@@ -58,7 +58,7 @@ export function divide(a: bigint, b: bigint): bigint {
 }
 
 /** `value` must not be negative. */
-export function squareRoot(value: bigint): bigint {
+function squareRoot(value: bigint): bigint {
   const square = value << SHIFT;
   if (square === 0n) return 0n;
   const bits = BigInt(square.toString(16).length * 4);
@@ -71,7 +71,7 @@ export function squareRoot(value: bigint): bigint {
 }
 
 /** Sums a series until its terms vanish. `next` derives each term from the previous one. */
-export function series(first: bigint, next: (term: bigint, index: bigint) => bigint): bigint {
+function series(first: bigint, next: (term: bigint, index: bigint) => bigint): bigint {
   let sum = first;
   let term = first;
   for (let index = 1n; term !== 0n && term !== -1n; index++) {
@@ -82,7 +82,7 @@ export function series(first: bigint, next: (term: bigint, index: bigint) => big
 }
 
 /** artanh(1 / n) for `sign` 1, or arctan(1 / n) for `sign` -1. */
-export function inverseTangentOfPart(n: bigint, precision: bigint, sign: 1n | -1n): bigint {
+function inverseTangentOfPart(n: bigint, precision: bigint, sign: 1n | -1n): bigint {
   let power = (1n << precision) / n;
   let sum = power;
   for (let index = 3n; power !== 0n; index += 2n) {
@@ -166,7 +166,7 @@ export function exp(x: number): number {
 }
 
 /** exp of a fixed-point number, as a double. */
-export function expFixed(x: bigint): number {
+function expFixed(x: bigint): number {
   const { value, exponent } = expParts(x);
   return toDouble(value, exponent);
 }

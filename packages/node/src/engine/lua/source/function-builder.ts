@@ -127,12 +127,6 @@ export class FunctionBuilder {
     this.#registerCount = Math.max(this.#registerCount, needed);
   }
 
-  /** Ensures space for a call above the registers in use. */
-  checkRoom(count: number): void {
-    this.reserve(count);
-    this.free -= count;
-  }
-
   release(register: number): void {
     if (register >= this.active.length) this.free--;
   }

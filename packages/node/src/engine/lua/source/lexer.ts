@@ -3,8 +3,8 @@ import { classesOf, CONTROL, DIGIT, LETTER, SPACE } from "../values/character-cl
 import { LuaError } from "../values/meter.ts";
 
 /** Maximum lengths of a chunk name in runtime errors and in syntax errors. */
-export const RUNNING_LENGTH = 60;
-export const READING_LENGTH = 80;
+const RUNNING_LENGTH = 60;
+const READING_LENGTH = 80;
 
 /** A chunk name as errors show it: `@file` and `=name` without their prefix, and source text as an excerpt. */
 export function shortChunkName(name: string, length: number = RUNNING_LENGTH): string {

@@ -85,7 +85,7 @@ export function hasJumps(e: Operand): boolean {
   return e.whenTrue.length > 0 || e.whenFalse.length > 0;
 }
 
-export function isNumeral(e: Operand): boolean {
+function isNumeral(e: Operand): boolean {
   return e.kind === "constant" && typeof e.value === "number" && !hasJumps(e);
 }
 

@@ -240,7 +240,9 @@ class Parser extends ExpressionParser {
     this.expect("in");
     const callLine = lexer.line;
     this.#adjust(3, this.expressionList());
-    code.checkRoom(3);
+    // The call of the generator needs three more registers.
+    code.reserve(3);
+    code.free -= 3;
     this.#declare(["(for generator)", "(for state)", "(for control)"]);
     this.expect("do");
     const start = code.emitJump();

@@ -1,12 +1,12 @@
 /** Character classes of the C locale. Bytes above 127 belong to none. */
 export const LETTER = 1;
 export const DIGIT = 2;
-export const LOWER = 4;
-export const UPPER = 8;
+const LOWER = 4;
+const UPPER = 8;
 export const SPACE = 16;
 export const CONTROL = 32;
-export const PUNCTUATION = 64;
-export const HEXADECIMAL = 128;
+const PUNCTUATION = 64;
+const HEXADECIMAL = 128;
 
 /** The class bits of each byte. */
 export const classesOf: Uint8Array = Uint8Array.from({ length: 256 }, (_, byte) => classify(byte));

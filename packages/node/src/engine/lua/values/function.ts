@@ -38,7 +38,7 @@ export interface Prototype {
 }
 
 /** The memory of the chunks that scripts have compiled, by each of their prototypes. */
-export const loadedChunks: WeakMap<Prototype, Traceable> = new WeakMap();
+const loadedChunks: WeakMap<Prototype, Traceable> = new WeakMap();
 
 /** Makes a chunk count as `bytes` for as long as a script holds any of its functions. */
 export function trackChunk(chunk: Prototype, bytes: number): void {
@@ -66,6 +66,7 @@ export function compiledBytes(source: string): number {
  * argument #1 to 'sub' (string expected, got nil)").
  */
 export interface LuaCall {
+  readonly machine: LuaMachine;
   readonly count: number;
   /** Returns nil beyond the last argument. */
   get(index: number): LuaValue;
@@ -90,9 +91,13 @@ export interface LuaCall {
   /** Raises the value unchanged. */
   raise(value: LuaValue): never;
   failArgument(index: number, reason: string): never;
+}
+
+/** What a library function may ask of the interpreter. */
+interface LuaMachine {
   /** Calls a function, or a value with `__call`. */
-  call(callee: LuaValue, values: readonly LuaValue[]): readonly LuaValue[];
-  /** Like `call`, for two arguments and one result, without allocating arrays. */
+  callWith(callee: LuaValue, values: readonly LuaValue[]): readonly LuaValue[];
+  /** Like `callWith`, for two arguments and one result, without allocating arrays. */
   callOne(callee: LuaValue, first: LuaValue, second: LuaValue): LuaValue;
   /** `object[key]`, with metamethods. */
   index(object: LuaValue, key: LuaValue): LuaValue;

@@ -217,7 +217,8 @@ export class LuaTable extends LuaObject {
     for (const value of [...array, ...entries, metatable ?? undefined]) reach(value);
     return {
       hasChanged: () =>
-        this.metatable !== metatable || !haveSameFields(array, entries, this.#array, this.#entries),
+        this.metatable !== metatable ||
+        !haveSameFields([array, entries], [this.#array, this.#entries]),
       restore: () => {
         this.metatable = metatable;
         this.#array = copyOf(array);
@@ -387,16 +388,13 @@ export class LuaTable extends LuaObject {
   }
 }
 
+type Parts = [array: LuaValue[], entries: LuaValue[]];
+
 /** Compares two tables by their parts. A field that was added and removed again changes only the layout. */
-function haveSameFields(
-  array: LuaValue[],
-  entries: LuaValue[],
-  otherArray: LuaValue[],
-  otherEntries: LuaValue[],
-): boolean {
-  if (areEqual(array, otherArray) && areEqual(entries, otherEntries)) return true;
-  const fields = fieldsOf(array, entries);
-  const others = fieldsOf(otherArray, otherEntries);
+function haveSameFields(one: Parts, other: Parts): boolean {
+  if (areEqual(one[0], other[0]) && areEqual(one[1], other[1])) return true;
+  const fields = fieldsOf(...one);
+  const others = fieldsOf(...other);
   if (fields.size !== others.size) return false;
   return [...fields].every(([key, value]) => Object.is(others.get(key), value));
 }

@@ -39,8 +39,8 @@ export type LuaTypeName =
  * Object identities are visible to scripts, so they must not depend on what ran earlier. Libraries get the lowest,
  * objects that the host creates between scripts start at the first constant, and a script's own at the second.
  */
-export const HOST_IDENTITIES: number = 2 ** 19;
-export const SCRIPT_IDENTITIES: number = 2 ** 20;
+export const HOST_IDENTITIES = 2 ** 19;
+export const SCRIPT_IDENTITIES = 2 ** 20;
 
 let lastIdentity = 0;
 

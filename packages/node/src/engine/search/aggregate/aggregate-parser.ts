@@ -28,7 +28,7 @@ import { parameterIn } from "../query-terms.ts";
 /** Each REDUCE counts as a step. */
 export const STEPS_MAX = 1024;
 /** Limits all expressions of a request together. */
-export const EXPRESSION_BYTES_MAX: number = 256 * 1024;
+export const EXPRESSION_BYTES_MAX = 256 * 1024;
 /** Limits the name of a property, and a path in LOAD. */
 export const NAME_BYTES_MAX = 4096;
 export const SORT_KEYS_MAX = 8;
