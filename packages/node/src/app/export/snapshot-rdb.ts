@@ -1,6 +1,11 @@
 /** Converts snapshots to an RDB file with their keys and function libraries. */
-import { RdbFileWriter } from "../../engine/rdb/file-writer.ts";
-import { canRead, OLDEST_SERVERS, VALKEY_9, type RdbTarget } from "../../engine/rdb/target.ts";
+import {
+  RdbFileWriter,
+  canRead,
+  VALKEY_9,
+  OLDEST_SERVERS,
+  type RdbTarget,
+} from "../../engine/rdb/file-writer.ts";
 import type { StateHeader } from "../../engine/state-machine/snapshot-format.ts";
 import type { Omission } from "./omissions.ts";
 import type { ReadSegment } from "./segment-reading.ts";

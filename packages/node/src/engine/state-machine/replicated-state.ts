@@ -5,7 +5,6 @@ import { Keyspace, type KeyspaceOptions } from "@ferrite/storage";
 import { FEATURE_LEVEL_MAX } from "../feature-level.ts";
 import { Computations } from "../commands/computations.ts";
 import { MembersTable } from "../membership/members-table.ts";
-import { SilentReply } from "../resp/encoder.ts";
 import { Anchors } from "./anchors.ts";
 import { AtomicRequests } from "./atomic-requests.ts";
 import { BatchReader } from "./batch.ts";
@@ -28,6 +27,7 @@ import { noteFlush } from "./slot-check.ts";
 import { refusesFullKeyspace } from "../replay/level-rules.ts";
 import type { Sha1 } from "../commands/digest.ts";
 import type { Member } from "../membership/member.ts";
+import { SilentReply } from "../resp/reply.ts";
 
 export interface StateMachineOptions extends Pick<
   KeyspaceOptions,

@@ -11,9 +11,9 @@ import { TransactionReader } from "./transaction-record.ts";
 import type { WriteClient } from "./write-client.ts";
 import { admitRead, transactionRefusal } from "./budget/budget.ts";
 import { LEVEL_0_4 } from "../feature-level.ts";
-import { SilentReply } from "../resp/silent-reply.ts";
 import { refuseSlot, slotOfTransaction, slotRefusal } from "./slot-check.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
+import { SilentReply } from "../resp/reply.ts";
 
 export type TransactionsInApplyParts = Pick<
   ReplicatedState,

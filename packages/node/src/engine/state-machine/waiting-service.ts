@@ -21,7 +21,6 @@ import {
 import { Argv } from "../resp/argv.ts";
 import { byteString } from "../resp/byte-strings.ts";
 import { encodeRequest } from "../resp/multibulk.ts";
-import { SilentReply } from "../resp/silent-reply.ts";
 import { SERVED_AT_ONCE_MIN, type ApplyTimeSlice } from "./apply-listener.ts";
 import { ValueAwaited } from "./atomic-requests.ts";
 import { readCommandRecord } from "./command-record.ts";
@@ -30,6 +29,7 @@ import { encodeInternalWrite, InternalWrite } from "./internal-writes.ts";
 import type { AwaitedLines } from "./key-changes.ts";
 import type { CommandsInApply, CommandsInApplyParts } from "./commands-in-apply.ts";
 import type { ApplyContext } from "./apply-context.ts";
+import { SilentReply } from "../resp/reply.ts";
 
 /** Claims from different nodes arrive in any order. An early claim waits this long, in log time, for those of earlier waiters. */
 export const CLAIM_STANDS_MS = 100;

@@ -8,10 +8,10 @@ import { byteString, writeByteString } from "../../resp/byte-strings.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { CharacterFinder } from "../../lua/values/character-classes.ts";
 import { ENTRY_BYTES, meter } from "../../lua/values/meter.ts";
-import { hashString } from "../../lua/values/string-hash.ts";
 import { LuaTable, type LuaValue } from "../../lua/index.ts";
 import type { Budget } from "../budget/budget.ts";
 import { asCString } from "../../commands/registry/refusal.ts";
+import { hashString } from "../../lua/values/table-layout.ts";
 
 const OK_HASH: number = hashString("ok");
 const ERR_HASH: number = hashString("err");

@@ -13,16 +13,15 @@ import {
   type NativeFunction,
   type LuaValue,
 } from "../../lua/index.ts";
-import { hashString } from "../../lua/values/string-hash.ts";
 import { REDIS_VERSION } from "../../commands/redis-version.ts";
 import { NO_VERSION_MARK, olderRedisOf, type OlderRedis } from "../../replay/older-redis.ts";
 import type { ScriptCommands, ScriptsParts } from "./script-commands.ts";
 import { entriesOf, errorTable } from "./lua-reply.ts";
 import type { Sha1 } from "../../commands/digest.ts";
 import { chargesScriptsEqually, obeysStepLimit } from "../../replay/level-rules.ts";
-import { formatNumber } from "../../lua/numbers/format-number.ts";
-import { parseNumber } from "../../lua/numbers/parse-number.ts";
 import { spendSteps, spendText, spendWork, spendUnderBudget } from "../../lua/values/meter.ts";
+import { parseNumber, formatNumber } from "../../lua/numbers/number-text.ts";
+import { hashString } from "../../lua/values/table-layout.ts";
 
 /** `lua-memory-limit`: the total that one script may allocate, including garbage. V8 may hold a multiple of it. */
 const SCRIPT_BYTES_MAX = 128 * 1024 * 1024;

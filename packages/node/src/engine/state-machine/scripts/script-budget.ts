@@ -3,9 +3,8 @@ import { SCRIPT_STEPS_MAX } from "../../commands/setting-declarations.ts";
 import type { BudgetView, OverBudget } from "../../commands/views/budget-view.ts";
 import { compiledBytes, LuaError, type LuaRuntime, type LuaValue } from "../../lua/index.ts";
 import { Collection } from "../../lua/values/collection.ts";
-import { meter, type MeterBudget } from "../../lua/values/meter.ts";
+import { meter, limitError, type MeterBudget } from "../../lua/values/meter.ts";
 import { Budget, LASTING_GARBAGE_BYTES_MIN, MARGIN_BYTES_MIN } from "../budget/budget.ts";
-import { limitError } from "../../lua/values/errors.ts";
 
 /** The work of one step of the interpreter. */
 const STEP_NS = 30;
