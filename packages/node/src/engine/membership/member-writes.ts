@@ -10,51 +10,15 @@
  * The leader's writes are in entries of BatchKind.Leader, which other nodes cannot forward to it. The membership in a
  * snapshot is validated with the same schemas of fields.
  */
-import type { NodeId } from "@ferrite/raft";
 import { z } from "zod";
 import {
   CHANGE_PHASES,
   CHANGE_KINDS,
   isNodeId,
-  type ChangePhase,
   type MemberRecord,
-  type MemberAlarm,
   type MemberChange,
 } from "./member.ts";
 import * as limits from "./limits.ts";
-
-/** A member's record with internal bookkeeping. */
-export interface MemberEntry {
-  readonly record: MemberRecord;
-  /** The priority that the member's settings last announced. An operator's PRIORITY holds until this changes. */
-  readonly announcedPriority: number;
-  /** The ID of the change that added it; 0 for initial members. Of two nodes with one name, the higher is newer. */
-  readonly since: number;
-  /** The node joined with a change that was abandoned. */
-  readonly isLeaving: boolean;
-}
-
-/** A node that asks to join. */
-export interface Joiner {
-  readonly record: MemberRecord;
-  /** The member that received the request admits it without an invitation. */
-  readonly anybody: boolean;
-  readonly sinceMs: number;
-}
-
-/** The membership as stored in a snapshot. */
-export interface MembersSnapshot {
-  readonly seats: readonly MemberEntry[];
-  readonly joiners: readonly Joiner[];
-  /** Oldest first. */
-  readonly removed: readonly (readonly [id: string, name: string])[];
-  readonly change: MemberChange | null;
-  readonly lastChangeId: number;
-  readonly level: number;
-  /** The release that raised the level, and so certainly supports it. */
-  readonly levelVersion: string;
-  readonly alarms: readonly MemberAlarm[];
-}
 
 const count = z.int().min(0);
 const printable = (lengthMax: number): z.ZodString =>
@@ -102,13 +66,27 @@ const changeSchema: z.ZodType<MemberChange> = z.object({
   startedMs: z.number(),
 });
 
+/** A member's record with internal bookkeeping. */
+export type MemberEntry = Readonly<z.infer<typeof seatSchema>>;
 const seatSchema = z.object({
   record: recordSchema,
+  /** The priority that the member's settings last announced. An operator's PRIORITY holds until this changes. */
   announcedPriority: prioritySchema,
+  /** The ID of the change that added it; 0 for initial members. Of two nodes with one name, the higher is newer. */
   since: count,
+  /** The node joined with a change that was abandoned. */
   isLeaving: z.boolean(),
 });
-const joinerSchema = z.object({ record: recordSchema, anybody: z.boolean(), sinceMs: z.number() });
+
+/** A node that asks to join. */
+export type Joiner = Readonly<z.infer<typeof joinerSchema>>;
+const joinerSchema = z.object({
+  record: recordSchema,
+  /** The member that received the request admits it without an invitation. */
+  anybody: z.boolean(),
+  sinceMs: z.number(),
+});
+
 const alarmSchema = z.object({
   kind: alarmKindSchema,
   nodeId: nodeIdSchema,
@@ -116,85 +94,42 @@ const alarmSchema = z.object({
   sinceMs: z.number(),
 });
 
-/** Validates the membership in a snapshot. */
-export const snapshotSchema: z.ZodType<MembersSnapshot> = z.object({
+/** The membership as stored in a snapshot. */
+export type MembersSnapshot = Readonly<z.infer<typeof snapshotSchema>>;
+export const snapshotSchema = z.object({
   seats: z.array(seatSchema).max(2 * limits.MEMBERS_MAX),
   joiners: z.array(joinerSchema).max(limits.JOINERS_MAX),
+  /** Oldest first. */
   removed: z.array(z.tuple([nodeIdSchema, nameSchema])).max(limits.REMOVED_MEMBERS_MAX),
   change: changeSchema.nullable(),
   lastChangeId: count,
   level: levelSchema,
+  /** The release that raised the level, and so certainly supports it. */
   levelVersion: versionSchema,
   alarms: z.array(alarmSchema).max(limits.ALARMS_MAX),
 });
 
+type Write<Name> = Extract<MemberWrite | LeaderMemberWrite, { write: Name }>;
 /** A member's update of its own record. */
-export interface AnnounceWrite {
-  readonly write: "announce";
-  readonly record: MemberRecord;
-}
-
-export interface JoinWrite extends Omit<Joiner, "sinceMs"> {
-  readonly write: "join";
-}
-
+export type AnnounceWrite = Write<"announce">;
+export type JoinWrite = Write<"join">;
 /** A change that an operator requests. */
-export interface AskedChange extends Pick<MemberChange, "kind" | "name" | "address" | "asLearner"> {
-  readonly write: "change";
-  /** REPLACE ... BY; null for the same name on a new disk. */
-  readonly newcomer: string | null;
-}
+export type AskedChange = Write<"change">;
+export type OperatorMemberWrite = Write<"change" | "cancel" | "priority">;
+/** A change that the leader starts for a join request. With the phase "refused", it records that the node cannot be admitted. */
+export type BegunChange = Write<"begin">;
+export type PhaseStep = Write<"phase">;
+export type AlarmWrite = Write<"alarm">;
 
-export type OperatorMemberWrite =
-  | AskedChange
-  | { readonly write: "cancel" }
-  | { readonly write: "priority"; readonly name: string; readonly priority: number };
-export type MemberWrite = AnnounceWrite | JoinWrite | OperatorMemberWrite;
-
-/**
- * A change that the leader starts for a join request. With the phase "refused", it records that the node cannot be
- * admitted.
- */
-export interface BegunChange extends Pick<
-  MemberChange,
-  "kind" | "name" | "replaces" | "phase" | "reason"
-> {
-  readonly write: "begin";
-  readonly target: NodeId;
-}
-
-export interface PhaseStep {
-  readonly write: "phase";
-  readonly changeId: number;
-  readonly from: ChangePhase;
-  readonly to: ChangePhase;
-  /** Null keeps the current target. */
-  readonly target: NodeId | null;
-  readonly reason: string | null;
-}
-
-export interface AlarmWrite {
-  readonly write: "alarm";
-  readonly kind: string;
-  readonly nodeId: NodeId;
-  /** Null clears the alarm. */
-  readonly text: string | null;
-}
-
-/** Writes that only the leader makes. `drop` forgets a join request, or a node of an abandoned change. */
-export type LeaderMemberWrite =
-  | BegunChange
-  | PhaseStep
-  | { readonly write: "drop"; readonly id: NodeId }
-  | AlarmWrite;
-
-const memberWriteSchema: z.ZodType<MemberWrite> = z.discriminatedUnion("write", [
+export type MemberWrite = Readonly<z.infer<typeof memberWriteSchema>>;
+const memberWriteSchema = z.discriminatedUnion("write", [
   z.object({ write: z.literal("announce"), record: recordSchema }),
   z.object({ write: z.literal("join"), record: recordSchema, anybody: z.boolean() }),
   z.object({
     write: z.literal("change"),
     kind: changeKindSchema,
     name: nameSchema,
+    /** REPLACE ... BY; null for the same name on a new disk. */
     newcomer: nameSchema.nullable(),
     address: addressSchema.nullable(),
     asLearner: z.boolean(),
@@ -203,7 +138,9 @@ const memberWriteSchema: z.ZodType<MemberWrite> = z.discriminatedUnion("write", 
   z.object({ write: z.literal("priority"), name: nameSchema, priority: prioritySchema }),
 ]);
 
-const leaderWriteSchema: z.ZodType<LeaderMemberWrite> = z.discriminatedUnion("write", [
+/** Writes that only the leader makes. `drop` forgets a join request, or a node of an abandoned change. */
+export type LeaderMemberWrite = Readonly<z.infer<typeof leaderWriteSchema>>;
+const leaderWriteSchema = z.discriminatedUnion("write", [
   z.object({
     write: z.literal("begin"),
     kind: changeKindSchema,
@@ -218,6 +155,7 @@ const leaderWriteSchema: z.ZodType<LeaderMemberWrite> = z.discriminatedUnion("wr
     changeId: z.int().min(1),
     from: phaseSchema,
     to: phaseSchema,
+    /** Null keeps the current target. */
     target: nodeIdSchema.nullable(),
     reason: reasonSchema.nullable(),
   }),
@@ -226,6 +164,7 @@ const leaderWriteSchema: z.ZodType<LeaderMemberWrite> = z.discriminatedUnion("wr
     write: z.literal("alarm"),
     kind: alarmKindSchema,
     nodeId: nodeIdSchema,
+    /** Null clears the alarm. */
     text: reasonSchema.nullable(),
   }),
 ]);

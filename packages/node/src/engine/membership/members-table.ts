@@ -403,7 +403,7 @@ export class MembersTable {
       lastChangeId: this.#lastChangeId,
       level: this.level,
       levelVersion: this.levelVersion,
-      alarms: this.alarms(),
+      alarms: [...this.alarms()],
     };
   }
 

@@ -31,6 +31,7 @@ import { PeerError } from "../errors.ts";
 import { FrameKind, GROUP_ID, type LinkEnds } from "./frame.ts";
 import { malformed, type FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
+import { BOOLEAN, COUNT, type Field } from "./fields.ts";
 import { chunkHeadBytes, readChunk, writeChunkHead } from "./snapshot-codec.ts";
 
 const ENTRY_HEADER_BYTES = 16;
@@ -108,50 +109,41 @@ const FIXED_BODY_BYTES: Readonly<Record<FixedMessage["kind"], number>> = {
   readIndexResponse: 24,
 };
 
+const VOTE_REQUEST = { lastIndex: COUNT, lastTerm: COUNT, transfer: BOOLEAN };
+
+/** The fields after the term, in their order on the wire, of the messages that are not on the path of every write. */
+const RARE_FIELDS: Partial<Record<Message["kind"], Record<string, Field<unknown>>>> = {
+  preVoteRequest: VOTE_REQUEST,
+  voteRequest: VOTE_REQUEST,
+  preVoteResponse: { granted: BOOLEAN },
+  voteResponse: { granted: BOOLEAN },
+  snapshotResponse: { index: COUNT, nextOffsetBytes: COUNT, installed: BOOLEAN },
+  readIndexRequest: { requestId: COUNT },
+  readIndexResponse: { requestId: COUNT, index: COUNT },
+};
+const MESSAGE_KINDS = new Map(
+  Object.entries(FRAME_KINDS).map(([name, kind]) => [kind, name as Message["kind"]]),
+);
+
 function writeFixed(writer: FrameWriter, message: FixedMessage): void {
   writer.f64(message.term);
-  switch (message.kind) {
-    case "preVoteRequest":
-    case "voteRequest":
-      writer.f64(message.lastIndex);
-      writer.f64(message.lastTerm);
-      writer.u8(message.transfer ? 1 : 0);
-      return;
-    case "preVoteResponse":
-    case "voteResponse":
-      writer.u8(message.granted ? 1 : 0);
-      return;
-    case "appendResponse":
-      writer.u8(appendAnswerOf(message));
-      writer.f64(message.matchIndex);
-      writer.f64(message.rejectedIndex);
-      writer.f64(message.hintIndex);
-      writer.f64(message.hintTerm);
-      return;
-    case "heartbeat":
-      writer.f64(message.commit);
-      writer.f64(message.readRound);
-      writer.f64(message.lease?.tick ?? 0);
-      writer.f64(message.lease?.promiseTicks ?? 0);
-      return;
-    case "heartbeatResponse":
-      writer.f64(message.readRound);
-      writer.f64(message.leaseTick ?? 0);
-      return;
-    case "snapshotResponse":
-      writer.f64(message.index);
-      writer.f64(message.nextOffsetBytes);
-      writer.u8(message.installed ? 1 : 0);
-      return;
-    case "timeoutNow":
-      return;
-    case "readIndexRequest":
-      writer.f64(message.requestId);
-      return;
-    case "readIndexResponse":
-      writer.f64(message.requestId);
-      writer.f64(message.index);
-      return;
+  if (message.kind === "appendResponse") {
+    writer.u8(appendAnswerOf(message));
+    writer.f64(message.matchIndex);
+    writer.f64(message.rejectedIndex);
+    writer.f64(message.hintIndex);
+    writer.f64(message.hintTerm);
+  } else if (message.kind === "heartbeat") {
+    writer.f64(message.commit);
+    writer.f64(message.readRound);
+    writer.f64(message.lease?.tick ?? 0);
+    writer.f64(message.lease?.promiseTicks ?? 0);
+  } else if (message.kind === "heartbeatResponse") {
+    writer.f64(message.readRound);
+    writer.f64(message.leaseTick ?? 0);
+  } else {
+    const fields = RARE_FIELDS[message.kind];
+    for (const name in fields) fields[name].write(writer, Reflect.get(message, name));
   }
 }
 
@@ -222,58 +214,17 @@ export function readRaftMessage(kind: number, reader: FrameReader, ends: LinkEnd
 }
 
 function readRare(
-  kind: FrameKind,
+  frameKind: FrameKind,
   reader: FrameReader,
-  { from, to }: LinkEnds,
+  ends: LinkEnds,
   term: number,
 ): Message | null {
-  switch (kind) {
-    case FrameKind.PreVoteRequest:
-    case FrameKind.VoteRequest:
-      return {
-        kind: kind === FrameKind.VoteRequest ? "voteRequest" : "preVoteRequest",
-        from,
-        to,
-        term,
-        lastIndex: reader.count(),
-        lastTerm: reader.count(),
-        transfer: reader.boolean(),
-      };
-    case FrameKind.PreVoteResponse:
-    case FrameKind.VoteResponse:
-      return {
-        kind: kind === FrameKind.VoteResponse ? "voteResponse" : "preVoteResponse",
-        from,
-        to,
-        term,
-        granted: reader.boolean(),
-      };
-    case FrameKind.SnapshotResponse:
-      return {
-        kind: "snapshotResponse",
-        from,
-        to,
-        term,
-        index: reader.count(),
-        nextOffsetBytes: reader.count(),
-        installed: reader.boolean(),
-      };
-    case FrameKind.TimeoutNow:
-      return { kind: "timeoutNow", from, to, term };
-    case FrameKind.ReadIndexRequest:
-      return { kind: "readIndexRequest", from, to, term, requestId: reader.count() };
-    case FrameKind.ReadIndexResponse:
-      return {
-        kind: "readIndexResponse",
-        from,
-        to,
-        term,
-        requestId: reader.count(),
-        index: reader.count(),
-      };
-    default:
-      return null;
-  }
+  const kind = MESSAGE_KINDS.get(frameKind);
+  if (kind === undefined) return null;
+  const message = { kind, from: ends.from, to: ends.to, term };
+  const fields = RARE_FIELDS[kind];
+  for (const name in fields) Reflect.set(message, name, fields[name].read(reader, ends));
+  return message as Message;
 }
 
 function readAppend(reader: FrameReader, { from, to }: LinkEnds, term: number): AppendRequest {

@@ -1,81 +1,31 @@
 /** The requests of the semantic cache between shards, and their replies. */
 import { z } from "zod";
+import type { Validated } from "../../../platform/files/validated.ts";
 import { DIMENSIONS_MAX } from "../../../search/semantic-cache/entry-record.ts";
-import type { CacheNamespace } from "../../../search/semantic-cache/cache-namespace.ts";
-import type { NamespaceFacts } from "../../../search/semantic-cache/cache-view.ts";
-import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
-import { TOKEN_SCOPES, type TokenScope } from "../tokens/token.ts";
-import type { CacheCaller } from "./semantic-cache-backend.ts";
+import { TOKEN_SCOPES } from "../tokens/token.ts";
 import { SENDER } from "../console/sender-schema.ts";
 
+export type ShardMessage = Validated<typeof SHARD_MESSAGE>;
+export type Commands = Extract<ShardMessage["request"], { op: "commands" }>;
+export type IndexQuery = Exclude<ShardMessage["request"], Commands>;
 export type Words = readonly [command: string, key: string, ...(string | Uint8Array)[]];
+export type SentSample = Validated<typeof SAMPLE>;
+export type Replies = { [Op in keyof typeof SCHEMAS]: Validated<(typeof SCHEMAS)[Op]> };
 
-/** An embedding travels as the bytes of its 32-bit floats. */
-interface Search {
-  readonly place: CacheNamespace;
-  readonly embedding: Uint8Array;
-  readonly similarityMin: number;
-}
-
-export interface SentSample {
-  readonly place: CacheNamespace;
-  readonly embedding: Uint8Array;
-  readonly text: number;
-  readonly question: number;
-}
-
-export type IndexQuery =
-  | (Search & { readonly op: "look"; readonly text: string })
-  | (Search & { readonly op: "within" })
-  | { readonly op: "dimensions"; readonly place: CacheNamespace; readonly dimensions: number }
-  | { readonly op: "byId"; readonly id: string }
-  | { readonly op: "census" }
-  | {
-      readonly op: "samples";
-      readonly places: readonly CacheNamespace[];
-      readonly shardCount: number;
-    }
-  | { readonly op: "others"; readonly samples: readonly SentSample[] };
-
-export interface Commands {
-  readonly op: "commands";
-  readonly asker: Omit<CacheCaller, "rights"> & {
-    /** A user's name, or the scopes of a token. */
-    readonly rights: string | readonly TokenScope[];
-  };
-  readonly commands: readonly Words[];
-}
-
-export interface ShardMessage {
-  readonly request: IndexQuery | Commands;
-  /** The shard reads without a read index. */
-  readonly isLocal: boolean;
-}
-
-/** By operation. `dimensions` is the requested number if the shard has such entries in the namespace, else another one that it has, or null. */
-export interface Replies {
-  look: {
-    sameText: string | null;
-    nearest: { key: string; similarity: number } | null;
-    dimensions: number | null;
-  };
-  within: { ids: string[]; hasMore: boolean; dimensions: number | null };
-  dimensions: number | null;
-  byId: string | null;
-  census: { count: number; places: NamespaceFacts[] };
-  samples: SentSample[];
-  others: readonly (number | null)[];
-  commands: ReplyValue[] | { status: number; text: string };
-}
-
-const BYTES = z.instanceof(Uint8Array);
+const BYTES: z.ZodType<Uint8Array> = z.instanceof(Uint8Array);
 const PLACE = z.object({ model: z.string(), scope: z.string(), conversation: z.string() });
+/** An embedding travels as the bytes of its 32-bit floats. */
 const EMBEDDING = BYTES.refine(({ length }) => length % 4 === 0 && length <= 4 * DIMENSIONS_MAX);
 const SEARCH = { place: PLACE, embedding: EMBEDDING, similarityMin: z.number() };
 const SAMPLE = z.object({ place: PLACE, embedding: EMBEDDING, text: z.int(), question: z.int() });
+const WORDS: z.ZodType<Words> = z.tuple(
+  [z.enum(["GET", "SET", "DEL"]), z.string()],
+  z.union([z.string(), BYTES]),
+);
 const DIMENSIONS = z.int().nullable();
 
-export const SHARD_MESSAGE: z.ZodType<ShardMessage> = z.object({
+export const SHARD_MESSAGE = z.object({
+  /** The shard reads without a read index. */
   isLocal: z.boolean(),
   request: z.discriminatedUnion("op", [
     z.object({ op: z.literal("look"), ...SEARCH, text: z.string() }),
@@ -89,17 +39,17 @@ export const SHARD_MESSAGE: z.ZodType<ShardMessage> = z.object({
       op: z.literal("commands"),
       asker: z.object({
         name: z.string(),
+        /** A user's name, or the scopes of a token. */
         rights: z.union([z.string(), z.array(z.enum(TOKEN_SCOPES))]),
         from: SENDER,
       }),
-      commands: z
-        .array(z.tuple([z.enum(["GET", "SET", "DEL"]), z.string()], z.union([z.string(), BYTES])))
-        .min(1),
+      commands: z.array(WORDS).min(1),
     }),
   ]),
 });
 
-export const REPLIES: { readonly [Op in keyof Replies]: z.ZodType<Replies[Op]> } = {
+/** By operation. `dimensions` is the requested number if the shard has such entries in the namespace, else another one that it has, or null. */
+const SCHEMAS = {
   look: z.object({
     sameText: z.string().nullable(),
     nearest: z.object({ key: z.string(), similarity: z.number() }).nullable(),
@@ -128,6 +78,8 @@ export const REPLIES: { readonly [Op in keyof Replies]: z.ZodType<Replies[Op]> }
     z.object({ status: z.int(), text: z.string() }),
   ]),
 };
+
+export const REPLIES: { readonly [Op in keyof Replies]: z.ZodType<Replies[Op]> } = SCHEMAS;
 
 export function embeddingBytes(embedding: Float32Array): Uint8Array {
   return Buffer.from(embedding.slice().buffer);

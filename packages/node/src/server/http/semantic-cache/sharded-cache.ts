@@ -146,7 +146,7 @@ export class ShardedCache {
     });
     if (outcome.ok) {
       const reply = checked("commands", outcome.body);
-      if (!Array.isArray(reply)) throw new HttpError(reply.status, reply.text);
+      if ("status" in reply) throw new HttpError(reply.status, reply.text);
       if (reply.length === commands.length) return reply;
       throw new HttpError(503, MALFORMED);
     }
