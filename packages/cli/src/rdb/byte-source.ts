@@ -77,7 +77,8 @@ export class ByteSource {
         throw new RdbError(this.offset, reason);
       }
       this.#wanted = end;
-      throw this.#hasEnded ? this.#truncated() : OUT_OF_BYTES;
+      if (!this.#hasEnded) throw OUT_OF_BYTES;
+      throw new RdbError(this.#bytesBefore + this.#piece.length, "the file is truncated here");
     }
     this.#at = end;
   }
@@ -135,7 +136,7 @@ export class ByteSource {
       const next = await this.#pieces.next();
       if (next.done === true) this.#hasEnded = true;
       else {
-        parts.push(asBuffer(next.value));
+        parts.push(Buffer.from(next.value.buffer, next.value.byteOffset, next.value.length));
         held += next.value.length;
       }
     }
@@ -145,18 +146,8 @@ export class ByteSource {
     this.#at = this.#committed = this.#summed = 0;
   }
 
-  #truncated(): RdbError {
-    return new RdbError(this.#bytesBefore + this.#piece.length, "the file is truncated here");
-  }
-
   #sumUp(): void {
     this.#checksum.update(this.#piece, this.#summed, this.#at);
     this.#summed = this.#at;
   }
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes)
-    ? bytes
-    : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

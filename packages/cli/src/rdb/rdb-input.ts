@@ -1,12 +1,4 @@
-/**
- * Reads the primitives of an RDB file: lengths and strings.
- *
- *   00llllll                                   6-bit length
- *   01llllll llllllll                          14-bit length, big-endian
- *   10000000 + 4 bytes, 10000001 + 8           32-bit and 64-bit length, big-endian
- *   11000000 + 1, 11000001 + 2, 11000010 + 4   a string stored as an integer, little-endian
- *   11000011 length length bytes               an LZF string: compressed length, original length, data
- */
+/** Reads the lengths and strings of an RDB file. The engine's `ValueOutput` shows their encodings. */
 import { FIELD_BYTES_MAX, RdbError, type ByteSource } from "./byte-source.ts";
 import { listpack, RdbValueError, undoLzf } from "@ferrite/node/rdb";
 

@@ -18,63 +18,6 @@ const PACKED_TYPE = 30;
 const TEMPLATE_TYPES: readonly number[] = [PACKED_TYPE, 32];
 const PLAIN_HASH_TYPE = 4;
 
-/**
- * The table of field names at the start of a Redis 8.10 file, and the hashes that refer to it.
- *
- *   opcode 242:  template ID | count | names
- *   type 30:     listpack of the template ID and the values
- *   type 32:     template ID | a string for each value
- */
-class HashTemplates {
-  readonly #input: RdbInput;
-  readonly #namesById = new Map<number, readonly Buffer[]>();
-
-  constructor(input: RdbInput) {
-    this.#input = input;
-  }
-
-  readTemplate(): void {
-    const id = this.#input.length();
-    const names = this.#strings(this.#input.length());
-    // Copy the names, because the views would retain whole chunks.
-    this.#namesById.set(
-      id,
-      names.map((name) => Buffer.from(name)),
-    );
-  }
-
-  /** Returns the type and value of an ordinary hash with the same fields. */
-  readHash(type: number): Buffer {
-    const input = this.#input;
-    const { offset } = input.source;
-    const packed = type === PACKED_TYPE ? input.listpack() : null;
-    const id = packed === null ? input.length() : Number(packed[0]?.toString());
-    const names = this.#namesById.get(id);
-    if (names === undefined) throw new RdbError(offset, `the file has no hash template ${id}`);
-    const values = packed?.slice(1) ?? this.#strings(names.length);
-    if (values.length !== names.length) {
-      throw new RdbError(
-        offset,
-        `a hash has ${values.length} values for the ${names.length} fields of its template`,
-      );
-    }
-    const output = new ValueOutput();
-    output.byte(PLAIN_HASH_TYPE);
-    output.length(names.length);
-    for (const [at, name] of names.entries()) {
-      output.string(name);
-      output.string(values[at]);
-    }
-    return output.bytes;
-  }
-
-  #strings(count: number): Buffer[] {
-    const strings: Buffer[] = [];
-    while (strings.length < count) strings.push(this.#input.requiredString());
-    return strings;
-  }
-}
-
 /** A batch ends with the key that reaches this size. */
 const BATCH_BYTES = 32 * 1024;
 const CHECKSUM_BYTES = 8;
@@ -117,7 +60,14 @@ export class RdbReader {
   /** The slots that Valkey was importing. Their keys are unfinished copies that no client could see. */
   importingSlots: SlotRanges = [];
   readonly #input: RdbInput;
-  readonly #templates: HashTemplates;
+  /**
+   * The table of field names at the start of a Redis 8.10 file, and the hashes that refer to it.
+   *
+   *   opcode 242:  template ID | count | names
+   *   type 30:     listpack of the template ID and the values
+   *   type 32:     template ID | a string for each value
+   */
+  readonly #namesById = new Map<number, readonly Buffer[]>();
   readonly #valueBytesMax: number;
   /** Some type bytes mean something else in Valkey than in Redis. */
   #isValkey = false;
@@ -129,7 +79,6 @@ export class RdbReader {
 
   constructor(source: ByteSource, valueBytesMax: number) {
     this.#input = new RdbInput(source);
-    this.#templates = new HashTemplates(this.#input);
     this.#valueBytesMax = valueBytesMax;
   }
 
@@ -208,7 +157,7 @@ export class RdbReader {
     if (!this.#isValkey && part === types.ARRAY_TYPE)
       return this.#unsupported("array", () => types.discardArray(input));
     if (!this.#isValkey && TEMPLATE_TYPES.includes(part))
-      return { kind: "hash", value: null, encoded: this.#templates.readHash(part) };
+      return { kind: "hash", value: null, encoded: this.#templateHash(part) };
     const type = (this.#isValkey ? types.VALKEY_TYPES : types.OBJECT_TYPES)[part];
     if (type === undefined) throw this.#unknown(`value type ${part}`, offset);
     const start = input.source.offset;
@@ -265,7 +214,7 @@ export class RdbReader {
           "the file contains functions in the format of Redis 7.0 release candidates",
         );
       default:
-        if (part === TEMPLATE_OPCODE && !this.#isValkey) return this.#templates.readTemplate();
+        if (part === TEMPLATE_OPCODE && !this.#isValkey) return this.#takeTemplate();
         throw this.#unknown(`opcode ${part}`, offset);
     }
   }
@@ -318,6 +267,45 @@ export class RdbReader {
       throw new RdbError(offset, "a function library exceeds the maximum length");
     // Copy the code, because the view would retain the whole chunk.
     this.libraries.push(Buffer.from(code));
+  }
+
+  #takeTemplate(): void {
+    const id = this.#input.length();
+    const names = this.#strings(this.#input.length());
+    // Copy the names, because the views would retain whole chunks.
+    const copies = names.map((name) => Buffer.from(name));
+    this.#namesById.set(id, copies);
+  }
+
+  /** Returns the type and value of an ordinary hash with the same fields. */
+  #templateHash(type: number): Buffer {
+    const input = this.#input;
+    const { offset } = input.source;
+    const packed = type === PACKED_TYPE ? input.listpack() : null;
+    const id = packed === null ? input.length() : Number(packed[0]?.toString());
+    const names = this.#namesById.get(id);
+    if (names === undefined) throw new RdbError(offset, `the file has no hash template ${id}`);
+    const values = packed?.slice(1) ?? this.#strings(names.length);
+    if (values.length !== names.length) {
+      throw new RdbError(
+        offset,
+        `a hash has ${values.length} values for the ${names.length} fields of its template`,
+      );
+    }
+    const output = new ValueOutput();
+    output.byte(PLAIN_HASH_TYPE);
+    output.length(names.length);
+    for (const [at, name] of names.entries()) {
+      output.string(name);
+      output.string(values[at]);
+    }
+    return output.bytes;
+  }
+
+  #strings(count: number): Buffer[] {
+    const strings: Buffer[] = [];
+    while (strings.length < count) strings.push(this.#input.requiredString());
+    return strings;
   }
 
   #takeFact(): void {

@@ -216,13 +216,16 @@ export class Decoder {
       const state = { at, remaining, bulkLength };
       this.#suspend(from, state);
       if (this.#needsGateCheck()) {
-        if (target !== argv) restoreArguments(target, argv, buffer, from);
+        if (target !== argv) moveArguments(target, argv, buffer, from);
         if (!this.#evaluate(argv, remaining)) return this.#beginSkipping(state, to);
       }
-      if (target === argv) this.#keepArguments(argv, from);
+      if (target === argv) {
+        const partial = (this.#partial ??= new Argv());
+        moveArguments(argv, partial, partial.buffer, -from);
+      }
       return NEED_MORE;
     }
-    if (target !== argv) restoreArguments(target, argv, buffer, from);
+    if (target !== argv) moveArguments(target, argv, buffer, from);
     if (this.#position !== 0 || this.#scanned !== 0) this.reset();
     return at;
   }
@@ -290,14 +293,6 @@ export class Decoder {
         ? this.#position + state.bulkLength + 2
         : this.#position + this.#scanned + 1;
     return NEED_MORE;
-  }
-
-  #keepArguments(argv: Argv, from: number): void {
-    const partial = (this.#partial ??= new Argv());
-    partial.count = 0;
-    for (let index = 0; index < argv.count; index++) {
-      partial.push(argv.starts[index] - from, argv.ends[index] - from);
-    }
   }
 
   /** The length of the argument whose `$n` line starts at `at`. */
@@ -385,11 +380,11 @@ export class Decoder {
   }
 }
 
-/** Copies the saved arguments into `argv`, for a request that now starts at `from`. */
-function restoreArguments(partial: Argv, argv: Argv, buffer: Buffer, from: number): void {
-  argv.reset(buffer);
-  for (let index = 0; index < partial.count; index++) {
-    argv.push(partial.starts[index] + from, partial.ends[index] + from);
+/** Copies the ranges of `source` into `target`, with `shift` added to each offset. */
+function moveArguments(source: Argv, target: Argv, buffer: Buffer, shift: number): void {
+  target.reset(buffer);
+  for (let index = 0; index < source.count; index++) {
+    target.push(source.starts[index] + shift, source.ends[index] + shift);
   }
 }
 

@@ -27,6 +27,7 @@ interface Directive {
   readonly width: number;
   /** -1 when none is given. */
   readonly precision: number;
+  readonly conversion: string;
   readonly end: number;
 }
 
@@ -52,8 +53,7 @@ export function format(call: LuaCall): string {
     argument++;
     if (argument > call.count) call.failArgument(argument, "no value");
     const directive = readDirective(call, template, at);
-    const conversion = template[directive.end] ?? "\0";
-    const piece = convert(call, argument, conversion, directive);
+    const piece = convert(call, argument, directive);
     spendSteps(1 + directive.precision);
     spendString(piece.length);
     result += piece;
@@ -85,16 +85,11 @@ function readDirective(call: LuaCall, template: string, start: number): Directiv
     end++;
     precision = digits();
   }
-  return { flags, width, precision, end };
+  return { flags, width, precision, conversion: template[end] ?? "\0", end };
 }
 
-function convert(
-  call: LuaCall,
-  argument: number,
-  conversion: string,
-  directive: Directive,
-): string {
-  const { precision, flags } = directive;
+function convert(call: LuaCall, argument: number, directive: Directive): string {
+  const { precision, flags, conversion } = directive;
   switch (conversion) {
     case "c": {
       const code = call.int32(argument) & 255;

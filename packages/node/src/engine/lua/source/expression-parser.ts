@@ -19,28 +19,18 @@ export abstract class ExpressionParser {
   /** The function being compiled. */
   protected abstract code: CodeGenerator;
   /** The recursion depth, including the calls that enclose the compiler. */
-  #levels: number;
+  protected levels: number;
 
   constructor(lexer: Lexer, levels: number) {
     this.lexer = lexer;
-    this.#levels = levels;
+    this.levels = levels;
   }
 
   protected abstract functionBody(hasSelf: boolean, line: number): Operand;
 
   protected enterLevel(): void {
-    this.#levels++;
-    if (this.#levels > NESTED_CALLS_MAX) {
+    if (++this.levels > NESTED_CALLS_MAX)
       this.lexer.failWithout("chunk has too many syntax levels");
-    }
-  }
-
-  protected leaveLevel(): void {
-    this.#levels--;
-  }
-
-  protected get levelsLeft(): number {
-    return NESTED_CALLS_MAX - this.#levels;
   }
 
   protected isAt(token: string): boolean {
@@ -90,7 +80,7 @@ export abstract class ExpressionParser {
       const right = this.expression(priority[1]);
       this.code.endBinary(operator, result, right);
     }
-    this.leaveLevel();
+    this.levels--;
     return result;
   }
 
@@ -115,11 +105,10 @@ export abstract class ExpressionParser {
         case ".":
           e = this.field(e);
           break;
-        case "[": {
+        case "[":
           this.code.toAnyRegister(e);
           e = this.#indexed(e, this.#bracketed());
           break;
-        }
         case ":":
           lexer.advance();
           this.#self(e, this.expectName());
@@ -173,12 +162,10 @@ export abstract class ExpressionParser {
         lexer.advance();
         return operand("constant", 0, value);
       case "nil":
-        lexer.advance();
-        return operand("constant");
       case "true":
       case "false":
         lexer.advance();
-        return operand("constant", 0, token === "true");
+        return operand("constant", 0, token === "nil" ? undefined : token === "true");
       case "...": {
         if (!this.code.isVararg) lexer.fail("cannot use '...' outside a vararg function");
         this.code.wantsArgumentTable = false;
@@ -188,10 +175,9 @@ export abstract class ExpressionParser {
       }
       case "{":
         return this.#tableConstructor();
-      case "function": {
+      case "function":
         lexer.advance();
         return this.functionBody(false, lexer.line);
-      }
       default:
         return this.primaryExpression();
     }

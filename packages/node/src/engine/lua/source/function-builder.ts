@@ -36,7 +36,7 @@ export class FunctionBuilder {
   readonly #lexer: Lexer;
   readonly #lineDefined: number;
   readonly #lines: number[] = [];
-  readonly #constants = valueList();
+  readonly constants = valueList();
   readonly #constantIndexes = new Map<LuaValue, number>();
   readonly #captures: number[] = [];
   readonly #upvalueNames: string[] = [];
@@ -60,8 +60,8 @@ export class FunctionBuilder {
     return {
       code: Int32Array.from(this.code),
       lines: Int32Array.from(this.#lines),
-      constants: this.#constants,
-      hashes: Int32Array.from(this.#constants, (value) =>
+      constants: this.constants,
+      hashes: Int32Array.from(this.constants, (value) =>
         typeof value === "string" ? hashString(value) : 0,
       ),
       prototypes: this.prototypes,
@@ -112,12 +112,8 @@ export class FunctionBuilder {
   constant(value: LuaValue): number {
     const known = this.#constantIndexes.get(value);
     if (known !== undefined) return known;
-    this.#constantIndexes.set(value, this.#constants.length);
-    return this.#constants.push(typeof value === "string" ? interned(value) : value) - 1;
-  }
-
-  constantAt(index: number): LuaValue {
-    return this.#constants[index];
+    this.#constantIndexes.set(value, this.constants.length);
+    return this.constants.push(typeof value === "string" ? interned(value) : value) - 1;
   }
 
   reserve(count: number): void {
@@ -163,18 +159,14 @@ export class FunctionBuilder {
     if (parent === null) return -1;
     const register = parent.findLocal(name);
     if (register >= 0) {
-      parent.share(register);
+      // The block that declares the variable must close it.
+      let { block } = parent;
+      while (block !== null && block.activeCount > register) block = block.previous;
+      if (block !== null) block.isShared = true;
       return this.#upvalue(name, register);
     }
     const outer = parent.findUpvalue(name);
     return outer < 0 ? -1 : this.#upvalue(name, ~outer);
-  }
-
-  /** Marks the variable as captured by an inner function. */
-  share(register: number): void {
-    let block = this.block;
-    while (block !== null && block.activeCount > register) block = block.previous;
-    if (block !== null) block.isShared = true;
   }
 
   #upvalue(name: string, source: number): number {

@@ -256,7 +256,7 @@ export class CodeGenerator extends FunctionBuilder {
   /** Emits a store into a table. `target` must be an indexed operand. */
   emitStore(target: Operand, register: number): number {
     if (target.key >= 0) return this.emit(Op.SETINDEX, target.info, target.key, register);
-    const key = this.constantAt(~target.key);
+    const key = this.constants[~target.key];
     return typeof key === "number"
       ? this.emitLong(Op.SETELEMENT, [target.info, 0, register], key)
       : this.emitLong(Op.SETFIELD, [target.info, 0, register], ~target.key);
@@ -264,7 +264,7 @@ export class CodeGenerator extends FunctionBuilder {
 
   #emitIndex(e: Operand): number {
     if (e.key >= 0) return this.emit(Op.GETINDEX, 0, e.info, e.key);
-    const key = this.constantAt(~e.key);
+    const key = this.constants[~e.key];
     return typeof key === "number"
       ? this.emitLong(Op.GETELEMENT, [0, e.info], key)
       : this.emitLong(Op.GETFIELD, [0, e.info], ~e.key);

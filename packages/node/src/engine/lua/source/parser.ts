@@ -4,6 +4,7 @@ import type { Block } from "./function-builder.ts";
 import { END_OF_FILE, Lexer, NAME } from "./lexer.ts";
 import { operand, CodeGenerator, type Operand } from "./operand.ts";
 import { Op } from "./opcodes.ts";
+import { NESTED_CALLS_MAX } from "../values/limits.ts";
 
 const BLOCK_ENDS: ReadonlySet<string> = new Set(["else", "elseif", "end", "until", END_OF_FILE]);
 
@@ -72,7 +73,7 @@ class Parser extends ExpressionParser {
       this.accept(";");
       this.code.free = this.code.active.length;
     }
-    this.leaveLevel();
+    this.levels--;
   }
 
   #statement(): void {
@@ -139,30 +140,17 @@ class Parser extends ExpressionParser {
   #if(line: number): void {
     const { code, lexer } = this;
     const ends: number[] = [];
-    let otherwise = this.#conditionalBlock();
-    while (lexer.token === "elseif") {
-      ends.push(code.emitJump());
-      code.patchHere(otherwise);
-      otherwise = this.#conditionalBlock();
-    }
-    if (lexer.token === "else") {
-      ends.push(code.emitJump());
-      code.patchHere(otherwise);
-      otherwise = [];
+    do {
       lexer.advance();
+      const otherwise = this.#condition();
+      this.expect("then");
       this.#block();
-    }
-    code.patchHere(otherwise);
+      if (this.isAt("elseif") || this.isAt("else")) ends.push(code.emitJump());
+      code.patchHere(otherwise);
+    } while (this.isAt("elseif"));
+    if (this.accept("else")) this.#block();
     code.patchHere(ends);
     this.expectClosing("end", "if", line);
-  }
-
-  #conditionalBlock(): readonly number[] {
-    this.lexer.advance();
-    const otherwise = this.#condition();
-    this.expect("then");
-    this.#block();
-    return otherwise;
   }
 
   #while(line: number): void {
@@ -358,7 +346,7 @@ class Parser extends ExpressionParser {
     while (this.accept(",")) {
       const next = this.primaryExpression();
       if (next.kind === "local") this.#keepOldValue(targets, next.info);
-      const { levelsLeft } = this;
+      const levelsLeft = NESTED_CALLS_MAX - this.levels;
       if (targets.length > levelsLeft) this.code.refuse(levelsLeft, "variables in assignment");
       this.#addTarget(targets, next);
     }
