@@ -26,7 +26,7 @@ import type { WritePath } from "../../../cluster/replica/write-path.ts";
 import { ChunkPool } from "../../../engine/resp/chunk-pool.ts";
 import { DEFAULT_LIMITS, type DecoderLimits } from "../../../engine/resp/decoder.ts";
 import { OtherNodes, type KillFilter } from "../../pubsub/other-nodes.ts";
-import { AdmissionControl } from "./admission-control.ts";
+import type { AdmissionControl } from "./admission-control.ts";
 import type { Consistency } from "../../../engine/commands/arguments/consistency-levels.ts";
 import type { ClientView } from "../../../security/client/client-view.ts";
 import { currentProcessFacts, type ProcessFacts } from "../../monitoring/process-facts.ts";
