@@ -54,7 +54,7 @@ export const crashLoops: readonly Mutation[] = [
     patches: [
       {
         file: `${REPLICA}/peers/outgoing.ts`,
-        find: "this.#replica.ports.safeMode?.admitAll(message.entries) ?? ",
+        find: "this.replica.ports.safeMode?.admitAll(message.entries) ?? ",
         replace: "",
       },
     ],

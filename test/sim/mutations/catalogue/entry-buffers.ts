@@ -15,7 +15,7 @@ export const entryBuffers: readonly Mutation[] = [
         file: "packages/node/src/cluster/replica/rounds/rounds.ts",
         find: "    applied.push(ready.committed);\n",
         replace:
-          "    applied.push(ready.committed);\n    for (const { data } of ready.committed) this.#replica.pool.release(data);\n",
+          "    applied.push(ready.committed);\n    for (const { data } of ready.committed) this.replica.pool.release(data);\n",
       },
     ],
     hunts: [inFaults(5)],
@@ -64,7 +64,7 @@ export const entryBuffers: readonly Mutation[] = [
     patches: [
       {
         file: `${WRITES}/entry-writer.ts`,
-        find: "      this.#replica.pool.retain(bytes);\n",
+        find: "      this.replica.pool.retain(bytes);\n",
         replace: "",
       },
     ],

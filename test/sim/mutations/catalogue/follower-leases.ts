@@ -15,7 +15,7 @@ export const followerLeases: readonly Mutation[] = [
     patches: [
       {
         file: LEASE,
-        find: "Math.min(indexMax, this.#replicator.matchOf(holder))",
+        find: "Math.min(indexMax, this.replicator.matchOf(holder))",
         replace: "Math.min(indexMax, Infinity)",
       },
     ],
@@ -107,8 +107,8 @@ export const followerLeases: readonly Mutation[] = [
     patches: [
       {
         file: GRANTS,
-        find: "this.#replica.leases.remainingMs(),",
-        replace: "this.#replica.leases.remainingMs() * 1000,",
+        find: "this.replica.leases.remainingMs(),",
+        replace: "this.replica.leases.remainingMs() * 1000,",
       },
     ],
     hunts: [inScenario("holder-in-minority")],

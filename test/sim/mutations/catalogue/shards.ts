@@ -316,7 +316,7 @@ export const shards: readonly Mutation[] = [
     "An isolated shard stops serving although the isolation rule is serve",
     {
       file: `${SERVICES}/secondary-shard.ts`,
-      find: 'this.#node.isolationRule !== "serve";',
+      find: 'this.node.isolationRule !== "serve";',
       replace: "true;",
     },
     "an isolated shard follows serve",
@@ -326,7 +326,7 @@ export const shards: readonly Mutation[] = [
     "An isolated shard keeps serving without a majority",
     {
       file: `${SERVICES}/secondary-shard.ts`,
-      find: 'this.#node.isolationRule !== "serve";',
+      find: 'this.node.isolationRule !== "serve";',
       replace: "false;",
     },
     "a shard is isolated and restarts",

@@ -119,7 +119,7 @@ export const snapshots: readonly Mutation[] = [
         file: KEEPER,
         find: "    const loggedBefore = this.#logBytesSince;\n",
         replace:
-          "    const loggedBefore = this.#logBytesSince;\n    this.#replica.ports.log.compact(this.#replica.machine.appliedIndex);\n",
+          "    const loggedBefore = this.#logBytesSince;\n    this.replica.ports.log.compact(this.replica.machine.appliedIndex);\n",
       },
     ],
     hunts: [inScenario("snapshot-and-power")],
@@ -187,7 +187,7 @@ export const snapshots: readonly Mutation[] = [
     title: "A snapshot is taken after the keys were dropped to free memory for a received snapshot",
     source: "Thesis, 5.1",
     patches: [
-      { file: KEEPER, find: "    if (this.#replica.service.lacksKeys) return;\n", replace: "" },
+      { file: KEEPER, find: "    if (this.replica.service.lacksKeys) return;\n", replace: "" },
     ],
     hunts: [inScenario("no-room-for-both")],
   },

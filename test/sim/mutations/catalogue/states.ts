@@ -111,8 +111,8 @@ export const states: readonly Mutation[] = [
     patches: [
       {
         file: CHECKS,
-        find: "    if (!this.#replica.service.isCaughtUp) {",
-        replace: '    if (!this.#replica.service.isCaughtUp && id === "") {',
+        find: "    if (!this.replica.service.isCaughtUp) {",
+        replace: '    if (!this.replica.service.isCaughtUp && id === "") {',
       },
     ],
     hunts: [inScenario("a-follower-differs")],
@@ -125,8 +125,8 @@ export const states: readonly Mutation[] = [
     patches: [
       {
         file: CHECKS,
-        find: "    if (this.#alarms.size === 0 || !this.#replica.leads()) return;",
-        replace: "    if (!this.#replica.leads()) return this.#alarms.clear();",
+        find: "    if (this.#alarms.size === 0 || !this.replica.leads()) return;",
+        replace: "    if (!this.replica.leads()) return this.#alarms.clear();",
       },
     ],
     hunts: [inScenario("the-leader-differs")],
@@ -141,7 +141,7 @@ export const states: readonly Mutation[] = [
         file: CHECKS,
         find: "        this.#report(digestOf(walk.hash.hex(), walk.rest));",
         replace:
-          "        this.#report(digestOf(walk.hash.hex(), this.#replica.machine.metadataHash()));",
+          "        this.#report(digestOf(walk.hash.hex(), this.replica.machine.metadataHash()));",
       },
     ],
     hunts: [inScenario("compared-under-load")],

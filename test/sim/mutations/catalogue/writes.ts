@@ -129,9 +129,9 @@ export const writes: readonly Mutation[] = [
     patches: [
       {
         file: APPLIED,
-        find: "    this.#queue.apply(this.#replica.machine, this.#listener, budget);",
+        find: "    this.apply(this.#replica.machine, this.#listener, budget);",
         replace:
-          "    Object.assign(this.#replica.machine, { localNowMs: this.#replica.clock.nowMs() });\n    this.#queue.apply(this.#replica.machine, this.#listener, budget);",
+          "    Object.assign(this.#replica.machine, { localNowMs: this.#replica.clock.nowMs() });\n    this.apply(this.#replica.machine, this.#listener, budget);",
       },
       {
         file: MACHINE,

@@ -14,39 +14,32 @@ import type { Genesis } from "../../engine/membership/member.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { NodeMemory } from "../../engine/state-machine/budget/budget.ts";
 
-export interface ProposalLimits {
-  /** New writes are rejected once pending writes reach this size. The last accepted write may exceed it. */
-  readonly queueBytesMax: number;
-  /** A batch takes no more writes at this size, which bounds the work of one entry. */
-  readonly batchBytesMax: number;
-  readonly commandBytesMax: number;
-  /** The limit on batches in flight. The default suffices for a round trip of 100 ms. */
-  readonly inflightBatchesMax: number;
-  /** The limit on bytes in flight. It applies only once four or more batches are in flight. */
-  readonly inflightBatchBytesMax: number;
-  /** While batches are in flight, the next one collects writes for at most this long after the last send. */
-  readonly gatherMsMax: number;
-  /** A batch of this size is sent without waiting for more writes. */
-  readonly gatherBytesMax: number;
-  /** A write without an outcome for this long fails with an error. */
-  readonly timeoutMs: number;
-  /** Batches without an outcome for this long, plus an allowance for their size, are resent. */
-  readonly resendAfterMs: number;
-}
-
 export type ReplicaLimits = Readonly<typeof DEFAULT_REPLICA_LIMITS>;
 
-/** The first nine are the `ProposalLimits`. */
-export const DEFAULT_REPLICA_LIMITS = {
+export type ProposalLimits = Readonly<typeof DEFAULT_PROPOSAL_LIMITS>;
+
+const DEFAULT_PROPOSAL_LIMITS = {
+  /** New writes are rejected once pending writes reach this size. The last accepted write may exceed it. */
   queueBytesMax: 64 * 1024 * 1024,
+  /** A batch takes no more writes at this size, which bounds the work of one entry. */
   batchBytesMax: 1024 * 1024,
   commandBytesMax: 72 * 1024 * 1024,
+  /** The limit on batches in flight. The default suffices for a round trip of 100 ms. */
   inflightBatchesMax: 32,
+  /** The limit on bytes in flight. It applies only once four or more batches are in flight. */
   inflightBatchBytesMax: 4 * 1024 * 1024,
+  /** While batches are in flight, the next one collects writes for at most this long after the last send. */
   gatherMsMax: 5,
+  /** A batch of this size is sent without waiting for more writes. */
   gatherBytesMax: 256 * 1024,
+  /** A write without an outcome for this long fails with an error. */
   timeoutMs: 10_000,
+  /** Batches without an outcome for this long, plus an allowance for their size, are resent. */
   resendAfterMs: 1000,
+};
+
+export const DEFAULT_REPLICA_LIMITS = {
+  ...DEFAULT_PROPOSAL_LIMITS,
   /** Length of one tick; elections and heartbeats are counted in ticks. */
   tickMs: 10,
   heartbeatIntervalMs: 50,

@@ -280,7 +280,7 @@ export class Replica extends ReplicaComponents implements WritePath, TransportEv
 
   onDisconnected(peer: NodeId): void {
     this.core.peerUnreachable(peer);
-    this.snapshots.delegations.disconnected(peer);
+    this.snapshots.disconnected(peer);
     this.messages.receiver?.disconnected(peer);
     this.plan();
   }

@@ -4,7 +4,6 @@ import { incompleteText } from "./shards-view.ts";
 import { isMajority, FIRST_SHARD, type Shard } from "../../engine/shards/slot-map.ts";
 import type { Confirmation } from "../replica/users/freshness.ts";
 import { STOPPED_BEFORE_SETTLED } from "../replica/users/users-access.ts";
-import type { LinkedCalls } from "./linked-calls.ts";
 import type { ShardNode } from "./shard-node.ts";
 import { Request } from "./shard-requests.ts";
 
@@ -16,19 +15,12 @@ export const INCOMPLETE_AFTER_MS = 5000;
 /** The same wait for a shard that is already known to be out of contact, in case it has just returned. */
 export const OUT_OF_CONTACT_WAIT_MS = 1000;
 
-export interface SpreadingParts {
-  readonly node: ShardNode;
-  readonly calls: LinkedCalls;
-  isInContact(shardId: number): boolean;
-}
-
 /**
  * Asks the other shards to fetch the shared state. Calls `done(null)` when each has it or can no longer serve without it,
  * and otherwise with an error that names the shards that may.
  */
-export function spreadChange(parts: SpreadingParts, done: Confirmation, exceptId?: number): void {
-  const { node, calls } = parts;
-  const { ports } = node;
+export function spreadChange(node: ShardNode, done: Confirmation, exceptId?: number): void {
+  const { ports, calls } = node;
   const map = node.linkedRecord?.map;
   const others = (map === undefined ? [] : copyHolders(map)).filter(({ id }) => id !== exceptId);
   if (map === undefined || others.length === 0) return done(null);
@@ -38,7 +30,7 @@ export function spreadChange(parts: SpreadingParts, done: Confirmation, exceptId
   let lacking = others.map((shard) => ({
     id: shard.id,
     stops: stopsWhenIsolated(node, shard),
-    waitMs: parts.isInContact(shard.id) ? INCOMPLETE_AFTER_MS : OUT_OF_CONTACT_WAIT_MS,
+    waitMs: node.isInContact(shard.id) ? INCOMPLETE_AFTER_MS : OUT_OF_CONTACT_WAIT_MS,
   }));
   /** From this time on, a shard that follows the rule cannot serve without the change. */
   let stoppedAtMs: number | null = null;

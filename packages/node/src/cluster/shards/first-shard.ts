@@ -20,13 +20,12 @@ import { FIRST_SHARD, joinedShards, shardOf, type SlotMap } from "../../engine/s
 import { commonSlots } from "../../engine/shards/slots.ts";
 import { coversRule } from "../../engine/state-machine/shards/shards-in-apply.ts";
 import { errorOf, type InternalOutcome } from "../replica/context/internal-client.ts";
-import { SETTLE_TIMEOUT_MS, spreadChange, type SpreadingParts } from "./change-spreading.ts";
+import { SETTLE_TIMEOUT_MS, spreadChange } from "./change-spreading.ts";
 import { FormerGroups } from "./former-groups.ts";
-import { refused, unsent, type LinkedCalls } from "./linked-calls.ts";
+import { ShardComponent, refused, unsent, type ShardNode } from "./shard-node.ts";
 import type { MajorityContact } from "./majority-contact.ts";
 import type { LinkedNode, ShardRequest } from "./shard-links.ts";
 import { outdatedShard } from "./failure-reasons.ts";
-import type { ShardNode } from "./shard-node.ts";
 import {
   EXCLUDED,
   isSyncRequest,
@@ -43,24 +42,18 @@ import { wait, type Task } from "./task.ts";
 const FORMER_GROUP =
   "CLUSTERDOWN this group joins after acl-max-staleness-ms, when the group that it replaces has stopped serving";
 
-export class FirstShard {
-  readonly #node: ShardNode;
-  readonly #calls: LinkedCalls;
-  readonly #spreading: SpreadingParts;
+export class FirstShard extends ShardComponent {
   readonly #majority: MajorityContact;
-  readonly #formerGroups: FormerGroups;
+  readonly #formerGroups = new FormerGroups(this.node);
 
-  constructor(spreading: SpreadingParts, majority: MajorityContact) {
-    this.#node = spreading.node;
-    this.#calls = spreading.calls;
-    this.#spreading = spreading;
+  constructor(node: ShardNode, majority: MajorityContact) {
+    super(node);
     this.#majority = majority;
-    this.#formerGroups = new FormerGroups(spreading);
   }
 
   /** Turns sharding on, claims a restored map, and keeps this shard's members and the `shards` setting in the map. Returns an error. */
   *maintain(): Task<string | null> {
-    const node = this.#node;
+    const node = this.node;
     const { shards } = node.options;
     const map = node.linkedRecord?.map;
     const first = node.report();
@@ -82,9 +75,9 @@ export class FirstShard {
 
   /** Asks the other shards to fetch the shared state now. A shard that misses this fetches it within a second anyway. */
   announce(): void {
-    const map = this.#node.linkedRecord?.map;
+    const map = this.node.linkedRecord?.map;
     for (const { id } of map === undefined ? [] : joinedShards(map).slice(1)) {
-      this.#calls.call(
+      this.node.calls.call(
         id,
         { kind: Request.Settle, body: null, timeoutMs: SETTLE_TIMEOUT_MS },
         () => undefined,
@@ -93,7 +86,7 @@ export class FirstShard {
   }
 
   *sync(request: ShardRequest, from: LinkedNode): Task<CallOutcome> {
-    const node = this.#node;
+    const node = this.node;
     const { body } = request;
     if (!isSyncRequest(body)) return refused(MALFORMED);
     const unconfirmed = yield* wait<string | null>((done) => node.replica.confirmRead(done));
@@ -112,7 +105,7 @@ export class FirstShard {
 
   /** A group receives the password hashes and may receive keys, so it is admitted by the same rules as a new member. */
   *#admit(request: ShardRequest, body: SyncRequest, from: LinkedNode): Task<string | null> {
-    const node = this.#node;
+    const node = this.node;
     const { group } = body;
     if (node.awaitsRaise) return "CLUSTERDOWN the first shard is not ready";
     if (group.status === undefined) return outdatedShard(group.id);
@@ -124,7 +117,7 @@ export class FirstShard {
       return "ERR the node is not yet a member of its own group";
     }
     const isInvited = shardOf(map, group.id)?.invited.includes(from.name) === true;
-    const isKnown = this.#calls.isKnown(request, from);
+    const isKnown = this.node.calls.isKnown(request, from);
     const isAdmitted = isKnown || isInvited || from.hasJoinToken || node.ports.joinsAnybody();
     const exclusion = isInvited || body.known === null ? null : exclusionOf(map, group, isAdmitted);
     if (exclusion !== null) return EXCLUDED + exclusion;
@@ -156,7 +149,7 @@ export class FirstShard {
   #rivalOf(map: SlotMap, { id, lineage, owned, status }: GroupReport): number | undefined {
     const isIntact = status?.isRestored === false && lineage === map.lineage;
     // A restored first shard has served no slot until its repair has ended.
-    if (!isIntact || this.#node.record!.repair?.isRestored === true) return undefined;
+    if (!isIntact || this.node.record!.repair?.isRestored === true) return undefined;
     return map.shards.find((shard) => shard.id !== id && commonSlots(shard.slots, owned).length > 0)
       ?.id;
   }
@@ -167,7 +160,7 @@ export class FirstShard {
     known,
     settingsRevision: revision = -1,
   }: SyncRequest): Task<string | null> {
-    const node = this.#node;
+    const node = this.node;
     const rule = node.record!.strictRule;
     if (rule === undefined || known?.first !== node.options.clusterId) return null;
     const copied = { revision, mapRevision: known.map };
@@ -181,7 +174,7 @@ export class FirstShard {
   }
 
   *change(change: SharedChange): Task<SharedOutcome> {
-    const node = this.#node;
+    const node = this.node;
     if (change.kind === "command") return yield* this.#runCommand(change.command, change.actor);
     if (change.kind === "settings")
       return yield* this.#changeSettings(change.changes, change.actor);
@@ -215,10 +208,10 @@ export class FirstShard {
     actor: ShardActor,
     done: (outcome: UsersOutcome) => void,
   ): void {
-    this.#node.replica.access.proposeHere(proposal, actor, (outcome) => {
+    this.node.replica.access.proposeHere(proposal, actor, (outcome) => {
       if (!outcome.ok) return done(outcome);
       // Propagate even if nothing has changed, because an earlier attempt may have made the change and lost its reply.
-      return spreadChange(this.#spreading, (errorText) => {
+      return spreadChange(this.node, (errorText) => {
         if (errorText === null) return done(outcome);
         return done({
           ok: false,
@@ -230,7 +223,7 @@ export class FirstShard {
   }
 
   *#runCommand(command: SharedCommand, actor: ShardActor): Task<SharedOutcome> {
-    const { shards } = this.#node.replica;
+    const { shards } = this.node.replica;
     const record = encodeRequest([...command.name.split("|"), ...command.arguments]);
     const outcome = yield* wait<InternalOutcome>((done) => shards.propose(record, actor, done));
     if (!outcome.ok) return outcome;
@@ -239,7 +232,7 @@ export class FirstShard {
   }
 
   *#changeSettings(changes: readonly AgreedChange[], { userId }: ShardActor): Task<SharedOutcome> {
-    const { settings, core } = this.#node.replica;
+    const { settings, core } = this.node.replica;
     const errorText =
       (yield* wait<string | null>((done) => settings.propose(changes, userId, done))) ??
       (yield* this.#settleEverywhere(core.commitIndex()));
@@ -248,10 +241,10 @@ export class FirstShard {
 
   /** Waits until this group's members have applied `index`, and then for the other shards. */
   *#settleEverywhere(index: number): Task<string | null> {
-    const { access } = this.#node.replica;
+    const { access } = this.node.replica;
     return (
       (yield* wait<string | null>((done) => access.settle(index, done))) ??
-      (yield* wait<string | null>((done) => spreadChange(this.#spreading, done)))
+      (yield* wait<string | null>((done) => spreadChange(this.node, done)))
     );
   }
 }

@@ -5,31 +5,27 @@
 import type { GroupReport } from "../../engine/shards/map-changes.ts";
 import { silentShards } from "../../engine/shards/repair.ts";
 import { shardOf } from "../../engine/shards/slot-map.ts";
-import { spreadChange, type SpreadingParts } from "./change-spreading.ts";
+import { spreadChange } from "./change-spreading.ts";
+import { ShardComponent } from "./shard-node.ts";
 
 /** With fewer shards, the first one is a majority by itself, so waiting would not stop its former group. */
 const SHARDS_TO_OUTVOTE_FIRST = 3;
 
-export class FormerGroups {
-  readonly #parts: SpreadingParts;
+export class FormerGroups extends ShardComponent {
   /** By the ID of a shard that has joined a repair, when this node lets that repair continue. */
   readonly #waits = new Map<number, { readonly repairId: string; endMs: number }>();
 
-  constructor(parts: SpreadingParts) {
-    this.#parts = parts;
-  }
-
   /** Whether a group that replaces another one must still wait for its first copy of the shared state. */
   delaysJoin(shardId: number): boolean {
-    const { node } = this.#parts;
+    const node = this.node;
     if (node.record!.repair?.isRestored === true) return false;
-    return this.#isWaiting(shardId, (begin) => spreadChange(this.#parts, begin, shardId));
+    return this.#isWaiting(shardId, (begin) => spreadChange(this.node, begin, shardId));
   }
 
   /** A report with claims proves that its shard no longer confirms the former first shard. The claims count only later. */
   withoutEarlyClaims(group: GroupReport): GroupReport {
     const { status } = group;
-    const { map, repair } = this.#parts.node.record!;
+    const { map, repair } = this.node.record!;
     const isEarly =
       status?.isRestored === false &&
       status.claims !== null &&
@@ -41,13 +37,13 @@ export class FormerGroups {
 
   /** Prevents an operator from giving up a shard that is only being delayed. */
   repairRefusal(): string | null {
-    const { node } = this.#parts;
+    const node = this.node;
     const map = node.linkedRecord?.map;
     const nowMs = node.ports.monotonicMs();
     const delayed = (map === undefined ? [] : silentShards(map)).find(
       ({ id, repair }) =>
         repair!.hasRejoined &&
-        (this.#parts.isInContact(id) || nowMs < (this.#waits.get(id)?.endMs ?? -Infinity)),
+        (this.node.isInContact(id) || nowMs < (this.#waits.get(id)?.endMs ?? -Infinity)),
     );
     return delayed === undefined
       ? null
@@ -56,7 +52,7 @@ export class FormerGroups {
 
   /** The first call for a repair runs `prepare`, and the wait begins when that calls back. */
   #isWaiting(shardId: number, prepare: (begin: () => void) => void): boolean {
-    const { node } = this.#parts;
+    const node = this.node;
     const repair = shardOf(node.record!.map, shardId)?.repair;
     const isAwaited = repair?.hasRejoined === true && repair.claims === null;
     if (!isAwaited || node.isolationRule !== "majority") return false;

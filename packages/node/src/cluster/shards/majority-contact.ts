@@ -2,8 +2,7 @@
 import type { CallOutcome } from "./shards-view.ts";
 import { isMajority, votingShards, FIRST_SHARD } from "../../engine/shards/slot-map.ts";
 import type { Confirmation } from "../replica/users/freshness.ts";
-import { refused, type LinkedCalls } from "./linked-calls.ts";
-import type { ShardNode } from "./shard-node.ts";
+import { ShardComponent, refused, type ShardNode } from "./shard-node.ts";
 import { errorOf } from "../replica/context/internal-client.ts";
 import { isKnownState, MALFORMED, Request, type SyncReply } from "./shard-requests.ts";
 import { partsFor } from "./shared-parts.ts";
@@ -17,9 +16,7 @@ const ASK_INTERVAL_MS_MAX = 1000;
 const NO_MAJORITY =
   "CLUSTERDOWN this shard is not in contact with a majority of the shards; the request did not run";
 
-export class MajorityContact {
-  readonly #node: ShardNode;
-  readonly #calls: LinkedCalls;
+export class MajorityContact extends ShardComponent {
   /** On the first shard: it is not a majority by itself. */
   #needsVotes = false;
   /** On the first shard: when the latest successful round of votes began. */
@@ -29,10 +26,9 @@ export class MajorityContact {
   /** The callers of `renew` while a round runs. */
   #waiting: Confirmation[] | null = null;
 
-  constructor(node: ShardNode, calls: LinkedCalls) {
-    this.#node = node;
-    this.#calls = calls;
-    calls.serve(Request.Vote, (body, reply, from) =>
+  constructor(node: ShardNode) {
+    super(node);
+    node.calls.serve(Request.Vote, (body, reply, from) =>
       node.run(this.#vote(body, from.shardId), reply),
     );
   }
@@ -40,7 +36,7 @@ export class MajorityContact {
   /** Whether this is the first shard, and no majority has confirmed it within the staleness limit. */
   get isMinority(): boolean {
     if (!this.#needsVotes || this.#isValidThisTurn) return false;
-    const { ports, replica } = this.#node;
+    const { ports, replica } = this.node;
     if (ports.monotonicMs() - this.#confirmedAtMs >= replica.access.maxStalenessMs) return true;
     this.#isValidThisTurn = true;
     ports.defer(() => (this.#isValidThisTurn = false));
@@ -49,7 +45,7 @@ export class MajorityContact {
 
   /** To be called several times a second, and whenever the shard state has changed. */
   check(): void {
-    const { linkedRecord: record, isolationRule, ports, replica } = this.#node;
+    const { linkedRecord: record, isolationRule, ports, replica } = this.node;
     this.#needsVotes =
       record?.id === FIRST_SHARD &&
       isolationRule === "majority" &&
@@ -67,8 +63,8 @@ export class MajorityContact {
     if (this.#waiting !== null) return void this.#waiting.push(done);
     const waiting = [done];
     this.#waiting = waiting;
-    const askedAtMs = this.#node.ports.monotonicMs();
-    return this.#node.run(this.ask(), (errorText) => {
+    const askedAtMs = this.node.ports.monotonicMs();
+    return this.node.run(this.ask(), (errorText) => {
       if (errorText === null) this.#confirmedAtMs = askedAtMs;
       this.#waiting = null;
       for (const each of waiting) each(errorText);
@@ -77,7 +73,7 @@ export class MajorityContact {
 
   /** One round of votes. Returns null when this group has committed everything that a majority had when the round began. */
   *ask(): Task<string | null> {
-    const node = this.#node;
+    const node = this.node;
     // The group may have confirmed other voting shards than this node has applied.
     const errorText =
       (yield* wait<string | null>((done) => node.replica.confirmRead(done))) ??
@@ -87,7 +83,7 @@ export class MajorityContact {
   }
 
   #collectVotes(done: Confirmation): void {
-    const node = this.#node;
+    const node = this.node;
     const record = node.linkedRecord;
     if (record === null || record.excludedIndex !== undefined) return done(NO_MAJORITY);
     const { map } = record;
@@ -108,10 +104,10 @@ export class MajorityContact {
 
   /** A vote counts only after this group has committed the newer state that came with it. */
   *#askShard(shardId: number): Task<boolean> {
-    const node = this.#node;
+    const node = this.node;
     const body = node.knownState();
     const call = { kind: Request.Vote, body, timeoutMs: VOTE_TIMEOUT_MS };
-    const outcome = yield* wait<CallOutcome>((done) => this.#calls.call(shardId, call, done));
+    const outcome = yield* wait<CallOutcome>((done) => this.node.calls.call(shardId, call, done));
     if (!outcome.ok) return false;
     const { first, parts } = outcome.body as SyncReply;
     if (Object.keys(parts).length === 0) return true;
@@ -121,7 +117,7 @@ export class MajorityContact {
   }
 
   *#vote(body: unknown, shardId: number): Task<CallOutcome> {
-    const node = this.#node;
+    const node = this.node;
     if (!isKnownState(body)) return refused(MALFORMED);
     const before = node.linkedRecord?.map;
     const unconfirmed = yield* wait<string | null>((done) => node.replica.confirmRead(done));

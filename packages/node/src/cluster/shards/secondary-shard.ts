@@ -10,9 +10,8 @@ import { FIRST_SHARD } from "../../engine/shards/slot-map.ts";
 import { NOT_EMPTY, usersDifference } from "../../engine/state-machine/shards/shards-in-apply.ts";
 import type { Confirmation } from "../replica/users/freshness.ts";
 import { FailureReasons, weightOf, outdatedShard } from "./failure-reasons.ts";
-import { refused, SYNC, type LinkedCalls } from "./linked-calls.ts";
+import { ShardComponent, refused, SYNC, type ShardNode } from "./shard-node.ts";
 import type { MajorityContact } from "./majority-contact.ts";
-import type { ShardNode } from "./shard-node.ts";
 import { errorOf } from "../replica/context/internal-client.ts";
 import {
   EXCLUDED,
@@ -47,11 +46,9 @@ const CONSEQUENCES = {
   serve: "this node keeps serving with the users that it last knew",
 } as const;
 
-export class SecondaryShard {
+export class SecondaryShard extends ShardComponent {
   /** Why the requests to the first shard fail, or null. */
   problem: string | null = null;
-  readonly #node: ShardNode;
-  readonly #calls: LinkedCalls;
   readonly #majority: MajorityContact;
   /** According to its latest reply. */
   #isFirstInMinority = false;
@@ -72,20 +69,19 @@ export class SecondaryShard {
   /** The reason that was last logged since the requests began to fail. */
   #logged: string | null = null;
 
-  constructor(node: ShardNode, calls: LinkedCalls, majority: MajorityContact) {
+  constructor(node: ShardNode, majority: MajorityContact) {
+    super(node);
     this.#majority = majority;
-    this.#node = node;
-    this.#calls = calls;
   }
 
   /** See `SharedUsers.needsOtherShards`. */
   get needsOtherShards(): boolean {
-    return !this.#hasAsked || this.#node.isolationRule !== "serve";
+    return !this.#hasAsked || this.node.isolationRule !== "serve";
   }
 
   /** See `SharedUsers.confirm`. */
   confirm(done: Confirmation): void {
-    const node = this.#node;
+    const node = this.node;
     if (node.isolationRule !== "majority") return this.refresh(done);
     let isOver = false;
     const finish: Confirmation = (errorText) => {
@@ -112,23 +108,23 @@ export class SecondaryShard {
     this.#waiting.push(done);
     if (this.#isSyncing) return;
     this.#isSyncing = true;
-    this.#node.run(this.#serveWaiting());
+    this.node.run(this.#serveWaiting());
   }
 
   *#serveWaiting(): Task {
-    while (this.#waiting.length > 0 || (this.problem !== null && !this.#node.isStopped)) {
+    while (this.#waiting.length > 0 || (this.problem !== null && !this.node.isStopped)) {
       const waiting = this.#waiting;
       this.#waiting = [];
       const errorText = yield* this.#sync();
       this.#note(errorText);
-      if (errorText !== null && !this.#node.isStopped) yield* this.#node.sleep(SYNC_RETRY_MS);
+      if (errorText !== null && !this.node.isStopped) yield* this.node.sleep(SYNC_RETRY_MS);
       for (const done of waiting) done(errorText);
     }
     this.#isSyncing = false;
   }
 
   #note(errorText: string | null): void {
-    const { ports, isStopped } = this.#node;
+    const { ports, isStopped } = this.node;
     const nowMs = ports.monotonicMs();
     if (this.problem === null) {
       this.#warnAtMs = nowMs + QUIET_MS;
@@ -142,7 +138,7 @@ export class SecondaryShard {
     this.#logged = errorText;
     ports.logger.warn(
       { reason: errorText },
-      `the first shard does not confirm the users; ${CONSEQUENCES[this.#node.isolationRule]}`,
+      `the first shard does not confirm the users; ${CONSEQUENCES[this.node.isolationRule]}`,
     );
   }
 
@@ -153,7 +149,7 @@ export class SecondaryShard {
   }
 
   *#sync(): Task<string | null> {
-    const node = this.#node;
+    const node = this.node;
     const { replica, record } = node;
     const { keyspace, users } = replica.machine;
     if (node.isStopped) return "CLUSTERDOWN this node is stopping";
@@ -170,7 +166,7 @@ export class SecondaryShard {
     const rounds = 1 + Math.floor(this.#failures / nodes.length);
     const timeoutMs = Math.min(rounds * SYNC_TIMEOUT_MS, SYNC_TIMEOUT_MS_MAX);
     const outcome = yield* wait<CallOutcome>((done) =>
-      this.#calls.send(
+      this.node.calls.send(
         nodes[position],
         nodes[position].to,
         { kind: SYNC, body: request, timeoutMs },
@@ -202,9 +198,9 @@ export class SecondaryShard {
 
   /** Records that this group was removed or replaced. */
   *#exclude(): Task<string | null> {
-    const record = this.#node.linkedRecord;
+    const record = this.node.linkedRecord;
     if (record === null || record.excludedIndex !== undefined) return null;
-    return errorOf(yield* this.#node.propose({ kind: "exclude" }));
+    return errorOf(yield* this.node.propose({ kind: "exclude" }));
   }
 
   /** `record` is the group's state when it asked. */
@@ -213,7 +209,7 @@ export class SecondaryShard {
     record: ShardRecord | null,
     { first, parts }: SyncReply,
   ): Task<string | null> {
-    const node = this.#node;
+    const node = this.node;
     if (Object.keys(parts).length === 0) return null;
     const knownFirst = record?.map.shards[0].clusterId ?? null;
     const { id, clusterId } = request.group;
@@ -228,7 +224,7 @@ export class SecondaryShard {
 
   /** A restored group asks only the configured nodes, because those in its map belong to the original cluster. */
   #firstNodes(): readonly { name: string; peerAddress: string; to: string | null }[] {
-    const { linkedRecord, options } = this.#node;
+    const { linkedRecord, options } = this.node;
     const first = linkedRecord?.map.shards[0];
     return [
       ...(first?.members.map((member) => ({ ...member, to: first.clusterId })) ?? []),
@@ -238,7 +234,7 @@ export class SecondaryShard {
 
   /** Replies to the first shard when every member in contact has its state. */
   *settle(): Task<CallOutcome> {
-    const { replica } = this.#node;
+    const { replica } = this.node;
     let errorText = yield* wait<string | null>((done) => this.refresh(done));
     const { appliedIndex, isWithinEntry } = replica.machine;
     const index = appliedIndex + (isWithinEntry ? 1 : 0);
@@ -247,11 +243,11 @@ export class SecondaryShard {
   }
 
   *change(body: SharedChange): Task<SharedOutcome> {
-    const { staleAfterMs } = this.#node.replica.access;
+    const { staleAfterMs } = this.node.replica.access;
     const timeoutMs =
       body.kind === "ended" ? REPORT_TIMEOUT_MS : COMMIT_TIMEOUT_MS + 2 * staleAfterMs;
     const call = { kind: Request.Change, body, timeoutMs };
-    const sent = yield* wait<CallOutcome>((done) => this.#calls.call(FIRST_SHARD, call, done));
+    const sent = yield* wait<CallOutcome>((done) => this.node.calls.call(FIRST_SHARD, call, done));
     if (!sent.ok) {
       const reason = sent.errorText.replace(/^\w+ /, "");
       const errorText = sent.isSent
@@ -270,7 +266,7 @@ export class SecondaryShard {
     actor: ShardActor,
     done: (outcome: UsersOutcome) => void,
   ): void {
-    const { replica } = this.#node;
+    const { replica } = this.node;
     const before = replica.machine.users.all();
     const names =
       proposal.kind === "set"
@@ -279,7 +275,7 @@ export class SecondaryShard {
           ? proposal.names
           : null;
     const isMeant = ({ name }: { readonly name: string }): boolean => names?.includes(name) ?? true;
-    this.#node.run(this.change({ kind: "users", actor, proposal }), (outcome) => {
+    this.node.run(this.change({ kind: "users", actor, proposal }), (outcome) => {
       const { count } = outcome;
       if (!outcome.ok && count === undefined) return done(outcome);
       const all = usersDifference(before, replica.machine.users, proposal.kind);

@@ -14,10 +14,15 @@ import type { Confirmation } from "../replica/users/freshness.ts";
 import type { SharedUsers } from "../replica/users/users-access.ts";
 import { FirstShard } from "./first-shard.ts";
 import { LeaderHints } from "./leader-hints.ts";
-import { LinkedCalls, refused } from "./linked-calls.ts";
+import {
+  LinkedCalls,
+  refused,
+  ShardNode,
+  type ShardOptions,
+  type ShardPorts,
+} from "./shard-node.ts";
 import { MajorityContact } from "./majority-contact.ts";
 import { SecondaryShard } from "./secondary-shard.ts";
-import { ShardNode, type ShardOptions, type ShardPorts } from "./shard-node.ts";
 import { errorOf } from "../replica/context/internal-client.ts";
 import {
   isSharedChange,
@@ -68,14 +73,13 @@ export class ShardService implements ShardsView, SharedUsers {
 
   /** Construct this before the replica's first tick. */
   constructor(replica: Replica, options: ShardOptions, ports: ShardPorts) {
-    const node = new ShardNode(replica, options, ports);
+    const node = new ShardNode(replica, options, ports, (id) => this.statusOf(id).isInContact);
     this.#node = node;
-    this.calls = new LinkedCalls(node);
-    this.#majority = new MajorityContact(node, this.calls);
-    const isInContact = (id: number): boolean => this.statusOf(id).isInContact;
-    this.#first = new FirstShard({ node, calls: this.calls, isInContact }, this.#majority);
-    this.#secondary = new SecondaryShard(node, this.calls, this.#majority);
-    this.mover = new SlotMover(node, this.calls, (change) => this.#changeShared(change));
+    this.calls = node.calls;
+    this.#majority = new MajorityContact(node);
+    this.#first = new FirstShard(node, this.#majority);
+    this.#secondary = new SecondaryShard(node, this.#majority);
+    this.mover = new SlotMover(node, (change) => this.#changeShared(change));
     this.#hints = new LeaderHints({
       shards: this,
       replica: ports.view,
@@ -235,12 +239,12 @@ export class ShardService implements ShardsView, SharedUsers {
     this.isSharded = node.record !== null;
     // The replayed log shows that this is not the first shard, although the settings did not. So far only this group
     // has confirmed the users.
-    if (this.isSecondary && !this.#wasSecondary) node.replica.access.distrust();
+    if (this.isSecondary && !this.#wasSecondary) node.replica.access.forget();
     this.#wasSecondary = this.isSecondary;
     const isExcluded = node.record?.excludedIndex !== undefined;
     // Another group serves these slots now. A removed shard has none, and redirects its clients until its users are stale.
     if (isExcluded && !this.#wasExcluded && node.record.owned.length > 0)
-      node.replica.access.distrust();
+      node.replica.access.forget();
     this.#wasExcluded = isExcluded;
     for (const listener of this.#listeners) listener();
     if (!this.isSharded || !node.isServing) return;

@@ -13,7 +13,7 @@ import {
   PendingKeys,
   type Batch,
 } from "./pending-keys.ts";
-import type { ShardNode } from "./shard-node.ts";
+import { ShardComponent, type ShardNode } from "./shard-node.ts";
 import { errorOf } from "../replica/context/internal-client.ts";
 import { Request, type StepReply } from "./shard-requests.ts";
 import type { SlotIndex } from "./slot-index.ts";
@@ -44,13 +44,11 @@ export function sendStep(
   return wait((done) => calls.call(to, { kind: Request.Step, body, timeoutMs }, done));
 }
 
-export class SlotCopy {
+export class SlotCopy extends ShardComponent {
   /** When the slots were frozen, by the monotonic clock. */
   frozenAtMs: number | null = null;
   /** The number of keys that the target has received. */
   keyCount = 0;
-  readonly #node: ShardNode;
-  readonly #calls: ShardCalls;
   readonly #index: SlotIndex;
   readonly #move: SlotMove;
   /**
@@ -67,10 +65,9 @@ export class SlotCopy {
   #checksum = "";
   #load: ColdLoad | null = null;
 
-  constructor(node: ShardNode, calls: ShardCalls, index: SlotIndex, move: SlotMove) {
+  constructor(node: ShardNode, index: SlotIndex, move: SlotMove) {
+    super(node);
     this.#index = index;
-    this.#node = node;
-    this.#calls = calls;
     this.#move = move;
     this.#machine = node.replica.machine;
     this.#attempt = { moveId: move.id, attempt: 0 };
@@ -81,7 +78,7 @@ export class SlotCopy {
   /** Returns null once the slots are given away, or an error. */
   *run(): Task<string | null> {
     const { shards } = this.#machine;
-    const { changedKeysMax = CHANGED_KEYS_MAX } = this.#node.options;
+    const { changedKeysMax = CHANGED_KEYS_MAX } = this.node.options;
     shards.onCopiedKeyChanged = (key) => {
       this.#isOverrun ||= this.#pending.size >= changedKeysMax;
       if (!this.#isOverrun) this.#pending.add(key);
@@ -94,15 +91,15 @@ export class SlotCopy {
   }
 
   *#open(): Task<string | null> {
-    const { replica } = this.#node;
+    const { replica } = this.node;
     const { id: moveId, slots, to } = this.#move;
-    const begun = yield* this.#node.propose({ kind: "begin", moveId });
+    const begun = yield* this.node.propose({ kind: "begin", moveId });
     if (!begun.ok) return begun.errorText;
     this.#attempt = { moveId, attempt: begun.count };
     const featureLevel = replica.members.featureLevel();
     const sentAtMs = replica.logicalNowMs();
     const opened = yield* sendStep(
-      this.#calls,
+      this.node.calls,
       to,
       { kind: "open", ...this.#attempt, slots, featureLevel },
       STEP_TIMEOUT_MS,
@@ -145,7 +142,7 @@ export class SlotCopy {
   }
 
   *#finish(): Task<string | null> {
-    const node = this.#node;
+    const node = this.node;
     const { attempt } = this.#attempt;
     this.frozenAtMs = node.ports.monotonicMs();
     const frozen = yield* node.propose({ kind: "freeze", attempt });
@@ -165,7 +162,7 @@ export class SlotCopy {
       const outcome =
         (yield* this.#loadNext()) ??
         this.#interruption() ??
-        this.#pending.fillBatch(batch, this.#node.replica.tiering);
+        this.#pending.fillBatch(batch, this.node.replica.tiering);
       if (typeof outcome === "string") return outcome;
       if (outcome) break;
       yield* wait<void>((done) => done());
@@ -189,7 +186,7 @@ export class SlotCopy {
     } as const;
     const timeoutMs =
       (isFrozen ? FROZEN_STEP_TIMEOUT_MS : STEP_TIMEOUT_MS) + Math.ceil(keys.length / 10_000);
-    const outcome = yield* sendStep(this.#calls, this.#move.to, write, timeoutMs);
+    const outcome = yield* sendStep(this.node.calls, this.#move.to, write, timeoutMs);
     if (!outcome.ok) return outcome.errorText;
     this.keyCount = (outcome.body as StepReply).count;
     return batch.keyCount;
@@ -197,7 +194,7 @@ export class SlotCopy {
 
   /** Loads the cold values of the next keys. They stay pinned until the next load, because a large one takes many batches. */
   *#loadNext(): Task<string | null> {
-    const cold = this.#node.replica.tiering;
+    const cold = this.node.replica.tiering;
     if (cold?.isInUse !== true) return null;
     const earlier = this.#load;
     let resume: (() => void) | undefined;
@@ -215,7 +212,7 @@ export class SlotCopy {
   }
 
   #interruption(): string | null {
-    const { record, replica, isLeader } = this.#node;
+    const { record, replica, isLeader } = this.node;
     const { map, outgoing } = record!;
     const isCurrent = isSending(outgoing) && outgoing.attempt === this.#attempt.attempt;
     if (!isLeader || !isCurrent || replica.machine !== this.#machine) return INTERRUPTED;

@@ -3,7 +3,7 @@ import type { EntryRef, KeyGroups, Keyspace } from "@ferrite/storage";
 import type { SlotState } from "../../engine/shards/shard-state.ts";
 import { SLOT_COUNT, slotOf } from "../../engine/shards/slots.ts";
 import { asBuffer } from "../../engine/state-machine/batch.ts";
-import type { ShardNode } from "./shard-node.ts";
+import { ShardComponent } from "./shard-node.ts";
 import { wait, type Task } from "./task.ts";
 
 /** The keys that one step of a scan or of the build visits, which takes about a millisecond. */
@@ -11,18 +11,13 @@ const STEP_KEYS = 1024;
 /** The pause between the steps of a new leader's build, unless a move waits for it. */
 const BUILD_DELAY_MS = 5;
 
-export class SlotIndex {
-  readonly #node: ShardNode;
+export class SlotIndex extends ShardComponent {
   /** A received snapshot replaces the keyspace. */
   #current: { readonly keyspace: Keyspace; readonly groups: KeyGroups } | null = null;
 
-  constructor(node: ShardNode) {
-    this.#node = node;
-  }
-
   /** Begins or drops the index after a change of this node's role. */
   update(): KeyGroups | null {
-    const node = this.#node;
+    const node = this.node;
     const keyspace = node.isLeader && node.record !== null ? node.replica.machine.keyspace : null;
     if (keyspace !== (this.#current?.keyspace ?? null)) {
       this.#current?.groups.close();
@@ -35,7 +30,7 @@ export class SlotIndex {
   *#build(groups: KeyGroups): Task {
     while (this.update() === groups && !groups.isBuilt) {
       groups.build(STEP_KEYS);
-      yield* this.#node.sleep(BUILD_DELAY_MS);
+      yield* this.node.sleep(BUILD_DELAY_MS);
     }
   }
 
@@ -51,7 +46,7 @@ export class SlotIndex {
     for (let slot = 0, cursor = 0; slot < SLOT_COUNT;) {
       const groups = this.update();
       if (groups === null) return "RETRY this node no longer leads its shard";
-      const { keyspace, shards, expiryTimeMs: nowMs } = this.#node.replica.machine;
+      const { keyspace, shards, expiryTimeMs: nowMs } = this.node.replica.machine;
       let count = groups.isBuilt ? STEP_KEYS : 0;
       if (count === 0) groups.build(STEP_KEYS);
       const visitKey = (ref: EntryRef): void => {

@@ -2,16 +2,15 @@
  * Drives slot moves on a shard's leader. The next step depends only on the group's replicated state, so a new leader
  * continues where the previous one stopped.
  */
-import type { CallOutcome, ShardCalls } from "./shards-view.ts";
+import type { CallOutcome } from "./shards-view.ts";
 import { CANCELLED } from "../../engine/shards/map-changes.ts";
 import { isSending, SlotState, type OutgoingMove } from "../../engine/shards/shard-state.ts";
 import { moveOf, type SlotMove } from "../../engine/shards/slot-map.ts";
 import { countSlots } from "../../engine/shards/slots.ts";
 import { mayDecline } from "../../engine/state-machine/shards/moves-in-apply.ts";
 import { DurationCounts } from "../../platform/os/duration-counts.ts";
-import { refused } from "./linked-calls.ts";
+import { ShardComponent, refused, type ShardNode } from "./shard-node.ts";
 import { BATCH_BYTES_MAX, BATCH_KEYS_MAX, withoutKey } from "./pending-keys.ts";
-import type { ShardNode } from "./shard-node.ts";
 import { errorOf } from "../replica/context/internal-client.ts";
 import {
   isTargetWrite,
@@ -32,16 +31,14 @@ const WARNING_INTERVAL_MS = 60_000;
 /** Errors that a retry cannot fix. */
 const PERMANENT = /^(?:ERR|OOM) /;
 
-export class SlotMover {
+export class SlotMover extends ShardComponent {
   /** Keys that this node has moved to other shards. */
   movedKeys = 0;
   /** How long writes to the slots were paused in each move that this node led: from proposing the pause until the target owned them. */
   readonly pauseDurations: DurationCounts = new DurationCounts();
   /** Why the work keeps failing, or null. */
   problem: string | null = null;
-  readonly index: SlotIndex;
-  readonly #node: ShardNode;
-  readonly #calls: ShardCalls;
+  readonly index = new SlotIndex(this.node);
   readonly #sendReport: (change: SharedChange) => Task<SharedOutcome>;
   #isRunning = false;
   /** The key transfer that this node has just completed, kept for its statistics until the target confirms that it owns the slots. */
@@ -55,21 +52,16 @@ export class SlotMover {
   #reportedMoveId = 0;
   #warnAtMs = 0;
 
-  constructor(
-    node: ShardNode,
-    calls: ShardCalls,
-    reportToFirstShard: (change: SharedChange) => Task<SharedOutcome>,
-  ) {
-    this.#node = node;
-    this.index = new SlotIndex(node);
-    this.#calls = calls;
+  constructor(node: ShardNode, reportToFirstShard: (change: SharedChange) => Task<SharedOutcome>) {
+    super(node);
+
     this.#sendReport = reportToFirstShard;
-    calls.serve(Request.Step, (body, reply) => node.run(this.#receiveStep(body), reply));
+    node.calls.serve(Request.Step, (body, reply) => node.run(this.#receiveStep(body), reply));
   }
 
   /** Handles a step of a move on any member of the target. */
   *#receiveStep(write: unknown): Task<CallOutcome> {
-    const node = this.#node;
+    const node = this.node;
     if (!isTargetWrite(write)) return refused(MALFORMED);
     const isOutOfMemory = write.kind === "import" && node.ports.memoryRefusal() !== null;
     if (isOutOfMemory) return refused("OOM the target has reached its memory limit");
@@ -82,11 +74,11 @@ export class SlotMover {
   wake(): void {
     if (this.#isRunning || this.#nextStep() === null) return;
     this.#isRunning = true;
-    this.#node.run(this.#work());
+    this.node.run(this.#work());
   }
 
   *#work(): Task {
-    const { ports } = this.#node;
+    const { ports } = this.node;
     let delayMs = RETRY_MS_MIN;
     for (let step = this.#nextStep(); step !== null; step = this.#nextStep()) {
       const reason = yield* step;
@@ -99,7 +91,7 @@ export class SlotMover {
         this.#warnAtMs = ports.monotonicMs() + WARNING_INTERVAL_MS;
         ports.logger.warn({ reason }, "a move of slots keeps failing and is retried");
       }
-      yield* this.#node.sleep(delayMs);
+      yield* this.node.sleep(delayMs);
       delayMs = Math.min(2 * delayMs, RETRY_MS_MAX);
     }
     this.problem = null;
@@ -108,7 +100,7 @@ export class SlotMover {
 
   /** Each step returns null, or an error after which the work is retried. */
   #nextStep(): Task<string | null> | null {
-    const { linkedRecord: record, isLeader, isServing } = this.#node;
+    const { linkedRecord: record, isLeader, isServing } = this.node;
     if (record === null || record.repair !== undefined || !isLeader || !isServing) return null;
     const { id, map, outgoing, cleanupIndex } = record;
     // Only the node that began an attempt knows which keys have changed since.
@@ -116,7 +108,7 @@ export class SlotMover {
     const move = moveOf(map, id);
     const isDecided =
       outgoing !== null && outgoing.moveId === move?.id && outgoing.phase !== "aborted";
-    if (this.#node.awaitsRaise) return null;
+    if (this.node.awaitsRaise) return null;
     if (isDecided && outgoing.attempt !== this.#reportedAttempt) return this.#conclude(outgoing);
     if (cleanupIndex !== 0) return this.#cleanUp(cleanupIndex);
     if (move === undefined || move.id === this.#reportedMoveId) return null;
@@ -134,19 +126,19 @@ export class SlotMover {
   *#endAlone(kind: "adopt" | "decline", moveId: number): Task<string | null> {
     const failure = kind === "adopt" ? null : CANCELLED;
     const error =
-      errorOf(yield* this.#node.propose({ kind, moveId })) ??
+      errorOf(yield* this.node.propose({ kind, moveId })) ??
       errorOf(yield* this.#sendReport({ kind: "ended", moveId, failure }));
     if (error === null) this.#reportedMoveId = moveId;
     return error;
   }
 
   *#abort({ attempt }: OutgoingMove): Task<string | null> {
-    return errorOf(yield* this.#node.propose({ kind: "abort", attempt }));
+    return errorOf(yield* this.node.propose({ kind: "abort", attempt }));
   }
 
   *#attempt(move: SlotMove): Task<string | null> {
-    const node = this.#node;
-    const copy = new SlotCopy(node, this.#calls, this.index, move);
+    const node = this.node;
+    const copy = new SlotCopy(node, this.index, move);
     const error = node.record!.map.isCancelling ? `ERR ${CANCELLED}` : yield* copy.run();
     this.#given = error === null ? copy : null;
     if (error === null) return null;
@@ -172,7 +164,7 @@ export class SlotMover {
     const { moveId, attempt, to, timeMs, changeCount, failure } = outgoing;
     if (outgoing.phase === "given") {
       const write = { kind: "own", moveId, attempt, timeMs, changeCount } as const;
-      const owned = yield* sendStep(this.#calls, to, write, HANDOVER_TIMEOUT_MS);
+      const owned = yield* sendStep(this.node.calls, to, write, HANDOVER_TIMEOUT_MS);
       if (owned.ok) this.#count(outgoing);
       else return owned.errorText;
     }
@@ -182,7 +174,7 @@ export class SlotMover {
   }
 
   #count({ moveId: move, to, slots }: OutgoingMove): void {
-    const { ports } = this.#node;
+    const { ports } = this.node;
     const copy = this.#given;
     this.#given = null;
     if (copy === null) return;
@@ -201,7 +193,7 @@ export class SlotMover {
 
   /** Deletes the keys of slots that this shard does not own. */
   *#cleanUp(cleanupIndex: number): Task<string | null> {
-    const node = this.#node;
+    const node = this.node;
     const found: string[] = [];
     const error =
       (yield* this.index.scan(
@@ -216,7 +208,7 @@ export class SlotMover {
 
   /** Deletes batches until fewer than `countMin` keys are left. */
   *#purge(keys: string[], countMin: number): Task<string | null> {
-    const node = this.#node;
+    const node = this.node;
     while (keys.length >= countMin) {
       const write = { kind: "purge", keys: takeBatch(keys), endsCleanup: null } as const;
       const error = errorOf(yield* node.propose(write));

@@ -7,7 +7,7 @@ import { mayOwnSlots } from "../../engine/shards/map-changes.ts";
 import type { ShardRecord } from "../../engine/shards/shard-state.ts";
 import { FIRST_SHARD, isRepairing, lostSlots } from "../../engine/shards/slot-map.ts";
 import { countSlots } from "../../engine/shards/slots.ts";
-import { refused } from "../shards/linked-calls.ts";
+import { refused } from "../shards/shard-node.ts";
 import type { ShardLinks } from "../shards/shard-links.ts";
 import {
   isOrderedSource,

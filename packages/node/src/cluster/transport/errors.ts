@@ -32,3 +32,7 @@ export type PeerErrorCode =
 export class PeerError extends CodedError<PeerErrorCode> {
   override readonly name: string = "PeerError";
 }
+
+export function badOption(text: string): PeerError {
+  return new PeerError("badOption", text);
+}

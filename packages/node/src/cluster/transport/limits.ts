@@ -1,5 +1,5 @@
 /** Every limit of the peer network, with its unit and its default. */
-import { PeerError } from "./errors.ts";
+import { badOption } from "./errors.ts";
 import { PEER_FRAME_BYTES_MAX_DEFAULT, PEER_FRAME_BYTES_MAX_LEAST } from "./codec/frame.ts";
 
 export type PeerLimits = Readonly<typeof DEFAULT_PEER_LIMITS>;
@@ -61,26 +61,19 @@ export const DEFAULT_PEER_LIMITS = {
 export function checkPeerLimits(limits: PeerLimits): PeerLimits {
   for (const [name, value] of Object.entries(limits) as [keyof PeerLimits, number][]) {
     if (!Number.isSafeInteger(value) || value < 1) {
-      throw new PeerError(
-        "badOption",
-        `${name} must be a whole number of at least 1, not ${value}.`,
-      );
+      throw badOption(`${name} must be a whole number of at least 1, not ${value}.`);
     }
   }
   if (limits.frameBytesMax < PEER_FRAME_BYTES_MAX_LEAST) {
-    throw new PeerError(
-      "badOption",
+    throw badOption(
       `frameBytesMax must be at least ${PEER_FRAME_BYTES_MAX_LEAST} bytes, not ${limits.frameBytesMax}.`,
     );
   }
   if (limits.reconnectDelayMaxMs < limits.reconnectDelayMinMs) {
-    throw new PeerError(
-      "badOption",
-      "reconnectDelayMaxMs must not be less than reconnectDelayMinMs.",
-    );
+    throw badOption("reconnectDelayMaxMs must not be less than reconnectDelayMinMs.");
   }
   if (limits.searchDelayMaxMs < limits.searchDelayMinMs) {
-    throw new PeerError("badOption", "searchDelayMaxMs must not be less than searchDelayMinMs.");
+    throw badOption("searchDelayMaxMs must not be less than searchDelayMinMs.");
   }
   return limits;
 }

@@ -23,138 +23,43 @@ import type {
   ProbeLinks,
 } from "../../engine/membership/membership-ports.ts";
 import { NOWHERE, type Location } from "../../engine/membership/regions.ts";
-import type { PeerPayload, Transport, TransportEvents } from "../replica/transport.ts";
+import type { PeerPayload, Transport } from "../replica/transport.ts";
 import type { PeerRefusalReason } from "./connection-refusal.ts";
 import { PeerError } from "./errors.ts";
 import { Formation } from "./bootstrap/formation.ts";
 import { GROUP_ID } from "./codec/frame.ts";
-import { clusterTokenHash } from "./bootstrap/genesis.ts";
 import type { Hello, HintedMember, SentinelPorts } from "./codec/hello.ts";
 import { Introductions } from "./bootstrap/introductions.ts";
 import { FlushSchedule } from "./link/flush-schedule.ts";
-import type { LinkServices } from "./link/link.ts";
-import { DialTargets } from "./dialing/dial-targets.ts";
 import type { Genesis, Member } from "../../engine/membership/member.ts";
-import { checkPeerNetworkOptions, needsOthers, type PeerNetworkOptions } from "./options.ts";
-import { PeerGate } from "./handshake/peer-gate.ts";
+import { needsOthers } from "./options.ts";
 import { PeerLinks } from "./peers/peer-links.ts";
-import { systemPeerClock, type PeerPorts } from "./ports.ts";
-import { EntryPool } from "../../engine/state-machine/entry-pool.ts";
-import type { ShardLinkOwner, LinkContext } from "./peers/link-owner.ts";
-import { PeerCounters } from "./counters.ts";
+import type { LinkContext } from "./peers/link-owner.ts";
+import { linksOf } from "./peers/peer-directory.ts";
+import type { PeerLink } from "./link/link.ts";
 
-export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions, ProbeLinks {
-  readonly counters: PeerCounters = new PeerCounters();
-  readonly pool: EntryPool = new EntryPool();
-  /** Takes over the connections that other shards open on the peer port. */
-  shardLinks: ShardLinkOwner | null = null;
-  readonly #options: PeerNetworkOptions;
-  readonly #ports: PeerPorts;
-  readonly #services: LinkServices;
-  readonly #tokenHash: string;
-  readonly #formation: Formation;
-  readonly #table: DialTargets;
-  readonly #introductions: Introductions;
+export class PeerNetwork
+  extends PeerLinks
+  implements Transport, MemberLinks, GossipIntroductions, ProbeLinks
+{
+  readonly formation: Formation = new Formation(this);
+  readonly #introductions = new Introductions(this.self.id);
   /** By name, as each peer last announced it. It outlasts the link. */
   readonly #locations = new Map<string, Location>();
   #ownIntroduction: GossipIntroduction | null = null;
   readonly #joinListeners: ((request: JoinRequest) => void)[] = [];
   readonly #removedListeners: ((text: string) => void)[] = [];
   #probes: ProbeContact | null = null;
-  #probeKeyListener: (from: NodeId, key: ProbeKey) => void = () => undefined;
   /** A member's report that this node was removed, or null. */
   #removedText: string | null = null;
   #cancelAsking: () => void = () => undefined;
-  readonly #flushes: FlushSchedule;
+  readonly #flushes = new FlushSchedule(this.ports.clock);
   #standbys: readonly NodeId[] = [];
-  readonly #gate: PeerGate | null;
-  readonly #links: PeerLinks;
-  #announce: string;
-  #active = false;
-  #stopped = false;
+  #announce = this.options.announce ?? formatHostPort(this.options.listen);
 
-  /** @throws PeerError badOption */
-  constructor(
-    options: PeerNetworkOptions,
-    events: TransportEvents,
-    ports: Pick<PeerPorts, "logger"> & Partial<PeerPorts>,
-  ) {
-    checkPeerNetworkOptions(options);
-    this.#options = options;
-    this.#ports = {
-      onRefused: () => undefined,
-      clock: systemPeerClock,
-      random: Math.random,
-      ...ports,
-    };
-    this.#services = {
-      limits: options.limits,
-      counters: this.counters,
-      pool: this.pool,
-      clock: this.#ports.clock,
-      random: () => this.#ports.random(),
-      logicalNowMs: () => options.logicalNowMs(),
-    };
-    this.#flushes = new FlushSchedule(this.#ports.clock);
-    this.#tokenHash = clusterTokenHash(options.clusterToken);
-    this.#table = new DialTargets(
-      options.identity,
-      options.peers,
-      options.discovery?.founders ?? [],
-    );
-    if (options.genesis !== null) this.#table.begin(options.genesis);
-    this.#introductions = new Introductions(options.identity.id);
-    this.#introductions.follow(this.#table.members);
-    this.#announce = options.announce ?? formatHostPort(options.listen);
-    const { credentials, identity } = options;
-    const gateOptions = { selfName: identity.name, policy: () => options.policy() };
-    this.#gate =
-      credentials === null ? null : new PeerGate(credentials, gateOptions, this.#ports.clock);
-    this.#links = new PeerLinks({
-      options,
-      self: identity,
-      tokenHash: this.#tokenHash,
-      table: this.#table,
-      services: this.#services,
-      ports: this.#ports,
-      events,
-      gate: this.#gate,
-      shardLinks: () => this.shardLinks,
-      formation: () => this.#formation,
-      currentHello: () => this.#currentHello(),
-      isOutside: () =>
-        this.#formation.genesis === null || this.#table.withId(identity.id) === undefined,
-      isActive: () => this.#active,
-      isStopped: () => this.#stopped,
-      joinRequested: (request) => {
-        for (const listener of this.#joinListeners) listener(request);
-      },
-      heard: ({ nodeId: id, name, gossip, location = NOWHERE }) => {
-        this.#locations.set(name, location);
-        this.#introductions.observe({ id, name }, gossip);
-      },
-      probeKey: (from, key) => {
-        this.#probeKeyListener(from, key);
-      },
-      removed: (text) => {
-        this.#wasRemoved(text);
-      },
-    });
-    this.#formation = new Formation(options, () => this.#self(), this.#ports, {
-      announce: () => {
-        this.#links.announceHello();
-      },
-      formed: (genesis) => {
-        this.#table.begin(genesis);
-        this.#introductions.follow(this.#table.members);
-        this.#links.membersChanged();
-      },
-      forgetLinks: () => {
-        this.#links.endAll(
-          new Error("restarting cluster bootstrap because a member's data directory changed"),
-        );
-      },
-    });
+  constructor(...settings: ConstructorParameters<typeof PeerLinks>) {
+    super(...settings);
+    this.#introductions.follow(this.table.members);
   }
 
   /**
@@ -162,31 +67,31 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
    * @throws PeerError tlsFiles, listen
    */
   async start(): Promise<void> {
-    const { listen } = this.#options;
-    const gate = this.#gate;
+    const { listen } = this.options;
+    const gate = this.gate;
     if (gate === null) {
-      if (!needsOthers(this.#options)) return;
+      if (!needsOthers(this.options)) return;
       throw new PeerError(
         "tlsFiles",
         "A node with peers needs certificates: set peer-tls-cert-file, peer-tls-key-file and " +
           "peer-tls-ca-cert-file (ferrite certs makes them).",
       );
     }
-    const address = await this.#links.listen(gate, listen);
+    const address = await this.listen(gate, listen);
     const listening = formatHostPort({ host: address.address, port: address.port });
-    this.#announce = this.#options.announce ?? listening;
-    this.#ports.logger.info({ address: this.#announce, listening }, "The peer port is open");
-    this.#links.dialAll();
-    this.#links.membersChanged();
+    this.#announce = this.options.announce ?? listening;
+    this.ports.logger.info({ address: this.#announce, listening }, "The peer port is open");
+    this.dialAll();
+    this.membersChanged();
     this.#askAgain();
   }
 
   setMembers(linked: LinkedMembers): void {
-    this.#table.set(linked);
-    this.#introductions.follow(this.#table.members);
-    if (this.#stopped) return;
-    this.#links.membersChanged();
-    this.#links.announceHello();
+    this.table.set(linked);
+    this.#introductions.follow(this.table.members);
+    if (this.isStopped) return;
+    this.membersChanged();
+    this.announceHello();
   }
 
   onJoinRequest(listener: (request: JoinRequest) => void): void {
@@ -208,45 +113,37 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
   }
 
   featureLevelOf(id: NodeId): number | null {
-    if (id === this.#options.identity.id) return this.#options.featureLevel;
-    return this.#links.facts.helloOf(id)?.featureLevel ?? null;
+    if (id === this.options.identity.id) return this.options.featureLevel;
+    return this.#helloOf(id)?.featureLevel ?? null;
   }
 
   /** Undefined for a peer that has had no link since this node started. */
   locationOf(name: string): Location | undefined {
-    const { identity } = this.#options;
-    return name === identity.name ? this.#options.location?.() : this.#locations.get(name);
+    const { identity } = this.options;
+    return name === identity.name ? this.options.location?.() : this.#locations.get(name);
   }
 
   /** Sends the current hello on all links. */
   announce(): void {
-    if (!this.#stopped) this.#links.announceHello();
+    if (!this.isStopped) this.announceHello();
   }
 
   /** The Sentinel ports that a peer has announced. */
   sentinelPortsOf(id: NodeId): SentinelPorts | undefined {
-    return this.#links.facts.helloOf(id)?.sentinelPorts;
+    return this.#helloOf(id)?.sentinelPorts;
   }
 
   announceProbes(contact: ProbeContact): void {
     this.#probes = contact;
-    this.#links.announceHello();
-  }
-
-  probeContactOf(id: NodeId): ProbeContact | null {
-    return this.#links.facts.probeContactOf(id);
-  }
-
-  heardBytes(id: NodeId): number | null {
-    return this.#links.facts.heardBytes(id);
+    this.announceHello();
   }
 
   excuseStall(id: NodeId): void {
-    this.#links.usableTo(id)?.excuseStall();
+    this.usableTo(id)?.excuseStall();
   }
 
   sendProbeKey(to: NodeId, key: ProbeKey): boolean {
-    const link = this.#links.usableTo(to);
+    const link = this.usableTo(to);
     if (link === null || (link.hello?.probes ?? null) === null) return false;
     const isTaken = link.send({ kind: "probeKey", ...key });
     link.flush();
@@ -254,40 +151,25 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
   }
 
   onProbeKey(listener: (from: NodeId, key: ProbeKey) => void): void {
-    this.#probeKeyListener = listener;
-  }
-
-  /** Why a running node has no working link with this one, or null. */
-  linkProblemOf(name: string): string | null {
-    return this.#links.problemOf(name);
+    this.probeKeyListener = listener;
   }
 
   /** Refusals by reason, since the start. */
   get refusals(): Readonly<Record<PeerRefusalReason, number>> {
-    return this.#links.refusals.counts;
-  }
-
-  /** The expiry of each peer's certificate on the open links, in Unix ms. */
-  certificateExpiries(): readonly { readonly peer: string; readonly validUntilMs: number }[] {
-    return this.#links.facts.certificateExpiries();
-  }
-
-  /** Call this after a policy change. It closes the links that the policy no longer allows. */
-  reviewLinks(): void {
-    this.#links.review();
+    return this.refusalHandler.counts;
   }
 
   /** What the links to other shards need of this network. Null without certificates. */
   get linkContext(): LinkContext | null {
-    const { identity, clusterToken, discovery } = this.#options;
+    const { identity, clusterToken, discovery } = this.options;
     return (
-      this.#gate && {
+      this.gate && {
         selfName: identity.name,
         clusterToken,
         joinToken: () => discovery?.joinToken() ?? "",
-        gate: this.#gate,
-        services: this.#services,
-        refusals: this.#links.refusals,
+        gate: this.gate,
+        services: this.services,
+        refusals: this.refusalHandler,
       }
     );
   }
@@ -299,13 +181,13 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
 
   /** The ID and initial members of this node's cluster once they are durable, and null before. */
   get genesis(): Genesis | null {
-    return this.#formation.genesis;
+    return this.formation.genesis;
   }
 
   /** A description of what the bootstrap is waiting for, or null once the cluster is formed. */
   get formationProblem(): string | null {
-    const { problem } = this.#formation;
-    const seedsProblem = this.#options.discovery?.seeds?.problem ?? null;
+    const { problem } = this.formation;
+    const seedsProblem = this.options.discovery?.seeds?.problem ?? null;
     return problem === null || seedsProblem === null ? problem : `${problem} ${seedsProblem}`;
   }
 
@@ -314,7 +196,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
    * @throws what `persistGenesis` throws; PeerError stopped.
    */
   form(): Promise<Genesis> {
-    return this.#formation.begin();
+    return this.formation.begin();
   }
 
   /**
@@ -322,16 +204,16 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
    * @throws PeerError outOfOrder before the cluster is formed.
    */
   activate(): void {
-    if (this.#formation.genesis === null) {
+    if (this.formation.genesis === null) {
       throw new PeerError("outOfOrder", "A node cannot be active before its cluster is formed.");
     }
-    this.#active = true;
-    this.#links.announceHello();
-    this.#links.reportAllConnected();
+    this.isActive = true;
+    this.announceHello();
+    this.reportAllConnected();
   }
 
   send(to: NodeId, payload: PeerPayload): boolean {
-    const link = this.#links.usableTo(to);
+    const link = this.usableTo(to);
     if (link === null) {
       this.counters.droppedNoLink++;
       return false;
@@ -350,7 +232,7 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
   }
 
   connected(peer: NodeId): boolean {
-    return this.#links.usableTo(peer) !== null;
+    return this.usableTo(peer) !== null;
   }
 
   /** Hands everything sent since the last flush to the sockets, in one write per peer. */
@@ -365,58 +247,57 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
 
   /** The bytes that are queued for a peer. */
   queuedBytes(peer: NodeId): number {
-    return this.#links.usableTo(peer)?.queuedBytes ?? 0;
+    return this.usableTo(peer)?.queuedBytes ?? 0;
   }
 
   /** Sends the queued frames, then closes all links and the port. */
   async stop(): Promise<void> {
-    if (this.#stopped) {
+    if (this.isStopped) {
       return;
     }
-    this.#stopped = true;
+    this.isStopped = true;
     this.#flushes.flushAll();
-    this.#active = false;
+    this.isActive = false;
     this.#cancelAsking();
-    this.#formation.stop();
+    this.formation.stop();
     this.shardLinks?.stop();
-    await this.#links.close();
+    await this.close();
   }
 
   /** A joining node repeats its request, because the member that receives it may be new or may have forgotten it. */
   #askAgain(): void {
-    const { clock, limits } = this.#services;
+    const { clock, limits } = this.services;
     this.#cancelAsking = clock.after(limits.joinAskIntervalMs, () => {
-      if (this.#isOutside()) this.#links.announceHello();
+      if (this.#isUnlisted()) this.announceHello();
       this.#askAgain();
     });
   }
 
   /** Whether this node knows of a cluster that does not list it as a member. */
-  #isOutside(): boolean {
-    if (this.#formation.genesis === null) return this.#formation.isAsking;
-    return this.#table.withId(this.#options.identity.id) === undefined;
+  #isUnlisted(): boolean {
+    if (this.formation.genesis === null) return this.formation.isAsking;
+    return this.table.withId(this.options.identity.id) === undefined;
   }
 
-  #wasRemoved(text: string): void {
-    if (this.#removedText !== null || this.#stopped) return;
+  protected removed(text: string): void {
+    if (this.#removedText !== null || this.isStopped) return;
     this.#removedText = text;
-    this.#ports.logger.error({ text }, "This node is not a member of its cluster any more");
+    this.ports.logger.error({ text }, "This node is not a member of its cluster any more");
     for (const listener of this.#removedListeners) listener(text);
   }
 
   /** The members with their latest known addresses, to help peers that cannot find each other directly. */
   #hintedMembers(): readonly HintedMember[] {
-    if (this.#formation.genesis === null)
-      return this.#links.facts.metOf(this.#formation.expectedNames);
-    const own = this.#options.identity.name;
-    return this.#table.members.map(({ id, name, peerAddress }): HintedMember => {
-      const heard = name === own ? this.#announce : this.#links.facts.heardAddressOf(name);
+    if (this.formation.genesis === null) return this.#metOf(this.formation.expectedNames);
+    const own = this.options.identity.name;
+    return this.table.members.map(({ id, name, peerAddress }): HintedMember => {
+      const heard = name === own ? this.#announce : this.#heardAddressOf(name);
       return { id, name, peerAddress: heard ?? peerAddress };
     });
   }
 
-  #self(): Member {
-    const { identity, clientAnnounce } = this.#options;
+  member(): Member {
+    const { identity, clientAnnounce } = this.options;
     return {
       id: identity.id,
       name: identity.name,
@@ -425,31 +306,106 @@ export class PeerNetwork implements Transport, MemberLinks, GossipIntroductions,
     };
   }
 
-  #currentHello(): Hello {
-    const self = this.#self();
+  currentHello(): Hello {
+    const self = this.member();
     return {
       groupId: GROUP_ID,
       nodeId: self.id,
       name: self.name,
-      tokenHash: this.#tokenHash,
+      tokenHash: this.tokenHash,
       peerAddress: self.peerAddress,
       clientAddress: self.clientAddress,
-      expected: this.#formation.saidNames,
-      promise: this.#formation.promise,
-      genesis: this.#formation.genesis,
-      active: this.#active,
-      certificate: this.#gate?.ownFingerprint ?? null,
+      expected: this.formation.saidNames,
+      promise: this.formation.promise,
+      genesis: this.formation.genesis,
+      active: this.isActive,
+      certificate: this.gate?.ownFingerprint ?? null,
       successor: false,
       inquiry: false,
       joinProof: null,
-      featureLevel: this.#options.featureLevel,
-      version: this.#options.version,
-      tlsAddress: this.#options.tlsAddress,
-      sentinelPorts: this.#options.sentinelPorts,
-      location: this.#options.location?.(),
+      featureLevel: this.options.featureLevel,
+      version: this.options.version,
+      tlsAddress: this.options.tlsAddress,
+      sentinelPorts: this.options.sentinelPorts,
+      location: this.options.location?.(),
       probes: this.#probes,
       members: this.#hintedMembers(),
       gossip: this.#ownIntroduction,
     };
+  }
+
+  /** The earliest expiry of each peer's certificates on its open links, in Unix ms. */
+  certificateExpiries(): readonly { readonly peer: string; readonly validUntilMs: number }[] {
+    return this.peers.all().flatMap((peer) => {
+      const ends = linksOf(peer)
+        .filter((link) => link.isOpen)
+        .map((link) => link.certificates.peerValidUntilMs);
+      return ends.length === 0 ? [] : [{ peer: peer.name, validUntilMs: Math.min(...ends) }];
+    });
+  }
+
+  /** The node's latest hello on an open link, or null. */
+  #helloOf(id: NodeId): Hello | null {
+    const isIts = (link: PeerLink): boolean => link.isOpen && link.hello?.nodeId === id;
+    // This runs for every message batch, so all links are scanned only for a node without a peer link, such as a joining one.
+    const peer = this.peers.withId(id);
+    const own = peer === undefined ? undefined : linksOf(peer).find(isIts);
+    return (own ?? this.allLinks().find(isIts))?.hello ?? null;
+  }
+
+  /** The member's probe endpoint, or null if it has none or has no open link. */
+  probeContactOf(id: NodeId): ProbeContact | null {
+    const peer = this.peers.withId(id);
+    const links = peer === undefined ? [] : linksOf(peer);
+    const said = links.find((link) => {
+      return link.isOpen && !link.isAsking && link.hello?.nodeId === id;
+    });
+    return said?.hello?.probes ?? null;
+  }
+
+  /** The bytes received on the link that this node ID sends on, or null without such a link. */
+  heardBytes(id: NodeId): number | null {
+    const link = this.peers.withId(id)?.accepted ?? null;
+    return link?.hello?.nodeId === id ? link.receivedBytes : null;
+  }
+
+  /** The address that the peer announced, or null without an open link. */
+  #heardAddressOf(name: string): string | null {
+    const peer = this.peers.named(name);
+    if (peer === undefined || !linksOf(peer).some((link) => link.isOpen && !link.isAsking)) {
+      return null;
+    }
+    return peer.dialer.addresses.said;
+  }
+
+  /** The named peers that have an open link, with their announced addresses. */
+  #metOf(names: readonly string[]): readonly HintedMember[] {
+    return names.flatMap((name) => {
+      const peer = this.peers.named(name);
+      const links = peer === undefined ? [] : linksOf(peer);
+      const hello = links.find((link) => link.isOpen && !link.isAsking)?.hello ?? null;
+      return hello === null ? [] : [{ id: hello.nodeId, name, peerAddress: hello.peerAddress }];
+    });
+  }
+
+  joinRequested(request: JoinRequest): void {
+    for (const listener of this.#joinListeners) listener(request);
+  }
+
+  heard({ nodeId: id, name, gossip, location = NOWHERE }: Hello): void {
+    this.#locations.set(name, location);
+    this.#introductions.observe({ id, name }, gossip);
+  }
+
+  formed(genesis: Genesis): void {
+    this.table.begin(genesis);
+    this.#introductions.follow(this.table.members);
+    this.membersChanged();
+  }
+
+  forgetLinks(): void {
+    this.endAll(
+      new Error("restarting cluster bootstrap because a member's data directory changed"),
+    );
   }
 }

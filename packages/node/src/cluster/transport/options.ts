@@ -4,7 +4,7 @@ import { parseHostPort, type HostPort } from "../../config/host-port.ts";
 import type { LiveCredentials } from "../../platform/tls/live-credentials.ts";
 import { isNodeId, type Genesis, type NodeIdentity } from "../../engine/membership/member.ts";
 import { MEMBERS_MAX, type SentinelPorts } from "./codec/hello.ts";
-import { PeerError } from "./errors.ts";
+import { badOption } from "./errors.ts";
 import { checkPeerLimits, type PeerLimits } from "./limits.ts";
 
 /** The certificate settings that can change at run time. */
@@ -68,32 +68,25 @@ export function checkPeerNetworkOptions(options: PeerNetworkOptions): void {
   checkPeerLimits(options.limits);
   const { identity, peers, genesis } = options;
   if (!isNodeId(identity.id)) {
-    throw new PeerError("badOption", `The node id "${identity.id}" is not a UUID in lower case.`);
+    throw badOption(`The node id "${identity.id}" is not a UUID in lower case.`);
   }
   const names = new Set([identity.name]);
   for (const { name, address } of peers) {
     if (names.has(name)) {
-      throw new PeerError(
-        "badOption",
-        `The name "${name}" is used twice: node-name and peers must differ.`,
-      );
+      throw badOption(`The name "${name}" is used twice: node-name and peers must differ.`);
     }
     names.add(name);
     const parsed = parseHostPort(address);
     if (parsed === null || parsed.port === 0) {
-      throw new PeerError(
-        "badOption",
-        `The address "${address}" of peer "${name}" is not host:port.`,
-      );
+      throw badOption(`The address "${address}" of peer "${name}" is not host:port.`);
     }
   }
   if (names.size > MEMBERS_MAX) {
-    throw new PeerError("badOption", `${names.size} members are more than ${MEMBERS_MAX}.`);
+    throw badOption(`${names.size} members are more than ${MEMBERS_MAX}.`);
   }
   const listed = genesis?.members.find((member) => member.id === identity.id);
   if (genesis !== null && listed !== undefined && listed.name !== identity.name) {
-    throw new PeerError(
-      "badOption",
+    throw badOption(
       `The data directory belongs to cluster ${genesis.clusterId}, which lists the id ${identity.id} as "${listed.name}", ` +
         `not as "${identity.name}": was node-name changed?`,
     );

@@ -5,7 +5,7 @@
  *            ^ removedIndex    ^ a snapshot
  */
 import type { Index } from "@ferrite/raft";
-import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaPart, type ReplicaContext } from "../context/context.ts";
 
 /** For an active follower, the log is kept for this many snapshot intervals, since a snapshot may have to be taken, sent and loaded. */
 export const BACKLOG_SNAPSHOTS_MAX = 4;
@@ -21,25 +21,20 @@ interface RetentionContext extends ReplicaContext {
   readonly snapshots: { readonly thresholdBytes: number };
 }
 
-export class LogRetention {
+export class LogRetention extends ReplicaPart<RetentionContext> {
   /** Entries up to this index may have been deleted from the disk. */
   removedIndex: Index = 0;
   /** An archiver has read this node's log. It can catch up only from the cache, which is therefore kept. */
   isArchived = false;
-  readonly #replica: RetentionContext;
   #idleIndex: Index = 0;
   #idleSinceMs = 0;
   #snapshotIndex: Index = 0;
   /** The ranges that were evicted from memory but are still on disk, oldest first. */
   #stretches: { readonly lastIndex: Index; readonly sizeBytes: number }[] = [];
 
-  constructor(replica: RetentionContext) {
-    this.#replica = replica;
-  }
-
   /** Keeps the entries held in memory within their limit. */
   trimCache(appliedIndex: Index): void {
-    const { core, limits } = this.#replica;
+    const { core, limits } = this.replica;
     if (core.logBytes() <= limits.logCacheBytesMax) return;
     const { firstIndex } = core.status();
     const lastIndex = firstIndex + Math.floor((appliedIndex - firstIndex) / 2);
@@ -53,7 +48,7 @@ export class LogRetention {
       this.#idleSinceMs = nowMs;
     }
     if (nowMs - this.#idleSinceMs < CACHE_IDLE_MS || this.isArchived) return;
-    const { core, limits, cacheMemory } = this.#replica;
+    const { core, limits, cacheMemory } = this.replica;
     if (core.logBytes() < RELEASED_BYTES_MIN) return;
     if (limits.logCacheBytesMax > RELEASED_CACHE_BYTES_MAX) return;
     for (const { matchIndex } of core.status().progress.values()) {
@@ -64,7 +59,7 @@ export class LogRetention {
   }
 
   #evictTo(lastIndex: Index): void {
-    const { core } = this.#replica;
+    const { core } = this.replica;
     const heldBytes = core.logBytes();
     core.compact(lastIndex);
     const sizeBytes = heldBytes - core.logBytes();
@@ -84,12 +79,12 @@ export class LogRetention {
     if (index <= this.removedIndex) return;
     this.removedIndex = index;
     this.#stretches = this.#stretches.filter(({ lastIndex }) => lastIndex > index);
-    this.#replica.ports.log.compact(index);
+    this.replica.ports.log.compact(index);
   }
 
   /** The last index that may be deleted. For an inactive follower, only one snapshot interval of log is retained. */
   #unwantedIndex(): Index {
-    const replica = this.#replica;
+    const replica = this.replica;
     let index = Infinity;
     if (replica.service.isDiskFull) return index;
     for (const { matchIndex, active } of replica.core.status().progress.values()) {

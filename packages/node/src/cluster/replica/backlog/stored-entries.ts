@@ -1,21 +1,16 @@
 /** Reads entries for lagging followers from the leader's disk. A follower whose entries are gone gets a snapshot instead. */
 import type { EntriesWanted, NodeId } from "@ferrite/raft";
 import type { LogCursor } from "@ferrite/storage";
-import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaPart } from "../context/context.ts";
 
-export class StoredEntries {
+export class StoredEntries extends ReplicaPart {
   /** The entry data read since the start. */
   readBytes = 0;
-  readonly #replica: ReplicaContext;
   /** The cursors between reads, by follower. Each holds some megabytes of read-ahead. */
   readonly #cursors = new Map<NodeId, LogCursor>();
 
-  constructor(replica: ReplicaContext) {
-    this.#replica = replica;
-  }
-
   provide(wanted: EntriesWanted): void {
-    const replica = this.#replica;
+    const replica = this.replica;
     const cursor = this.#takeCursor(wanted);
     cursor.read(replica.limits.appendBytesMax, (error, entries) => {
       if (replica.service.isStopped) return;
@@ -29,7 +24,7 @@ export class StoredEntries {
 
   tick(): void {
     if (this.#cursors.size === 0) return;
-    const { progress } = this.#replica.core.status();
+    const { progress } = this.replica.core.status();
     for (const [to, { nextIndex }] of this.#cursors) {
       if (progress.get(to)?.nextIndex !== nextIndex) this.#cursors.delete(to);
     }
@@ -39,6 +34,6 @@ export class StoredEntries {
     const kept = this.#cursors.get(to);
     this.#cursors.delete(to);
     if (kept?.nextIndex === index) return kept;
-    return this.#replica.ports.logCursor(index, (at) => this.#replica.core.compactedTermAt(at));
+    return this.replica.ports.logCursor(index, (at) => this.replica.core.compactedTermAt(at));
   }
 }

@@ -31,7 +31,7 @@ import { nameIn } from "../../../engine/commands/arguments/database.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import { ElementRequeue } from "./element-requeue.ts";
 import { BlockedWrite, type BlockedWriteOwner } from "./blocked-write.ts";
-import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaPart } from "../context/context.ts";
 import { departing } from "../../../engine/membership/member.ts";
 
 /** The interval between scans for orphaned waiters of this node. */
@@ -42,9 +42,8 @@ const MAY_BE_SERVED =
   "UNKNOWNOUTCOME this node is stopping while the client is being served; an element may have " +
   "been popped";
 
-export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
-  readonly requeue: ElementRequeue;
-  readonly #replica: ReplicaContext;
+export class BlockedWrites extends ReplicaPart implements WaitingListener, BlockedWriteOwner {
+  readonly requeue = new ElementRequeue(this.replica);
   readonly #coming: UncommittedPushes = new UncommittedPushes();
   /** The queued writes, by waiter ID. */
   readonly #inLine = new ReleasingMap<number, BlockedWrite>();
@@ -53,11 +52,6 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
   #reviewAtMs = 0;
   /** A lower bound of the earliest timeout. */
   dueAtMs: number = Infinity;
-
-  constructor(replica: ReplicaContext) {
-    this.#replica = replica;
-    this.requeue = new ElementRequeue(replica);
-  }
 
   /** No retries are pending, and no elements popped for disconnected clients wait to be put back. */
   get isIdle(): boolean {
@@ -70,25 +64,25 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     from: { readonly userId: number; readonly timeoutMs: number; readonly database: number },
   ): BlockedWriteRequest | string {
     const { userId, timeoutMs, database } = from;
-    const deadlineMs = this.#replica.monotonicMs() + timeoutMs;
+    const deadlineMs = this.replica.monotonicMs() + timeoutMs;
     const write = new BlockedWrite(this, client, { deadlineMs, database });
     if (!this.#isDeparting()) {
-      return this.#replica.resubmit(inDatabase(database, bytes), write, { userId }) ?? write;
+      return this.replica.resubmit(inDatabase(database, bytes), write, { userId }) ?? write;
     }
-    const aclRevision = this.#replica.machine.users.revision;
+    const aclRevision = this.replica.machine.users.revision;
     this.#standWhenAble(write, { request: Buffer.from(bytes), userId, aclRevision, database });
     return write;
   }
 
   tick(): void {
-    const nowMs = this.#replica.monotonicMs();
+    const nowMs = this.replica.monotonicMs();
     const again = this.#again;
     this.#again = [];
     for (const run of again) run();
     this.requeue.tick();
     if (nowMs >= this.dueAtMs) this.#timeOut(nowMs);
     // Orphaned waiters can be recognized only once everything from before the restart is applied.
-    if (nowMs >= this.#reviewAtMs && !this.#replica.service.isLoading) this.#review(nowMs);
+    if (nowMs >= this.#reviewAtMs && !this.replica.service.isLoading) this.#review(nowMs);
   }
 
   /**
@@ -99,7 +93,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     const writes = [...this.#inLine];
     this.#inLine.clear();
     this.#again = [];
-    const { timeMs, waiting } = this.#replica.machine;
+    const { timeMs, waiting } = this.replica.machine;
     for (const [id, write] of writes) {
       // Entries that this node has not applied yet may still count the client as present, and serve it.
       const presentAtMs = waiting.clients.get(id)?.presentAtMs ?? timeMs;
@@ -114,8 +108,8 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
   joined(write: BlockedWrite, waiterId: number): void {
     write.waiterId = waiterId;
     this.#inLine.set(waiterId, write);
-    const waiter = this.#replica.machine.waiting.clients.get(waiterId);
-    write.retryAtMs = this.#replica.monotonicMs() + (waiter?.place.retryAfterMs ?? Infinity);
+    const waiter = this.replica.machine.waiting.clients.get(waiterId);
+    write.retryAtMs = this.replica.monotonicMs() + (waiter?.place.retryAfterMs ?? Infinity);
     if (write.ending !== null) this.end(write);
     else this.dueAtMs = Math.min(this.dueAtMs, write.deadlineMs, write.retryAtMs);
   }
@@ -136,7 +130,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     const write = this.#writeOf(waiter);
     if (write !== undefined) this.#claim(write, waiter, index);
     // The waiter belongs to this node but has no client any more.
-    else if (waiter.node === this.#replica.ownKey) this.#reviewAtMs = 0;
+    else if (waiter.node === this.replica.ownKey) this.#reviewAtMs = 0;
   }
 
   /** This node was unreachable or is departing. The client resubmits its command and joins the tail of the queue. */
@@ -144,12 +138,12 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     const write = this.#takeOut(waiter);
     if (write === undefined) return;
     if (write.ending === null) this.#standWhenAble(write, waiter);
-    else write.ended(this.#replica.machine.appliedIndex);
+    else write.ended(this.replica.machine.appliedIndex);
   }
 
   /** A snapshot has replaced the state. */
   stateReplaced(): void {
-    const { clients } = this.#replica.machine.waiting;
+    const { clients } = this.replica.machine.waiting;
     for (const [id, write] of this.#inLine) {
       const waiter = clients.get(id);
       if (waiter !== undefined) {
@@ -167,14 +161,14 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
 
   /** Undefined if the waiter belongs to another node or its client is gone. */
   #writeOf(waiter: Waiter): BlockedWrite | undefined {
-    if (waiter.node === this.#replica.ownKey) return this.#inLine.get(waiter.id);
+    if (waiter.node === this.replica.ownKey) return this.#inLine.get(waiter.id);
     // The clients of that node are affected, so it must learn of the commit at once.
-    if (this.#replica.leads()) this.#replica.core.pushCommit(uuidText(waiter.node));
+    if (this.replica.leads()) this.replica.core.pushCommit(uuidText(waiter.node));
     return undefined;
   }
 
   #takeOut(waiter: Waiter): BlockedWrite | undefined {
-    if (waiter.node !== this.#replica.ownKey) return undefined;
+    if (waiter.node !== this.replica.ownKey) return undefined;
     const write = this.#inLine.get(waiter.id);
     this.#inLine.delete(waiter.id);
     if (write !== undefined) write.waiterId = null;
@@ -188,22 +182,21 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     const { request, userId, aclRevision, database } = asked;
     const isTaken =
       !this.#isDeparting() &&
-      this.#replica.resubmit(inDatabase(database, request), write, { userId, aclRevision }) ===
-        null;
+      this.replica.resubmit(inDatabase(database, request), write, { userId, aclRevision }) === null;
     if (isTaken) return;
     this.#again.push(() => {
-      if (write.deadlineMs <= this.#replica.monotonicMs()) write.end("timeout", () => undefined);
+      if (write.deadlineMs <= this.replica.monotonicMs()) write.end("timeout", () => undefined);
       if (write.ending === null) this.#standWhenAble(write, asked);
-      else write.ended(this.#replica.machine.appliedIndex);
+      else write.ended(this.replica.machine.appliedIndex);
     });
   }
 
   /** Called when entries reach the local log. Claims early for local clients at the head of the queues that those entries feed. */
   foresee(entries: readonly Entry[]): void {
     if (this.#inLine.size === 0) return;
-    const { clients } = this.#replica.machine.waiting;
+    const { clients } = this.replica.machine.waiting;
     const counts = new Map<WaitingQueue, number>();
-    this.#coming.visit(entries, this.#replica.ownKey, (key) => {
+    this.#coming.visit(entries, this.replica.ownKey, (key) => {
       for (const queue of clients.queuesOf(key)?.values() ?? []) {
         counts.set(queue, (counts.get(queue) ?? 0) + 1);
       }
@@ -232,7 +225,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
       return;
     }
     write.isClaiming = true;
-    this.#replica.propose(encodeClaim(waiter, index), (outcome) => {
+    this.replica.propose(encodeClaim(waiter, index), (outcome) => {
       write.isClaiming = false;
       const next = outcome.ok ? write.offeredIndex : index;
       write.offeredIndex = null;
@@ -246,7 +239,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
     const id = write.waiterId;
     // The command is still in flight, and `joined` will cancel it.
     if (id === null) return;
-    this.#replica.propose(encodeCancel(id), (outcome) => {
+    this.replica.propose(encodeCancel(id), (outcome) => {
       if (write.waiterId !== id) return;
       if (outcome.ok) {
         // A served write has no ID, so this cancellation, or an earlier one with an unknown outcome, has removed it.
@@ -262,7 +255,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
 
   /** The error for a client that remains queued and may still be served. "Not applied" is true only if its elements are put back. */
   #unendedText(waiterId: number, errorText: string): string {
-    const waiter = this.#replica.machine.waiting.clients.get(waiterId);
+    const waiter = this.replica.machine.waiting.clients.get(waiterId);
     const goesBack = waiter !== undefined && this.requeue.undoes(waiter.request);
     const [code] = errorText.split(" ", 1);
     if (goesBack || code === "UNKNOWNOUTCOME") return errorText;
@@ -274,7 +267,7 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
 
   /** This node is being removed and might never learn what its clients are served, so they wait outside the queues. */
   #isDeparting(): boolean {
-    return departing(this.#replica.machine.members.change) === this.#replica.nodeId;
+    return departing(this.replica.machine.members.change) === this.replica.nodeId;
   }
 
   #timeOut(nowMs: number): void {
@@ -290,10 +283,10 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
   /** Takes a client out of the queue and submits its command again, unless it is served first. */
   #retry(write: BlockedWrite): void {
     write.retryAtMs = Infinity;
-    const waiter = this.#replica.machine.waiting.clients.get(write.waiterId!);
+    const waiter = this.replica.machine.waiting.clients.get(write.waiterId!);
     if (waiter === undefined) return;
     const cancel = (): void => {
-      this.#replica.propose(encodeCancel(waiter.id), ({ ok }) => {
+      this.replica.propose(encodeCancel(waiter.id), ({ ok }) => {
         if (ok) this.dropped(waiter);
         else if (write.waiterId === waiter.id) this.#again.push(cancel);
       });
@@ -304,12 +297,12 @@ export class BlockedWrites implements WaitingListener, BlockedWriteOwner {
   /** Cancels orphaned waiters, left by an earlier process of this node or by a write with an unknown outcome. */
   #review(nowMs: number): void {
     this.#reviewAtMs = nowMs + REVIEW_MS;
-    const { clients } = this.#replica.machine.waiting;
-    const ownKey = this.#replica.ownKey;
+    const { clients } = this.replica.machine.waiting;
+    const ownKey = this.replica.ownKey;
     if (clients.countOf(ownKey) === this.#inLine.size) return;
     for (const { id, node } of clients.all()) {
       if (node === ownKey && !this.#inLine.has(id))
-        this.#replica.propose(encodeCancel(id), () => undefined);
+        this.replica.propose(encodeCancel(id), () => undefined);
     }
   }
 }

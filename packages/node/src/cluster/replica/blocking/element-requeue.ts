@@ -7,7 +7,7 @@ import { readCommandRecord } from "../../../engine/state-machine/command-record.
 import { encodeGiveBack } from "../../../engine/state-machine/waiting-service.ts";
 import type { InternalOutcome } from "../context/internal-client.ts";
 import { PORTION_BYTES_MAX, type TakenElements } from "./taken-elements.ts";
-import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaPart } from "../context/context.ts";
 
 /** How long elements wait for the pops of other disconnected clients. All connections of one process tend to close together. */
 export const GIVE_BACK_GATHER_MS = 100;
@@ -22,8 +22,7 @@ interface Portion {
   encode(): Buffer;
 }
 
-export class ElementRequeue {
-  readonly #replica: ReplicaContext;
+export class ElementRequeue extends ReplicaPart {
   /** The unfinished blocking writes of disconnected clients. */
   readonly #abandoned = new Set<object>();
   /** In pop order. */
@@ -32,10 +31,6 @@ export class ElementRequeue {
   /** In send order. They are retried at the next tick. */
   readonly #refused: Portion[] = [];
   #gatheredAtMs = 0;
-
-  constructor(replica: ReplicaContext) {
-    this.#replica = replica;
-  }
 
   get isIdle(): boolean {
     return this.#owed.length === 0 && this.#refused.length === 0;
@@ -58,16 +53,16 @@ export class ElementRequeue {
 
   /** Whether the elements that `request` pops can be put back. */
   undoes(request: Buffer): boolean {
-    return this.#replica.ports.commands.lookupWrite(argvOf(request))?.waits?.giveBack !== undefined;
+    return this.replica.ports.commands.lookupWrite(argvOf(request))?.waits?.giveBack !== undefined;
   }
 
   /** Queues the elements that `request` popped after its client had disconnected. */
   add(request: Buffer, taken: TakenElements, database: number): void {
     const { key } = taken;
     const argv = argvOf(request);
-    const { waits } = this.#replica.ports.commands.lookupWrite(argv)!;
+    const { waits } = this.replica.ports.commands.lookupWrite(argv)!;
     if (key === null || waits?.giveBack === undefined) return;
-    if (this.isIdle) this.#gatheredAtMs = this.#replica.monotonicMs() + GIVE_BACK_GATHER_MS;
+    if (this.isIdle) this.#gatheredAtMs = this.replica.monotonicMs() + GIVE_BACK_GATHER_MS;
     for (const portion of taken.takePortions()) {
       let bytes: Buffer | undefined;
       const encode = (): Buffer =>
@@ -84,13 +79,13 @@ export class ElementRequeue {
 
   #send(): void {
     if (this.#inFlight > 0) return;
-    if (this.#abandoned.size > 0 && this.#replica.monotonicMs() < this.#gatheredAtMs) return;
+    if (this.#abandoned.size > 0 && this.replica.monotonicMs() < this.#gatheredAtMs) return;
     let sentBytes = 0;
     while (this.#owed.length > 0 && this.#refused.length === 0 && sentBytes < PORTION_BYTES_MAX) {
       const portion = this.#owed.pop()!;
       sentBytes += portion.sizeBytes;
       this.#inFlight++;
-      this.#replica.propose(portion.encode(), (outcome) => this.#written(portion, outcome));
+      this.replica.propose(portion.encode(), (outcome) => this.#written(portion, outcome));
     }
   }
 
@@ -100,7 +95,7 @@ export class ElementRequeue {
       portion.of.missingPortions--;
       this.#send();
     } else if (NOT_NOW.test(outcome.errorText)) this.#refused.push(portion);
-    else this.#replica.ports.events.requeueFailed?.(outcome.errorText);
+    else this.replica.ports.events.requeueFailed?.(outcome.errorText);
   }
 }
 

@@ -22,7 +22,7 @@ import {
   type StateReport,
   type StateVerdict,
 } from "./state-verdict.ts";
-import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaPart, type ReplicaContext } from "../context/context.ts";
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
 import type { ReplicatedMembers } from "../members/replicated-members.ts";
 
@@ -49,14 +49,14 @@ interface OpenCheck {
   isReported: boolean;
 }
 
-export class StateChecks {
-  readonly #replica: ChecksContext;
+export class StateChecks extends ReplicaPart<ChecksContext> {
   readonly #onVerdict: (verdict: StateVerdict) => void;
   /** 0 disables automatic checks. */
   readonly #intervalMs: number;
   #nextAtMs: number;
   #open: OpenCheck | null = null;
-  #verdict: StateVerdict | null = null;
+  /** The verdict of the latest check, which may be in progress; null before the first. */
+  verdict: StateVerdict | null = null;
   /** The running hash of the keyspace, and the hash of the rest of the state. */
   #walk: { readonly hash: KeyspaceHashWalk; readonly rest: string } | null = null;
   readonly #waiting = new Map<string, (verdict: StateVerdict | string) => void>();
@@ -69,15 +69,10 @@ export class StateChecks {
 
   /** `onVerdict` is called when a check has finished. */
   constructor(replica: ChecksContext, onVerdict: (verdict: StateVerdict) => void) {
-    this.#replica = replica;
+    super(replica);
     this.#onVerdict = onVerdict;
     this.#intervalMs = replica.limits.stateCheckIntervalMs;
     this.#nextAtMs = replica.monotonicMs() + this.#intervalMs;
-  }
-
-  /** The verdict of the latest check, which may be in progress; null before the first. */
-  get verdict(): StateVerdict | null {
-    return this.#verdict;
   }
 
   /** A slice waits to be hashed. */
@@ -89,18 +84,18 @@ export class StateChecks {
   check(done: (verdict: StateVerdict | string) => void): void {
     const id = this.#newId();
     this.#waiting.set(id, done);
-    this.#replica.propose(encodeInternalWrite(InternalWrite.CheckState, [id]), (outcome) => {
+    this.replica.propose(encodeInternalWrite(InternalWrite.CheckState, [id]), (outcome) => {
       if (!outcome.ok) this.#complete(id, outcome.errorText);
     });
   }
 
   /** This node's state may have diverged. It requests checks, even as a follower, until one finds its state equal. */
   doubt(): void {
-    this.#doubtedIndex = this.#replica.machine.appliedIndex + 1;
+    this.#doubtedIndex = this.replica.machine.appliedIndex + 1;
   }
 
   tick(): void {
-    const nowMs = this.#replica.monotonicMs();
+    const nowMs = this.replica.monotonicMs();
     this.#writeAlarms();
     const open = this.#open;
     if (open !== null && !open.isReported && nowMs >= open.endsAtMs) this.#notify(open);
@@ -108,7 +103,7 @@ export class StateChecks {
     if (this.#doubtedIndex !== null) this.#askInDoubt(nowMs);
     if (nowMs < this.#nextAtMs) return;
     this.#nextAtMs = nowMs + this.#intervalMs;
-    if (this.#replica.leads()) this.check(() => undefined);
+    if (this.replica.leads()) this.check(() => undefined);
   }
 
   /** Called from apply for a check, or for a report from `origin`. */
@@ -122,14 +117,14 @@ export class StateChecks {
   work(): void {
     const walk = this.#walk;
     if (walk === null) return;
-    const endsAtMs = this.#replica.monotonicMs() + STATE_SLICE_MS;
+    const endsAtMs = this.replica.monotonicMs() + STATE_SLICE_MS;
     do {
       if (walk.hash.step({ slots: SLICE_SLOTS, bytes: SLICE_BYTES })) {
         this.#walk = null;
         this.#report(digestOf(walk.hash.hex(), walk.rest));
         return;
       }
-    } while (this.#replica.monotonicMs() < endsAtMs);
+    } while (this.replica.monotonicMs() < endsAtMs);
   }
 
   /** Aborts the hash because the state is being replaced or a snapshot needs the keyspace. A check can simply be repeated. */
@@ -142,17 +137,17 @@ export class StateChecks {
 
   #askInDoubt(nowMs: number): void {
     const isOneOpen = this.#open?.isReported === false;
-    if (isOneOpen || nowMs < this.#doubtsAgainAtMs || !this.#replica.service.isCaughtUp) return;
+    if (isOneOpen || nowMs < this.#doubtsAgainAtMs || !this.replica.service.isCaughtUp) return;
     this.#doubtsAgainAtMs = nowMs + DOUBT_INTERVAL_MS;
     this.check(() => undefined);
   }
 
   #newId(): string {
-    return Math.floor(this.#replica.ports.random() * 2 ** 52).toString(36);
+    return Math.floor(this.replica.ports.random() * 2 ** 52).toString(36);
   }
 
   #begin(id: string, index: Index): void {
-    const nowMs = this.#replica.monotonicMs();
+    const nowMs = this.replica.monotonicMs();
     if (this.#open !== null && !this.#open.isReported) this.#notify(this.#open);
     if (this.#walk !== null) {
       this.#walk.hash.cancel();
@@ -160,7 +155,7 @@ export class StateChecks {
     }
     this.#nextAtMs = nowMs + this.#intervalMs;
     this.#open = null;
-    if (!this.#replica.service.isCaughtUp) {
+    if (!this.replica.service.isCaughtUp) {
       // The log is being replayed. Its checks have finished, and this node's reports in it describe an earlier process.
       this.#complete(
         id,
@@ -171,7 +166,7 @@ export class StateChecks {
     }
     const endsAtMs = nowMs + STATE_REPORT_TIMEOUT_MS;
     this.#open = { id, index, reports: new Map(), endsAtMs, isReported: false };
-    const state = this.#replica.machine;
+    const state = this.replica.machine;
     if (state.keyspace.isWalked) this.#report(BUSY);
     else this.#walk = { hash: beginStateHash(state.keyspace), rest: state.metadataHash() };
   }
@@ -180,7 +175,7 @@ export class StateChecks {
     const { id } = this.#open!;
     const bytes = encodeInternalWrite(InternalWrite.ReportState, [id, report]);
     // If the submission fails, the verdict shows this node's report as missing.
-    this.#replica.propose(bytes, () => undefined);
+    this.replica.propose(bytes, () => undefined);
   }
 
   #reported(open: OpenCheck, origin: NodeId, report: StateReport): void {
@@ -188,12 +183,12 @@ export class StateChecks {
     const verdict = compareStates(
       { checkId: open.id, index: open.index },
       open.reports,
-      votersOf(this.#replica),
+      votersOf(this.replica),
     );
-    this.#verdict = verdict;
+    this.verdict = verdict;
     for (const { id, state } of verdict.members) this.#noteAlarm(id, state, open.index);
     if (verdict.members.every((member) => member.report !== null)) this.#notify(open);
-    const own = verdict.members.find(({ id }) => id === this.#replica.nodeId);
+    const own = verdict.members.find(({ id }) => id === this.replica.nodeId);
     if (own?.state === "different") this.#diverge(open.index);
     if (own?.state === "equal" && open.index > (this.#doubtedIndex ?? 0)) this.#doubtedIndex = null;
   }
@@ -208,12 +203,12 @@ export class StateChecks {
 
   /** Only the leader writes alarms. If the leader itself has diverged, its successor does. */
   #writeAlarms(): void {
-    if (this.#alarms.size === 0 || !this.#replica.leads()) return;
-    const known = this.#replica.machine.members.alarms();
+    if (this.#alarms.size === 0 || !this.replica.leads()) return;
+    const known = this.replica.machine.members.alarms();
     for (const [nodeId, text] of this.#alarms) {
       const isRaised = known.some((alarm) => alarm.kind === STATE_ALARM && alarm.nodeId === nodeId);
       const isChange = (text !== null) !== isRaised;
-      if (!isChange || this.#replica.members.alarm({ kind: STATE_ALARM, nodeId, text }))
+      if (!isChange || this.replica.members.alarm({ kind: STATE_ALARM, nodeId, text }))
         this.#alarms.delete(nodeId);
     }
   }
@@ -221,8 +216,8 @@ export class StateChecks {
   #notify(open: OpenCheck): void {
     open.isReported = true;
     const check = { checkId: open.id, index: open.index };
-    const verdict = compareStates(check, open.reports, votersOf(this.#replica));
-    this.#verdict = verdict;
+    const verdict = compareStates(check, open.reports, votersOf(this.replica));
+    this.verdict = verdict;
     this.#onVerdict(verdict);
     this.#complete(open.id, verdict);
   }
@@ -240,7 +235,7 @@ export class StateChecks {
       "voters. The node stops serving clients; at the next start it fetches the state from the " +
       "other nodes";
     // Deferred, because the replica must not stop in the middle of apply.
-    this.#replica.defer(() => this.#replica.fail(new ReplicaError("STATE_DIVERGED", text)));
+    this.replica.defer(() => this.replica.fail(new ReplicaError("STATE_DIVERGED", text)));
   }
 }
 

@@ -223,3 +223,12 @@ export abstract class ReplicaContext {
     }
   };
 }
+
+/** A component of a replica. `Context` names the other components that it uses. */
+export abstract class ReplicaPart<Context = ReplicaContext> {
+  protected readonly replica: Context;
+
+  constructor(replica: Context) {
+    this.replica = replica;
+  }
+}

@@ -10,26 +10,25 @@
  */
 import type { Message } from "@ferrite/raft";
 import type { DiskWatch } from "./disk-watch.ts";
-import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaPart, type ReplicaContext } from "../context/context.ts";
 
 /** The interval between transfer attempts of a leader with a full disk. */
 const RETRY_MS = 1000;
 
-export class DiskStepDowns {
-  readonly #replica: ReplicaContext;
+export class DiskStepDowns extends ReplicaPart {
   readonly #disk: DiskWatch;
   #retryAtMs = 0;
   /** When a stalled leader steps down if its transfer has not completed. Null while no transfer is pending. */
   #stepDownAtMs: number | null = null;
 
   constructor(replica: ReplicaContext, disk: DiskWatch) {
-    this.#replica = replica;
+    super(replica);
     this.#disk = disk;
   }
 
   /** Checks the disk before each tick, and reports the start and end of a stall. */
   watch(nowMs: number): void {
-    const replica = this.#replica;
+    const replica = this.replica;
     const change = this.#disk.tick();
     if (change === "ended") this.#stepDownAtMs = null;
     if (change !== null) replica.ports.events.diskStalled(change === "begun");
@@ -48,7 +47,7 @@ export class DiskStepDowns {
 
   /** Whether the core may tick. A follower that does not tick starts no election. */
   mayTick(): boolean {
-    return !this.#disk.isStalled || this.#replica.leads() || this.#replica.isAlone();
+    return !this.#disk.isStalled || this.replica.leads() || this.replica.isAlone();
   }
 
   /** A stalled node does not accept a leadership transfer. */
@@ -61,21 +60,21 @@ export class DiskStepDowns {
    * rotates slowly until space is freed.
    */
   leaveFull(nowMs: number): void {
-    if (nowMs < this.#retryAtMs || !this.#replica.leads()) return;
+    if (nowMs < this.#retryAtMs || !this.replica.leads()) return;
     this.#retryAtMs = nowMs + RETRY_MS;
-    this.#replica.core.transferLeadership();
+    this.replica.core.transferLeadership();
   }
 
   #leaveStalled(nowMs: number): void {
-    const { core, limits } = this.#replica;
-    if (this.#replica.isAlone()) return;
+    const { core, limits } = this.replica;
+    if (this.replica.isAlone()) return;
     if (!core.transferLeadership() && this.#isBehind()) core.stepDown();
     else this.#stepDownAtMs = nowMs + limits.electionTimeoutMs;
   }
 
   /** Whether another voter has stored entries that are not durable here. */
   #isBehind(): boolean {
-    const { durableIndex, progress } = this.#replica.core.status();
+    const { durableIndex, progress } = this.replica.core.status();
     return [...progress.values()].some(
       ({ learner, matchIndex }) => !learner && matchIndex > durableIndex,
     );

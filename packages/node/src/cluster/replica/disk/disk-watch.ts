@@ -63,8 +63,8 @@ export class DiskWatch implements LogWriter {
   #pendingBytes = 0;
   #ownMs = 0;
   #lastTickMs: number;
-  #isFull = false;
-  #isStalled = false;
+  isFull = false;
+  isStalled = false;
   #stalls = 0;
 
   constructor(log: LogWriter, options: DiskWatchOptions) {
@@ -103,12 +103,8 @@ export class DiskWatch implements LogWriter {
 
   /** A full disk is not a stall: its writes wait for free space, not for the device (disk-step-downs.ts). */
   diskFull(full: boolean): void {
-    this.#isFull = full;
+    this.isFull = full;
     if (!full) for (const write of this.#pending) write.handedOverMs = this.#ownMs;
-  }
-
-  get isFull(): boolean {
-    return this.#isFull;
   }
 
   /** Returns whether a stall has begun or ended since the last tick. */
@@ -118,8 +114,8 @@ export class DiskWatch implements LogWriter {
     this.#lastTickMs = nowMs;
     const writingMs = this.#pending[0]?.writingMs ?? 0;
     const isStalled = this.#waitedMs() > this.#options.stallTimeoutMs + writingMs;
-    if (isStalled === this.#isStalled) return null;
-    this.#isStalled = isStalled;
+    if (isStalled === this.isStalled) return null;
+    this.isStalled = isStalled;
     if (!isStalled) return "ended";
     this.#stalls++;
     return "begun";
@@ -129,12 +125,8 @@ export class DiskWatch implements LogWriter {
     return this.#pending.length === 0;
   }
 
-  get isStalled(): boolean {
-    return this.#isStalled;
-  }
-
   get facts(): DiskStallFacts {
-    return { stalledMs: this.#isStalled ? this.#waitedMs() : null, stalls: this.#stalls };
+    return { stalledMs: this.isStalled ? this.#waitedMs() : null, stalls: this.#stalls };
   }
 
   #handOver(sizeBytes: number): void {
@@ -153,6 +145,6 @@ export class DiskWatch implements LogWriter {
   /** How long the oldest pending write has waited, or 0. */
   #waitedMs(): number {
     const oldest = this.#pending[0];
-    return oldest === undefined || this.#isFull ? 0 : this.#ownMs - oldest.handedOverMs;
+    return oldest === undefined || this.isFull ? 0 : this.#ownMs - oldest.handedOverMs;
   }
 }

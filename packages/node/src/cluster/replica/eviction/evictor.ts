@@ -16,6 +16,7 @@ import { residentBytesMax } from "./memory-shares.ts";
 import { Promoter, type PromotionBudget } from "./promoter.ts";
 import { Spiller, type EvictionContext } from "./spiller.ts";
 import { answerQuestion, isAskedAbout, takeAnswer, writeQuestion } from "./usage-query.ts";
+import { ReplicaPart } from "../context/context.ts";
 
 /** This share of the limit is kept free, up to `FREE_BYTES_MAX`. */
 const FREE_PART = 1 / 32;
@@ -42,13 +43,12 @@ interface Asked {
   readonly deadlineMs: number;
 }
 
-export class Evictor {
+export class Evictor extends ReplicaPart<EvictionContext> {
   readonly limits: MemoryLimits;
   /** maxmemory-samples */
   samples: number;
   /** The memory of this node's search indexes, which counts towards the limit. */
   indexBytes: () => number = () => 0;
-  readonly #replica: EvictionContext;
   readonly #indexRatio: IndexRatio = new IndexRatio();
   readonly #candidates: Candidates = new Candidates();
   readonly #spiller: Spiller;
@@ -63,7 +63,7 @@ export class Evictor {
   #nextRequest: number;
 
   constructor(replica: EvictionContext) {
-    this.#replica = replica;
+    super(replica);
     this.limits = new MemoryLimits(replica.limits.maxMemoryBytes);
     this.#spiller = new Spiller(replica, this.limits);
     this.#promoter = new Promoter(replica);
@@ -73,7 +73,7 @@ export class Evictor {
 
   get isIdle(): boolean {
     if (this.#asked !== null || this.#spiller.isScanning || !this.#promoter.isIdle) return false;
-    const { keyspace } = this.#replica.machine;
+    const { keyspace } = this.replica.machine;
     return !(keyspace.hasWaste || this.#canFree()) || this.#neededBytes() <= 0;
   }
 
@@ -93,7 +93,7 @@ export class Evictor {
   holds(sizeBytes: number, appendedBytes: number): boolean {
     const limit = this.#limit();
     if (limit === Infinity || !this.#canFree()) return false;
-    const { dataBytes } = this.#replica.machine.keyspace;
+    const { dataBytes } = this.replica.machine.keyspace;
     // While earlier batches are unapplied, the batch waits until their memory use is known. Otherwise it waits for
     // enough free memory.
     const wanted = appendedBytes + Math.min(sizeBytes, limit * BATCH_PART_MAX);
@@ -107,13 +107,13 @@ export class Evictor {
     if (!this.#promoter.isIdle) this.#promoter.work(() => this.#promotionBudget());
     if (this.#asked !== null) {
       const { candidates, spills, awaited, deadlineMs } = this.#asked;
-      if (awaited.size > 0 && this.#replica.monotonicMs() < deadlineMs) return;
+      if (awaited.size > 0 && this.replica.monotonicMs() < deadlineMs) return;
       this.#wasLate = awaited.size > 0;
       return this.#decide(candidates, spills);
     }
     const needed = this.#neededBytes();
     if (this.#appended.length >= ENTRIES_MAX) return;
-    const { keyspace } = this.#replica.machine;
+    const { keyspace } = this.replica.machine;
     // Entries without keys free the remaining memory of deleted large collections.
     if (needed > 0 && keyspace.hasWaste) return this.#append([], false);
     const spiller = this.#spiller;
@@ -132,33 +132,33 @@ export class Evictor {
 
   #canFree(): boolean {
     const spills = this.#spiller.isOn && this.#spiller.canSpill;
-    return spills || hasEvictable(this.#policy(), this.#replica.machine.keyspace);
+    return spills || hasEvictable(this.#policy(), this.replica.machine.keyspace);
   }
 
   /** Called at every tick. A follower reports its popular cold values to the leader, and its limit if it is near that. */
   notify(): void {
     this.#promoter.report();
-    const leader = this.#replica.leader();
-    const { dataBytes, cold } = this.#replica.machine.keyspace;
-    if (leader === null || leader === this.#replica.nodeId) return;
+    const leader = this.replica.leader();
+    const { dataBytes, cold } = this.replica.machine.keyspace;
+    if (leader === null || leader === this.replica.nodeId) return;
     if (!this.#hasLimit() && cold.segments.count === 0) return;
     const { own } = this.limits;
     const usedBytes = dataBytes + this.indexBytes() + own - this.#dataBytesOf(own);
-    if (this.limits.isDue(usedBytes, this.#replica.monotonicMs())) {
-      this.#replica.send(leader, { kind: "memoryLimit", bytes: this.limits.own });
+    if (this.limits.isDue(usedBytes, this.replica.monotonicMs())) {
+      this.replica.send(leader, { kind: "memoryLimit", bytes: this.limits.own });
     }
   }
 
   receive(from: NodeId, payload: EvictionWord): void {
     if (payload.kind === "memoryLimit") {
-      return this.limits.heard(from, payload.bytes, this.#replica.monotonicMs());
+      return this.limits.heard(from, payload.bytes, this.replica.monotonicMs());
     }
     if (payload.kind === "popularValues") return this.#promoter.receive(payload.report);
     if (payload.kind === "useQuestion") {
       const { requestId, question } = payload;
-      const { keyspace } = this.#replica.machine;
-      const answer = answerQuestion(question, keyspace, this.#replica.clock.nowMs()) ?? NO_ANSWER;
-      return this.#replica.send(from, { kind: "useAnswer", requestId, answer });
+      const { keyspace } = this.replica.machine;
+      const answer = answerQuestion(question, keyspace, this.replica.clock.nowMs()) ?? NO_ANSWER;
+      return this.replica.send(from, { kind: "useAnswer", requestId, answer });
     }
     const asked = this.#asked;
     if (asked?.requestId !== payload.requestId || !asked.awaited.delete(from)) return;
@@ -166,17 +166,17 @@ export class Evictor {
   }
 
   #policy(): EvictionPolicy {
-    return this.#replica.machine.settings.current.maxMemoryPolicy;
+    return this.replica.machine.settings.current.maxMemoryPolicy;
   }
 
   #hasLimit(): boolean {
-    const { maxMemoryPolicy, maxDiskBytes } = this.#replica.machine.settings.current;
+    const { maxMemoryPolicy, maxDiskBytes } = this.replica.machine.settings.current;
     return maxMemoryPolicy !== "noeviction" || maxDiskBytes > 0;
   }
 
   /** What tiering leaves of `maxmemory` to the data and the search indexes. */
   #dataBytesOf(maxMemoryBytes: number): number {
-    const { settings, keyspace } = this.#replica.machine;
+    const { settings, keyspace } = this.replica.machine;
     const isTiered = settings.current.maxDiskBytes > 0 || keyspace.cold.segments.count > 0;
     return isTiered ? residentBytesMax(maxMemoryBytes) : maxMemoryBytes;
   }
@@ -187,16 +187,16 @@ export class Evictor {
   }
 
   #dataLimit(): number {
-    const nowMs = this.#replica.monotonicMs();
+    const nowMs = this.replica.monotonicMs();
     const limit = this.#dataBytesOf(this.limits.lowest(nowMs));
     if (limit === Infinity) return limit;
-    const { dataBytes } = this.#replica.machine.keyspace;
+    const { dataBytes } = this.replica.machine.keyspace;
     return limit / (1 + this.#indexRatio.update(this.indexBytes(), dataBytes, nowMs));
   }
 
   /** The memory to free beyond what the entries in flight will free. */
   #neededBytes(): number {
-    const { keyspace, appliedIndex } = this.#replica.machine;
+    const { keyspace, appliedIndex } = this.replica.machine;
     if (this.#appended.length > 0) {
       this.#appended = this.#appended.filter(({ index }) => index > appliedIndex);
     }
@@ -211,7 +211,7 @@ export class Evictor {
   #promotionBudget(): PromotionBudget {
     const limit = this.#dataLimit();
     const keptFree = Math.min(limit * FREE_PART, FREE_BYTES_MAX);
-    const leftBytes = limit - this.#replica.machine.keyspace.dataBytes;
+    const leftBytes = limit - this.replica.machine.keyspace.dataBytes;
     // A value takes more memory than its length.
     const freeBytes = (leftBytes - keptFree) / 2;
     if (!this.#spiller.isOn || !this.#spiller.canSpill)
@@ -223,26 +223,26 @@ export class Evictor {
   }
 
   #draw(needed: number): Candidate[] {
-    const { keyspace } = this.#replica.machine;
+    const { keyspace } = this.replica.machine;
     const policy = this.#policy();
     if (!hasEvictable(policy, keyspace)) return [];
     const victims = Math.ceil((needed * keyspace.size) / keyspace.dataBytes);
     // Random policies rank nothing, so one sample per victim suffices.
     const samples = policy.endsWith("-random") ? 1 : this.samples;
     const count = Math.min(DRAWN_MAX, Math.min(victims, VICTIMS_MAX) * samples);
-    const random = (): number => this.#replica.ports.random();
+    const random = (): number => this.replica.ports.random();
     return this.#candidates.draw(keyspace, {
       policy,
       count,
-      nowMs: this.#replica.clock.nowMs(),
+      nowMs: this.replica.clock.nowMs(),
       random,
     });
   }
 
   /** Returns false if no query is sent, because it is not needed or possible, or because writes are waiting and peers are slow. */
   #ask(candidates: readonly Candidate[], spills: boolean): boolean {
-    const replica = this.#replica;
-    const { keyspace, members } = this.#replica.machine;
+    const replica = this.replica;
+    const { keyspace, members } = this.replica.machine;
     if (!spills && !goesByUse(this.#policy())) return false;
     if (this.#wasLate && keyspace.dataBytes > this.#limit()) return (this.#wasLate = false);
     const peers = members.all().flatMap(({ record: { id } }) => {
@@ -280,7 +280,7 @@ export class Evictor {
       victims,
       spills ? this.#spiller.parameters() : null,
     )) {
-      const index = this.#replica.append(batch);
+      const index = this.replica.append(batch);
       if (index === null) continue;
       const bytes = named.reduce((sum, victim) => sum + victim.bytes, 0);
       this.#appended.push({ index, bytes });

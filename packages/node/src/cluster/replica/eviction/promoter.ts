@@ -12,6 +12,7 @@ import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import { keyBatches, type Candidate } from "./candidates.ts";
 import { ReadCounts, type PopularValue } from "./read-counts.ts";
 import type { EvictionContext } from "./spiller.ts";
+import { ReplicaPart } from "../context/context.ts";
 
 const REPORT_HEADER_BYTES = 13;
 const REPORT_BYTES_MAX = 256 * 1024;
@@ -50,8 +51,7 @@ interface Group {
   index: Index | null;
 }
 
-export class Promoter {
-  readonly #replica: EvictionContext;
+export class Promoter extends ReplicaPart<EvictionContext> {
   readonly #counts = new ReadCounts();
   #queue: PopularValue[] = [];
   #queuedKeyBytes = 0;
@@ -63,10 +63,6 @@ export class Promoter {
   #unusedSinceMs = -Infinity;
   /** The idle time that the last group expects of the values that it displaces; 0 once they have moved. */
   #expectedIdleMs = 0;
-
-  constructor(replica: EvictionContext) {
-    this.#replica = replica;
-  }
 
   get isIdle(): boolean {
     return this.#queue.length === 0 && this.#group === null;
@@ -81,7 +77,7 @@ export class Promoter {
 
   /** Called at every tick, on all nodes. */
   report(): void {
-    const replica = this.#replica;
+    const replica = this.replica;
     const counts = this.#counts;
     const { keyspace, members, settings } = replica.machine;
     counts.nowMs = replica.monotonicMs();
@@ -96,7 +92,7 @@ export class Promoter {
   }
 
   receive(report: Uint8Array): void {
-    if (this.#replica.leader() !== this.#replica.nodeId) return;
+    if (this.replica.leader() !== this.replica.nodeId) return;
     for (const value of readReport(report)) {
       if (this.#queue.length >= QUEUED_MAX || this.#queuedKeyBytes >= QUEUED_KEY_BYTES_MAX) return;
       this.#queue.push(value);
@@ -108,7 +104,7 @@ export class Promoter {
   displaced(victims: readonly Candidate[]): void {
     const middle = victims.at(victims.length >> 1);
     if (middle === undefined) return;
-    const nowMs = this.#replica.monotonicMs();
+    const nowMs = this.replica.monotonicMs();
     const idleMs = this.#idleMs(middle);
     this.#unusedSinceMs = nowMs - idleMs;
     if (this.#expectedIdleMs === 0) return;
@@ -123,7 +119,7 @@ export class Promoter {
   /** Leader only. */
   work(budget: () => PromotionBudget): void {
     if (this.#group !== null) return this.#advance(this.#group, budget);
-    const nowMs = this.#replica.monotonicMs();
+    const nowMs = this.replica.monotonicMs();
     if (this.#queue.length === 0 || nowMs < this.#nextGroupAtMs) return;
     const available = budget();
     if (available.isBusy) return;
@@ -152,9 +148,9 @@ export class Promoter {
     }
     for (const { key } of this.#queue.splice(0, taken)) this.#queuedKeyBytes -= key.length;
     if (values.length === 0) return;
-    const load = this.#replica.tiering!.tier.loader.load(places, false, () => this.#replica.plan());
+    const load = this.replica.tiering!.tier.loader.load(places, false, () => this.replica.plan());
     this.#group = { values, bytes, load, index: null };
-    this.#replica.plan();
+    this.replica.plan();
   }
 
   #advance(group: Group, budget: () => PromotionBudget): void {
@@ -165,7 +161,7 @@ export class Promoter {
       const fits = group.bytes <= budget().valueBytes;
       if (fits && group.load.error === null) group.index = this.#append(group);
     }
-    if (group.index > this.#replica.machine.appliedIndex) return;
+    if (group.index > this.replica.machine.appliedIndex) return;
     group.load.release();
     this.#group = null;
   }
@@ -179,12 +175,12 @@ export class Promoter {
     const parameters = { segmentBytes: bytes, compacts: true, promotes: true, isExhausted: false };
     let index = 0;
     for (const { batch } of keyBatches(keys, parameters))
-      index = this.#replica.append(batch) ?? index;
+      index = this.replica.append(batch) ?? index;
     return index;
   }
 
   #placeOf({ page, key, database }: PopularValue): ColdPlace | null {
-    const { keyspace } = this.#replica.machine;
+    const { keyspace } = this.replica.machine;
     if (page !== 0) return keyspace.cold.pages.placeOf(page);
     const ref = withDatabase(keyspace, database, () => keyspace.find(key, 0, key.length, 0));
     return ref === 0 ? null : keyspace.cold.placeOf(ref);
@@ -193,7 +189,7 @@ export class Promoter {
   /** A page that turns out to be popular returns, and is spared from then on. */
   #idleMs({ rank, mayBeUnused }: Candidate): number {
     if (mayBeUnused === true) return Infinity;
-    if (!this.#replica.machine.keyspace.countsUses) return rank * 1000;
+    if (!this.replica.machine.keyspace.countsUses) return rank * 1000;
     return rank >= UNUSED_LFU_RANK ? Infinity : 0;
   }
 }

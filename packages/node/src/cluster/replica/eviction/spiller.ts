@@ -7,7 +7,7 @@ import type { Candidate } from "./candidates.ts";
 import type { MemoryLimits } from "./memory-limits.ts";
 import { segmentBytes } from "./memory-shares.ts";
 import { SPILL_CANDIDATES_MAX, SpillCandidates } from "./spill-candidates.ts";
-import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaPart, type ReplicaContext } from "../context/context.ts";
 import type { ColdLoad } from "../../../engine/commands/views/cold-keys.ts";
 
 const MIB = 1024 * 1024;
@@ -37,8 +37,7 @@ export interface EvictionContext extends ReplicaContext {
     | undefined;
 }
 
-export class Spiller {
-  readonly #replica: EvictionContext;
+export class Spiller extends ReplicaPart<EvictionContext> {
   readonly #limits: MemoryLimits;
   #candidates = new SpillCandidates();
   /** The unapplied entries, and the size of the values that each moves. */
@@ -51,13 +50,13 @@ export class Spiller {
   #excessOfBytes = Infinity;
 
   constructor(replica: EvictionContext, limits: MemoryLimits) {
-    this.#replica = replica;
+    super(replica);
     this.#limits = limits;
   }
 
   get isOn(): boolean {
-    const { maxDiskBytes } = this.#replica.machine.settings.current;
-    return maxDiskBytes > 0 && this.#replica.tiering !== undefined;
+    const { maxDiskBytes } = this.replica.machine.settings.current;
+    return maxDiskBytes > 0 && this.replica.tiering !== undefined;
   }
 
   /** Whether moving values is expected to free enough memory. If not, the eviction policy applies. */
@@ -69,7 +68,7 @@ export class Spiller {
   get isScanning(): boolean {
     if (!this.#candidates.areScarce || !this.isOn || !this.#isBelowQuota()) return false;
     return (
-      !this.#candidates.isBetweenScans || this.#scannedIndex < this.#replica.machine.appliedIndex
+      !this.#candidates.isBetweenScans || this.#scannedIndex < this.replica.machine.appliedIndex
     );
   }
 
@@ -85,7 +84,7 @@ export class Spiller {
    */
   toleratedExcess(limit: number): number {
     const lowest = this.isOn ? this.#lowestLimit() : Infinity;
-    const excessBytes = Math.max(this.#replica.machine.keyspace.dataBytes - limit, 0);
+    const excessBytes = Math.max(this.replica.machine.keyspace.dataBytes - limit, 0);
     if (lowest < this.#excessOfBytes) this.#excessBytes = excessBytes;
     else if (excessBytes === 0 || !this.canSpill) this.#excessBytes = 0;
     this.#excessOfBytes = lowest;
@@ -94,7 +93,7 @@ export class Spiller {
 
   /** Scans a slice of the keys. Returns candidates once there are enough, and only if `neededBytes` must be freed. */
   draw(neededBytes: number, limit: number, samples: number): readonly Candidate[] {
-    const replica = this.#replica;
+    const replica = this.replica;
     const candidates = this.#candidates;
     const { keyspace, appliedIndex } = replica.machine;
     if (keyspace.dataBytes < limit * SCARCITY_ENDS_PART) candidates.areScarce = false;
@@ -132,7 +131,7 @@ export class Spiller {
 
   /** Whether the other nodes must learn that they are to reply OOM from now on, or no longer. */
   mustPublish(neededBytes: number): boolean {
-    const { isExhausted } = this.#replica.machine.keyspace.cold.segments;
+    const { isExhausted } = this.replica.machine.keyspace.cold.segments;
     if (isExhausted === this.#isExhausted() || this.#pending().length > 0) return false;
     return isExhausted || neededBytes > 0;
   }
@@ -145,34 +144,34 @@ export class Spiller {
   appended(index: Index, bytes: number): void {
     this.#appended.push({ index, bytes });
     this.#excessBytes = Math.max(this.#excessBytes - bytes / 2, 0);
-    this.#replica.tiering!.compactor.spilled(bytes);
+    this.replica.tiering!.compactor.spilled(bytes);
   }
 
   /** While eviction makes room, no node replies OOM anyway, and the flag would change with every entry. */
   #isExhausted(): boolean {
-    const { keyspace, settings } = this.#replica.machine;
+    const { keyspace, settings } = this.replica.machine;
     return !this.canSpill && !hasEvictable(settings.current.maxMemoryPolicy, keyspace);
   }
 
   #lowestLimit(): number {
-    return this.#limits.lowest(this.#replica.monotonicMs());
+    return this.#limits.lowest(this.replica.monotonicMs());
   }
 
   #pending(): readonly { readonly bytes: number }[] {
-    const { appliedIndex } = this.#replica.machine;
+    const { appliedIndex } = this.replica.machine;
     while (this.#appended.length > 0 && this.#appended[0].index <= appliedIndex)
       this.#appended.shift();
     return this.#appended;
   }
 
   #freeQuotaBytes(): number {
-    const { keyspace, settings } = this.#replica.machine;
+    const { keyspace, settings } = this.replica.machine;
     const comingBytes = this.#pending().reduce((sum, { bytes }) => sum + bytes, 0);
     return settings.current.maxDiskBytes - keyspace.cold.segments.liveBytes - comingBytes;
   }
 
   #isBelowQuota(): boolean {
-    const { maxDiskBytes } = this.#replica.machine.settings.current;
+    const { maxDiskBytes } = this.replica.machine.settings.current;
     return this.#freeQuotaBytes() > maxDiskBytes * QUOTA_FREE_PART_MIN;
   }
 }

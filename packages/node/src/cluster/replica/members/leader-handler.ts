@@ -19,55 +19,50 @@ import {
 /** The interval at which the leader polls the driver. */
 const LOOK_MS = 50;
 import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
-import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaPart } from "../context/context.ts";
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 
-export class LeaderHandler {
-  readonly #replica: ReplicaContext;
+export class MembershipLeader extends ReplicaPart {
   readonly #driver: MemberDriver = new MemberDriver();
   #term: Term = 0;
   /** The next step depends on this entry, and waits until it is applied. */
   #awaited: Index = 0;
   #nextLookMs = 0;
 
-  constructor(replica: ReplicaContext) {
-    this.#replica = replica;
-  }
-
-  /** Leader only, once a tick. */
-  tick(): void {
-    const { core } = this.#replica;
-    const nowMs = this.#replica.monotonicMs();
+  /** Leader only, at every tick while the node can append. */
+  lead(): void {
+    const { core } = this.replica;
+    const nowMs = this.replica.monotonicMs();
     if (core.term() !== this.#term) this.#beginTerm();
-    if (nowMs < this.#nextLookMs || this.#replica.appliedIndex() < this.#awaited) return;
+    if (nowMs < this.#nextLookMs || this.replica.appliedIndex() < this.#awaited) return;
     this.#nextLookMs = nowMs + LOOK_MS;
     const step = this.#driver.next({
-      members: this.#replica.machine.members,
+      members: this.replica.machine.members,
       status: core.status(),
       monotonicMs: nowMs,
-      timeMs: this.#replica.clock.nowMs(),
-      electionTimeoutMs: this.#replica.limits.electionTimeoutMs,
-      supportedLevel: this.#replica.machine.supportedLevel,
-      connected: (id) => this.#replica.connected(id),
-      levelOf: (id) => this.#replica.ports.featureLevelOf(id),
+      timeMs: this.replica.clock.nowMs(),
+      electionTimeoutMs: this.replica.limits.electionTimeoutMs,
+      supportedLevel: this.replica.machine.supportedLevel,
+      connected: (id) => this.replica.connected(id),
+      levelOf: (id) => this.replica.ports.featureLevelOf(id),
     });
     if (step !== null) this.#take(step);
   }
 
   /** Appends a write that is not one of the driver's steps. Returns false if it cannot be appended now. */
-  write(write: LeaderMemberWrite): boolean {
-    return this.#replica.leads() && this.#appendWrite(write) !== null;
+  protected write(write: LeaderMemberWrite): boolean {
+    return this.replica.leads() && this.#appendWrite(write) !== null;
   }
 
   /** A new leader first applies its whole log, up to the first entry of its term, to see all steps of earlier leaders. */
   #beginTerm(): void {
-    this.#term = this.#replica.core.term();
-    this.#awaited = this.#replica.core.lastIndex();
+    this.#term = this.replica.core.term();
+    this.#awaited = this.replica.core.lastIndex();
     this.#driver.forget();
   }
 
   #take(step: DriverStep): void {
-    const { core } = this.#replica;
+    const { core } = this.replica;
     switch (step.step) {
       case "handOver":
         core.transferLeadership();
@@ -80,7 +75,7 @@ export class LeaderHandler {
         return;
       }
       case "raise": {
-        const { newSecret } = this.#replica.ports;
+        const { newSecret } = this.replica.ports;
         const nameKey = step.level >= LEVEL_0_4 && newSecret !== undefined ? [newSecret()] : [];
         const words = [String(step.level), FERRITE_VERSION, ...nameKey];
         this.#await(this.#append(BatchKind.Raise, InternalWrite.RaiseLevel, words));
@@ -100,7 +95,7 @@ export class LeaderHandler {
     const record = encodeInternalWrite(name, words);
     const builder = new BatchBuilder(kind);
     builder.add(record, 0, record.length, NODE_ACTOR_ID);
-    return this.#replica.append(builder.seal(NO_ORIGIN));
+    return this.replica.append(builder.seal(NO_ORIGIN));
   }
 
   #await(index: Index | null): void {

@@ -16,17 +16,7 @@ export function isMissing(health: MemberHealth): boolean {
   return health === "suspected" || health === "failed";
 }
 
-export interface MemberLiveness {
-  readonly health: MemberHealth;
-  /** The time of the oldest unanswered ping in Unix ms, or null. */
-  readonly pingSentMs: number | null;
-  /** The time of the last response in Unix ms, or null. */
-  readonly pongReceivedMs: number | null;
-  /** The average of recent response times, or null before the first. */
-  readonly responseMs: number | null;
-  /** -log10 of the fraction of responses that took longer than the outstanding one has so far; 0 if none is outstanding. */
-  readonly phi: number;
-}
+export type MemberLiveness = Readonly<typeof UNWATCHED>;
 
 export interface LivenessView {
   /** The UDP `host:port` on which this node accepts pings, or null. */
@@ -34,11 +24,15 @@ export interface LivenessView {
   of(member: NodeId): MemberLiveness;
 }
 
-export const UNWATCHED: MemberLiveness = {
-  health: "unknown",
-  pingSentMs: null,
-  pongReceivedMs: null,
-  responseMs: null,
+export const UNWATCHED = {
+  health: "unknown" as MemberHealth,
+  /** The time of the oldest unanswered ping in Unix ms, or null. */
+  pingSentMs: null as number | null,
+  /** The time of the last response in Unix ms, or null. */
+  pongReceivedMs: null as number | null,
+  /** The average of recent response times, or null before the first. */
+  responseMs: null as number | null,
+  /** -log10 of the fraction of responses that took longer than the outstanding one has so far; 0 if none is outstanding. */
   phi: 0,
 };
 

@@ -9,7 +9,7 @@ import {
   InternalWrite,
 } from "../../../engine/state-machine/internal-writes.ts";
 import { ChangeFollowers } from "./change-followers.ts";
-import { LeaderHandler } from "./leader-handler.ts";
+import { MembershipLeader } from "./leader-handler.ts";
 import {
   underWay,
   type MemberAlarm,
@@ -42,28 +42,26 @@ export type MemberOutcome =
   | { readonly ok: true; readonly changeId: number }
   | { readonly ok: false; readonly errorText: string };
 
-export class ReplicatedMembers {
-  readonly #replica: ReplicaContext;
-  readonly #leader: LeaderHandler;
+export class ReplicatedMembers extends MembershipLeader {
   readonly #followers: ChangeFollowers = new ChangeFollowers();
   readonly #listeners: Set<() => void> = new Set();
 
   constructor(replica: ReplicaContext) {
-    this.#replica = replica;
-    this.#leader = new LeaderHandler(replica);
+    super(replica);
+
     this.changed();
   }
 
   get table(): MembersTable {
-    return this.#replica.machine.members;
+    return this.replica.machine.members;
   }
 
   // ---- Queries ----------------------------------------------------------------------------------------------
 
   all(): readonly MemberStatus[] {
-    const { core, nodeId } = this.#replica;
+    const { core, nodeId } = this.replica;
     const { progress, leader, role, durableIndex } = core.status();
-    const configuration = this.#replica.machine.configuration;
+    const configuration = this.replica.machine.configuration;
     const leads = role === "leader";
     return this.table.all().map(({ record }): MemberStatus => {
       const isSelf = record.id === nodeId;
@@ -72,7 +70,7 @@ export class ReplicatedMembers {
         ...record,
         role: this.table.roleOf(record.id, configuration),
         isLeader: record.id === leader,
-        isConnected: isSelf || this.#replica.connected(record.id),
+        isConnected: isSelf || this.replica.connected(record.id),
         matchIndex: leads ? matchIndex : null,
       };
     });
@@ -95,7 +93,7 @@ export class ReplicatedMembers {
 
   /** The leader's last log index, which a new member has to reach; null on other nodes. */
   goalIndex(): Index | null {
-    const { core } = this.#replica;
+    const { core } = this.replica;
     return core.role() === "leader" ? core.lastIndex() : null;
   }
 
@@ -111,7 +109,7 @@ export class ReplicatedMembers {
     actorId: number | null,
     done: (outcome: MemberOutcome) => void,
   ): void {
-    this.#replica.propose(
+    this.replica.propose(
       encodeInternalWrite(InternalWrite.Members, [memberWriteText(write)]),
       (outcome) => done(outcome.ok ? { ok: true, changeId: outcome.count } : outcome),
       { userId: actorId ?? NODE_ACTOR_ID },
@@ -131,7 +129,7 @@ export class ReplicatedMembers {
     done: (change: MemberChange | null) => void,
   ): () => void {
     const { changeId, until, timeoutMs } = request;
-    const deadlineMs = this.#replica.monotonicMs() + timeoutMs;
+    const deadlineMs = this.replica.monotonicMs() + timeoutMs;
     return this.#followers.add({ changeId, until, deadlineMs, done });
   }
 
@@ -150,18 +148,13 @@ export class ReplicatedMembers {
     this.#followers.saw(this.table.change);
     // The core uses the priorities for leadership transfers and elections.
     const priorities = this.table.all().map(({ record }) => [record.id, record.priority] as const);
-    this.#replica.core.setPriorities(new Map(priorities));
+    this.replica.core.setPriorities(new Map(priorities));
     for (const listener of this.#listeners) listener();
-  }
-
-  /** Leader only. Called at every tick while the node can append. */
-  lead(): void {
-    this.#leader.tick();
   }
 
   /** Leader only. Raises an alarm about a member, or clears it if `text` is null. Returns false if the caller must retry later. */
   alarm(alarm: Omit<AlarmWrite, "write">): boolean {
-    return !this.table.awaitsRaise && this.#leader.write({ write: "alarm", ...alarm });
+    return !this.table.awaitsRaise && this.write({ write: "alarm", ...alarm });
   }
 
   get isIdle(): boolean {
@@ -169,7 +162,7 @@ export class ReplicatedMembers {
   }
 
   tick(): void {
-    this.#followers.tick(this.#replica.monotonicMs());
+    this.#followers.tick(this.replica.monotonicMs());
   }
 
   stop(): void {

@@ -9,7 +9,7 @@
  */
 import type { NodeId } from "@ferrite/raft";
 import type { LeadershipResponse, LeadershipOperation, PeerPayload } from "../transport.ts";
-import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaPart } from "../context/context.ts";
 
 /** "timeout": no leader responded in time. "stays": the request was accepted, but the leader has not changed. */
 export type LeadershipOutcome = LeadershipResponse | "timeout" | "stays";
@@ -43,16 +43,10 @@ interface Attempt {
   nextAtMs: number;
 }
 
-export class TransferRequests {
-  readonly #replica: ReplicaContext;
+export class TransferRequests extends ReplicaPart {
   readonly #questions: Map<number, Question> = new Map();
-  #nextRequestId: number;
+  #nextRequestId = this.replica.firstRequestId;
   #attempt: Attempt | null = null;
-
-  constructor(replica: ReplicaContext) {
-    this.#replica = replica;
-    this.#nextRequestId = replica.firstRequestId;
-  }
 
   /**
    * Sends a request to the leader, and calls `done` once with its rejection or acceptance. With `until: "moved"`,
@@ -66,7 +60,7 @@ export class TransferRequests {
     if (this.#questions.size >= QUESTIONS_MAX) return done("timeout");
     const requestId = this.#nextRequestId++;
     const { until, timeoutMs } = options;
-    const deadlineMs = this.#replica.monotonicMs() + timeoutMs;
+    const deadlineMs = this.replica.monotonicMs() + timeoutMs;
     const question = { requestId, operation, until, deadlineMs, done, acceptedBy: null };
     this.#questions.set(requestId, { ...question, askedAtMs: -Infinity });
     this.#look();
@@ -74,7 +68,7 @@ export class TransferRequests {
 
   /** Whether this node is transferring leadership. */
   isHandingOver(): boolean {
-    const { core } = this.#replica;
+    const { core } = this.replica;
     if (core.role() !== "leader") return false;
     return this.#attempt !== null || core.status().transferTarget !== null;
   }
@@ -102,14 +96,14 @@ export class TransferRequests {
     }
     const { requestId, operation, timeoutMs } = payload;
     const answer = this.#take(from, requestId, operation, timeoutMs);
-    this.#replica.send(from, { kind: "leadershipAnswer", requestId, answer });
+    this.replica.send(from, { kind: "leadershipAnswer", requestId, answer });
   }
 
   // ---- As the requester -------------------------------------------------------------------------------------
 
   #look(): void {
-    const { core, nodeId } = this.#replica;
-    const nowMs = this.#replica.monotonicMs();
+    const { core, nodeId } = this.replica;
+    const nowMs = this.replica.monotonicMs();
     const leader = core.leader();
     for (const question of this.#questions.values()) {
       const { acceptedBy } = question;
@@ -127,11 +121,11 @@ export class TransferRequests {
 
   #put(question: Question, leader: NodeId, nodeId: NodeId): void {
     const { requestId, operation, deadlineMs } = question;
-    const timeoutMs = Math.max(1, Math.floor(deadlineMs - this.#replica.monotonicMs()));
+    const timeoutMs = Math.max(1, Math.floor(deadlineMs - this.replica.monotonicMs()));
     if (leader === nodeId) {
       this.#answered(question, nodeId, this.#take(nodeId, requestId, operation, timeoutMs));
     } else {
-      this.#replica.send(leader, { kind: "leadershipAsk", requestId, operation, timeoutMs });
+      this.replica.send(leader, { kind: "leadershipAsk", requestId, operation, timeoutMs });
     }
   }
 
@@ -155,7 +149,7 @@ export class TransferRequests {
     operation: LeadershipOperation,
     timeoutMs: number,
   ): LeadershipResponse {
-    const { core } = this.#replica;
+    const { core } = this.replica;
     const attempt = this.#attempt;
     if (attempt?.from === from && attempt.requestId === requestId) return "accepted";
     if (core.role() !== "leader") return "notLeader";
@@ -163,22 +157,22 @@ export class TransferRequests {
     if (operation.kind === "transfer") {
       if (this.isHandingOver()) return "underWay";
       if (!core.transferLeadership(operation.target ?? undefined)) return "nobody";
-      const nowMs = this.#replica.monotonicMs();
+      const nowMs = this.replica.monotonicMs();
       const { target } = operation;
       this.#attempt = { from, requestId, target, deadlineMs: nowMs + timeoutMs, nextAtMs: nowMs };
     } else {
       this.#attempt = null;
       core.stepDown();
     }
-    this.#replica.plan();
+    this.replica.plan();
     return "accepted";
   }
 
   #cancel(): LeadershipResponse {
     const wasUnderWay = this.#attempt !== null;
     this.#attempt = null;
-    const wasBegun = this.#replica.core.cancelTransfer();
-    this.#replica.plan();
+    const wasBegun = this.replica.core.cancelTransfer();
+    this.replica.plan();
     return wasUnderWay || wasBegun ? "accepted" : "nothing";
   }
 
@@ -186,12 +180,12 @@ export class TransferRequests {
   #proceed(): void {
     const attempt = this.#attempt;
     if (attempt === null) return;
-    const { core } = this.#replica;
+    const { core } = this.replica;
     if (core.role() !== "leader") {
       this.#attempt = null;
       return;
     }
-    const nowMs = this.#replica.monotonicMs();
+    const nowMs = this.replica.monotonicMs();
     if (core.status().transferTarget !== null) {
       attempt.nextAtMs = nowMs + ATTEMPT_PAUSE_MS;
     } else if (nowMs >= attempt.deadlineMs) {
@@ -199,7 +193,7 @@ export class TransferRequests {
     } else if (nowMs >= attempt.nextAtMs) {
       attempt.nextAtMs = nowMs + ATTEMPT_PAUSE_MS;
       core.transferLeadership(attempt.target ?? undefined);
-      this.#replica.plan();
+      this.replica.plan();
     }
   }
 }

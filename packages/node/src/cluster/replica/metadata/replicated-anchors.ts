@@ -4,26 +4,20 @@
  */
 import type { AuditAnchors } from "../../../security/access-state.ts";
 import { encodeAnchor, isAnchor, type Anchor } from "../../../engine/state-machine/anchors.ts";
-import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaPart } from "../context/context.ts";
 
-export class ReplicatedAnchors implements AuditAnchors {
-  readonly #replica: ReplicaContext;
-
-  constructor(replica: ReplicaContext) {
-    this.#replica = replica;
-  }
-
+export class ReplicatedAnchors extends ReplicaPart implements AuditAnchors {
   /** @throws RangeError if the sequence is not a non-negative integer or the head is not a digest */
   propose(anchor: Anchor, done: (applied: boolean) => void): void {
     if (!isAnchor(anchor)) throw new RangeError("this is not an audit log anchor");
-    this.#replica.propose(encodeAnchor(anchor), ({ ok }) => done(ok));
+    this.replica.propose(encodeAnchor(anchor), ({ ok }) => done(ok));
   }
 
   nameKey(): string | undefined {
-    return this.#replica.machine.anchors.nameKey;
+    return this.replica.machine.anchors.nameKey;
   }
 
   latest(): ReadonlyMap<string, Anchor> {
-    return this.#replica.machine.anchors.all;
+    return this.replica.machine.anchors.all;
   }
 }

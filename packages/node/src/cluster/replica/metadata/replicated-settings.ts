@@ -13,38 +13,32 @@ import {
   encodeInternalWrite,
   InternalWrite,
 } from "../../../engine/state-machine/internal-writes.ts";
-import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaPart } from "../context/context.ts";
 import { errorOf } from "../context/internal-client.ts";
 
 export type AgreedChange = readonly [field: keyof AgreedSettings, text: string];
 
 const NEW_CLUSTER: AgreedSettings = defaultAgreedSettings();
 
-export class ReplicatedSettings {
-  readonly #replica: ReplicaContext;
-
-  constructor(replica: ReplicaContext) {
-    this.#replica = replica;
-  }
-
+export class ReplicatedSettings extends ReplicaPart {
   get current(): AgreedSettings {
-    return this.#replica.machine.settings.current;
+    return this.replica.machine.settings.current;
   }
 
   /** A new cluster can serve with a quorum, but it has no settings until all its members have connected. */
   get defaultConsistency(): DefaultConsistency {
-    const { settings, members } = this.#replica.machine;
+    const { settings, members } = this.replica.machine;
     const isForming = members.level === FEATURE_LEVEL_MIN;
     return (isForming ? NEW_CLUSTER : settings.current).defaultReadConsistency;
   }
 
   get replacedSession(): ClusterSettings["replacedSession"] {
-    return this.#replica.machine.settings.replacedSession;
+    return this.replica.machine.settings.replacedSession;
   }
 
   /** Whether the cluster supports cluster-wide settings but has not committed any yet. */
   get isOpen(): boolean {
-    const { settings, members } = this.#replica.machine;
+    const { settings, members } = this.replica.machine;
     return !members.awaitsRaise && settings.revision === 0;
   }
 
@@ -57,7 +51,7 @@ export class ReplicatedSettings {
     actorId: number,
     done: (errorText: string | null) => void,
   ): void {
-    const { level } = this.#replica.machine.members;
+    const { level } = this.replica.machine.members;
     const needed = Math.max(LEVEL_0_1, ...changes.map(([field]) => levelOfField(field)));
     if (level < needed) {
       return done(
@@ -71,7 +65,7 @@ export class ReplicatedSettings {
 
   /** Proposes this node's configured values as the initial settings of a new cluster. */
   begin(changes: readonly AgreedChange[], done: (errorText: string | null) => void): void {
-    const { level } = this.#replica.machine.members;
+    const { level } = this.replica.machine.members;
     const known = changes.filter(([field]) => levelOfField(field) <= level);
     this.#write(InternalWrite.FirstSettings, known, NODE_ACTOR_ID, done);
   }
@@ -84,6 +78,6 @@ export class ReplicatedSettings {
   ): void {
     const words = changes.flatMap(([field, text]) => [agreedName(field), text]);
     const record = encodeInternalWrite(name, words);
-    this.#replica.propose(record, (outcome) => done(errorOf(outcome)), { userId: actorId });
+    this.replica.propose(record, (outcome) => done(errorOf(outcome)), { userId: actorId });
   }
 }

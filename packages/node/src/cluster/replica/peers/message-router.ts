@@ -47,11 +47,15 @@ export function routeMessage(
     case "leadershipAnswer":
       return replica.leadership.receive(from, payload);
     case "snapshotAsk":
+      return replica.snapshots.server.asked(from, payload);
     case "snapshotOffer":
+      return replica.snapshots.sources.answered(from, payload);
     case "chunkNotice":
+      return replica.snapshots.fetcher.announced(payload.chunk);
     case "chunkRead":
+      return replica.snapshots.server.read(from, payload);
     case "chunkBytes":
-      return replica.snapshots.delegations.receive(from, payload);
+      return replica.snapshots.fetcher.answered(from, payload);
     case "memoryLimit":
     case "popularValues":
     case "useQuestion":

@@ -7,36 +7,31 @@
  */
 import type { Message } from "@ferrite/raft";
 import type { SnapshotManager } from "../snapshots/snapshot-manager.ts";
-import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaPart, type ReplicaContext } from "../context/context.ts";
 
 interface OutgoingContext extends ReplicaContext {
   readonly snapshots: SnapshotManager;
   readonly applied: { readonly waitingBytes: number };
 }
 
-export class Outgoing {
-  readonly #replica: OutgoingContext;
+export class Outgoing extends ReplicaPart<OutgoingContext> {
   #heldAcknowledgement: Message | null = null;
-
-  constructor(replica: OutgoingContext) {
-    this.#replica = replica;
-  }
 
   /** Sends a Raft message. A snapshot chunk is first read from disk. */
   message(message: Message): void {
     if (message.kind === "append") {
       // Strips commands that the members voted to skip (safe-mode/), since a new member knows nothing of that vote.
       // While a vote is undecided, the message is dropped and Raft resends it.
-      const entries = this.#replica.ports.safeMode?.admitAll(message.entries) ?? message.entries;
+      const entries = this.replica.ports.safeMode?.admitAll(message.entries) ?? message.entries;
       if (entries.length < message.entries.length) return;
       if (entries !== message.entries) message = { ...message, entries };
     }
     if (message.kind !== "snapshotChunk") {
-      this.#replica.ports.transport.send(message.to, { kind: "raft", message });
+      this.replica.ports.transport.send(message.to, { kind: "raft", message });
       return;
     }
-    this.#replica.snapshots.sendChunk(message, (filled) => {
-      this.#replica.send(filled.to, { kind: "raft", message: filled });
+    this.replica.snapshots.sendChunk(message, (filled) => {
+      this.replica.send(filled.to, { kind: "raft", message: filled });
     });
   }
 
@@ -50,27 +45,27 @@ export class Outgoing {
 
   /** Sends messages whose disk write is now durable. Messages to this node itself go straight to the core. */
   release(messages: readonly Message[]): void {
-    const { core, nodeId } = this.#replica;
+    const { core, nodeId } = this.replica;
     for (const message of messages) {
       if (message.to !== nodeId) {
         if (!this.#holds(message)) this.message(message);
         continue;
       }
       core.step(message);
-      this.#replica.plan();
+      this.replica.plan();
     }
   }
 
   /** An acknowledgement that could advance the commit index is never held. */
   #holds(message: Message): boolean {
     if (message.kind !== "appendResponse" || !message.success) return false;
-    const isHeld = this.#isApplyBehind() && message.matchIndex <= this.#replica.core.commitIndex();
+    const isHeld = this.#isApplyBehind() && message.matchIndex <= this.replica.core.commitIndex();
     this.#heldAcknowledgement = isHeld ? message : null;
     return isHeld;
   }
 
   #isApplyBehind(): boolean {
-    const { applied, limits } = this.#replica;
+    const { applied, limits } = this.replica;
     return applied.waitingBytes > Math.min(limits.logCacheBytesMax, limits.inflightBytesMax);
   }
 }

@@ -7,7 +7,7 @@ import {
 } from "../../../engine/state-machine/internal-writes.ts";
 import type { SubscriberTable } from "../../../engine/state-machine/subscriber-table.ts";
 import type { MessageWord, PeerPayload } from "../transport.ts";
-import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaPart, type ReplicaContext } from "../context/context.ts";
 
 export interface MessageReceiver {
   received(from: NodeId, word: MessageWord): void;
@@ -21,33 +21,28 @@ interface RelayContext extends ReplicaContext {
   readonly applied: { readonly reachedIndex: Index };
 }
 
-export class PubSubRelay {
+export class PubSubRelay extends ReplicaPart<RelayContext> {
   receiver: MessageReceiver | null = null;
-  readonly #replica: RelayContext;
-
-  constructor(replica: RelayContext) {
-    this.#replica = replica;
-  }
 
   get nodeId(): NodeId {
-    return this.#replica.nodeId;
+    return this.replica.nodeId;
   }
 
-  readonly monotonicMs: () => number = () => this.#replica.monotonicMs();
+  readonly monotonicMs: () => number = () => this.replica.monotonicMs();
 
   /** Increases at every start of this node. */
   get incarnation(): number {
-    return this.#replica.incarnation;
+    return this.replica.incarnation;
   }
 
   /** The other members that are connected. */
   peers(): readonly NodeId[] {
-    return this.others().filter((id) => this.#replica.connected(id));
+    return this.others().filter((id) => this.replica.connected(id));
   }
 
   /** The other members, connected or not. */
   others(): readonly NodeId[] {
-    const { members } = this.#replica.machine;
+    const { members } = this.replica.machine;
     return members
       .all()
       .map(({ record }) => record.id)
@@ -55,47 +50,47 @@ export class PubSubRelay {
   }
 
   leads(): boolean {
-    return this.#replica.leads();
+    return this.replica.leads();
   }
 
   /** Null while the feature level is too low for it. Installing a snapshot replaces the table. */
   subscribers(): SubscriberTable | null {
-    const { members, scripts } = this.#replica.machine;
+    const { members, scripts } = this.replica.machine;
     return members.level < LEVEL_0_4 ? null : scripts.subscribers;
   }
 
   /** Commits a write of the subscriber table. `done` gets its result, possibly synchronously. */
   writeSubscribers(words: readonly string[], done: (result: number | string) => void): void {
     const record = encodeInternalWrite(InternalWrite.Subscribers, words);
-    this.#replica.propose(record, (end) => done(end.ok ? end.count : end.errorText));
+    this.replica.propose(record, (end) => done(end.ok ? end.count : end.errorText));
   }
 
   /** Queues the message until `flush`. See Transport.send. */
   send(to: NodeId, word: MessageWord): boolean {
-    return this.#replica.ports.transport.send(to, word);
+    return this.replica.ports.transport.send(to, word);
   }
 
   flush(): void {
-    this.#replica.ports.transport.flush();
+    this.replica.ports.transport.flush();
   }
 
   /** Runs `run` after the I/O that is ready now. */
   soon(run: () => void): void {
-    this.#replica.defer(run);
+    this.replica.defer(run);
   }
 
   appliedIndex(): Index {
-    return this.#replica.appliedIndex();
+    return this.replica.appliedIndex();
   }
 
   /** No client of this node has seen a later index. */
   reachedIndex(): Index {
-    return this.#replica.applied.reachedIndex;
+    return this.replica.applied.reachedIndex;
   }
 
   /** Calls `done(true)` once this node has applied everything committed so far, or `done(false)` if that cannot be confirmed. */
   catchUp(done: (isSure: boolean) => void): void {
-    this.#replica.confirmRead((errorText) => done(errorText === null));
+    this.replica.confirmRead((errorText) => done(errorText === null));
   }
 }
 

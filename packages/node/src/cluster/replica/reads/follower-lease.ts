@@ -2,13 +2,13 @@
 import type { Index } from "@ferrite/raft";
 import type { LeaseGrant } from "../transport.ts";
 import type { LeaseContext } from "./lease-reads.ts";
+import { ReplicaPart } from "../context/context.ts";
 
 /** Writes wait for every holder, so a follower stops renewing this long after its last lease read. */
 export const LEASE_IDLE_MS_MAX = 10_000;
 const RENEWALS_PER_LEASE = 4;
 
-export class FollowerLease {
-  readonly #replica: LeaseContext;
+export class FollowerLease extends ReplicaPart<LeaseContext> {
   readonly #durationMsMax: number;
   #isEnabled: boolean;
   #wantedUntilMs = -Infinity;
@@ -22,7 +22,7 @@ export class FollowerLease {
   #grantIndex: Index = 0;
 
   constructor(replica: LeaseContext) {
-    this.#replica = replica;
+    super(replica);
     this.#durationMsMax = replica.leases.followerLeaseMs;
     this.#isEnabled = this.#durationMsMax > 0;
   }
@@ -34,8 +34,8 @@ export class FollowerLease {
   /** An index that covers everything committed so far on any node. Without a lease it is Infinity, and one is requested. */
   readIndex(): Index {
     if (!this.#isEnabled || !this.#mayHold()) return Infinity;
-    const { core } = this.#replica;
-    const { clock } = this.#replica.ports;
+    const { core } = this.replica;
+    const { clock } = this.replica.ports;
     const nowMs = clock.monotonicMs();
     this.#wantedUntilMs = nowMs + LEASE_IDLE_MS_MAX;
     if (nowMs >= this.#expiresAtMs || clock.nowMs() >= this.#expiresAtWallMs) return Infinity;
@@ -48,12 +48,12 @@ export class FollowerLease {
     const intervalMs = this.#durationMsMax / (this.#isAwaitingGrant ? 1 : RENEWALS_PER_LEASE);
     if (nowMs - this.#requestedAtMs < intervalMs) return;
     this.#requestedAtMs = nowMs;
-    this.#requestedAtWallMs = this.#replica.ports.clock.nowMs();
+    this.#requestedAtWallMs = this.replica.ports.clock.nowMs();
     this.#isAwaitingGrant = this.#send(false);
   }
 
   receive({ incarnation, sequence, index, durationMs }: LeaseGrant): void {
-    if (incarnation !== this.#replica.incarnation || sequence !== this.#sequence) return;
+    if (incarnation !== this.replica.incarnation || sequence !== this.#sequence) return;
     this.#isAwaitingGrant = false;
     if (durationMs > 0) {
       this.#expiresAtMs = this.#requestedAtMs + durationMs;
@@ -73,7 +73,7 @@ export class FollowerLease {
 
   /** With `lease-reads auto`, a learner holds no lease. */
   #mayHold(): boolean {
-    const { limits, core, leases } = this.#replica;
+    const { limits, core, leases } = this.replica;
     return limits.leaseReads === true || (leases.isEnabled() && core.role() !== "learner");
   }
 
@@ -84,11 +84,11 @@ export class FollowerLease {
 
   /** The new sequence number invalidates any grant that is still in flight. */
   #send(isRelease: boolean): boolean {
-    const { core, incarnation } = this.#replica;
+    const { core, incarnation } = this.replica;
     const sequence = ++this.#sequence;
     const leader = core.role() === "leader" ? null : core.leader();
     if (leader === null) return false;
-    this.#replica.send(leader, { kind: "leaseRequest", incarnation, sequence, isRelease });
+    this.replica.send(leader, { kind: "leaseRequest", incarnation, sequence, isRelease });
     return true;
   }
 }

@@ -3,6 +3,7 @@ import type { Index, NodeId } from "@ferrite/raft";
 import type { LeaseRequest } from "../transport.ts";
 import { SlowHolders } from "./slow-holders.ts";
 import type { LeaseContext } from "./lease-reads.ts";
+import { ReplicaPart } from "../context/context.ts";
 
 /** The leader honours a lease for this many times its duration, because the holder's clock may be slower. */
 const CLOCK_MARGIN_FACTOR = 1.2;
@@ -17,17 +18,10 @@ interface Requester {
   isGranted: boolean;
 }
 
-export class LeaseGrants {
-  readonly slowHolders: SlowHolders;
-  readonly #replica: LeaseContext;
-  readonly #durationMsMax: number;
+export class LeaseGrants extends ReplicaPart<LeaseContext> {
+  readonly slowHolders = new SlowHolders(this.replica);
+  readonly #durationMsMax = this.replica.leases.followerLeaseMs;
   readonly #requesters = new Map<NodeId, Requester>();
-
-  constructor(replica: LeaseContext) {
-    this.#replica = replica;
-    this.#durationMsMax = replica.leases.followerLeaseMs;
-    this.slowHolders = new SlowHolders(replica);
-  }
 
   get isIdle(): boolean {
     return this.#requesters.size === 0;
@@ -46,20 +40,18 @@ export class LeaseGrants {
   }
 
   receive(from: NodeId, request: LeaseRequest): void {
-    const { core } = this.#replica;
+    const { core } = this.replica;
     const previous = this.#requesters.get(from);
     if (previous !== undefined && !isNewer(request, previous.request)) return;
     if (request.isRelease) return this.#remove(from);
-    const durationMs = Math.floor(
-      Math.min(this.#replica.leases.remainingMs(), this.#durationMsMax),
-    );
+    const durationMs = Math.floor(Math.min(this.replica.leases.remainingMs(), this.#durationMsMax));
     const isGranted =
       durationMs > 0 &&
       !this.slowHolders.isSuspended(from) &&
       core.addLeaseHolder(from, previous?.requiredIndex ?? core.commitIndex());
     const expiresAtMs =
       isGranted || previous === undefined
-        ? this.#replica.monotonicMs() + this.#durationMsMax * CLOCK_MARGIN_FACTOR
+        ? this.replica.monotonicMs() + this.#durationMsMax * CLOCK_MARGIN_FACTOR
         : previous.expiresAtMs;
     const requiredIndex = core.lastIndex();
     this.#requesters.set(from, { request, requiredIndex, expiresAtMs, isGranted });
@@ -68,7 +60,7 @@ export class LeaseGrants {
 
   /** A leadership transfer or a membership change ends the leader's lease, and then waits for the holders to release theirs. */
   revokeIfNeeded(): void {
-    if (this.isIdle || this.#replica.core.leaseTicksLeft() > 0) return;
+    if (this.isIdle || this.replica.core.leaseTicksLeft() > 0) return;
     for (const [id, requester] of this.#requesters) {
       if (requester.isGranted) this.#reply(id, requester.request, 0);
       requester.isGranted = false;
@@ -84,12 +76,12 @@ export class LeaseGrants {
   #remove(id: NodeId): void {
     this.#requesters.delete(id);
     this.slowHolders.endWait(id);
-    this.#replica.core.removeLeaseHolder(id);
+    this.replica.core.removeLeaseHolder(id);
   }
 
   #reply(to: NodeId, { incarnation, sequence }: LeaseRequest, durationMs: number): void {
-    const index = this.#replica.core.lastIndex();
-    this.#replica.send(to, { kind: "leaseGrant", incarnation, sequence, index, durationMs });
+    const index = this.replica.core.lastIndex();
+    this.replica.send(to, { kind: "leaseGrant", incarnation, sequence, index, durationMs });
   }
 }
 

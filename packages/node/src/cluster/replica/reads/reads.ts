@@ -28,7 +28,11 @@ export class LinearizableReads {
   #gatheringSinceMs = 0;
   #rounds: Round[] = [];
   #nextRequestId: number;
-  #freshAsOfMs = -Infinity;
+  /**
+   * A monotonic time up to which all commits in the cluster are applied here. It is the request time of the newest confirmed and applied
+   * read index. Heartbeats cannot provide this guarantee (users/freshness.ts).
+   */
+  freshAsOfMs = -Infinity;
   /** Read indexes requested before this time do not count towards freshness. */
   #distrustedUntilMs = -Infinity;
 
@@ -95,17 +99,9 @@ export class LinearizableReads {
     this.#gathering.unshift(...round.waiting);
   }
 
-  /**
-   * A monotonic time up to which all commits in the cluster are applied here. It is the request time of the newest confirmed and applied
-   * read index. Heartbeats cannot provide this guarantee (users/freshness.ts).
-   */
-  get freshAsOfMs(): number {
-    return this.#freshAsOfMs;
-  }
-
   /** After a clock jump, earlier confirmations may be older than they appear, so bounded reads must wait for a new one. */
   distrustClock(nowMs: number): void {
-    this.#freshAsOfMs = -Infinity;
+    this.freshAsOfMs = -Infinity;
     this.#distrustedUntilMs = nowMs;
   }
 
@@ -119,7 +115,7 @@ export class LinearizableReads {
       }
       this.#rounds.splice(at, 1);
       if (!round.isLeased && round.askedAtMs >= this.#distrustedUntilMs) {
-        this.#freshAsOfMs = Math.max(this.#freshAsOfMs, round.askedAtMs);
+        this.freshAsOfMs = Math.max(this.freshAsOfMs, round.askedAtMs);
       }
       for (const done of round.waiting) done(null);
     }

@@ -3,7 +3,7 @@
  * delay runs from when a quorum has stored an entry until the holder has stored it too, or has lost its lease.
  */
 import type { Index, NodeId } from "@ferrite/raft";
-import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaPart } from "../context/context.ts";
 
 /** A holder is suspended when its slow commits outnumber its fast ones by this many. */
 export const SLOW_COMMITS_MAX = 10;
@@ -25,23 +25,18 @@ class HolderHistory {
   suspensionMs = 0;
 }
 
-export class SlowHolders {
+export class SlowHolders extends ReplicaPart {
   /** How many suspensions this node has imposed since its start. */
   suspensionCount = 0;
-  readonly #replica: ReplicaContext;
   readonly #histories = new Map<NodeId, HolderHistory>();
 
-  constructor(replica: ReplicaContext) {
-    this.#replica = replica;
-  }
-
   isSuspended(id: NodeId): boolean {
-    return this.#replica.monotonicMs() < (this.#histories.get(id)?.suspendedUntilMs ?? -Infinity);
+    return this.replica.monotonicMs() < (this.#histories.get(id)?.suspendedUntilMs ?? -Infinity);
   }
 
   /** Times the holder's delay. The caller repeats this whenever a member may have stored more entries. */
   observe(id: NodeId): void {
-    const { core } = this.#replica;
+    const { core } = this.replica;
     let history = this.#histories.get(id);
     if (history === undefined) this.#histories.set(id, (history = new HolderHistory()));
     const storedIndex = core.storedIndexOf(id);
@@ -52,7 +47,7 @@ export class SlowHolders {
     const quorumIndex = core.quorumStoredIndex();
     if (quorumIndex <= history.timedIndex) return;
     history.timedIndex = quorumIndex;
-    if (storedIndex < quorumIndex) history.waitingSinceMs = this.#replica.monotonicMs();
+    if (storedIndex < quorumIndex) history.waitingSinceMs = this.replica.monotonicMs();
     else this.#record(id, history, 0);
   }
 
@@ -60,7 +55,7 @@ export class SlowHolders {
   endWait(id: NodeId): void {
     const history = this.#histories.get(id);
     if (history === undefined || history.waitingSinceMs === null) return;
-    const delayMs = this.#replica.monotonicMs() - history.waitingSinceMs;
+    const delayMs = this.replica.monotonicMs() - history.waitingSinceMs;
     history.waitingSinceMs = null;
     this.#record(id, history, delayMs);
   }
@@ -71,11 +66,11 @@ export class SlowHolders {
   }
 
   #record(id: NodeId, history: HolderHistory, delayMs: number): void {
-    if (delayMs <= this.#replica.limits.leaseDelayMsMax) {
+    if (delayMs <= this.replica.limits.leaseDelayMsMax) {
       history.slowCommits = Math.max(0, history.slowCommits - 1);
       return;
     }
-    const nowMs = this.#replica.monotonicMs();
+    const nowMs = this.replica.monotonicMs();
     if (nowMs < history.suspendedUntilMs) return;
     const isStall = delayMs >= STALL_MS_MIN;
     const isFlapping = isStall && nowMs - history.stalledAtMs < STALL_WINDOW_MS;
@@ -88,6 +83,6 @@ export class SlowHolders {
     history.suspendedUntilMs = nowMs + history.suspensionMs;
     history.slowCommits = 0;
     this.suspensionCount++;
-    this.#replica.ports.events.leaseSuspended?.(id, history.suspensionMs);
+    this.replica.ports.events.leaseSuspended?.(id, history.suspensionMs);
   }
 }

@@ -7,17 +7,17 @@ import type { ReplicaComponents } from "../components.ts";
 import type { PeerPayload } from "../transport.ts";
 import type { ApplyBudget } from "../writes/apply-queue.ts";
 import { ReadyWrites } from "../writes/ready-writes.ts";
+import { ReplicaPart } from "../context/context.ts";
 
 /** How long a round may apply entries before it yields to the event loop. */
 const APPLY_MS_MAX = 2;
 
-export class Rounds {
-  readonly #replica: ReplicaComponents;
+export class Rounds extends ReplicaPart<ReplicaComponents> {
   readonly #writes: ReadyWrites;
   readonly #budget: ApplyBudget;
 
   constructor(replica: ReplicaComponents, hardState: HardState) {
-    this.#replica = replica;
+    super(replica);
     this.#budget = {
       recordsMax: replica.limits.applyRecordsPerRound,
       msMax: APPLY_MS_MAX,
@@ -40,7 +40,7 @@ export class Rounds {
   }
 
   run(): void {
-    const replica = this.#replica;
+    const replica = this.replica;
     const { proposals, entries, reads, core, applied, snapshots, checks } = replica;
     const nowMs = replica.monotonicMs();
     proposals.pump(entries.sendOwn, nowMs);
@@ -83,12 +83,12 @@ export class Rounds {
 
   /** Returns true while apply is paused after a slow command. */
   #apply(nowMs: number): boolean {
-    const { applied, busy } = this.#replica;
+    const { applied, busy } = this.replica;
     if (busy.pausesApply(nowMs)) return true;
-    if (this.#replica.ports.events.isSendingBehind?.() === true) return false;
+    if (this.replica.ports.events.isSendingBehind?.() === true) return false;
     if (applied.hasWork) busy.commandBegins();
-    applied.apply(this.#budget);
-    const endMs = this.#replica.monotonicMs();
+    applied.applyWithin(this.#budget);
+    const endMs = this.replica.monotonicMs();
     busy.applied(nowMs, endMs);
     return busy.pausesApply(endMs);
   }
@@ -98,7 +98,7 @@ export class Rounds {
    * up to it can change them.
    */
   #confirmUsersAhead(): void {
-    const { applied, reads, access } = this.#replica;
+    const { applied, reads, access } = this.replica;
     const { awaitedConfirmation } = access;
     if (awaitedConfirmation === null) return;
     reads.serveAhead(awaitedConfirmation, (index) => applied.keepsUsersThrough(index));
@@ -106,7 +106,7 @@ export class Rounds {
 
   /** Replies to a heartbeat or acknowledgement without a round. Returns false if a round is needed anyway. */
   answer(): boolean {
-    const { core, isRoundPlanned } = this.#replica;
+    const { core, isRoundPlanned } = this.replica;
     if (isRoundPlanned) return false;
     let isOver = true;
     while (core.hasReady()) {
@@ -114,35 +114,34 @@ export class Rounds {
       isOver &&= hasMessagesOnly(ready);
       this.#carryOut(ready);
     }
-    this.#replica.ports.transport.flush();
+    this.replica.ports.transport.flush();
     return isOver;
   }
 
   #carryOut(ready: Ready): void {
-    const { outgoing, applied, reads, snapshots } = this.#replica;
+    const { outgoing, applied, reads, snapshots } = this.replica;
     if (ready.roleChange !== null) this.#changeRole(ready.roleChange);
     for (const message of ready.messages) outgoing.message(message);
     // Waking the log thread can preempt this one, and the followers' path to the commit is longer than the local disk's.
-    if (ready.entries.length > 0 && ready.messages.length > 0)
-      this.#replica.ports.transport.flush();
+    if (ready.entries.length > 0 && ready.messages.length > 0) this.replica.ports.transport.flush();
     this.#writes.persist(ready);
-    this.#replica.tiering?.upcoming.add(ready.entries);
+    this.replica.tiering?.upcoming.add(ready.entries);
     applied.push(ready.committed);
     for (const read of ready.reads) reads.confirmed(read);
     for (const requestId of ready.readsFailed) reads.failed(requestId);
     for (const chunk of ready.snapshotChunks) snapshots.receive(chunk);
     for (const wanted of ready.snapshotsWanted) snapshots.provide(wanted);
-    for (const wanted of ready.entriesWanted) this.#replica.stored.provide(wanted);
+    for (const wanted of ready.entriesWanted) this.replica.stored.provide(wanted);
   }
 
   #changeRole(change: RoleChange): void {
-    const replica = this.#replica;
+    const replica = this.replica;
     replica.clock.lead(change.role === "leader");
     replica.entries.leaderChanged();
     replica.copies.leaderChanged();
     replica.eviction.leaderChanged();
     replica.tiering?.compactor.leaderChanged();
-    replica.snapshots.delegations.sources.leaderChanged();
+    replica.snapshots.sources.leaderChanged();
     replica.leadership.tick();
     replica.access.leaderChanged();
     replica.leaseGrants.slowHolders.reset();

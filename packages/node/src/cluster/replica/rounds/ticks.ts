@@ -5,21 +5,17 @@
 import { idleHeartbeatInterval } from "@ferrite/raft";
 import { hasWork } from "../writes/expiry-cycle.ts";
 import type { ReplicaComponents } from "../components.ts";
+import { ReplicaPart } from "../context/context.ts";
 
 /** The leader counts as silent after this many heartbeat intervals. */
 const QUIET_HEARTBEATS = 1.25;
 
-export class Ticks {
-  readonly #replica: ReplicaComponents;
+export class Ticks extends ReplicaPart<ReplicaComponents> {
   /** The time spent in slow commands by which the timeouts of writes and reads have been postponed so far. */
   #postponedMs = 0;
 
-  constructor(replica: ReplicaComponents) {
-    this.#replica = replica;
-  }
-
   run(count: number): void {
-    const replica = this.#replica;
+    const replica = this.replica;
     const nowMs = replica.ports.clock.checkedMs();
     replica.service.tick(nowMs);
     replica.majorityClock.tick();
@@ -52,11 +48,11 @@ export class Ticks {
 
   /** Advances time by idle ticks. Nothing was due in them, so only the core needs to count them. */
   idled(count: number): void {
-    if (!this.#replica.service.isStopped) this.#count(count);
+    if (!this.replica.service.isStopped) this.#count(count);
   }
 
   #postponeTimeouts(nowMs: number): void {
-    const replica = this.#replica;
+    const replica = this.replica;
     const totalMs = replica.busy.totalMs();
     if (totalMs === this.#postponedMs) return;
     replica.proposals.postpone(totalMs - this.#postponedMs, nowMs);
@@ -65,7 +61,7 @@ export class Ticks {
   }
 
   #count(ticks: number): void {
-    const replica = this.#replica;
+    const replica = this.replica;
     if (!replica.stepDowns.mayTick()) return;
     for (let tick = 0; tick < ticks; tick++) {
       replica.leases.ticks();
@@ -75,14 +71,14 @@ export class Ticks {
 
   /** Appends the entries that a leader makes on its own initiative. */
   #lead(nowMs: number): void {
-    this.#replica.entries.tick(nowMs);
-    this.#replica.members.lead();
-    this.#replica.absentNodes.tick();
+    this.replica.entries.tick(nowMs);
+    this.replica.members.lead();
+    this.replica.absentNodes.tick();
   }
 
   /** The first tick from now, counted from 1, at which there may be something to do. */
   untilDue(): number {
-    const replica = this.#replica;
+    const replica = this.replica;
     if (!this.#isLeaderIdle() || replica.busy.pausesApply(replica.monotonicMs())) return 1;
     if (!replica.followerLease.isIdle || !replica.leaseGrants.isIdle) return 1;
     const { core, machine, blockedWrites, blockedReads, limits } = replica;
@@ -100,7 +96,7 @@ export class Ticks {
    * interval applies while any local request is waiting.
    */
   leaderQuietMs(): number {
-    const { heartbeatIntervalMs, electionTimeoutMs } = this.#replica.limits;
+    const { heartbeatIntervalMs, electionTimeoutMs } = this.replica.limits;
     const intervalMs = this.#isLeaderIdle()
       ? idleHeartbeatInterval(heartbeatIntervalMs, electionTimeoutMs)
       : heartbeatIntervalMs;
@@ -109,7 +105,7 @@ export class Ticks {
 
   /** Whether a leader is known and no client request, internal request or disk write is pending. */
   #isLeaderIdle(): boolean {
-    const replica = this.#replica;
+    const replica = this.replica;
     return (
       replica.core.leader() !== null &&
       replica.proposals.isIdle &&

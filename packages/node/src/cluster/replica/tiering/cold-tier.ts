@@ -143,9 +143,9 @@ export class ColdTier implements ColdValues {
     this.loader = new ValueLoader({
       cacheBytesMax: () => {
         const isOff = this.owner.machine().settings.current.debugSpillBytes > 0;
-        return isOff ? 0 : cacheBytesMax(this.#maxMemoryBytes);
+        return isOff ? 0 : cacheBytesMax(this.maxMemoryBytes);
       },
-      pinnedBytesMax: () => cacheBytesMax(this.#maxMemoryBytes),
+      pinnedBytesMax: () => cacheBytesMax(this.maxMemoryBytes),
       unwritten: (place) => this.files.valueInMemory(place),
       readRange: (range, done) => store.read(range, done),
       read: (place, done) => {
@@ -155,11 +155,7 @@ export class ColdTier implements ColdValues {
         });
       },
     });
-    this.waits = new Waits({
-      loader: this.loader,
-      keyspace: () => this.owner.machine().keyspace,
-      maxMemoryBytes: () => this.#maxMemoryBytes,
-    });
+    this.waits = new Waits(this);
     this.fetcher = new SegmentFetcher({
       peers: () => this.peers(),
       leader: () => this.owner.leader(),
@@ -181,30 +177,13 @@ export class ColdTier implements ColdValues {
         this.files.addImperfect(segment, bytes);
       },
     });
-    this.repairs = new SegmentRepairs({
-      store,
-      files: this.files,
-      fetcher: this.fetcher,
-      keyspace: () => this.owner.machine().keyspace,
-      monotonicMs: () => ports.monotonicMs(),
-      cached: (place) => this.loader.find(place),
-      wake: () => this.owner.wake(),
-      ended: (segment, isRepaired) => {
-        if (this.#isLive(segment))
-          events.coldSegment?.(isRepaired ? "repaired" : "unavailable", segment);
-        this.owner.wake();
-      },
-    });
-    this.peerHolds = new PeerHolds(
-      this.files,
-      () => this.segments(),
-      () => ports.monotonicMs(),
-    );
+    this.repairs = new SegmentRepairs(this);
+    this.peerHolds = new PeerHolds(this);
   }
 
   /** Whether too many segments wait for the disk. */
   get isBacklogged(): boolean {
-    return this.files.unwrittenBytes >= UNWRITTEN_SEGMENTS_MAX * segmentBytes(this.#maxMemoryBytes);
+    return this.files.unwrittenBytes >= UNWRITTEN_SEGMENTS_MAX * segmentBytes(this.maxMemoryBytes);
   }
 
   /** The other members. The leader comes last, because it has the most work. */
@@ -375,7 +354,21 @@ export class ColdTier implements ColdValues {
     });
   }
 
-  get #maxMemoryBytes(): number {
+  keyspace(): StateMachine["keyspace"] {
+    return this.owner.machine().keyspace;
+  }
+
+  monotonicMs(): number {
+    return this.#ports.monotonicMs();
+  }
+
+  repairEnded(segment: ColdSegment, isRepaired: boolean): void {
+    if (this.#isLive(segment))
+      this.#ports.events.coldSegment?.(isRepaired ? "repaired" : "unavailable", segment);
+    this.owner.wake();
+  }
+
+  get maxMemoryBytes(): number {
     return this.owner.maxMemoryBytes() || Infinity;
   }
 

@@ -19,29 +19,32 @@ interface Hold {
   untilMs: number;
 }
 
+type HeldTier = {
+  readonly files: SegmentFiles;
+  segments(): readonly ColdSegment[];
+  monotonicMs(): number;
+};
+
 export class PeerHolds {
-  readonly #files: SegmentFiles;
-  readonly #live: () => readonly ColdSegment[];
-  readonly #monotonicMs: () => number;
   readonly #holds = new Set<Hold>();
 
-  constructor(files: SegmentFiles, live: () => readonly ColdSegment[], monotonicMs: () => number) {
-    this.#files = files;
-    this.#live = live;
-    this.#monotonicMs = monotonicMs;
+  readonly #tier: HeldTier;
+
+  constructor(tier: HeldTier) {
+    this.#tier = tier;
   }
 
   /** A peer has read from the snapshot at this index. */
   snapshotRead(index: number): void {
     const hold = [...this.#holds].find(({ snapshotIndex }) => snapshotIndex === index);
-    (hold ?? this.#begin(index)).untilMs = this.#monotonicMs() + PEER_HOLD_MS;
+    (hold ?? this.#begin(index)).untilMs = this.#tier.monotonicMs() + PEER_HOLD_MS;
   }
 
   /** A peer has read from a segment. `part` identifies the peer and the range. */
   segmentRead({ id }: ColdSegment, part: string): void {
     const holds = [...this.#holds].filter(({ ids }) => ids.has(id));
     for (const hold of holds.length > 0 ? holds : [this.#begin(null)]) {
-      if (!hold.served.has(part)) hold.untilMs = this.#monotonicMs() + PEER_HOLD_MS;
+      if (!hold.served.has(part)) hold.untilMs = this.#tier.monotonicMs() + PEER_HOLD_MS;
       hold.served.add(part);
     }
   }
@@ -55,9 +58,9 @@ export class PeerHolds {
       this.#end(
         [...this.#holds].reduce((one, other) => (other.untilMs < one.untilMs ? other : one)),
       );
-    const segments = [...this.#files.ofSnapshot, ...this.#live()];
+    const segments = [...this.#tier.files.ofSnapshot, ...this.#tier.segments()];
     const ids = new Set(segments.map(({ id }) => id));
-    const release = this.#files.hold(segments);
+    const release = this.#tier.files.hold(segments);
     const hold = { ids, snapshotIndex, served: new Set<string>(), release, untilMs: 0 };
     this.#holds.add(hold);
     return hold;

@@ -22,6 +22,7 @@ import {
   type SegmentFetcher,
 } from "./segment-fetcher.ts";
 import { isIntact, type SegmentFiles } from "./segment-files.ts";
+import type { ValueLoader } from "./value-loader.ts";
 
 /** The keys that one step scans, which is well below a millisecond of work. */
 const SCANNED_KEYS = 4096;
@@ -37,11 +38,10 @@ export interface SegmentRepairsPorts {
   readonly fetcher: SegmentFetcher;
   keyspace(): Keyspace;
   monotonicMs(): number;
-  /** The value, if it is in the cache. */
-  cached(place: ColdPlace): Buffer | undefined;
-  /** Asks for a call of `work`. */
-  wake(): void;
-  ended(segment: ColdSegment, isRepaired: boolean): void;
+  readonly loader: ValueLoader;
+  /** `wake` asks for a call of `work`. */
+  readonly owner: { wake(): void };
+  repairEnded(segment: ColdSegment, isRepaired: boolean): void;
 }
 
 export type ValueDone = (failure: FetchFailure | null, bytes: Buffer | null) => void;
@@ -169,7 +169,7 @@ export class SegmentRepairs {
     // The time 0 includes expired keys.
     scan.cursor = keyspace.scanAll(scan.cursor, SCANNED_KEYS, 0, visit) || null;
     if (scan.cursor === null) this.#mergeNext(scan);
-    else this.#ports.wake();
+    else this.#ports.owner.wake();
   }
 
   #repairOf(segment: ColdSegment): Repair {
@@ -192,7 +192,7 @@ export class SegmentRepairs {
     this.#ports.fetcher.fetch(wholeOf(repair.segment), (failure) => {
       if (failure === null) return this.#end(repair, null);
       this.#unscanned.add(repair);
-      this.#ports.wake();
+      this.#ports.owner.wake();
     });
   }
 
@@ -214,7 +214,7 @@ export class SegmentRepairs {
     const [next] = scan.values.values();
     if (next === undefined) {
       this.#scan = null;
-      return this.#ports.wake();
+      return this.#ports.owner.wake();
     }
     const { repair, found } = next;
     const { store, files } = this.#ports;
@@ -290,14 +290,15 @@ export class SegmentRepairs {
     repair.waiting = null;
     repair.rewrites = false;
     if (failure === null) this.#repairs.delete(segment.id);
-    this.#ports.ended(segment, failure === null);
+    this.#ports.repairEnded(segment, failure === null);
     for (const done of waiting!) done();
   }
 
   /** This node's file is read again first, because the error may have been transient, or in another part of the file. */
   #obtain(place: ColdPlace, done: ValueDone): void {
     const { store, files, fetcher } = this.#ports;
-    const local = (): Buffer | undefined => files.valueInMemory(place) ?? this.#ports.cached(place);
+    const local = (): Buffer | undefined =>
+      files.valueInMemory(place) ?? this.#ports.loader.find(place);
     store.read({ ...place, ignoresHeader: true }, (error, bytes) => {
       const isRead = error === null && isIntact(bytes, place.lengthBytes, place.checksum);
       const own = isRead ? bytes : local();

@@ -2,57 +2,39 @@
 export const LOST_KEYS_NAMED_MAX = 20;
 
 /** The state of tiering on one node, for INFO, metrics and `ferrite doctor`. Counters begin when the node starts. */
-export interface TieringFacts {
-  /** The setting `maxdisk`. */
-  readonly maxDiskBytes: number;
-  /** The keys, their resident values and the index. */
-  readonly hotBytes: number;
-  /** The total length of the cold values, which `maxdisk` limits, and their number. */
-  readonly coldBytes: number;
-  readonly coldKeys: number;
-  /** The size and number of this node's segment files. */
-  readonly diskBytes: number;
-  readonly segments: number;
-  /** The part of `diskBytes` that no key refers to. Compaction and the next snapshot free it. */
-  readonly reclaimableBytes: number;
-  /** The memory for cached cold values, and for segments that are not on disk yet. */
-  readonly cacheBytes: number;
-  /** The cold values that requests have found in memory, and all reads of values from disk. */
-  readonly cacheHits: number;
-  readonly cacheMisses: number;
-  /** Reads from disk that have blocked the event loop. */
-  readonly blockingReads: number;
-  /** The size of the segments that this node has written, including those from compaction. */
-  readonly writtenBytes: number;
-  /** Segments that are corrupt or missing on this node now. */
-  readonly missingSegments: number;
-  /** The values that this node has found corrupt and no reachable member has supplied, and the keys of some. */
-  readonly lostValues: number;
-  readonly lostKeys: readonly { readonly key: Buffer; readonly database: number }[];
-  /** Segments fetched from peers, for a repair or to catch up. */
-  readonly fetchedSegments: number;
-  /** No more values can move, because the quota is reached or none is eligible. */
-  readonly isExhausted: boolean;
-}
+export type TieringFacts = Readonly<typeof TIERING_OFF>;
 
 /** The facts of a replica that has no storage for cold values. */
-export const TIERING_OFF: TieringFacts = {
+export const TIERING_OFF = {
+  /** The setting `maxdisk`. */
   maxDiskBytes: 0,
+  /** The keys, their resident values and the index. */
   hotBytes: 0,
+  /** The total length of the cold values, which `maxdisk` limits, and their number. */
   coldBytes: 0,
   coldKeys: 0,
+  /** The size and number of this node's segment files. */
   diskBytes: 0,
   segments: 0,
+  /** The part of `diskBytes` that no key refers to. Compaction and the next snapshot free it. */
   reclaimableBytes: 0,
+  /** The memory for cached cold values, and for segments that are not on disk yet. */
   cacheBytes: 0,
+  /** The cold values that requests have found in memory, and all reads of values from disk. */
   cacheHits: 0,
   cacheMisses: 0,
+  /** Reads from disk that have blocked the event loop. */
   blockingReads: 0,
+  /** The size of the segments that this node has written, including those from compaction. */
   writtenBytes: 0,
+  /** Segments that are corrupt or missing on this node now. */
   missingSegments: 0,
+  /** The values that this node has found corrupt and no reachable member has supplied, and the keys of some. */
   lostValues: 0,
-  lostKeys: [],
+  lostKeys: [] as readonly { readonly key: Buffer; readonly database: number }[],
+  /** Segments fetched from peers, for a repair or to catch up. */
   fetchedSegments: 0,
+  /** No more values can move, because the quota is reached or none is eligible. */
   isExhausted: false,
 };
 

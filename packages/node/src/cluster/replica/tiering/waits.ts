@@ -7,9 +7,9 @@ import type { ValueLoader } from "./value-loader.ts";
 
 export interface WaitsPorts {
   readonly loader: ValueLoader;
-  readonly keyspace: () => KeyspaceApi;
+  keyspace(): KeyspaceApi;
   /** Infinity for a node without a limit. */
-  readonly maxMemoryBytes: () => number;
+  readonly maxMemoryBytes: number;
 }
 
 export class Waits {
@@ -23,11 +23,11 @@ export class Waits {
   }
 
   create(load: ColdWaitPorts["load"], used?: ColdWaitPorts["used"]): ColdWait {
-    const { loader, keyspace, maxMemoryBytes } = this.#ports;
+    const { loader } = this.#ports;
     return new ColdWait({
       attempts: this,
       load,
-      bytesMax: () => requestPinnedBytesMax(maxMemoryBytes()),
+      bytesMax: () => requestPinnedBytesMax(this.#ports.maxMemoryBytes),
       used: (bytes) => {
         loader.countUse(bytes);
         used?.(bytes);
@@ -36,7 +36,7 @@ export class Waits {
         const bytesMax = Math.max(neededBytes, loader.prefetchBytesMax / 2);
         const further: ColdPlace[] = [];
         let bytes = 0;
-        for (const place of this.#readAhead.after(keyspace(), missed, bytesMax)) {
+        for (const place of this.#readAhead.after(this.#ports.keyspace(), missed, bytesMax)) {
           if ((bytes += place.lengthBytes) <= neededBytes) expect(place);
           else further.push(place);
         }

@@ -10,7 +10,7 @@
  */
 import type { Index, NodeId } from "@ferrite/raft";
 import { ASK_AGAIN_MS } from "./settle-waiters.ts";
-import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaPart, type ReplicaContext } from "../context/context.ts";
 
 /** The limit on open queries. Further ones are dropped, and their origins retry. */
 export const SETTLEMENTS_MAX = 1000;
@@ -31,8 +31,7 @@ type SettlementsContext = Pick<
   "core" | "monotonicMs" | "appliedIndex" | "confirmRead" | "send"
 >;
 
-export class Settlements {
-  readonly #replica: SettlementsContext;
+export class Settlements extends ReplicaPart<SettlementsContext> {
   /** Replies to the query's origin, which may be this node. */
   readonly #reply: (to: NodeId, requestId: number) => void;
   readonly #settlements: Map<string, Settlement> = new Map();
@@ -44,23 +43,23 @@ export class Settlements {
   readonly #asked: Map<NodeId, { readonly index: Index; readonly atMs: number }> = new Map();
 
   constructor(replica: SettlementsContext, reply: (to: NodeId, requestId: number) => void) {
+    super(replica);
     this.#reply = reply;
-    this.#replica = replica;
   }
 
   /** Registers a query from a node, possibly this one, that has applied `index`. `work` replies once the index is settled. */
   add(from: NodeId, query: { readonly requestId: number; readonly index: Index }): void {
-    if (this.#replica.core.role() !== "leader") return;
+    if (this.replica.core.role() !== "leader") return;
     const key = `${from} ${query.requestId}`;
     if (this.#settlements.has(key) || this.#settlements.size >= SETTLEMENTS_MAX) return;
     this.#settlements.set(key, {
       from,
       requestId: query.requestId,
       index: query.index,
-      sinceMs: this.#replica.monotonicMs(),
+      sinceMs: this.replica.monotonicMs(),
       confirming: false,
     });
-    this.#replica.core.pushCommit();
+    this.replica.core.pushCommit();
   }
 
   get isIdle(): boolean {
@@ -83,8 +82,8 @@ export class Settlements {
   /** Called in every pass of the replica's loop. Queries the members and replies for settled indexes. */
   work(): void {
     if (this.#settlements.size === 0) return;
-    const nowMs = this.#replica.monotonicMs();
-    const { progress, role } = this.#replica.core.status();
+    const nowMs = this.replica.monotonicMs();
+    const { progress, role } = this.replica.core.status();
     if (role !== "leader") return;
     for (const member of progress.keys()) this.#ask(member, nowMs);
     for (const [key, settlement] of this.#settlements) {
@@ -92,7 +91,7 @@ export class Settlements {
         this.#settlements.delete(key);
         continue;
       }
-      if (this.#replica.appliedIndex() < settlement.index) continue;
+      if (this.replica.appliedIndex() < settlement.index) continue;
       const missing = [...progress].filter(
         ([member]) => member !== settlement.from && this.#appliedBy(member) < settlement.index,
       );
@@ -106,10 +105,10 @@ export class Settlements {
   #confirm(key: string, settlement: Settlement): void {
     if (settlement.confirming) return;
     settlement.confirming = true;
-    this.#replica.confirmRead((errorText) => {
+    this.replica.confirmRead((errorText) => {
       settlement.confirming = false;
       if (errorText !== null || this.#settlements.get(key) !== settlement) return;
-      const { progress, role } = this.#replica.core.status();
+      const { progress, role } = this.replica.core.status();
       const waitedFor = [...progress].some(
         ([member, { active }]) =>
           active && member !== settlement.from && this.#appliedBy(member) < settlement.index,
@@ -133,7 +132,7 @@ export class Settlements {
     const asked = this.#asked.get(member);
     if (asked?.index === wanted && nowMs - asked.atMs < ASK_AGAIN_MS) return;
     this.#asked.set(member, { index: wanted, atMs: nowMs });
-    this.#replica.send(member, { kind: "appliedQuery", index: wanted });
+    this.replica.send(member, { kind: "appliedQuery", index: wanted });
   }
 
   #appliedBy(member: NodeId): Index {

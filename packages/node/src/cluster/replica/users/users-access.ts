@@ -45,9 +45,8 @@ export interface SharedUsers {
   propose(proposal: UsersProposal, actor: ShardActor, done: (outcome: UsersOutcome) => void): void;
 }
 
-export class UsersAccess implements AccessState {
+export class UsersAccess extends Freshness implements AccessState {
   readonly #replica: ReplicaContext;
-  readonly #freshness: Freshness;
   readonly #waiters: SettleWaiters;
   readonly #settlements: Settlements;
   readonly #reports: AppliedReports;
@@ -59,8 +58,7 @@ export class UsersAccess implements AccessState {
   shared: SharedUsers | null = null;
 
   constructor(replica: ReplicaContext) {
-    this.#replica = replica;
-    this.#freshness = new Freshness(
+    super(
       {
         monotonicMs: () => replica.ports.clock.checkedMs(),
         busyMs: () => replica.busy.totalMs(),
@@ -81,6 +79,7 @@ export class UsersAccess implements AccessState {
       },
       replica.limits.aclMaxStalenessMs,
     );
+    this.#replica = replica;
     this.#waiters = new SettleWaiters(
       {
         monotonicMs: () => replica.monotonicMs(),
@@ -101,36 +100,17 @@ export class UsersAccess implements AccessState {
     );
   }
 
-  get maxStalenessMs(): number {
-    return this.#freshness.maxStalenessMs;
-  }
-
-  /** `acl-max-staleness-ms`, which takes effect at once. */
-  set maxStalenessMs(value: number) {
-    this.#freshness.maxStalenessMs = value;
-  }
-
   users(): UserTable {
     return this.#replica.machine.users;
   }
 
   credentialsRefusal(): string | null {
     if (!this.#replica.service.isCaughtUp) return LOADING;
-    return this.#freshness.refusal() ?? (this.#replica.service.lacksKeys ? LOADING : null);
+    return this.refusal() ?? (this.#replica.service.lacksKeys ? LOADING : null);
   }
 
   credentialsDelay(): Promise<void> | null {
-    return this.#isStopped ? null : this.#freshness.delay();
-  }
-
-  /** See Freshness. */
-  get awaitedConfirmation(): Confirmation | null {
-    return this.#freshness.awaitedConfirmation;
-  }
-
-  /** See `ReplicaView.aclStalenessMs`. */
-  get stalenessMs(): number {
-    return this.#freshness.stalenessMs;
+    return this.#isStopped ? null : this.delay();
   }
 
   propose(
@@ -155,7 +135,7 @@ export class UsersAccess implements AccessState {
 
   /** After this long, a node that has not applied a change accepts no credentials (freshness.ts). */
   get staleAfterMs(): number {
-    return this.#freshness.maxStalenessMs * (1 + CLOCK_DRIFT);
+    return this.maxStalenessMs * (1 + CLOCK_DRIFT);
   }
 
   /** Calls `done(null)` when every member in contact with the leader has applied `index`, which this node has applied. */
@@ -173,11 +153,6 @@ export class UsersAccess implements AccessState {
       done: () => done(null),
       stopped: () => done(STOPPED_BEFORE_SETTLED),
     });
-  }
-
-  /** See `Freshness.forget`. */
-  distrust(): void {
-    this.#freshness.forget();
   }
 
   onUsersChanged(listener: (change: UsersChange | null, index: Index) => void): () => void {
@@ -214,7 +189,7 @@ export class UsersAccess implements AccessState {
     if (index <= this.#replica.appliedIndex() || this.credentialsRefusal() === null) {
       return this.#reports.asked(from, index);
     }
-    this.#freshness.forget();
+    this.forget();
     return this.#replica.send(from, { kind: "appliedAnswer", index });
   }
 
@@ -223,8 +198,8 @@ export class UsersAccess implements AccessState {
     return this.#waiters.isIdle && this.#settlements.isIdle;
   }
 
-  tick(): void {
-    this.#freshness.tick();
+  override tick(): void {
+    super.tick();
     this.#waiters.tick();
   }
 
@@ -234,11 +209,6 @@ export class UsersAccess implements AccessState {
     this.#settlements.work();
   }
 
-  /** See `Freshness.renew`. */
-  renew(): void {
-    this.#freshness.renew();
-  }
-
   leaderChanged(): void {
     this.#settlements.leaderChanged();
     this.#waiters.leaderChanged();
@@ -246,7 +216,7 @@ export class UsersAccess implements AccessState {
 
   stop(): void {
     this.#isStopped = true;
-    this.#freshness.endDelay();
+    this.endDelay();
     this.#waiters.stop();
   }
 

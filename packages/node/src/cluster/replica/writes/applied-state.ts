@@ -30,9 +30,8 @@ interface ApplyContext extends ReplicaContext {
   readonly messages: { readonly receiver: { logged(origin: NodeId, index: Index): void } | null };
 }
 
-export class AppliedState {
+export class AppliedState extends ApplyQueue {
   readonly #replica: ApplyContext;
-  readonly #queue: ApplyQueue;
   readonly #listener: ApplyListener;
   /** The index of this process's newest write applied in this round, or 0. */
   #ownIndex = 0;
@@ -40,8 +39,9 @@ export class AppliedState {
   constructor(replica: ApplyContext) {
     const { events, safeMode } = replica.ports;
     const gate = replica.tiering?.gate;
+    super(safeMode, gate);
     this.#replica = replica;
-    this.#queue = new ApplyQueue(safeMode, gate);
+
     this.#listener = {
       awaitsValues: gate !== undefined,
       diskWait: gate?.wait,
@@ -63,33 +63,23 @@ export class AppliedState {
   }
 
   get hasWork(): boolean {
-    return !this.#queue.isEmpty && !this.#queue.isHeld;
+    return !this.isEmpty && !this.isHeld;
   }
 
-  /** The data size of the unapplied entries. */
-  get waitingBytes(): number {
-    return this.#queue.waitingBytes;
-  }
-
-  /** See ApplyQueue. */
-  keepsUsersThrough(index: Index): boolean {
-    return this.#queue.keepsUsersThrough(index);
-  }
-
-  push(committed: readonly Entry[]): void {
+  override push(committed: readonly Entry[]): void {
     // If the keys were dropped, the snapshot that is loading contains these entries.
-    if (!this.#replica.service.lacksKeys) this.#queue.push(committed);
+    if (!this.#replica.service.lacksKeys) super.push(committed);
   }
 
   /** Applies committed entries within the budget. The rest waits for the next round. */
-  apply(budget: ApplyBudget): void {
-    this.#queue.apply(this.#replica.machine, this.#listener, budget);
+  applyWithin(budget: ApplyBudget): void {
+    this.apply(this.#replica.machine, this.#listener, budget);
     this.#notify();
   }
 
   /** True while an entry is partly applied, so that the state corresponds to no index. */
   get isWithinEntry(): boolean {
-    return this.#queue.isApplying || this.#replica.machine.isWithinEntry;
+    return this.isApplying || this.#replica.machine.isWithinEntry;
   }
 
   /** The highest index whose effects a client may have seen. */
@@ -103,7 +93,7 @@ export class AppliedState {
    */
   finishEntry(): void {
     if (!this.isWithinEntry) return;
-    this.#queue.finish(this.#replica.machine, this.#listener);
+    this.finish(this.#replica.machine, this.#listener);
     if (this.isWithinEntry) return;
     this.#notify();
     // Replies are flushed only at the end of a round.
@@ -130,7 +120,7 @@ export class AppliedState {
   dropKeys(): void {
     const { keyspace, changes } = this.#replica.machine;
     this.#replica.service.lacksKeys = true;
-    this.#queue.clear();
+    this.clear();
     keyspace.clear();
     changes.changeListener?.stateReplaced();
   }
@@ -151,7 +141,7 @@ export class AppliedState {
     const { changes } = this.#replica.machine;
     this.#replica.machine = machine;
     this.#replica.service.lacksKeys = false;
-    this.#queue.clear();
+    this.clear();
     this.#replica.readRunner.machine = machine;
     // The listener for key changes and the blocked reads carry over.
     machine.changes.replace(changes);

@@ -40,7 +40,7 @@ export class ApplyQueue implements ApplyTimeSlice {
   #recordsLeft = 0;
   #endMs = 0;
   /** Guards against re-entry from client callbacks during apply. It stays true if apply throws, so that nothing more is applied. */
-  #isApplying = false;
+  isApplying = false;
   /** `finish` was called during apply, so the current entry must run to its end without a pause. */
   #isAwaited = false;
   /** No waiting entry up to this index can change the users. */
@@ -58,10 +58,6 @@ export class ApplyQueue implements ApplyTimeSlice {
 
   get isEmpty(): boolean {
     return this.#at === this.#entries.length;
-  }
-
-  get isApplying(): boolean {
-    return this.#isApplying;
   }
 
   push(entries: readonly Entry[]): void {
@@ -104,7 +100,7 @@ export class ApplyQueue implements ApplyTimeSlice {
 
   /** Finishes a partly applied entry, unless it awaits a cold value. If called during apply, it only keeps the current entry from pausing. */
   finish(machine: StateMachine, listener: ApplyListener): void {
-    if (this.#isApplying) this.#isAwaited = true;
+    if (this.isApplying) this.#isAwaited = true;
     else if (machine.isWithinEntry) this.#applyNext(machine, listener, null);
   }
 
@@ -139,9 +135,9 @@ export class ApplyQueue implements ApplyTimeSlice {
       ((!machine.isWithinEntry || machine.awaited !== null) &&
         this.#gate?.admits(entry, machine, this.#safeMode) === false);
     if (entry === null || this.isHeld) return;
-    this.#isApplying = true;
+    this.isApplying = true;
     machine.apply(entry, listener, throttle);
-    this.#isApplying = false;
+    this.isApplying = false;
     if (!machine.isWithinEntry) this.#passOne();
   }
 

@@ -4,7 +4,7 @@
  */
 import type { Index, NodeId } from "@ferrite/raft";
 import type { PeerPayload } from "../transport.ts";
-import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaPart, type ReplicaContext } from "../context/context.ts";
 
 /** A request to wait until `wanted` nodes have the log up to `index`. A `timeoutMs` of 0 means no timeout. */
 export interface CopiesRequest {
@@ -26,8 +26,7 @@ type CopiesContext = Pick<
   "core" | "monotonicMs" | "send" | "plan" | "firstRequestId"
 >;
 
-export class CopyCounts {
-  readonly #replica: CopiesContext;
+export class CopyCounts extends ReplicaPart<CopiesContext> {
   readonly #waiters: CopiesWaiters = new CopiesWaiters();
   /** Waiters for this node's own disk. */
   readonly #waitersHere: CopiesWaiters = new CopiesWaiters();
@@ -35,18 +34,13 @@ export class CopyCounts {
     number,
     { readonly ask: () => void; readonly answer: (count: number) => void }
   > = new Map();
-  #nextQuestion: number;
-
-  constructor(replica: CopiesContext) {
-    this.#nextQuestion = replica.firstRequestId;
-    this.#replica = replica;
-  }
+  #nextQuestion = this.replica.firstRequestId;
 
   /** Calls `done` once, when there are enough copies or on timeout. Returns a function that cancels the wait. */
   wait(request: CopiesRequest, done: (count: number) => void): () => void {
-    const { core } = this.#replica;
+    const { core } = this.replica;
     const deadlineMs =
-      request.timeoutMs === 0 ? Infinity : this.#replica.monotonicMs() + request.timeoutMs;
+      request.timeoutMs === 0 ? Infinity : this.replica.monotonicMs() + request.timeoutMs;
     if (core.role() !== "leader") return this.#ask(request, deadlineMs, done);
     const giveUp = this.#waiters.add({ ...request, deadlineMs, done });
     this.check();
@@ -57,7 +51,7 @@ export class CopyCounts {
   /** For WAITAOF. Calls `done` once: with 1 when the index is durable on this node, or with 0 on timeout. */
   waitHere(request: CopiesRequest, done: (count: number) => void): () => void {
     const deadlineMs =
-      request.timeoutMs === 0 ? Infinity : this.#replica.monotonicMs() + request.timeoutMs;
+      request.timeoutMs === 0 ? Infinity : this.replica.monotonicMs() + request.timeoutMs;
     const giveUp = this.#waitersHere.add({ ...request, deadlineMs, done });
     this.check();
     return giveUp;
@@ -70,12 +64,12 @@ export class CopyCounts {
   /** Completes the waiters that have enough copies or have timed out. */
   check(): void {
     if (!this.#waitersHere.isEmpty) {
-      const { durableIndex } = this.#replica.core.status();
+      const { durableIndex } = this.replica.core.status();
       const isHere = (index: Index): number => (durableIndex >= index ? 1 : 0);
-      this.#waitersHere.check(isHere, this.#replica.monotonicMs());
+      this.#waitersHere.check(isHere, this.replica.monotonicMs());
     }
     if (!this.#waiters.isEmpty)
-      this.#waiters.check((index) => this.count(index), this.#replica.monotonicMs());
+      this.#waiters.check((index) => this.count(index), this.replica.monotonicMs());
   }
 
   /** Handles a follower's query. */
@@ -84,9 +78,9 @@ export class CopyCounts {
       index: query.index,
       wanted: query.wanted,
       // The wait is bounded, so that abandoned queries do not accumulate. A follower that still waits asks again.
-      deadlineMs: this.#replica.monotonicMs() + Math.min(query.timeoutMs, MAX_REMOTE_WAIT_MS),
+      deadlineMs: this.replica.monotonicMs() + Math.min(query.timeoutMs, MAX_REMOTE_WAIT_MS),
       done: (count) =>
-        this.#replica.send(from, { kind: "copiesAnswer", requestId: query.requestId, count }),
+        this.replica.send(from, { kind: "copiesAnswer", requestId: query.requestId, count }),
     });
     this.#expediteFor(query);
   }
@@ -94,8 +88,8 @@ export class CopyCounts {
   #expediteFor({ index, wanted }: CopiesRequest): void {
     if (this.count(index) >= wanted) return;
     // The leader normally delays the appends that the quorum does not need.
-    this.#replica.core.pushCommit();
-    this.#replica.plan();
+    this.replica.core.pushCommit();
+    this.replica.plan();
   }
 
   /** Handles the leader's reply. */
@@ -127,10 +121,10 @@ export class CopyCounts {
       },
     });
     const ask = (): void => {
-      const leader = this.#replica.core.leader();
-      const leftMs = Math.min(deadlineMs - this.#replica.monotonicMs(), MAX_REMOTE_WAIT_MS);
+      const leader = this.replica.core.leader();
+      const leftMs = Math.min(deadlineMs - this.replica.monotonicMs(), MAX_REMOTE_WAIT_MS);
       if (leader === null || leftMs <= 0) return;
-      this.#replica.send(leader, {
+      this.replica.send(leader, {
         kind: "copiesQuery",
         requestId,
         index,
@@ -141,7 +135,7 @@ export class CopyCounts {
     };
     const answer = (count: number): void => {
       known = Math.max(known, count);
-      if (count < wanted && this.#replica.monotonicMs() < deadlineMs) return ask();
+      if (count < wanted && this.replica.monotonicMs() < deadlineMs) return ask();
       giveUp();
       forget();
       return done(count);
@@ -156,7 +150,7 @@ export class CopyCounts {
 
   /** The number of nodes known to have the log up to `index`, minus one. */
   count(index: Index): number {
-    const status = this.#replica.core.status();
+    const status = this.replica.core.status();
     if (status.role !== "leader") {
       const majority = Math.floor(status.configuration.voters.length / 2) + 1;
       return status.commitIndex >= index ? majority - 1 : 0;

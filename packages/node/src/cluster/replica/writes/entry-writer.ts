@@ -16,7 +16,7 @@ import { ExpiryCycle, UserExpiryCycle } from "./expiry-cycle.ts";
 import { ForwardedWrites } from "./forwarding.ts";
 import type { OwnBatch } from "./proposals.ts";
 import { WaitingWrites } from "./waiting-writes.ts";
-import type { ReplicaContext } from "../context/context.ts";
+import { ReplicaPart, type ReplicaContext } from "../context/context.ts";
 import type { Evictor } from "../eviction/evictor.ts";
 import { writeCeiling } from "../../../engine/state-machine/budget/budget.ts";
 
@@ -24,8 +24,7 @@ interface WriterContext extends ReplicaContext {
   readonly eviction: Pick<Evictor, "holds" | "limits">;
 }
 
-export class EntryWriter {
-  readonly #replica: WriterContext;
+export class EntryWriter extends ReplicaPart<WriterContext> {
   /** Caches the origin keys of peers, because every forwarded batch is compared with one. */
   readonly #nodeKeys: Map<NodeId, string> = new Map();
   readonly #forwarded: ForwardedWrites;
@@ -40,7 +39,7 @@ export class EntryWriter {
   readonly #userExpiry: UserExpiryCycle = new UserExpiryCycle();
 
   constructor(replica: WriterContext) {
-    this.#replica = replica;
+    super(replica);
     this.#commitPush = new CommitPush({
       push: () => replica.core.pushCommit(),
       monotonicMs: () => replica.monotonicMs(),
@@ -74,14 +73,14 @@ export class EntryWriter {
     this.#longIndex = 0;
     this.#forwarded.forget();
     this.#waiting.clear();
-    this.#capacity.leaderChanged(this.#replica.core.lastIndex());
+    this.#capacity.leaderChanged(this.replica.core.lastIndex());
     this.#keyExpiry.reset();
     this.#userExpiry.reset();
   }
 
   /** Leader only. Pushes the commit index to nodes whose clients wait for it, and to all nodes for a potentially slow entry. */
   sendCommitToWaiting(): void {
-    const { core } = this.#replica;
+    const { core } = this.replica;
     this.#forwarded.sendCommitToWaiting(core.commitIndex());
     if (this.#longIndex === 0) return;
     core.pushCommit();
@@ -93,20 +92,20 @@ export class EntryWriter {
    * replica's loop) is needed.
    */
   sendCommit(): boolean {
-    const { core } = this.#replica;
+    const { core } = this.replica;
     return core.role() === "leader" && this.#commitPush.check(core.commitIndex(), core.lastIndex());
   }
 
   /** Sends one of this node's batches to the leader. Returns false if that is not possible now. */
   readonly sendOwn = (batch: OwnBatch): boolean => {
-    const { core, nodeId, clock } = this.#replica;
+    const { core, nodeId, clock } = this.replica;
     const leader = core.leader();
     if (leader === null) return false;
     if (leader !== nodeId)
-      return this.#replica.ports.transport.send(leader, { kind: "forward", batch: batch.bytes });
+      return this.replica.ports.transport.send(leader, { kind: "forward", batch: batch.bytes });
     // A leader never truncates its log during its term, so appending again would only add a duplicate.
     if (batch.placedInTerm === core.term()) return true;
-    if (this.#replica.service.isDiskFull || !this.#waiting.mayTakeOwn(batch.bytes.length))
+    if (this.replica.service.isDiskFull || !this.#waiting.mayTakeOwn(batch.bytes.length))
       return false;
     // Bytes that a log or another node has received must not change, so a retry stamps a copy.
     const bytes = batch.attempts > 0 || batch.logged ? Buffer.from(batch.bytes) : batch.bytes;
@@ -114,7 +113,7 @@ export class EntryWriter {
     const { accepted } = this.#append(bytes, batch.clients.length, nodeId);
     if (accepted) {
       // The proposal keeps its own reference, because it may have to be sent again after the log has released the entry.
-      this.#replica.pool.retain(bytes);
+      this.replica.pool.retain(bytes);
       batch.logged = true;
       batch.placedInTerm = core.term();
       if (batch.mayTakeLong) this.#longIndex = core.lastIndex();
@@ -129,23 +128,23 @@ export class EntryWriter {
 
   /** Handles a forwarded batch, and takes ownership of its bytes. */
   receive(from: NodeId, batch: Uint8Array): void {
-    if (this.#replica.core.role() === "leader") this.#waiting.receive(from, asBuffer(batch));
+    if (this.replica.core.role() === "leader") this.#waiting.receive(from, asBuffer(batch));
     else this.#take(from, asBuffer(batch));
   }
 
   #take(from: NodeId, batch: Buffer): void {
     // A batch from a non-member is dropped without a reply (see engine/state-machine/internal-writes-in-apply.ts).
-    if (this.#replica.machine.members.get(from) === undefined)
+    if (this.replica.machine.members.get(from) === undefined)
       return void this.#nodeKeys.delete(from);
     const key = this.#nodeKeys.getOrInsertComputed(from, keyOf);
     const refusal = this.#forwarded.receive(from, key, batch);
-    if (refusal !== null) this.#replica.ports.transport.send(from, refusal);
+    if (refusal !== null) this.replica.ports.transport.send(from, refusal);
   }
 
   /** Leader only. Appends entries for expired keys and users. */
   tick(monotonicMs: number): void {
-    const { clock, core } = this.#replica;
-    const { keyspace, users, changes, imports, appliedIndex } = this.#replica.machine;
+    const { clock, core } = this.replica;
+    const { keyspace, users, changes, imports, appliedIndex } = this.replica.machine;
     const load = { changes: changes.stamps.count, unapplied: core.lastIndex() - appliedIndex };
     const expiryTimeMs = imports.keepsExpired(clock.nowMs()) ? BEFORE_EXPIRY_MS : clock.nowMs();
     const keys = this.expiresActively
@@ -153,7 +152,7 @@ export class EntryWriter {
       : [];
     for (const entry of keys) this.#propose(entry);
     // Only shard 0 removes expired users. The other shards copy its users.
-    if (this.#replica.machine.shards.isSecondary) return;
+    if (this.replica.machine.shards.isSecondary) return;
     const expired = this.#userExpiry.tick(users.nextExpiryMs, clock.nowMs(), monotonicMs);
     if (expired !== null) this.#propose(expired);
   }
@@ -166,7 +165,7 @@ export class EntryWriter {
 
   /** Appends a batch of client writes. */
   #append(batch: Buffer, writes: number, origin: NodeId): ProposeResult {
-    const { core, eviction, limits } = this.#replica;
+    const { core, eviction, limits } = this.replica;
     const { length } = batch;
     if (!this.#capacity.isFor(writes, length)) {
       return { accepted: false, reason: "overloaded", leader: core.leader() };
@@ -180,13 +179,13 @@ export class EntryWriter {
   }
 
   #propose(bytes: Buffer): ProposeResult {
-    stamp(bytes, { timeMs: this.#replica.clock.nowMs(), seed: 0 });
+    stamp(bytes, { timeMs: this.replica.clock.nowMs(), seed: 0 });
     // No client waits for this entry. If it is refused, the next cycle proposes it again.
-    return this.#replica.core.propose(bytes);
+    return this.replica.core.propose(bytes);
   }
 
   #seed(): number {
-    return Math.floor(this.#replica.ports.random() * 0x100000000);
+    return Math.floor(this.replica.ports.random() * 0x100000000);
   }
 }
 

@@ -36,14 +36,10 @@ export class ExpiryCycle {
   /** By database. */
   readonly #builders: Map<number, BatchBuilder> = new Map();
   #nextAtMs = 0;
-  #pauseMs = EXPIRY_CYCLE_MS;
+  /** The interval until the next scan. */
+  pauseMs = EXPIRY_CYCLE_MS;
   #changesBefore = 0;
   #backlogShares = 1;
-
-  /** The interval until the next scan. */
-  get pauseMs(): number {
-    return this.#pauseMs;
-  }
 
   reset(): void {
     this.#nextAtMs = 0;
@@ -94,8 +90,8 @@ export class ExpiryCycle {
     const busyShares = Math.floor(Math.max(found / BUSY_SHARE_KEYS, fields / SWEPT_FIELDS_MAX));
     this.#backlogShares = Math.max(1, 2 * Math.min(busyShares, shares));
     const hasMore = busyShares > 0 || keyspace.hasWaste;
-    this.#pauseMs = hasMore ? BUSY_CYCLE_MS : EXPIRY_CYCLE_MS;
-    this.#nextAtMs = monotonicNowMs + this.#pauseMs;
+    this.pauseMs = hasMore ? BUSY_CYCLE_MS : EXPIRY_CYCLE_MS;
+    this.#nextAtMs = monotonicNowMs + this.pauseMs;
     if (found === 0) return keyspace.hasWaste ? [this.#builderOf(0).seal(NO_ORIGIN)] : [];
     seal();
     return entries;

@@ -77,7 +77,7 @@ export class Proposals {
   #sent = 0;
   #lastSentAtMs = 0;
   #holdUntilMs = 0;
-  #incarnation: number;
+  incarnation: number;
   #nextSequence = 1;
   /** The last applied sequence number of this incarnation, or 0. */
   #appliedSequence = 0;
@@ -93,15 +93,11 @@ export class Proposals {
     readonly onTaken?: (sinceMs: number, writes: number) => void;
   }) {
     this.#nodeBytes = options.nodeBytes;
-    this.#incarnation = options.incarnation;
+    this.incarnation = options.incarnation;
     this.#limits = options.limits;
     this.#onTaken = options.onTaken;
     this.#pool = options.pool ?? NO_POOL;
     this.#builder = new BatchBuilder(BatchKind.Commands, this.#pool);
-  }
-
-  get incarnation(): number {
-    return this.#incarnation;
   }
 
   /** The size of all pending writes. */
@@ -310,7 +306,7 @@ export class Proposals {
   #seal(): void {
     const origin = {
       nodeBytes: this.#nodeBytes,
-      incarnation: this.#incarnation,
+      incarnation: this.incarnation,
       sequence: this.#nextSequence++,
       aclRevision: this.#fillingAclRevision,
     };
@@ -378,7 +374,7 @@ export class Proposals {
 
   /** Precondition: no pending batch can still be applied under its old number. */
   #beginIncarnation(): void {
-    this.#incarnation++;
+    this.incarnation++;
     this.#appliedSequence = 0;
     for (const batch of this.#batches) {
       if (batch.attempts === 0) continue;
@@ -396,7 +392,7 @@ export class Proposals {
     let sequence = this.#appliedSequence;
     for (const batch of this.#batches) {
       sequence++;
-      batch.incarnation = this.#incarnation;
+      batch.incarnation = this.incarnation;
       batch.sequence = sequence;
       renumber(batch.bytes, batch);
     }

@@ -66,7 +66,8 @@ export class BootstrapState {
   readonly #clusterToken: string;
   readonly #expectedNames: readonly string[];
   #reports = new Map<string, BootstrapReport>();
-  #promise: string | null = null;
+  /** The only cluster ID that this node may form. It is sent in the hello. */
+  promise: string | null = null;
   #changedName: string | null = null;
 
   /** The node is a founder only if `expectedNames` includes its own name. */
@@ -80,16 +81,11 @@ export class BootstrapState {
     this.#expectedNames = [...new Set(options.expectedNames)].toSorted();
   }
 
-  /** The only cluster ID that this node may form. It is sent in the hello. */
-  get promise(): string | null {
-    return this.#promise;
-  }
-
   /** Records a report from a peer whose cluster token and name have been verified. */
   observe(report: BootstrapReport): void {
     const name = report.member.name;
     const before = this.#reports.get(name);
-    if (this.#promise !== null && before !== undefined && before.member.id !== report.member.id) {
+    if (this.promise !== null && before !== undefined && before.member.id !== report.member.id) {
       this.#changedName = name;
     }
     this.#reports.set(name, report);
@@ -117,11 +113,11 @@ export class BootstrapState {
       name === this.#self.name ? [] : (this.#reports.get(name) ?? []),
     );
     const genesis = genesisOf(this.#clusterToken, [this.#self, ...others.map((r) => r.member)]);
-    this.#promise ??= genesis.clusterId;
-    if (this.#promise !== genesis.clusterId) {
+    this.promise ??= genesis.clusterId;
+    if (this.promise !== genesis.clusterId) {
       // `observe` detects every change of node ID after a promise, so this is a bug that could split the cluster.
       throw new Error(
-        `promised cluster ${this.#promise}, but the members make ${genesis.clusterId}`,
+        `promised cluster ${this.promise}, but the members make ${genesis.clusterId}`,
       );
     }
     const unpromised = others
@@ -135,7 +131,7 @@ export class BootstrapState {
   /** Returns to the initial state, after a `reset` decision. */
   reset(): void {
     this.#reports = new Map();
-    this.#promise = null;
+    this.promise = null;
     this.#changedName = null;
   }
 

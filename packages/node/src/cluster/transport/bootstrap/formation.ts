@@ -13,9 +13,13 @@ import type { Refusal } from "../codec/refusal.ts";
 
 type AskDecision = Extract<BootstrapDecision, { readonly kind: "ask" }>;
 
-export interface FormationEffects {
+export interface FormationOwner {
+  readonly options: PeerNetworkOptions;
+  readonly ports: PeerPorts;
+  /** This node with its current addresses. */
+  member(): Member;
   /** Resends this node's changed hello on every link. */
-  announce(): void;
+  announceHello(): void;
   /** Called once the genesis is durable. */
   formed(genesis: Genesis): void;
   /** Closes all links, because their hellos are obsolete. */
@@ -23,15 +27,12 @@ export interface FormationEffects {
 }
 
 export class Formation {
-  readonly #options: PeerNetworkOptions;
-  readonly #self: () => Member;
-  readonly #ports: PeerPorts;
-  readonly #effects: FormationEffects;
+  readonly #owner: FormationOwner;
   readonly #complaints: LogLimiter;
   readonly expectedNames: readonly string[];
   #state: BootstrapState | null = null;
   #heard: Hello[] = [];
-  #genesis: Genesis | null;
+  genesis: Genesis | null;
   #problem: string | null = "The cluster is not being formed yet.";
   #persisting = false;
   #stopped = false;
@@ -40,18 +41,11 @@ export class Formation {
   #isSearching: boolean;
   #waiter: PromiseWithResolvers<Genesis> | null = null;
 
-  constructor(
-    options: PeerNetworkOptions,
-    self: () => Member,
-    ports: PeerPorts,
-    effects: FormationEffects,
-  ) {
-    this.#options = options;
-    this.#self = self;
-    this.#ports = ports;
-    this.#effects = effects;
+  constructor(owner: FormationOwner) {
+    const { options } = owner;
+    this.#owner = owner;
     this.#complaints = new LogLimiter(options.limits.repeatedLogIntervalMs);
-    this.#genesis = options.genesis;
+    this.genesis = options.genesis;
     const named = [options.identity.name, ...options.peers.map((peer) => peer.name)];
     const { discovery } = options;
     this.expectedNames = (discovery === null ? named : (discovery.founders ?? [])).toSorted();
@@ -60,11 +54,9 @@ export class Formation {
 
   /** The expected names for the hello. A node that is only joining lists just itself. */
   get saidNames(): readonly string[] {
-    return this.expectedNames.length === 0 ? [this.#options.identity.name] : this.expectedNames;
-  }
-
-  get genesis(): Genesis | null {
-    return this.#genesis;
+    return this.expectedNames.length === 0
+      ? [this.#owner.options.identity.name]
+      : this.expectedNames;
   }
 
   get promise(): string | null {
@@ -72,20 +64,20 @@ export class Formation {
   }
 
   get problem(): string | null {
-    return this.#genesis === null ? this.#problem : null;
+    return this.genesis === null ? this.#problem : null;
   }
 
   /** Starts the bootstrap, unless the genesis is already known. Repeated calls share one result. */
   begin(): Promise<Genesis> {
-    if (this.#genesis !== null) {
-      return Promise.resolve(this.#genesis);
+    if (this.genesis !== null) {
+      return Promise.resolve(this.genesis);
     }
     if (this.#waiter === null) {
       this.#waiter = Promise.withResolvers<Genesis>();
       // The node's address, which is part of its member record, is known only now.
       this.#state = new BootstrapState({
-        self: this.#self(),
-        clusterToken: this.#options.clusterToken,
+        self: this.#owner.member(),
+        clusterToken: this.#owner.options.clusterToken,
         expectedNames: this.expectedNames,
       });
       for (const hello of this.#heard.splice(0)) {
@@ -98,17 +90,17 @@ export class Formation {
 
   /** Whether this node has found an existing cluster that does not list it yet. */
   get isAsking(): boolean {
-    return this.#genesis === null && this.#isAsking;
+    return this.genesis === null && this.#isAsking;
   }
 
   /** Records a hello that was not refused. */
   observe(hello: Hello): void {
-    if (this.#genesis === null) this.#take(hello);
+    if (this.genesis === null) this.#take(hello);
   }
 
   /** Reports a peer's refusal as the reason for waiting, unless another peer has accepted this node's join request. */
   refusedBy(peer: string, refusal: Refusal): void {
-    if (this.#genesis !== null || this.#state === null || this.#isAsking) return;
+    if (this.genesis !== null || this.#state === null || this.#isAsking) return;
     const isOutsider = refusal.reason === "unknownMember" || refusal.reason === "replacedDisk";
     if (isOutsider || refusal.reason === "removed") {
       this.#report(`"${peer}" refuses this node: ${refusal.text}`, "warn");
@@ -125,7 +117,7 @@ export class Formation {
   /** Makes the next bootstrap decision and carries it out. */
   proceed(): void {
     const state = this.#state;
-    const isDone = this.#genesis !== null || this.#persisting || this.#stopped;
+    const isDone = this.genesis !== null || this.#persisting || this.#stopped;
     if (state === null || isDone || this.#isSearching) {
       return;
     }
@@ -133,7 +125,7 @@ export class Formation {
     const decision = state.decide();
     this.#isAsking = decision.kind === "ask";
     if (state.promise !== promiseBefore) {
-      this.#effects.announce();
+      this.#owner.announceHello();
     }
     this.#carryOut(state, decision);
   }
@@ -185,8 +177,8 @@ export class Formation {
         this.#report(
           `Asking to join cluster ${decision.clusterId}, which ` +
             (decision.registeredId === null
-              ? `does not know "${this.#options.identity.name}": ${this.#welcomeText()}`
-              : `knows "${this.#options.identity.name}" with another node ID ` +
+              ? `does not know "${this.#owner.options.identity.name}": ${this.#welcomeText()}`
+              : `knows "${this.#owner.options.identity.name}" with another node ID ` +
                 `(${decision.registeredId}): this node will replace it.`) +
             majorityText(decision),
           "info",
@@ -205,7 +197,7 @@ export class Formation {
           "warn",
         );
         state.reset();
-        this.#effects.forgetLinks();
+        this.#owner.forgetLinks();
         return;
     }
   }
@@ -215,34 +207,34 @@ export class Formation {
     return names === ""
       ? "Looking for a cluster to join at the seeds."
       : `Looking for the cluster to join: ${names} form it, and ` +
-          `"${this.#options.identity.name}" is not one of them (expected-members).`;
+          `"${this.#owner.options.identity.name}" is not one of them (expected-members).`;
   }
 
   /** Explains how a node with an unknown name can be accepted. */
   #welcomeText(): string {
-    const hasToken = (this.#options.discovery?.joinToken() ?? "") !== "";
+    const hasToken = (this.#owner.options.discovery?.joinToken() ?? "") !== "";
     const way = hasToken ? "if they have its join-token" : "with member-join auto";
-    const { name } = this.#options.identity;
+    const { name } = this.#owner.options.identity;
     return `its members accept it after \`ferrite member add ${name}\`, or ${way}.`;
   }
 
   #persist(genesis: Genesis, how: "form" | "adopt"): void {
     this.#persisting = true;
-    this.#options.persistGenesis(genesis).then(
+    this.#owner.options.persistGenesis(genesis).then(
       () => {
         this.#persisting = false;
         if (this.#stopped) {
           return;
         }
-        this.#genesis = genesis;
-        this.#ports.logger.info(
+        this.genesis = genesis;
+        this.#owner.ports.logger.info(
           { clusterId: genesis.clusterId, members: genesis.members.map((member) => member.name) },
           how === "form"
             ? "The cluster is formed"
             : "This node is a member of the cluster that the peers have formed",
         );
-        this.#effects.formed(genesis);
-        this.#effects.announce();
+        this.#owner.formed(genesis);
+        this.#owner.announceHello();
         this.#waiter?.resolve(genesis);
       },
       (error: unknown) => {
@@ -254,9 +246,9 @@ export class Formation {
 
   #report(text: string, level: "info" | "warn" | "error"): void {
     this.#problem = text;
-    const passed = this.#complaints.pass(text, this.#ports.clock.nowMs());
+    const passed = this.#complaints.pass(text, this.#owner.ports.clock.nowMs());
     if (passed !== null) {
-      this.#ports.logger[level]({ suppressed: passed.suppressed }, text);
+      this.#owner.ports.logger[level]({ suppressed: passed.suppressed }, text);
     }
   }
 }

@@ -30,7 +30,8 @@ export interface FrameSink {
 
 export class FrameDecoder {
   readonly #sink: FrameSink;
-  #frameBytesMax: number;
+  /** A change applies from the next frame on. */
+  frameBytesMax: number;
   /** The header of an incomplete frame. For a fragment, it includes the total and offset fields. */
   readonly #header: Buffer = Buffer.alloc(FRAGMENT_HEAD_BYTES);
   #headerBytes = 0;
@@ -47,13 +48,8 @@ export class FrameDecoder {
   constructor(frameBytesMax: number, sink: FrameSink, pool: EntryPool = NO_POOL) {
     this.#pool = pool;
     this.#fragments = new FragmentGatherer(pool);
-    this.#frameBytesMax = frameBytesMax;
+    this.frameBytesMax = frameBytesMax;
     this.#sink = sink;
-  }
-
-  /** Changes the limit from the next frame on. */
-  setFrameBytesMax(bytes: number): void {
-    this.#frameBytesMax = bytes;
   }
 
   /** Allows fragmented frames of up to `totalBytesMax`. */
@@ -183,10 +179,10 @@ export class FrameDecoder {
       throw malformed(`a length of ${length} is shorter than a header`);
     }
     const total = LENGTH_FIELD_BYTES + length;
-    if (total > this.#frameBytesMax) {
+    if (total > this.frameBytesMax) {
       throw new PeerError(
         "frameTooLarge",
-        `A frame of ${total} bytes is larger than the limit of ${this.#frameBytesMax}.`,
+        `A frame of ${total} bytes is larger than the limit of ${this.frameBytesMax}.`,
       );
     }
     return total;

@@ -23,17 +23,13 @@ export class FrameWriter {
   #partStart = 0;
   #position = 0;
   #parts: Uint8Array[] = [];
-  #pendingBytes = 0;
+  /** Bytes written since the last `take`. */
+  pendingBytes = 0;
   readonly #pool: EntryPool;
 
   /** Pooled data is retained. The caller of `take` releases the parts when they are sent. */
   constructor(pool: EntryPool = NO_POOL) {
     this.#pool = pool;
-  }
-
-  /** Bytes written since the last `take`. */
-  get pendingBytes(): number {
-    return this.#pendingBytes;
   }
 
   /**
@@ -55,7 +51,7 @@ export class FrameWriter {
     chunk.writeUInt32LE(group, at + 8);
     chunk.writeDoubleLE(senderTimeMs, at + 12);
     this.#position = at + HEADER_BYTES;
-    this.#pendingBytes += HEADER_BYTES + bodyBytes;
+    this.pendingBytes += HEADER_BYTES + bodyBytes;
   }
 
   /** Ensures space for `count` bytes of numeric fields. */
@@ -110,7 +106,7 @@ export class FrameWriter {
     this.#cut();
     const parts = this.#parts;
     this.#parts = [];
-    this.#pendingBytes = 0;
+    this.pendingBytes = 0;
     return parts;
   }
 

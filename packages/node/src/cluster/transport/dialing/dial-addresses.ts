@@ -17,21 +17,13 @@ export interface KnownAddresses {
 
 export class DialAddresses {
   #known: KnownAddresses;
-  #said: string | null = null;
-  #worked: string | null = null;
+  /** The address that the peer announced. */
+  said: string | null = null;
+  /** The address of the last successful link. */
+  worked: string | null = null;
 
   constructor(known: KnownAddresses) {
     this.#known = known;
-  }
-
-  /** The address of the last successful link. */
-  get worked(): string | null {
-    return this.#worked;
-  }
-
-  /** The address that the peer announced. */
-  get said(): string | null {
-    return this.#said;
   }
 
   /** Updates the known addresses. Returns true if one of them is new. */
@@ -43,20 +35,20 @@ export class DialAddresses {
 
   /** Records the address that the peer announces. Returns true if it is valid and has changed. */
   say(address: string): boolean {
-    if (address === this.#said || !isDialable(address)) return false;
-    this.#said = address;
+    if (address === this.said || !isDialable(address)) return false;
+    this.said = address;
     return true;
   }
 
   /** Records that a link opened at this address. */
   itWorked(address: string): void {
-    this.#worked = address;
+    this.worked = address;
   }
 
   /** In the order in which they are to be tried. */
   all(): readonly string[] {
     const { configured, others } = this.#known;
-    const ordered = [this.#worked, configured, this.#said, ...others];
+    const ordered = [this.worked, configured, this.said, ...others];
     const dialable = ordered.filter((address) => address !== null && isDialable(address));
     return [...new Set(dialable as string[])].slice(0, ADDRESSES_MAX);
   }

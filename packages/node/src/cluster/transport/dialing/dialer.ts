@@ -47,8 +47,9 @@ export class PeerDialer {
   #openedAtMs: number | null = null;
   #cancelWait: (() => void) | null = null;
   #attempt: DialAttempt | null = null;
-  #link: PeerLink | null = null;
-  /** The replacement for `#link`, while it is in its handshake. */
+  /** The link in handshake or open, if there is one. */
+  link: PeerLink | null = null;
+  /** The replacement for `link`, while it is in its handshake. */
   #successor: PeerLink | null = null;
   /** The replaced link, while it drains. */
   #predecessor: PeerLink | null = null;
@@ -69,19 +70,14 @@ export class PeerDialer {
     this.#handlers = handlers;
   }
 
-  /** The link in handshake or open, if there is one. */
-  get link(): PeerLink | null {
-    return this.#link;
-  }
-
   /** All live links, including a successor and a predecessor. */
   get links(): readonly PeerLink[] {
-    return [this.#link, this.#successor, this.#predecessor].filter((link) => link !== null);
+    return [this.link, this.#successor, this.#predecessor].filter((link) => link !== null);
   }
 
   /** Whether a successor is being opened or a predecessor is still draining. */
   get isRenewing(): boolean {
-    const begun = this.#link !== null && this.#attempt !== null;
+    const begun = this.link !== null && this.#attempt !== null;
     return begun || this.#successor !== null || this.#predecessor !== null;
   }
 
@@ -102,7 +98,7 @@ export class PeerDialer {
   /** Dials `address` immediately, abandoning other attempts, because the peer has just responded there. */
   foundAt(address: string): void {
     const isBeingTried = this.#attempt !== null && this.#dialedAddress === address;
-    if (this.#stopped || this.#link !== null || isBeingTried) return;
+    if (this.#stopped || this.link !== null || isBeingTried) return;
     this.addresses.itWorked(address);
     this.#attempt?.cancel();
     this.#attempt = null;
@@ -113,7 +109,7 @@ export class PeerDialer {
 
   /** Dials a successor of the open link. If that fails the link stays as it is. */
   renew(): void {
-    if (this.#stopped || this.#link?.isOpen !== true || this.isRenewing) return;
+    if (this.#stopped || this.link?.isOpen !== true || this.isRenewing) return;
     this.#untried = [];
     this.#dial();
   }
@@ -125,8 +121,8 @@ export class PeerDialer {
     this.#untried = [];
     this.addresses.itWorked(this.#dialedAddress);
     if (link !== this.#successor) return;
-    const before = this.#link;
-    this.#link = link;
+    const before = this.link;
+    this.link = link;
     this.#successor = null;
     if (before !== null) {
       this.#predecessor = before;
@@ -196,17 +192,17 @@ export class PeerDialer {
     };
     const options = { certificates, receivesPayload: false };
     const link = new PeerLink(socket, options, this.#services, handlers);
-    const isSuccessor = this.#link !== null;
+    const isSuccessor = this.link !== null;
     if (isSuccessor) {
       this.#successor = link;
     } else {
-      this.#link = link;
+      this.link = link;
     }
     link.sayHello({ ...this.#handlers.helloOn(link), successor: isSuccessor });
   }
 
   #linkEnded(link: PeerLink, error: Error | null): void {
-    if (link === this.#link) {
+    if (link === this.link) {
       this.#lost(link, error);
       return;
     }
@@ -217,13 +213,13 @@ export class PeerDialer {
 
   #lost(link: PeerLink, error: Error | null): void {
     // A successor that is still in its handshake serves as the redial.
-    this.#link = this.#successor;
+    this.link = this.#successor;
     this.#successor = null;
     const { clock, limits } = this.#services;
     const openedAtMs = this.#openedAtMs;
     this.#openedAtMs = null;
     this.#handlers.onEnded(link, error);
-    if (this.#link !== null || this.#attempt !== null) {
+    if (this.link !== null || this.#attempt !== null) {
       return;
     }
     if (openedAtMs === null) {
@@ -241,7 +237,7 @@ export class PeerDialer {
     const isOnly = this.addresses.all().length <= 1;
     const isGone = failure.refused && (isOnly || failure.address === worked);
     this.#handlers.onDialFailed(this.name, failure, isGone);
-    if (this.#link === null) this.#failed();
+    if (this.link === null) this.#failed();
   }
 
   /** Tries the next address immediately, and backs off after the last one. */

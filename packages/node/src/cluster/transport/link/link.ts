@@ -162,7 +162,7 @@ export class PeerLink implements FrameSink {
     this.#ends = ends;
     this.#cancelTimer();
     const { frameBytesMax } = this.#services.limits;
-    this.#decoder.setFrameBytesMax(Math.min(frameBytesMax, FRAGMENT_BYTES));
+    this.#decoder.frameBytesMax = Math.min(frameBytesMax, FRAGMENT_BYTES);
     if (this.#receivesPayload) {
       this.#decoder.allowFragments(frameBytesMax);
     }

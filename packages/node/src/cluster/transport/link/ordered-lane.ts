@@ -35,15 +35,11 @@ export interface LaneWrite {
 export class OrderedLane {
   readonly #writer: FrameWriter;
   readonly #items: (Run | LargeFrame)[] = [];
-  #bytes = 0;
+  /** Bytes of frames that were not taken yet. */
+  bytes = 0;
 
   constructor(pool: EntryPool) {
     this.#writer = new FrameWriter(pool);
-  }
-
-  /** Bytes of frames that were not taken yet. */
-  get bytes(): number {
-    return this.#bytes;
   }
 
   /** Appends a frame. `bodyBytes` comes from `payloadBodyBytes`. */
@@ -57,7 +53,7 @@ export class OrderedLane {
       const parts = this.#writer.take();
       this.#items.push({ frame: new CutFrame(parts, frameBytes), parts, payload });
     }
-    this.#bytes += frameBytes;
+    this.bytes += frameBytes;
   }
 
   /** Whether the same large frame is still queued, entirely or in part. */
@@ -73,13 +69,13 @@ export class OrderedLane {
     const item = this.#items[0];
     if ("bytes" in item) {
       this.#items.shift();
-      this.#bytes -= item.bytes;
+      this.bytes -= item.bytes;
       return { parts: item.parts, isPiece: false, finished: item.parts };
     }
     const { frame } = item;
     const before = frame.remainingBytes;
     const parts = frame.next(senderTimeMs);
-    this.#bytes -= before - frame.remainingBytes;
+    this.bytes -= before - frame.remainingBytes;
     if (frame.remainingBytes === 0) {
       this.#items.shift();
     }
@@ -90,7 +86,7 @@ export class OrderedLane {
   drop(): void {
     this.#writer.take();
     this.#items.length = 0;
-    this.#bytes = 0;
+    this.bytes = 0;
   }
 
   #closeRun(): void {

@@ -14,30 +14,27 @@ import type { PeerDirectory, PeerState } from "./peer-directory.ts";
 import type { LinkOwner } from "./link-owner.ts";
 import type { Refusal } from "../codec/refusal.ts";
 
-export interface AdmissionEffects {
+export interface AdmissionOwner extends LinkOwner {
+  readonly peers: PeerDirectory;
   /** An accepted link has opened, and no longer counts as a pending handshake. */
   acceptedOpened(): void;
   /** Reports a refusal, before it is sent to the peer. */
-  refused(link: PeerLink, peer: string, refusal: Refusal): void;
+  reportRefusal(link: PeerLink, peer: string, refusal: Refusal): void;
   /** A peer may have become reachable or unreachable. */
   standingChanged(peer: PeerState): void;
   /** A peer has reported a different member list, so the dial targets may have changed. */
-  vouched(): void;
+  follow(): void;
   /** A peer has announced a new address, which other nodes may not know. */
-  moved(): void;
+  announceMoved(): void;
 }
 
 export class Admission {
-  readonly #owner: LinkOwner;
-  readonly #peers: PeerDirectory;
-  readonly #effects: AdmissionEffects;
+  readonly #owner: AdmissionOwner;
   /** Accepted links of nodes that ask to join, by name. */
   readonly #asking = new Map<string, PeerLink>();
 
-  constructor(owner: LinkOwner, peers: PeerDirectory, effects: AdmissionEffects) {
+  constructor(owner: AdmissionOwner) {
     this.#owner = owner;
-    this.#peers = peers;
-    this.#effects = effects;
   }
 
   /** The accepted links of nodes that are asking to join. */
@@ -64,7 +61,7 @@ export class Admission {
       return;
     }
     const verdict = this.#evaluate(link, hello);
-    if (verdict.kind !== "refused") this.#owner.formation().observe(hello);
+    if (verdict.kind !== "refused") this.#owner.formation.observe(hello);
     this.#act(link, hello, verdict);
   }
 
@@ -84,7 +81,7 @@ export class Admission {
   }
 
   refuse(link: PeerLink, peer: string, refusal: Refusal): void {
-    this.#effects.refused(link, peer, refusal);
+    this.#owner.reportRefusal(link, peer, refusal);
     // A node believes a removal only from a member of its own cluster, so send the hello first.
     if (refusal.reason === "removed") {
       link.sayHello({ ...this.#owner.currentHello(), active: false });
@@ -114,8 +111,8 @@ export class Admission {
   /** The local state that `checkHello` needs. */
   contextOf(link: PeerLink, hello: Hello): HelloContext {
     const { self, options, tokenHash, table } = this.#owner;
-    const formation = this.#owner.formation();
-    const dialed = link.side === "dialed" ? this.#peers.ofLink(link) : undefined;
+    const formation = this.#owner.formation;
+    const dialed = link.side === "dialed" ? this.#owner.peers.ofLink(link) : undefined;
     return {
       selfId: self.id,
       selfName: self.name,
@@ -144,7 +141,7 @@ export class Admission {
   #isLive(id: NodeId, besides: PeerLink): boolean {
     const isIt = (link: PeerLink): boolean =>
       link !== besides && link.isOpen && !link.isAsking && link.hello?.nodeId === id;
-    return this.#peers.links().some(isIt);
+    return this.#owner.peers.links().some(isIt);
   }
 
   #act(link: PeerLink, hello: Hello, verdict: HelloVerdict): void {
@@ -154,7 +151,7 @@ export class Admission {
   }
 
   #admit(link: PeerLink, hello: Hello): void {
-    const peer = this.#peers.named(hello.name);
+    const peer = this.#owner.peers.named(hello.name);
     if (peer === undefined) {
       const text = `"${hello.name}" is not among the peers of "${this.#owner.self.name}".`;
       this.refuse(link, hello.name, { reason: "unknownMember", text });
@@ -172,17 +169,17 @@ export class Admission {
     }
     this.#owner.gate?.bind(link.certificates.peer, hello.name);
     this.#learn(peer, hello);
-    this.#owner.formation().proceed();
-    this.#effects.standingChanged(peer);
+    this.#owner.formation.proceed();
+    this.#owner.standingChanged(peer);
   }
 
   /** Records the peer's address, its gossip introduction and its member list. */
   #learn(peer: PeerState, hello: Hello): void {
     this.#owner.heard(hello);
-    if (peer.dialer.addresses.say(hello.peerAddress)) this.#effects.moved();
+    if (peer.dialer.addresses.say(hello.peerAddress)) this.#owner.announceMoved();
     const { members } = hello;
     if (members === null) return;
-    const { genesis, expectedNames } = this.#owner.formation();
+    const { genesis, expectedNames } = this.#owner.formation;
     // Before bootstrap, the names of the initial members are fixed by configuration, so a peer can contribute only
     // their addresses.
     const isForming = genesis === null && hello.genesis === null;
@@ -190,7 +187,7 @@ export class Admission {
     const reported = isForming
       ? members.filter(({ name }) => expectedNames.includes(name))
       : members;
-    if (this.#owner.table.vouch(hello.name, reported)) this.#effects.vouched();
+    if (this.#owner.table.vouch(hello.name, reported)) this.#owner.follow();
   }
 
   #opened(link: PeerLink, hello: Hello, peer: PeerState): void {
@@ -198,7 +195,7 @@ export class Admission {
     if (link.side === "dialed") {
       this.#openedDialed(link, hello, peer);
     } else {
-      this.#effects.acceptedOpened();
+      this.#owner.acceptedOpened();
       this.#replaceAccepted(peer, link, hello);
       link.sayHello(this.helloOn(link));
       peer.dialer.dialNow();
@@ -211,7 +208,7 @@ export class Admission {
     peer.dialer.opened(link);
     peer.reportedRefused = false;
     peer.dialProblem = null;
-    this.#peers.answers(peer, hello.nodeId);
+    this.#owner.peers.answers(peer, hello.nodeId);
   }
 
   /** Turns the link of a joining node that has become a member into an ordinary one. */
@@ -260,19 +257,19 @@ export class Admission {
   }
 
   #keepForAsking(link: PeerLink, hello: Hello): void {
-    const peer = this.#peers.named(hello.name);
+    const peer = this.#owner.peers.named(hello.name);
     if (peer?.accepted === link) peer.accepted = null;
     if (peer?.predecessor === link) peer.predecessor = null;
     if (!link.wasOpen) {
       link.open({ from: hello.nodeId, to: this.#owner.self.id });
       if (link.side === "accepted") {
-        this.#effects.acceptedOpened();
+        this.#owner.acceptedOpened();
       } else if (peer !== undefined) {
         this.#openedDialed(link, hello, peer);
       }
     }
     link.sayHello(this.helloOn(link));
-    if (peer !== undefined) this.#effects.standingChanged(peer);
+    if (peer !== undefined) this.#owner.standingChanged(peer);
     this.#logOpen(link, hello, "A node asks to join");
   }
 

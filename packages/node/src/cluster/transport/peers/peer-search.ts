@@ -7,15 +7,13 @@
  *
  * The search stops when all peers are connected, and resumes when one becomes unreachable.
  */
-import type { Admission } from "./admission.ts";
+import type { Admission, AdmissionOwner } from "./admission.ts";
 import type { DialFailure } from "../dialing/dial-attempt.ts";
 import { refusalOfIdentity } from "./hello-check.ts";
 import { claimsMembership, type Hello } from "../codec/hello.ts";
 import { inquire, type InquiryHandlers } from "../dialing/inquiry.ts";
-import type { LinkOwner } from "./link-owner.ts";
 import type { PeerLink } from "../link/link.ts";
 import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
-import type { PeerDirectory } from "./peer-directory.ts";
 import type { PeerGate } from "../handshake/peer-gate.ts";
 import { reconnectDelayMs } from "../dialing/reconnect-delay.ts";
 import type { RefusalHandler } from "./refusal-handler.ts";
@@ -24,21 +22,15 @@ import type { SeedSource } from "../options.ts";
 /** Every nth round also queries the addresses of connected peers, because a load balancer may have other nodes behind them. */
 const LOOKS_FOR_ALL = 4;
 
-export interface SearchParts {
-  readonly owner: LinkOwner;
-  readonly peers: PeerDirectory;
+export interface SearchOwner extends AdmissionOwner {
   readonly admission: Admission;
-  readonly refusals: RefusalHandler;
-  /** Called when the dial targets have changed. */
-  follow(): void;
+  readonly refusalHandler: RefusalHandler;
 }
 
 export class PeerSearch {
   readonly #source: SeedSource;
   readonly #gate: PeerGate;
-  readonly #owner: LinkOwner;
-  readonly #peers: PeerDirectory;
-  readonly #parts: SearchParts;
+  readonly #owner: SearchOwner;
   readonly #complaints: LogLimiter;
   /** Cancels each running inquiry. */
   readonly #inquiries = new Set<() => void>();
@@ -54,13 +46,11 @@ export class PeerSearch {
   #hasLooked = false;
   #isStopped = false;
 
-  constructor(source: SeedSource, gate: PeerGate, parts: SearchParts) {
+  constructor(source: SeedSource, gate: PeerGate, owner: SearchOwner) {
     this.#source = source;
     this.#gate = gate;
-    this.#owner = parts.owner;
-    this.#peers = parts.peers;
-    this.#parts = parts;
-    this.#complaints = new LogLimiter(parts.owner.services.limits.repeatedLogIntervalMs);
+    this.#owner = owner;
+    this.#complaints = new LogLimiter(owner.services.limits.repeatedLogIntervalMs);
     this.#endListening = source.onChange(() => {
       this.expedite();
     });
@@ -133,7 +123,7 @@ export class PeerSearch {
     await Promise.all(Array.from({ length: inquiriesMax }, askNext));
     this.#isLooking = false;
     if (this.#isStopped) return;
-    this.#owner.formation().searched();
+    this.#owner.formation.searched();
     if (this.#isExpedited) this.#rounds = 0;
     this.#isExpedited = false;
     this.#plan();
@@ -141,7 +131,7 @@ export class PeerSearch {
 
   #ask(address: string): Promise<void> {
     const handlers: InquiryHandlers = {
-      helloOn: (link) => this.#parts.admission.helloOn(link),
+      helloOn: (link) => this.#owner.admission.helloOn(link),
       onHello: (link, hello) => {
         this.#answered(link, hello, address);
       },
@@ -160,23 +150,28 @@ export class PeerSearch {
     if (this.#isStopped) return;
     // The seeds may include this node itself.
     if (hello.nodeId === this.#owner.self.id) return;
-    const { admission, refusals } = this.#parts;
+    const { admission, refusalHandler } = this.#owner;
     const refusal = refusalOfIdentity(hello, admission.contextOf(link, hello));
     if (refusal !== null) {
       const certificate = link.certificates.peer;
-      refusals.notify(refusal, { side: "dialed", remote: address, peer: hello.name, certificate });
+      refusalHandler.notify(refusal, {
+        side: "dialed",
+        remote: address,
+        peer: hello.name,
+        certificate,
+      });
       return;
     }
     this.#answers.set(address, hello.name);
-    const formation = this.#owner.formation();
+    const formation = this.#owner.formation;
     // Tell bootstrap about any existing cluster, so that this node does not form a second one.
     if (claimsMembership(hello)) formation.observe(hello);
     if (!this.#isWanted(hello)) return;
     const { table } = this.#owner;
     const isChange = table.find(hello.name, claimsMembership(hello) ? hello.nodeId : null);
     const vouches = claimsMembership(hello) && hello.members !== null;
-    if ((vouches && table.vouch(hello.name, hello.members)) || isChange) this.#parts.follow();
-    this.#peers.named(hello.name)?.dialer.foundAt(address);
+    if ((vouches && table.vouch(hello.name, hello.members)) || isChange) this.#owner.follow();
+    this.#owner.peers.named(hello.name)?.dialer.foundAt(address);
   }
 
   #failed({ address, error, refusal, certificate }: DialFailure): void {
@@ -185,7 +180,7 @@ export class PeerSearch {
       this.#complain(`failed ${address}`, fields, "No node responds at a seed address");
     } else {
       const about = { side: "dialed", remote: address, peer: null, certificate } as const;
-      this.#parts.refusals.notify(refusal, about);
+      this.#owner.refusalHandler.notify(refusal, about);
     }
   }
 
@@ -200,7 +195,7 @@ export class PeerSearch {
    * members and, if it is itself listed to bootstrap the cluster (`expectedNames`), the other listed nodes.
    */
   #isWanted(hello: Hello): boolean {
-    const { genesis, expectedNames } = this.#owner.formation();
+    const { genesis, expectedNames } = this.#owner.formation;
     if (genesis === null) {
       const { name } = this.#owner.self;
       return claimsMembership(hello) || [name, hello.name].every((x) => expectedNames.includes(x));
@@ -211,7 +206,7 @@ export class PeerSearch {
   }
 
   #isPeerUnlinked(): boolean {
-    return this.#owner.isOutside() || this.#peers.isPeerUnlinked;
+    return this.#owner.isOutside() || this.#owner.peers.isPeerUnlinked;
   }
 
   /**
@@ -220,7 +215,7 @@ export class PeerSearch {
    */
   #isReached(address: string): boolean {
     const name = this.#answers.get(address);
-    const peer = this.#peers
+    const peer = this.#owner.peers
       .all()
       .find(({ name: each, dialer }) => each === name || dialer.addresses.worked === address);
     const link = peer?.dialer.link ?? null;
