@@ -152,7 +152,7 @@ class MemoryNode {
       defer: (run) => loop.soon(run),
       after,
     });
-    replica.countLookups(this.edge.server.lookups);
+    replica.readRunner.lookups = this.edge.server.lookups;
     this.events = ticker.events(replica);
     loop.soon(() => ticker.start(tickingOf(replica, (count) => replica.tick(count))));
   }

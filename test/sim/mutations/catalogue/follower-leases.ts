@@ -15,7 +15,7 @@ export const followerLeases: readonly Mutation[] = [
     patches: [
       {
         file: LEASE,
-        find: "Math.min(indexMax, this.replicator.matchOf(holder))",
+        find: "Math.min(indexMax, this.#replicator.matchOf(holder))",
         replace: "Math.min(indexMax, Infinity)",
       },
     ],

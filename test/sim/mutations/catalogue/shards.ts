@@ -382,7 +382,7 @@ export const shards: readonly Mutation[] = [
     "A replacement joins while its isolated former group still serves",
     {
       file: `${SERVICES}/first-shard.ts`,
-      find: "this.#formerGroups.delaysJoin(id)",
+      find: "this.#delaysJoin(id)",
       replace: "id < 0",
     },
     "a shard is replaced while it is isolated",

@@ -172,7 +172,7 @@ export class NodeEdge {
         Buffer.from(Array.from({ length: count }, () => prng.between(0, 256))),
     });
     replica.access.onUsersChanged(() => this.server.connected.review());
-    replica.listenToKeys(this.server.keyEvents);
+    replica.machine.changes.changeListener = this.server.keyEvents;
   }
 
   /** The semantic cache. It is created on first use, because most seeds do not need it. */

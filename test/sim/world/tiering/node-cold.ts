@@ -114,7 +114,6 @@ export class NodeCold {
     const gate = new ReplayGate(this.tier, machine, {
       commands: table,
       maxMemoryBytes: limits.maxMemoryBytes ?? 0,
-      monotonicMs: node.clock.runningMs,
       after: (delayMs, run) => schedule.after(delayMs, run),
       connect: (receive) => {
         tiering?.watch.count("replay waits for a segment");

@@ -217,7 +217,7 @@ export async function serveNode(
   const elements = new ElementIndex({ state: view, keyEvents, logger });
   parts.add("vector set index", () => elements.close());
   const documents = startDocumentIndexes(node, keyEvents);
-  replica.searchWith(elements, documents);
+  replica.readRunner.searchWith(elements, documents);
   const credentials = certificates.clients;
   const server: RespServer = new RespServer({
     config,
@@ -252,8 +252,8 @@ export async function serveNode(
   running.signals.isSendingBehind = () => server.flushRound.isBehind;
   view.access.onUsersChanged(() => server.connected.review());
   pauseAtDeparture(replica, server.pause);
-  replica.listenToKeys(server.keyEvents);
-  replica.countLookups(server.lookups);
+  replica.machine.changes.changeListener = server.keyEvents;
+  replica.readRunner.lookups = server.lookups;
   running.signals.keysExpired = (count) => (server.counters.expiredKeys += count);
   running.signals.keysEvicted = (count) => (server.counters.evictedKeys += count);
   running.signals.delayed = (cause, tookMs) => server.watch.delayed(cause, tookMs);

@@ -11,17 +11,14 @@
  */
 import type { Message, NodeId, Role } from "@ferrite/raft";
 import type { KeyspaceApi } from "@ferrite/storage";
-import type { LookupCounters, ReadRun } from "../../engine/commands/command.ts";
+import type { ReadRun } from "../../engine/commands/command.ts";
 import type { Consistency } from "../../engine/commands/arguments/consistency-levels.ts";
-import type { DiskStallFacts } from "./disk/disk-watch.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
 import { ReplicaError } from "../../engine/state-machine/errors.ts";
 import { isInternalWrite } from "../../engine/state-machine/internal-writes.ts";
-import type { KeyChangeListener } from "../../engine/state-machine/key-changes.ts";
 import { NO_CHANGE } from "../../engine/state-machine/waiting-service.ts";
 import type { WriteClient } from "../../engine/state-machine/write-client.ts";
-import type { ReadRunner } from "./reads/read-runner.ts";
 import { InternalClient } from "./context/internal-client.ts";
 import { isPubSubMessage } from "./peers/pubsub-relay.ts";
 import { LOADING } from "../../engine/commands/error-texts.ts";
@@ -169,23 +166,8 @@ export class Replica extends ReplicaComponents implements WritePath, TransportEv
     return this.blockedReads.run(...request);
   }
 
-  /** Sets the counters for the keyspace hits and misses of reads. */
-  countLookups(counters: LookupCounters): void {
-    this.readRunner.lookups = counters;
-  }
-
-  /** Gives reads the indexes that this node derives from its keyspace. */
-  searchWith(...indexes: Parameters<ReadRunner["searchWith"]>): void {
-    this.readRunner.searchWith(...indexes);
-  }
-
   readRefusal(): string | null {
     return this.service.readRefusal();
-  }
-
-  /** Sets the listener for key changes. */
-  listenToKeys(changeListener: KeyChangeListener): void {
-    this.machine.changes.changeListener = changeListener;
   }
 
   // ---- Accessors --------------------------------------------------------------------------------------------
@@ -201,11 +183,6 @@ export class Replica extends ReplicaComponents implements WritePath, TransportEv
   /** The node's view of the leader's clock. */
   logicalNowMs(): number {
     return this.clock.nowMs();
-  }
-
-  /** The disk's stall status. */
-  get disk(): DiskStallFacts {
-    return this.diskWatch.facts;
   }
 
   // ---- Ticks and lifecycle ----------------------------------------------------------------------------------

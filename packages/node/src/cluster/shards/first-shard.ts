@@ -21,7 +21,6 @@ import { commonSlots } from "../../engine/shards/slots.ts";
 import { coversRule } from "../../engine/state-machine/shards/shards-in-apply.ts";
 import { errorOf, type InternalOutcome } from "../replica/context/internal-client.ts";
 import { SETTLE_TIMEOUT_MS, spreadChange } from "./change-spreading.ts";
-import { FormerGroups } from "./former-groups.ts";
 import { ShardComponent, refused, unsent, type ShardNode } from "./shard-node.ts";
 import type { MajorityContact } from "./majority-contact.ts";
 import type { LinkedNode, ShardRequest } from "./shard-links.ts";
@@ -38,13 +37,17 @@ import {
 } from "./shard-requests.ts";
 import { partsFor } from "./shared-parts.ts";
 import { wait, type Task } from "./task.ts";
+import { silentShards } from "../../engine/shards/repair.ts";
 
+/** With fewer shards, the first one is a majority by itself, so waiting would not stop its former group. */
+const SHARDS_TO_OUTVOTE_FIRST = 3;
 const FORMER_GROUP =
   "CLUSTERDOWN this group joins after acl-max-staleness-ms, when the group that it replaces has stopped serving";
 
 export class FirstShard extends ShardComponent {
   readonly #majority: MajorityContact;
-  readonly #formerGroups = new FormerGroups(this.node);
+  /** By the ID of a shard that has joined a repair, when this node lets that repair continue. */
+  readonly #waits = new Map<number, { readonly repairId: string; endMs: number }>();
 
   constructor(node: ShardNode, majority: MajorityContact) {
     super(node);
@@ -96,8 +99,7 @@ export class FirstShard extends ShardComponent {
     if (refusal !== null) return refused(refusal);
     const first = node.options.clusterId;
     const { id } = body.group;
-    if (body.known?.first !== first && this.#formerGroups.delaysJoin(id))
-      return refused(FORMER_GROUP);
+    if (body.known?.first !== first && this.#delaysJoin(id)) return refused(FORMER_GROUP);
     const { isMinority } = this.#majority;
     const reply: SyncReply = { first, parts: partsFor(node, id, body), isMinority };
     return { ok: true, body: reply };
@@ -134,7 +136,7 @@ export class FirstShard extends ShardComponent {
     if (map.sharedSettings !== undefined && group.status.level < LEVEL_0_4) {
       return "ERR the other shards run a later release than this group; upgrade all its members";
     }
-    const report = this.#formerGroups.withoutEarlyClaims(group);
+    const report = this.#withoutEarlyClaims(group);
     const changed = withGroup(map, report, isInvited);
     if (typeof changed === "string") return changed;
     if (changed === map) return null;
@@ -195,7 +197,7 @@ export class FirstShard extends ShardComponent {
         errorText: "ERR shards use mutual TLS; set peer-tls-cert-file on this node",
       };
     }
-    const refusal = change.change.kind === "repair" ? this.#formerGroups.repairRefusal() : null;
+    const refusal = change.change.kind === "repair" ? this.#repairRefusal() : null;
     if (refusal !== null) return { ok: false, errorText: refusal };
     return yield* node.propose(
       { kind: "change", first: node.report(), change: change.change },
@@ -246,6 +248,58 @@ export class FirstShard extends ShardComponent {
       (yield* wait<string | null>((done) => access.settle(index, done))) ??
       (yield* wait<string | null>((done) => spreadChange(this.node, done)))
     );
+  }
+
+  // A repair is delayed until the group that a restored or recovered one replaces has stopped serving. The former group may be
+  // only isolated, and it serves for the staleness limit after a majority of the shards has last confirmed it.
+
+  /** Whether a group that replaces another one must still wait for its first copy of the shared state. */
+  #delaysJoin(shardId: number): boolean {
+    const node = this.node;
+    if (node.record!.repair?.isRestored === true) return false;
+    return this.#isWaiting(shardId, (begin) => spreadChange(this.node, begin, shardId));
+  }
+
+  /** A report with claims proves that its shard no longer confirms the former first shard. The claims count only later. */
+  #withoutEarlyClaims(group: GroupReport): GroupReport {
+    const { status } = group;
+    const { map, repair } = this.node.record!;
+    const isEarly =
+      status?.isRestored === false &&
+      status.claims !== null &&
+      repair?.isRestored === true &&
+      map.shards.length >= SHARDS_TO_OUTVOTE_FIRST &&
+      this.#isWaiting(group.id, (begin) => begin());
+    return isEarly ? { ...group, status: { ...status, claims: null } } : group;
+  }
+
+  /** Prevents an operator from giving up a shard that is only being delayed. */
+  #repairRefusal(): string | null {
+    const node = this.node;
+    const map = node.linkedRecord?.map;
+    const nowMs = node.ports.monotonicMs();
+    const delayed = (map === undefined ? [] : silentShards(map)).find(
+      ({ id, repair }) =>
+        repair!.hasRejoined &&
+        (this.node.isInContact(id) || nowMs < (this.#waits.get(id)?.endMs ?? -Infinity)),
+    );
+    return delayed === undefined
+      ? null
+      : `ERR shard ${delayed.id} has joined and is about to report its slots; nothing was changed`;
+  }
+
+  /** The first call for a repair runs `prepare`, and the wait begins when that calls back. */
+  #isWaiting(shardId: number, prepare: (begin: () => void) => void): boolean {
+    const node = this.node;
+    const repair = shardOf(node.record!.map, shardId)?.repair;
+    const isAwaited = repair?.hasRejoined === true && repair.claims === null;
+    if (!isAwaited || node.isolationRule !== "majority") return false;
+    if (this.#waits.get(shardId)?.repairId !== repair.id) {
+      const wait = { repairId: repair.id, endMs: Infinity };
+      this.#waits.set(shardId, wait);
+      prepare(() => (wait.endMs = node.ports.monotonicMs() + node.replica.access.staleAfterMs));
+    }
+    return node.ports.monotonicMs() < this.#waits.get(shardId)!.endMs;
   }
 }
 

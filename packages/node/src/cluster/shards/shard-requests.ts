@@ -1,4 +1,6 @@
 /** The bodies of the requests between shards, and their validation. Each kind has one handler on the receiving node. */
+import { z } from "zod";
+
 import { AGREED_FIELDS, OPTIONAL_FIELDS } from "../../engine/commands/agreed-settings.ts";
 import type { AgreedChange } from "../replica/metadata/replicated-settings.ts";
 import type { UsersProposal } from "../../engine/state-machine/internal-writes.ts";
@@ -79,145 +81,93 @@ export const EXCLUDED = "EXCLUDED ";
 
 export const MALFORMED = "ERR the request of another shard is malformed";
 
-type Check = (value: unknown) => boolean;
+/** The schema is built at its first use, so that an unsharded node spends no memory on it. */
+function guard<Value>(build: () => z.ZodType): (value: unknown) => value is Value {
+  let schema: z.ZodType | undefined;
+  return (value): value is Value => (schema ??= build()).safeParse(value).success;
+}
 
-const isText: Check = (value) => typeof value === "string";
-const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0;
-const isBytes: Check = (value) => value instanceof Uint8Array;
-const isByteString: Check = (value) => typeof value === "string" && !/[\u0100-\uffff]/.test(value);
+/** A union of objects, each with its name in `kind`. */
+function ofKind(kinds: Readonly<Record<string, z.ZodRawShape>>): z.ZodType {
+  return z.union(
+    Object.entries(kinds).map(([kind, shape]) => z.object({ kind: z.literal(kind), ...shape })),
+  );
+}
 
-const orNull =
-  (check: Check): Check =>
-  (value) =>
-    value === null || check(value);
+const text = z.string();
+const count = z.int().min(0);
+const bytes = z.instanceof(Uint8Array);
+const slots = z.custom(isSlotRanges);
 
-const listOf =
-  (check: Check, lengthMax = Infinity): Check =>
-  (value) =>
-    Array.isArray(value) && value.length <= lengthMax && value.every((element) => check(element));
+const knownState = () =>
+  z.object({
+    known: z.object({ first: text, map: count, users: count, definitions: count }).nullable(),
+    settingsRevision: z.int().optional(),
+  });
 
-const withFields =
-  (checks: Readonly<Record<string, Check>>): Check =>
-  (value) =>
-    typeof value === "object" &&
-    value !== null &&
-    Object.entries(checks).every(([name, check]) =>
-      check((value as Record<string, unknown>)[name]),
-    );
+export const isKnownState = guard<KnownState>(knownState);
 
-const ofKind =
-  (kinds: Readonly<Record<string, Readonly<Record<string, Check>>>>): Check =>
-  (value) =>
-    Object.entries(kinds).some(([kind, checks]) =>
-      withFields({ kind: (it) => it === kind, ...checks })(value),
-    );
-
-const words = listOf(isByteString);
-const actor = withFields({
-  userId: (id) => isCount(id) && (id as number) < 2 ** 32,
-  aclRevision: isCount,
+export const isSyncRequest = guard<SyncRequest>(() => {
+  const shardId = count.lt(SHARDS_MAX);
+  const addresses = { peerAddress: text, clientAddress: text, tlsAddress: text.optional() };
+  const shard = z.object({ id: shardId, names: text.array().max(SHARD_NAMES_MAX) });
+  const owned = z.object({ slots, epoch: count });
+  const claims = { repairId: text, isRestored: z.boolean(), owned, copies: owned.array().max(2) };
+  const status = z.object({
+    level: count,
+    isRestored: z.boolean(),
+    known: z.object({ nextMoveId: count, shards: shard.array().max(SHARDS_MAX) }).nullable(),
+    claims: z.object(claims).nullable(),
+  });
+  const group = z.object({
+    id: shardId.min(1),
+    clusterId: text,
+    members: z.array(z.object({ id: text, name: text, ...addresses })).max(SHARD_NAMES_MAX),
+    membersIndex: count,
+    lineage: text.nullable(),
+    owned: slots,
+    status: status.optional(),
+  });
+  return knownState().extend({ group });
 });
-const member = withFields({
-  id: isText,
-  name: isText,
-  peerAddress: isText,
-  clientAddress: isText,
-  tlsAddress: (address) => address === undefined || isText(address),
+
+export const isSharedChange = guard<SharedChange>(() => {
+  const byteString = text.refine((value) => !/[\u0100-\uffff]/.test(value));
+  const words = byteString.array();
+  const actor = z.object({ userId: count.lt(2 ** 32), aclRevision: count });
+  const setting = z.tuple([z.enum([...AGREED_FIELDS, ...OPTIONAL_FIELDS])], text);
+  const proposal = ofKind({
+    set: { name: byteString, rules: words },
+    delete: { names: words },
+    replace: { lines: words },
+    seed: { lines: words },
+    policy: { policy: byteString, known: words },
+  });
+  const command = z.object({ name: z.enum([...SHARED_COMMANDS]), arguments: bytes.array() });
+  const change = ofKind({
+    add: { id: z.number(), names: text.array() },
+    rebalance: {},
+    move: { slots, to: count },
+    remove: { id: z.number() },
+    cancel: {},
+    repair: { revision: count },
+  });
+  return ofKind({
+    users: { actor, proposal },
+    command: { actor, command },
+    settings: { actor, changes: setting.array() },
+    map: { actor, change },
+    ended: { moveId: count, failure: text.nullable() },
+  });
 });
-const isSharedSetting: Check = (change) =>
-  listOf(isText)(change) &&
-  [...AGREED_FIELDS, ...OPTIONAL_FIELDS].some((field) => field === (change as string[])[0]);
-const optional =
-  (check: Check): Check =>
-  (value) =>
-    value === undefined || check(value);
-const isFlag: Check = (value) => typeof value === "boolean";
-const isShardId: Check = (id) => isCount(id) && (id as number) < SHARDS_MAX;
-const slotData = withFields({ slots: isSlotRanges, epoch: isCount });
-const groupStatus = withFields({
-  level: isCount,
-  isRestored: isFlag,
-  known: orNull(
-    withFields({
-      nextMoveId: isCount,
-      shards: listOf(
-        withFields({ id: isShardId, names: listOf(isText, SHARD_NAMES_MAX) }),
-        SHARDS_MAX,
-      ),
-    }),
-  ),
-  claims: orNull(
-    withFields({
-      repairId: isText,
-      isRestored: isFlag,
-      owned: slotData,
-      copies: listOf(slotData, 2),
-    }),
-  ),
+
+export const isTargetWrite = guard<TargetWrite>(() => {
+  const attempt = { moveId: count, attempt: count };
+  const moment = { timeMs: z.number(), changeCount: count };
+  const frozen = z.object({ epoch: count, ...moment }).optional();
+  return ofKind({
+    open: { ...attempt, slots, featureLevel: count },
+    import: { ...attempt, batch: count, keys: bytes, checksum: text.nullable(), frozen },
+    own: { ...attempt, ...moment },
+  });
 });
-const attempt = { moveId: isCount, attempt: isCount };
-
-const knownState = {
-  known: orNull(withFields({ first: isText, map: isCount, users: isCount, definitions: isCount })),
-  settingsRevision: optional(Number.isSafeInteger),
-};
-
-export const isKnownState = withFields(knownState) as (value: unknown) => value is KnownState;
-
-export const isSyncRequest = withFields({
-  group: withFields({
-    id: (id) => isShardId(id) && id !== 0,
-    clusterId: isText,
-    members: listOf(member, SHARD_NAMES_MAX),
-    membersIndex: isCount,
-    lineage: orNull(isText),
-    owned: isSlotRanges,
-    status: optional(groupStatus),
-  }),
-  ...knownState,
-}) as (value: unknown) => value is SyncRequest;
-
-export const isSharedChange = ofKind({
-  users: {
-    actor,
-    proposal: ofKind({
-      set: { name: isByteString, rules: words },
-      delete: { names: words },
-      replace: { lines: words },
-      seed: { lines: words },
-      policy: { policy: isByteString, known: words },
-    }),
-  },
-  command: {
-    actor,
-    command: withFields({
-      name: (name) => SHARED_COMMANDS.has(name as string),
-      arguments: listOf(isBytes),
-    }),
-  },
-  settings: { actor, changes: listOf(isSharedSetting) },
-  map: {
-    actor,
-    change: ofKind({
-      add: { id: Number.isFinite, names: listOf(isText) },
-      rebalance: {},
-      move: { slots: isSlotRanges, to: isCount },
-      remove: { id: Number.isFinite },
-      cancel: {},
-      repair: { revision: isCount },
-    }),
-  },
-  ended: { moveId: isCount, failure: orNull(isText) },
-}) as (value: unknown) => value is SharedChange;
-
-export const isTargetWrite = ofKind({
-  open: { ...attempt, slots: isSlotRanges, featureLevel: isCount },
-  import: {
-    ...attempt,
-    batch: isCount,
-    keys: isBytes,
-    checksum: orNull(isText),
-    frozen: optional(withFields({ epoch: isCount, timeMs: Number.isFinite, changeCount: isCount })),
-  },
-  own: { ...attempt, timeMs: Number.isFinite, changeCount: isCount },
-}) as (value: unknown) => value is TargetWrite;

@@ -297,13 +297,8 @@ export class PeerNetwork
   }
 
   member(): Member {
-    const { identity, clientAnnounce } = this.options;
-    return {
-      id: identity.id,
-      name: identity.name,
-      peerAddress: this.#announce,
-      clientAddress: clientAnnounce,
-    };
+    const { id, name } = this.self;
+    return { id, name, peerAddress: this.#announce, clientAddress: this.options.clientAnnounce };
   }
 
   currentHello(): Hello {

@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from "vitest";
-import type { SnapshotCallback } from "../../../src/cluster/replica/snapshots/snapshot-requests.ts";
+import type { SnapshotCallback } from "../../../src/cluster/replica/snapshots/saves.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
 let cluster: TestCluster;

@@ -1,6 +1,6 @@
 /** An entry can be applied over several rounds, but snapshots and shutdown must see it completely applied. */
 import { describe, expect, it } from "vitest";
-import type { SnapshotCallback } from "../../../src/cluster/replica/snapshots/snapshot-requests.ts";
+import type { SnapshotCallback } from "../../../src/cluster/replica/snapshots/saves.ts";
 import { TestCluster, type Pending, type TestNode } from "./cluster.ts";
 
 const COUNTERS = 10;

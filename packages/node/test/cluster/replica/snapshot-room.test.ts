@@ -1,6 +1,6 @@
 /** A follower whose keys and those of a received snapshot would together exceed maxmemory. */
 import { describe, expect, it } from "vitest";
-import type { SnapshotCallback } from "../../../src/cluster/replica/snapshots/snapshot-requests.ts";
+import type { SnapshotCallback } from "../../../src/cluster/replica/snapshots/saves.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";

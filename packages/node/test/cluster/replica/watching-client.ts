@@ -17,7 +17,7 @@ function watchedKeysOf({ replica }: TestNode): WatchedKeys {
   if (known !== undefined) return known;
   const keyEvents = new KeyEvents();
   const keys = new WatchedKeys(keyEvents, replica);
-  replica.listenToKeys(keyEvents);
+  replica.machine.changes.changeListener = keyEvents;
   servers.set(replica, keys);
   return keys;
 }

@@ -113,7 +113,6 @@ function beginColdReplay(node: JoinedNode, cold: ColdTier, machine: StateMachine
   const gate = new ReplayGate(cold, machine, {
     commands: node.table,
     maxMemoryBytes: config.maxMemoryBytes,
-    monotonicMs: () => performance.now(),
     after: (delayMs, run) => void setTimeout(run, delayMs),
     connect: (onPayload) => {
       links.network.setMembers({ ...linkedMembers(machine.members, false), isBehind: true });

@@ -104,7 +104,7 @@ export function liveReplicaView(options: LiveReplicaViewOptions): LiveReplicaVie
 
     disk() {
       const { damages, floor } = options.damage();
-      return { ...replica.disk, damages: damages.length, missingUpTo: floor };
+      return { ...replica.diskWatch.facts, damages: damages.length, missingUpTo: floor };
     },
 
     leases() {

@@ -18,39 +18,36 @@ export function errorOf(
   return outcome.ok ? null : outcome.errorText;
 }
 
-class CapturedReply extends SilentReply {
-  errorText: string | null = null;
-  count = 0;
-  text: string | null = null;
-
-  override error(text: string): void {
-    this.errorText = text;
-  }
-
-  override bulkText(text: string): void {
-    this.text = text;
-  }
-
-  override integer(value: number | bigint): void {
-    this.count = Number(value);
-  }
-}
-
-/** Each instance serves a single write. */
-export class InternalClient implements WriteClient {
-  readonly #reply: CapturedReply = new CapturedReply();
+/** Each instance serves a single write, and is its own reply. */
+export class InternalClient extends SilentReply implements WriteClient {
   readonly #done: (outcome: InternalOutcome) => void;
+  #errorText: string | null = null;
+  #count = 0;
+  #text: string | null = null;
 
   constructor(done: (outcome: InternalOutcome) => void) {
+    super();
     this.#done = done;
   }
 
+  override error(text: string): void {
+    this.#errorText = text;
+  }
+
+  override bulkText(text: string): void {
+    this.#text = text;
+  }
+
+  override integer(value: number | bigint): void {
+    this.#count = Number(value);
+  }
+
   replyForWrite(): Reply {
-    return this.#reply;
+    return this;
   }
 
   writeApplied(index: Index): void {
-    const { errorText, count, text } = this.#reply;
+    const [errorText, count, text] = [this.#errorText, this.#count, this.#text];
     this.#done(errorText === null ? { ok: true, index, count, text } : { ok: false, errorText });
   }
 

@@ -39,14 +39,16 @@ export interface SpillDraw {
   readonly nowMs: number;
 }
 
-interface Walk extends NamedKey {
-  position: number;
+type Walk = NamedKey & typeof NEW_WALK;
+
+const NEW_WALK = {
+  position: 0,
   /** The leaves before `position` may be resident, so the walk starts over at its end. */
-  repeats: boolean;
+  repeats: false,
   /** Promoted leaves are offered only after a pass that has found no others. */
-  sparesPromoted: boolean;
-  hasOffered: boolean;
-}
+  sparesPromoted: true,
+  hasOffered: false,
+};
 
 export class SpillCandidates {
   /** The last complete scan has found less than was needed. */
@@ -122,17 +124,8 @@ export class SpillCandidates {
 
   #beginWalk({ key, database }: NamedKey): void {
     const name = `${database} ${key.toString("latin1")}`;
-    const running = this.#walks.get(name);
-    if (running === undefined)
-      this.#walks.set(name, {
-        key,
-        database,
-        position: 0,
-        repeats: false,
-        sparesPromoted: true,
-        hasOffered: false,
-      });
-    else running.repeats ||= running.position > 0;
+    const walk = this.#walks.getOrInsert(name, { key, database, ...NEW_WALK });
+    walk.repeats ||= walk.position > 0;
   }
 
   /** Advances some walks. Returns the backlog of a list or stream instead of adding it to the sample, because it always moves first. */

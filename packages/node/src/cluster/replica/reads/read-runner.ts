@@ -1,4 +1,4 @@
-/** Runs read commands against the local state. One context is reused for all of them. */
+/** Runs read commands against the local state. The runner is also the context of each command. */
 import type { KeyspaceApi } from "@ferrite/storage";
 import type {
   AwaitedRead,
@@ -26,41 +26,6 @@ import type { StateMachine } from "../../../engine/state-machine/state-machine.t
 import type { SearchIndexes } from "../../../engine/commands/search-indexes.ts";
 import type { SlotOwnership } from "../../../engine/shards/shard-state.ts";
 
-class ReadContext implements KeyContext {
-  argv: Argv = new ArgvClass();
-  reply: Reply = new SilentReply();
-  keyspace: KeyspaceApi;
-  searchIndexes: SearchIndexes;
-  slots: SlotOwnership;
-  clusterSettings: ClusterSettings;
-  budget: Budget;
-  nowMs = 0;
-  skipsTouch = false;
-  lookups: LookupCounters = { hits: 0, misses: 0 };
-  line: WaitQueues | undefined = undefined;
-  elements: ElementSearchView | undefined = undefined;
-  documents: DocumentSearchView | undefined = undefined;
-  reader: Reader | undefined = undefined;
-  readonly #random: () => number;
-
-  constructor(machine: StateMachine, budget: Budget, random: () => number) {
-    this.keyspace = machine.keyspace;
-    this.searchIndexes = machine.searchIndexes;
-    this.slots = machine.shards;
-    this.clusterSettings = machine.settings;
-    this.budget = budget;
-    this.#random = random;
-  }
-
-  get searchDialect(): number {
-    return this.clusterSettings.current.searchDialect;
-  }
-
-  random(): number {
-    return this.#random();
-  }
-}
-
 /** Blocked reads consume nothing, so they need no queue order. */
 class ReadLine implements WaitQueues {
   hasJoined = false;
@@ -74,45 +39,59 @@ class ReadLine implements WaitQueues {
   }
 }
 
-export class ReadRunner {
-  readonly #context: ReadContext;
+export class ReadRunner implements KeyContext {
+  argv: Argv = new ArgvClass();
+  reply: Reply = new SilentReply();
+  keyspace!: KeyspaceApi;
+  searchIndexes!: SearchIndexes;
+  slots!: SlotOwnership;
+  clusterSettings!: ClusterSettings;
+  budget!: Budget;
+  nowMs = 0;
+  skipsTouch = false;
+  lookups: LookupCounters = { hits: 0, misses: 0 };
+  line: WaitQueues | undefined = undefined;
+  elements: ElementSearchView | undefined = undefined;
+  documents: DocumentSearchView | undefined = undefined;
+  reader: Reader | undefined = undefined;
+  readonly random: () => number;
   readonly #line: ReadLine = new ReadLine();
   readonly #awaitedArgv: Argv = new ArgvClass();
   readonly #ceilingBytes: () => number;
 
   constructor(machine: StateMachine, random: () => number, ceilingBytes: () => number) {
+    this.random = random;
     this.#ceilingBytes = ceilingBytes;
-    this.#context = new ReadContext(machine, machine.budget.withCeiling(ceilingBytes), random);
+    this.machine = machine;
   }
 
-  set lookups(counters: LookupCounters) {
-    this.#context.lookups = counters;
+  get searchDialect(): number {
+    return this.clusterSettings.current.searchDialect;
   }
 
   searchWith(elements: ElementSearchView, documents: DocumentSearchView): void {
-    this.#context.elements = elements;
-    this.#context.documents = documents;
+    this.elements = elements;
+    this.documents = documents;
   }
 
   /** Switches to the state of a received snapshot. */
   set machine(machine: StateMachine) {
-    this.#context.keyspace = machine.keyspace;
-    this.#context.searchIndexes = machine.searchIndexes;
-    this.#context.slots = machine.shards;
-    this.#context.clusterSettings = machine.settings;
-    this.#context.budget = machine.budget.withCeiling(this.#ceilingBytes);
+    this.keyspace = machine.keyspace;
+    this.searchIndexes = machine.searchIndexes;
+    this.slots = machine.shards;
+    this.clusterSettings = machine.settings;
+    this.budget = machine.budget.withCeiling(this.#ceilingBytes);
   }
 
   /** Restores the selected database afterwards, because the read may be part of a transaction that is being applied. */
   run(command: ReadRun, argv: Argv, reply: Reply, reader: Reader, nowMs: number): void {
-    const context = this.#context;
-    const { keyspace, budget } = context;
+    const { keyspace, budget } = this;
     const before = keyspace.database;
-    context.argv = argv;
-    context.reply = reply;
-    context.nowMs = nowMs;
-    context.skipsTouch = reader.noTouch;
-    context.reader = reader;
+    this.argv = argv;
+    this.reply = reply;
+    this.nowMs = nowMs;
+    this.skipsTouch = reader.noTouch;
+    this.reader = reader;
     const output = reply instanceof RespReply ? reply : null;
     const mark = output?.mark() ?? 0;
     const { database, queuedRead } = reader;
@@ -121,7 +100,7 @@ export class ReadRunner {
     if (output !== null) output.budget = budget;
     try {
       budget.admit(command.cost, argv, nowMs);
-      command.run(context);
+      command.run(this);
     } catch (error) {
       // The caller that has begun the attempt runs the read again.
       if (error === AWAITED_VALUES) return output?.truncate(mark);
@@ -132,7 +111,7 @@ export class ReadRunner {
     } finally {
       if (output !== null) output.budget = null;
       if (database !== before) keyspace.database = before;
-      context.reader = undefined;
+      this.reader = undefined;
       budget.release();
     }
   }
@@ -146,12 +125,11 @@ export class ReadRunner {
     nowMs: number,
   ): readonly AwaitedRead[] | null {
     this.#line.hasJoined = false;
-    this.#context.line = this.#line;
+    this.line = this.#line;
     this.run(command, argv, reply, reader, nowMs);
-    this.#context.line = undefined;
+    this.line = undefined;
     if (!this.#line.hasJoined) return null;
-    const context = this.#context;
-    return withDatabase(context.keyspace, reader.database, () => command.waits!.awaited(context));
+    return withDatabase(this.keyspace, reader.database, () => command.waits!.awaited(this));
   }
 
   /** Serves a blocked read. Returns false if it still has no result. */
@@ -162,13 +140,12 @@ export class ReadRunner {
     reader: Reader,
     nowMs: number,
   ): boolean {
-    const context = this.#context;
-    const { keyspace } = context;
+    const { keyspace } = this;
     readCommandRecord(request, 0, request.length, this.#awaitedArgv);
-    context.argv = this.#awaitedArgv;
-    context.reply = reply;
-    context.nowMs = nowMs;
-    context.skipsTouch = reader.noTouch;
-    return withDatabase(keyspace, reader.database, () => command.waits!.serve(context));
+    this.argv = this.#awaitedArgv;
+    this.reply = reply;
+    this.nowMs = nowMs;
+    this.skipsTouch = reader.noTouch;
+    return withDatabase(keyspace, reader.database, () => command.waits!.serve(this));
   }
 }

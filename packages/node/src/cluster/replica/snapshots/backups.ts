@@ -4,7 +4,7 @@
  */
 import type { Entry, Index, SnapshotMeta } from "@ferrite/raft";
 import { encodeEntries, type ColdSegment, type SnapshotStore } from "@ferrite/storage";
-import type { SnapshotCallback } from "./snapshot-requests.ts";
+import type { SnapshotCallback } from "./saves.ts";
 
 /**
  * The client that began a backup. The backup outlives this client, because another connection may continue reading it.

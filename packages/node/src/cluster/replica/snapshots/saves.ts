@@ -1,5 +1,15 @@
 /** Snapshot requests from commands such as SAVE, and the statistics for INFO. */
-import type { SnapshotCallback } from "./snapshot-requests.ts";
+import type { Index, SnapshotMeta } from "@ferrite/raft";
+
+export interface TakenSnapshot {
+  readonly meta: SnapshotMeta;
+  /** The number of keys in the snapshot. */
+  readonly keys: number;
+}
+
+export type SnapshotCallback =
+  | { readonly ok: true; readonly snapshot: TakenSnapshot }
+  | { readonly ok: false; readonly errorText: string };
 
 /** This node's snapshots, for SAVE, LASTSAVE and INFO persistence. */
 export interface SaveFacts {
@@ -15,13 +25,13 @@ export interface SaveFacts {
   readonly takesMs: number | null;
 }
 
-export interface SavesPorts {
-  monotonicMs(): number;
-  /** See SnapshotManager.ask. */
-  ask(done: (answer: SnapshotCallback) => void): void;
-}
+/** `ask` is `SnapshotManager.ask`. */
+type SavesPorts = { monotonicMs(): number; ask(done: (answer: SnapshotCallback) => void): void };
 
 export class Saves {
+  /** The requests that wait for a snapshot with at least this index. */
+  requests: { readonly minimumIndex: Index; readonly done: (answer: SnapshotCallback) => void }[] =
+    [];
   readonly #ports: SavesPorts;
   #asked = 0;
   #written = 0;
@@ -48,6 +58,19 @@ export class Saves {
       if (answer.ok) this.#savedAtMs = this.#ports.monotonicMs();
       done(answer.ok ? null : answer.errorText);
     });
+  }
+
+  /** A snapshot has become durable. Requests that need a later index keep waiting for the next one. */
+  answerRequests(snapshot: TakenSnapshot): void {
+    const asked = this.requests;
+    this.requests = asked.filter(({ minimumIndex }) => minimumIndex > snapshot.meta.index);
+    for (const { minimumIndex, done } of asked) {
+      if (minimumIndex <= snapshot.meta.index) done({ ok: true, snapshot });
+    }
+  }
+
+  failRequests(errorText: string): void {
+    for (const { done } of this.requests.splice(0)) done({ ok: false, errorText });
   }
 
   began(): void {

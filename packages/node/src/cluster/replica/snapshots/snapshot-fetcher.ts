@@ -44,11 +44,8 @@ export class SnapshotFetcher {
     if (!this.#ports.send(source.node, { kind: "chunkRead", requestId, incarnation, ...range }))
       return;
     this.#wanted.set(requestId, { chunk, askedAtMs: nowMs });
-    if (this.#wanted.size <= WANTED_MAX) return;
-    for (const oldest of this.#wanted.keys()) {
-      this.#wanted.delete(oldest);
-      return;
-    }
+    const [oldest] = this.#wanted.keys();
+    if (this.#wanted.size > WANTED_MAX) this.#wanted.delete(oldest);
   }
 
   /** Handles a source's reply. An incomplete reply is ignored, and the leader notices the lack of progress. */

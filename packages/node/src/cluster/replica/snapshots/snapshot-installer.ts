@@ -66,18 +66,23 @@ export function restoreSnapshot(
   next();
 }
 
-interface Incoming {
+class Incoming {
   readonly meta: SnapshotMeta;
   readonly sink: SnapshotSink;
-  nextOffsetBytes: number;
+  nextOffsetBytes = 0;
   /** The last chunk has arrived. */
-  isWhole: boolean;
+  isWhole = false;
   /** Null once the header has been read. */
-  head: SnapshotHeaderReader | null;
-  segments: readonly ColdSegment[];
-  lacksSegments: boolean;
+  head: SnapshotHeaderReader | null = new SnapshotHeaderReader();
+  segments: readonly ColdSegment[] = [];
+  lacksSegments = false;
   /** Ends the fetching and the protection of the segments. */
-  release: (() => void) | null;
+  release: (() => void) | null = null;
+
+  constructor(meta: SnapshotMeta, sink: SnapshotSink) {
+    this.meta = meta;
+    this.sink = sink;
+  }
 }
 
 export class SnapshotInstaller {
@@ -120,17 +125,7 @@ export class SnapshotInstaller {
         this.#events.onStored(chunk.meta, 0);
         return;
       }
-      incoming = {
-        meta: chunk.meta,
-        sink: this.#store.create(chunk.meta),
-        nextOffsetBytes: 0,
-        isWhole: false,
-        head: new SnapshotHeaderReader(),
-        segments: [],
-        lacksSegments: false,
-        release: null,
-      };
-      this.#incoming = incoming;
+      incoming = this.#incoming = new Incoming(chunk.meta, this.#store.create(chunk.meta));
     }
     if (chunk.offsetBytes !== incoming.nextOffsetBytes) {
       this.#events.onStored(incoming.meta, incoming.nextOffsetBytes);

@@ -3,17 +3,15 @@ import type {
   Configuration,
   Index,
   NodeId,
-  RaftCoreApi,
   SnapshotChunk,
   SnapshotMeta,
   SnapshotWanted,
 } from "@ferrite/raft";
 import type { SnapshotStore } from "@ferrite/storage";
 import type { LogRetention } from "../backlog/log-retention.ts";
-import { SnapshotRequests, type SnapshotCallback } from "./snapshot-requests.ts";
 import type { ColdTier } from "../tiering/cold-tier.ts";
 import { Backups, type BackupsPorts } from "./backups.ts";
-import { Saves } from "./saves.ts";
+import { Saves, type SnapshotCallback } from "./saves.ts";
 import { SnapshotInstaller } from "./snapshot-installer.ts";
 import { SnapshotTaker } from "./snapshot-taker.ts";
 import { isSnapshotDue, snapshotTurn, type SnapshotTurn } from "./snapshot-turns.ts";
@@ -50,7 +48,6 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
   readonly fetcher: SnapshotFetcher;
   /** The number of snapshots taken since startup. */
   takenCount = 0;
-  readonly #core: RaftCoreApi;
   readonly #cold: ColdTier | undefined;
   /** Ends the protection of the segments that the running snapshot names. */
   #releaseSegments: (() => void) | undefined;
@@ -58,7 +55,6 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
   #latest: SnapshotMeta | null;
   /** The number of keys in the latest snapshot. Null if an earlier process took it. */
   #latestKeys: number | null = null;
-  readonly #asked = new SnapshotRequests();
   #taker: SnapshotTaker | null = null;
   /** A snapshot was requested in the middle of an entry, and starts in the next round. */
   #takesSoon = false;
@@ -76,7 +72,6 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
     super(replica);
     const { snapshots, transport, safeMode } = replica.ports;
     const monotonicMs = (): number => replica.monotonicMs();
-    this.#core = replica.core;
     this.#cold = replica.tiering?.tier;
     this.#latest = latest;
     this.#logBytesSince = replica.core.logBytes();
@@ -85,7 +80,7 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
       replica.newMachine,
       {
         onStored: (meta, nextOffsetBytes) => {
-          this.#core.snapshotChunkStored(meta, nextOffsetBytes);
+          this.replica.core.snapshotChunkStored(meta, nextOffsetBytes);
           this.replica.plan();
         },
         onDurable: (meta) => this.#freeMemoryFor(meta),
@@ -97,7 +92,7 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
           this.#logBytesSince = 0;
           this.replica.ports.snapshots.prune(1);
           replica.applied.adopt(meta, machine);
-          this.#answerAsked(meta);
+          this.saves.answerRequests({ meta, keys: this.#latestKeys ?? 0 });
         },
         onFailed: (meta, error) => {
           if (this.replica.service.lacksKeys) return replica.fail(nothingToServe(error));
@@ -114,7 +109,7 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
       confirm: (done) => replica.confirmRead(done),
       appliedEntries: (after, bytesMax) => {
         replica.retention.isArchived = true;
-        const entries = this.#core.appliedEntries(after, bytesMax);
+        const entries = this.replica.core.appliedEntries(after, bytesMax);
         return entries && (safeMode?.admitAll(entries) ?? entries);
       },
       take: (done) => this.ask(done),
@@ -172,7 +167,7 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
   work(): void {
     const machine = this.replica.machine;
     if (this.#askAgain !== null && this.replica.monotonicMs() >= this.#askAgain.atMs) {
-      this.#core.snapshotChunkStored(this.#askAgain.meta, 0);
+      this.replica.core.snapshotChunkStored(this.#askAgain.meta, 0);
       this.#askAgain = null;
     }
     // Short commands that read many cold values take as long to replay as a long log.
@@ -190,7 +185,7 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
 
   disconnected(peer: NodeId): void {
     this.fetcher.disconnected(peer);
-    for (const to of this.sources.disconnected(peer)) this.#core.snapshotUnavailable(to);
+    for (const to of this.sources.disconnected(peer)) this.replica.core.snapshotUnavailable(to);
   }
 
   /** Starts a snapshot regardless of the log size, unless one is being taken or received. */
@@ -209,7 +204,7 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
       const keys = this.#latestKeys ?? this.replica.machine.keyspace.size;
       return done({ ok: true, snapshot: { meta: latest, keys } });
     }
-    this.#asked.add(index, done);
+    this.saves.requests.push({ minimumIndex: index, done });
     this.takeNow();
   }
 
@@ -221,7 +216,7 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
     const mayTake = this.latestIndex < minimumIndex;
     this.sources.find({ to, minimumIndex, mayTake }, (lent) => {
       if (lent === null) return this.#provideOwn(to, minimumIndex);
-      this.#core.snapshotAvailable(to, lent.meta, lent.source);
+      this.replica.core.snapshotAvailable(to, lent.meta, lent.source);
       this.replica.plan();
     });
   }
@@ -230,7 +225,8 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
   sendChunk(chunk: SnapshotChunk, send: (filled: SnapshotChunk) => void): void {
     const source = chunk.source ?? null;
     if (source !== null) {
-      if (!this.sources.announce({ ...chunk, source })) this.#core.snapshotUnavailable(chunk.to);
+      if (!this.sources.announce({ ...chunk, source }))
+        this.replica.core.snapshotUnavailable(chunk.to);
       return;
     }
     const range = { offsetBytes: chunk.offsetBytes, lengthBytes: chunk.lengthBytes };
@@ -241,7 +237,7 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
         return;
       }
       // The core then requests another snapshot.
-      this.#core.snapshotUnavailable(chunk.to);
+      this.replica.core.snapshotUnavailable(chunk.to);
       if (error !== null) this.#readFailed(chunk.meta, error);
       this.replica.plan();
     });
@@ -269,7 +265,7 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
   cancel(): void {
     this.#giveUpTaking();
     this.#installer.cancel();
-    this.#asked.failed("the node is being stopped");
+    this.saves.failRequests("the node is being stopped");
   }
 
   /** Drops the old keys before a snapshot is loaded, if both states together would exceed `maxmemory`. */
@@ -290,7 +286,7 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
     // A received snapshot is ahead of the applied index until it has replaced the state.
     if (machine.appliedIndex <= this.latestIndex) return false;
     if (this.#installer.isReceiving) return false;
-    if (this.#asked.isWaiting || this.#takesSoon) return true;
+    if (this.saves.requests.length > 0 || this.#takesSoon) return true;
     const due = isSnapshotDue(this.#turnIn(machine.configuration), {
       latestIndex: this.latestIndex,
       appliedIndex: machine.appliedIndex,
@@ -313,10 +309,10 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
   #provideOwn(to: NodeId, minimumIndex: Index): void {
     const latest = this.#latest;
     if (latest !== null && latest.index >= minimumIndex) {
-      this.#core.snapshotAvailable(to, latest);
+      this.replica.core.snapshotAvailable(to, latest);
     } else if (this.replica.machine.appliedIndex < minimumIndex) {
       // The follower had started on another follower's snapshot, which is ahead of this node's state. The core retries later.
-      this.#core.snapshotUnavailable(to);
+      this.replica.core.snapshotUnavailable(to);
     } else {
       this.#waiting.set(to, minimumIndex);
       if (this.#taker === null) this.#take();
@@ -327,7 +323,7 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
   #takeFor(asker: NodeId, minimumIndex: Index): Index | null {
     const hasFailed = this.replica.monotonicMs() < this.#retryAtMs;
     const isBehind = this.replica.machine.appliedIndex < minimumIndex;
-    if (hasFailed || isBehind || asker !== this.#core.leader()) return null;
+    if (hasFailed || isBehind || asker !== this.replica.core.leader()) return null;
     if (this.#taker === null) this.replica.applied.finishEntry();
     this.takeNow();
     return this.#taker?.index ?? null;
@@ -368,7 +364,7 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
         this.replica.ports.snapshots.prune(1);
         this.replica.ports.events.snapshotTaken(meta);
         this.#answerWaiting();
-        this.#answerAsked(meta);
+        this.saves.answerRequests({ meta, keys: this.#latestKeys ?? 0 });
         this.replica.plan();
       },
       onFailed: (error) => {
@@ -393,15 +389,11 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
     for (const [to, minimumIndex] of waiting) this.#provideOwn(to, minimumIndex);
   }
 
-  #answerAsked(meta: SnapshotMeta): void {
-    this.#asked.taken({ meta, keys: this.#latestKeys ?? 0 });
-  }
-
   #failed(error: Error): void {
     this.#retryAtMs = this.replica.monotonicMs() + RETRY_MS;
-    for (const to of this.#waiting.keys()) this.#core.snapshotUnavailable(to);
+    for (const to of this.#waiting.keys()) this.replica.core.snapshotUnavailable(to);
     this.#waiting.clear();
-    this.#asked.failed(`the snapshot could not be written: ${error.message}`);
+    this.saves.failRequests(`the snapshot could not be written: ${error.message}`);
     this.replica.ports.events.snapshotFailed(error);
     this.replica.plan();
   }

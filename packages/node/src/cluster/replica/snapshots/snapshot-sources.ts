@@ -10,7 +10,7 @@
  * leader has announced. If no follower can serve one, or the transfer stalls, the leader sends its own.
  */
 import type { Index, NodeId, RaftCoreApi, SnapshotMeta, SnapshotSource } from "@ferrite/raft";
-import type { DelegatedChunk, PeerPayload, SnapshotOffer } from "../transport.ts";
+import type { DelegatedChunk, PeerPayload } from "../transport.ts";
 
 /** The `_TIMEOUTS` constants are in election timeouts. A follower that does not reply within this time counts as having no snapshot. */
 const ANSWER_TIMEOUTS = 2;
@@ -100,15 +100,10 @@ export class SnapshotSources {
 
   /** Handles a follower's offer. */
   answered(from: NodeId, { requestId, offer }: Offer): void {
-    for (const [to, question] of this.#questions) {
-      if (question.ask.requestId !== requestId || question.asked !== from) continue;
-      this.#answered(to, question, offer);
-      return;
-    }
-  }
-
-  #answered(to: NodeId, question: Question, offer: SnapshotOffer): void {
+    const question = this.#questions.values().find(({ ask }) => ask.requestId === requestId);
+    if (question?.asked !== from) return;
     const { asked, ask } = question;
+    const { to } = ask;
     if (offer.state === "ready" && this.#canBeFollowed(offer.meta.index, ask)) {
       const { meta, incarnation } = offer;
       const source = { node: asked, incarnation };
@@ -185,25 +180,15 @@ export class SnapshotSources {
     for (const receiver of this.#delegations.keys()) {
       if (followers.get(receiver)?.state !== "snapshot") this.#delegations.delete(receiver);
     }
-    let best: {
-      readonly id: NodeId;
-      readonly delegations: number;
-      readonly matchIndex: Index;
-    } | null = null;
-    for (const [id, { state, active, matchIndex }] of followers) {
-      if (id === to || state === "snapshot" || !active) continue;
-      if (!ports.connected(id)) continue;
-      if (this.#isAvoided(to, id, nowMs)) continue;
-      const delegations = [...this.#delegations.values()].filter(
-        ({ source }) => source.node === id,
-      ).length;
-      const isBetter =
-        best === null ||
-        delegations < best.delegations ||
-        (delegations === best.delegations && matchIndex > best.matchIndex);
-      if (isBetter) best = { id, delegations, matchIndex };
-    }
-    return best?.id ?? null;
+    const sources = [...this.#delegations.values()].map(({ source }) => source.node);
+    const receivers = (id: NodeId): number => sources.filter((source) => source === id).length;
+    const candidates = [...followers]
+      .filter(([id, { state, active }]) => id !== to && state !== "snapshot" && active)
+      .filter(([id]) => ports.connected(id) && !this.#isAvoided(to, id, nowMs))
+      .toSorted(
+        ([a, ofA], [b, ofB]) => receivers(a) - receivers(b) || ofB.matchIndex - ofA.matchIndex,
+      );
+    return candidates.at(0)?.[0] ?? null;
   }
 
   #isMoving(delegation: Delegation, { offsetBytes, lengthBytes, meta }: DelegatedChunk): boolean {

@@ -373,7 +373,7 @@ export class ColdTier implements ColdValues {
   }
 
   #table(): StateMachine["keyspace"]["cold"]["segments"] {
-    return this.owner.machine().keyspace.cold.segments;
+    return this.keyspace().cold.segments;
   }
 
   #isLive({ id }: ColdSegment): boolean {
@@ -397,7 +397,7 @@ export class ColdTier implements ColdValues {
     if (segment === undefined) return;
     this.#scrubbedId = segment.id;
     const pauseMs = Math.max(segment.sizeBytes / SCRUBBED_BYTES_PER_MS, SCRUB_INTERVAL_MS_MIN);
-    this.#scrubAtMs = this.#ports.monotonicMs() + pauseMs;
+    this.#scrubAtMs = this.monotonicMs() + pauseMs;
     // A failure is reported as an event.
     this.readSegment(segment, () => this.#ports.scrubPosition?.save(segment.id));
   }

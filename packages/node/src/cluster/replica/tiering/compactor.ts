@@ -35,18 +35,18 @@ export interface CompactorPorts {
   plan(): void;
 }
 
-interface Pass {
-  readonly segmentIds: ReadonlySet<number>;
-  readonly reclaimedBytes: number;
+class Pass {
+  readonly segmentIds: Set<number> = new Set();
+  reclaimedBytes = 0;
   /** Each is null when its scan is complete. */
-  cursor: bigint | null;
-  pageCursor: number | null;
-  scannedKeys: number;
-  spilledBytes: number;
-  hasMoved: boolean;
+  cursor: bigint | null = 0n;
+  pageCursor: number | null = 0;
+  scannedKeys = 0;
+  spilledBytes = 0;
+  hasMoved = false;
   /** The values that were found and are not in an entry yet. */
-  readonly found: (NamedKey & { readonly place: ColdPlace })[];
-  foundBytes: number;
+  readonly found: (NamedKey & { readonly place: ColdPlace })[] = [];
+  foundBytes = 0;
 }
 
 interface Group {
@@ -134,27 +134,20 @@ export class Compactor {
         ({ segment, use }) => use < 1 / (1 + UNUSED_PART_MIN) && this.#tier.files.has(segment),
       )
       .toSorted((one, other) => one.use - other.use);
-    const segmentIds = new Set<number>();
+    const pass = new Pass();
+    const { segmentIds } = pass;
     let copiedBytes = 0;
-    let reclaimedBytes = 0;
     for (const { segment, bytes } of emptiestFirst) {
       copiedBytes += bytes;
       if (segmentIds.size > 0 && copiedBytes > liveBytes * COPIED_PART_MAX) break;
       segmentIds.add(segment.id);
-      reclaimedBytes += segment.sizeBytes - bytes;
+      pass.reclaimedBytes += segment.sizeBytes - bytes;
     }
     if (segmentIds.size === 0) {
       this.#retryAtMs = nowMs + RETRY_MS;
       return null;
     }
-    const progress = {
-      cursor: 0n,
-      pageCursor: 0,
-      scannedKeys: 0,
-      spilledBytes: 0,
-      hasMoved: false,
-    };
-    return { segmentIds, reclaimedBytes, ...progress, found: [], foundBytes: 0 };
+    return pass;
   }
 
   #scan(pass: Pass, cursor: bigint): void {

@@ -22,7 +22,6 @@ export class EntryGate {
   readonly wait: ColdWait;
   readonly #tier: ColdTier;
   readonly #commands: WriteLookup;
-  readonly #monotonicMs: () => number;
   #load: ColdLoad | null = null;
   /** What `#load` was started for. */
   #needed: Pick<NeededValues, "places" | "records"> | null = null;
@@ -34,10 +33,10 @@ export class EntryGate {
   readonly #usedValues = new WeakSet<Buffer>();
   #usedBytes = 0;
 
-  constructor(tier: ColdTier, commands: WriteLookup, monotonicMs: () => number) {
+  constructor(tier: ColdTier, commands: WriteLookup) {
     this.#tier = tier;
     this.#commands = commands;
-    this.#monotonicMs = monotonicMs;
+
     this.wait = tier.waits.create(
       (places, done, earlier) => tier.loader.load(places, false, done, { caches: true, earlier }),
       (bytes) => {
@@ -61,7 +60,9 @@ export class EntryGate {
   admits(entry: Entry, machine: StateMachine, safeMode?: SafeMode): boolean {
     if (machine.keyspace.cold.segments.sealed.size === 0) return true;
     const isReady = this.#isReady(entry, machine, safeMode);
-    this.waitingSinceMs = isReady ? Infinity : Math.min(this.waitingSinceMs, this.#monotonicMs());
+    this.waitingSinceMs = isReady
+      ? Infinity
+      : Math.min(this.waitingSinceMs, this.#tier.monotonicMs());
     return isReady;
   }
 
@@ -86,7 +87,7 @@ export class EntryGate {
       if (awaited.isUndone && safeMode?.votes.stateOf(position) === "skipped") return true;
     }
     if (this.#load === null) {
-      if (this.#retryAtMs > 0 && this.#monotonicMs() < this.#retryAtMs) return false;
+      if (this.#retryAtMs > 0 && this.#tier.monotonicMs() < this.#retryAtMs) return false;
       this.#retryAtMs = 0;
       this.#loadNeeded(entry, machine);
     }
@@ -97,7 +98,7 @@ export class EntryGate {
         this.#judge(entry, machine, load.error, safeMode);
       load.release();
       this.#load = null;
-      this.#retryAtMs = this.#monotonicMs() + RETRY_MS;
+      this.#retryAtMs = this.#tier.monotonicMs() + RETRY_MS;
       return false;
     }
     // A read that nothing has prepared would stop the node, unless its request can be rolled back.

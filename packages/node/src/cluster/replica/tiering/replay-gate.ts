@@ -1,6 +1,5 @@
 /** Owns the cold tier during the replay at startup, when no replica exists yet, and lets the replay wait for it. */
 import type { Entry, NodeId } from "@ferrite/raft";
-import type { DiskWait } from "../../../engine/commands/views/cold-keys.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { WriteLookup } from "../../../engine/state-machine/write-client.ts";
 import type { SafeMode } from "../safe-mode/safe-mode.ts";
@@ -13,15 +12,13 @@ const TICK_MS = 20;
 export interface ReplayGatePorts {
   readonly commands: WriteLookup;
   readonly maxMemoryBytes: number;
-  monotonicMs(): number;
   after(delayMs: number, run: () => void): void;
   /** Starts passing the peers' messages to `receive`. It is called at most once, and only if a segment must be fetched. */
   connect(receive: (from: NodeId, payload: PeerPayload) => void): void;
 }
 
-export class ReplayGate {
+export class ReplayGate extends EntryGate {
   readonly #tier: ColdTier;
-  readonly #gate: EntryGate;
   readonly #machine: StateMachine;
   readonly #ports: ReplayGatePorts;
   #resume: (() => void) | null = null;
@@ -30,8 +27,8 @@ export class ReplayGate {
   #isConnected = false;
 
   constructor(tier: ColdTier, machine: StateMachine, ports: ReplayGatePorts) {
+    super(tier, ports.commands);
     this.#tier = tier;
-    this.#gate = new EntryGate(tier, ports.commands, () => ports.monotonicMs());
     this.#machine = machine;
     this.#ports = ports;
     tier.owner = {
@@ -45,21 +42,12 @@ export class ReplayGate {
 
   /** Returns true if the entry must wait. `resume` is then called once, and the caller asks again. @throws ReplicaError */
   holds(entry: Entry, safeMode: SafeMode, resume: () => void): boolean {
-    if (this.#gate.admits(entry, this.#machine, safeMode)) return false;
+    if (this.admits(entry, this.#machine, safeMode)) return false;
     this.#safeMode = safeMode;
     this.#resume = resume;
     if (!this.#isTicking) this.#ports.after(TICK_MS, () => this.#tick());
     this.#isTicking = true;
     return true;
-  }
-
-  get wait(): DiskWait {
-    return this.#gate.wait;
-  }
-
-  /** The entry was applied. */
-  passed(): void {
-    this.#gate.passed();
   }
 
   #tick(): void {

@@ -54,18 +54,22 @@ export interface SegmentFetcherPorts {
   fetchedImperfect(segment: ColdSegment, bytes: Buffer): void;
 }
 
-interface Fetch {
+class Fetch {
   readonly range: CheckedRange;
-  readonly waiting: FetchDone[];
-  readonly asked: Set<NodeId>;
-  failure: FetchFailure;
-  peer: NodeId | null;
-  bytes: Buffer | null;
+  readonly waiting: FetchDone[] = [];
+  readonly asked: Set<NodeId> = new Set();
+  failure: FetchFailure = "missing";
+  peer: NodeId | null = null;
+  bytes: Buffer | null = null;
   /** The first copy that did not match the checksum. */
-  imperfect: Buffer | null;
-  receivedBytes: number;
-  requestId: number;
-  deadlineMs: number;
+  imperfect: Buffer | null = null;
+  receivedBytes = 0;
+  requestId = 0;
+  deadlineMs = 0;
+
+  constructor(range: CheckedRange) {
+    this.range = range;
+  }
 }
 
 export class SegmentFetcher {
@@ -99,19 +103,7 @@ export class SegmentFetcher {
     const last = this.#failures.get(key);
     if (last !== undefined && this.#ports.monotonicMs() < last.untilMs)
       return done(last.failure, null);
-    const fetch = this.#fetches.get(key) ?? {
-      range,
-      waiting: [],
-      asked: new Set(),
-      failure: "missing",
-      peer: null,
-      bytes: null,
-      imperfect: null,
-      receivedBytes: 0,
-      requestId: 0,
-      deadlineMs: 0,
-    };
-    this.#fetches.set(key, fetch);
+    const fetch = this.#fetches.getOrInsertComputed(key, () => new Fetch(range));
     fetch.waiting.push(done);
     (isWhole(range) ? this.#queue : this.#valueQueue).push(fetch);
     this.startMore();

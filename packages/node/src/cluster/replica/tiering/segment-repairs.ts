@@ -49,19 +49,23 @@ export type ValueDone = (failure: FetchFailure | null, bytes: Buffer | null) => 
 /** A whole value, whose `pageId` is 0, or a page of a collection. */
 type Value = NamedKey & { readonly place: ColdPlace; readonly pageId: number };
 
-interface Repair {
+class Repair {
   readonly segment: ColdSegment;
   /** Values whose reads have failed, by offset. The replay of the log needs them even if no key has them any more. */
-  readonly wanted: Map<number, ColdPlace>;
+  readonly wanted: Map<number, ColdPlace> = new Map();
   /** Null between two attempts. */
-  waiting: (() => void)[] | null;
+  waiting: (() => void)[] | null = null;
   /** The file is written even if no value was replaced. */
-  rewrites: boolean;
+  rewrites = false;
   /** The outcome of the last attempt. */
-  failure: FetchFailure | null;
-  lostCount: number;
-  lost: readonly Value[];
-  retryAtMs: number;
+  failure: FetchFailure | null = null;
+  lostCount = 0;
+  lost: readonly Value[] = [];
+  retryAtMs = 0;
+
+  constructor(segment: ColdSegment) {
+    this.segment = segment;
+  }
 }
 
 interface Scan {
@@ -173,18 +177,7 @@ export class SegmentRepairs {
   }
 
   #repairOf(segment: ColdSegment): Repair {
-    const repair = this.#repairs.get(segment.id) ?? {
-      segment,
-      wanted: new Map(),
-      waiting: null,
-      rewrites: false,
-      failure: null,
-      lostCount: 0,
-      lost: [],
-      retryAtMs: 0,
-    };
-    this.#repairs.set(segment.id, repair);
-    return repair;
+    return this.#repairs.getOrInsertComputed(segment.id, () => new Repair(segment));
   }
 
   #begin(repair: Repair, waiting: (() => void)[]): void {

@@ -83,7 +83,7 @@ export class Tiering implements ColdReads, ColdKeys {
   constructor(tier: ColdTier, ports: TieringPorts) {
     this.tier = tier;
     this.#ports = ports;
-    this.gate = new EntryGate(tier, ports.commands, () => ports.monotonicMs());
+    this.gate = new EntryGate(tier, ports.commands);
     this.upcoming = new UpcomingEntries(tier, ports.commands);
     this.compactor = new Compactor(tier, ports);
   }

@@ -30,10 +30,7 @@ export class CopyCounts extends ReplicaPart<CopiesContext> {
   readonly #waiters: CopiesWaiters = new CopiesWaiters();
   /** Waiters for this node's own disk. */
   readonly #waitersHere: CopiesWaiters = new CopiesWaiters();
-  readonly #questions: Map<
-    number,
-    { readonly ask: () => void; readonly answer: (count: number) => void }
-  > = new Map();
+  readonly #questions = new Map<number, { ask(): void; answer(count: number): void }>();
   #nextQuestion = this.replica.firstRequestId;
 
   /** Calls `done` once, when there are enough copies or on timeout. Returns a function that cancels the wait. */
@@ -172,31 +169,25 @@ interface Waiter {
 
 /** Requests that wait until enough nodes have stored an index, or until they time out. */
 export class CopiesWaiters {
-  #waiters: Waiter[] = [];
+  readonly #waiters = new Set<Waiter>();
 
   get isEmpty(): boolean {
-    return this.#waiters.length === 0;
+    return this.#waiters.size === 0;
   }
 
   /** Returns a function that cancels the wait without calling `done`. */
   add(waiter: Waiter): () => void {
-    this.#waiters.push(waiter);
-    return () => {
-      this.#waiters = this.#waiters.filter((other) => other !== waiter);
-    };
+    this.#waiters.add(waiter);
+    return () => void this.#waiters.delete(waiter);
   }
 
   /** Completes the waiters that have enough copies or have timed out. */
   check(countCopies: (index: Index) => number, nowMs: number): void {
-    if (this.#waiters.length === 0) return;
-    const kept: Waiter[] = [];
-    const answered: [Waiter, number][] = [];
-    for (const waiter of this.#waiters) {
+    const answered = [...this.#waiters].flatMap((waiter) => {
       const count = countCopies(waiter.index);
-      if (count >= waiter.wanted || nowMs >= waiter.deadlineMs) answered.push([waiter, count]);
-      else kept.push(waiter);
-    }
-    this.#waiters = kept;
-    for (const [waiter, count] of answered) waiter.done(count);
+      return count >= waiter.wanted || nowMs >= waiter.deadlineMs ? { waiter, count } : [];
+    });
+    for (const { waiter } of answered) this.#waiters.delete(waiter);
+    for (const { waiter, count } of answered) waiter.done(count);
   }
 }

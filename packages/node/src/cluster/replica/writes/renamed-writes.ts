@@ -29,23 +29,6 @@ export class RenamedWrites implements WritePath {
     return this.#path.submit(renamed, 0, renamed.length, client, userId);
   }
 
-  /** The record already has the original names. */
-  resubmit(...request: Parameters<WritePath["resubmit"]>): string | null {
-    return this.#path.resubmit(...request);
-  }
-
-  coldReads(): ReturnType<WritePath["coldReads"]> {
-    return this.#path.coldReads();
-  }
-
-  expectLongWrite(): void {
-    this.#path.expectLongWrite();
-  }
-
-  shareBytes(): number {
-    return this.#path.shareBytes();
-  }
-
   submitBlocking(
     ...[request, ...details]: Parameters<WritePath["submitBlocking"]>
   ): ReturnType<WritePath["submitBlocking"]> {
@@ -84,37 +67,17 @@ export class RenamedWrites implements WritePath {
     return encodeRequest(words);
   }
 
-  runBlocking(
-    ...details: Parameters<WritePath["runBlocking"]>
-  ): ReturnType<WritePath["runBlocking"]> {
-    return this.#path.runBlocking(...details);
-  }
-
-  confirmRead(...details: Parameters<WritePath["confirmRead"]>): void {
-    this.#path.confirmRead(...details);
-  }
-
-  agreedTimeMs(): number {
-    return this.#path.agreedTimeMs();
-  }
-
-  confirmTime(...details: Parameters<WritePath["confirmTime"]>): void {
-    this.#path.confirmTime(...details);
-  }
-
-  isNewLeader(): boolean {
-    return this.#path.isNewLeader();
-  }
-
-  mayReadNow(...details: Parameters<WritePath["mayReadNow"]>): boolean {
-    return this.#path.mayReadNow(...details);
-  }
-
-  runRead(...details: Parameters<WritePath["runRead"]>): void {
-    this.#path.runRead(...details);
-  }
-
-  readRefusal(): string | null {
-    return this.#path.readRefusal();
-  }
+  /** The record already has the original names. */
+  readonly resubmit: WritePath["resubmit"] = (...args) => this.#path.resubmit(...args);
+  readonly coldReads: WritePath["coldReads"] = () => this.#path.coldReads();
+  readonly expectLongWrite: WritePath["expectLongWrite"] = () => this.#path.expectLongWrite();
+  readonly shareBytes: WritePath["shareBytes"] = () => this.#path.shareBytes();
+  readonly runBlocking: WritePath["runBlocking"] = (...args) => this.#path.runBlocking(...args);
+  readonly confirmRead: WritePath["confirmRead"] = (...args) => this.#path.confirmRead(...args);
+  readonly agreedTimeMs: WritePath["agreedTimeMs"] = () => this.#path.agreedTimeMs();
+  readonly confirmTime: WritePath["confirmTime"] = (...args) => this.#path.confirmTime(...args);
+  readonly isNewLeader: WritePath["isNewLeader"] = () => this.#path.isNewLeader();
+  readonly mayReadNow: WritePath["mayReadNow"] = (...args) => this.#path.mayReadNow(...args);
+  readonly runRead: WritePath["runRead"] = (...args) => this.#path.runRead(...args);
+  readonly readRefusal: WritePath["readRefusal"] = () => this.#path.readRefusal();
 }

@@ -18,6 +18,7 @@ import { PeerError } from "../../transport/errors.ts";
 import { isJoinProof, joinProof } from "../../transport/handshake/join-proof.ts";
 import type { LinkCertificates } from "../../transport/handshake/peer-gate.ts";
 import type { LinkContext } from "../../transport/peers/link-owner.ts";
+import { remoteOf } from "../../transport/link/link.ts";
 
 export const Message = {
   Hello: 0,
@@ -83,7 +84,7 @@ export class ShardSocket {
     this.#socket = socket;
     this.#side = link.side;
     this.certificates = link.certificates;
-    this.#remote = `${socket.remoteAddress ?? "?"}:${socket.remotePort ?? "?"}`;
+    this.#remote = remoteOf(socket);
     this.#context = context;
     this.#events = events;
     this.#binding = socket.exportKeyingMaterial(BINDING_BYTES, BINDING_LABEL, Buffer.alloc(0));

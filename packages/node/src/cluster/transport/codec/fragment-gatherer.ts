@@ -7,18 +7,9 @@ import { PeerError } from "../errors.ts";
 import { FRAGMENT_BYTES, FrameKind, LENGTH_FIELD_BYTES } from "./frame.ts";
 import { malformed } from "./frame-reader.ts";
 
-export interface FragmentHead {
-  readonly group: number;
-  /** Length of the inner frame. */
-  readonly totalBytes: number;
-  /** The fragment's offset in the inner frame. */
-  readonly offsetBytes: number;
-  readonly pieceBytes: number;
-}
-
 export class FragmentGatherer {
   /** The largest reassembled frame, or 0 while fragments are not allowed. */
-  #totalBytesMax = 0;
+  totalBytesMax = 0;
   #frame: Buffer | null = null;
   #group = 0;
   #filledBytes = 0;
@@ -29,32 +20,50 @@ export class FragmentGatherer {
     this.#pool = pool;
   }
 
-  /** Allows fragmented frames of up to `totalBytesMax`. */
-  allow(totalBytesMax: number): void {
-    this.#totalBytesMax = totalBytesMax;
-  }
-
   /** Whether the current fragment is incomplete. */
   get wantsBytes(): boolean {
     return this.#pieceBytesLeft > 0;
   }
 
-  /** @throws PeerError outOfOrder, frameTooLarge, frameMalformed */
-  begin(head: FragmentHead): void {
-    this.#check(head);
-    this.#frame ??= this.#pool.take(head.totalBytes);
-    this.#group = head.group;
-    this.#pieceBytesLeft = head.pieceBytes;
+  /**
+   * `totalBytes` is the length of the inner frame, and `offsetBytes` is the position of this fragment in it.
+   * @throws PeerError outOfOrder, frameTooLarge, frameMalformed
+   */
+  begin(group: number, totalBytes: number, offsetBytes: number, pieceBytes: number): void {
+    if (this.totalBytesMax === 0) {
+      throw new PeerError("outOfOrder", "A frame fragment arrived unexpectedly.");
+    }
+    if (totalBytes > this.totalBytesMax) {
+      throw new PeerError(
+        "frameTooLarge",
+        `A frame of ${totalBytes} bytes is larger than the limit of ${this.totalBytesMax}.`,
+      );
+    }
+    if (totalBytes <= FRAGMENT_BYTES) {
+      throw malformed(`${totalBytes} bytes come in pieces though they could go whole`);
+    }
+    if (pieceBytes === 0) {
+      throw malformed("a piece is empty");
+    }
+    if (this.#frame === null ? offsetBytes !== 0 : offsetBytes !== this.#filledBytes) {
+      throw malformed(`a piece begins at ${offsetBytes} and not at ${this.#filledBytes}`);
+    }
+    const isSame = totalBytes === this.#frame?.length && group === this.#group;
+    if (this.#frame !== null && !isSame) {
+      throw malformed(`a piece is not of the frame of ${this.#frame.length} bytes that was begun`);
+    }
+    if (offsetBytes + pieceBytes > totalBytes) {
+      throw malformed(`its pieces have more than the ${totalBytes} bytes that were announced`);
+    }
+    this.#frame ??= this.#pool.take(totalBytes);
+    this.#group = group;
+    this.#pieceBytesLeft = pieceBytes;
   }
 
   /** Copies the current fragment's bytes from `chunk`, starting at `position`, and returns the position after them. */
   pour(chunk: Buffer, position: number): number {
-    const frame = this.#frame;
-    if (frame === null) {
-      return position;
-    }
     const end = Math.min(chunk.length, position + this.#pieceBytesLeft);
-    chunk.copy(frame, this.#filledBytes, position, end);
+    chunk.copy(this.#frame!, this.#filledBytes, position, end);
     this.#filledBytes += end - position;
     this.#pieceBytesLeft -= end - position;
     return end;
@@ -86,33 +95,5 @@ export class FragmentGatherer {
     this.#frame = null;
     this.#filledBytes = 0;
     this.#pieceBytesLeft = 0;
-  }
-
-  #check({ group, totalBytes, offsetBytes, pieceBytes }: FragmentHead): void {
-    if (this.#totalBytesMax === 0) {
-      throw new PeerError("outOfOrder", "A frame fragment arrived unexpectedly.");
-    }
-    if (totalBytes > this.#totalBytesMax) {
-      throw new PeerError(
-        "frameTooLarge",
-        `A frame of ${totalBytes} bytes is larger than the limit of ${this.#totalBytesMax}.`,
-      );
-    }
-    if (totalBytes <= FRAGMENT_BYTES) {
-      throw malformed(`${totalBytes} bytes come in pieces though they could go whole`);
-    }
-    if (pieceBytes === 0) {
-      throw malformed("a piece is empty");
-    }
-    if (this.#frame === null ? offsetBytes !== 0 : offsetBytes !== this.#filledBytes) {
-      throw malformed(`a piece begins at ${offsetBytes} and not at ${this.#filledBytes}`);
-    }
-    const isSame = totalBytes === this.#frame?.length && group === this.#group;
-    if (this.#frame !== null && !isSame) {
-      throw malformed(`a piece is not of the frame of ${this.#frame.length} bytes that was begun`);
-    }
-    if (offsetBytes + pieceBytes > totalBytes) {
-      throw malformed(`its pieces have more than the ${totalBytes} bytes that were announced`);
-    }
   }
 }

@@ -16,14 +16,11 @@ import { malformed } from "./frame-reader.ts";
 
 const SENDER_TIME_OFFSET = 12;
 
+export type FrameHeader = Readonly<Record<"kind" | "group" | "senderTimeMs", number>>;
+
 export interface FrameSink {
   /** The body is `buffer[start, end)`. An exception stops the decoding. A fragmented frame has the time of its last fragment. */
-  onFrame(
-    header: { readonly kind: number; readonly group: number; readonly senderTimeMs: number },
-    buffer: Buffer,
-    start: number,
-    end: number,
-  ): void;
+  onFrame(header: FrameHeader, buffer: Buffer, start: number, end: number): void;
   /** Called at the start of each fragment. */
   onFragment?(): void;
 }
@@ -54,7 +51,7 @@ export class FrameDecoder {
 
   /** Allows fragmented frames of up to `totalBytesMax`. */
   allowFragments(totalBytesMax: number): void {
-    this.#fragments.allow(totalBytesMax);
+    this.#fragments.totalBytesMax = totalBytesMax;
   }
 
   /** Stops delivering frames, and drops the rest of the current chunk. */
@@ -69,7 +66,7 @@ export class FrameDecoder {
     let position = 0;
     while (position < chunk.length && !this.#stopped) {
       if (this.#gathered !== null) {
-        position = this.#gather(chunk, position);
+        position = this.#gather(this.#gathered, chunk, position);
       } else if (this.#fragments.wantsBytes) {
         position = this.#pour(chunk, position);
       } else {
@@ -130,12 +127,9 @@ export class FrameDecoder {
       throw malformed(`a piece of ${total} bytes is shorter than its head`);
     }
     this.#readHeader(header, 0);
-    this.#fragments.begin({
-      group: this.#view.group,
-      totalBytes: header.readUInt32LE(HEADER_BYTES),
-      offsetBytes: header.readUInt32LE(HEADER_BYTES + 4),
-      pieceBytes: total - FRAGMENT_HEAD_BYTES,
-    });
+    const totalBytes = header.readUInt32LE(HEADER_BYTES);
+    const offsetBytes = header.readUInt32LE(HEADER_BYTES + 4);
+    this.#fragments.begin(this.#view.group, totalBytes, offsetBytes, total - FRAGMENT_HEAD_BYTES);
     this.#sink.onFragment?.();
   }
 
@@ -152,11 +146,7 @@ export class FrameDecoder {
     return end;
   }
 
-  #gather(chunk: Buffer, position: number): number {
-    const gathered = this.#gathered;
-    if (gathered === null) {
-      return position;
-    }
+  #gather(gathered: Buffer, chunk: Buffer, position: number): number {
     const wanted = Math.min(gathered.length - this.#gatheredBytes, chunk.length - position);
     chunk.copy(gathered, this.#gatheredBytes, position, position + wanted);
     this.#gatheredBytes += wanted;

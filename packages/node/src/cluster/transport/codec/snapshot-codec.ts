@@ -7,7 +7,7 @@
  *                   | 2, ready: incarnation | index | term | sizeBytes | configuration
  *   configuration   4 x count u16 | 16 bytes per id
  */
-import type { Configuration, NodeId, SnapshotChunk, SnapshotMeta } from "@ferrite/raft";
+import type { Configuration, SnapshotChunk, SnapshotMeta } from "@ferrite/raft";
 import type { DelegatedChunk, SnapshotOffer } from "../../replica/transport.ts";
 import { PeerError } from "../errors.ts";
 import { NODE_ID, enumeration, type Field } from "./fields.ts";
@@ -117,13 +117,8 @@ function readMeta(reader: FrameReader): SnapshotMeta {
 
 // ---- Configurations ---------------------------------------------------------------------------------------------
 
-function idListsOf(configuration: Configuration): readonly (readonly NodeId[])[] {
-  return [
-    configuration.voters,
-    configuration.votersOutgoing,
-    configuration.learners,
-    configuration.learnersNext,
-  ];
+function idListsOf({ voters, votersOutgoing, learners, learnersNext }: Configuration) {
+  return [voters, votersOutgoing, learners, learnersNext];
 }
 
 function configurationBytes(configuration: Configuration): number {
@@ -146,28 +141,15 @@ function writeConfiguration(writer: FrameWriter, configuration: Configuration): 
   for (const ids of lists) {
     writer.u16(ids.length);
   }
-  for (const ids of lists) {
-    for (const id of ids) {
-      writer.nodeId(id);
-    }
-  }
+  for (const id of lists.flat()) writer.nodeId(id);
 }
 
 function readConfiguration(reader: FrameReader): Configuration {
   const counts = [reader.u16(), reader.u16(), reader.u16(), reader.u16()];
-  const [voters, votersOutgoing, learners, learnersNext] = counts.map((count) =>
-    readNodeIds(reader, count),
-  ) as [NodeId[], NodeId[], NodeId[], NodeId[]];
+  const [voters, votersOutgoing, learners, learnersNext] = counts.map((count) => {
+    if (count > CONFIGURATION_IDS_MAX)
+      throw malformed(`${count} ids are more than ${CONFIGURATION_IDS_MAX}`);
+    return Array.from({ length: count }, () => reader.nodeId());
+  });
   return { voters, votersOutgoing, learners, learnersNext };
-}
-
-function readNodeIds(reader: FrameReader, count: number): NodeId[] {
-  if (count > CONFIGURATION_IDS_MAX) {
-    throw malformed(`${count} ids are more than ${CONFIGURATION_IDS_MAX}`);
-  }
-  const ids: NodeId[] = [];
-  for (let i = 0; i < count; i++) {
-    ids.push(reader.nodeId());
-  }
-  return ids;
 }

@@ -9,6 +9,7 @@
  * has only the genesis. Such a node could never catch up from a leader that it refuses. A name that is configured, or that a trusted
  * peer lists as a member, is therefore trusted to claim membership, if its certificate proves the name.
  */
+import { isDeepStrictEqual } from "node:util";
 import type { NodeId } from "@ferrite/raft";
 import type { LinkedMembers } from "../../../engine/membership/membership-ports.ts";
 import type { KnownAddresses } from "./dial-addresses.ts";
@@ -93,7 +94,7 @@ export class DialTargets {
   /** Records a trusted peer's member list. Returns true if it has changed. */
   vouch(voucher: string, members: readonly HintedMember[]): boolean {
     const before = this.#vouched.get(voucher) ?? [];
-    if (isSameList(before, members)) return false;
+    if (isDeepStrictEqual(before, members)) return false;
     this.#vouched.set(voucher, members);
     this.#trusted = this.#namesTrusted();
     return true;
@@ -189,13 +190,3 @@ export class DialTargets {
 
 /** Bounds the names that hellos can introduce. It is enough for the old and the new members of a complete replacement. */
 const TRUSTED_MAX = 4 * MEMBERS_MAX;
-
-function isSameList(a: readonly HintedMember[], b: readonly HintedMember[]): boolean {
-  return (
-    a.length === b.length &&
-    a.every(
-      ({ id, name, peerAddress }, i) =>
-        id === b[i]?.id && name === b[i]?.name && peerAddress === b[i]?.peerAddress,
-    )
-  );
-}

@@ -14,11 +14,12 @@
  */
 import type { TLSSocket } from "node:tls";
 import { DialAttempt, type DialFailure } from "./dial-attempt.ts";
-import { DialAddresses, type KnownAddresses } from "./dial-addresses.ts";
+import { DialAddresses } from "./dial-addresses.ts";
 import type { Hello } from "../codec/hello.ts";
 import { PeerLink, type LinkHandlers, type LinkServices } from "../link/link.ts";
 import type { LinkCertificates, PeerGate } from "../handshake/peer-gate.ts";
 import { reconnectDelayMs } from "./reconnect-delay.ts";
+import type { LinkTarget } from "./dial-targets.ts";
 
 export interface DialerHandlers extends LinkHandlers {
   /** The hello to send on a new link. */
@@ -54,18 +55,10 @@ export class PeerDialer {
   /** The replaced link, while it drains. */
   #predecessor: PeerLink | null = null;
 
-  constructor(
-    peer: {
-      readonly name: string;
-      readonly addresses: KnownAddresses;
-      readonly gate: PeerGate;
-    },
-    services: LinkServices,
-    handlers: DialerHandlers,
-  ) {
+  constructor(peer: LinkTarget, gate: PeerGate, services: LinkServices, handlers: DialerHandlers) {
     this.name = peer.name;
     this.addresses = new DialAddresses(peer.addresses);
-    this.#gate = peer.gate;
+    this.#gate = gate;
     this.#services = services;
     this.#handlers = handlers;
   }
@@ -184,12 +177,7 @@ export class PeerDialer {
   }
 
   #begin(socket: TLSSocket, certificates: LinkCertificates): void {
-    const handlers: LinkHandlers = {
-      ...this.#handlers,
-      onEnded: (link, error) => {
-        this.#linkEnded(link, error);
-      },
-    };
+    const handlers = { ...this.#handlers, onEnded: this.#linkEnded.bind(this) };
     const options = { certificates, receivesPayload: false };
     const link = new PeerLink(socket, options, this.#services, handlers);
     const isSuccessor = this.link !== null;

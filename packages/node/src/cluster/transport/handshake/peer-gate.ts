@@ -24,7 +24,7 @@ import type { AlternativeName } from "../../../platform/tls/san-pattern.ts";
 import { secureContextOptions } from "./tls-settings.ts";
 
 /** The certificates of a connection, which are fixed for its lifetime. */
-export interface LinkCertificates {
+export class LinkCertificates {
   /** The chain that the peer presented, leaf first. */
   readonly chain: readonly X509Certificate[];
   /** The peer's leaf certificate. */
@@ -36,6 +36,15 @@ export interface LinkCertificates {
   readonly peerValidUntilMs: number;
   /** The expiry of this node's certificate, in Unix ms. */
   readonly ownValidUntilMs: number;
+
+  constructor(chain: readonly X509Certificate[], own: X509Certificate) {
+    this.chain = chain;
+    this.peer = chain[0];
+    this.peerFingerprint = fingerprintOf(this.peer);
+    this.ownFingerprint = fingerprintOf(own);
+    this.peerValidUntilMs = this.peer.validToDate.getTime();
+    this.ownValidUntilMs = own.validToDate.getTime();
+  }
 }
 
 /** The result of verifying a socket: valid certificates, or a refusal. */
@@ -126,7 +135,7 @@ export class PeerGate {
     if (objection !== null) {
       return refused(peer, "untrusted", `TLS rejects the certificate (${objection}).`);
     }
-    return { certificates: certificatesOf(chain, peer, own), refusal: null };
+    return { certificates: new LinkCertificates(chain, own), refusal: null };
   }
 
   /** Verifies an open link's certificates again. Returns null if they are still valid. */
@@ -202,21 +211,6 @@ export class PeerGate {
     const { allowedSan } = this.#policy();
     return identityOf({ certificate, name, allowedSan, alternativeNames });
   }
-}
-
-function certificatesOf(
-  chain: readonly X509Certificate[],
-  peer: X509Certificate,
-  own: X509Certificate,
-): LinkCertificates {
-  return {
-    chain,
-    peer,
-    peerFingerprint: fingerprintOf(peer),
-    ownFingerprint: fingerprintOf(own),
-    peerValidUntilMs: peer.validToDate.getTime(),
-    ownValidUntilMs: own.validToDate.getTime(),
-  };
 }
 
 function refused(

@@ -6,6 +6,7 @@
  * During the handshake, only small hello and refusal frames are allowed. An open link carries payload in one direction, from the dialer
  * to the acceptor. A protocol violation closes only this link.
  */
+import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { readTlsIntoStaticBuffer } from "../../../platform/os/tls-static-read.ts";
 import { originOfAddress } from "../../../security/authentication/client-origin.ts";
@@ -19,7 +20,7 @@ import {
   type LinkEnds,
 } from "../codec/frame.ts";
 import { adoptEntries } from "../codec/adopt-entries.ts";
-import { FrameDecoder, type FrameSink } from "../codec/frame-decoder.ts";
+import { FrameDecoder, type FrameHeader, type FrameSink } from "../codec/frame-decoder.ts";
 import { FrameReader } from "../codec/frame-reader.ts";
 import { readHello, writeHello, type Hello } from "../codec/hello.ts";
 import { type LinkPayload, readPayload } from "../codec/payload-codec.ts";
@@ -51,7 +52,7 @@ export interface LinkHandlers {
 
 export type LinkServices = OutboundServices & { random(): number };
 
-export class PeerLink implements FrameSink {
+export class PeerLink extends OutboundQueue implements FrameSink {
   readonly certificates: LinkCertificates;
   readonly remote: string;
   /** Whether the other end has another address than this one, and no loopback address. */
@@ -68,12 +69,10 @@ export class PeerLink implements FrameSink {
   isAsking = false;
   receivedBytes = 0;
   readonly #socket: TLSSocket;
-  readonly #services: LinkServices;
   readonly #handlers: LinkHandlers;
   readonly #receivesPayload: boolean;
   readonly #decoder: FrameDecoder;
   readonly #reader = new FrameReader();
-  readonly #outbound: OutboundQueue;
   /** The latest read into the reused buffer. Null if reads arrive as `data` events with their own buffers. */
   #lent: Buffer | null = null;
   #ends: LinkEnds | null = null;
@@ -89,18 +88,19 @@ export class PeerLink implements FrameSink {
     services: LinkServices,
     handlers: LinkHandlers,
   ) {
+    super(socket, services);
     this.#socket = socket;
     this.certificates = options.certificates;
-    this.remote = `${socket.remoteAddress ?? "?"}:${socket.remotePort ?? "?"}`;
+    this.remote = remoteOf(socket);
     this.isFromOtherMachine =
       socket.remoteAddress !== socket.localAddress &&
       originOfAddress(socket.remoteAddress) === "remote";
     this.binding = socket.exportKeyingMaterial(BINDING_BYTES, BINDING_LABEL, Buffer.alloc(0));
     this.#receivesPayload = options.receivesPayload;
-    this.#services = services;
+
     this.#handlers = handlers;
     this.#decoder = new FrameDecoder(HANDSHAKE_FRAME_BYTES_MAX, this, services.pool);
-    this.#outbound = new OutboundQueue(socket, services);
+
     this.#cancelTimer = services.clock.after(services.limits.handshakeTimeoutMs, () => {
       services.counters.handshakesFailed++;
       handlers.onSilent(this);
@@ -152,16 +152,11 @@ export class PeerLink implements FrameSink {
     return this.#ends !== null;
   }
 
-  /** Bytes that wait for this peer, in frames not flushed and in the socket. */
-  get queuedBytes(): number {
-    return this.#outbound.queuedBytes;
-  }
-
   /** Allows payload, once the peer is authenticated. */
   open(ends: LinkEnds): void {
     this.#ends = ends;
     this.#cancelTimer();
-    const { frameBytesMax } = this.#services.limits;
+    const { frameBytesMax } = this.services.limits;
     this.#decoder.frameBytesMax = Math.min(frameBytesMax, FRAGMENT_BYTES);
     if (this.#receivesPayload) {
       this.#decoder.allowFragments(frameBytesMax);
@@ -170,7 +165,7 @@ export class PeerLink implements FrameSink {
 
   sayHello(hello: Hello): void {
     if (!this.#ending) {
-      this.#outbound.sendFrame((writer, timeMs) => {
+      this.sendFrame((writer, timeMs) => {
         writeHello(writer, hello, timeMs);
       });
       this.flush();
@@ -182,9 +177,9 @@ export class PeerLink implements FrameSink {
     if (this.#ending) {
       return;
     }
-    this.#services.counters.refusalsSent[refusal.reason]++;
-    this.#outbound.dropOrdered();
-    this.#outbound.sendFrame((writer, timeMs) => {
+    this.services.counters.refusalsSent[refusal.reason]++;
+    this.dropOrdered();
+    this.sendFrame((writer, timeMs) => {
       writeRefusal(writer, refusal, timeMs);
     });
     this.end(new PeerError("outOfOrder", `refused (${refusal.reason}): ${refusal.text}`));
@@ -194,17 +189,12 @@ export class PeerLink implements FrameSink {
    * Queues a frame; `flush` sends it. False when the link is not open, or its queue does not take it (OutboundQueue).
    * @throws PeerError notEncodable for what the format cannot express.
    */
-  send(payload: LinkPayload): boolean {
+  override send(payload: LinkPayload): boolean {
     if (!this.isOpen) {
-      this.#services.counters.droppedNoLink++;
+      this.services.counters.droppedNoLink++;
       return false;
     }
-    return this.#outbound.send(payload);
-  }
-
-  /** Passes the queued frames that can be sent now to the socket. */
-  flush(): void {
-    this.#outbound.flush();
+    return super.send(payload);
   }
 
   /**
@@ -212,25 +202,21 @@ export class PeerLink implements FrameSink {
    * read all of the old link and closed it.
    */
   succeed(before: PeerLink): void {
-    this.#outbound.hold();
+    this.hold();
     before.isSuperseded = true;
-    before.end(null, this.#services.limits.stallTimeoutMs);
+    before.end(null, this.services.limits.stallTimeoutMs);
     void before.ended.then(() => {
-      this.#outbound.release();
+      this.release();
     });
   }
 
   /** Closes the link if the peer has stopped reading queued data, as a paused process or a dead machine does. */
   endIfStalled(nowMs: number): void {
-    const { counters, limits } = this.#services;
-    if (this.#outbound.isStalled(nowMs)) {
+    const { counters, limits } = this.services;
+    if (this.isStalled(nowMs)) {
       counters.linksStalled++;
       this.destroy(new Error(`the peer read nothing for ${limits.stallTimeoutMs} ms`));
     }
-  }
-
-  excuseStall(): void {
-    this.#outbound.excuseStall();
   }
 
   /** Sends the queued frames and closes gracefully. The socket is destroyed after `lingerMs`. */
@@ -240,14 +226,14 @@ export class PeerLink implements FrameSink {
     }
     const isFirst = !this.#ending;
     this.#cancelTimer();
-    this.#cancelTimer = this.#services.clock.after(lingerMs, () => {
+    this.#cancelTimer = this.services.clock.after(lingerMs, () => {
       this.#socket.destroy();
     });
     if (isFirst) {
       this.#ending = true;
       this.#error ??= reason;
       this.#decoder.stop();
-      this.#outbound.drain(() => {
+      this.drain(() => {
         this.#socket.end();
       });
     }
@@ -258,23 +244,18 @@ export class PeerLink implements FrameSink {
     this.#ending = true;
     this.#error ??= reason;
     this.#decoder.stop();
-    this.#outbound.close();
+    this.close();
     this.#socket.destroy();
   }
 
   /** From the decoder; see FrameSink. */
   onFragment(): void {
-    this.#services.counters.fragmentsReceived++;
+    this.services.counters.fragmentsReceived++;
   }
 
   /** From the decoder; see FrameSink. */
-  onFrame(
-    header: { readonly kind: number; readonly group: number; readonly senderTimeMs: number },
-    buffer: Buffer,
-    start: number,
-    end: number,
-  ): void {
-    this.#services.counters.framesReceived++;
+  onFrame(header: FrameHeader, buffer: Buffer, start: number, end: number): void {
+    this.services.counters.framesReceived++;
     if (header.group !== GROUP_ID) {
       throw new PeerError("wrongGroup", `A frame is for group ${header.group}.`);
     }
@@ -291,7 +272,7 @@ export class PeerLink implements FrameSink {
         `A frame of kind ${header.kind} came ${ends === null ? "before the hello" : "against the direction"}.`,
       );
     }
-    const payload = adoptEntries(readPayload(header.kind, reader, ends), this.#services.pool);
+    const payload = adoptEntries(readPayload(header.kind, reader, ends), this.services.pool);
     this.#handlers.onPayload(this, payload, header.senderTimeMs);
   }
 
@@ -301,7 +282,7 @@ export class PeerLink implements FrameSink {
     }
     if (kind === FrameKind.Refusal) {
       const refusal = readRefusal(this.#reader);
-      this.#services.counters.refusalsReceived[refusal.reason]++;
+      this.services.counters.refusalsReceived[refusal.reason]++;
       this.#handlers.onRefusal(this, refusal);
       this.end(
         new PeerError("outOfOrder", `refused by the peer (${refusal.reason}): ${refusal.text}`),
@@ -321,7 +302,7 @@ export class PeerLink implements FrameSink {
   }
 
   #received(chunk: Buffer): void {
-    this.#services.counters.bytesReceived += chunk.length;
+    this.services.counters.bytesReceived += chunk.length;
     this.receivedBytes += chunk.length;
     if (this.#ending) {
       return;
@@ -332,7 +313,7 @@ export class PeerLink implements FrameSink {
       if (!(error instanceof PeerError)) {
         throw error;
       }
-      this.#services.counters.protocolErrors++;
+      this.services.counters.protocolErrors++;
       this.#error ??= error;
       const reason = error.code === "protocolVersion" ? "protocolVersion" : "badFrame";
       const refusal = { reason, text: error.message } as const;
@@ -349,7 +330,11 @@ export class PeerLink implements FrameSink {
     this.#ending = true;
     this.#cancelTimer();
     this.#decoder.stop();
-    this.#outbound.close();
+    this.close();
     this.#handlers.onEnded(this, this.#error);
   }
+}
+
+export function remoteOf(socket: Socket): string {
+  return `${socket.remoteAddress ?? "?"}:${socket.remotePort ?? "?"}`;
 }

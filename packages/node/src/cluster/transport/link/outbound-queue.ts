@@ -39,7 +39,7 @@ export interface OutboundServices {
 
 export class OutboundQueue {
   readonly #socket: OutboundSocket;
-  readonly #services: OutboundServices;
+  protected readonly services: OutboundServices;
   readonly #writer: FrameWriter;
   readonly #lane: OrderedLane;
   #isHeld = false;
@@ -50,7 +50,7 @@ export class OutboundQueue {
 
   constructor(socket: OutboundSocket, services: OutboundServices) {
     this.#socket = socket;
-    this.#services = services;
+    this.services = services;
     this.#writer = new FrameWriter(services.pool);
     this.#lane = new OrderedLane(services.pool);
   }
@@ -65,7 +65,7 @@ export class OutboundQueue {
    * @throws PeerError notEncodable for what the format cannot express.
    */
   send(payload: LinkPayload): boolean {
-    const { counters, limits } = this.#services;
+    const { counters, limits } = this.services;
     const bodyBytes = payloadBodyBytes(payload);
     const frameBytes = HEADER_BYTES + bodyBytes;
     if (frameBytes > limits.frameBytesMax) {
@@ -77,7 +77,7 @@ export class OutboundQueue {
       counters.droppedQueueFull++;
       return false;
     }
-    const timeMs = this.#services.logicalNowMs();
+    const timeMs = this.services.logicalNowMs();
     if (goesAtOnce || this.#mayGoStraight(frameBytes)) {
       writePayload(this.#writer, payload, timeMs, bodyBytes);
     } else if (frameBytes > FRAGMENT_BYTES && this.#lane.repeats(payload)) {
@@ -92,8 +92,8 @@ export class OutboundQueue {
 
   /** Queues a handshake frame ahead of the ordered lane. `flush` sends it. */
   sendFrame(write: (writer: FrameWriter, timeMs: number) => void): void {
-    write(this.#writer, this.#services.logicalNowMs());
-    this.#services.counters.framesSent++;
+    write(this.#writer, this.services.logicalNowMs());
+    this.services.counters.framesSent++;
   }
 
   /** Passes what can be sent now to the socket. This is one write unless frames wait in the lane. */
@@ -143,13 +143,13 @@ export class OutboundQueue {
 
   /** Whether the socket has held data for `stallTimeoutMs` without any progress. */
   isStalled(nowMs: number): boolean {
-    const { stallTimeoutMs } = this.#services.limits;
+    const { stallTimeoutMs } = this.services.limits;
     return this.#socket.writableLength > 0 && nowMs - this.#progressAtMs >= stallTimeoutMs;
   }
 
   /** Restarts the stall timeout, because the event loop at one end was blocked. */
   excuseStall(): void {
-    this.#progressAtMs = this.#services.clock.nowMs();
+    this.#progressAtMs = this.services.clock.nowMs();
   }
 
   /** The bytes ahead of the next urgent frame. */
@@ -159,11 +159,11 @@ export class OutboundQueue {
 
   #isFullForUrgent(frameBytes: number): boolean {
     const aheadBytes = this.#aheadBytes();
-    return aheadBytes > 0 && aheadBytes + frameBytes > this.#services.limits.queueBytesMax;
+    return aheadBytes > 0 && aheadBytes + frameBytes > this.services.limits.queueBytesMax;
   }
 
   #isFull(frameBytes: number): boolean {
-    const { queueBytesMax, socketBytesLow } = this.#services.limits;
+    const { queueBytesMax, socketBytesLow } = this.services.limits;
     const aheadBytes = this.#aheadBytes();
     const isFirst = this.#lane.bytes === 0 && aheadBytes <= Math.min(socketBytesLow, queueBytesMax);
     return !isFirst && aheadBytes + this.#lane.bytes + frameBytes > queueBytesMax;
@@ -175,18 +175,18 @@ export class OutboundQueue {
       frameBytes <= FRAGMENT_BYTES &&
       this.#lane.bytes === 0 &&
       !this.#isHeld &&
-      this.#aheadBytes() < this.#services.limits.socketBytesLow
+      this.#aheadBytes() < this.services.limits.socketBytesLow
     );
   }
 
   #feed(): void {
-    const { counters, limits } = this.#services;
+    const { counters, limits } = this.services;
     while (
       this.#lane.bytes > 0 &&
       !this.#isHeld &&
       this.#socket.writableLength < limits.socketBytesLow
     ) {
-      const { parts, isPiece, finished } = this.#lane.take(this.#services.logicalNowMs());
+      const { parts, isPiece, finished } = this.#lane.take(this.services.logicalNowMs());
       let bytes = 0;
       for (const part of parts) {
         bytes += part.length;
@@ -202,9 +202,9 @@ export class OutboundQueue {
   /** Pooled data always follows a header, so a write of one part has nothing to release. */
   #write(parts: readonly Uint8Array[], bytes: number, finished: readonly Uint8Array[]): void {
     const socket = this.#socket;
-    this.#services.counters.bytesSent += bytes;
+    this.services.counters.bytesSent += bytes;
     if (socket.writableLength === 0) {
-      this.#progressAtMs = this.#services.clock.nowMs();
+      this.#progressAtMs = this.services.clock.nowMs();
     }
     if (parts.length === 1) {
       socket.write(parts[0], this.#onWritten);
@@ -216,7 +216,7 @@ export class OutboundQueue {
       socket.write(parts[i]);
     }
     socket.write(parts[last], (error) => {
-      if (!error) for (const part of finished) this.#services.pool.release(part);
+      if (!error) for (const part of finished) this.services.pool.release(part);
       this.#onWritten();
     });
     socket.uncork();
@@ -231,7 +231,7 @@ export class OutboundQueue {
   }
 
   readonly #onWritten = (): void => {
-    this.#progressAtMs = this.#services.clock.nowMs();
+    this.#progressAtMs = this.services.clock.nowMs();
     if (this.#lane.bytes > 0) {
       this.flush();
     }

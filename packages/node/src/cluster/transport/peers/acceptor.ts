@@ -3,28 +3,32 @@
  *
  * All connections without an accepted hello share one limit, which bounds the cost of unauthenticated clients.
  */
-import { createServer as createTcpServer } from "node:net";
-import type { AddressInfo, Server as TcpServer, Socket } from "node:net";
-import { createServer as createTlsServer } from "node:tls";
-import type { Server as TlsServer, TLSSocket } from "node:tls";
+import { once } from "node:events";
+import {
+  createServer as createTcpServer,
+  type AddressInfo,
+  type Server as TcpServer,
+  type Socket,
+} from "node:net";
+import {
+  createServer as createTlsServer,
+  type Server as TlsServer,
+  type TLSSocket,
+} from "node:tls";
 import type { X509Certificate } from "node:crypto";
 import { formatHostPort } from "../../../config/host-port.ts";
 import { addressGroup } from "../../../security/authentication/client-origin.ts";
 import { refusalOfTlsError, type ConnectionRefusal } from "../connection-refusal.ts";
 import { PeerError } from "../errors.ts";
-import { PeerLink, type LinkHandlers, type LinkServices } from "../link/link.ts";
+import { PeerLink, remoteOf, type LinkHandlers, type LinkServices } from "../link/link.ts";
 import type { LinkCertificates, PeerGate } from "../handshake/peer-gate.ts";
 import { SHARD_PROTOCOL } from "../handshake/tls-settings.ts";
+import type { RefusalHandler } from "./refusal-handler.ts";
 
 export interface AcceptorHandlers extends LinkHandlers {
   /** A handshake failed for a reason other than a refusal by this node. */
   onHandshakeFailed(remote: string, error: Error): void;
-  /** This node refused a connection before its hello. */
-  onConnectionRefused(
-    remote: string,
-    refusal: ConnectionRefusal,
-    certificate: X509Certificate | null,
-  ): void;
+  readonly refusalHandler: RefusalHandler;
   /** Takes over a connection from another shard. It counts as a pending handshake until `onAuthenticated` is called. */
   onShardLink(socket: TLSSocket, certificates: LinkCertificates, onAuthenticated: () => void): void;
 }
@@ -62,7 +66,7 @@ export class PeerAcceptor {
       if (refusal === null) {
         handlers.onHandshakeFailed(remoteOf(socket), error);
       } else {
-        handlers.onConnectionRefused(remoteOf(socket), refusal, null);
+        this.#refused(remoteOf(socket), refusal, null);
       }
       socket.destroy();
     });
@@ -80,21 +84,15 @@ export class PeerAcceptor {
    * Opens the port and returns the address it really has (port 0 picks a free one).
    * @throws PeerError listen
    */
-  listen(host: string, port: number): Promise<AddressInfo> {
-    return new Promise((resolve, reject) => {
-      const onError = (error: NodeJS.ErrnoException): void => {
-        reject(new PeerError("listen", listenMessage(host, port, error), { cause: error }));
-      };
-      this.#tcp.once("error", onError);
-      this.#tcp.listen({ host, port }, () => {
-        this.#tcp.off("error", onError);
-        this.#tcp.on("error", (error) => {
-          // The error is transient, such as a lack of file descriptors. Only this connection is lost.
-          this.#handlers.onHandshakeFailed("?", error);
-        });
-        resolve(this.#tcp.address() as AddressInfo);
-      });
-    });
+  async listen(host: string, port: number): Promise<AddressInfo> {
+    try {
+      await once(this.#tcp.listen({ host, port }), "listening");
+    } catch (cause) {
+      throw new PeerError("listen", listenMessage(host, port, cause as Error), { cause });
+    }
+    // An error from now on is transient, such as a lack of file descriptors. Only one connection is lost.
+    this.#tcp.on("error", (error) => this.#handlers.onHandshakeFailed("?", error));
+    return this.#tcp.address() as AddressInfo;
   }
 
   /** Presents the current certificate to new connections. */
@@ -109,7 +107,7 @@ export class PeerAcceptor {
   }
 
   /** Stops listening, and closes the links gracefully. */
-  close(): Promise<void> {
+  async close(): Promise<void> {
     for (const link of this.#links) {
       link.end(null);
     }
@@ -118,15 +116,7 @@ export class PeerAcceptor {
         socket.destroy();
       }
     }
-    return new Promise((resolve) => {
-      if (!this.#tcp.listening) {
-        resolve();
-        return;
-      }
-      this.#tcp.close(() => {
-        resolve();
-      });
-    });
+    if (this.#tcp.listening) await this.#tcp[Symbol.asyncDispose]();
   }
 
   #accepted(socket: Socket): void {
@@ -168,7 +158,7 @@ export class PeerAcceptor {
       this.#services.counters.handshakesFailed++;
       socket.on("error", () => undefined);
       socket.destroy();
-      this.#handlers.onConnectionRefused(remote, judged.refusal, judged.certificate);
+      this.#refused(remote, judged.refusal, judged.certificate);
       return;
     }
     if (socket.alpnProtocol === SHARD_PROTOCOL) {
@@ -179,25 +169,24 @@ export class PeerAcceptor {
       return;
     }
     const options = { certificates: judged.certificates, receivesPayload: true };
-    this.#links.add(new PeerLink(socket, options, this.#services, this.#linkHandlers()));
+    const handlers = { ...this.#handlers, onEnded: this.#onEnded };
+    this.#links.add(new PeerLink(socket, options, this.#services, handlers));
   }
 
-  #linkHandlers(): LinkHandlers {
-    return {
-      ...this.#handlers,
-      onEnded: (link, error) => {
-        this.#links.delete(link);
-        if (link.wasOpen) {
-          this.#openLinks--;
-        }
-        this.#handlers.onEnded(link, error);
-      },
-    };
+  #refused(remote: string, refusal: ConnectionRefusal, certificate: X509Certificate | null): void {
+    this.#handlers.refusalHandler.notify(refusal, {
+      side: "accepted",
+      remote,
+      peer: null,
+      certificate,
+    });
   }
-}
 
-function remoteOf(socket: Socket): string {
-  return `${socket.remoteAddress ?? "?"}:${socket.remotePort ?? "?"}`;
+  readonly #onEnded: LinkHandlers["onEnded"] = (link, error) => {
+    this.#links.delete(link);
+    if (link.wasOpen) this.#openLinks--;
+    this.#handlers.onEnded(link, error);
+  };
 }
 
 function listenMessage(host: string, port: number, error: NodeJS.ErrnoException): string {

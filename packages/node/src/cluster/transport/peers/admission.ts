@@ -3,10 +3,13 @@
  * every hello and every membership change.
  */
 import type { NodeId } from "@ferrite/raft";
-import type { JoinRequest } from "../../../engine/membership/membership-ports.ts";
 import { NOWHERE } from "../../../engine/membership/regions.ts";
-import { checkHello, refusalOfIdentity } from "./hello-check.ts";
-import type { HelloContext, HelloVerdict } from "./hello-check.ts";
+import {
+  checkHello,
+  refusalOfIdentity,
+  type HelloContext,
+  type HelloVerdict,
+} from "./hello-check.ts";
 import { claimsMembership, type Hello } from "../codec/hello.ts";
 import { isJoinProof, joinProof } from "../handshake/join-proof.ts";
 import type { PeerLink } from "../link/link.ts";
@@ -253,7 +256,18 @@ export class Admission {
       this.#asking.set(hello.name, link);
     }
     if (isNew) this.#keepForAsking(link, hello);
-    this.#owner.joinRequested(requestOf(hello, this.#hasJoinToken(link, hello)));
+    const {
+      nodeId: id,
+      name,
+      peerAddress,
+      clientAddress,
+      tlsAddress,
+      featureLevel,
+      version,
+    } = hello;
+    const member = { id, name, peerAddress, clientAddress, tlsAddress, featureLevel, version };
+    const { region } = hello.location ?? NOWHERE;
+    this.#owner.joinRequested({ ...member, region, hasJoinToken: this.#hasJoinToken(link, hello) });
   }
 
   #keepForAsking(link: PeerLink, hello: Hello): void {
@@ -283,21 +297,4 @@ export class Admission {
 /** Whether the hello is an inquiry. A link that has opened cannot become one later. */
 export function isInquiry(link: PeerLink, hello: Hello | null): boolean {
   return hello?.inquiry === true && link.side === "accepted" && !link.wasOpen;
-}
-
-function requestOf(hello: Hello, hasJoinToken: boolean): JoinRequest {
-  const { nodeId: id, name, peerAddress, clientAddress, tlsAddress } = hello;
-  const { featureLevel, version } = hello;
-  const { region } = hello.location ?? NOWHERE;
-  return {
-    id,
-    name,
-    peerAddress,
-    clientAddress,
-    tlsAddress,
-    featureLevel,
-    version,
-    region,
-    hasJoinToken,
-  };
 }

@@ -6,21 +6,26 @@ import type { LinkTarget } from "../dialing/dial-targets.ts";
 import type { PeerGate } from "../handshake/peer-gate.ts";
 
 /** What the network knows of one peer. */
-export interface PeerState {
+export class PeerState {
   readonly name: string;
   /** The node ID in the member table, or null if the table does not list this name. */
-  id: NodeId | null;
+  id: NodeId | null = null;
   readonly dialer: PeerDialer;
   /** The link that the peer dialed and sends on, or null. */
-  accepted: PeerLink | null;
+  accepted: PeerLink | null = null;
   /** The previous accepted link while it drains, or null. */
-  predecessor: PeerLink | null;
+  predecessor: PeerLink | null = null;
   /** The node ID that was last reported to the replica as connected. Null if none was, or a disconnect was reported since. */
-  reportedConnected: NodeId | null;
+  reportedConnected: NodeId | null = null;
   /** Whether a refused connection has been reported to the replica since the last open link. */
-  reportedRefused: boolean;
+  reportedRefused = false;
   /** Why the latest dial since the last open link failed, or null. */
-  dialProblem: string | null;
+  dialProblem: string | null = null;
+
+  constructor(dialer: PeerDialer) {
+    this.name = dialer.name;
+    this.dialer = dialer;
+  }
 }
 
 /** All live links with a peer. */
@@ -50,12 +55,7 @@ export class PeerDirectory {
 
   /** The peer whose dialed or accepted link this is. */
   ofLink(link: PeerLink): PeerState | undefined {
-    for (const peer of this.#byName.values()) {
-      if (linksOf(peer).includes(link)) {
-        return peer;
-      }
-    }
-    return undefined;
+    return this.#byName.values().find((peer) => linksOf(peer).includes(link));
   }
 
   all(): readonly PeerState[] {
@@ -98,7 +98,9 @@ export class PeerDirectory {
 
   #take(target: LinkTarget, gate: PeerGate): void {
     const known = this.#byName.get(target.name);
-    const peer = known ?? this.#make(target, gate);
+    const peer =
+      known ?? new PeerState(new PeerDialer(target, gate, this.#services, this.#handlers));
+    this.#byName.set(target.name, peer);
     peer.dialer.isUnknownPeer = target.isUnknownPeer;
     const isChange = peer.dialer.addresses.setKnown(target.addresses);
     if (peer.id !== target.id) {
@@ -108,14 +110,5 @@ export class PeerDirectory {
     if (peer.id !== null) this.#byId.set(peer.id, peer);
     if (known === undefined) peer.dialer.start();
     else if (isChange) peer.dialer.dialNow();
-  }
-
-  #make({ name, addresses }: LinkTarget, gate: PeerGate): PeerState {
-    const dialer = new PeerDialer({ name, addresses, gate }, this.#services, this.#handlers);
-    const noLinks = { accepted: null, predecessor: null };
-    const nothingReported = { reportedConnected: null, reportedRefused: false, dialProblem: null };
-    const peer: PeerState = { name, id: null, dialer, ...noLinks, ...nothingReported };
-    this.#byName.set(name, peer);
-    return peer;
   }
 }

@@ -74,9 +74,7 @@ export abstract class PeerLinks extends LinkOwner {
           "A connection to the peer port failed before the link was established",
         );
       },
-      onConnectionRefused: (remote, refusal, certificate) => {
-        this.refusalHandler.notify(refusal, { side: "accepted", remote, peer: null, certificate });
-      },
+      refusalHandler: this.refusalHandler,
       onShardLink: (...accepted) => this.shardLinks?.accept(...accepted),
     });
     const opened = await this.#acceptor.listen(address.host, address.port);

@@ -3,7 +3,7 @@
  * of ferrocache, a semantic cache server whose API Ferrite also serves.
  */
 import { z } from "zod";
-import type { TakenSnapshot } from "../../../cluster/replica/snapshots/snapshot-requests.ts";
+import type { TakenSnapshot } from "../../../cluster/replica/snapshots/saves.ts";
 import { HttpError } from "../http-error.ts";
 import type { HttpNode } from "./http-node.ts";
 import { route, type HttpRoute } from "./route.ts";

@@ -6,7 +6,7 @@ import type { SemanticCacheService } from "../semantic-cache/cache-service.ts";
 import type { ConsoleBackend } from "../console/console-backend.ts";
 import type { DataService } from "../console/data-service.ts";
 import type { ConsoleSessions } from "../console/sessions.ts";
-import type { SnapshotCallback } from "../../../cluster/replica/snapshots/snapshot-requests.ts";
+import type { SnapshotCallback } from "../../../cluster/replica/snapshots/saves.ts";
 
 export interface ReloadedFiles {
   readonly certificates: readonly {
