@@ -30,9 +30,9 @@ export const configurations: readonly Mutation[] = [
     patches: [
       {
         file: LEADER,
-        find: "    if (progress === undefined) {\n      return;\n    }\n    this.#replicator.heard(progress);",
+        find: "    if (progress === undefined) {\n      return;\n    }\n    this.replicator.heard(progress);",
         replace:
-          '    invariant(progress !== undefined, "progressMissing", "a node that is not known");\n    this.#replicator.heard(progress);',
+          '    invariant(progress !== undefined, "progressMissing", "a node that is not known");\n    this.replicator.heard(progress);',
       },
     ],
     hunts: [inScenario("strangers")],
@@ -78,9 +78,9 @@ export const configurations: readonly Mutation[] = [
     patches: [
       {
         file: LEADER,
-        find: "    const stored = quorumIndex(configuration, (voter) => this.#replicator.matchOf(voter));\n",
+        find: "    const stored = quorumIndex(configuration, (voter) => this.replicator.matchOf(voter));\n",
         replace:
-          "    const all = { ...configuration, voters: [...configuration.voters, ...configuration.learners] };\n    const stored = quorumIndex(all, (voter) => this.#replicator.matchOf(voter));\n",
+          "    const all = { ...configuration, voters: [...configuration.voters, ...configuration.learners] };\n    const stored = quorumIndex(all, (voter) => this.replicator.matchOf(voter));\n",
       },
     ],
     hunts: [inScenario("learners-do-not-count")],

@@ -30,7 +30,7 @@ export const reads: readonly Mutation[] = [
       {
         file: LEADER,
         find: "    this.#append(NO_DATA, EntryKind.NoOp);",
-        replace: "    this.#replicator.logGrew();",
+        replace: "    this.replicator.logGrew();",
       },
     ],
     hunts: [inScenario("quiet-restart")],
@@ -80,9 +80,9 @@ export const reads: readonly Mutation[] = [
     patches: [
       {
         file: LEADER,
-        find: "      voter === id ? Infinity : (this.#replicator.get(voter)?.readRoundConfirmed ?? 0),",
+        find: "      voter === id ? Infinity : (this.replicator.get(voter)?.readRoundConfirmed ?? 0),",
         replace:
-          '      voter === id ? Infinity : this.#replicator.get(voter)?.state === "replicate" ? this.#reads.lastRound : 0,',
+          '      voter === id ? Infinity : this.replicator.get(voter)?.state === "replicate" ? this.#reads.lastRound : 0,',
       },
     ],
     hunts: [inScenario("deposed-leader")],

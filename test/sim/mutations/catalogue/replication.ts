@@ -83,8 +83,8 @@ export const replication: readonly Mutation[] = [
       },
       {
         file: LEADER,
-        find: "    this.#replicator.logGrew();\n",
-        replace: "    this.#replicator.logGrew();\n    this.#advanceCommit();\n",
+        find: "    this.replicator.logGrew();\n",
+        replace: "    this.replicator.logGrew();\n    this.#advanceCommit();\n",
       },
     ],
     hunts: [inScenario("alone-without-power")],

@@ -167,8 +167,8 @@ export class ReplicaSignals implements ReplicaEvents {
 
   diskStalled(stalled: boolean): void {
     const text = "the disk is stalled: this node will not be the leader until the disk responds";
-    if (stalled) this.#logger.error(this.#replica?.disk, text);
-    else this.#logger.warn(this.#replica?.disk, "the disk responds again");
+    if (stalled) this.#logger.error(this.#replica?.diskWatch.facts, text);
+    else this.#logger.warn(this.#replica?.diskWatch.facts, "the disk responds again");
   }
 
   clockJumped(jumpMs: number): void {
