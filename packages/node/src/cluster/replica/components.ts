@@ -3,7 +3,6 @@ import type { Index } from "@ferrite/raft";
 import type { Shortage } from "@ferrite/storage";
 import { uuidBytes } from "../../engine/state-machine/batch.ts";
 import { AppliedState } from "./writes/applied-state.ts";
-import { AbsentNodes } from "./blocking/absent-nodes.ts";
 import { BlockedReads } from "./blocking/blocked-reads.ts";
 import { BlockedWrites } from "./blocking/blocked-writes.ts";
 import { ReplicatedAnchors } from "./metadata/replicated-anchors.ts";
@@ -75,7 +74,6 @@ export abstract class ReplicaComponents extends ReplicaContext {
   // Blocked clients.
   readonly blockedWrites: BlockedWrites = new BlockedWrites(this);
   readonly blockedReads: BlockedReads;
-  readonly absentNodes: AbsentNodes = new AbsentNodes(this);
   // The other nodes.
   readonly outgoing: Outgoing = new Outgoing(this);
   readonly messages: PubSubRelay = new PubSubRelay(this);

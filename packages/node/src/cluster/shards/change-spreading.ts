@@ -8,7 +8,8 @@ import type { ShardNode } from "./shard-node.ts";
 import { Request } from "./shard-requests.ts";
 
 /** The timeout of one request that asks another shard to fetch a change. The next member is then asked. */
-export const SETTLE_TIMEOUT_MS = 3000;
+const SETTLE_TIMEOUT_MS = 3000;
+export const SETTLE_CALL = { kind: Request.Settle, body: null, timeoutMs: SETTLE_TIMEOUT_MS };
 const SETTLE_RETRY_MS = 50;
 /** How long a change waits for a shard that may serve without it. It covers an election, or one member that does not reply. */
 export const INCOMPLETE_AFTER_MS = 5000;
@@ -61,8 +62,7 @@ export function spreadChange(node: ShardNode, done: Confirmation, exceptId?: num
   const ask = (shardId: number): void => {
     if (isOver) return;
     if (node.isStopped) return finish(STOPPED_BEFORE_SETTLED);
-    const call = { kind: Request.Settle, body: null, timeoutMs: SETTLE_TIMEOUT_MS };
-    return calls.call(shardId, call, ({ ok }) => {
+    return calls.call(shardId, SETTLE_CALL, ({ ok }) => {
       if (isOver) return;
       if (!ok) return void ports.after(SETTLE_RETRY_MS, () => ask(shardId));
       holders.push(shardId);

@@ -20,7 +20,7 @@ import { FIRST_SHARD, joinedShards, shardOf, type SlotMap } from "../../engine/s
 import { commonSlots } from "../../engine/shards/slots.ts";
 import { coversRule } from "../../engine/state-machine/shards/shards-in-apply.ts";
 import { errorOf, type InternalOutcome } from "../replica/context/internal-client.ts";
-import { SETTLE_TIMEOUT_MS, spreadChange } from "./change-spreading.ts";
+import { SETTLE_CALL, spreadChange } from "./change-spreading.ts";
 import { ShardComponent, refused, unsent, type ShardNode } from "./shard-node.ts";
 import type { MajorityContact } from "./majority-contact.ts";
 import type { LinkedNode, ShardRequest } from "./shard-links.ts";
@@ -29,7 +29,6 @@ import {
   EXCLUDED,
   isSyncRequest,
   MALFORMED,
-  Request,
   type SharedChange,
   type SharedOutcome,
   type SyncReply,
@@ -41,6 +40,7 @@ import { silentShards } from "../../engine/shards/repair.ts";
 
 /** With fewer shards, the first one is a majority by itself, so waiting would not stop its former group. */
 const SHARDS_TO_OUTVOTE_FIRST = 3;
+const NEEDS_TLS = "ERR shards use mutual TLS; set peer-tls-cert-file on this node";
 const FORMER_GROUP =
   "CLUSTERDOWN this group joins after acl-max-staleness-ms, when the group that it replaces has stopped serving";
 
@@ -80,11 +80,7 @@ export class FirstShard extends ShardComponent {
   announce(): void {
     const map = this.node.linkedRecord?.map;
     for (const { id } of map === undefined ? [] : joinedShards(map).slice(1)) {
-      this.node.calls.call(
-        id,
-        { kind: Request.Settle, body: null, timeoutMs: SETTLE_TIMEOUT_MS },
-        () => undefined,
-      );
+      this.node.calls.call(id, SETTLE_CALL, () => undefined);
     }
   }
 
@@ -191,12 +187,7 @@ export class FirstShard extends ShardComponent {
     if (change.kind === "ended") {
       return yield* node.propose({ kind: "ended", moveId: change.moveId, failure: change.failure });
     }
-    if (node.ports.links === null) {
-      return {
-        ok: false,
-        errorText: "ERR shards use mutual TLS; set peer-tls-cert-file on this node",
-      };
-    }
+    if (node.ports.links === null) return { ok: false, errorText: NEEDS_TLS };
     const refusal = change.change.kind === "repair" ? this.#repairRefusal() : null;
     if (refusal !== null) return { ok: false, errorText: refusal };
     return yield* node.propose(

@@ -7,6 +7,7 @@ import {
   shardOf,
   type IsolationRule,
   type ShardMember,
+  type Shard,
 } from "../../engine/shards/slot-map.ts";
 import type { GroupReport, GroupStatus } from "../../engine/shards/map-changes.ts";
 import {
@@ -73,8 +74,7 @@ export class LinkedCalls extends ShardComponent implements ShardCalls {
       };
       return node.ports.defer(() => this.#handle(call, done, from));
     }
-    const map = node.linkedRecord?.map;
-    const members = (map === undefined ? undefined : shardOf(map, shardId))?.members ?? [];
+    const members = node.linkedShard(shardId)?.members ?? [];
     if (members.length === 0)
       return node.ports.defer(() => done(unsent(`shard ${shardId} has not joined`)));
     const first = Math.max(
@@ -105,10 +105,9 @@ export class LinkedCalls extends ShardComponent implements ShardCalls {
     call: ShardCall,
     done: (outcome: CallOutcome) => void,
   ): void {
-    const map = this.node.linkedRecord?.map;
     const to = this.#isInOwnGroup(call.kind, member.name)
       ? this.node.options.clusterId
-      : ((map === undefined ? undefined : shardOf(map, shardId))?.clusterId ?? null);
+      : (this.node.linkedShard(shardId)?.clusterId ?? null);
     if (to === null) this.node.ports.defer(() => done(unsent(`shard ${shardId} has not joined`)));
     else this.send(member, to, call, done);
   }
@@ -121,20 +120,14 @@ export class LinkedCalls extends ShardComponent implements ShardCalls {
     done: (outcome: CallOutcome) => void,
   ): void {
     const { ports, shardId, options } = this.node;
+    const request = { kind, shardId, clusterId: options.clusterId, to, body };
     if (ports.links === null) ports.defer(() => done(unsent("this node has no peer certificate")));
-    else
-      ports.links.send(
-        member,
-        { kind, shardId, clusterId: options.clusterId, to, body },
-        timeoutMs,
-        done,
-      );
+    else ports.links.send(member, request, timeoutMs, done);
   }
 
   /** Whether the slot map lists this node as a member of the group that it claims to be in. */
   isKnown({ shardId, clusterId }: ShardRequest, from: LinkedNode): boolean {
-    const map = this.node.linkedRecord?.map;
-    const shard = map === undefined ? undefined : shardOf(map, shardId);
+    const shard = this.node.linkedShard(shardId);
     return shard?.clusterId === clusterId && shard.members.some(({ name }) => name === from.name);
   }
 
@@ -242,6 +235,12 @@ export class ShardNode {
     this.ports = ports;
     this.isInContact = isInContact;
     this.calls = new LinkedCalls(this);
+  }
+
+  /** A shard in the slot map, if this group is linked. */
+  linkedShard(id: number): Shard | undefined {
+    const map = this.linkedRecord?.map;
+    return map && shardOf(map, id);
   }
 
   get record(): ShardRecord | null {

@@ -30,14 +30,12 @@ export function partsFor(
       : {}),
     ...(map.revision > known.map ? { map } : {}),
     ...(users.revision > known.users ? { users: users.record() } : {}),
-    ...(revision > known.definitions
-      ? {
-          definitions: {
-            revision,
-            libraries: scripts.libraries.record(),
-            searchIndexes: searchIndexes.record(),
-          },
-        }
-      : {}),
+    ...(revision > known.definitions && {
+      definitions: {
+        revision,
+        libraries: scripts.libraries.record(),
+        searchIndexes: searchIndexes.record(),
+      },
+    }),
   };
 }

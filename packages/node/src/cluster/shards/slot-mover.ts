@@ -181,14 +181,11 @@ export class SlotMover extends ShardComponent {
     const pauseMs = ports.monotonicMs() - copy.frozenAtMs!;
     this.movedKeys += copy.keyCount;
     this.pauseDurations.add(pauseMs / 1000);
-    const facts = {
-      move,
-      to,
-      slots: countSlots(slots),
-      keys: copy.keyCount,
-      pauseMs: Math.round(pauseMs),
-    };
-    ports.logger.info(facts, "slots have moved to another shard");
+    const size = { slots: countSlots(slots), keys: copy.keyCount };
+    ports.logger.info(
+      { move, to, ...size, pauseMs: Math.round(pauseMs) },
+      "slots have moved to another shard",
+    );
   }
 
   /** Deletes the keys of slots that this shard does not own. */

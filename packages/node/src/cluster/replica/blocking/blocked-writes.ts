@@ -23,6 +23,7 @@ import {
   CLAIM_STANDS_MS,
   encodeCancel,
   encodeClaim,
+  encodeDrop,
 } from "../../../engine/state-machine/waiting-service.ts";
 import type { WriteClient } from "../../../engine/state-machine/write-client.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
@@ -37,6 +38,7 @@ import { departing } from "../../../engine/membership/member.ts";
 /** The interval between scans for orphaned waiters of this node. */
 const REVIEW_MS = 1000;
 
+const ABSENCE_CHECK_MS = 50;
 const STOPPING = "CLUSTERDOWN this node is stopping; the client was not served";
 const MAY_BE_SERVED =
   "UNKNOWNOUTCOME this node is stopping while the client is being served; an element may have " +
@@ -50,6 +52,9 @@ export class BlockedWrites extends ReplicaPart implements WaitingListener, Block
   /** Failed submissions to retry at the next tick. */
   #again: (() => void)[] = [];
   #reviewAtMs = 0;
+  /** The absent nodes for which a drop is in flight. */
+  readonly #droppedNodes = new Set<string>();
+  #absenceCheckAtMs = 0;
   /** A lower bound of the earliest timeout. */
   dueAtMs: number = Infinity;
 
@@ -303,6 +308,27 @@ export class BlockedWrites extends ReplicaPart implements WaitingListener, Block
     for (const { id, node } of clients.all()) {
       if (node === ownKey && !this.#inLine.has(id))
         this.replica.propose(encodeCancel(id), () => undefined);
+    }
+  }
+
+  /**
+   * Leader only, because only it knows which nodes are alive. Removes the clients of unreachable or departing nodes from the wait queues,
+   * so that later clients get the available elements. A returning node queues its clients again.
+   */
+  dropAbsentNodes(): void {
+    const { clients } = this.replica.machine.waiting;
+    const nowMs = this.replica.monotonicMs();
+    if (clients.count === 0 || nowMs < this.#absenceCheckAtMs) return;
+    this.#absenceCheckAtMs = nowMs + ABSENCE_CHECK_MS;
+    const { progress } = this.replica.core.status();
+    const departingId = departing(this.replica.machine.members.change);
+    for (const node of clients.nodes()) {
+      const id = uuidText(node);
+      const isThere = progress.get(id)?.active === true && this.replica.connected(id);
+      const stays = (isThere || id === this.replica.nodeId) && id !== departingId;
+      if (stays || this.#droppedNodes.has(node)) continue;
+      this.#droppedNodes.add(node);
+      this.replica.propose(encodeDrop(node, clients.lastId), () => this.#droppedNodes.delete(node));
     }
   }
 }

@@ -40,11 +40,7 @@ export class LinearizableReads {
    * `askAgainAfterMs` covers lost requests and replies. `firstRequestId` must differ at every start, so that the leader's reply to an
    * earlier process cannot confirm a read of this one.
    */
-  constructor(options: {
-    readonly timeoutMs: number;
-    readonly askAgainAfterMs: number;
-    readonly firstRequestId: number;
-  }) {
+  constructor(options: Record<"timeoutMs" | "askAgainAfterMs" | "firstRequestId", number>) {
     this.#nextRequestId = options.firstRequestId;
     this.#timeoutMs = options.timeoutMs;
     this.#askAgainAfterMs = options.askAgainAfterMs;

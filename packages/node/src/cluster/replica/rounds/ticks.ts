@@ -73,7 +73,7 @@ export class Ticks extends ReplicaPart<ReplicaComponents> {
   #lead(nowMs: number): void {
     this.replica.entries.tick(nowMs);
     this.replica.members.lead();
-    this.replica.absentNodes.tick();
+    this.replica.blockedWrites.dropAbsentNodes();
   }
 
   /** The first tick from now, counted from 1, at which there may be something to do. */

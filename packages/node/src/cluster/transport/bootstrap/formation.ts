@@ -145,17 +145,8 @@ export class Formation {
       this.#heard = [...this.#heard.filter((each) => each.name !== hello.name), hello];
       return;
     }
-    state.observe({
-      member: {
-        id: hello.nodeId,
-        name: hello.name,
-        peerAddress: hello.peerAddress,
-        clientAddress: hello.clientAddress,
-      },
-      promise: hello.promise,
-      genesis: hello.genesis,
-      members: hello.members,
-    });
+    const { nodeId: id, name, peerAddress, clientAddress, promise, genesis, members } = hello;
+    state.observe({ member: { id, name, peerAddress, clientAddress }, promise, genesis, members });
   }
 
   #carryOut(state: BootstrapState, decision: BootstrapDecision): void {

@@ -38,20 +38,21 @@ const ENTRY_HEADER_BYTES = 16;
 const APPEND_FIXED_BYTES = 36;
 const HIGHEST_ENTRY_KIND = Math.max(...Object.values(EntryKind));
 
-const FRAME_KINDS: Readonly<Record<Message["kind"], FrameKind>> = {
-  preVoteRequest: FrameKind.PreVoteRequest,
-  voteRequest: FrameKind.VoteRequest,
-  preVoteResponse: FrameKind.PreVoteResponse,
-  voteResponse: FrameKind.VoteResponse,
-  append: FrameKind.Append,
-  appendResponse: FrameKind.AppendResponse,
-  heartbeat: FrameKind.Heartbeat,
-  heartbeatResponse: FrameKind.HeartbeatResponse,
-  snapshotChunk: FrameKind.SnapshotChunk,
-  snapshotResponse: FrameKind.SnapshotResponse,
-  timeoutNow: FrameKind.TimeoutNow,
-  readIndexRequest: FrameKind.ReadIndexRequest,
-  readIndexResponse: FrameKind.ReadIndexResponse,
+/** `fixedBytes` is the whole body, except for appends and snapshot chunks. */
+const FRAMES: Readonly<Record<Message["kind"], { kind: FrameKind; fixedBytes: number }>> = {
+  preVoteRequest: { kind: FrameKind.PreVoteRequest, fixedBytes: 25 },
+  voteRequest: { kind: FrameKind.VoteRequest, fixedBytes: 25 },
+  preVoteResponse: { kind: FrameKind.PreVoteResponse, fixedBytes: 9 },
+  voteResponse: { kind: FrameKind.VoteResponse, fixedBytes: 9 },
+  append: { kind: FrameKind.Append, fixedBytes: APPEND_FIXED_BYTES },
+  appendResponse: { kind: FrameKind.AppendResponse, fixedBytes: 41 },
+  heartbeat: { kind: FrameKind.Heartbeat, fixedBytes: 40 },
+  heartbeatResponse: { kind: FrameKind.HeartbeatResponse, fixedBytes: 24 },
+  snapshotChunk: { kind: FrameKind.SnapshotChunk, fixedBytes: 0 },
+  snapshotResponse: { kind: FrameKind.SnapshotResponse, fixedBytes: 25 },
+  timeoutNow: { kind: FrameKind.TimeoutNow, fixedBytes: 8 },
+  readIndexRequest: { kind: FrameKind.ReadIndexRequest, fixedBytes: 16 },
+  readIndexResponse: { kind: FrameKind.ReadIndexResponse, fixedBytes: 24 },
 };
 
 /**
@@ -66,7 +67,7 @@ export function raftBodyBytes(message: Message): number {
     case "snapshotChunk":
       return chunkHeadBytes(message) + message.data.length;
     default:
-      return FIXED_BODY_BYTES[message.kind];
+      return FRAMES[message.kind].fixedBytes;
   }
 }
 
@@ -77,7 +78,7 @@ export function writeRaftMessage(
   senderTimeMs: number,
   bodyBytes: number,
 ): void {
-  const kind = FRAME_KINDS[message.kind];
+  const { kind } = FRAMES[message.kind];
   if (message.kind === "append") {
     writer.begin(kind, GROUP_ID, senderTimeMs, bodyBytes, APPEND_FIXED_BYTES);
     writeAppend(writer, message);
@@ -95,20 +96,6 @@ export function writeRaftMessage(
 /** Messages with a fixed-length body. */
 type FixedMessage = Exclude<Message, { readonly kind: "append" | "snapshotChunk" }>;
 
-const FIXED_BODY_BYTES: Readonly<Record<FixedMessage["kind"], number>> = {
-  preVoteRequest: 25,
-  voteRequest: 25,
-  preVoteResponse: 9,
-  voteResponse: 9,
-  appendResponse: 41,
-  heartbeat: 40,
-  heartbeatResponse: 24,
-  snapshotResponse: 25,
-  timeoutNow: 8,
-  readIndexRequest: 16,
-  readIndexResponse: 24,
-};
-
 const VOTE_REQUEST = { lastIndex: COUNT, lastTerm: COUNT, transfer: BOOLEAN };
 
 /** The fields after the term, in their order on the wire, of the messages that are not on the path of every write. */
@@ -122,7 +109,7 @@ const RARE_FIELDS: Partial<Record<Message["kind"], Record<string, Field<unknown>
   readIndexResponse: { requestId: COUNT, index: COUNT },
 };
 const MESSAGE_KINDS = new Map(
-  Object.entries(FRAME_KINDS).map(([name, kind]) => [kind, name as Message["kind"]]),
+  Object.entries(FRAMES).map(([name, { kind }]) => [kind, name as Message["kind"]]),
 );
 
 function writeFixed(writer: FrameWriter, message: FixedMessage): void {

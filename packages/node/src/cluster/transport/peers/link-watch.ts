@@ -9,48 +9,48 @@
 import type { ConnectionRefusal } from "../connection-refusal.ts";
 import type { LinkServices, PeerLink } from "../link/link.ts";
 import type { PeerGate } from "../handshake/peer-gate.ts";
-import type { PeerState } from "./peer-directory.ts";
+import type { PeerState, PeerDirectory } from "./peer-directory.ts";
 
 const LOOK_INTERVAL_MS = 1000;
 /** Links are renewed within this fraction of their certificate's remaining lifetime. */
 const REMAINING_PART = 1 / 3;
 
 export interface WatchedLinks {
-  peers(): readonly PeerState[];
+  readonly services: LinkServices;
+  readonly peers: PeerDirectory;
   /** All links, also those whose peer has not said hello. */
-  links(): Iterable<PeerLink>;
+  watchedLinks(): Iterable<PeerLink>;
   /** Closes a link whose certificate is no longer valid. */
-  end(link: PeerLink, refusal: ConnectionRefusal): void;
+  endLink(link: PeerLink, refusal: ConnectionRefusal): void;
 }
 
 export class LinkWatch {
   readonly #gate: PeerGate;
-  readonly #services: LinkServices;
   readonly #watched: WatchedLinks;
   /** When the link of a peer is renewed next, by name. */
   readonly #dueAtMs = new Map<string, number>();
   #lookedAtMs = Infinity;
   #cancel: () => void = () => undefined;
 
-  constructor(gate: PeerGate, services: LinkServices, watched: WatchedLinks) {
+  constructor(gate: PeerGate, watched: WatchedLinks) {
     this.#gate = gate;
-    this.#services = services;
+
     this.#watched = watched;
   }
 
   /** Checks the links now, and periodically until `stop`. */
   look(): void {
     this.#cancel();
-    const { clock } = this.#services;
+    const { clock } = this.#watched.services;
     const nowMs = clock.nowMs();
     // After this node's own event loop was blocked, it has not yet seen what its peers read meanwhile.
     const wasBlocked = nowMs - this.#lookedAtMs > 2 * LOOK_INTERVAL_MS;
     this.#lookedAtMs = nowMs;
-    for (const link of this.#watched.links()) {
+    for (const link of this.#watched.watchedLinks()) {
       if (wasBlocked) link.excuseStall();
       link.endIfStalled(nowMs);
       const ended = this.#gate.expiry(link.certificates);
-      if (ended !== null) this.#watched.end(link, ended);
+      if (ended !== null) this.#watched.endLink(link, ended);
     }
     const nextMs = Math.min(LOOK_INTERVAL_MS, this.#renew(nowMs) - nowMs);
     this.#cancel = clock.after(Math.max(0, nextMs), () => {
@@ -60,9 +60,9 @@ export class LinkWatch {
 
   /** Verifies every link again after a trust change, and closes those that fail. */
   review(): void {
-    for (const link of this.#watched.links()) {
+    for (const link of this.#watched.watchedLinks()) {
       const refusal = this.#gate.review(link.certificates, link.hello?.name ?? null);
-      if (refusal !== null) this.#watched.end(link, refusal);
+      if (refusal !== null) this.#watched.endLink(link, refusal);
     }
   }
 
@@ -72,7 +72,7 @@ export class LinkWatch {
 
   /** Renews at most one link, and returns the time of the next check. */
   #renew(nowMs: number): number {
-    const peers = this.#watched.peers();
+    const peers = this.#watched.peers.all();
     const isBusy = peers.some((peer) => peer.dialer.isRenewing);
     let next: PeerState | null = null;
     let nextDueMs = Infinity;
@@ -86,7 +86,7 @@ export class LinkWatch {
     if (isBusy || next === null) return Infinity;
     if (nextDueMs > nowMs) return nextDueMs;
     // This is the retry time if the renewal fails. After a success, the link is no longer outdated.
-    this.#dueAtMs.set(next.name, nowMs + this.#services.limits.linkRenewalMs);
+    this.#dueAtMs.set(next.name, nowMs + this.#watched.services.limits.linkRenewalMs);
     next.dialer.renew();
     return Infinity;
   }
@@ -100,11 +100,11 @@ export class LinkWatch {
     }
     const known = this.#dueAtMs.get(peer.name);
     if (known !== undefined) return known;
-    const { limits } = this.#services;
+    const { limits } = this.#watched.services;
     const { peerValidUntilMs, ownValidUntilMs } = link.certificates;
     const remainingMs = Math.max(0, Math.min(peerValidUntilMs, ownValidUntilMs) - nowMs);
     const spanMs = Math.min(limits.linkRenewalMs, remainingMs * REMAINING_PART);
-    const dueMs = nowMs + Math.floor(spanMs * this.#services.random());
+    const dueMs = nowMs + Math.floor(spanMs * this.#watched.services.random());
     this.#dueAtMs.set(peer.name, dueMs);
     return dueMs;
   }

@@ -45,13 +45,7 @@ export abstract class PeerLinks extends LinkOwner {
   /** The configured names that have been logged as unknown to the cluster. */
   readonly #reportedUnknownPeers = new Set<string>();
   #cancelHints: (() => void) | null = null;
-  readonly #watch: LinkWatch | null =
-    this.gate &&
-    new LinkWatch(this.gate, this.services, {
-      peers: () => this.peers.all(),
-      links: () => new Set([...this.allLinks(), ...(this.#acceptor?.links ?? [])]),
-      end: (link, refusal) => this.#endLink(link, refusal),
-    });
+  readonly #watch: LinkWatch | null = this.gate && new LinkWatch(this.gate, this);
   readonly #search: PeerSearch | null =
     this.gate && this.options.discovery?.seeds
       ? new PeerSearch(this.options.discovery.seeds, this.gate, this)
@@ -164,6 +158,10 @@ export abstract class PeerLinks extends LinkOwner {
     return [...this.peers.links(), ...this.admission.asking];
   }
 
+  watchedLinks(): Iterable<PeerLink> {
+    return new Set([...this.allLinks(), ...(this.#acceptor?.links ?? [])]);
+  }
+
   /** Adds and drops peers to match the dial targets. */
   follow(): void {
     if (this.gate === null || this.isStopped) return;
@@ -212,9 +210,7 @@ export abstract class PeerLinks extends LinkOwner {
 
   #linkHandlers(): LinkHandlers {
     return {
-      onHello: (link, hello) => {
-        this.admission.onHello(link, hello);
-      },
+      onHello: (link, hello) => this.admission.onHello(link, hello),
       onSilent: (link) => {
         if (link.side === "accepted") {
           const text = "The other side did not say hello in time.";
@@ -357,7 +353,7 @@ export abstract class PeerLinks extends LinkOwner {
   }
 
   /** Closes a link whose certificate is no longer valid. No further payload is sent or accepted. */
-  #endLink(link: PeerLink, refusal: ConnectionRefusal): void {
+  endLink(link: PeerLink, refusal: ConnectionRefusal): void {
     if (link.side === "accepted" && link.isEnding) return;
     this.reportRefusal(link, link.hello?.name ?? this.peers.ofLink(link)?.name ?? null, refusal);
     const { text } = refusal;
