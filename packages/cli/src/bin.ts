@@ -2,8 +2,11 @@
 /** The entry point of `ferrite`. It does the work that must happen before the rest of the program is loaded. */
 import { setFlagsFromString } from "node:v8";
 import { releaseProblem } from "./node-release.ts";
-import { reexecWithRuntimeOptions, resetYoungGenerationOption } from "./start/reexec.ts";
-import { useCompiledCode } from "./start/compiled-code.ts";
+import {
+  reexecWithRuntimeOptions,
+  resetYoungGenerationOption,
+  useCompiledCode,
+} from "./start/runtime.ts";
 
 const problem = releaseProblem(process.versions.node);
 if (problem !== null) {

@@ -39,6 +39,10 @@ export class CliError extends Error {
   }
 }
 
+export function badArgument(message: string, options?: ErrorOptions): CliError {
+  return new CliError("badArgument", message, options);
+}
+
 /** The error of a command that has stopped before its first change. */
 export function refusal(reason: string): CliError {
   return new CliError("refused", `nothing was changed: ${reason}`);
@@ -62,4 +66,14 @@ export function nullOnFailure(code?: CliErrorCode): (error: unknown) => null {
 export function nullIfMissing(error: unknown): null {
   if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
   throw error;
+}
+
+/** Returns null for text that is not JSON. */
+export function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    // The caller treats it like any other value that it does not expect.
+    return null;
+  }
 }

@@ -5,12 +5,10 @@ import { setFlagsFromString } from "node:v8";
 import { FERRITE_VERSION } from "@ferrite/node/version";
 import { endProcess, endThreads, waitForReaders, watchThreads } from "./process-end.ts";
 import { reportUnexpected, run } from "./program.ts";
-import { keepCompiledCode } from "./start/compiled-code.ts";
-import { settleGlobals, tuneEngine } from "./start/engine.ts";
-import { systemdNotify } from "./start/systemd-notify.ts";
-import { screenOf } from "./terminal/screen.ts";
+import { keepCompiledCode, settleGlobals, tuneEngine } from "./start/runtime.ts";
+import { systemdNotify } from "./start/service-manager.ts";
+import { screenOf, chooseStyle } from "./terminal/screen.ts";
 import { standardInput } from "./terminal/standard-input.ts";
-import { chooseStyle } from "./terminal/style.ts";
 import { withTypedCommands } from "./terminal/typed-command.ts";
 import { READER_GONE_EXIT_CODE, type World } from "./world.ts";
 

@@ -96,13 +96,9 @@ function wasRefused(error: unknown): boolean {
 /** Prints a message without a stack, and returns the exit status. */
 function reportFailure(error: unknown, world: World): number {
   if (error instanceof CommanderError) return error.exitCode;
-  if (error instanceof ConfigError) {
+  if (error instanceof ConfigError || error instanceof CliError) {
     for (const line of error.message.split("\n")) world.complain(`ferrite: ${line}`);
-    return 1;
-  }
-  if (error instanceof CliError) {
-    for (const line of error.message.split("\n")) world.complain(`ferrite: ${line}`);
-    return error.code === "interrupted" ? SIGNAL_EXIT_CODES.SIGINT : 1;
+    return error instanceof CliError && error.code === "interrupted" ? SIGNAL_EXIT_CODES.SIGINT : 1;
   }
   if (error instanceof CertificateError) {
     world.complain(`ferrite: ${error.message}`);

@@ -1,14 +1,15 @@
 /** Helpers for commands that run until they are interrupted. */
+import { addAbortListener } from "node:events";
 import { SIGNAL_EXIT_CODES, type World, type ProcessPort, type StopSignal } from "./world.ts";
 
 /** The same signal within this time counts as a duplicate. */
 export const SIGNAL_ECHO_MS = 500;
 
-export interface StopSignals {
+export interface StopSignals extends Disposable {
   /** Resolves with the first signal. */
   readonly first: Promise<StopSignal>;
-  /** Removes the signal listeners. */
-  release(): void;
+  /** Aborted by the first signal. */
+  readonly stop: AbortSignal;
 }
 
 export interface StopSignalOptions {
@@ -49,9 +50,12 @@ export function listenForStop(port: ProcessPort, options: StopSignalOptions): St
       port.on(signal, listener);
     }
   });
+  const stopping = new AbortController();
+  void first.then(() => stopping.abort());
   return {
     first,
-    release() {
+    stop: stopping.signal,
+    [Symbol.dispose]() {
       for (const [signal, listener] of listeners) port.off(signal, listener);
     },
   };
@@ -68,26 +72,15 @@ export function stopSignal(world: World): AbortSignal {
 /** Resolves with the result of `work`, or with null as soon as `stop` is aborted. */
 export async function untilStopped<T>(work: Promise<T>, stop: AbortSignal): Promise<T | null> {
   const stopped = Promise.withResolvers<null>();
-  const end = (): void => stopped.resolve(null);
-  if (stop.aborted) end();
-  stop.addEventListener("abort", end, { once: true });
-  try {
-    return await Promise.race([work, stopped.promise]);
-  } finally {
-    // The signal lives as long as the command, so listeners would otherwise accumulate.
-    stop.removeEventListener("abort", end);
-  }
+  if (stop.aborted) stopped.resolve(null);
+  // The signal lives as long as the command, so listeners would otherwise accumulate.
+  using _listener = addAbortListener(stop, () => stopped.resolve(null));
+  return await Promise.race([work, stopped.promise]);
 }
 
-export function pause(delayMs: number, stop?: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const done = (): void => {
-      clearTimeout(timer);
-      stop?.removeEventListener("abort", done);
-      resolve();
-    };
-    const timer = setTimeout(done, delayMs);
-    stop?.addEventListener("abort", done, { once: true });
-    if (stop?.aborted === true) done();
-  });
+export async function pause(delayMs: number, stop?: AbortSignal): Promise<void> {
+  const late = Promise.withResolvers<void>();
+  const timer = setTimeout(late.resolve, delayMs);
+  await (stop === undefined ? late.promise : untilStopped(late.promise, stop));
+  clearTimeout(timer);
 }

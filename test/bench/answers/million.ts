@@ -11,7 +11,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { withHugePages } from "../../../packages/cli/src/start/reexec.ts";
+import { withHugePages } from "../../../packages/cli/src/start/runtime.ts";
 import { cacheEntryKey } from "../../../packages/node/src/search/semantic-cache/cache-namespace.ts";
 import { writeCacheEntry } from "../../../packages/node/src/search/semantic-cache/entry-record.ts";
 import { RespClient, RespError } from "../../e2e/harness/resp-client.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { NodeFileSystem } from "@ferrite/storage";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { embeddedConfig } from "../../../packages/cli/src/embedding/embedded-settings.ts";
+import { embeddedConfig } from "../../../packages/cli/src/embedding/start-node.ts";
 import { leaveCluster } from "../../../packages/node/src/app/promotion/leave-cluster.ts";
 import { loadOrder } from "../../../packages/node/src/app/startup/identity/promotion-files.ts";
 import { silentLogger } from "../../../packages/node/src/app/startup/start-node.ts";

@@ -1,7 +1,7 @@
 /** Random promotions of a standby under crashes, partitions and lost messages, and their invariants. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { CliError } from "../../../packages/cli/src/errors.ts";
-import { planPromotion } from "../../../packages/cli/src/standby/promotion-plan.ts";
+import { planPromotion } from "../../../packages/cli/src/standby/promote-standby.ts";
 import { Prng } from "../world/prng.ts";
 import { StandbyWorld, type StandbyNode } from "./standby-world.ts";
 

@@ -12,15 +12,16 @@ import {
 } from "@ferrite/node/audit";
 import { parseHostPort } from "@ferrite/node/config";
 import { Command, InvalidArgumentError } from "commander";
-import { CliError } from "../errors.ts";
+import { CliError, badArgument } from "../errors.ts";
 import { printable } from "../terminal/table.ts";
 import {
   withLogin,
   hasPassword,
   parseLocation,
+  withTls,
   type ConnectionFlags,
+  type TlsFlags,
 } from "../connection/connection-options.ts";
-import { withTls, type TlsFlags } from "../connection/tls-options.ts";
 import { withSession } from "../connection/operator-login.ts";
 import type { World } from "../world.ts";
 import { readFields, type RespValue } from "../connection/resp-value.ts";
@@ -28,14 +29,12 @@ import type { NodeSession } from "../connection/node-session.ts";
 
 type NodeAddress = Pick<ConnectionFlags, "host" | "port">;
 
-interface Flags extends TlsFlags {
+interface Flags extends TlsFlags, Pick<ConnectionFlags, "loginPasswordFile" | "json"> {
   readonly anchor?: Anchor;
   readonly node?: NodeAddress;
   readonly keyFile?: string;
   readonly allowRestarts: boolean;
   readonly login?: string;
-  readonly loginPasswordFile?: string;
-  readonly json: boolean;
 }
 
 const ANSWER_TIMEOUT_MS = 15_000;
@@ -63,7 +62,7 @@ export function auditVerify(world: World, finish: (code: number) => void): Comma
     .option("--json", "print JSON", false)
     .addHelpText("after", NOTES)
     .action(async (paths: readonly string[], flags: Flags) => {
-      const reports = await translated(() => verifyAll(world, paths, flags));
+      const reports = await verifyAll(world, paths, flags).catch(translate);
       if (flags.json) world.print(JSON.stringify(reports, null, 2));
       else for (const line of reports.flatMap(reportLines)) world.print(line);
       finish(reports.some(({ problem }) => problem !== null) ? 1 : 0);
@@ -71,16 +70,10 @@ export function auditVerify(world: World, finish: (code: number) => void): Comma
 }
 
 /** Converts audit and file access errors to a `CliError` with the same message. */
-async function translated<T>(work: () => Promise<T>): Promise<T> {
-  try {
-    return await work();
-  } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    if (error instanceof AuditError || code === "EACCES" || code === "EISDIR") {
-      throw new CliError("badArgument", message, { cause: error });
-    }
-    throw error;
-  }
+function translate(error: NodeJS.ErrnoException): never {
+  const isExpected =
+    error instanceof AuditError || error.code === "EACCES" || error.code === "EISDIR";
+  throw isExpected ? badArgument(error.message, { cause: error }) : error;
 }
 
 async function verifyAll(
@@ -90,10 +83,7 @@ async function verifyAll(
 ): Promise<VerificationReport[]> {
   const trails = await groupAuditLogs(paths.map((path) => resolve(world.workingDirectory, path)));
   if (flags.anchor !== undefined && trails.length > 1) {
-    throw new CliError(
-      "badArgument",
-      "--anchor applies to one audit log; verify the logs one at a time",
-    );
+    throw badArgument("--anchor applies to one audit log; verify the logs one at a time");
   }
   const key = flags.keyFile === undefined ? null : await readChainKey(flags.keyFile);
   const login = { ...flags, user: flags.login, timeout: ANSWER_TIMEOUT_MS };

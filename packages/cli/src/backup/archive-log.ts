@@ -6,8 +6,8 @@ import { Readable } from "node:stream";
 import { isEncryptedWith, logPartFacts, writeBackup, type BackupFacts } from "@ferrite/node/backup";
 import { unsupportedReply, type NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
-import { CliError } from "../errors.ts";
-import { number, readFields, text } from "../connection/resp-value.ts";
+import { CliError, badArgument } from "../errors.ts";
+import { readFields, Fields } from "../connection/resp-value.ts";
 import type { World } from "../world.ts";
 import { succeeds, type ArchiveBackups, type Pause } from "./backup-schedule.ts";
 import { refusePlaintext, type Protection } from "./backup-secret.ts";
@@ -15,7 +15,7 @@ import type { BackupSources } from "./backup-source.ts";
 import type { BackupStore, StoredFile } from "./backup-store.ts";
 import { releaseBackup, reportStored } from "./held-backup.ts";
 import { partName, namedParts, namedBackups, type NamedPart } from "./backup-names.ts";
-import { openStored } from "./shard-parts.ts";
+import { storedHeader } from "./stored-backup.ts";
 
 /** A part is written at this size even before the interval has passed. */
 const PART_BYTES: number = 16 * 1024 * 1024;
@@ -40,9 +40,7 @@ export interface ArchiveOptions extends Protection {
   readonly pause: Pause;
 }
 
-interface OpenArchive extends ArchiveOptions {
-  readonly store: BackupStore;
-}
+type OpenArchive = ArchiveOptions & { readonly store: BackupStore };
 
 /** Entries that were read but are not stored yet. */
 interface Pending {
@@ -56,14 +54,7 @@ interface Pending {
 }
 
 /** The node whose log is being read. */
-interface Followed extends Pick<BackupFacts, "clusterId" | "node"> {
-  readonly session: NodeSession;
-  /** The node's handle for this reader. */
-  readonly name: string;
-  /** The node's log index when reading began. Null if its version does not report it. */
-  readonly index: number | null;
-  readonly isEncryptedAtRest: boolean;
-}
+type Followed = Awaited<ReturnType<typeof beginToFollow>>;
 
 /** Runs until a stop signal. It then stores all entries that it has read and completes a running backup. */
 export async function keepArchive(world: World, options: ArchiveOptions): Promise<void> {
@@ -89,7 +80,7 @@ export async function keepArchive(world: World, options: ArchiveOptions): Promis
 /** Makes the error of a sharded cluster fatal, because a retry cannot succeed. */
 function endIfSharded(error: unknown): never {
   const isSharded = error instanceof CliError && error.message.includes("sharded cluster");
-  throw isSharded ? new CliError("badArgument", error.message, { cause: error }) : error;
+  throw isSharded ? badArgument(error.message, { cause: error }) : error;
 }
 
 /** Returns true after a stop signal, and false if the start position must be determined again. */
@@ -108,14 +99,23 @@ async function follow(session: NodeSession, world: World, options: OpenArchive):
   }
 }
 
-async function beginToFollow(session: NodeSession): Promise<Followed> {
-  const fields = readFields(await session.askOne("FERRITE.BACKUP", "FOLLOW"));
+async function beginToFollow(session: NodeSession) {
+  const fields = readFields(await session.askOne("FERRITE.BACKUP", "FOLLOW")) ?? new Fields();
   const [name, clusterId, node] = ["backup", "cluster_id", "node"].map((field) =>
-    text(fields, field),
+    fields.text(field),
   );
   if (!name || !clusterId || !node) throw unsupportedReply(session);
-  const isEncryptedAtRest = number(fields, "encrypted_at_rest") === 1;
-  return { session, name, clusterId, node, index: number(fields, "index"), isEncryptedAtRest };
+  const isEncryptedAtRest = fields.number("encrypted_at_rest") === 1;
+  return {
+    session,
+    /** The node's handle for this reader. */
+    name,
+    clusterId,
+    node,
+    /** The node's log index when reading began. Null if its version does not report it. */
+    index: fields.number("index"),
+    isEncryptedAtRest,
+  };
 }
 
 /** The index after which to read the log. Null if only a new backup can determine it. */
@@ -148,9 +148,7 @@ async function keyProblem(
   if (secret === null || newest === null || !backups.reliesOnOlder) return null;
   const path = store.pathOf(newest);
   try {
-    const backup = await openStored(store, newest);
-    await backup.close();
-    if (await isEncryptedWith(backup.header, secret)) return null;
+    if (await isEncryptedWith(await storedHeader(store, newest), secret)) return null;
     return `${path} is not encrypted with this key`;
   } catch (error) {
     // For example, the store may be write-only.

@@ -5,7 +5,6 @@ import {
   wholeNumber,
   type ConnectionFlags,
 } from "../connection/connection-options.ts";
-import { CliError } from "../errors.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
 import { ArchiveBackups, readInterval, repeat, untilStopped } from "./backup-schedule.ts";
@@ -14,8 +13,8 @@ import { BackupSources } from "./backup-source.ts";
 import { KEY_VARIABLE, secretForWriting, type KeyFlags } from "./backup-secret.ts";
 import type { BackupStore } from "./backup-store.ts";
 import { backupVerify } from "./backup-verify.ts";
-import type { BackupFile } from "./backup-writer.ts";
-import type { TakenBackup } from "./take-backup.ts";
+import type { BackupFile, TakenBackup } from "./take-backup.ts";
+import { badArgument } from "../errors.ts";
 
 const KEEP_MAX = 100_000;
 const ARCHIVE_INTERVAL_MS = 60_000;
@@ -117,8 +116,7 @@ async function keepLog(world: World, target: string, request: Request): Promise<
 async function folderFor(world: World, target: string): Promise<BackupStore> {
   const place = await backupLocation(world, target);
   if (place.kind === "store" && place.name === null) return place.store;
-  throw new CliError(
-    "badArgument",
+  throw badArgument(
     `--keep, --every and --archive need a folder, and ${target} is not one (end the path with a ` +
       "slash to create it)",
   );
@@ -131,8 +129,7 @@ async function backUp(world: World, target: string, flags: Request): Promise<Tak
       ? await backupLocation(world, target)
       : { kind: "store", store: await folderFor(world, target), name: null };
   if (place.kind === "stream" && world.isTerminal) {
-    throw new CliError(
-      "badArgument",
+    throw badArgument(
       "a backup is binary and cannot be written to a terminal: redirect it to a file or program",
     );
   }

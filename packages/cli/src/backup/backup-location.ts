@@ -1,11 +1,50 @@
 /** Resolves a backup location: a file, a folder, `s3://bucket/prefix/`, or `-`. */
 import { stat } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
-import { CliError, nullIfMissing } from "../errors.ts";
+import { nullIfMissing, badArgument } from "../errors.ts";
 import type { World } from "../world.ts";
-import { namedBackups, backupsOfCluster } from "./backup-names.ts";
-import type { BackupStore } from "./backup-store.ts";
-import { FolderStore } from "./folder-store.ts";
+import { namedBackups, backupsOfCluster, readCluster } from "./backup-names.ts";
+import { FolderStore, type BackupStore } from "./backup-store.ts";
+import { Option, type Command } from "commander";
+import { collect } from "../connection/connection-options.ts";
+
+export interface ReadingKeyFlags {
+  readonly keyFile?: readonly string[];
+  readonly requireEncryption: boolean;
+  readonly allowPlaintext: boolean;
+}
+
+export interface SourceFlags extends ReadingKeyFlags {
+  readonly fromCluster?: string;
+}
+
+export const SOURCE_HELP =
+  "a backup file, a folder (uses its newest backup), an s3:// URL, or - for standard input";
+
+/** Options shared by all commands that read backups, so that `backup verify` predicts what the others will do. */
+export function withSourceOptions(command: Command): Command {
+  return command
+    .option(
+      "--key-file <file>",
+      "file with the passphrase or key of an encrypted backup (repeatable)",
+      collect,
+    )
+    .option(
+      "--allow-plaintext",
+      "accept unencrypted files although a key is given, and restore encrypted data unencrypted",
+      false,
+    )
+    .addOption(
+      new Option("--require-encryption", "reject unencrypted files even if no key is given")
+        .default(false)
+        .conflicts("allowPlaintext"),
+    )
+    .option(
+      "--from-cluster <id>",
+      "the cluster to use if the folder has backups of several",
+      readCluster,
+    );
+}
 
 const STANDARD_STREAM = "-";
 
@@ -63,5 +102,5 @@ export async function readPlace(
 /** For a path that is not a folder. @throws CliError badArgument if a cluster was chosen */
 export function refuseClusterChoice(path: string, cluster: string | null): void {
   if (cluster === null) return;
-  throw new CliError("badArgument", `--from-cluster needs a folder, and ${path} is not one`);
+  throw badArgument(`--from-cluster needs a folder, and ${path} is not one`);
 }

@@ -5,7 +5,7 @@
  */
 import type { StoredFile } from "./backup-store.ts";
 import { InvalidArgumentError } from "commander";
-import { CliError } from "../errors.ts";
+import { CliError, badArgument } from "../errors.ts";
 
 /** The names of the parts of an archived log contain the cluster ID and the index range, and sort by index. */
 const PART_NAME = /^ferrite-([0-9a-f]{8})-log-(\d{16})-(\d{16})\.part$/;
@@ -64,8 +64,7 @@ export function backupsOfCluster(
     .map(([id, timeMs]) => `${id} (last backup ${new Date(timeMs).toJSON()})`);
   const what =
     cluster === null ? `backups of ${newest.size} clusters` : `no backup of cluster ${cluster}`;
-  throw new CliError(
-    "badArgument",
+  throw badArgument(
     `${path} contains ${what}: choose one with --from-cluster ${choices.join(" or ")}`,
   );
 }

@@ -3,6 +3,7 @@ import { InvalidArgumentError } from "commander";
 import { CliError } from "../errors.ts";
 import { listenForStop, pause as pauseUntil } from "../stop-signal.ts";
 import type { World } from "../world.ts";
+import { durationMs } from "../connection/connection-options.ts";
 
 /**
  * The delay after a backup that failed or whose index was too low. It doubles, because each attempt costs a node a
@@ -86,7 +87,6 @@ export class ArchiveBackups {
   }
 }
 
-const UNITS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 const INTERVAL_MS_MIN = 1000;
 /** A timer cannot wait much longer (2^31 ms). */
 const INTERVAL_MS_MAX = 24 * 86_400_000;
@@ -95,8 +95,7 @@ const RETRY_MS = 60_000;
 
 /** @throws InvalidArgumentError */
 export function readInterval(text: string): number {
-  const match = /^(\d{1,9})([smhd])$/.exec(text);
-  const intervalMs = Number(match?.[1]) * (UNITS[match?.[2] ?? ""] ?? Number.NaN);
+  const intervalMs = durationMs(text) ?? 0;
   if (intervalMs >= INTERVAL_MS_MIN && intervalMs <= INTERVAL_MS_MAX) return intervalMs;
   throw new InvalidArgumentError("It must be a duration like 30m, 6h or 1d, and at most 24d.");
 }
@@ -109,19 +108,14 @@ export async function untilStopped(
   world: World,
   work: (pause: Pause) => Promise<void>,
 ): Promise<void> {
-  const signals = listenForStop(world.process, { ignoreInterrupt: false });
+  using signals = listenForStop(world.process, { ignoreInterrupt: false });
   // Avoid `Promise.race` with `signals.first`: a pending promise retains every race that it is in, and this one may be
   // pending for months.
-  const stopping = new AbortController();
-  void signals.first.then(() => stopping.abort());
-  try {
-    await work(async (waitMs) => {
-      await pauseUntil(Math.max(0, waitMs), stopping.signal);
-      return stopping.signal.aborted;
-    });
-  } finally {
-    signals.release();
-  }
+
+  await work(async (waitMs) => {
+    await pauseUntil(Math.max(0, waitMs), signals.stop);
+    return signals.stop.aborted;
+  });
 }
 
 /** Repeats `run` without overlap, with the interval measured from start to start. Failures are reported and retried. */

@@ -3,9 +3,10 @@ import {
   readNewPasswordFile,
   readPasswordFile,
   readPasswordText,
+  promptTwice,
 } from "../connection/password-file.ts";
-import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
+import { badArgument } from "../errors.ts";
 
 export const KEY_VARIABLE = "FERRITE_BACKUP_KEY";
 
@@ -22,16 +23,12 @@ export async function secretForWriting(
   const given = fromEnvironment(world);
   if (given !== null || !encrypt) return given;
   if (!world.input.isTerminal) {
-    throw new CliError(
-      "badArgument",
+    throw badArgument(
       "there is no terminal to prompt for a passphrase: supply it with --key-file or in " +
         KEY_VARIABLE,
     );
   }
-  const typed = await world.input.readHidden("Passphrase for the backup: ");
-  if (typed === "") throw new CliError("badArgument", "the passphrase is empty");
-  if ((await world.input.readHidden("Type it again: ")) === typed) return typed;
-  throw new CliError("badArgument", "the passphrases do not match");
+  return await promptTwice(world, "Passphrase for the backup: ", "passphrase");
 }
 
 export interface Protection {
@@ -45,8 +42,7 @@ export function refusePlaintext(
   isEncryptedAtRest: boolean,
 ): void {
   if (!isEncryptedAtRest || secret !== null || allowPlaintext) return;
-  throw new CliError(
-    "badArgument",
+  throw badArgument(
     "the cluster is encrypted at rest, but the backup would be plaintext: supply a key with " +
       `--key-file, --encrypt or ${KEY_VARIABLE}, or pass --allow-plaintext`,
   );

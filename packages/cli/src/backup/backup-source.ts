@@ -1,10 +1,11 @@
 /** Chooses the member from which a backup is read. It prefers a follower, to keep load off the leader. */
 import {
   resolveFlags,
+  memberAddress,
+  memberFlags,
   type ConnectionFlags,
   type ResolvedFlags,
 } from "../connection/connection-options.ts";
-import { memberAddress, memberFlags } from "../connection/member-address.ts";
 import type { NodeSession } from "../connection/node-session.ts";
 import { isNotServing, withSession } from "../connection/operator-login.ts";
 import { CliError, unreachable, nullOnFailure } from "../errors.ts";

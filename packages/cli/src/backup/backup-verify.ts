@@ -6,12 +6,11 @@ import { CliError } from "../errors.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";
-import type { ArchiveSecrets } from "./archive-secrets.ts";
+import type { ArchiveSecrets } from "./stored-backup.ts";
 import { siblingName } from "./backup-names.ts";
-import { readPlace } from "./backup-location.ts";
+import { readPlace, SOURCE_HELP, withSourceOptions, type SourceFlags } from "./backup-location.ts";
 import { Losses } from "./losses.ts";
 import type { Restored } from "./restore-source.ts";
-import { SOURCE_HELP, withSourceOptions, type SourceFlags } from "./source-options.ts";
 
 interface VerifyFlags extends SourceFlags {
   readonly headerOnly: boolean;
@@ -49,7 +48,7 @@ export function backupVerify(world: World, finish: (code: number) => void): Comm
     .addHelpText("after", NOTES)
     .action(async (paths: readonly string[], flags: VerifyFlags) => {
       const { withCliErrors } = await import("./backup-problem.ts");
-      const { ArchiveSecrets } = await import("./archive-secrets.ts");
+      const { ArchiveSecrets } = await import("./stored-backup.ts");
       const secrets = new ArchiveSecrets(world, flags);
       const covered = new Set<string | null>();
       let status = 0;
@@ -106,7 +105,7 @@ async function verify(
 ): Promise<Verified> {
   const { keyCountProblem, OfflineSegments, shardSetProblem } =
     await import("@ferrite/node/backup");
-  const { openShardPart } = await import("./shard-parts.ts");
+  const { openShardPart } = await import("./stored-backup.ts");
   const { loadFile, loadRestored } = await import("./restore-source.ts");
   const segments = new OfflineSegments(tmpdir());
   const source = { path, to: null, flags, shardId: null, segments, onlyVerifies: true, losses };

@@ -13,14 +13,17 @@ import {
 } from "@ferrite/node/backup";
 import { unsupportedReply, type NodeSession } from "../connection/node-session.ts";
 import { CliError, expected, nullOnFailure } from "../errors.ts";
-import { number, readFields, text } from "../connection/resp-value.ts";
 import type { World } from "../world.ts";
 import { setTimeout as sleep } from "node:timers/promises";
-import { resolveFlags, type ConnectionFlags } from "../connection/connection-options.ts";
-import { memberFlags } from "../connection/member-address.ts";
+import {
+  resolveFlags,
+  memberFlags,
+  type ConnectionFlags,
+} from "../connection/connection-options.ts";
 import { openSession } from "../connection/operator-login.ts";
 import { readShardList } from "../connection/shard-discovery.ts";
 import { BackupSources } from "./backup-source.ts";
+import { mapDecoder, type Decoded } from "../connection/resp-value.ts";
 
 /** The node replies only after it has written a snapshot of all data. */
 const HOLD_TIMEOUT_MS = 3_600_000;
@@ -54,20 +57,16 @@ export async function withHeldParts<T>(
   { sources, stale }: { readonly sources: BackupSources; readonly stale: boolean },
   work: (parts: readonly HeldPart[]) => Promise<T>,
 ): Promise<T> {
-  const holder = new Holder(world, stale);
-  try {
-    const source = await sources.choose(stale);
-    const part = await holder.hold(source);
-    return await work(part.shard === null ? [part] : await holder.holdSet(part, source));
-  } finally {
-    await holder.releaseAll();
-  }
+  await using holder = new Holder(world, stale);
+  const source = await sources.choose(stale);
+  const part = await holder.hold(source);
+  return await work(part.shard === null ? [part] : await holder.holdSet(part, source));
 }
 
 class Holder {
   readonly #world: World;
   readonly #isStale: boolean;
-  readonly #releases: (() => Promise<void>)[] = [];
+  #held = new AsyncDisposableStack();
 
   constructor(world: World, isStale: boolean) {
     this.#world = world;
@@ -77,9 +76,9 @@ class Holder {
   async hold(flags: ConnectionFlags): Promise<HeldPart> {
     const patient = { ...flags, timeout: HOLD_TIMEOUT_MS };
     const session = await openSession(this.#world, patient, { encoding: "latin1" });
-    this.#releases.push(() => Promise.resolve(session.close()));
+    this.#held.use(session);
     const held = await holdBackup(session, this.#isStale);
-    this.#releases.push(() => releaseBackup(session, held.name));
+    this.#held.defer(() => releaseBackup(session, held.name));
     const rest = readHeldBackup(session, held);
     let head: Buffer = Buffer.alloc(0);
     let state: StateFacts | null = null;
@@ -128,13 +127,14 @@ class Holder {
       }
       this.#world.complain(`ferrite: ${problem}; waiting to try again`);
       given = null;
-      await this.releaseAll();
+      await this.#held.disposeAsync();
+      this.#held = new AsyncDisposableStack();
       await this.#movesEnded(source);
     }
   }
 
-  async releaseAll(): Promise<void> {
-    for (const release of this.#releases.splice(0).toReversed()) await release();
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#held.disposeAsync();
   }
 
   async #holdShard(shard: Shard, members: readonly ConnectionFlags[]): Promise<HeldPart> {
@@ -174,8 +174,7 @@ class Holder {
   #keepAlive(session: NodeSession, { name }: HeldBackup): void {
     const touch = (): void =>
       void session.ask([["FERRITE.BACKUP", "READ", name, "0", "1"]]).catch(() => undefined);
-    const timer = setInterval(touch, KEEP_ALIVE_MS);
-    this.#releases.push(() => Promise.resolve(clearInterval(timer)));
+    this.#held.use(setInterval(touch, KEEP_ALIVE_MS));
   }
 }
 
@@ -192,17 +191,7 @@ async function* startingWith(head: Buffer, rest: AsyncIterable<Buffer>): AsyncGe
 
 const PART_BYTES: number = 1024 * 1024;
 
-export interface HeldBackup {
-  /** The node's handle for the snapshot. */
-  readonly name: string;
-  readonly clusterId: string;
-  readonly node: string;
-  readonly index: number;
-  readonly term: number;
-  readonly sizeBytes: number;
-  readonly configuration: BackupFacts["configuration"];
-  readonly isEncryptedAtRest: boolean;
-}
+export type HeldBackup = Decoded<typeof decodeHeld>;
 
 /** Releases the snapshot. A failure is ignored, because the node releases it by itself after a while. */
 export async function releaseBackup(session: NodeSession, name: string): Promise<void> {
@@ -228,22 +217,28 @@ export async function reportStored(
 export async function holdBackup(session: NodeSession, isStale: boolean): Promise<HeldBackup> {
   const words = isStale ? ["STALE"] : [];
   const reply = await session.askOne("FERRITE.BACKUP", "BEGIN", ...words, "SEGMENTS");
-  const fields = readFields(reply);
+  const held = decodeHeld(reply);
+  if (held === null) throw unsupportedReply(session);
+  return held;
+}
+
+const decodeHeld = mapDecoder((fields) => {
   const [name, clusterId, configuration] = ["backup", "cluster_id", "configuration"].map((field) =>
-    text(fields, field),
+    fields.text(field),
   );
-  if (!name || !clusterId || !configuration) throw unsupportedReply(session);
+  if (!name || !clusterId || !configuration) return null;
   return {
+    /** The node's handle for the snapshot. */
     name,
     clusterId,
-    node: text(fields, "node") ?? "",
-    isEncryptedAtRest: number(fields, "encrypted_at_rest") === 1,
-    index: number(fields, "index") ?? 0,
-    term: number(fields, "term") ?? 0,
-    sizeBytes: number(fields, "size_bytes") ?? 0,
-    configuration: JSON.parse(configuration) as HeldBackup["configuration"],
+    node: fields.text("node") ?? "",
+    isEncryptedAtRest: fields.number("encrypted_at_rest") === 1,
+    index: fields.number("index") ?? 0,
+    term: fields.number("term") ?? 0,
+    sizeBytes: fields.number("size_bytes") ?? 0,
+    configuration: JSON.parse(configuration) as BackupFacts["configuration"],
   };
-}
+});
 
 /** Fetches the next part while the caller processes the current one. The session must use latin1. */
 export async function* readHeldBackup(

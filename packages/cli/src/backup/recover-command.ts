@@ -2,13 +2,50 @@
  * `ferrite recover --from-survivor`: creates a new cluster from one node's disk, after permanent quorum loss or when
  * all nodes hang on one command.
  */
-import type { CommandPosition, Survivor } from "@ferrite/node/backup";
-import { Command, Option } from "commander";
+import type { CommandPosition, Survivor, LogRest } from "@ferrite/node/backup";
+import { Command, Option, InvalidArgumentError } from "commander";
 import { wholeNumber } from "../connection/connection-options.ts";
-import { CliError } from "../errors.ts";
+import { CliError, badArgument } from "../errors.ts";
 import { readSettings, addSettingOptions } from "../start/given-settings.ts";
 import type { World } from "../world.ts";
-import { readPlace, restLines, slowLines } from "./log-rest-text.ts";
+import { keyText } from "../terminal/key-text.ts";
+
+const LABEL_WIDTH = 14;
+
+/** @throws InvalidArgumentError */
+export function readPlace(text: string): CommandPosition {
+  const [, index, command] = /^([1-9]\d{0,14})\.([1-9]\d{0,8})$/.exec(text) ?? [];
+  if (index !== undefined) return { index: Number(index), command: Number(command) };
+  throw new InvalidArgumentError(
+    "It must be a log position like 48211.1, as printed by --find-slower-than-ms or by a node in safe mode.",
+  );
+}
+
+export function slowLines(rest: LogRest | null, timeoutMs: number): readonly string[] {
+  if (rest === null) {
+    return [`no command in this node's log takes more than ${timeoutMs} ms; nothing was changed`];
+  }
+  return [
+    ...restLines("too slow", rest),
+    `nothing was changed; --before ${positionText(rest.place)} recovers without these writes`,
+  ];
+}
+
+export function restLines(label: string, rest: LogRest): readonly string[] {
+  const { place, name, user, sizeBytes, timeMs, writesBehind, lastTimeMs } = rest;
+  const what = name?.replace("|", " ").toUpperCase() ?? "a write that is not a keyspace command";
+  const whose = user === null ? "" : ` of user ${keyText(Buffer.from(user, "latin1"))}`;
+  const writes = writesBehind === 1 ? "1 write" : `${writesBehind} writes`;
+  const laterS = ((lastTimeMs - timeMs) / 1000).toFixed(1);
+  return [
+    `${label.padEnd(LABEL_WIDTH)}${positionText(place)}: ${what}${whose}, ${sizeBytes} bytes, ${new Date(timeMs).toISOString()}`,
+    `${"after it".padEnd(LABEL_WIDTH)}${writesBehind === 0 ? "no writes" : `${writes} within ${laterS} s`}`,
+  ];
+}
+
+export function positionText({ index, command }: CommandPosition): string {
+  return `${index}.${command}`;
+}
 
 /** A day. */
 const COMMAND_MS_MAX = 86_400_000;
@@ -170,8 +207,7 @@ export async function confirmClusterId(
   given: string | undefined,
 ): Promise<void> {
   if (given === undefined && !world.input.isTerminal) {
-    throw new CliError(
-      "badArgument",
+    throw badArgument(
       "nothing was changed: there is no terminal to prompt for confirmation. Pass " +
         `--yes-i-give-up-the-other-members ${clusterId}`,
     );
@@ -179,5 +215,5 @@ export async function confirmClusterId(
   const typed =
     given ?? (await world.input.readHidden("To abandon the other members, type the cluster ID: "));
   if (typed.trim() === clusterId) return;
-  throw new CliError("badArgument", "nothing was changed: that is not the ID of this cluster");
+  throw badArgument("nothing was changed: that is not the ID of this cluster");
 }

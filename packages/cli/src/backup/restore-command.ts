@@ -2,12 +2,12 @@
 import { SETTINGS } from "@ferrite/node/config";
 import { Command, InvalidArgumentError } from "commander";
 import { wholeNumber } from "../connection/connection-options.ts";
-import { CliError } from "../errors.ts";
 import { readSettings, addSettingOptions } from "../start/given-settings.ts";
 import { shortPath } from "../terminal/paths.ts";
 import type { World } from "../world.ts";
 import { Losses } from "./losses.ts";
-import { SOURCE_HELP, withSourceOptions, type SourceFlags } from "./source-options.ts";
+import { SOURCE_HELP, withSourceOptions, type SourceFlags } from "./backup-location.ts";
+import { badArgument } from "../errors.ts";
 
 const NOTES = `
 This command reads the same settings as \`ferrite start\` and writes the data directory for that node. The node starts as
@@ -61,7 +61,7 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
   for (const warning of warnings) world.complain(`ferrite: ${warning}`);
   const { toIndex: index = null, toTime: timeMs = null } = options;
   if (index !== null && timeMs !== null) {
-    throw new CliError("badArgument", "--to-time and --to-index cannot be used together");
+    throw badArgument("--to-time and --to-index cannot be used together");
   }
   const to = index === null && timeMs === null ? null : { index, timeMs };
   const { checkEmpty, createCluster, OfflineSegments } = await import("@ferrite/node/backup");
@@ -75,8 +75,7 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
     const source = { path, to, flags: options, shardId, segments, onlyVerifies: false, losses };
     const { machine, header } = await loadRestored(world, source);
     if (header.isEncryptedAtRest === true && !config.atRestEncryption && !options.allowPlaintext) {
-      throw new CliError(
-        "badArgument",
+      throw badArgument(
         "the backup is of a cluster that is encrypted at rest, but the data directory would be " +
           "plaintext: pass the node's at-rest settings with --config, or pass --allow-plaintext",
       );
@@ -112,7 +111,7 @@ function readShardId(text: string): number {
   const { kind } = SETTINGS.shardId;
   const parsed = kind.parse(text);
   if (parsed.ok) return parsed.value;
-  throw new CliError("badArgument", `--shard-id ${text} is not the ID of a shard`);
+  throw badArgument(`--shard-id ${text} is not the ID of a shard`);
 }
 
 /** @throws InvalidArgumentError */

@@ -9,15 +9,24 @@ import {
   type OpenBackup,
   type RestorePoint,
 } from "@ferrite/node/backup";
-import { CliError } from "../errors.ts";
+import { CliError, badArgument } from "../errors.ts";
 import type { World } from "../world.ts";
-import { ArchiveSecrets } from "./archive-secrets.ts";
+import {
+  ArchiveSecrets,
+  openShardPart,
+  segmentFolderOf,
+  openStored,
+  type KnownPart,
+} from "./stored-backup.ts";
 import { namedBackups, backupsOfCluster, namedParts, type NamedPart } from "./backup-names.ts";
-import { backupLocation, readPlace, refuseClusterChoice } from "./backup-location.ts";
+import {
+  backupLocation,
+  readPlace,
+  refuseClusterChoice,
+  type SourceFlags,
+} from "./backup-location.ts";
 import type { BackupStore } from "./backup-store.ts";
 import type { Losses } from "./losses.ts";
-import { openShardPart, segmentFolderOf, openStored, type KnownPart } from "./shard-parts.ts";
-import type { SourceFlags } from "./source-options.ts";
 
 type LoadedState = Awaited<ReturnType<typeof loadBackup>>;
 
@@ -89,10 +98,7 @@ async function loadAndReplay(
   if (!isFolder) refuseClusterChoice(source.path, source.flags.fromCluster ?? null);
   if (place.kind === "stream" || (!isFolder && source.to === null)) {
     if (source.to !== null) {
-      throw new CliError(
-        "badArgument",
-        "--to-time and --to-index need the folder with the archived log",
-      );
+      throw badArgument("--to-time and --to-index need the folder with the archived log");
     }
     const { name, pieces, file } = await readPlace(world, source.path, source.flags);
     const backup = await openBackup(name, pieces);
@@ -114,8 +120,7 @@ async function loadAndReplay(
   if (backup.header.shard !== undefined) {
     await backup.close();
     if (source.to !== null) {
-      throw new CliError(
-        "badArgument",
+      throw badArgument(
         "--to-time and --to-index cannot restore a sharded cluster: name the shard's backup file",
       );
     }
@@ -130,11 +135,7 @@ async function loadAndReplay(
   );
   const machine = await load(chosen, parts.length > 0);
   const warn = (text: string): void => world.complain(`ferrite: ${text}`);
-  await replayArchive(
-    machine,
-    { store, parts, secrets, segments: source.segments },
-    { clusterId, to, warn },
-  );
+  await replayArchive(machine, store, parts, source.segments, secrets, { clusterId, to, warn });
   return { machine, header: backup.header, file, isOfArchive: true };
 }
 
@@ -144,10 +145,7 @@ async function requireShard(backup: OpenBackup, { shardId }: RestoreSource): Pro
   if (shardId === null || shardId === (shard?.id ?? 0)) return;
   await backup.close();
   const what = shard === undefined ? "an unsharded cluster" : `shard ${shard.id}`;
-  throw new CliError(
-    "badArgument",
-    `${backup.name} is a backup of ${what}, but shard-id is ${shardId}`,
-  );
+  throw badArgument(`${backup.name} is a backup of ${what}, but shard-id is ${shardId}`);
 }
 
 interface Chosen {
@@ -187,16 +185,12 @@ async function openEarlyEnough(
   return null;
 }
 
-interface Archive {
-  readonly store: BackupStore;
-  readonly parts: readonly NamedPart[];
-  readonly secrets: ArchiveSecrets;
-  readonly segments: OfflineSegments;
-}
-
 async function replayArchive(
   machine: LoadedState,
-  { store, parts, secrets, segments }: Archive,
+  store: BackupStore,
+  parts: readonly NamedPart[],
+  segments: OfflineSegments,
+  secrets: ArchiveSecrets,
   how: Omit<Parameters<typeof replayPart>[2], "secret">,
 ): Promise<void> {
   const { to } = how;

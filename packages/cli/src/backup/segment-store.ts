@@ -26,7 +26,7 @@ import {
   type ReadSegment,
   type StoredSegment,
 } from "@ferrite/node/backup";
-import { CliError, nullOnFailure } from "../errors.ts";
+import { CliError, nullOnFailure, parseJson } from "../errors.ts";
 import { namedBackups, siblingName } from "./backup-names.ts";
 import { ABANDONED_MS, type BackupStore, type StoredFile } from "./backup-store.ts";
 
@@ -97,7 +97,7 @@ export async function storeSegments(
       const stored = present.has(files.nameOf(segment))
         ? ((await files.read(folder, segment).catch(nullOnFailure("archived"))) ?? "archived")
         : null;
-      const copy = await bestCopy(upload, { segment, startBytes, stored });
+      const copy = await bestCopy(upload, segment, startBytes, stored);
       if (copy === null) {
         await writeList([]);
         return null;
@@ -132,19 +132,16 @@ interface SegmentCopy {
  */
 async function bestCopy(
   { readSegment, stubsOf }: SegmentUpload,
-  found: {
-    readonly segment: Segment;
-    readonly startBytes: number;
-    readonly stored: StoredSegment | "archived" | null;
-  },
+  segment: Segment,
+  startBytes: number,
+  found: StoredSegment | "archived" | null,
 ): Promise<SegmentCopy | null> {
-  const { segment, startBytes } = found;
-  const stored = found.stored === "archived" ? null : found.stored;
+  const stored = found === "archived" ? null : found;
   const whole = stored?.holes.length === 0 ? stored.bytes : null;
   if (whole !== null && isIntact(segment, whole)) return { bytes: whole, isStored: true, lost: [] };
   const fromNode = await readSegment(segment, startBytes);
   if (isIntact(segment, fromNode)) return { bytes: fromNode, isStored: false, lost: [] };
-  if (found.stored === "archived") return null;
+  if (found === "archived") return null;
   const stubs = await stubsOf(segment);
   const bytes = stored === null ? fromNode : merged(stored, fromNode, stubs);
   const lost = stubs.filter((stub) => !holdsValue(bytes, stub));
@@ -247,14 +244,9 @@ function isAbandoned(name: string): boolean {
 
 /** Returns null if the list has vanished or is corrupt. */
 async function readList(folder: BackupStore, name: string): Promise<SegmentList | null> {
-  try {
-    const list = JSON.parse(String(await buffer(folder.read(name)))) as Partial<SegmentList> | null;
-    return typeof list?.index === "number" && Array.isArray(list.files)
-      ? (list as SegmentList)
-      : null;
-  } catch (error) {
-    if (error instanceof SyntaxError) return null;
-    if (error instanceof CliError && error.code === "notFound") return null;
-    throw error;
-  }
+  const bytes = await buffer(folder.read(name)).catch(nullOnFailure("notFound"));
+  const list = bytes && (parseJson(String(bytes)) as Partial<SegmentList> | null);
+  return typeof list?.index === "number" && Array.isArray(list.files)
+    ? (list as SegmentList)
+    : null;
 }

@@ -1,14 +1,97 @@
 /** A cluster's certificate authority (CA): a self-signed certificate that signs node and client certificates. */
-import { KeyObject, createPrivateKey, createPublicKey, webcrypto } from "node:crypto";
+import {
+  KeyObject,
+  createPrivateKey,
+  createPublicKey,
+  webcrypto,
+  X509Certificate,
+} from "node:crypto";
 import * as x509 from "./x509.ts";
 import { CertificateError } from "./errors.ts";
 import {
   generateKeys,
   importSigningKey,
   signingAlgorithmOf,
+  isEncrypted,
+  openPrivateKey,
   type KeyAlgorithm,
   type SigningAlgorithm,
-} from "./key-algorithm.ts";
+} from "./keys.ts";
+import { shortPath } from "../terminal/paths.ts";
+import { readPasswordFile } from "../connection/password-file.ts";
+import type { World } from "../world.ts";
+import { readPemIfThere } from "./certificate-files.ts";
+import { layoutOf, type DirectoryLayout, type CertificatePair } from "./directory-layout.ts";
+
+export interface OpenedAuthority {
+  readonly layout: DirectoryLayout;
+  /** Contains the decrypted key, which must never be written to disk. */
+  readonly pair: CertificatePair;
+  readonly signer: SigningAuthority;
+  /** SHA-256 of the certificate, lower-case hex. */
+  readonly fingerprint: string;
+}
+
+/**
+ * Opens the CA of a directory for signing, and obtains the passphrase of an encrypted key. @throws CertificateError badAuthority,
+ * badPassphrase, fileSystem; CliError for an unusable passphrase file
+ */
+export async function openAuthorityIn(
+  world: World,
+  directory: string,
+  passphraseFile: string | undefined,
+): Promise<OpenedAuthority> {
+  const layout = layoutOf(directory);
+  const { certFile, keyFile } = layout.authority;
+  const certificatePem = await readAuthorityFile(world, certFile, directory);
+  const keyPem = await readAuthorityFile(world, keyFile, directory);
+  const shownFile = shortPath(world.workingDirectory, keyFile);
+  const passphrase = await passphraseOf(world, shownFile, keyPem, passphraseFile);
+  const key = openPrivateKey(keyPem, passphrase, shownFile);
+  const privateKeyPem = key.export({ type: "pkcs8", format: "pem" });
+  const pair = { certificatePem, privateKeyPem };
+  const signer = await openAuthority(pair);
+  return { layout, pair, signer, fingerprint: fingerprintOf(certificatePem) };
+}
+
+export function fingerprintOf(certificatePem: string): string {
+  return new X509Certificate(certificatePem).fingerprint256.replaceAll(":", "").toLowerCase();
+}
+
+async function readAuthorityFile(world: World, path: string, directory: string): Promise<string> {
+  const pem = await readPemIfThere(path);
+  if (pem !== null) return pem;
+  const [file, folder] = [path, directory].map((each) => shortPath(world.workingDirectory, each));
+  throw new CertificateError(
+    "badAuthority",
+    `There is no ${file}. Create the CA first: ferrite certs init --out ${folder}. If the CA is ` +
+      "stored elsewhere, specify its directory with --ca-dir. If its key was discarded, nothing " +
+      "can be signed.",
+  );
+}
+
+async function passphraseOf(
+  world: World,
+  keyFile: string,
+  keyPem: string,
+  passphraseFile: string | undefined,
+): Promise<string | null> {
+  if (!isEncrypted(keyPem)) {
+    if (passphraseFile !== undefined) {
+      world.complain(
+        `ferrite: note: ${keyFile} is not encrypted; --ca-passphrase-file is not needed`,
+      );
+    }
+    return null;
+  }
+  if (passphraseFile !== undefined) return (await readPasswordFile(world, passphraseFile)).text;
+  if (world.input.isTerminal) return world.input.readHidden(`Passphrase of ${keyFile}: `);
+  throw new CertificateError(
+    "badPassphrase",
+    `${keyFile} is encrypted, and there is no terminal to prompt for its passphrase: supply it ` +
+      "with --ca-passphrase-file.",
+  );
+}
 
 /** Signed certificates start this long in the past, so that a machine whose clock is behind accepts them. */
 export const BACKDATE_MS: number = 5 * 60 * 1000;
@@ -17,12 +100,6 @@ export const AUTHORITY_DAYS_DEFAULT = 3650;
 /** A century. Later dates risk problems with parsers that use two-digit years. */
 export const DAYS_MAX = 36_500;
 const SERIAL_BYTES = 16;
-
-/** A certificate and its private key (PKCS 8), both as PEM text. */
-export interface CertificatePair {
-  readonly certificatePem: string;
-  readonly privateKeyPem: string;
-}
 
 export interface AuthorityOptions {
   /**

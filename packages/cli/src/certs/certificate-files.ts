@@ -2,14 +2,17 @@
  * Reads and writes certificate files. Keys get mode 0600 and directories 0700. Writes are atomic, and overwrite only on
  * request.
  */
-import { syncDirectory } from "@ferrite/node/text-files";
+import { syncDirectory, readFileBytes, TextFileError } from "@ferrite/node/text-files";
 import { randomBytes } from "node:crypto";
 import { chmod, link, lstat, mkdir, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { CertificateError as FileError, readPemFile } from "@ferrite/node/certificates";
-import { readFileBytes, TextFileError } from "@ferrite/node/text-files";
-import type { CertificatePair } from "./authority.ts";
-import { newLayout, type CertificatePaths, type DirectoryLayout } from "./directory-layout.ts";
+import {
+  newLayout,
+  type CertificatePair,
+  type CertificatePaths,
+  type DirectoryLayout,
+} from "./directory-layout.ts";
 import { CertificateError } from "./errors.ts";
 import { nullIfMissing } from "../errors.ts";
 

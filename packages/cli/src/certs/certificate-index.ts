@@ -2,15 +2,17 @@
  * The record of certificates that a CA has issued and revoked: `ca-index.json` in its directory, mode 0600. `ferrite
  * certs revoke NAME` needs it; revoking by file or serial number does not.
  */
+import { z } from "zod";
+import type { Validated } from "@ferrite/node";
 import { decodeText, TextFileError } from "@ferrite/node/text-files";
-import { KEY_MODE, readIfThere, replaceFile, writePair } from "./certificate-files.ts";
+import { KEY_MODE, readIfThere, replaceFile, writePair, failsAs } from "./certificate-files.ts";
 import { CertificateError } from "./errors.ts";
 import { writeFile, readFile, rm } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
-import { nullIfMissing } from "../errors.ts";
+import { nullIfMissing, parseJson } from "../errors.ts";
 import { X509Certificate } from "node:crypto";
-import type { OpenedAuthority } from "./open-authority.ts";
-import type { CertificatePair } from "./authority.ts";
+import type { OpenedAuthority } from "./authority.ts";
+import type { CertificatePair } from "./directory-layout.ts";
 
 /** Signing takes milliseconds, and generating an RSA key a few seconds. */
 export const LOCK_TIMEOUT_MS = 20_000;
@@ -42,16 +44,11 @@ export async function withLock<T>(
 }
 
 async function take(lockFile: string): Promise<boolean> {
-  try {
-    await writeFile(lockFile, `${process.pid}\n`, { flag: "wx", mode: 0o600 });
-    return true;
-  } catch (cause) {
-    const { code, message } = cause as NodeJS.ErrnoException;
-    if (code === "EEXIST") return false;
-    throw new CertificateError("fileSystem", `${lockFile} cannot be written: ${message}`, {
-      cause,
-    });
-  }
+  return await writeFile(lockFile, `${process.pid}\n`, { flag: "wx", mode: 0o600 }).then(
+    () => true,
+    (cause: NodeJS.ErrnoException) =>
+      cause.code !== "EEXIST" && failsAs(`${lockFile} cannot be written`)(cause),
+  );
 }
 
 /** Returns null if the holder has not written its ID yet or has just released the lock. */
@@ -94,11 +91,7 @@ type IndexedAuthority = Pick<OpenedAuthority, "layout" | "fingerprint">;
  */
 export async function recordIssued(
   authority: IndexedAuthority,
-  issued: {
-    readonly certificatePem: string;
-    readonly use: CertificateUse | "unknown";
-    readonly name: string;
-  },
+  issued: Pick<IndexEntry, "use" | "name"> & { readonly certificatePem: string },
 ): Promise<void> {
   const certificate = new X509Certificate(issued.certificatePem);
   const entry: IndexEntry = {
@@ -133,19 +126,29 @@ const VERSION = 1;
 export type CertificateUse = "node" | "client";
 
 /** A certificate that was issued or revoked with this index. */
-export interface IndexEntry {
+export type IndexEntry = Validated<typeof ENTRY>;
+
+/** ISO 8601. */
+const TIME = z.string().refine((text) => !Number.isNaN(Date.parse(text)));
+const ENTRY = z.object({
   /** Lower-case hex without leading zeros. */
-  readonly serial: string;
-  readonly use: CertificateUse | "unknown";
+  serial: z.string().regex(/^[0-9a-f]+$/),
+  use: z.enum(["node", "client", "unknown"]),
   /** The node's or client's name; empty when only the serial is known. */
-  readonly name: string;
-  readonly subject: string;
-  /** ISO 8601; null when only the serial is known. */
-  readonly notAfter: string | null;
-  /** ISO 8601; null if the certificate is not revoked. */
-  readonly revokedAt: string | null;
-  readonly reason: string | null;
-}
+  name: z.string(),
+  subject: z.string(),
+  /** Null when only the serial is known. */
+  notAfter: TIME.nullable(),
+  /** Null if the certificate is not revoked. */
+  revokedAt: TIME.nullable(),
+  reason: z.string().nullable(),
+});
+const STORED = z.object({
+  version: z.literal(VERSION),
+  authority: z.string(),
+  crlNumber: z.int().nonnegative(),
+  certificates: z.array(ENTRY),
+});
 
 export interface CertificateIndex {
   /** SHA-256 of the CA certificate in lower-case hex, to detect the index of another CA. */
@@ -209,36 +212,8 @@ function textOf(bytes: Buffer, file: string): string {
 
 /** Returns null if any part is malformed. A partial index could lose revocations. */
 function decode(text: string): CertificateIndex | null {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    return null;
-  }
-  const { version, authority, crlNumber, certificates } = fieldsOf(value);
-  if (version !== VERSION || typeof authority !== "string" || !Array.isArray(certificates)) {
-    return null;
-  }
-  if (typeof crlNumber !== "number" || !Number.isSafeInteger(crlNumber) || crlNumber < 0)
-    return null;
-  const entries = certificates.map(decodeEntry);
-  return entries.every((entry) => entry !== null) ? { authority, crlNumber, entries } : null;
-}
-
-function decodeEntry(value: unknown): IndexEntry | null {
-  const { serial, use, name, subject, notAfter, revokedAt, reason } = fieldsOf(value);
-  if (typeof serial !== "string" || !/^[0-9a-f]+$/.test(serial)) return null;
-  if (typeof name !== "string" || typeof subject !== "string") return null;
-  if (use !== "node" && use !== "client" && use !== "unknown") return null;
-  if (!isTimeOrNull(notAfter) || !isTimeOrNull(revokedAt)) return null;
-  if (reason !== null && typeof reason !== "string") return null;
-  return { serial, use, name, subject, notAfter, revokedAt, reason };
-}
-
-function isTimeOrNull(value: unknown): value is string | null {
-  return value === null || (typeof value === "string" && !Number.isNaN(Date.parse(value)));
-}
-
-function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null ? (value as Record<string, unknown>) : {};
+  const stored = STORED.safeParse(parseJson(text)).data;
+  return stored
+    ? { authority: stored.authority, crlNumber: stored.crlNumber, entries: stored.certificates }
+    : null;
 }

@@ -3,41 +3,25 @@ import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { parseHostPort, type HostPort } from "@ferrite/node/config";
 import { Command, InvalidArgumentError, Option } from "commander";
-import { readContext } from "../connection/tls-context.ts";
 import type { Style, World } from "../world.ts";
 import { printable } from "../terminal/table.ts";
 import { readPem } from "./certificate-files.ts";
 import { shown, outputOption } from "./certs-options.ts";
 import { collect } from "../connection/connection-options.ts";
 import { tryHandshake, failedHandshake, type HandshakeReport } from "./check-handshake.ts";
-import {
-  describeCertificate,
-  describeFile,
-  type CertificateDescription,
-} from "./describe-files.ts";
+import { describeFile, leftText, type CertificateDescription } from "./show-command.ts";
 import { CertificateError } from "./errors.ts";
-import { leftText } from "./show-command.ts";
 import { inspectCredentials, type CredentialInspection } from "@ferrite/node/certificates";
+import { readNodeContext } from "../connection/tls-context.ts";
 
 export const ROLES = ["client", "peer", "server"] as const;
 
 /** A server certificate is presented to clients, a peer certificate to other nodes, and a client certificate to a node. */
 export type Role = (typeof ROLES)[number];
 
-export interface CheckedFiles {
-  /** Absolute paths. */
-  readonly certFile: string;
-  readonly keyFile: string;
-  readonly keyPassphraseFile: string | null;
-  readonly caFile: string | null;
-  readonly crlFile: string | null;
-}
+export type CheckedFiles = ReturnType<typeof filesOf>;
 
-export interface CheckOptions {
-  readonly nodeName?: string;
-  readonly allowedSans: readonly string[];
-  readonly nowMs: number;
-}
+type CheckOptions = ReturnType<typeof namesOf> & { readonly nowMs: number };
 
 export interface RoleReport {
   readonly role: Role;
@@ -64,20 +48,14 @@ const MEANINGS = {
 } as const;
 
 /** Validates the files as a node does before it uses them, including a test handshake. */
-export async function checkRole(
+async function checkRole(
   role: Role,
   files: CheckedFiles,
   options: CheckOptions,
 ): Promise<RoleReport> {
   const { use, usage, other } = MEANINGS[role];
-  const { nodeName, allowedSans, nowMs } = options;
-  const inspection = await inspectCredentials({ ...files, caDirectory: null }, use, {
-    ...(nodeName === undefined ? {} : { nodeName }),
-    allowedSans,
-    staleLists: "refuse",
-    settings: OPTION_NAMES,
-    nowMs,
-  });
+  const checks = { ...options, staleLists: "refuse", settings: OPTION_NAMES } as const;
+  const inspection = await inspectCredentials({ ...files, caDirectory: null }, use, checks);
   const problems = inspection.problems.map(({ text }) => text);
   const verdict = inspection.verdicts?.[usage] ?? null;
   if (verdict !== null && !isReported(inspection, verdict.reason)) {
@@ -177,10 +155,11 @@ export function checkCommand(world: World, finish: (code: number) => void): Comm
     });
 }
 
-function filesOf(world: World, flags: Flags): CheckedFiles {
+function filesOf(world: World, flags: Flags) {
   const path = (file: string | undefined): string | null =>
     file === undefined ? null : resolve(world.workingDirectory, file);
   return {
+    /** Absolute paths. */
     certFile: resolve(world.workingDirectory, flags.cert),
     keyFile: resolve(world.workingDirectory, flags.key),
     keyPassphraseFile: path(flags.keyPassphraseFile),
@@ -224,15 +203,8 @@ async function handshakeOf(
   flags: Flags,
   { host, port }: HostPort,
 ): Promise<HandshakeReport> {
-  const { certFile: cert, keyFile: key, caFile, keyPassphraseFile } = filesOf(world, flags);
-  const files = {
-    cert,
-    key,
-    cacert: caFile ?? undefined,
-    keyPassphraseFile: keyPassphraseFile ?? undefined,
-  };
   try {
-    const context = await readContext(world, files, "--ca");
+    const context = await readNodeContext(world, filesOf(world, flags), "--ca");
     const serverName = flags.sni ?? null;
     return await tryHandshake({ host, port, serverName, context, ping: flags.as !== "peer" });
   } catch (error) {
@@ -295,7 +267,11 @@ function handshakeLines(report: HandshakeReport, flags: Flags, style: Style): st
 
 function shownLines({ shown: pem }: HandshakeReport): string[] {
   if (pem === null) return [];
-  const { subject, issuer, names, validUntil } = describeCertificate(pem, "", Date.now());
+  const { subject, issuer, names, validUntil } = describeFile(
+    pem,
+    "",
+    Date.now(),
+  )[0] as CertificateDescription;
   return [
     printable(
       `the server presents ${subject}, signed by ${issuer}, until ${validUntil.slice(0, 10)}`,

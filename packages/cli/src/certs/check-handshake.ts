@@ -3,7 +3,7 @@ import { untilStopped } from "../stop-signal.ts";
 import { isIP } from "node:net";
 import { checkServerIdentity, connect, type TLSSocket } from "node:tls";
 import { presentedCertificate } from "@ferrite/node/certificates";
-import { connectionProblem } from "../connection/connection-problem.ts";
+import { connectionProblem } from "../connection/node-session.ts";
 import type { TlsContext } from "../connection/tls-context.ts";
 
 export const HANDSHAKE_TIMEOUT_MS = 5000;
@@ -19,7 +19,6 @@ export interface HandshakeOptions {
   /** Send PING, because a reply proves acceptance without the wait. */
   readonly ping: boolean;
   readonly timeoutMs?: number;
-  readonly refusalWaitMs?: number;
 }
 
 export interface HandshakeReport {
@@ -60,7 +59,7 @@ export async function tryHandshake(options: HandshakeOptions): Promise<Handshake
     const [protocol, cipher] = [socket.getProtocol(), socket.getCipher().standardName];
     const shown = presentedCertificate(socket)?.toString() ?? null;
     if (options.ping) socket.write("PING\r\n");
-    const after = await next("data", options.refusalWaitMs ?? REFUSAL_WAIT_MS);
+    const after = await next("data", REFUSAL_WAIT_MS);
     if (after instanceof Error)
       problems.push(`The server rejected the connection: ${connectionProblem(after, true)}.`);
     if (after === "close")

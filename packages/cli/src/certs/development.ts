@@ -3,11 +3,15 @@
  * validated like any others.
  */
 import { X509Certificate, createPrivateKey } from "node:crypto";
-import { DAY_MS, createAuthority, type CertificatePair } from "./authority.ts";
+import { DAY_MS, createAuthority, fingerprintOf } from "./authority.ts";
+import {
+  newLayout,
+  type CertificatePair,
+  type CertificatePaths,
+  type DirectoryLayout,
+} from "./directory-layout.ts";
 import { readIfThere, writePair, forgetPreviousAuthority } from "./certificate-files.ts";
-import { newLayout, type CertificatePaths, type DirectoryLayout } from "./directory-layout.ts";
 import { NODE_DAYS_DEFAULT, issueClientCertificate, issueNodeCertificate } from "./issue.ts";
-import { fingerprintOf } from "./open-authority.ts";
 import { storeIssued, type CertificateUse } from "./certificate-index.ts";
 
 /** A development certificate with fewer days left is reissued at the next start. */

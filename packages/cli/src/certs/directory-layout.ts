@@ -12,6 +12,12 @@ import { basename, dirname, extname, join } from "node:path";
 import { isThere } from "@ferrite/node/text-files";
 import { CertificateError } from "./errors.ts";
 
+/** A certificate and its private key (PKCS 8), both as PEM text. */
+export interface CertificatePair {
+  readonly certificatePem: string;
+  readonly privateKeyPem: string;
+}
+
 /** The files of one certificate and its key. */
 export interface CertificatePaths {
   readonly certFile: string;

@@ -1,10 +1,10 @@
 export { createAuthority } from "./authority.ts";
-export type { AuthorityOptions, CertificatePair } from "./authority.ts";
+
 export { nodePaths, writePair } from "./certificate-files.ts";
 export { certsCommand } from "./certs-command.ts";
-export type { CertificatePaths } from "./directory-layout.ts";
+export type { CertificatePair } from "./directory-layout.ts";
 export { ensureDevelopmentCertificates, ensureDevelopmentClient } from "./development.ts";
 export type { PeerCertificateFiles } from "./development.ts";
-export type { CertificateErrorCode } from "./errors.ts";
+
 export { issueClientCertificate, issueNodeCertificate } from "./issue.ts";
-export type { ClientCertificateOptions, NodeCertificateOptions } from "./issue.ts";
+export type { ClientCertificateOptions } from "./issue.ts";

@@ -7,10 +7,20 @@
  */
 import { webcrypto } from "node:crypto";
 import * as x509 from "./x509.ts";
-import { BACKDATE_MS, DAY_MS, checkDays, openAuthority, pemOf, pemOfKey } from "./authority.ts";
-import { randomSerial, type CertificatePair, type SigningAuthority } from "./authority.ts";
+import {
+  BACKDATE_MS,
+  DAY_MS,
+  checkDays,
+  openAuthority,
+  pemOf,
+  pemOfKey,
+  randomSerial,
+  type SigningAuthority,
+  type AuthorityOptions,
+} from "./authority.ts";
+import type { CertificatePair } from "./directory-layout.ts";
 import { CertificateError } from "./errors.ts";
-import { generateKeys, type KeyAlgorithm } from "./key-algorithm.ts";
+import { generateKeys } from "./keys.ts";
 import {
   alternativeNameOf,
   checkClientName,
@@ -32,16 +42,12 @@ const LOOPBACK_NAMES: readonly AlternativeName[] = [
   { type: "ip", value: "::1" },
 ];
 
-interface LeafOptions {
+interface LeafOptions extends Pick<AuthorityOptions, "algorithm" | "nowMs"> {
   readonly name: string;
   /** URIs that identify the holder, such as `spiffe://example.org/ferrite/node-1`. */
   readonly uris?: readonly string[];
-  /** Default ECDSA P-256. */
-  readonly algorithm?: KeyAlgorithm;
   /** Default 365. */
   readonly days?: number;
-  /** Unix ms from which validity counts; default the current time. */
-  readonly nowMs?: number;
 }
 
 export interface NodeCertificateOptions extends LeafOptions {

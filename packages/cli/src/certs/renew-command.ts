@@ -4,9 +4,10 @@ import { webcrypto, X509Certificate as NodeCertificate } from "node:crypto";
 import { Command } from "commander";
 import type { World } from "../world.ts";
 import { exchangePair, oldFile, readPemIfThere } from "./certificate-files.ts";
-import { certificateFile, keyFileFor, readCertificate } from "./certificate-target.ts";
-import { normalSerial, readIndex, recordIssued, type IndexEntry } from "./certificate-index.ts";
 import {
+  certificateFile,
+  keyFileFor,
+  readCertificate,
   algorithmOption,
   newKeyPassphrase,
   parseDays,
@@ -15,55 +16,21 @@ import {
   signingAuthority,
   type SigningFlags,
 } from "./certs-options.ts";
+import { normalSerial, readIndex, recordIssued, type IndexEntry } from "./certificate-index.ts";
 import { layoutOf } from "./directory-layout.ts";
 import { CertificateError } from "./errors.ts";
-import { algorithmOfKey, generateKeys, type KeyAlgorithm } from "./key-algorithm.ts";
-import type { OpenedAuthority } from "./open-authority.ts";
-import { encryptKey, isEncrypted } from "./private-key.ts";
+import {
+  algorithmOfKey,
+  generateKeys,
+  encryptKey,
+  isEncrypted,
+  type KeyAlgorithm,
+} from "./keys.ts";
+import { DAY_MS, pemOf, pemOfKey, type OpenedAuthority } from "./authority.ts";
 import * as x509 from "./x509.ts";
-import { DAY_MS, pemOf, pemOfKey, type SigningAuthority } from "./authority.ts";
 import { signCertificate } from "./issue.ts";
 
-export interface RenewOptions {
-  /** Null keeps the length of the old validity period. */
-  readonly days: number | null;
-  /** The algorithm of the new key. Null keeps the old algorithm. */
-  readonly algorithm: KeyAlgorithm | null;
-  /** Issue the certificate for the existing key. */
-  readonly keepKey: boolean;
-  readonly nowMs: number;
-}
-
-export interface RenewedCertificate {
-  readonly certificatePem: string;
-  /** Unencrypted PKCS 8, or null if the key is kept. */
-  readonly privateKeyPem: string | null;
-}
-
-/**
- * @throws CertificateError badCertificate for a CA or a certificate without extended key usage, and the errors of
- * `signCertificate`
- */
-export async function renewCertificate(
-  signer: SigningAuthority,
-  old: x509.X509Certificate,
-  options: RenewOptions,
-): Promise<RenewedCertificate> {
-  const extensions = renewedExtensions(old);
-  const keys = options.keepKey ? null : await generateKeys(options.algorithm ?? likeKeyOf(old));
-  const certificate = await signCertificate(signer, {
-    subject: old.subjectName,
-    publicKey: keys?.publicKey ?? old.publicKey,
-    days: options.days ?? daysOf(old),
-    nowMs: options.nowMs,
-    extensions,
-  });
-  return {
-    certificatePem: pemOf(certificate),
-    privateKeyPem: keys === null ? null : pemOfKey(keys.privateKey),
-  };
-}
-
+/** @throws CertificateError badCertificate for a CA or a certificate without extended key usage */
 function renewedExtensions(old: x509.X509Certificate): x509.Extension[] {
   const subject = old.subject;
   if (old.getExtension(x509.BasicConstraintsExtension)?.ca === true) {
@@ -153,19 +120,25 @@ async function renew(world: World, target: string, flags: Flags): Promise<void> 
   const known = entries.find(({ serial }) => serial === normalSerial(old.serialNumber));
   refuseRevoked(known, shown(world, certFile));
   const passphrase = await newKeyPassphrase(world, flags.keyPassphraseFile);
-  const { certificatePem, privateKeyPem } = await renewCertificate(authority.signer, old, {
-    days: flags.days ?? null,
-    algorithm: flags.algorithm ?? null,
-    keepKey: flags.keepKey,
+  const extensions = renewedExtensions(old);
+  const keys = flags.keepKey ? null : await generateKeys(flags.algorithm ?? likeKeyOf(old));
+  const certificate = await signCertificate(authority.signer, {
+    subject: old.subjectName,
+    publicKey: keys?.publicKey ?? old.publicKey,
+    days: flags.days ?? daysOf(old),
     nowMs: Date.now(),
+    extensions,
   });
+  const certificatePem = pemOf(certificate);
   const { use, name } = known ?? {
     use: "unknown" as const,
     name: old.subjectName.getField("CN")[0] ?? "",
   };
   await recordIssued(authority, { certificatePem, use, name });
-  const isKept = keyFile === null || privateKeyPem === null;
-  const key = isKept ? null : { file: keyFile, pem: encryptKey(privateKeyPem, passphrase) };
+  const isKept = keyFile === null || keys === null;
+  const key = isKept
+    ? null
+    : { file: keyFile, pem: encryptKey(pemOfKey(keys.privateKey), passphrase) };
   await exchangePair(certFile, certificatePem, key);
   const files = [certFile, ...(keyFile === null ? [] : [keyFile])];
   world.print(`Renewed: ${files.map((file) => shown(world, file)).join(", key ")}`);

@@ -2,20 +2,26 @@
 import { resolve } from "node:path";
 import { Command, Option } from "commander";
 import type { World } from "../world.ts";
-import { certificateFile, looksLikeFile, readCertificate } from "./certificate-target.ts";
-import { normalSerial, type CertificateIndex, type IndexEntry } from "./certificate-index.ts";
 import {
+  certificateFile,
+  looksLikeFile,
+  readCertificate,
   shown,
   withSigning,
   withListDays,
   signingAuthority,
   type SigningFlags,
 } from "./certs-options.ts";
+import { normalSerial, type CertificateIndex, type IndexEntry } from "./certificate-index.ts";
 import { withoutClientPrefix } from "./directory-layout.ts";
 import { CertificateError } from "./errors.ts";
-import type { OpenedAuthority } from "./open-authority.ts";
-import { publishRevocations, type PublishedList } from "./publish-revocations.ts";
-import { REVOCATION_REASONS, type RevocationReason } from "./revocation-list.ts";
+import type { OpenedAuthority } from "./authority.ts";
+import {
+  publishRevocations,
+  REVOCATION_REASONS,
+  type PublishedList,
+  type RevocationReason,
+} from "./revocation-list.ts";
 
 const CRL_NOTES = `
 Each revocation list (CRL) states when the next one is due, so sign a new one before then. When a list is overdue, nodes

@@ -5,16 +5,151 @@ import { Command } from "commander";
 import type { World, Style } from "../world.ts";
 import { readPem, failsAs } from "./certificate-files.ts";
 import { shown, outputOption } from "./certs-options.ts";
-import {
-  describeFile,
-  type FileDescription,
-  type CertificateDescription,
-  type KeyDescription,
-  type ListDescription,
-} from "./describe-files.ts";
 import { CertificateError } from "./errors.ts";
 import { nullIfMissing } from "../errors.ts";
 import { printable } from "../terminal/table.ts";
+import {
+  X509Certificate as NodeCertificate,
+  hash,
+  createPrivateKey,
+  createPublicKey,
+} from "node:crypto";
+import { isSelfIssued } from "@ferrite/node/certificates";
+import * as x509 from "./x509.ts";
+import { DAY_MS } from "./authority.ts";
+import { normalSerial } from "./certificate-index.ts";
+import { keyName, isEncrypted } from "./keys.ts";
+import { readRevocationList } from "./revocation-list.ts";
+
+export type CertificateDescription = ReturnType<typeof describeCertificate>;
+
+export interface KeyDescription {
+  readonly kind: "privateKey";
+  readonly file: string;
+  readonly encrypted: boolean;
+  /** Null when it is encrypted. */
+  readonly key: string | null;
+  /** SHA-256 of the public key, for matching it to a certificate. Null if the key is encrypted. */
+  readonly publicKeyFingerprint: string | null;
+}
+
+export type ListDescription = ReturnType<typeof describeList>;
+
+/** Describes the certificates, keys and revocation lists in a file. A description never contains private key material. */
+export type FileDescription = CertificateDescription | KeyDescription | ListDescription;
+
+const USES: Readonly<Record<string, string>> = {
+  "1.3.6.1.5.5.7.3.1": "server",
+  "1.3.6.1.5.5.7.3.2": "client",
+  "1.3.6.1.5.5.7.3.3": "code signing",
+  "1.3.6.1.5.5.7.3.4": "e-mail",
+  "1.3.6.1.5.5.7.3.8": "timestamping",
+  "1.3.6.1.5.5.7.3.9": "OCSP",
+  "2.5.29.37.0": "anything",
+};
+
+const NAME_KINDS: Readonly<Record<string, string>> = {
+  dns: "DNS",
+  ip: "IP",
+  url: "URI",
+  email: "email",
+};
+const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[^]*?-----END \1-----/g;
+
+/**
+ * Describes all PEM blocks of a file, in order.
+ * @throws CertificateError badCertificate, badKey if a block is corrupt
+ */
+export function describeFile(pem: string, file: string, nowMs: number): FileDescription[] {
+  return [...pem.matchAll(PEM_BLOCK)].flatMap(([block, label = ""]): FileDescription[] => {
+    if (/^(?:TRUSTED |X509 )?CERTIFICATE$/.test(label))
+      return [describeCertificate(block, file, nowMs)];
+    if (label === "X509 CRL") return [describeList(block, file, nowMs)];
+    return label.endsWith("PRIVATE KEY") ? [describeKey(block, file)] : [];
+  });
+}
+
+/** @throws CertificateError badCertificate */
+function describeCertificate(pem: string, file: string, nowMs: number) {
+  let certificate: NodeCertificate;
+  let parsed: x509.X509Certificate;
+  let selfSigned: boolean;
+  try {
+    certificate = new NodeCertificate(pem);
+    parsed = new x509.X509Certificate(new Uint8Array(certificate.raw));
+    selfSigned = isSelfIssued(certificate) && certificate.verify(certificate.publicKey);
+  } catch (cause) {
+    throw new CertificateError("badCertificate", `${file} contains a corrupt certificate.`, {
+      cause,
+    });
+  }
+  const names = parsed.getExtension(x509.SubjectAlternativeNameExtension)?.names.items ?? [];
+  const usages = parsed.getExtension(x509.ExtendedKeyUsageExtension)?.usages ?? [];
+  const { name, hash: digest } = parsed.signatureAlgorithm as {
+    name: string;
+    hash?: { name: string };
+  };
+  return {
+    kind: "certificate" as const,
+    file,
+    subject: parsed.subject,
+    issuer: parsed.issuer,
+    selfSigned,
+    /** Lower-case hex. */
+    serial: normalSerial(certificate.serialNumber),
+    authority: certificate.ca,
+    /** `DNS:node-1`, `IP:127.0.0.1`, `URI:...`, `email:...` */
+    names: names.map(({ type, value }) => `${NAME_KINDS[type] ?? type}:${value}`),
+    /** The extended key usages in words. Empty if the certificate does not restrict them. */
+    uses: usages.map((usage) => USES[String(usage)] ?? String(usage)),
+    validFrom: parsed.notBefore.toISOString(),
+    validUntil: parsed.notAfter.toISOString(),
+    /** Whole days until expiry; negative after it. */
+    daysLeft: daysUntil(parsed.notAfter.getTime(), nowMs),
+    key: keyName(certificate.publicKey),
+    signature: digest === undefined ? name : `${name} ${digest.name}`,
+    /** SHA-256, lower-case hex. */
+    fingerprint: certificate.fingerprint256.replaceAll(":", "").toLowerCase(),
+  };
+}
+
+function describeKey(pem: string, file: string): KeyDescription {
+  if (isEncrypted(pem)) {
+    return { kind: "privateKey", file, encrypted: true, key: null, publicKeyFingerprint: null };
+  }
+  try {
+    const key = createPrivateKey(pem);
+    const publicKeyFingerprint = hash(
+      "sha256",
+      createPublicKey(key).export({ type: "spki", format: "der" }),
+    );
+    return { kind: "privateKey", file, encrypted: false, key: keyName(key), publicKeyFingerprint };
+  } catch (cause) {
+    throw new CertificateError("badKey", `${file} contains a corrupt private key.`, { cause });
+  }
+}
+
+function describeList(pem: string, file: string, nowMs: number) {
+  const list = readRevocationList(pem, file);
+  return {
+    kind: "revocationList" as const,
+    file,
+    issuer: list.issuer,
+    number: list.number === null ? null : String(list.number),
+    thisUpdate: new Date(list.thisUpdateMs).toISOString(),
+    nextUpdate: list.nextUpdateMs === null ? null : new Date(list.nextUpdateMs).toISOString(),
+    daysLeft: list.nextUpdateMs === null ? null : daysUntil(list.nextUpdateMs, nowMs),
+    revoked: list.revocations.map(({ serial, revokedAtMs, reason }) => ({
+      serial: normalSerial(serial),
+      revokedAt: new Date(revokedAtMs).toISOString(),
+      reason,
+    })),
+  };
+}
+
+function daysUntil(untilMs: number, nowMs: number): number {
+  return Math.floor((untilMs - nowMs) / DAY_MS);
+}
 
 /** An expiry within this many days is highlighted. */
 export const SOON_DAYS = 30;
@@ -24,27 +159,20 @@ export const REVOKED_SHOWN_MAX = 20;
 type Row = readonly [string, string];
 
 export function descriptionLines(description: FileDescription, style: Style): string[] {
-  const rows = rowsOf(description, style);
+  const [title, rows] = titledRows(description, style);
   const width = Math.max(...rows.map(([name]) => name.length));
   return [
-    style.bold(printable(`${description.file}: ${titleOf(description)}`)),
+    style.bold(printable(`${description.file}: ${title}`)),
     ...rows.map(([name, text]) => `  ${style.dim(name.padEnd(width))}  ${text}`),
   ];
 }
 
-function titleOf(description: FileDescription): string {
-  if (description.kind === "revocationList") return "a revocation list";
-  if (description.kind === "certificate") {
-    return description.authority ? "a CA" : "a certificate";
-  }
-  return description.encrypted ? "a private key, encrypted" : "a private key";
-}
-
-function rowsOf(description: FileDescription, style: Style): Row[] {
-  if (description.kind === "revocationList") return listRows(description, style);
-  return description.kind === "certificate"
-    ? certificateRows(description, style)
-    : keyRows(description);
+function titledRows(description: FileDescription, style: Style): [title: string, rows: Row[]] {
+  if (description.kind === "revocationList")
+    return ["a revocation list", listRows(description, style)];
+  if (description.kind === "certificate")
+    return [description.authority ? "a CA" : "a certificate", certificateRows(description, style)];
+  return [`a private key${description.encrypted ? ", encrypted" : ""}`, keyRows(description)];
 }
 
 function certificateRows(certificate: CertificateDescription, style: Style): Row[] {

@@ -1,7 +1,118 @@
-/** The options that select a node and a login. They have the names of `redis-cli` where it has an equivalent. */
+/** The options that select a node, a login and TLS. They have the names of `redis-cli` where it has an equivalent. */
 import { InvalidArgumentError, type Command } from "commander";
-import { CliError } from "../errors.ts";
-import { wantsTls, withTls, type TlsFlags } from "./tls-options.ts";
+import type { World } from "../world.ts";
+import type { TlsContext } from "./tls-context.ts";
+import { parseHostPort, type HostPort } from "@ferrite/node/config";
+import { badArgument } from "../errors.ts";
+
+/** The TLS options of connections to a node, named as in `redis-cli`. */
+export interface TlsFlags {
+  readonly tls?: boolean | undefined;
+  readonly cacert?: string | undefined;
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
+  readonly keyPassphraseFile?: string | undefined;
+  readonly insecure?: boolean | undefined;
+  readonly sni?: string | undefined;
+}
+
+/** The TLS flags with their files loaded. */
+export interface TlsSettings {
+  readonly context: TlsContext;
+  /** Whether the node's certificate is checked. */
+  readonly verify: boolean;
+  /** The name that the node's certificate must cover instead of the host, or null. */
+  readonly serverName: string | null;
+}
+
+const TLS_NOTES = `
+Any TLS option implies --tls. The node's certificate must be signed by --cacert (by default, a public CA) and must cover
+the host or the --sni name. Use --cert and --key to present a client certificate. If the node maps that certificate to
+a user, no password is needed.`;
+
+export function withTls(command: Command): Command {
+  return command
+    .option("--tls", "connect with TLS; --port is then the node's tls-port")
+    .option("--cacert <file>", "the CA certificate that signed the node certificates")
+    .option("--cert <file>", "the client certificate")
+    .option("--key <file>", "the private key of the client certificate")
+    .option(
+      "--key-passphrase-file <file>",
+      "file with the passphrase of that key; - is standard input",
+    )
+    .option("--sni <name>", "the name in the node's certificate, if different from --host")
+    .option("--insecure", "do not check the node's certificate")
+    .addHelpText("after", TLS_NOTES);
+}
+
+/** Whether any flag implies TLS. */
+export function wantsTls(flags: TlsFlags): boolean {
+  const { tls, cacert, cert, key, keyPassphraseFile, insecure, sni } = flags;
+  const given = [cacert, cert, key, keyPassphraseFile, sni].some((value) => value !== undefined);
+  return tls === true || insecure === true || given;
+}
+
+/** Returns null without TLS. @throws CliError badArgument for unreadable or mismatched files */
+export async function readTls(world: World, flags: TlsFlags): Promise<TlsSettings | null> {
+  if (!wantsTls(flags)) return null;
+  const { cacert, cert, key, keyPassphraseFile, insecure = false, sni } = flags;
+  if ((cert === undefined) !== (key === undefined)) {
+    throw badArgument("--cert and --key must be used together");
+  }
+  if (keyPassphraseFile !== undefined && key === undefined) {
+    throw badArgument("--key-passphrase-file needs --key");
+  }
+  if (insecure && cacert !== undefined) {
+    throw badArgument("--insecure disables verification and cannot be combined with --cacert");
+  }
+  if (insecure) warnInsecure(world);
+  const { readContext } = await import("./tls-context.ts");
+  return {
+    context: await readContext(world, { cacert, cert, key, keyPassphraseFile }),
+    verify: !insecure,
+    serverName: sni ?? null,
+  };
+}
+
+const warned = new WeakSet<World["environment"]>();
+
+/** Warns once per run, however many nodes are contacted. */
+function warnInsecure(world: World): void {
+  if (warned.has(world.environment)) return;
+  warned.add(world.environment);
+  world.complain(
+    "ferrite: WARNING: --insecure: the server is not verified; an impostor could read the " +
+      "password and all data",
+  );
+}
+
+/**
+ * Each member announces one address, which is its plaintext port unless `client-announce` says otherwise. With TLS,
+ * this assumes that every member's TLS port has the same offset from the announced port as on the first node. Returns
+ * null if `announced` is not an address.
+ */
+export function memberAddress(
+  announced: string,
+  first: { readonly port: number; readonly announced: string; readonly tls: boolean },
+): HostPort | null {
+  const address = parseHostPort(announced);
+  const own = parseHostPort(first.announced);
+  if (address === null || own === null || !first.tls) return address;
+  const port = address.port + first.port - own.port;
+  return port >= 1 && port <= 65_535 ? { host: address.host, port } : address;
+}
+
+/** The flags with which the first node was reached, changed to reach another member. */
+export function memberFlags(
+  member: { readonly name: string; readonly clientAddress: string },
+  first: ResolvedFlags & { readonly announced: string },
+): ConnectionFlags {
+  // `--sni` applies only to the node that was contacted first.
+  const { unixsocket: _socket, sni: _sni, announced: _announced, ...rest } = first;
+  // A member without an address gets port 0, so that it is reported as unreachable.
+  const { host, port } = memberAddress(member.clientAddress, first) ?? { host: "0.0.0.0", port: 0 };
+  return { ...rest, host, port, memberName: member.name };
+}
 
 /** An IPv6 address needs brackets to be followed by a port. */
 const HOST_PORT = /^([^:]+|\[[^\]]+\]):(\d{1,5})$/;
@@ -23,8 +134,7 @@ export interface NodeLocation {
 export function parseLocation(text: string): NodeLocation {
   // Not an InvalidArgumentError, because Commander would print the whole argument.
   if (hasPassword(text)) {
-    throw new CliError(
-      "badArgument",
+    throw badArgument(
       "a password in a URL is visible to all users of this machine: supply it in " +
         "FERRITE_PASSWORD, REDISCLI_AUTH or a file",
     );
@@ -171,10 +281,10 @@ export function resolveFlags<Flags extends ConnectionFlags>(flags: Flags): Resol
   const location = parseLocation(flags.host);
   const tls = location.tls || wantsTls(flags);
   if (location.port !== null && flags.port !== undefined && location.port !== flags.port) {
-    throw new CliError("badArgument", `--port ${flags.port} is not the port of ${flags.host}`);
+    throw badArgument(`--port ${flags.port} is not the port of ${flags.host}`);
   }
   if (tls && flags.unixsocket !== undefined) {
-    throw new CliError("badArgument", "TLS is not available on a Unix socket");
+    throw badArgument("TLS is not available on a Unix socket");
   }
   const port = location.port ?? flags.port ?? (tls ? TLS_PORT_DEFAULT : PORT_DEFAULT);
   const user = flags.user ?? location.user;
@@ -196,6 +306,14 @@ export function wholeNumber(max: number, min = 1): (text: string) => number {
     }
     return value;
   };
+}
+
+const UNITS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+
+/** Parses a duration like `30m`, `2h` or `7d`. Returns null for other text. */
+export function durationMs(text: string): number | null {
+  const match = /^(\d{1,9})([smhd])$/.exec(text);
+  return match && Number(match[1]) * UNITS[match[2]];
 }
 
 /** The parser of an option that can be repeated. */

@@ -2,7 +2,7 @@
 import type { Secret } from "@ferrite/node/text-files";
 import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
-import { resolveFlags, type ConnectionFlags } from "./connection-options.ts";
+import { resolveFlags, readTls, type ConnectionFlags } from "./connection-options.ts";
 import {
   forgetGiven,
   givenOnce,
@@ -13,7 +13,6 @@ import {
 } from "./password-file.ts";
 import { NodeSession, type SessionOptions } from "./node-session.ts";
 import { RespError, type RespValue } from "./resp-value.ts";
-import { readTls } from "./tls-options.ts";
 
 /** The sources of a password. */
 export interface Credentials {
@@ -64,7 +63,7 @@ export async function openSession(
   const address = unixsocket === undefined ? { host, port, memberName } : { path: unixsocket };
   const session = new NodeSession(address, { tls, timeoutMs: flags.timeout, ...answers });
   try {
-    await logIn(session, world, { user: flags.user, password, credentials });
+    await logIn(session, world, flags.user, password, credentials);
     return session;
   } catch (error) {
     session.close();
@@ -101,23 +100,23 @@ function typedKey({ option }: Credentials): string {
   return `typed for ${option}`;
 }
 
-interface Login {
-  readonly user: string | undefined;
-  readonly password: Secret | null;
-  readonly credentials: Credentials;
-}
-
-async function logIn(session: NodeSession, world: World, login: Login): Promise<void> {
-  const who = login.user ?? "default";
-  const typed = typedKey(login.credentials);
-  let { password } = login;
-  if (password === null && login.user === undefined) {
+async function logIn(
+  session: NodeSession,
+  world: World,
+  user: string | undefined,
+  given: Secret | null,
+  credentials: Credentials,
+): Promise<void> {
+  const who = user ?? "default";
+  const typed = typedKey(credentials);
+  let password = given;
+  if (password === null && user === undefined) {
     const [reply] = await session.ask([["PING"]]);
     if (!(reply instanceof RespError && reply.text.startsWith("NOAUTH"))) return;
   }
   if (password === null) {
     if (!world.input.isTerminal) {
-      const { variables, option } = login.credentials;
+      const { variables, option } = credentials;
       const advice = `a password is needed: supply it in ${variables[0]} or with ${option}`;
       throw new CliError("refused", `${session.where}: ${advice}`);
     }
@@ -125,7 +124,7 @@ async function logIn(session: NodeSession, world: World, login: Login): Promise<
     const text = await givenOnce(world, typed, () => world.input.readHidden(prompt));
     password = { text, doubt: null };
   }
-  const words = login.user === undefined ? [password.text] : [login.user, password.text];
+  const words = user === undefined ? [password.text] : [user, password.text];
   const [reply] = await session.ask([["AUTH", ...words]]);
   if (!(reply instanceof RespError)) return;
   // The password may be right: another node may accept it, or this one later.

@@ -7,9 +7,9 @@ import {
   TextFileError,
   type Secret,
 } from "@ferrite/node/text-files";
-import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { stat } from "node:fs/promises";
+import { badArgument } from "../errors.ts";
 
 /**
  * Caches, for all connections of a run, secrets that can be read only once: from a prompt, standard input or a pipe
@@ -19,10 +19,7 @@ const byRun = new WeakMap<World["process"], Map<string, Promise<unknown>>>();
 
 /** `what` is the cache key. It must be distinct, so that a passphrase is never sent as a password. */
 export function givenOnce<T>(world: World, what: string, get: () => Promise<T>): Promise<T> {
-  const given = byRun.get(world.process) ?? new Map<string, Promise<unknown>>();
-  byRun.set(world.process, given);
-  if (!given.has(what)) given.set(what, get());
-  return given.get(what) as Promise<T>;
+  return byRun.getOrInsert(world.process, new Map()).getOrInsertComputed(what, get) as Promise<T>;
 }
 
 export function wasGiven(world: World, what: string): boolean {
@@ -86,15 +83,22 @@ async function read<T>(
 
 function toCliError(error: unknown): unknown {
   if (!(error instanceof TextFileError)) return error;
-  return new CliError("badArgument", error.message, { cause: error });
+  return badArgument(error.message, { cause: error });
 }
 
 async function inputBytes(world: World): Promise<Buffer> {
   const bytes = await world.input.readAll();
   if (bytes.length <= PASSWORD_BYTES_MAX) return bytes;
-  throw new CliError(
-    "badArgument",
+  throw badArgument(
     `standard input contains more than ${PASSWORD_BYTES_MAX} bytes, which is too long for a ` +
       "password",
   );
+}
+
+/** Prompts for a new secret and its confirmation. @throws CliError badArgument */
+export async function promptTwice(world: World, prompt: string, noun: string): Promise<string> {
+  const typed = await world.input.readHidden(prompt);
+  if (typed === "") throw badArgument(`the ${noun} is empty`);
+  if ((await world.input.readHidden("Type it again: ")) === typed) return typed;
+  throw badArgument(`the ${noun}s do not match`);
 }

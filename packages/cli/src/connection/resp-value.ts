@@ -2,12 +2,39 @@
 import { writeInteger } from "@ferrite/node/rdb";
 import { ReplyReader, type ReplyValue } from "@ferrite/node/reply-reader";
 
-export type Fields = ReadonlyMap<string, RespValue>;
+/** A RESP2 map. A field that is missing or has another type reads as null, false or an empty list. */
+export class Fields extends Map<string, RespValue> {
+  /** An empty string reads as null too. */
+  text(name: string): string | null {
+    const value = this.get(name);
+    return typeof value === "string" && value !== "" ? value : null;
+  }
+
+  number(name: string): number | null {
+    const value = this.get(name);
+    if (typeof value === "number") return value;
+    return typeof value === "string" && /^\d{1,16}$/.test(value) ? Number(value) : null;
+  }
+
+  /** RESP2 encodes booleans as 1 and 0. */
+  truth(name: string): boolean {
+    return this.get(name) === 1;
+  }
+
+  texts(name: string): readonly string[] {
+    return itemsOf(this.get(name)).filter((each) => typeof each === "string");
+  }
+
+  /** Skips the items for which `decode` returns null, which may come from another version. */
+  list<T>(name: string, decode: Decoder<T>): readonly T[] {
+    return itemsOf(this.get(name)).flatMap((item) => decode(item) ?? []);
+  }
+}
 
 /** Decodes a RESP2 map, which alternates names and values. Returns null for any other reply. */
 export function readFields(value: RespValue | undefined): Fields | null {
   if (!Array.isArray(value) || value.length % 2 !== 0) return null;
-  const fields = new Map<string, RespValue>();
+  const fields = new Fields();
   const list = value as readonly RespValue[];
   for (let at = 0; at < list.length; at += 2) {
     const name = list[at];
@@ -22,41 +49,16 @@ export function itemsOf(value: RespValue | undefined): readonly RespValue[] {
   return Array.isArray(value) ? (value as readonly RespValue[]) : [];
 }
 
-/** Decodes the maps in an array reply. It skips those for which `decode` returns null, which may come from another version. */
-export function decodeEach<T>(
-  value: RespValue | undefined,
-  decode: (fields: Fields) => T | null,
-): T[] {
-  return itemsOf(value).flatMap((item) => decodeOne(item, decode) ?? []);
-}
+type Decoder<T> = (value: RespValue | undefined) => T | null;
+/** The result of a decoder, so that a reply is described only once. */
+export type Decoded<D> = D extends Decoder<infer T> ? Readonly<T> : never;
 
-export function decodeOne<T>(
-  value: RespValue | undefined,
-  decode: (fields: Fields) => T | null,
-): T | null {
-  const fields = readFields(value);
-  return fields === null ? null : decode(fields);
-}
-
-export function text(fields: Fields | null, name: string): string | null {
-  const value = fields?.get(name);
-  return typeof value === "string" && value !== "" ? value : null;
-}
-
-export function number(fields: Fields | null, name: string): number | null {
-  const value = fields?.get(name);
-  if (typeof value === "number") return value;
-  return typeof value === "string" && /^\d{1,16}$/.test(value) ? Number(value) : null;
-}
-
-export function truth(fields: Fields, name: string): boolean {
-  // RESP2 encodes booleans as 1 and 0.
-  return fields.get(name) === 1;
-}
-
-/** Returns an empty list if the field is missing. */
-export function texts(fields: Fields, name: string): readonly string[] {
-  return itemsOf(fields.get(name)).filter((each) => typeof each === "string");
+/** Returns a decoder of maps, which returns null for any other reply. */
+export function mapDecoder<T>(decode: (fields: Fields) => T | null): Decoder<T> {
+  return (value) => {
+    const fields = readFields(value);
+    return fields === null ? null : decode(fields);
+  };
 }
 
 export type RespValue = string | number | null | RespError | readonly RespValue[];

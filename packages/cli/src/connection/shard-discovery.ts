@@ -2,70 +2,16 @@
 import { countSlots, isSlotRanges, type SlotRanges } from "@ferrite/node/slots";
 import { CliError, unreachable } from "../errors.ts";
 import type { World } from "../world.ts";
-import { resolveFlags, type ConnectionFlags } from "./connection-options.ts";
-import { memberFlags } from "./member-address.ts";
+import { resolveFlags, memberFlags, type ConnectionFlags } from "./connection-options.ts";
 import type { NodeSession, Requester } from "./node-session.ts";
 import { openSession, withSession, type OpenSessionOptions } from "./operator-login.ts";
-import {
-  number,
-  readFields,
-  text,
-  RespError,
-  texts,
-  truth,
-  type Fields,
-  type RespValue,
-} from "./resp-value.ts";
+import { readFields, RespError, type Fields, type RespValue } from "./resp-value.ts";
 
-export interface ListedMember {
-  readonly name: string;
-  readonly id: string;
-  readonly peerAddress: string;
-  readonly clientAddress: string;
-}
+export type ListedShard = ReturnType<typeof decodeShard>;
 
-export interface ListedShard {
-  readonly id: number;
-  /** Null until its group has joined. */
-  readonly clusterId: string | null;
-  readonly members: readonly ListedMember[];
-  readonly invited: readonly string[];
-  readonly slots: SlotRanges;
-  readonly leaving: boolean;
-  /** While it takes part in a repair: `awaited` until it has reported its slots, and then `reported`. */
-  readonly repair: string | null;
-}
+export type ListedMove = ReturnType<typeof decodeMove>;
 
-export interface ListedMove {
-  readonly id: number;
-  readonly from: number;
-  readonly to: number;
-  readonly slots: SlotRanges;
-}
-
-export interface ShardList {
-  /** The shard of the node that replied, and the slots that its own log gives it. */
-  readonly shardId: number;
-  readonly ownedSlots: SlotRanges;
-  /** That shard is still deleting keys of slots that it does not own. */
-  readonly cleaning: boolean;
-  readonly hiddenKeys: number;
-  /** The phase of the running move, if that shard is its source and has begun it. */
-  readonly movePhase: string | null;
-  readonly lineage: string;
-  readonly revision: number;
-  readonly shards: readonly ListedShard[];
-  readonly moves: readonly ListedMove[];
-  readonly runningMoves: readonly ListedMove[];
-  /** Slots whose keys no shard has after a restore. */
-  readonly lostSlots: SlotRanges;
-  readonly nextMoveId: number;
-  readonly plannedSlots: number;
-  readonly cancelling: boolean;
-  /** Why the latest plan stopped early. */
-  readonly failure: string | null;
-  readonly declaredCount: number;
-}
+export type ShardList = ReturnType<typeof decodeList>;
 
 /** Null if the node is in no sharded cluster, or has not joined one yet. @throws CliError */
 export async function readShardList(session: Requester): Promise<ShardList | null> {
@@ -84,54 +30,63 @@ export function movingSlots(moves: readonly ListedMove[]): number {
 
 /** @throws CliError */
 export function decodeShardList(reply: RespValue): ShardList | null {
-  if (reply === null) return null;
-  const fields = required(readFields(reply));
+  return reply === null ? null : decodeList(required(readFields(reply)));
+}
+
+function decodeList(fields: Fields) {
   const moves = decodeMoves(fields.get("moves"));
-  const running = texts(fields, "running_moves");
+  const running = fields.texts("running_moves");
   return {
-    shardId: required(number(fields, "shard_id")),
+    /** The shard of the node that replied, and the slots that its own log gives it. */
+    shardId: required(fields.number("shard_id")),
     ownedSlots: slots(fields, "owned_slots"),
-    cleaning: truth(fields, "cleaning"),
-    hiddenKeys: number(fields, "hidden_keys") ?? 0,
-    movePhase: text(fields, "move_phase"),
-    lineage: required(text(fields, "lineage")),
-    revision: required(number(fields, "revision")),
+    /** That shard is still deleting keys of slots that it does not own. */
+    cleaning: fields.truth("cleaning"),
+    hiddenKeys: fields.number("hidden_keys") ?? 0,
+    /** The phase of the running move, if that shard is its source and has begun it. */
+    movePhase: fields.text("move_phase"),
+    lineage: required(fields.text("lineage")),
+    revision: required(fields.number("revision")),
     shards: maps(fields.get("shards")).map(decodeShard),
     moves,
     runningMoves: moves.filter(({ id }, at) => at === 0 || running.includes(String(id))),
+    /** Slots whose keys no shard has after a restore. */
     lostSlots: slots(fields, "lost_slots"),
-    nextMoveId: required(number(fields, "next_move_id")),
-    plannedSlots: number(fields, "planned_slots") ?? 0,
-    cancelling: truth(fields, "cancelling"),
-    failure: text(fields, "failure"),
-    declaredCount: number(fields, "declared_count") ?? 0,
+    nextMoveId: required(fields.number("next_move_id")),
+    plannedSlots: fields.number("planned_slots") ?? 0,
+    cancelling: fields.truth("cancelling"),
+    /** Why the latest plan stopped early. */
+    failure: fields.text("failure"),
+    declaredCount: fields.number("declared_count") ?? 0,
   };
 }
 
 /** @throws CliError */
 export function decodeMoves(value: RespValue | undefined): ListedMove[] {
-  return maps(value).map((fields) => ({
-    id: required(number(fields, "id")),
-    from: required(number(fields, "from")),
-    to: required(number(fields, "to")),
-    slots: slots(fields, "slots"),
-  }));
+  return maps(value).map(decodeMove);
 }
 
-function decodeShard(fields: Fields): ListedShard {
+function decodeMove(fields: Fields) {
+  const [id, from, to] = ["id", "from", "to"].map((name) => required(fields.number(name)));
+  return { id, from, to, slots: slots(fields, "slots") };
+}
+
+function decodeShard(fields: Fields) {
   return {
-    id: required(number(fields, "id")),
-    clusterId: text(fields, "cluster_id"),
+    id: required(fields.number("id")),
+    /** Null until its group has joined. */
+    clusterId: fields.text("cluster_id"),
     members: maps(fields.get("members")).map((member) => ({
-      name: required(text(member, "name")),
-      id: required(text(member, "id")),
-      peerAddress: text(member, "peer_address") ?? "",
-      clientAddress: text(member, "client_address") ?? "",
+      name: required(member.text("name")),
+      id: required(member.text("id")),
+      peerAddress: member.text("peer_address") ?? "",
+      clientAddress: member.text("client_address") ?? "",
     })),
-    invited: texts(fields, "invited"),
+    invited: fields.texts("invited"),
     slots: slots(fields, "slots"),
-    leaving: truth(fields, "leaving"),
-    repair: text(fields, "repair"),
+    leaving: fields.truth("leaving"),
+    /** While it takes part in a repair: `awaited` until it has reported its slots, and then `reported`. */
+    repair: fields.text("repair"),
   };
 }
 
@@ -177,13 +132,13 @@ export function findShards(world: World, flags: ConnectionFlags): Promise<FoundS
     const [status] = await session.ask([["FERRITE.STATUS"]]);
     const fields = readFields(status);
     const isSharded =
-      fields === null ? await saysClusterMode(session) : number(fields, "shard_id") !== null;
+      fields === null ? await saysClusterMode(session) : fields.number("shard_id") !== null;
     if (!isSharded) return null;
     if (status instanceof RespError) {
       throw new CliError("refused", `${session.where}: cannot find the shards: ${status.text}`);
     }
     const list = await readShardList(session);
-    if (list !== null) return { list, shards: shardsOf(list, text(fields, "id"), flags) };
+    if (list !== null) return { list, shards: shardsOf(list, fields?.text("id") ?? null, flags) };
     throw new CliError("refused", `${session.where}: this node's shard has not joined a cluster`);
   });
 }

@@ -9,9 +9,9 @@ import {
   type NamedFile,
   type Passphrase,
 } from "@ferrite/node/certificates";
-import { CliError } from "../errors.ts";
 import type { World } from "../world.ts";
 import { givenOnce, readOrRemember, readPasswordFile } from "./password-file.ts";
+import { badArgument } from "../errors.ts";
 
 export type TlsContext = Pick<
   SecureContextOptions,
@@ -21,10 +21,12 @@ export type TlsContext = Pick<
 /** `authorities` is the name of the CA option in errors. @throws CliError badArgument */
 export async function readContext(
   world: World,
-  files: Partial<Record<"cacert" | "cert" | "key" | "keyPassphraseFile", string | undefined>>,
+  files: Partial<
+    Record<"cacert" | "cert" | "key" | "keyPassphraseFile", string | null | undefined>
+  >,
   authorities = "--cacert",
 ): Promise<TlsContext> {
-  const { cacert, cert, key, keyPassphraseFile } = files;
+  const { cacert = null, cert = null, key = null, keyPassphraseFile = null } = files;
   const read = <T>(
     setting: string,
     path: string,
@@ -33,14 +35,14 @@ export async function readContext(
     readOrRemember(world, { setting, path }, () => how({ setting, path, acceptsPipe: true }));
   try {
     const trust =
-      cacert === undefined
+      cacert === null
         ? {}
         : {
             ca: [...(await read(authorities, cacert, readAuthorityFile))],
             // Trust the given CA even if it is an intermediate one.
             allowPartialTrustChain: true,
           };
-    if (cert === undefined || key === undefined) return trust;
+    if (cert === null || key === null) return trust;
     const own = {
       cert: await read("--cert", cert, readCertificateFile),
       key: await read("--key", key, (file) =>
@@ -49,19 +51,26 @@ export async function readContext(
     };
     if (new X509Certificate(own.cert).checkPrivateKey(createPrivateKey(own.key)))
       return { ...own, ...trust };
-    throw new CliError("badArgument", `--key ${key} is not the key of --cert ${cert}`);
+    throw badArgument(`--key ${key} is not the key of --cert ${cert}`);
   } catch (error) {
     if (!(error instanceof CertificateError)) throw error;
-    throw new CliError("badArgument", error.message.replace(/\.$/, ""), { cause: error });
+    throw badArgument(error.message.replace(/\.$/, ""), { cause: error });
   }
 }
 
-async function passphraseOf(
+/** Like `readContext`, for files that are named as in a node's settings. */
+export function readNodeContext(
   world: World,
-  key: string,
-  file: string | undefined,
-): Promise<Passphrase> {
-  if (file !== undefined) {
+  files: Record<"certFile" | "keyFile", string> &
+    Record<"caFile" | "keyPassphraseFile", string | null>,
+  authorities: string,
+): Promise<TlsContext> {
+  const { certFile: cert, keyFile: key, caFile: cacert, keyPassphraseFile } = files;
+  return readContext(world, { cert, key, cacert, keyPassphraseFile }, authorities);
+}
+
+async function passphraseOf(world: World, key: string, file: string | null): Promise<Passphrase> {
+  if (file !== null) {
     const name = `the passphrase in --key-passphrase-file ${file}`;
     const named = { setting: `the passphrase of ${key}`, path: file };
     return {
@@ -74,8 +83,5 @@ async function passphraseOf(
     const text = await givenOnce(world, prompt, () => world.input.readHidden(prompt));
     return { secret: { text, doubt: null }, name: "that passphrase" };
   }
-  throw new CliError(
-    "badArgument",
-    `--key ${key} is encrypted: supply its passphrase with --key-passphrase-file`,
-  );
+  throw badArgument(`--key ${key} is encrypted: supply its passphrase with --key-passphrase-file`);
 }

@@ -1,10 +1,120 @@
 /** Starts the nodes of a development cluster, tracks their leaders and stops them in order. */
 import { setTimeout as pause } from "node:timers/promises";
 import { BALANCE_STALL_MS_MAX, untilBalanced, type ShardBalance } from "../start/shard-balance.ts";
-import type { NodeStatus } from "../start/supervision.ts";
+import type { NodeStatus, FromNode, ToNode } from "../start/supervision.ts";
 import { CliError } from "../errors.ts";
-import { ChildNode, type ChildNodeEvents, type Launch } from "./child-node.ts";
 import type { PlannedNode } from "./plan.ts";
+import { spawn, type ChildProcess } from "node:child_process";
+import { closeSync, openSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import { runtimeOptions, withHugePages } from "../start/runtime.ts";
+import type { World } from "../world.ts";
+
+export interface ChildNodeEvents {
+  onWarning(node: ChildNode, line: string): void;
+  onExit(node: ChildNode): void;
+}
+
+/** The program, directory and environment with which nodes are started. */
+export type Launch = Pick<World, "self" | "workingDirectory" | "environment">;
+
+/** A node that takes longer is busy with a long operation. */
+const STATUS_TIMEOUT_MS = 1000;
+
+/** One node of a development cluster: a child process that runs `ferrite start`. */
+export class ChildNode {
+  readonly plan: PlannedNode;
+  readonly exited: Promise<void>;
+  started = false;
+  /** When the node last reported progress with its startup. */
+  workedAtMs: number = performance.now();
+  /** A drill has killed the node and will restart it. */
+  isEndedByDrill = false;
+  /** The node was removed from the cluster, and cannot rejoin with its data. */
+  isRemoved = false;
+  /** How the process ended ("exit status 1", "signal SIGKILL"), or null while it runs. */
+  ending: string | null = null;
+  readonly #process: ChildProcess;
+  readonly #events: ChildNodeEvents;
+  #statusWaiters: ((status: NodeStatus | null) => void)[] = [];
+
+  /** Starts the process. Its output goes straight into its log file, which outlives this process. */
+  constructor(plan: PlannedNode, world: Launch, events: ChildNodeEvents) {
+    this.plan = plan;
+    this.#events = events;
+    const log = openSync(plan.logFile, "a", 0o600);
+    const { executable, args } = world.self;
+    const options = runtimeOptions(availableParallelism(), args, world.environment);
+    this.#process = spawn(
+      executable,
+      [...options, ...args, "start", "--config", plan.configFile, "--supervised"],
+      {
+        stdio: ["ignore", log, log, "ipc"],
+        env: withHugePages(world.environment) ?? world.environment,
+        cwd: world.workingDirectory,
+      },
+    );
+    closeSync(log);
+    this.#process.on("message", (message) => this.#receive(message as FromNode));
+    this.exited = new Promise((resolve) => {
+      this.#process.once("error", (error) => this.#end(error.message, resolve));
+      this.#process.once("exit", (code, signal) => {
+        this.#end(signal === null ? `exit status ${code}` : `signal ${signal}`, resolve);
+      });
+    });
+  }
+
+  get isRunning(): boolean {
+    return this.ending === null;
+  }
+
+  /** The node's own status, or null if it does not reply. */
+  status(): Promise<NodeStatus | null> {
+    if (!this.isRunning) return Promise.resolve(null);
+    return new Promise((resolve) => {
+      const timer = setTimeout(() => answer(null), STATUS_TIMEOUT_MS);
+      const answer = (status: NodeStatus | null): void => {
+        clearTimeout(timer);
+        this.#statusWaiters = this.#statusWaiters.filter((waiter) => waiter !== answer);
+        resolve(status);
+      };
+      this.#statusWaiters.push(answer);
+      this.#send({ kind: "askStatus" });
+    });
+  }
+
+  requestStop(): void {
+    this.#send({ kind: "stop" });
+    // A starting node may not handle IPC messages yet, but it handles signals.
+    if (!this.started) this.#process.kill("SIGTERM");
+  }
+
+  /** SIGSTOP looks like a network partition to the node's peers. SIGCONT has no effect unless the process is paused. */
+  signal(name: "SIGKILL" | "SIGSTOP" | "SIGCONT"): void {
+    this.#process.kill(name);
+  }
+
+  #send(message: ToNode): void {
+    // A broken channel means that the node is exiting, which the exit event reports.
+    if (this.#process.connected) this.#process.send(message, () => undefined);
+  }
+
+  #receive(message: FromNode): void {
+    if (message.kind === "starting") this.workedAtMs = performance.now();
+    else if (message.kind === "started") this.started = true;
+    else if (message.kind === "removed") this.isRemoved = true;
+    else if (message.kind === "status") this.#statusWaiters[0]?.(message.status);
+    else if (message.kind === "warning") this.#events.onWarning(this, message.line);
+  }
+
+  #end(ending: string, resolve: () => void): void {
+    if (this.ending !== null) return;
+    this.ending = ending;
+    for (const waiter of this.#statusWaiters) waiter(null);
+    resolve();
+    this.#events.onExit(this);
+  }
+}
 
 /** The time allowed from the last startup progress of any node until all nodes know a leader. */
 export const START_TIMEOUT_MS = 60_000;
@@ -22,7 +132,7 @@ export class DevCluster {
   /** Resolves when every node has exited and no drill is going to restart one. */
   readonly allGone: Promise<void>;
   readonly #start: (plan: PlannedNode) => ChildNode;
-  #nodes: readonly ChildNode[];
+  nodes: readonly ChildNode[];
   /** The time that slots take to move does not count against `START_TIMEOUT_MS`. */
   #balancedAtMs = -Infinity;
 
@@ -33,21 +143,17 @@ export class DevCluster {
       onWarning: (node, line) => events.onWarning(node, line),
       onExit: (node) => {
         events.onExit(node);
-        if (this.#nodes.every((each) => !each.isRunning && !each.isEndedByDrill)) resolve();
+        if (this.nodes.every((each) => !each.isRunning && !each.isEndedByDrill)) resolve();
       },
     };
     this.#start = (node) => new ChildNode(node, world, watching);
-    this.#nodes = plan.map(this.#start);
-  }
-
-  get nodes(): readonly ChildNode[] {
-    return this.#nodes;
+    this.nodes = plan.map(this.#start);
   }
 
   /** Replaces an exited node with a new process. */
   startAgain(ended: ChildNode): ChildNode {
     const started = this.#start(ended.plan);
-    this.#nodes = this.#nodes.map((node) => (node === ended ? started : node));
+    this.nodes = this.nodes.map((node) => (node === ended ? started : node));
     return started;
   }
 
@@ -65,7 +171,7 @@ export class DevCluster {
 
   /** The nodes of each shard, in the order of the IDs. */
   get #shards(): readonly (readonly ChildNode[])[] {
-    return [...Map.groupBy(this.#nodes, ({ plan }) => plan.shardId).values()];
+    return [...Map.groupBy(this.nodes, ({ plan }) => plan.shardId).values()];
   }
 
   /**
@@ -136,7 +242,7 @@ export class DevCluster {
 
   /** Stops the followers first and the leader last, to avoid needless elections. */
   async stop(): Promise<void> {
-    for (const node of this.running) node.resume();
+    for (const node of this.running) node.signal("SIGCONT");
     const statuses = await this.#statuses();
     const isLeader = (node: ChildNode): boolean => statuses.get(node)?.role === "leader";
     await this.#stopAll(this.running.filter((node) => !isLeader(node)));
@@ -144,7 +250,7 @@ export class DevCluster {
   }
 
   kill(): void {
-    for (const node of this.running) node.kill();
+    for (const node of this.running) node.signal("SIGKILL");
   }
 
   async #statuses(): Promise<Map<ChildNode, NodeStatus>> {
@@ -155,10 +261,9 @@ export class DevCluster {
 
   async #stopAll(nodes: readonly ChildNode[]): Promise<void> {
     for (const node of nodes) node.requestStop();
-    const timer = setTimeout(() => {
-      for (const node of nodes) if (node.isRunning) node.kill();
+    using _timer = setTimeout(() => {
+      for (const node of nodes) if (node.isRunning) node.signal("SIGKILL");
     }, STOP_TIMEOUT_MS);
     await Promise.all(nodes.map((node) => node.exited));
-    clearTimeout(timer);
   }
 }

@@ -1,17 +1,47 @@
 /** The socket on which `ferrite dev` accepts drills, one at a time. It injects their faults, and repairs them when the drill disconnects. */
+import type { PlannedNode } from "./plan.ts";
 import { once } from "node:events";
 import { chmod, rm } from "node:fs/promises";
 import { createServer, type Server, type Socket } from "node:net";
 import { createInterface } from "node:readline";
-import {
-  REQUEST_BYTES_MAX,
-  type ControlAnswer,
-  type ControlRequest,
-  type DrillAct,
-  type DescribedNode,
-} from "./control-messages.ts";
-import type { ChildNode } from "./child-node.ts";
-import type { DevCluster } from "./cluster.ts";
+import type { ChildNode, DevCluster } from "./cluster.ts";
+import { join } from "node:path";
+import { shortPath } from "../terminal/paths.ts";
+import type { World } from "../world.ts";
+import { parseJson } from "../errors.ts";
+
+/**
+ * The actions on a node:
+ *   kill    SIGKILL, to simulate a crash
+ *   pause   SIGSTOP
+ *   resume  SIGCONT
+ *   wipe    delete its data; the node must not be running
+ *   start   start it, without waiting until it serves
+ */
+export type DrillAct = "kill" | "pause" | "resume" | "wipe" | "start";
+
+/**
+ * The protocol between `ferrite drill` and `ferrite dev`: one JSON line per request and reply, over a Unix socket in
+ * the cluster's folder. File permissions restrict access.
+ */
+export type ControlRequest =
+  | { readonly do: "describe" }
+  | { readonly do: DrillAct; readonly node: string };
+
+export type DescribedNode = Pick<PlannedNode, "name" | "shardId" | "port" | "logFile"> & {
+  readonly isRunning: boolean;
+};
+
+export type ControlAnswer =
+  | { readonly ok: true; readonly nodes: readonly DescribedNode[] }
+  | { readonly ok: false; readonly problem: string };
+
+export const REQUEST_BYTES_MAX = 1024;
+
+/** Relative if possible, because socket paths are limited to about 100 characters. */
+export function controlPath(world: World, dataDirectory: string): string {
+  return shortPath(world.workingDirectory, join(dataDirectory, "control"));
+}
 
 export class DrillHandler {
   readonly #cluster: DevCluster;
@@ -52,16 +82,16 @@ export class DrillHandler {
     switch (act) {
       case "kill":
         node.isEndedByDrill = true;
-        node.kill();
+        node.signal("SIGKILL");
         await node.exited;
         return this.#announce(`Drill: ${name} was killed`);
       case "pause":
         this.#paused.add(name);
-        node.pause();
+        node.signal("SIGSTOP");
         return this.#announce(`Drill: ${name} is paused`);
       case "resume":
         this.#paused.delete(name);
-        node.resume();
+        node.signal("SIGCONT");
         return this.#announce(`Drill: ${name} is resumed`);
       case "wipe":
         await rm(directory, { recursive: true, force: true });
@@ -166,13 +196,7 @@ async function* linesOf(socket: Socket): AsyncGenerator<string> {
 }
 
 function parse(line: string): ControlRequest | null {
-  let request: { readonly do?: unknown; readonly node?: unknown } | null;
-  try {
-    request = JSON.parse(line) as typeof request;
-  } catch {
-    // The caller replies that the request is unsupported.
-    return null;
-  }
+  const request = parseJson(line) as { readonly do?: unknown; readonly node?: unknown } | null;
   if (request?.do === "describe") return { do: "describe" };
   const { do: act, node } = request ?? {};
   if (typeof act !== "string" || typeof node !== "string" || !ACTS.includes(act)) return null;

@@ -6,8 +6,12 @@ import { join, dirname } from "node:path";
 import type { Command } from "commander";
 import { DATA_DIRECTORY_DEFAULT, LOCAL_NODES_MAX } from "./plan.ts";
 import type { World } from "../world.ts";
-import { PORT_DEFAULT, TLS_PORT_DEFAULT } from "../connection/connection-options.ts";
-import { wantsTls, type TlsFlags } from "../connection/tls-options.ts";
+import {
+  PORT_DEFAULT,
+  TLS_PORT_DEFAULT,
+  wantsTls,
+  type TlsFlags,
+} from "../connection/connection-options.ts";
 import { ConfigError, parseConfig, readConfigFile } from "@ferrite/node/config";
 import { isThere } from "@ferrite/node/text-files";
 

@@ -1,7 +1,8 @@
 /** Computes the names, ports, folders and configuration files of a development cluster, without I/O. */
 import { join } from "node:path";
 import { quoteWord, type FlagValue } from "@ferrite/node/config";
-import { CliError } from "../errors.ts";
+import { badArgument } from "../errors.ts";
+import type { PeerCertificateFiles } from "../certs/development.ts";
 
 export const BASE_PORT_DEFAULT = 6379;
 export const DATA_DIRECTORY_DEFAULT = ".ferrite";
@@ -67,8 +68,7 @@ export function planCluster(options: DevOptions): readonly PlannedNode[] {
   const { basePort, dataDirectory, tls } = options;
   const nodes = options.nodes * options.shards;
   if (nodes > LOCAL_NODES_MAX) {
-    throw new CliError(
-      "badArgument",
+    throw badArgument(
       `a development cluster has at most ${LOCAL_NODES_MAX} nodes, and ${options.shards} shards ` +
         `of ${options.nodes} are ${nodes}: lower --shards or --nodes`,
     );
@@ -77,15 +77,13 @@ export function planCluster(options: DevOptions): readonly PlannedNode[] {
     ({ name, value }) => /^sentinel-(?:tls-)?port$/.test(name) && Number(value) > 0,
   );
   if (sentinel !== undefined && options.shards > 1) {
-    throw new CliError(
-      "badArgument",
+    throw badArgument(
       `a sharded cluster serves no Sentinel clients: leave out ${sentinel.name} or --shards`,
     );
   }
   const max = basePortMax(nodes);
   if (basePort < 1 || basePort > max) {
-    throw new CliError(
-      "badArgument",
+    throw badArgument(
       `--base-port must be from 1 to ${max} for ${nodes} nodes, since the peers' ports are ${PEER_OFFSET} higher`,
     );
   }
@@ -104,12 +102,6 @@ export function planCluster(options: DevOptions): readonly PlannedNode[] {
       logFile: join(dataDirectory, `${name}.log`),
     };
   });
-}
-
-export interface CertificatePaths {
-  readonly certFile: string;
-  readonly keyFile: string;
-  readonly caFile: string;
 }
 
 /**
@@ -137,7 +129,7 @@ export function configText(
   node: PlannedNode,
   cluster: {
     readonly nodes: readonly PlannedNode[];
-    readonly certificates: CertificatePaths | null;
+    readonly certificates: PeerCertificateFiles | null;
     readonly settings: readonly FlagValue[];
     readonly joinToken?: string;
   },

@@ -2,7 +2,7 @@
 import { Command } from "commander";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
 import type { World } from "../world.ts";
-import { diagnosis } from "./diagnosis.ts";
+import { diagnosis, diagnosisLines } from "./diagnosis.ts";
 
 const EXAMPLES = `
 Every member of every shard checks its own machine, and the results are compared. With --config, the command checks a stopped node
@@ -48,10 +48,7 @@ export function doctorCommand(world: World, finish: (code: number) => void): Com
           : await (await import("./examine-file.ts")).examineFile(world, file, scope);
       const found = diagnosis(results);
       if (flags.json) world.print(JSON.stringify(found, null, 2));
-      else {
-        const { diagnosisLines } = await import("./render-diagnosis.ts");
-        for (const line of diagnosisLines(found, world, flags.verbose)) world.print(line);
-      }
+      else for (const line of diagnosisLines(found, world, flags.verbose)) world.print(line);
       finish(found.healthy && !(flags.strict && found.counts.warning > 0) ? 0 : 1);
     });
 }

@@ -21,7 +21,7 @@ import type { World } from "../world.ts";
 import { of, type Finding } from "./diagnosis.ts";
 import { safeModeCheck } from "./cluster-checks.ts";
 import { tryHandshake } from "../certs/check-handshake.ts";
-import { readContext, type TlsContext } from "../connection/tls-context.ts";
+import { readNodeContext, type TlsContext } from "../connection/tls-context.ts";
 
 const CHECK = "peers";
 const WRONG_NAME = /does not cover/;
@@ -37,14 +37,10 @@ export async function peerChecks(
 ): Promise<readonly CheckResult[]> {
   const files = peerTlsFiles(config);
   if (files === null) return [];
-  const { certFile: cert, keyFile: key, caFile, keyPassphraseFile } = files;
-  const named = {
-    cert,
-    key,
-    cacert: caFile ?? undefined,
-    keyPassphraseFile: keyPassphraseFile ?? undefined,
-  };
-  const context = await readContext(world, named, "peer-tls-ca-cert-file").catch(nullOnFailure());
+
+  const context = await readNodeContext(world, files, "peer-tls-ca-cert-file").catch(
+    nullOnFailure(),
+  );
   // The node's own checks have already reported the problem with the files.
   if (context === null) return [];
   return await Promise.all(targetsOf(config).map((place) => checkPeer(place, context, config)));

@@ -4,13 +4,12 @@ import type { NodeSession } from "../connection/node-session.ts";
 import {
   RespError,
   readFields,
-  text,
-  decodeEach,
+  mapDecoder,
+  itemsOf,
   type RespValue,
 } from "../connection/resp-value.ts";
 import { decodeMembership, type MembershipReport } from "../status/member-report.ts";
-import type { NodeReport } from "../status/node-report.ts";
-import { readStatus } from "../status/members.ts";
+import { readStatus, type NodeReport } from "../status/node-report.ts";
 
 /** The offset of a node's clock from the local clock. */
 export interface ClockOffset {
@@ -140,22 +139,23 @@ function decodeCheckup(value: RespValue): readonly CheckResult[] | string {
     return value.text;
   }
   if (!Array.isArray(value)) return "the reply has a format that this version does not support";
-  return decodeEach(value, (fields) => {
-    const [check, state] = [text(fields, "check"), text(fields, "state")];
+  const decode = mapDecoder((fields) => {
+    const [check, state] = [fields.text("check"), fields.text("state")];
     if (check === null || state === null) return null;
     return {
       check,
       // A later version may add states.
       state: (STATES.has(state) ? state : "unknown") as CheckResult["state"],
-      symptom: text(fields, "symptom") ?? "",
-      cause: text(fields, "cause"),
-      command: text(fields, "command"),
+      symptom: fields.text("symptom") ?? "",
+      cause: fields.text("cause"),
+      command: fields.text("command"),
     };
   });
+  return itemsOf(value).flatMap((item) => decode(item) ?? []);
 }
 
 function decodeSettings(value: RespValue): ReadonlyMap<string, string> | null {
   const fields = readFields(value);
   if (fields === null) return null;
-  return new Map([...fields.keys()].map((name) => [name, text(fields, name) ?? ""]));
+  return new Map([...fields.keys()].map((name) => [name, fields.text(name) ?? ""]));
 }

@@ -5,14 +5,117 @@ import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { withSession, openSession } from "../connection/operator-login.ts";
 import { readShardList } from "../connection/shard-discovery.ts";
 import { CliError } from "../errors.ts";
-import { readStatus } from "../status/members.ts";
+import { readStatus } from "../status/node-report.ts";
 import type { World, Style } from "../world.ts";
-import { readFields, text, type RespValue } from "../connection/resp-value.ts";
-import { DevControl } from "./dev-control.ts";
-import { DrillClient, valueOf } from "./drill-client.ts";
-import type { Drill } from "./drills.ts";
-import { WatchedCluster } from "./watched-cluster.ts";
+import { readFields, RespError, type RespValue } from "../connection/resp-value.ts";
+import { DevControl, WatchedCluster } from "./watched-cluster.ts";
 import { renderTable } from "../terminal/table.ts";
+import type { NodeSession } from "../connection/node-session.ts";
+
+export interface DrillScene extends Pick<DrillOptions, "dataDirectory" | "seconds" | "announce"> {
+  readonly world: World;
+  readonly cluster: WatchedCluster;
+}
+
+export interface Drill {
+  readonly name: string;
+  readonly about: string;
+  readonly nodesMin: number;
+  /** Resolves with the directly affected nodes once the failure is removed. The cluster may still be recovering. */
+  run(scene: DrillScene): Promise<readonly string[]>;
+}
+
+/** Simulates a busy application without saturating the disk, because a drill measures the unavailability window. */
+const PAUSE_MS = 2;
+const RETRY_MS = 10;
+/** The keys expire even if the drill is interrupted. */
+const KEY_SECONDS = 3600;
+
+/** A client that writes continuously through one node and records the outcomes. */
+export class DrillClient {
+  readonly node: string;
+  /** Keys whose write was acknowledged; the value is the key's number. */
+  readonly acknowledged: string[] = [];
+  /** Keys whose write has an unknown outcome. */
+  readonly open: string[] = [];
+  /** The number of writes that were definitely rejected. */
+  refused = 0;
+  /** The number of connections that broke or failed. */
+  reconnects = 0;
+  longestWaitMs = 0;
+  /** The most recent error. */
+  problem: string | null = null;
+  readonly #world: World;
+  readonly #flags: ConnectionFlags;
+  readonly #prefix: string;
+  #written = 0;
+  #lastMs = performance.now();
+  #isStopped = false;
+  readonly #work: Promise<void>;
+
+  constructor(world: World, flags: ConnectionFlags, node: string, prefix: string) {
+    this.#world = world;
+    this.#flags = flags;
+    this.node = node;
+    this.#prefix = `${prefix}:${node}`;
+    this.#work = this.#run();
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#work;
+    // Count the time since the last acknowledgement, in case no later write succeeded.
+    this.#waited();
+  }
+
+  async #run(): Promise<void> {
+    while (!this.#isStopped) {
+      try {
+        await withSession(this.#world, this.#flags, (session) => this.#write(session));
+      } catch (error) {
+        // This includes a login that fails because the node is starting.
+        if (!(error instanceof CliError)) throw error;
+        this.reconnects++;
+        this.problem = error.message;
+        await pause(RETRY_MS);
+      }
+    }
+  }
+
+  async #write(session: NodeSession): Promise<void> {
+    while (!this.#isStopped) {
+      const number = this.#written++;
+      const key = `${this.#prefix}:${number}`;
+      const request = ["SET", key, String(number), "EX", String(KEY_SECONDS)];
+      const [reply = null] = await session.ask([request]).catch((error: unknown) => {
+        this.open.push(key);
+        throw error;
+      });
+      if (reply instanceof RespError) this.problem = reply.text;
+      if (reply === "OK") this.#acknowledge(key);
+      else if (!(reply instanceof RespError) || reply.text.startsWith("UNKNOWNOUTCOME")) {
+        this.open.push(key);
+      } else this.refused++;
+      await pause(reply === "OK" ? PAUSE_MS : RETRY_MS);
+    }
+  }
+
+  #acknowledge(key: string): void {
+    this.#waited();
+    this.acknowledged.push(key);
+  }
+
+  #waited(): void {
+    const nowMs = performance.now();
+    this.longestWaitMs = Math.max(this.longestWaitMs, nowMs - this.#lastMs);
+    this.#lastMs = nowMs;
+  }
+}
+
+/** The number that a key was written with. */
+export function valueOf(key: string): string {
+  return key.slice(key.lastIndexOf(":") + 1);
+}
 
 /** The number of lost keys that are listed. */
 const NAMED_MAX = 5;
@@ -21,15 +124,15 @@ export function drillLines(report: DrillReport, style: Style): string[] {
   const table = renderTable(
     [
       { title: "CLIENTS OF", cell: ({ node, isHit }) => (isHit ? `${node} (hit)` : node) },
-      { title: "WRITES", align: "right", cell: ({ writes }) => String(writes) },
+      { title: "WRITES", align: "right", cell: ({ writes }) => writes },
       {
         title: "LONGEST WAIT",
         align: "right",
         cell: ({ longestWaitMs }) => seconds(longestWaitMs),
       },
-      { title: "REFUSED", align: "right", cell: ({ refused }) => String(refused) },
-      { title: "UNKNOWN", align: "right", cell: ({ unknown }) => String(unknown) },
-      { title: "RECONNECTS", align: "right", cell: ({ reconnects }) => String(reconnects) },
+      { title: "REFUSED", align: "right", cell: ({ refused }) => refused },
+      { title: "UNKNOWN", align: "right", cell: ({ unknown }) => unknown },
+      { title: "RECONNECTS", align: "right", cell: ({ reconnects }) => reconnects },
     ],
     report.clients,
     style,
@@ -66,6 +169,7 @@ const BASELINE_PERIODS_MAX = 5;
 
 export interface DrillOptions {
   readonly dataDirectory: string;
+  /** How long the failure lasts. */
   readonly seconds: number;
   /** 0 in an unsharded cluster. */
   readonly shardId: number;
@@ -79,16 +183,7 @@ export interface DrillReport {
   readonly passed: boolean;
   /** The time from the end of the failure until all nodes were healthy. */
   readonly wholeAfterMs: number;
-  readonly clients: readonly {
-    readonly node: string;
-    /** The failure hit this node, so its clients had to wait for it. */
-    readonly isHit: boolean;
-    readonly writes: number;
-    readonly longestWaitMs: number;
-    readonly refused: number;
-    readonly unknown: number;
-    readonly reconnects: number;
-  }[];
+  readonly clients: readonly ReturnType<typeof clientReport>[];
   readonly acknowledged: number;
   /** Each missing key, with the node through which it was read. */
   readonly lost: readonly { readonly node: string; readonly key: string }[];
@@ -102,9 +197,8 @@ export async function runDrill(
   drill: Drill,
   options: DrillOptions,
 ): Promise<DrillReport> {
-  const control = await DevControl.connect(world, options.dataDirectory);
-  using cleanup = new DisposableStack();
-  cleanup.defer(() => control.close());
+  using control = await DevControl.connect(world, options.dataDirectory);
+
   const all = await control.describe();
   const nodes = all.filter(({ shardId }) => shardId === options.shardId);
   if (nodes.length === 0) throw new CliError("refused", `there is no shard ${options.shardId}`);
@@ -116,13 +210,13 @@ export async function runDrill(
     const needs = `${drill.name} needs a cluster of ${drill.nodesMin} nodes`;
     throw new CliError("refused", `${needs}, but this one has ${nodes.length}`);
   }
-  const cluster = new WatchedCluster(world, options.flags, { control, nodes });
+  const cluster = new WatchedCluster(world, options.flags, control, nodes);
   await cluster.untilHealthy();
   const prefix = `ferrite-drill:${Date.now().toString(36)}${await hashTag(world, cluster)}`;
   const clients = cluster.nodes.map(
-    ({ name }) => new DrillClient(world, cluster.flagsOf(name), { node: name, prefix }),
+    ({ name }) => new DrillClient(world, cluster.flagsOf(name), name, prefix),
   );
-  for (const client of clients) client.start();
+
   let hit: readonly string[];
   let wholeAfterMs: number;
   try {
@@ -146,7 +240,7 @@ export async function runDrill(
   const data =
     nodes.length === 1
       ? "equal"
-      : (text(readFields(await session.askOne("FERRITE.STATE", "CHECK")), "outcome") ?? "unknown");
+      : (readFields(await session.askOne("FERRITE.STATE", "CHECK"))?.text("outcome") ?? "unknown");
   const keys = [...acknowledged, ...clients.flatMap(({ open }) => open)];
   for (let at = 0; at < keys.length; at += KEYS_AT_ONCE) {
     await session.askOne("UNLINK", ...keys.slice(at, at + KEYS_AT_ONCE));
@@ -155,15 +249,7 @@ export async function runDrill(
     drill: drill.name,
     passed: lost.flat().length === 0 && data === "equal",
     wholeAfterMs: Math.round(wholeAfterMs),
-    clients: clients.map((client) => ({
-      node: client.node,
-      isHit: hit.includes(client.node),
-      writes: client.acknowledged.length,
-      longestWaitMs: Math.round(client.longestWaitMs),
-      refused: client.refused,
-      unknown: client.open.length,
-      reconnects: client.reconnects,
-    })),
+    clients: clients.map((client) => clientReport(client, hit)),
     acknowledged: acknowledged.length,
     lost: lost.flat(),
     data,
@@ -215,4 +301,17 @@ async function lostKeys(
     lost.push(...some.filter((key, index) => values[index] !== valueOf(key)));
   }
   return lost;
+}
+
+function clientReport(client: DrillClient, hit: readonly string[]) {
+  return {
+    node: client.node,
+    /** The failure hit this node, so its clients had to wait for it. */
+    isHit: hit.includes(client.node),
+    writes: client.acknowledged.length,
+    longestWaitMs: Math.round(client.longestWaitMs),
+    refused: client.refused,
+    unknown: client.open.length,
+    reconnects: client.reconnects,
+  };
 }

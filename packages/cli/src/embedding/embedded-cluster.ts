@@ -1,9 +1,122 @@
 /** The nodes of one cluster in this process, which are started and stopped together. */
 import type { Logger } from "pino";
 import { shardBalanceOf, untilBalanced } from "../start/shard-balance.ts";
-import { EmbeddedClusterNode, SERVING_TIMEOUT_MS, type ClusterNode } from "./cluster-node.ts";
-import type { PlannedNode } from "./cluster-plan.ts";
 import { EmbeddingError } from "./errors.ts";
+import { pause } from "../stop-signal.ts";
+import { startNode, type NodeHandle } from "@ferrite/node";
+import type { NodeConfig } from "@ferrite/node/config";
+import { clientUrl } from "./start-node.ts";
+
+/** The time that a running node gets to elect a leader and apply its log. */
+export const SERVING_TIMEOUT_MS = 60_000;
+const POLL_INTERVAL_MS = 5;
+
+/** One node of an embedded cluster. It can be stopped and started again, and keeps its name, address and data. */
+export interface ClusterNode {
+  /** node1, node2 and so on. */
+  readonly name: string;
+  /** 0 in an unsharded cluster. */
+  readonly shardId: number;
+  /** The URL for a Redis client, such as `redis://127.0.0.1:20379`. It stays the same across restarts. */
+  readonly url: string;
+  readonly host: string;
+  readonly port: number;
+  /** The running node, or null while it is stopped. */
+  readonly handle: NodeHandle | null;
+  /**
+   * Transfers leadership, completes pending requests and stops the node. The others keep serving while they have a
+   * quorum.
+   */
+  stop(): Promise<void>;
+  /** Resolves when the node serves clients again or, if there is no quorum, as soon as it runs. */
+  start(): Promise<void>;
+}
+
+export class EmbeddedClusterNode implements ClusterNode {
+  readonly name: string;
+  readonly shardId: number;
+  readonly url: string;
+  readonly host: string = "127.0.0.1";
+  readonly port: number;
+  readonly #config: NodeConfig;
+  readonly #logger: Logger | undefined;
+  /** Whether a quorum runs in its own shard and in the first shard. */
+  readonly #isMajority: () => boolean;
+  #handle: NodeHandle | null = null;
+  #running: Promise<void> | null = null;
+
+  constructor(config: NodeConfig, logger: Logger | undefined, isMajority: () => boolean) {
+    this.name = config.nodeName;
+    this.shardId = config.shardId;
+    this.port = config.port!;
+    this.url = clientUrl({ resp: [`${this.host}:${this.port}`], tls: [] }, config);
+    this.#config = config;
+    this.#logger = logger;
+    this.#isMajority = isMajority;
+  }
+
+  get handle(): NodeHandle | null {
+    return this.#handle;
+  }
+
+  async start(): Promise<void> {
+    await this.run();
+    if (this.#isMajority()) await this.untilServing();
+  }
+
+  async stop(): Promise<void> {
+    await this.#running;
+    await this.#handle?.stop();
+  }
+
+  /** Starts the node without waiting until it serves. `signal` aborts the wait for the other nodes of a new cluster. */
+  run(signal?: AbortSignal): Promise<void> {
+    this.#running ??= this.#run(signal).catch((error: unknown) => {
+      this.#running = null;
+      throw error;
+    });
+    return this.#running;
+  }
+
+  /** @throws EmbeddingError notServing, whose cause is the node's error if it has stopped */
+  async untilServing(): Promise<void> {
+    const handle = this.#handle;
+    const deadline = performance.now() + SERVING_TIMEOUT_MS;
+    for (;;) {
+      if (handle === null || this.#handle !== handle) {
+        const cause = (await handle?.stopped) ?? undefined;
+        throw new EmbeddingError("notServing", `${this.name} has stopped`, { cause });
+      }
+      const problem = problemOf(handle);
+      if (problem === null) return;
+      if (performance.now() > deadline) {
+        throw new EmbeddingError("notServing", `${this.name} does not serve clients: ${problem}`);
+      }
+      await pause(POLL_INTERVAL_MS);
+    }
+  }
+
+  async #run(signal: AbortSignal | undefined): Promise<void> {
+    const logger = this.#logger;
+    const handle = await startNode({
+      config: this.#config,
+      ...(logger === undefined ? {} : { logger: logger.child({ node: this.name }) }),
+      ...(signal === undefined ? {} : { signal }),
+    });
+    this.#handle = handle;
+    void handle.stopped.then(() => {
+      this.#handle = null;
+      this.#running = null;
+    });
+  }
+}
+
+/** Why a first command would fail or wait for an election, or null. */
+function problemOf(node: NodeHandle): string | null {
+  const { replica } = node;
+  const election = replica.leaderId() === null ? "no leader is known" : null;
+  return node.notReady() ?? replica.writeRefusal() ?? election;
+}
 
 export interface Cluster {
   readonly nodes: readonly ClusterNode[];
@@ -24,13 +137,13 @@ export class EmbeddedCluster implements Cluster {
 
   /** `discard` releases the nodes' directory and ports. */
   constructor(
-    plan: readonly PlannedNode[],
+    plan: readonly NodeConfig[],
     logger: Logger | undefined,
     discard: () => Promise<void>,
   ) {
-    this.nodes = plan.map((node) => {
-      const isMajority = (): boolean => this.#hasQuorum(node.config.shardId) && this.#hasQuorum(0);
-      return new EmbeddedClusterNode({ ...node, logger, isMajority });
+    this.nodes = plan.map((config) => {
+      const isMajority = (): boolean => this.#hasQuorum(config.shardId) && this.#hasQuorum(0);
+      return new EmbeddedClusterNode(config, logger, isMajority);
     });
     this.#discard = discard;
   }

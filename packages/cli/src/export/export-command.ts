@@ -4,14 +4,13 @@ import type { Omission } from "@ferrite/node/backup";
 import { ANY_REDIS, OLDEST_SERVERS, type RdbTarget } from "@ferrite/node/rdb";
 import { Command, InvalidArgumentError } from "commander";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
-import { backupLocation } from "../backup/backup-location.ts";
+import { backupLocation, withSourceOptions, type SourceFlags } from "../backup/backup-location.ts";
 import { Losses } from "../backup/losses.ts";
-import { withSourceOptions, type SourceFlags } from "../backup/source-options.ts";
-import { CliError } from "../errors.ts";
 import { keyText } from "../terminal/key-text.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
 import type { Exported } from "./export-keys.ts";
+import { badArgument } from "../errors.ts";
 
 /** Parses the value of `--for`. */
 export function exportTarget(text: string): RdbTarget {
@@ -87,26 +86,19 @@ export function exportCommand(world: World, finish: (code: number) => void): Com
     .addHelpText("after", NOTES)
     .action(async (file: string, flags: ExportFlags) => {
       if (flags.requireEncryption && flags.backup === undefined) {
-        throw new CliError(
-          "badArgument",
-          "--require-encryption needs --backup: an RDB file is never encrypted",
-        );
+        throw badArgument("--require-encryption needs --backup: an RDB file is never encrypted");
       }
       if (flags.fromCluster !== undefined && flags.backup === undefined) {
-        throw new CliError("badArgument", "--from-cluster needs --backup with a folder");
+        throw badArgument("--from-cluster needs --backup with a folder");
       }
-      if (flags.users === "-")
-        throw new CliError("badArgument", "--users needs the name of a file");
+      if (flags.users === "-") throw badArgument("--users needs the name of a file");
       if (flags.users !== undefined && (flags.for?.version ?? Infinity) < WIDESPREAD_REDIS) {
-        throw new CliError("badArgument", "--users needs Redis 7.0 or later, or Valkey");
+        throw badArgument("--users needs Redis 7.0 or later, or Valkey");
       }
       const place = await backupLocation(world, file);
       if (place.kind === "stream" && world.isTerminal) {
         const fix = "redirect it to a file or program";
-        throw new CliError(
-          "badArgument",
-          `an RDB file is binary and cannot be written to a terminal: ${fix}`,
-        );
+        throw badArgument(`an RDB file is binary and cannot be written to a terminal: ${fix}`);
       }
       // Imported late, because it is slow to load.
       const { exportBackup, exportCluster } = await import("./export-keys.ts");

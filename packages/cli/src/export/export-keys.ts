@@ -14,29 +14,16 @@ import {
 } from "@ferrite/node/backup";
 import { OLDEST_SERVERS, type RdbTarget } from "@ferrite/node/rdb";
 import { withCliErrors } from "../backup/backup-problem.ts";
-import { readPlace } from "../backup/backup-location.ts";
-import { ArchiveSecrets } from "../backup/archive-secrets.ts";
-import type { SourceFlags } from "../backup/source-options.ts";
+import { readPlace, type SourceFlags } from "../backup/backup-location.ts";
+import { ArchiveSecrets, openShardPart, segmentFolderOf } from "../backup/stored-backup.ts";
 import { BackupSources } from "../backup/backup-source.ts";
 import { withHeldParts } from "../backup/held-backup.ts";
 import type { Losses } from "../backup/losses.ts";
-import { openShardPart, segmentFolderOf } from "../backup/shard-parts.ts";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
 
-export interface Exported {
-  readonly keys: number;
-  readonly libraries: number;
-  /** The log index of the snapshot. In a sharded cluster, it is that of the first shard. */
-  readonly index: number;
-  readonly sizeBytes: number;
-  /** The oldest version of the target's server that loads the file. */
-  readonly since: number;
-  readonly hasJson: boolean;
-  readonly omissions: OmissionCounts;
-  readonly users: UserTableRecord;
-}
+export type Exported = Awaited<ReturnType<typeof exportState>>;
 
 export interface ExportOptions {
   readonly target: RdbTarget;
@@ -112,8 +99,8 @@ async function exportState(
   { states, index, totalBytes }: State,
   { target, onOmitted, losses }: ExportOptions,
   write: WriteFile,
-): Promise<Exported> {
-  const line = new ProgressLine(world.screens.notices);
+) {
+  using line = new ProgressLine(world.screens.notices);
   let doneBytes = 0;
   const written = { key: 0, library: 0 };
   let hasJson = false;
@@ -162,11 +149,18 @@ async function exportState(
       onOmitted(omission);
     },
   });
-  try {
-    const sizeBytes = await write(pieces);
-    const { key: keys, library: libraries } = written;
-    return { keys, libraries, index, sizeBytes, since, hasJson, omissions, users: users! };
-  } finally {
-    line.clear();
-  }
+  const sizeBytes = await write(pieces);
+  const { key: keys, library: libraries } = written;
+  return {
+    keys,
+    libraries,
+    /** The log index of the snapshot. In a sharded cluster, it is that of the first shard. */
+    index,
+    sizeBytes,
+    /** The oldest version of the target's server that loads the file. */
+    since,
+    hasJson,
+    omissions,
+    users: users!,
+  };
 }

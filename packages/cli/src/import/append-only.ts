@@ -1,7 +1,7 @@
 /** Imports an append-only file, or the files that the manifest of an `appendonlydir` lists. */
 import { readdir, readFile, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { CliError } from "../errors.ts";
+import { CliError, badArgument } from "../errors.ts";
 import { ByteSource } from "../rdb/byte-source.ts";
 import { keyText } from "../terminal/key-text.ts";
 import { printable } from "../terminal/table.ts";
@@ -18,11 +18,9 @@ import {
 } from "./copy-file.ts";
 import { requireNoConflicts, type DatabaseSessions } from "./database-sessions.ts";
 import { ImportReport } from "./import-report.ts";
-import { firstKeys, toBytes } from "./key-scan.ts";
-import { runLibraryCommand } from "./library-writer.ts";
-import { DATABASES } from "./limits.ts";
-import { channelSessions } from "./replay/channel-writer.ts";
-import { ImportChannel } from "./replay/import-channel.ts";
+import { firstKeys, toBytes, DATABASES } from "./keys.ts";
+import { runLibraryCommand } from "./key-writer.ts";
+import { channelSessions, ImportChannel } from "./replay/import-channel.ts";
 import {
   INDEX_COMMAND,
   isReplayed,
@@ -57,10 +55,7 @@ export async function findInput(world: World, path: string): Promise<readonly In
   const manifests = isFolder ? await manifestsIn(path) : [path].filter(isManifest);
   if (isFolder && manifests.length !== 1) {
     const problem = manifests.length === 0 ? "is a folder without the" : "has more than one";
-    throw new CliError(
-      "badArgument",
-      `${path} ${problem} manifest of an append-only file: name a file`,
-    );
+    throw badArgument(`${path} ${problem} manifest of an append-only file: name a file`);
   }
   if (manifests.length === 0) {
     if (first.isKept) await refusePart(path);
@@ -117,10 +112,7 @@ function unescaped(text: string): string {
 async function refusePart(path: string): Promise<void> {
   const name = /^(.*)\.\d+\.(?:base|incr)\.(?:rdb|aof)$/.exec(path)?.[1];
   if (name === undefined || (await stat(name + MANIFEST).catch(() => null)) === null) return;
-  throw new CliError(
-    "badArgument",
-    `${path} is only one part of an append-only file: import ${name}${MANIFEST}`,
-  );
+  throw badArgument(`${path} is only one part of an append-only file: import ${name}${MANIFEST}`);
 }
 
 /** Reads the first bytes, and keeps them for a file that can be read only once. */

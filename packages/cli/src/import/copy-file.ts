@@ -7,10 +7,8 @@ import type { World } from "../world.ts";
 import type { DatabaseSessions } from "./database-sessions.ts";
 import { ImportReport } from "./import-report.ts";
 import type { OnConflict } from "./key-request.ts";
-import type { DatabaseKey } from "./key-scan.ts";
-import { writeLibraries } from "./library-writer.ts";
-import { VALUE_BYTES_MAX, DATABASES } from "./limits.ts";
-import { KeyWriter } from "./key-writer.ts";
+import { VALUE_BYTES_MAX, DATABASES, type DatabaseKey } from "./keys.ts";
+import { writeLibraries, KeyWriter } from "./key-writer.ts";
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { systemProblem } from "@ferrite/node/text-files";
@@ -33,7 +31,7 @@ export interface RdbFile {
 export async function findRdbFile(world: World, path: string): Promise<RdbFile> {
   if (path === STANDARD_INPUT) {
     if (world.input.isTerminal) {
-      throw new CliError("badArgument", "- means standard input, but nothing is piped to it");
+      throw badArgument("- means standard input, but nothing is piped to it");
     }
     return {
       name: "standard input",
@@ -64,7 +62,15 @@ async function* readPieces(path: string): AsyncGenerator<Uint8Array> {
 
 function unreadable(path: string, error: unknown): CliError {
   const { reason, fix } = systemProblem(path, error as NodeJS.ErrnoException);
-  return new CliError("badArgument", `${path} ${reason}; ${fix}`, { cause: error });
+  return badArgument(`${path} ${reason}; ${fix}`, { cause: error });
+}
+
+interface Reading {
+  readonly source: ByteSource;
+  readonly options: CopyOptions;
+  readonly report: ImportReport;
+  readonly sink: (keys: readonly RdbKey[]) => Promise<void> | void;
+  readonly verb: string;
 }
 
 export type Sessions = Pick<DatabaseSessions, "first" | "of">;
@@ -156,18 +162,10 @@ function withWrittenCount(error: unknown, { written }: ImportReport): unknown {
   });
 }
 
-interface Reading {
-  readonly source: ByteSource;
-  readonly options: CopyOptions;
-  readonly report: ImportReport;
-  readonly sink: (keys: readonly RdbKey[]) => Promise<void> | void;
-  readonly verb: string;
-}
-
 /** Resolves with the code of each function library. */
 async function readFile(world: World, file: RdbFile, reading: Reading): Promise<readonly Buffer[]> {
   const { source, options, report, sink, verb } = reading;
-  const line = new ProgressLine(world.screens.notices);
+  using line = new ProgressLine(world.screens.notices);
   let count = 0;
   try {
     // Expiry is decided by the local clock, so a key that expires within the clock skew may count either way.
@@ -190,8 +188,6 @@ async function readFile(world: World, file: RdbFile, reading: Reading): Promise<
     return reader.libraries;
   } catch (error) {
     throw damaged(file, error);
-  } finally {
-    line.clear();
   }
 }
 

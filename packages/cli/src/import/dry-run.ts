@@ -8,7 +8,7 @@ import { encodeCommands, RespError, type RespValue, type Word } from "../connect
 import type { Sessions } from "./copy-file.ts";
 import { ImportReport } from "./import-report.ts";
 import { keyOfRequest } from "./key-request.ts";
-import { readLibraries } from "./library-writer.ts";
+import { readLibraries } from "./key-writer.ts";
 
 type Request = readonly Word[];
 

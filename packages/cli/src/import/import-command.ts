@@ -7,7 +7,7 @@ import {
   collect,
   type ConnectionFlags,
 } from "../connection/connection-options.ts";
-import { CliError } from "../errors.ts";
+import { CliError, badArgument } from "../errors.ts";
 import type { ByteSource } from "../rdb/byte-source.ts";
 import { stopSignal } from "../stop-signal.ts";
 import { SIGNAL_EXIT_CODES, type World } from "../world.ts";
@@ -16,10 +16,9 @@ import { checkFile, copyFile } from "./copy-file.ts";
 import { DatabaseSessions } from "./database-sessions.ts";
 import type { ImportReport } from "./import-report.ts";
 import type { OnConflict } from "./key-request.ts";
-import { compareRedis, copyRedis } from "./live/copy-redis.ts";
+import { compareRedis, copyRedis, type Ending } from "./live/copy-redis.ts";
 import type { CutoverReport } from "./live/cutover.ts";
-import type { Ending } from "./live/replication.ts";
-import { sourceLocation, withSource, type SourceFlags } from "./source/source-options.ts";
+import { sourceLocation, withSource, type SourceFlags } from "./source/source-topology.ts";
 
 interface ImportFlags extends ConnectionFlags, SourceFlags {
   readonly onConflict: OnConflict;
@@ -162,7 +161,7 @@ function checkFlags(path: string | undefined, flags: ImportFlags): void {
     ],
   ];
   const mistake = mistakes.find(([isMade]) => isMade);
-  if (mistake !== undefined) throw new CliError("badArgument", mistake[1]);
+  if (mistake !== undefined) throw badArgument(mistake[1]);
 }
 
 async function runComparison(world: World, flags: ImportFlags): Promise<number> {
@@ -217,38 +216,33 @@ async function importFile(world: World, path: string, flags: ImportFlags): Promi
   const files = await findInput(world, path);
   const [file] = files;
   // Connect first, so that a missing node is reported before minutes of reading.
-  const cluster = await openTarget(world, flags);
-  try {
-    const snapshot = { hasCommands: false };
-    const options = {
-      ...flags,
-      readRest: async (source: ByteSource) =>
-        void (snapshot.hasCommands = await hasCommands(source)),
-    };
-    // Imported late, because it is slow to load.
-    const dryRun = flags.dryRun
-      ? await (await import("./dry-run.ts")).dryRunSessions(cluster ?? null)
-      : undefined;
-    if (!file.isAppendOnly) {
-      if (file.isKept && dryRun === undefined) await checkFile(world, file, options, cluster);
-      const report = snapshot.hasCommands
-        ? null
-        : await copyFile(world, file, options, dryRun ?? cluster!);
-      if (report !== null && !snapshot.hasCommands) return report;
-      if (!file.isKept) {
-        const fix = "empty the cluster, and import the data from a file";
-        throw new CliError(
-          "refused",
-          `${file.name} has commands after a snapshot that does not announce them: ${fix}`,
-        );
-      }
+  using cluster = await openTarget(world, flags);
+  const snapshot = { hasCommands: false };
+  const options = {
+    ...flags,
+    readRest: async (source: ByteSource) => void (snapshot.hasCommands = await hasCommands(source)),
+  };
+  // Imported late, because it is slow to load.
+  const dryRun = flags.dryRun
+    ? await (await import("./dry-run.ts")).dryRunSessions(cluster ?? null)
+    : undefined;
+  if (!file.isAppendOnly) {
+    if (file.isKept && dryRun === undefined) await checkFile(world, file, options, cluster);
+    const report = snapshot.hasCommands
+      ? null
+      : await copyFile(world, file, options, dryRun ?? cluster!);
+    if (report !== null && !snapshot.hasCommands) return report;
+    if (!file.isKept) {
+      const fix = "empty the cluster, and import the data from a file";
+      throw new CliError(
+        "refused",
+        `${file.name} has commands after a snapshot that does not announce them: ${fix}`,
+      );
     }
-    if (dryRun !== undefined) return await checkAppendOnly(world, files, flags, cluster, dryRun);
-    if (file.isKept) await checkAppendOnly(world, files, flags, cluster);
-    return await copyAppendOnly(world, files, flags, cluster!);
-  } finally {
-    cluster?.close();
   }
+  if (dryRun !== undefined) return await checkAppendOnly(world, files, flags, cluster, dryRun);
+  if (file.isKept) await checkAppendOnly(world, files, flags, cluster);
+  return await copyAppendOnly(world, files, flags, cluster!);
 }
 
 /** Only a dry run continues without a cluster. */

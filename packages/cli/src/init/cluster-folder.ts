@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { DEFAULT_ITERATIONS, hashPassword } from "@ferrite/acl";
 import { parseConfig } from "@ferrite/node/config";
 import { isThere } from "@ferrite/node/text-files";
-import { createAuthority } from "../certs/authority.ts";
+import { createAuthority, openAuthorityIn } from "../certs/authority.ts";
 import {
   KEY_MODE,
   makeDirectory,
@@ -19,12 +19,11 @@ import {
 import { newKeyPassphrase } from "../certs/certs-options.ts";
 import { newLayout, refuseReservedName } from "../certs/directory-layout.ts";
 import { NODE_DAYS_DEFAULT, issueClientCertificate, issueNodeCertificate } from "../certs/issue.ts";
-import { openAuthorityIn } from "../certs/open-authority.ts";
-import { encryptKey } from "../certs/private-key.ts";
-import { publishRevocations } from "../certs/publish-revocations.ts";
-import { CliError } from "../errors.ts";
+import { encryptKey } from "../certs/keys.ts";
+import { publishRevocations } from "../certs/revocation-list.ts";
+import { CliError, badArgument } from "../errors.ts";
 import { typedLine } from "../terminal/typed-command.ts";
-import { generatePassword } from "../user/new-password.ts";
+import { generatePassword } from "../user/user-changes.ts";
 import type { World } from "../world.ts";
 import {
   archiverOf,
@@ -128,8 +127,7 @@ export async function initialize(
 /** The target becomes a word of a unit and of a shell script. */
 function backupTarget(text: string): string {
   if (/^(?:\/|s3:\/\/)\w[\w./@+=-]*$/.test(text)) return text.replace(/\/$/, "");
-  throw new CliError(
-    "badArgument",
+  throw badArgument(
     "--backups needs an absolute path or s3://bucket/prefix/, with only letters, digits and ./@+=_-",
   );
 }
@@ -157,10 +155,7 @@ function refuseExisting(folder: string, names: readonly string[]): void {
 
 async function createAuthorities(world: World, passphraseFile: string | undefined): Promise<void> {
   if (passphraseFile === "-") {
-    throw new CliError(
-      "badArgument",
-      "--ca-passphrase-file must be a file, because it is read for each CA",
-    );
+    throw badArgument("--ca-passphrase-file must be a file, because it is read for each CA");
   }
   const passphrase = await newKeyPassphrase(world, passphraseFile);
   for (const name of [CLIENT_AUTHORITY, PEER_AUTHORITY]) {

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { readTextFile } from "@ferrite/node/text-files";
 import { z } from "zod";
 import { alternativeNameOf, checkNodeName } from "../certs/subject-names.ts";
-import { CliError } from "../errors.ts";
+import { CliError, badArgument } from "../errors.ts";
 import { CLIENT_AUTHORITY, PEER_AUTHORITY, PLAN_FILE, SECRETS } from "./folder-layout.ts";
 import type { Validated } from "@ferrite/node";
 
@@ -114,7 +114,7 @@ function describe({ name, address, hosts, region, shard }: Omit<Machine, "isFoun
 }
 
 function refuse(message: string): never {
-  throw new CliError("badArgument", message);
+  throw badArgument(message);
 }
 
 /** The machine that takes the backups of a region. Adding machines does not change it. */

@@ -8,8 +8,7 @@ import {
 } from "../connection/connection-options.ts";
 import { withSession, openSession } from "../connection/operator-login.ts";
 import type { World, Style } from "../world.ts";
-import { CliError } from "../errors.ts";
-import { readStatus } from "../status/members.ts";
+import { readStatus } from "../status/node-report.ts";
 import { addMember, changeMembership, withChange } from "./change-membership.ts";
 import {
   readMembership,
@@ -19,6 +18,7 @@ import {
   type MembershipReport,
 } from "../status/member-report.ts";
 import { printable, renderTable, type Column } from "../terminal/table.ts";
+import { badArgument } from "../errors.ts";
 
 /** The member table, followed by the change in progress, broken links and alarms. */
 export function membershipLines(report: MembershipReport, style: Style): string[] {
@@ -53,24 +53,16 @@ function columns(
       cell: ({ connected }) => (connected ? "up" : "down"),
       paint: (text, { connected }) => (connected ? style.good(text) : style.bad(text)),
     },
-    { title: "CLIENTS", cell: ({ clientAddress }) => clientAddress ?? "-" },
-    { title: "PEERS", cell: ({ peerAddress }) => peerAddress ?? "-", isExtra: true },
-    { title: "PRIORITY", align: "right", cell: ({ priority }) => String(priority ?? "-") },
-    { title: "VERSION", cell: ({ version }) => version ?? "-", isExtra: true },
+    { title: "CLIENTS", cell: ({ clientAddress }) => clientAddress },
+    { title: "PEERS", cell: ({ peerAddress }) => peerAddress, isExtra: true },
+    { title: "PRIORITY", align: "right", cell: ({ priority }) => priority },
+    { title: "VERSION", cell: ({ version }) => version, isExtra: true },
   ];
   if (members.some(({ matchIndex }) => matchIndex !== null)) {
-    all.push({
-      title: "LOG",
-      align: "right",
-      cell: ({ matchIndex }) => (matchIndex === null ? "-" : String(matchIndex)),
-    });
+    all.push({ title: "LOG", align: "right", cell: ({ matchIndex }) => matchIndex });
   }
   if (members.some((member) => member.featureLevel !== featureLevel)) {
-    all.push({
-      title: "LEVEL",
-      align: "right",
-      cell: (member) => String(member.featureLevel ?? "-"),
-    });
+    all.push({ title: "LEVEL", align: "right", cell: (member) => member.featureLevel });
   }
   all.push({ title: "ID", cell: ({ id }) => id, isExtra: true });
   return all;
@@ -89,50 +81,32 @@ Examples:
 Only one change runs at a time. A node that restarts under its old name with an empty disk replaces its old membership
 automatically, without any of these commands.`;
 
+const ROLE_CHANGES = [
+  ["promote", "promote a learner to a voter"],
+  ["demote", "demote a voter to a learner, which keeps its data but does not vote"],
+];
+
 const PRIORITY_MAX = 100;
 /** Above any real cluster size. */
 const COUNT_MAX = 100;
 
 export function memberCommand(world: World): Command {
-  return new Command("member")
+  const group = new Command("member")
     .description("show and change the cluster's membership")
     .enablePositionalOptions()
-    .addHelpText("after", EXAMPLES)
-    .addCommand(memberList(world))
-    .addCommand(memberAdd(world))
-    .addCommand(memberRemove(world))
-    .addCommand(memberShrink(world))
-    .addCommand(memberReplace(world))
-    .addCommand(simpleChange(world, "promote", "promote a learner to a voter"))
-    .addCommand(
-      simpleChange(
-        world,
-        "demote",
-        "demote a voter to a learner, which keeps its data but does not vote",
-      ),
-    )
-    .addCommand(memberCancel(world))
-    .addCommand(memberPriority(world));
-}
+    .addHelpText("after", EXAMPLES);
 
-function memberList(world: World): Command {
-  return withConnection(new Command("list").alias("ls"))
+  withConnection(group.command("list").alias("ls"))
     .description("list the members and any change in progress")
     .action(async (flags: ConnectionFlags) => {
       const report = await withSession(world, flags, readMembership);
       if (flags.json) world.print(JSON.stringify(report, null, 2));
       else for (const line of membershipLines(report, world.style)) world.print(line);
     });
-}
 
-interface AddFlags extends WaitFlags {
-  readonly address?: string;
-  readonly learner: boolean;
-}
-
-function memberAdd(world: World): Command {
-  return withChange(
-    new Command("add")
+  withChange(
+    group
+      .command("add")
       .argument("<name...>", "the node-name of each new node; its certificate must cover it")
       .option("--address <host:port>", "accept the node only if it announces this peer address")
       .option(
@@ -144,35 +118,32 @@ function memberAdd(world: World): Command {
     .description("add nodes one after another, and wait until each replicates")
     .action(async (names: readonly string[], flags: AddFlags) => {
       if (names.length > 1 && flags.address !== undefined)
-        throw new CliError("badArgument", "--address applies to one node, so give only one name");
+        throw badArgument("--address applies to one node, so give only one name");
       for (const [at, name] of names.entries()) {
         // The cluster accepts one change at a time.
         await addMember(world, { ...flags, wait: flags.wait || at < names.length - 1 }, name);
       }
     });
-}
 
-function memberRemove(world: World): Command {
-  return withChange(new Command("remove").alias("rm").argument("<name>", "the member's name"))
+  withChange(group.command("remove").alias("rm").argument("<name>", "the member's name"))
     .description("remove a member from the cluster; its node shuts down")
     .action((name: string, flags: WaitFlags) => changeMembership(world, flags, ["REMOVE", name]));
-}
 
-function memberShrink(world: World): Command {
-  return withChange(
-    new Command("shrink").argument(
-      "<count>",
-      "number of pods to keep: 3 keeps ferrite-0, ferrite-1 and ferrite-2",
-      wholeNumber(COUNT_MAX),
-    ),
+  withChange(
+    group
+      .command("shrink")
+      .argument(
+        "<count>",
+        "number of pods to keep: 3 keeps ferrite-0, ferrite-1 and ferrite-2",
+        wholeNumber(COUNT_MAX),
+      ),
   )
     .description("remove the surplus members before scaling down a StatefulSet")
     .action((count: number, flags: WaitFlags) => shrinkMembers(world, flags, count));
-}
 
-function memberReplace(world: World): Command {
-  return withChange(
-    new Command("replace")
+  withChange(
+    group
+      .command("replace")
       .argument("<name>", "the name of the member to replace")
       .option("--by <name>", "the name of the new node (default: the same name, with a new disk)"),
   )
@@ -181,28 +152,25 @@ function memberReplace(world: World): Command {
       const by = flags.by === undefined ? [] : ["BY", flags.by];
       return changeMembership(world, flags, ["REPLACE", name, ...by]);
     });
-}
 
-function simpleChange(world: World, kind: "promote" | "demote", description: string): Command {
-  return withChange(new Command(kind).argument("<name>", "the member's name"))
-    .description(description)
-    .action((name: string, flags: WaitFlags) =>
-      changeMembership(world, flags, [kind.toUpperCase(), name]),
-    );
-}
+  for (const [kind, description] of ROLE_CHANGES) {
+    withChange(group.command(kind).argument("<name>", "the member's name"))
+      .description(description)
+      .action((name: string, flags: WaitFlags) =>
+        changeMembership(world, flags, [kind.toUpperCase(), name]),
+      );
+  }
 
-function memberCancel(world: World): Command {
-  return withConnection(new Command("cancel"))
+  withConnection(group.command("cancel"))
     .description("cancel the change in progress, if it has not taken effect yet")
     .action(async (flags: ConnectionFlags) => {
       await withSession(world, flags, (session) => session.askOne("FERRITE.MEMBER", "CANCEL"));
       world.print(flags.json ? JSON.stringify({ cancelled: true }) : "cancelled");
     });
-}
 
-function memberPriority(world: World): Command {
-  return withConnection(
-    new Command("priority")
+  withConnection(
+    group
+      .command("priority")
       .argument("<name>", "the member's name")
       .argument(
         "<priority>",
@@ -218,6 +186,13 @@ function memberPriority(world: World): Command {
         flags.json ? JSON.stringify({ name, priority }) : `priority of ${name} set to ${priority}`,
       );
     });
+
+  return group;
+}
+
+interface AddFlags extends WaitFlags {
+  readonly address?: string;
+  readonly learner: boolean;
 }
 
 /**
@@ -252,8 +227,7 @@ export function surplus(
   const numbered = names.map((name) => {
     const number = /-(\d+)$/.exec(name)?.[1];
     if (number !== undefined) return { name, number: Number(number) };
-    throw new CliError(
-      "badArgument",
+    throw badArgument(
       `${name} is not named like a StatefulSet pod (ferrite-0, ferrite-1, ...); remove members ` +
         `one at a time: \`ferrite member remove ${name}\``,
     );

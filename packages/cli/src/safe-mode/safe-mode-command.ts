@@ -2,7 +2,7 @@
 import type { CommandPosition } from "@ferrite/node/backup";
 import { dataDirectoryOwner } from "@ferrite/node/machine";
 import { Command } from "commander";
-import { positionText, readPlace } from "../backup/log-rest-text.ts";
+import { positionText, readPlace } from "../backup/recover-command.ts";
 import { CliError } from "../errors.ts";
 import { readSettings, addSettingOptions } from "../start/given-settings.ts";
 import type { World } from "../world.ts";

@@ -19,16 +19,16 @@ export function shardListLines(list: ShardList | null, style: Style): string[] {
   }
   const table = renderTable<ListedShard>(
     [
-      { title: "SHARD", cell: ({ id }) => String(id) },
+      { title: "SHARD", cell: ({ id }) => id },
       { title: "STATE", cell: stateOf },
-      { title: "SLOTS", align: "right", cell: ({ slots }) => String(countSlots(slots)) },
+      { title: "SLOTS", align: "right", cell: ({ slots }) => countSlots(slots) },
       { title: "RANGES", cell: ({ slots }) => rangesText(slots) },
       {
         title: "NODES",
         cell: ({ clusterId, members, invited }) =>
           (clusterId === null ? invited : members.map(({ name }) => name)).join(","),
       },
-      { title: "CLUSTER ID", cell: ({ clusterId }) => clusterId ?? "-", isExtra: true },
+      { title: "CLUSTER ID", cell: ({ clusterId }) => clusterId, isExtra: true },
     ],
     list.shards,
     style,
@@ -65,9 +65,9 @@ export function planLines(moves: readonly ListedMove[], style: Style): string[] 
   }));
   const table = renderTable<ListedMove>(
     [
-      { title: "FROM", cell: ({ from }) => String(from) },
-      { title: "TO", cell: ({ to }) => String(to) },
-      { title: "SLOTS", align: "right", cell: ({ slots }) => String(countSlots(slots)) },
+      { title: "FROM", cell: ({ from }) => from },
+      { title: "TO", cell: ({ to }) => to },
+      { title: "SLOTS", align: "right", cell: ({ slots }) => countSlots(slots) },
       { title: "RANGES", cell: ({ slots }) => rangesText(slots) },
     ],
     pairs,

@@ -9,10 +9,15 @@ import {
 import { withSession, openSession } from "../connection/operator-login.ts";
 import { readShardList } from "../connection/shard-discovery.ts";
 import type { World } from "../world.ts";
-import { addShard, type AddFlags } from "./add-shard.ts";
-import { moveSlots, type MoveFlags } from "./move-slots.ts";
+import {
+  addShard,
+  moveSlots,
+  repairShards,
+  type AddFlags,
+  type MoveFlags,
+  type RepairFlags,
+} from "./change-shards.ts";
 import { shardListLines } from "./render-shards.ts";
-import { repairShards, type RepairFlags } from "./repair-shards.ts";
 
 const EXAMPLES = `
 Examples:
@@ -41,20 +46,12 @@ const WAIT_SECONDS_MAX = 604_800;
 const shardId = (text: string): number => wholeNumber(SHARD_ID_MAX, 0)(text);
 
 export function shardCommand(world: World): Command {
-  return new Command("shard")
+  const group = new Command("shard")
     .description("show, add, rebalance and remove shards")
     .enablePositionalOptions()
-    .addHelpText("after", EXAMPLES)
-    .addCommand(list(world))
-    .addCommand(add(world))
-    .addCommand(rebalance(world))
-    .addCommand(remove(world))
-    .addCommand(cancel(world))
-    .addCommand(repair(world));
-}
+    .addHelpText("after", EXAMPLES);
 
-function list(world: World): Command {
-  return withConnection(new Command("list").alias("ls"))
+  withConnection(group.command("list").alias("ls"))
     .description("list the shards, their slots and any moves in progress")
     .action(async (flags: ConnectionFlags) => {
       const found = await withSession(world, flags, readShardList);
@@ -63,10 +60,8 @@ function list(world: World): Command {
         world.print(JSON.stringify(report, null, 2));
       } else for (const line of shardListLines(found, world.style)) world.print(line);
     });
-}
 
-function add(world: World): Command {
-  return withWaiting(new Command("add"), JOIN_SECONDS_DEFAULT, WAIT_SECONDS_MAX)
+  withWaiting(group.command("add"), JOIN_SECONDS_DEFAULT, WAIT_SECONDS_MAX)
     .argument("<id>", "the shard-id of the new shard; 0 is the first shard", shardId)
     .argument("<names...>", "the node-name of each of its nodes; their certificates must cover it")
     .description("invite a group of nodes as a shard, and wait until it has joined")
@@ -75,23 +70,17 @@ function add(world: World): Command {
     .action((id: number, names: readonly string[], flags: AddFlags) =>
       addShard(world, flags, { id, names }),
     );
-}
 
-function rebalance(world: World): Command {
-  return withMoves(new Command("rebalance"))
+  withMoves(group.command("rebalance"))
     .description("divide the slots evenly among the shards, while they serve clients")
     .action((flags: MoveFlags) => moveSlots(world, flags, null));
-}
 
-function remove(world: World): Command {
-  return withMoves(new Command("remove").alias("rm"))
+  withMoves(group.command("remove").alias("rm"))
     .argument("<id>", "the shard to remove; the first shard cannot be removed", shardId)
     .description("move a shard's slots to the other shards, then remove it")
     .action((id: number, flags: MoveFlags) => moveSlots(world, flags, id));
-}
 
-function cancel(world: World): Command {
-  return withConnection(new Command("cancel"))
+  withConnection(group.command("cancel"))
     .description("cancel the planned moves; slots that have moved stay where they are")
     .action(async (flags: ConnectionFlags) => {
       using session = await openSession(world, flags);
@@ -102,10 +91,8 @@ function cancel(world: World): Command {
       else if (running === undefined) world.print("no moves are planned");
       else world.print("cancelled; the running move stops unless it is already decided");
     });
-}
 
-function repair(world: World): Command {
-  return withWaiting(new Command("repair"), JOIN_SECONDS_DEFAULT, WAIT_SECONDS_MAX)
+  withWaiting(group.command("repair"), JOIN_SECONDS_DEFAULT, WAIT_SECONDS_MAX)
     .description("after a restore, show which keys are lost and serve their slots again")
     .option(
       "--yes-i-give-up-the-keys <revision>",
@@ -113,6 +100,8 @@ function repair(world: World): Command {
       wholeNumber(Number.MAX_SAFE_INTEGER),
     )
     .action((flags: RepairFlags) => repairShards(world, flags));
+
+  return group;
 }
 
 function withMoves(command: Command): Command {

@@ -5,30 +5,25 @@ import { changedSettings, type NodeConfig } from "@ferrite/node/config";
 import { type Logger, multistream } from "pino";
 import { createLogger, standardDestination } from "@ferrite/node/logging";
 import { CliError } from "../errors.ts";
-import { SIGNAL_EXIT_CODES, type StopSignal, type World, type ProcessPort } from "../world.ts";
-import { lineWithFreePorts, describeStartFailure, type GivenStart } from "./start-failure.ts";
+import { SIGNAL_EXIT_CODES, type StopSignal, type World } from "../world.ts";
+import { lineWithFreePorts, describeStartFailure } from "./start-failure.ts";
 import { ServiceManager } from "./service-manager.ts";
 import { superviseNode, notifyIfRemoved, sendToParent } from "./supervision.ts";
+import type { GivenSettings } from "./given-settings.ts";
 
 /** The time allowed for a stop, in addition to `shutdown-delay-ms`. Committed writes are on disk even if it expires. */
 export const STOP_TIMEOUT_MS = 25_000;
 
-export interface RunOptions {
-  readonly config: NodeConfig;
-  readonly warnings: readonly string[];
+export interface RunOptions extends GivenSettings {
   /** The node is a child process of `ferrite dev`. */
   readonly supervised: boolean;
-  readonly given: GivenStart;
 }
 
 /** Resolves with the exit status. Throws CliError if the node cannot start. */
 export async function runNode(options: RunOptions, world: World): Promise<number> {
-  const { config, supervised } = options;
+  const { config } = options;
   await world.outliveOutput();
-  const logger = await createNodeLogger(config, {
-    color: world.style.bold("x") !== "x",
-    parent: supervised ? world.process : null,
-  });
+  const logger = await createNodeLogger(options, world);
   logger.info({ version: world.version, settings: changedSettings(config) }, "starting");
   for (const warning of options.warnings) logger.warn(warning);
   for (;;) {
@@ -62,7 +57,8 @@ async function runOnce(
   });
   const parentGone = supervised ? onceDisconnected(world) : new Promise<never>(() => undefined);
   try {
-    const starting = start(options, { logger, world, manager });
+    const serving = { ...options, logger, world, manager };
+    const starting = start(serving);
     const early = await Promise.race([starting, signals.first, parentGone]);
     // No client is served yet, so exit at once. The log on disk tolerates a crash at any point.
     if (typeof early === "string") return early === "parentGone" ? 1 : SIGNAL_EXIT_CODES[early];
@@ -71,24 +67,15 @@ async function runOnce(
       for (const line of bannerLines(early, config, world)) world.print(line);
     }
     manager.serving(early);
-    return await serve(early, {
-      manager,
-      config,
-      logger,
-      supervised,
-      world,
-      ends: [signals.first, parentGone],
-    });
+    return await serve(early, serving, [signals.first, parentGone]);
   } finally {
-    signals.release();
+    signals[Symbol.dispose]();
     await manager.close();
   }
 }
 
-async function start(
-  { config, given, supervised }: RunOptions,
-  { logger, world, manager }: Pick<Serving, "logger" | "world" | "manager">,
-): Promise<NodeHandle> {
+async function start(serving: Serving): Promise<NodeHandle> {
+  const { config, given, supervised, logger, world, manager } = serving;
   const onProgress = (problem: string | null): void => {
     manager.starting(problem);
     if (supervised && problem !== null) sendToParent(world.process, { kind: "starting" });
@@ -115,36 +102,33 @@ async function readCertificatesAgain(node: NodeHandle, logger: Logger): Promise<
   }
 }
 
-interface Serving {
+interface Serving extends RunOptions {
   readonly manager: ServiceManager;
-  readonly config: NodeConfig;
   readonly logger: Logger;
-  readonly supervised: boolean;
   readonly world: World;
-  readonly ends: readonly Promise<StopSignal | "parentGone">[];
 }
 
-async function serve(node: NodeHandle, serving: Serving): Promise<number | "restart"> {
+async function serve(
+  node: NodeHandle,
+  serving: Serving,
+  ends: readonly Promise<StopSignal | "parentGone">[],
+): Promise<number | "restart"> {
   const { config, logger, manager, supervised, world } = serving;
-  let release = (): void => undefined;
+  using cleanup = new DisposableStack();
   const parentAsks = new Promise<"parentAsks">((resolve) => {
-    if (supervised) release = superviseNode(node, world.process, () => resolve("parentAsks"));
+    if (supervised) cleanup.defer(superviseNode(node, world.process, () => resolve("parentAsks")));
   });
-  try {
-    const ended = node.stopped.then((error) => ({ error }));
-    const reason = await Promise.race([ended, parentAsks, ...serving.ends]);
-    if (typeof reason !== "string") {
-      // The channel to a supervising parent ends with the node, so the parent must start a new process.
-      if (!supervised && isPromoted(reason.error)) return "restart";
-      if (supervised) notifyIfRemoved(world.process, reason.error);
-      return reportEnd(reason.error, logger);
-    }
-    logger.info({ reason }, "stopping");
-    manager.stopping();
-    return await stop(node, config.shutdownDelayMs + STOP_TIMEOUT_MS, logger);
-  } finally {
-    release();
+  const ended = node.stopped.then((error) => ({ error }));
+  const reason = await Promise.race([ended, parentAsks, ...ends]);
+  if (typeof reason !== "string") {
+    // The channel to a supervising parent ends with the node, so the parent must start a new process.
+    if (!supervised && isPromoted(reason.error)) return "restart";
+    if (supervised) notifyIfRemoved(world.process, reason.error);
+    return reportEnd(reason.error, logger);
   }
+  logger.info({ reason }, "stopping");
+  manager.stopping();
+  return await stop(node, config.shutdownDelayMs + STOP_TIMEOUT_MS, logger);
 }
 
 async function stop(node: NodeHandle, timeoutMs: number, logger: Logger): Promise<number> {
@@ -213,21 +197,15 @@ function tlsText(node: NodeHandle, config: NodeConfig): string {
   return `${tls.join(", ")}   ${asked[asks ? config.tlsAuthClients : "no"]}`;
 }
 
-interface NodeLoggerOptions {
-  readonly color: boolean;
-  /** The parent process that shows warnings, or null. */
-  readonly parent: ProcessPort | null;
-}
-
 /** Logs to standard output in the configured format, and also sends warnings to the parent. */
-async function createNodeLogger(config: NodeConfig, options: NodeLoggerOptions): Promise<Logger> {
+async function createNodeLogger({ config, supervised }: RunOptions, world: World): Promise<Logger> {
   const { nodeName, logLevel: level } = config;
-  const format = config.logFormat === "pretty" ? await prettyFormat(options.color) : undefined;
+  const hasColor = world.style.bold("x") !== "x";
+  const format = config.logFormat === "pretty" ? await prettyFormat(hasColor) : undefined;
   const output = standardDestination(nodeName, format);
-  const { parent } = options;
-  if (parent === null) return createLogger({ level, nodeName, destination: output });
+  if (!supervised) return createLogger({ level, nodeName, destination: output });
   const toParent = {
-    write: (line: string): void => sendToParent(parent, { kind: "warning", line }),
+    write: (line: string): void => sendToParent(world.process, { kind: "warning", line }),
   };
   const destination = multistream([
     { level: "trace", stream: output },

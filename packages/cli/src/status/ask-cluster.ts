@@ -1,6 +1,6 @@
 /** Queries the status of one node, and then of every member that it names, in every shard. */
 import { type HostPort, formatHostPort } from "@ferrite/node/config";
-import { memberAddress } from "../connection/member-address.ts";
+import { memberAddress, type TlsSettings } from "../connection/connection-options.ts";
 import { decodeShardList, type ShardList } from "../connection/shard-discovery.ts";
 import { CliError, nullOnFailure, expected } from "../errors.ts";
 import { linkProblemIn, isOver, progressLine, type MembershipReport } from "./member-report.ts";
@@ -8,6 +8,7 @@ import type { World } from "../world.ts";
 import {
   clusterReport,
   shardedReport,
+  leaderOf,
   type MemberAnswer,
   type GroupAnswer,
   type StatusReport,
@@ -20,10 +21,8 @@ import {
   type MemberReport,
   type NodeReport,
 } from "./node-report.ts";
-import { leaderOf } from "./shard-checks.ts";
 import { NodeSession, type NodeAddress } from "../connection/node-session.ts";
 import { RespError, type RespValue } from "../connection/resp-value.ts";
-import type { TlsSettings } from "../connection/tls-options.ts";
 
 export interface AskOptions {
   /** Null is the default user. */
@@ -59,18 +58,14 @@ async function askOnce(
   { user, password, tls, timeoutMs }: AskOptions,
   request: readonly string[],
 ): Promise<{ readonly reply: RespValue; readonly where: string }> {
-  const session = new NodeSession(address, { tls, timeoutMs, answerBytesMax: REPLY_BYTES_MAX });
-  try {
-    const login = [...(user === null ? [] : [user]), ...(password === null ? [] : [password])];
-    const commands = password === null ? [] : [["AUTH", ...login]];
-    const replies = await session.ask([...commands, request]);
-    const refusal = replies.find((reply) => reply instanceof RespError);
-    if (refusal === undefined) return { reply: replies.at(-1) ?? null, where: session.where };
-    const code = refusal.text.startsWith("NOAUTH") ? "passwordNeeded" : "unreachable";
-    throw new CliError(code, `${session.where}: ${explain(refusal.text)}`);
-  } finally {
-    session.close();
-  }
+  using session = new NodeSession(address, { tls, timeoutMs, answerBytesMax: REPLY_BYTES_MAX });
+  const login = [...(user === null ? [] : [user]), ...(password === null ? [] : [password])];
+  const commands = password === null ? [] : [["AUTH", ...login]];
+  const replies = await session.ask([...commands, request]);
+  const refusal = replies.find((reply) => reply instanceof RespError);
+  if (refusal === undefined) return { reply: replies.at(-1) ?? null, where: session.where };
+  const code = refusal.text.startsWith("NOAUTH") ? "passwordNeeded" : "unreachable";
+  throw new CliError(code, `${session.where}: ${explain(refusal.text)}`);
 }
 
 function explain(errorText: string): string {

@@ -1,16 +1,7 @@
 /** Decodes the replies of FERRITE.MEMBER defensively, because the node may run another version, and describes a change's progress. */
 import { CliError } from "../errors.ts";
 import { unsupportedReply, type NodeSession } from "../connection/node-session.ts";
-import {
-  number,
-  readFields,
-  text,
-  truth,
-  decodeOne,
-  decodeEach,
-  type RespValue,
-  type Fields,
-} from "../connection/resp-value.ts";
+import { readFields, Fields, mapDecoder, type Decoded } from "../connection/resp-value.ts";
 import { printable } from "../terminal/table.ts";
 
 export function isOver(change: ChangeReport): boolean {
@@ -50,56 +41,12 @@ function share({ members, goalIndex }: MembershipReport, { targetId }: ChangeRep
   return `, ${has} of ${goalIndex} entries`;
 }
 
-export interface MemberReport {
-  readonly name: string;
-  readonly id: string;
-  /** "voter", "learner", "joining" or "leaving". */
-  readonly role: string;
-  readonly leader: boolean;
-  /** As seen from the node that replied. */
-  readonly connected: boolean;
-  /** Known only if the leader replied. */
-  readonly matchIndex: number | null;
-  readonly peerAddress: string | null;
-  readonly clientAddress: string | null;
-  readonly tlsAddress: string | null;
-  readonly priority: number | null;
-  readonly version: string | null;
-  readonly featureLevel: number | null;
-}
+export type MemberReport = Decoded<typeof decodeMember>;
 
-export interface ChangeReport {
-  readonly id: number;
-  readonly kind: string;
-  readonly name: string;
-  /** The name of the node that is to join, or null. */
-  readonly newcomer: string | null;
-  readonly targetId: string | null;
-  readonly replacedId: string | null;
-  readonly learner?: boolean;
-  /** The only peer address at which the newcomer is accepted, or null. */
-  readonly address?: string | null;
-  readonly phase: string;
-  readonly reason: string | null;
-}
+type DecodedChange = Decoded<typeof decodeChange>;
+export type ChangeReport = Omit<DecodedChange, "learner" | "address"> & Partial<DecodedChange>;
 
-export interface AlarmReport {
-  readonly kind: string;
-  readonly nodeId: string | null;
-  readonly text: string;
-}
-
-export interface MembershipReport {
-  readonly featureLevel: number | null;
-  /** The end of the log according to the node that replied, which a joining node must reach. */
-  readonly goalIndex: number | null;
-  readonly members: readonly MemberReport[];
-  /** The change in progress, or the latest one. */
-  readonly change: ChangeReport | null;
-  readonly alarms: readonly AlarmReport[];
-  /** By name, why a node that is running has no working link with the node that replied. */
-  readonly linkProblems: Readonly<Record<string, string | undefined>>;
-}
+export type MembershipReport = Decoded<typeof decodeMembership>;
 
 /** @throws CliError */
 export async function readMembership(session: NodeSession): Promise<MembershipReport> {
@@ -126,68 +73,74 @@ export async function askChange(
       "unreachable",
       `${session.where}: the node accepted the change but does not report it`,
     );
-  const change = decodeOne(reply, decodeChange);
+  const change = decodeChange(reply);
   if (change === null) throw unsupportedReply(session);
   return change;
 }
 
 /** Returns null if a field that every version sends is missing. */
-export function decodeMembership(value: RespValue): MembershipReport | null {
-  const fields = readFields(value);
-  const members = fields?.get("members");
-  if (fields === null || !Array.isArray(members)) return null;
-  const problems: Fields = readFields(fields.get("link_problems") ?? null) ?? new Map();
+export const decodeMembership = mapDecoder((fields) => {
+  if (!Array.isArray(fields.get("members"))) return null;
+  const problems = readFields(fields.get("link_problems")) ?? new Fields();
   return {
-    featureLevel: number(fields, "feature_level"),
-    goalIndex: number(fields, "goal_index"),
-    members: decodeEach(members, decodeMember),
-    change: decodeOne(fields.get("change"), decodeChange),
-    alarms: decodeEach(fields.get("alarms"), decodeAlarm),
+    featureLevel: fields.number("feature_level"),
+    /** The end of the log according to the node that replied, which a joining node must reach. */
+    goalIndex: fields.number("goal_index"),
+    members: fields.list("members", decodeMember),
+    /** The change in progress, or the latest one. */
+    change: decodeChange(fields.get("change")) as ChangeReport | null,
+    alarms: fields.list("alarms", decodeAlarm),
+    /** By name, why a node that is running has no working link with the node that replied. */
     linkProblems: Object.fromEntries(
-      [...problems.keys()].map((name) => [name, text(problems, name) ?? ""]),
+      [...problems.keys()].map((name) => [name, problems.text(name) ?? ""]),
     ),
   };
-}
+});
 
-function decodeMember(fields: Fields): MemberReport | null {
-  const id = text(fields, "id");
+const decodeMember = mapDecoder((fields) => {
+  const id = fields.text("id");
   if (id === null) return null;
   return {
-    name: text(fields, "name") ?? id,
+    name: fields.text("name") ?? id,
     id,
-    role: text(fields, "role") ?? "unknown",
-    leader: truth(fields, "leader"),
-    connected: truth(fields, "connected"),
-    matchIndex: number(fields, "match_index"),
-    peerAddress: text(fields, "peer_address"),
-    clientAddress: text(fields, "client_address"),
-    tlsAddress: text(fields, "tls_address"),
-    priority: number(fields, "priority"),
-    version: text(fields, "version"),
-    featureLevel: number(fields, "feature_level"),
+    /** "voter", "learner", "joining" or "leaving". */
+    role: fields.text("role") ?? "unknown",
+    leader: fields.truth("leader"),
+    /** As seen from the node that replied. */
+    connected: fields.truth("connected"),
+    /** Known only if the leader replied. */
+    matchIndex: fields.number("match_index"),
+    peerAddress: fields.text("peer_address"),
+    clientAddress: fields.text("client_address"),
+    tlsAddress: fields.text("tls_address"),
+    priority: fields.number("priority"),
+    version: fields.text("version"),
+    featureLevel: fields.number("feature_level"),
   };
-}
+});
 
-function decodeChange(fields: Fields): ChangeReport | null {
-  const id = number(fields, "id");
-  const phase = text(fields, "phase");
+const decodeChange = mapDecoder((fields) => {
+  const id = fields.number("id");
+  const phase = fields.text("phase");
   if (id === null || phase === null) return null;
   return {
     id,
-    kind: text(fields, "kind") ?? "change",
-    name: text(fields, "name") ?? "",
-    newcomer: text(fields, "newcomer"),
-    targetId: text(fields, "target_id"),
-    replacedId: text(fields, "replaced_id"),
-    learner: truth(fields, "learner"),
-    address: text(fields, "address"),
+    kind: fields.text("kind") ?? "change",
+    name: fields.text("name") ?? "",
+    /** The name of the node that is to join, or null. */
+    newcomer: fields.text("newcomer"),
+    targetId: fields.text("target_id"),
+    replacedId: fields.text("replaced_id"),
+    learner: fields.truth("learner"),
+    /** The only peer address at which the newcomer is accepted, or null. */
+    address: fields.text("address"),
     phase,
-    reason: text(fields, "reason"),
+    reason: fields.text("reason"),
   };
-}
+});
 
-function decodeAlarm(fields: Fields): AlarmReport | null {
-  const kind = text(fields, "kind");
+const decodeAlarm = mapDecoder((fields) => {
+  const kind = fields.text("kind");
   if (kind === null) return null;
-  return { kind, nodeId: text(fields, "node_id"), text: text(fields, "text") ?? "" };
-}
+  return { kind, nodeId: fields.text("node_id"), text: fields.text("text") ?? "" };
+});

@@ -1,56 +1,107 @@
-/** Decodes the reply of FERRITE.STATUS defensively, because the node may run another version, and assesses its certificates. */
-import {
-  number,
-  readFields,
-  text,
-  texts,
-  truth,
-  decodeEach,
-  type RespValue,
-  type Fields,
-} from "../connection/resp-value.ts";
+/** Reads FERRITE.STATUS, defensively because the node may run another version, and reaches the members that it lists. */
 import type { ListedShard } from "../connection/shard-discovery.ts";
-import { decodeMembership, type MembershipReport } from "./member-report.ts";
+import { decodeMembership } from "./member-report.ts";
+import { CliError, expected } from "../errors.ts";
+import {
+  resolveFlags,
+  memberFlags,
+  type ConnectionFlags,
+} from "../connection/connection-options.ts";
+import type { NodeSession } from "../connection/node-session.ts";
+import { withSession } from "../connection/operator-login.ts";
+import type { World } from "../world.ts";
+import { mapDecoder, type Decoded } from "../connection/resp-value.ts";
 
-export interface CertificateReport {
-  /** clients, peers or syslog. */
-  readonly use: string;
-  readonly subject: string;
-  readonly serial: string;
-  readonly daysLeft: number | null;
-  /** Decided by the node, which knows the certificate's total lifetime. */
-  readonly endsSoon: boolean;
-  /** Unix ms. */
-  readonly validUntilMs: number | null;
-  readonly authorityValidUntilMs: number | null;
-  readonly listNextUpdateMs: number | null;
-  /** Why the node rejected the current files, or null if it uses them. */
-  readonly refused: string | null;
-  readonly warnings: readonly string[];
+export interface Member {
+  readonly name: string;
+  readonly id: string;
+  /** According to the node that was contacted first. */
+  readonly clusterId: string;
+  readonly isLearner: boolean;
+  readonly isStandby?: boolean;
+  /** The client address that the member announces. */
+  readonly announced: string;
+  readonly flags: ConnectionFlags;
 }
+
+/** The members that the first node knows. That node keeps the given address, and the others get their announced ones. */
+export async function findMembers(world: World, flags: ConnectionFlags): Promise<Member[]> {
+  return membersOf(await withSession(world, flags, readStatus), flags);
+}
+
+/** @param flags the flags with which the reporting node was reached */
+export function membersOf(seen: NodeReport, flags: ConnectionFlags): Member[] {
+  const first = resolveFlags(flags);
+  return seen.members.map((member) => ({
+    name: member.name,
+    id: member.id,
+    clusterId: seen.clusterId,
+    isLearner: member.learner,
+    isStandby: member.isStandby,
+    announced: member.clientAddress,
+    flags:
+      member.id === seen.nodeId
+        ? first
+        : memberFlags(member, { ...first, announced: ownAddress(seen) }),
+  }));
+}
+
+/** @throws CliError */
+export async function readStatus(session: NodeSession): Promise<NodeReport> {
+  const report = decodeStatus(await session.askOne("FERRITE.STATUS"));
+  if (report !== null) return report;
+  throw new CliError(
+    "unreachable",
+    `${session.where}: this is not a Ferrite node of a compatible version`,
+  );
+}
+
+/** `silent` names the members that could not be queried, each with the reason. The results are then incomplete. */
+export async function askMembers<T>(
+  world: World,
+  members: readonly Member[],
+  work: (session: NodeSession) => Promise<T>,
+): Promise<{ results: { member: Member; result: T }[]; silent: string[] }> {
+  const results: { member: Member; result: T }[] = [];
+  const silent: string[] = [];
+  await Promise.all(
+    members.map(async (member) => {
+      const result = await withSession(world, member.flags, work).catch(expected);
+      if (result instanceof CliError) silent.push(`${member.name}: ${result.message}`);
+      else results.push({ member, result });
+    }),
+  );
+  return { results, silent: silent.toSorted() };
+}
+
+export type CertificateReport = Decoded<typeof decodeCertificate>;
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 /** `ferrite status` warns when fewer days are left. */
 export const WARNING_DAYS = 30;
 
-export function decodeCertificate(fields: Fields): CertificateReport | null {
-  const use = text(fields, "use");
+const decodeCertificate = mapDecoder((fields) => {
+  const use = fields.text("use");
   if (use === null) return null;
-  const daysLeft = number(fields, "days_left");
+  const daysLeft = fields.number("days_left");
   return {
+    /** clients, peers or syslog. */
     use,
-    subject: text(fields, "subject") ?? "",
-    serial: text(fields, "serial") ?? "",
+    subject: fields.text("subject") ?? "",
+    serial: fields.text("serial") ?? "",
     daysLeft,
-    endsSoon: (number(fields, "ends_soon") ?? Number(isSoon(daysLeft))) === 1,
-    validUntilMs: number(fields, "valid_until_ms"),
-    authorityValidUntilMs: number(fields, "authority_valid_until_ms"),
-    listNextUpdateMs: number(fields, "revocation_list_next_update_ms"),
-    refused: text(fields, "refused"),
-    warnings: texts(fields, "warnings"),
+    /** Decided by the node, which knows the certificate's total lifetime. */
+    endsSoon: (fields.number("ends_soon") ?? Number(isSoon(daysLeft))) === 1,
+    /** Unix ms. */
+    validUntilMs: fields.number("valid_until_ms"),
+    authorityValidUntilMs: fields.number("authority_valid_until_ms"),
+    listNextUpdateMs: fields.number("revocation_list_next_update_ms"),
+    /** Why the node rejected the current files, or null if it uses them. */
+    refused: fields.text("refused"),
+    warnings: fields.texts("warnings"),
   };
-}
+});
 
 /** The certificate problem that makes the node unhealthy, or null. */
 export function certificateProblem(certificates: readonly CertificateReport[]): string | null {
@@ -96,60 +147,9 @@ export function soonestDaysLeft(certificates: readonly CertificateReport[]): num
   return days.length === 0 ? null : Math.min(...days);
 }
 
-export interface MemberReport {
-  readonly id: string;
-  readonly name: string;
-  readonly clientAddress: string;
-  readonly peerAddress: string;
-  readonly learner: boolean;
-  readonly connected: boolean;
-  /** Known on the leader only. */
-  readonly matchIndex: number | null;
-  /** The member has announced its shutdown. */
-  readonly hasLeft: boolean;
-  /** Its gossip messages arrive. */
-  readonly isGossiping?: boolean;
-  /** The names of the members to which it does not respond. */
-  readonly suspectedBy: readonly string[];
-  /** The reporting node's failure detector state for the member, or null if it reports none. */
-  readonly health: string | null;
-  /** Null if it is unknown or not set. */
-  readonly region: string | null;
-  readonly isStandby: boolean;
-  /** Known on the leader only. */
-  readonly standbyLag: { readonly entries: number; readonly ms: number } | null;
-}
+export type MemberReport = Decoded<typeof decodeMember>;
 
-export interface NodeReport {
-  readonly nodeId: string;
-  readonly nodeName: string;
-  readonly clusterId: string;
-  readonly role: string;
-  readonly term: number;
-  readonly leaderId: string | null;
-  /** The error that a write through this node would get now, or null. */
-  readonly writeRefusal: string | null;
-  readonly commitIndex: number;
-  readonly appliedIndex: number;
-  readonly members: readonly MemberReport[];
-  readonly certificates: readonly CertificateReport[];
-  /** "plain", "encrypted", or the progress of a conversion. Null if the node does not report it. */
-  readonly atRest: string | null;
-  /** The membership change in progress with its newcomer. Null if there is none, or if the node does not report it. */
-  readonly unfinishedChange?: MembershipReport | null;
-  /** Why gossip is not running, or null. */
-  readonly gossipProblem: string | null;
-  readonly keys: number | null;
-  /** This and the following fields are null or empty in an unsharded cluster. */
-  readonly shardId: number | null;
-  readonly dataBytes: number | null;
-  /** Why its shard is not a part of the cluster, or cannot serve as one. */
-  readonly shardProblem: string | null;
-  /** On the first shard: the shards that are not known to have its users, definitions and settings. */
-  readonly shardsBehind: readonly number[];
-  /** On the leader of a move's source: why the move does not advance. */
-  readonly moveProblem: string | null;
-}
+export type NodeReport = Decoded<typeof decodeStatus>;
 
 /** The fields needed to query and assess the members of one Raft group. */
 export type Group = Pick<NodeReport, "clusterId" | "term" | "commitIndex" | "members">;
@@ -163,6 +163,7 @@ export function groupOfShard({ clusterId, members }: ListedShard): Group {
     health: null,
     region: null,
     isStandby: false,
+    isGossiping: false,
     standbyLag: null,
   };
   return {
@@ -174,62 +175,75 @@ export function groupOfShard({ clusterId, members }: ListedShard): Group {
 }
 
 /** Returns null if a field that every version sends is missing. */
-export function decodeStatus(value: RespValue): NodeReport | null {
-  const fields = readFields(value);
-  const members = fields?.get("members");
-  if (fields === null || !Array.isArray(members)) return null;
-  const nodeId = text(fields, "id");
-  const clusterId = text(fields, "cluster_id");
-  const role = text(fields, "role");
+export const decodeStatus = mapDecoder((fields) => {
+  if (!Array.isArray(fields.get("members"))) return null;
+  const nodeId = fields.text("id");
+  const clusterId = fields.text("cluster_id");
+  const role = fields.text("role");
   if (nodeId === null || clusterId === null || role === null) return null;
-  const shardProblem = text(fields, "shard_problem");
+  const shardProblem = fields.text("shard_problem");
   return {
     nodeId,
-    nodeName: text(fields, "name") ?? nodeId,
+    nodeName: fields.text("name") ?? nodeId,
     clusterId,
     role,
-    term: number(fields, "term") ?? 0,
-    leaderId: text(fields, "leader_id"),
-    writeRefusal: text(fields, "write_refusal"),
-    commitIndex: number(fields, "commit_index") ?? 0,
-    appliedIndex: number(fields, "applied_index") ?? 0,
-    members: decodeEach(members, decodeMember),
-    certificates: decodeEach(fields.get("certificates"), decodeCertificate),
+    term: fields.number("term") ?? 0,
+    leaderId: fields.text("leader_id"),
+    /** The error that a write through this node would get now, or null. */
+    writeRefusal: fields.text("write_refusal"),
+    commitIndex: fields.number("commit_index") ?? 0,
+    appliedIndex: fields.number("applied_index") ?? 0,
+    members: fields.list("members", decodeMember),
+    certificates: fields.list("certificates", decodeCertificate),
+    /** The membership change in progress with its newcomer. Null if there is none, or if the node does not report it. */
     unfinishedChange: decodeMembership(fields.get("unfinished_change") ?? null),
-    atRest: text(fields, "at_rest"),
-    gossipProblem: text(fields, "gossip_problem"),
-    keys: number(fields, "keys"),
-    shardId: number(fields, "shard_id"),
-    dataBytes: number(fields, "data_bytes"),
+    /** "plain", "encrypted", or the progress of a conversion. Null if the node does not report it. */
+    atRest: fields.text("at_rest"),
+    /** Why gossip is not running, or null. */
+    gossipProblem: fields.text("gossip_problem"),
+    keys: fields.number("keys"),
+    /** This and the following fields are null or empty in an unsharded cluster. */
+    shardId: fields.number("shard_id"),
+    dataBytes: fields.number("data_bytes"),
+    /** Why its shard is not a part of the cluster, or cannot serve as one. */
     shardProblem: shardProblem && `cannot join or reach the first shard: ${shardProblem}`,
-    shardsBehind: texts(fields, "shards_behind").map(Number),
-    moveProblem: text(fields, "move_problem"),
+    /** On the first shard: the shards that are not known to have its users, definitions and settings. */
+    shardsBehind: fields.texts("shards_behind").map(Number),
+    /** On the leader of a move's source: why the move does not advance. */
+    moveProblem: fields.text("move_problem"),
   };
-}
+});
 
 /** The client address that the reporting node announces for itself, or an empty string. */
 export function ownAddress(report: NodeReport): string {
   return report.members.find((member) => member.id === report.nodeId)?.clientAddress ?? "";
 }
 
-function decodeMember(fields: Fields): MemberReport | null {
-  const id = text(fields, "id");
+const decodeMember = mapDecoder((fields) => {
+  const id = fields.text("id");
   if (id === null) return null;
-  const [entries, ms] = [number(fields, "standby_lag_entries"), number(fields, "standby_lag_ms")];
+  const [entries, ms] = [fields.number("standby_lag_entries"), fields.number("standby_lag_ms")];
   return {
     id,
-    name: text(fields, "name") ?? id,
-    clientAddress: text(fields, "client_address") ?? "",
-    peerAddress: text(fields, "peer_address") ?? "",
-    learner: text(fields, "role") === "learner",
-    connected: truth(fields, "connected"),
-    matchIndex: number(fields, "match_index"),
-    hasLeft: text(fields, "gossip") === "left",
-    isGossiping: text(fields, "gossip") === "alive",
-    suspectedBy: texts(fields, "suspected_by"),
-    health: text(fields, "health"),
-    region: text(fields, "region"),
-    isStandby: truth(fields, "standby"),
+    name: fields.text("name") ?? id,
+    clientAddress: fields.text("client_address") ?? "",
+    peerAddress: fields.text("peer_address") ?? "",
+    learner: fields.text("role") === "learner",
+    connected: fields.truth("connected"),
+    /** Known on the leader only. */
+    matchIndex: fields.number("match_index"),
+    /** The member has announced its shutdown. */
+    hasLeft: fields.text("gossip") === "left",
+    /** Its gossip messages arrive. */
+    isGossiping: fields.text("gossip") === "alive",
+    /** The names of the members to which it does not respond. */
+    suspectedBy: fields.texts("suspected_by"),
+    /** The reporting node's failure detector state for the member, or null if it reports none. */
+    health: fields.text("health"),
+    /** Null if it is unknown or not set. */
+    region: fields.text("region"),
+    isStandby: fields.truth("standby"),
+    /** Known on the leader only. */
     standbyLag: entries === null || ms === null ? null : { entries, ms },
   };
-}
+});

@@ -16,8 +16,8 @@ export function statusLines(
   const isNew = previous !== null && leaderText(previous) !== who;
   const leader = isNew ? style.changed(who) : who;
   const { sharding } = report;
-  const shardOf = ({ name }: MemberLine): string =>
-    shown(sharding?.shards.find(({ members }) => members.includes(name))?.id ?? null);
+  const shardOf = ({ name }: MemberLine): number | null =>
+    sharding?.shards.find(({ members }) => members.includes(name))?.id ?? null;
   const columns: readonly Column<MemberLine>[] = [
     ...(sharding === undefined ? [] : [{ title: "SHARD", cell: shardOf }]),
     { title: "NODE", cell: (member) => member.name },
@@ -27,9 +27,9 @@ export function statusLines(
       paint: (text, member) => (member.role === "leader" ? style.good(text) : text),
     },
     { title: "REDIS", cell: (member) => member.clientAddress },
-    { title: "TERM", align: "right", cell: (member) => shown(member.term) },
-    { title: "APPLIED", align: "right", cell: (member) => shown(member.appliedIndex) },
-    { title: "LAG", align: "right", cell: (member) => shown(member.lagEntries) },
+    { title: "TERM", align: "right", cell: (member) => member.term },
+    { title: "APPLIED", align: "right", cell: (member) => member.appliedIndex },
+    { title: "LAG", align: "right", cell: (member) => member.lagEntries },
     ...regionColumns(report),
     ...certificateColumns(report, style),
     ...diskColumns(report),
@@ -70,10 +70,10 @@ export function statusLines(
 function shardTable(shards: readonly ShardLine[], style: Style): string[] {
   return renderTable<ShardLine>(
     [
-      { title: "SHARD", cell: ({ id }) => String(id) },
+      { title: "SHARD", cell: ({ id }) => id },
       { title: "LEADER", cell: ({ leader }) => leader ?? "-" },
-      { title: "SLOTS", align: "right", cell: ({ slotCount }) => String(slotCount) },
-      { title: "KEYS", align: "right", cell: ({ keys }) => shown(keys) },
+      { title: "SLOTS", align: "right", cell: ({ slotCount }) => slotCount },
+      { title: "KEYS", align: "right", cell: ({ keys }) => keys },
       {
         title: "DATA",
         align: "right",
@@ -146,8 +146,4 @@ function diskColumns(report: ClusterReport): Column<MemberLine>[] {
 function warningLines(report: ClusterReport, style: Style): string[] {
   if (report.warnings.length === 0) return [];
   return ["", ...report.warnings.map((text) => style.bad(printable(`Warning: ${text}`)))];
-}
-
-function shown(value: number | null): string {
-  return value === null ? "-" : String(value);
 }

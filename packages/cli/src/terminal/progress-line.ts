@@ -43,7 +43,11 @@ export class ProgressLine {
     this.#screen.write(`${CLEAR_LINE}${text.slice(0, this.#screen.columns - 1)}`);
   }
 
-  /** Call this before any other output, and at the end. */
+  [Symbol.dispose](): void {
+    this.clear();
+  }
+
+  /** Call this before any other output. */
   clear(): void {
     if (this.#isDrawn) this.#screen?.write(CLEAR_LINE);
     this.#isDrawn = false;

@@ -4,7 +4,8 @@ import type { Style } from "../world.ts";
 export interface Column<Row> {
   readonly title: string;
   readonly align?: "left" | "right";
-  readonly cell: (row: Row) => string;
+  /** Null is shown as a dash. */
+  readonly cell: (row: Row) => string | number | null;
   /** The column is omitted if the terminal is too narrow, starting with the last such column. */
   readonly isExtra?: boolean;
   /** Colors the cell after padding, so that escape sequences do not count as width. */
@@ -33,14 +34,16 @@ export function renderTable<Row>(
       .join(" ".repeat(GAP))
       .trimEnd();
   const body = rows.map((row) =>
-    line(({ cell, paint = (text) => text }, pad) => paint(pad(printable(cell(row))), row)),
+    line(({ cell, paint = (text) => text }, pad) =>
+      paint(pad(printable(String(cell(row) ?? "-"))), row),
+    ),
   );
   return [line(({ title }, pad) => style.dim(pad(title))), ...body];
 }
 
 function widthsOf<Row>(columns: readonly Column<Row>[], rows: readonly Row[]): number[] {
   return columns.map(({ title, cell }) =>
-    Math.max(title.length, ...rows.map((row) => cell(row).length)),
+    Math.max(title.length, ...rows.map((row) => String(cell(row) ?? "-").length)),
   );
 }
 

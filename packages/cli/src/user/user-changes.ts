@@ -1,6 +1,6 @@
-/** `ferrite user set`, `passwd` and `delete`: the commands that change users through a login. */
+/** `ferrite user set`, `passwd` and `delete` change users through a login, and `recover` does so without one. */
 import { Command } from "commander";
-import { CliError, expected } from "../errors.ts";
+import { CliError, expected, refusal, badArgument } from "../errors.ts";
 import type { World } from "../world.ts";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
 import {
@@ -12,9 +12,104 @@ import {
   type UserName,
 } from "./read-users.ts";
 import { RedisWordsCommand } from "./redis-words-command.ts";
-import { checkSource, newPassword, type PasswordSource } from "./new-password.ts";
 import type { NodeSession } from "../connection/node-session.ts";
 import { openSession } from "../connection/operator-login.ts";
+import { randomBytes } from "node:crypto";
+import { readNewPasswordFile, STANDARD_INPUT, promptTwice } from "../connection/password-file.ts";
+import { readSettings, addSettingOptions } from "../start/given-settings.ts";
+
+/** 256 bits, like ACL GENPASS. */
+const GENERATED_BYTES = 32;
+
+export function generatePassword(): string {
+  return randomBytes(GENERATED_BYTES).toString("hex");
+}
+
+export interface PasswordSource {
+  readonly passwordFile?: string;
+  readonly stdin: boolean;
+  readonly generate: boolean;
+  readonly loginPasswordFile?: string | undefined;
+}
+
+/** Call this before reading or prompting. @throws CliError badArgument for conflicting sources */
+export function checkSource(source: PasswordSource): void {
+  const { passwordFile, stdin, generate, loginPasswordFile } = source;
+  if ([passwordFile !== undefined, stdin, generate].filter(Boolean).length > 1) {
+    throw badArgument("--password-file, --stdin and --generate cannot be used together");
+  }
+  if ((stdin || passwordFile === "-") && loginPasswordFile === "-") {
+    throw badArgument("standard input can supply only one of the two passwords");
+  }
+}
+
+/**
+ * Obtains a user's new password from a file, standard input, a prompt or a generator, but never from an argument. @throws CliError
+ * badArgument if the password is unusable or there is no terminal to prompt on
+ */
+export async function newPassword(
+  world: World,
+  name: string,
+  { passwordFile, stdin, generate }: PasswordSource,
+): Promise<string> {
+  if (generate) return generatePassword();
+  if (stdin) return readNewPasswordFile(world, STANDARD_INPUT);
+  return passwordFile === undefined
+    ? askTwice(world, name)
+    : readNewPasswordFile(world, passwordFile);
+}
+
+async function askTwice(world: World, name: string): Promise<string> {
+  if (!world.input.isTerminal) {
+    throw badArgument(
+      "there is no terminal to prompt for the new password: supply it with --password-file or " +
+        "--stdin, or --generate one",
+    );
+  }
+  return await promptTwice(world, `New password of ${name}: `, "password");
+}
+
+const RECOVER_NOTES = `
+Use this when no administrator can log in. Run it on the machine of any running member, as the node's operating system
+user or as root, with that node's settings. The cluster needs a quorum.
+
+The user gets all permissions and a generated password, which is the only text on standard output. An existing user
+loses its passwords, limits and expiry time.
+
+Examples:
+  $ ferrite user recover admin --config /etc/ferrite/ferrite.conf > admin.secret
+  $ ferrite user recover default --data-dir /var/lib/ferrite`;
+
+export function userRecover(world: World): Command {
+  const command = new Command("recover")
+    .description("create or reset an administrator without logging in")
+    .argument("<name>", "the user name")
+    .option("--config <file>", "the node's configuration file, in redis.conf syntax");
+  return addSettingOptions(command)
+    .addHelpText("after", RECOVER_NOTES)
+    .action(async (name: string, options: Record<string, unknown>) => {
+      if (name === "") throw badArgument("the user name is empty");
+      const { config } = readSettings(world, options);
+      const { recoverUser } = await import("@ferrite/node");
+      const password = generatePassword();
+      const warn = (message: string): void => world.complain(`ferrite: ${message}`);
+      const reply = await recoverUser(config, { name, password }, warn).catch((error: Error) => {
+        throw new CliError("dataDirectory", error.message, { cause: error });
+      });
+      if (reply.outcome === "refused") {
+        throw refusal(reply.reason);
+      }
+      if (reply.outcome === "unknown") {
+        throw new CliError(
+          "unreachable",
+          `the user may have been changed; run this command again to get a password: ${reply.reason}`,
+        );
+      }
+      world.complain(`Administrator "${name}" ${reply.outcome}. Its password is shown only once.`);
+      world.print(password);
+      if ("warning" in reply && reply.warning !== undefined) warn(reply.warning);
+    });
+}
 
 interface PasswdFlags extends ConnectionFlags, PasswordSource {
   readonly add: boolean;
@@ -45,50 +140,36 @@ export function userPasswd(world: World): Command {
       using session = await openSession(world, flags);
       await existingUser(session, name);
       const fresh = await newPassword(world, name, flags);
+      const printResult = (outcome: Outcome): void => {
+        const shown = flags.generate ? { password: fresh } : {};
+        if (flags.json) return world.print(JSON.stringify({ name, outcome, ...shown }));
+        if (!flags.generate) return world.print(`password of "${name}" changed`);
+        const doubt = outcome === "unknown" ? ", if the cluster accepted it" : "";
+        world.complain(`The new password of "${name}"${doubt}, shown only once:`);
+        return world.print(fresh);
+      };
       const rules = flags.add ? [`>${fresh}`] : ["resetpass", `>${fresh}`];
       try {
         await session.askOne("ACL", "SETUSER", name, ...rules);
       } catch (error) {
         // Print a generated password if it may have been set, or the user could be locked out.
         const outcome = flags.generate ? outcomeOf(expected(error)) : null;
-        if (outcome !== null) printResult(world, { name, password: fresh, flags, outcome });
+        if (outcome !== null) printResult(outcome);
         throw error;
       }
-      printResult(world, { name, password: fresh, flags, outcome: "changed" });
+      printResult("changed");
     });
 }
 
 /** Null if the change has certainly not happened. */
-function outcomeOf({ code, message }: CliError): PasswordResult["outcome"] | null {
+function outcomeOf({ code, message }: CliError): Outcome | null {
   if (code === "unreachable" || message.startsWith("UNKNOWNOUTCOME")) return "unknown";
   return message.startsWith("INCOMPLETE ") ? "changed" : null;
 }
 
-interface PasswordResult {
-  readonly name: string;
-  readonly password: string;
-  readonly flags: PasswdFlags;
-  readonly outcome: "changed" | "unknown";
-}
+type Outcome = "changed" | "unknown";
 
-function printResult(world: World, { name, password, flags, outcome }: PasswordResult): void {
-  const shown = flags.generate ? { password } : {};
-  if (flags.json) {
-    world.print(JSON.stringify({ name, outcome, ...shown }));
-    return;
-  }
-  if (flags.generate) {
-    const doubt = outcome === "unknown" ? ", if the cluster accepted it" : "";
-    world.complain(`The new password of "${name}"${doubt}, shown only once:`);
-    world.print(password);
-  } else {
-    world.print(`password of "${name}" changed`);
-  }
-}
-
-interface DeleteFlags extends ConnectionFlags {
-  readonly ignoreNotFound: boolean;
-}
+type DeleteFlags = ConnectionFlags & { readonly ignoreNotFound: boolean };
 
 const DELETE_NOTES = `
 The users' connections are closed on all nodes. If one of the users does not exist, the others are still deleted and
@@ -133,17 +214,14 @@ async function deleteUsers(
 function refuseAlike(found: readonly UserName[]): void {
   for (const [text, users] of Map.groupBy(found, (user) => user.text)) {
     if (users.length === 1) continue;
-    throw new CliError(
-      "badArgument",
+    throw badArgument(
       `${users.length} users are displayed as "${text}", so none was deleted; in redis-cli, use ` +
         "ACL USERS to distinguish them and ACL DELUSER to delete one",
     );
   }
 }
 
-interface SetFlags extends ConnectionFlags {
-  readonly allowPasswordArguments: boolean;
-}
+type SetFlags = ConnectionFlags & { readonly allowPasswordArguments: boolean };
 
 const SET_NOTES = `
 Rules are Redis' ACL rules, applied from left to right on top of those the user has; a new user has no permissions.
@@ -181,14 +259,12 @@ export function userSet(world: World): Command {
 function checkRules(rules: readonly string[], flags: SetFlags): void {
   const option = rules.find((rule) => rule.startsWith("--"));
   if (option !== undefined) {
-    throw new CliError(
-      "badArgument",
+    throw badArgument(
       `${option} is neither an option nor a rule; \`ferrite user set --help\` shows both`,
     );
   }
   if (flags.allowPasswordArguments || !rules.some((rule) => /^[<>]/.test(rule))) return;
-  throw new CliError(
-    "badArgument",
+  throw badArgument(
     "a password on the command line is visible to all users of this machine and stays in the " +
       "shell's history; use `ferrite user passwd`, or override this with " +
       "--allow-password-arguments",

@@ -2,10 +2,8 @@
 import { Command } from "commander";
 import type { World, Style } from "../world.ts";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
-import { withSession } from "../connection/operator-login.ts";
-import { userDelete, userPasswd, userSet } from "./user-changes.ts";
-import { userExplain } from "./user-explain.ts";
-import { userRecover } from "./user-recover.ts";
+import { withSession, openSession } from "../connection/operator-login.ts";
+import { userDelete, userPasswd, userSet, userRecover } from "./user-changes.ts";
 import {
   AS_BYTES,
   readUsers,
@@ -14,6 +12,89 @@ import {
   type UserReport,
 } from "./read-users.ts";
 import { printable, renderTable, type Column } from "../terminal/table.ts";
+import { mapDecoder, type RespValue, type Decoded } from "../connection/resp-value.ts";
+import { RedisWordsCommand } from "./redis-words-command.ts";
+import { unsupportedReply } from "../connection/node-session.ts";
+
+type Explanation = Decoded<typeof decodeExplanation>;
+
+const EXPLAIN_NOTES = `
+The command is not executed. The exit status is 0 if it is allowed and 1 otherwise.
+
+Examples:
+  $ ferrite user explain reader get app:1
+  $ ferrite user explain reader config set maxmemory 1gb --port 6479`;
+
+/** `ferrite user explain`: runs ACL EXPLAIN and formats the result. `finish` receives the exit status. */
+export function userExplain(world: World, finish: (code: number) => void): Command {
+  return withConnection(
+    new RedisWordsCommand("explain")
+      .argument("<name>", "the user name")
+      .argument("<command...>", "the command and its arguments"),
+  )
+    .description("explain whether a user may run a command, and which rules apply")
+    .addHelpText("after", EXPLAIN_NOTES)
+    .action(async (name: string, words: readonly string[], flags: ConnectionFlags) => {
+      using session = await openSession(world, flags);
+      const explanation = decodeExplanation(await session.askOne("ACL", "EXPLAIN", name, ...words));
+      if (explanation === null) throw unsupportedReply(session);
+      if (flags.json) world.print(JSON.stringify(explanation, null, 2));
+      else for (const line of explanationLines(explanation, world)) world.print(line);
+      finish(explanation.allowed ? 0 : 1);
+    });
+}
+
+function explanationLines(
+  { allowed, deniedPart, deniedObject, findings }: Explanation,
+  { style }: World,
+): string[] {
+  const object = deniedObject === null ? "" : ` ${JSON.stringify(deniedObject)}`;
+  const what = deniedPart === null ? "" : `: the ${deniedPart}${printable(object)}`;
+  const lines = [allowed ? style.good("allowed") : style.bad(`denied${what}`)];
+  for (const { selector, allowed: isAllowed, text } of findings) {
+    const source = selector === 0 ? "own rules" : `selector ${selector}`;
+    lines.push(`  ${source}: ${isAllowed ? "yes" : "no"}: ${printable(text)}`);
+  }
+  return lines;
+}
+
+/** Returns null for a malformed reply. */
+const decodeExplanation = mapDecoder((fields) => {
+  const list = fields.get("findings");
+  if (!Array.isArray(list)) return null;
+  const findings = fields.list("findings", decodeFinding);
+  if (!isBoolean(fields.get("allowed")) || findings.length < list.length) return null;
+  return {
+    allowed: fields.get("allowed") === 1,
+    deniedPart: textOrNull(fields.get("denied-part")),
+    deniedObject: textOrNull(fields.get("denied-object")),
+    findings,
+  };
+});
+
+const decodeFinding = mapDecoder((fields) => {
+  const selector = fields.get("selector");
+  const text = fields.get("text");
+  const allowed = fields.get("allowed");
+  if (typeof selector !== "number" || typeof text !== "string" || !isBoolean(allowed)) return null;
+  return {
+    /** 0 means the user's root rules. */
+    selector,
+    part: textOrNull(fields.get("part")) ?? "",
+    allowed: allowed === 1,
+    rule: textOrNull(fields.get("rule")),
+    text,
+  };
+});
+
+/** RESP2 encodes booleans as 0 and 1. */
+function isBoolean(reply: RespValue | undefined): boolean {
+  return reply === 0 || reply === 1;
+}
+
+function textOrNull(reply: RespValue | undefined): string | null {
+  return typeof reply === "string" ? reply : null;
+}
 
 /** Longer rules are truncated; `ferrite user show` prints them in full. */
 const CELL_CHARACTERS_MAX = 40;
@@ -36,7 +117,7 @@ export function userTable(users: readonly UserReport[], style: Style): string[] 
     { title: "CHANNELS", cell: (user) => shortened(user.channels), isExtra: true },
   ];
   if (users.some(({ selectors }) => selectors.length > 0)) {
-    columns.push({ title: "SELECTORS", cell: ({ selectors }) => String(selectors.length) });
+    columns.push({ title: "SELECTORS", cell: ({ selectors }) => selectors.length });
   }
   if (users.some(({ expiresAt }) => expiresAt !== null)) {
     columns.push({ title: "EXPIRES", cell: ({ expiresAt }) => expiresAt ?? "never" });

@@ -8,11 +8,11 @@ import {
   mergeByTime,
   readRecord,
   recordText,
-} from "../../src/audit/record-view.ts";
+} from "../../src/audit/audit-records.ts";
 import { run } from "../../src/program.ts";
-import { PLAIN_STYLE } from "../../src/terminal/style.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { FakeNodes, hashOf, trailLines, type FakeRecord } from "./fake-trails.ts";
+import { PLAIN_STYLE } from "../../src/terminal/screen.ts";
 
 const AUDIT_LOGS = {
   n1: [

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { FolderStore } from "../../src/backup/folder-store.ts";
+import { FolderStore } from "../../src/backup/backup-store.ts";
 import type { RespValue } from "../../src/connection/resp-value.ts";
 import { run } from "../../src/program.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";

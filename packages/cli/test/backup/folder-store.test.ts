@@ -1,11 +1,10 @@
 import { execFileSync } from "node:child_process";
 import { fdatasyncSync, fstatSync, readdirSync, statSync, symlinkSync } from "node:fs";
-import { mkdtemp, open, readdir, readFile, rm } from "node:fs/promises";
-import type { FileHandle } from "node:fs/promises";
+import { mkdtemp, open, readdir, readFile, rm, type FileHandle } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { Readable } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { FolderStore } from "../../src/backup/folder-store.ts";
+import { FolderStore } from "../../src/backup/backup-store.ts";
 
 const pieces = Array.from({ length: 9 }, (_, index) => Buffer.alloc(1024 * 1024, index));
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { expect, it, onTestFinished } from "vitest";
 import { s3Location } from "../../src/backup/s3/s3-store.ts";
-import { readS3Settings } from "../../src/backup/s3/s3-settings.ts";
+import { readS3Settings } from "../../src/backup/s3/s3-client.ts";
 import { KEYS, piecesOf, setVariables, startS3, type S3Fixture } from "./s3-fixture.ts";
 import { BUCKET, DOMAIN } from "./s3-stand-in.ts";
 

@@ -6,8 +6,7 @@ import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { backupName } from "../../src/backup/backup-names.ts";
-import { ABANDONED_MS } from "../../src/backup/backup-store.ts";
-import { FolderStore } from "../../src/backup/folder-store.ts";
+import { ABANDONED_MS, FolderStore } from "../../src/backup/backup-store.ts";
 import { pruneSegments, segmentFolder, storeSegments } from "../../src/backup/segment-store.ts";
 
 const clusterId = randomUUID();

@@ -5,7 +5,7 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { openBackup, SnapshotCheck, writeBackup } from "@ferrite/node/backup";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { FolderStore } from "../../src/backup/folder-store.ts";
+import { FolderStore } from "../../src/backup/backup-store.ts";
 import { Losses, NAMED_KEYS_MAX, PROBLEMS_MAX } from "../../src/backup/losses.ts";
 import { NodeSession } from "../../src/connection/node-session.ts";
 import { run } from "../../src/program.ts";

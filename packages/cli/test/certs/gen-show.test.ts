@@ -11,7 +11,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { NODES_MAX } from "../../src/certs/gen-command.ts";
+import { NODES_MAX } from "../../src/certs/authority-commands.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { certs, certsIn } from "./certs-runner.ts";
 import { hasOpenssl, openssl } from "./openssl.ts";

@@ -13,9 +13,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { DAY_MS } from "../../src/certs/authority.ts";
-import { decodeDerInteger, encodeDerInteger } from "../../src/certs/revocation-entries.ts";
+import {
+  decodeDerInteger,
+  encodeDerInteger,
+  CRL_DAYS_MAX,
+  readRevocationList,
+} from "../../src/certs/revocation-list.ts";
 import { withLock } from "../../src/certs/certificate-index.ts";
-import { CRL_DAYS_MAX, readRevocationList } from "../../src/certs/revocation-list.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { certs, certsIn } from "./certs-runner.ts";
 import { hasOpenssl, openssl } from "./openssl.ts";

@@ -1,8 +1,7 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { NodeSession } from "../../src/connection/node-session.ts";
-import { RetryingSession } from "../../src/connection/retrying-session.ts";
-import { openImportSession } from "../../src/import/import-session.ts";
+import { RetryingSession, openImportSession } from "../../src/import/import-session.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 
 /** Starts a server that sends these replies in order, one per request. A null closes the connection. */

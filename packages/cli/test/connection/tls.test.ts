@@ -4,9 +4,12 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { tryHandshake } from "../../src/certs/check-handshake.ts";
-import { connectionProblem } from "../../src/connection/connection-problem.ts";
-import { resolveFlags, parseLocation } from "../../src/connection/connection-options.ts";
-import { memberAddress } from "../../src/connection/member-address.ts";
+import { connectionProblem } from "../../src/connection/node-session.ts";
+import {
+  resolveFlags,
+  parseLocation,
+  memberAddress,
+} from "../../src/connection/connection-options.ts";
 import { certs } from "../certs/certs-runner.ts";
 import { PATIENTLY } from "../status/fake-cluster.ts";
 import { OneNode, type Answer } from "../user/one-node.ts";

@@ -2,13 +2,13 @@
 import { connect } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { run } from "../../src/program.ts";
-import { DevControl } from "../../src/drill/dev-control.ts";
+import { DevControl } from "../../src/drill/watched-cluster.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { gone, isAlive, nodePids, startDev, type Dev } from "./started-dev.ts";
 
 async function control(dev: Dev): Promise<DevControl> {
   const found = await DevControl.connect(new FakeWorld(), dev.dataDirectory);
-  onTestFinished(() => found.close());
+  onTestFinished(() => found[Symbol.dispose]());
   return found;
 }
 
@@ -24,7 +24,7 @@ it("lets one drill at a time kill and start nodes, and restarts the nodes that i
   await gone(second);
   await expect(other.act("kill", "node1")).rejects.toThrow("another drill is in progress");
   expect((await other.describe()).map(({ isRunning }) => isRunning)).toEqual([true, false, true]);
-  drill.close();
+  drill[Symbol.dispose]();
   await dev.printed("Drill: node2 is restarted");
   // The first drill has finished, so the next one may start.
   await vi.waitFor(() => other.act("pause", "node3"), { timeout: 60_000 });

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { nodeEnvironment } from "../../src/dev/run-cluster.ts";
+import { nodeEnvironment } from "../../src/dev/dev-command.ts";
 import { startDev } from "./started-dev.ts";
 
 it("passes on shared settings and lists every other variable", () => {

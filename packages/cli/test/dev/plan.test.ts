@@ -16,9 +16,10 @@ import {
   LOG_FILE_BYTES_MAX,
   clientCertificateFlags,
   prepareDataDirectory,
-} from "../../src/dev/data-directory.ts";
-import { freeBasePort, takenPorts } from "../../src/dev/conflict-check.ts";
-import { lastLogLines, shortLogLine } from "../../src/dev/log-lines.ts";
+  freeBasePort,
+  takenPorts,
+} from "../../src/dev/prepare.ts";
+import { lastLogLines, shortLogLine } from "../../src/dev/output.ts";
 import { configText, planCluster, type DevOptions } from "../../src/dev/plan.ts";
 
 function options(changes: Partial<DevOptions> = {}): DevOptions {

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { ConnectionFlags } from "../../src/connection/connection-options.ts";
 import type { Finding } from "../../src/doctor/diagnosis.ts";
-import { withWorkingCommand, type ClusterFolder } from "../../src/doctor/suggested-commands.ts";
+import { withWorkingCommand, type ClusterFolder } from "../../src/doctor/examine-cluster.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 
 const LOGIN = { cacert: "ca.pem", user: "admin", loginPasswordFile: "my secret" };

@@ -5,7 +5,7 @@ import { createServer } from "node:net";
 import { parseConfig } from "@ferrite/node";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { ensureDevelopmentCertificates } from "../../src/certs/index.ts";
-import { clientUrl } from "../../src/embedding/client-url.ts";
+import { clientUrl, embeddedConfig, startNode } from "../../src/embedding/start-node.ts";
 import {
   checkClusterSettings,
   planCluster,
@@ -13,10 +13,8 @@ import {
   PORT_MIN,
   releasePorts,
   reservePorts,
-} from "../../src/embedding/cluster-plan.ts";
+} from "../../src/embedding/start-cluster.ts";
 import { EmbeddedCluster } from "../../src/embedding/embedded-cluster.ts";
-import { embeddedConfig } from "../../src/embedding/embedded-settings.ts";
-import { startNode } from "../../src/embedding/start-node.ts";
 
 describe("the URL of a node", () => {
   const open = { requirepass: "", unixSocket: null };
@@ -86,19 +84,20 @@ describe("the plan of a cluster", () => {
   const files = { certFile: "/c.crt", keyFile: "/c.key", caFile: "/ca.crt" };
 
   it("gives each node its own ports and the addresses of its peers", () => {
-    const [first, second] = planCluster({
-      shards: 1,
-      settings: { requirepass: "x" },
-      directory: "/data",
-      certificates: new Map([
-        ["node1", files],
-        ["node2", files],
-      ]),
-      ports: [1, 2, 3, 4],
-    });
-    expect(first).toMatchObject({ port: 1, config: { port: 1, peerPort: 3, requirepass: "x" } });
-    expect(first?.config.peers).toEqual([{ name: "node2", address: "127.0.0.1:4" }]);
-    expect(second?.config).toMatchObject({ dataDir: "/data/node2", peerTlsCertFile: "/c.crt" });
+    const certificates = new Map([
+      ["node1", files],
+      ["node2", files],
+    ]);
+    const [first, second] = planCluster(
+      { requirepass: "x" },
+      1,
+      "/data",
+      certificates,
+      [1, 2, 3, 4],
+    );
+    expect(first).toMatchObject({ port: 1, peerPort: 3, requirepass: "x" });
+    expect(first?.peers).toEqual([{ name: "node2", address: "127.0.0.1:4" }]);
+    expect(second).toMatchObject({ dataDir: "/data/node2", peerTlsCertFile: "/c.crt" });
   });
 
   it("refuses settings that the plan manages itself, such as the port", () => {
@@ -113,7 +112,7 @@ it.each([0, 500])("a cluster start fails after %d ms if not all nodes join", asy
   const nodeNames = ["node1", "node2", "node3"];
   const certificates = await ensureDevelopmentCertificates({ directory, nodeNames });
   const ports = await reservePorts(6);
-  const [alone] = planCluster({ settings: {}, shards: 1, directory, certificates, ports });
+  const [alone] = planCluster({}, 1, directory, certificates, ports);
   const cluster = new EmbeddedCluster([alone], undefined, () => Promise.resolve());
   await expect(cluster.start(timeoutMs)).rejects.toThrow(
     `joined the cluster within ${timeoutMs} ms`,

@@ -1,7 +1,7 @@
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { FolderStore } from "../../src/backup/folder-store.ts";
+import { FolderStore } from "../../src/backup/backup-store.ts";
 import { NodeSession } from "../../src/connection/node-session.ts";
 import { ByteSource } from "../../src/rdb/byte-source.ts";
 import { RdbReader, type RdbKey } from "../../src/rdb/rdb-reader.ts";

@@ -10,7 +10,7 @@ import {
   SourceLinks,
   type SourceLinksOptions,
 } from "../../src/import/live/source-links.ts";
-import { Spool, SPOOL_MEMORY_BYTES_MAX } from "../../src/import/live/temporary-files.ts";
+import { Spool, SPOOL_MEMORY_BYTES_MAX } from "../../src/import/live/change-feed.ts";
 import { ReplicaLink, SNAPSHOT_SILENCE_MS } from "../../src/import/live/replica-link.ts";
 
 afterEach(() => void vi.restoreAllMocks());

@@ -3,8 +3,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { NodeSession } from "../../src/connection/node-session.ts";
 import type { RespValue } from "../../src/connection/resp-value.ts";
 import { ImportReport } from "../../src/import/import-report.ts";
-import { IndexCopier } from "../../src/import/search/index-copier.ts";
-import { definitionWords } from "../../src/import/search/index-definition.ts";
+import { IndexCopier, definitionWords } from "../../src/import/search/index-copier.ts";
 import { OneNode } from "../user/one-node.ts";
 
 const words = (text: string): string[] => text.split(" ");

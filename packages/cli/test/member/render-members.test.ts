@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { decodeMembership, describeChange } from "../../src/status/member-report.ts";
 import { membershipLines } from "../../src/member/member-command.ts";
-import { PLAIN_STYLE } from "../../src/terminal/style.ts";
+import { PLAIN_STYLE } from "../../src/terminal/screen.ts";
 import type { RespValue } from "../../src/connection/resp-value.ts";
 
 function member(facts: Record<string, RespValue>): RespValue {

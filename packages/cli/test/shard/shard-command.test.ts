@@ -3,7 +3,7 @@ import { createServer, type AddressInfo, type Server } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { RespError, type RespValue } from "../../src/connection/resp-value.ts";
 import { run } from "../../src/program.ts";
-import { SILENCE_MS_MAX } from "../../src/shard/watch-map.ts";
+import { SILENCE_MS_MAX } from "../../src/shard/change-shards.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { encode, map } from "../status/fake-cluster.ts";
 

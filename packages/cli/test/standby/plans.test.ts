@@ -1,8 +1,8 @@
 import type { NodeState } from "@ferrite/node";
 import { describe, expect, it } from "vitest";
 import { followersOf } from "../../src/backup/backup-source.ts";
-import { planLines, planPromotion } from "../../src/standby/promotion-plan.ts";
-import { switchSteps } from "../../src/standby/switch-region.ts";
+import { planLines, planPromotion } from "../../src/standby/promote-standby.ts";
+import { switchSteps } from "../../src/standby/standby-command.ts";
 import type { MemberReport, NodeReport } from "../../src/status/node-report.ts";
 
 function state(name: string, more: Partial<NodeState> = {}): NodeState {

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 
-const UNDER_TEST = new URL("../../src/start/compiled-code.ts", import.meta.url);
+const UNDER_TEST = new URL("../../src/start/runtime.ts", import.meta.url);
 /** A program that ends with SIGKILL, as a node may. */
 const BIN = `
   import { keepCompiledCode, useCompiledCode } from "${UNDER_TEST.href}";

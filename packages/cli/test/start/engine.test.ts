@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
-import { ENGINE_FLAGS, settleGlobals, tuneEngine } from "../../src/start/engine.ts";
+import { ENGINE_FLAGS, settleGlobals, tuneEngine } from "../../src/start/runtime.ts";
 
 /** Returns the output of `node --v8-options`, which lists each option on its own line. */
 function optionsOfV8(): string {

@@ -5,7 +5,7 @@ import {
   hasToAskForHugePages,
   withHugePages,
   type Replaceable,
-} from "../../src/start/reexec.ts";
+} from "../../src/start/runtime.ts";
 
 const MADVISE = { cores: 8, asksForHugePages: hasToAskForHugePages("always [madvise] never\n") };
 const YOUNG = "--max-semi-space-size=16";

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { systemdNotify } from "../../src/start/systemd-notify.ts";
+import { systemdNotify } from "../../src/start/service-manager.ts";
 
 it("passes the assignments and the socket to systemd-notify, but not the node's secrets", async () => {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-notify-"));

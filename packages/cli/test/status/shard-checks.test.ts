@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { ListedShard, ShardList } from "../../src/connection/shard-discovery.ts";
 import type { NodeReport } from "../../src/status/node-report.ts";
-import { shardChecks, UNEVEN_BYTES_MIN } from "../../src/status/shard-checks.ts";
+import { shardChecks, UNEVEN_BYTES_MIN } from "../../src/status/cluster-report.ts";
 
 const MOVES = [{ id: 1, from: 0, to: 1, slots: [[0, 0]] as const }];
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { run } from "../../src/program.ts";
-import { chooseStyle } from "../../src/terminal/style.ts";
+import { chooseStyle } from "../../src/terminal/screen.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { FakeCluster, PATIENTLY } from "./fake-cluster.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { chooseStyle, PLAIN_STYLE } from "../../src/terminal/style.ts";
+import { chooseStyle, PLAIN_STYLE } from "../../src/terminal/screen.ts";
 import { renderTable, type Column } from "../../src/terminal/table.ts";
 
 type Row = readonly [string, string, string];

@@ -10,11 +10,16 @@ import {
   type S3Client,
 } from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
-import { CliError } from "../../errors.ts";
+import { CliError, badArgument } from "../../errors.ts";
 import type { BackupStore, ReadBack, StoredFile } from "../backup-store.ts";
-import { describeSdkError, reportedFailure, createS3Client } from "./s3-client.ts";
+import {
+  describeSdkError,
+  reportedFailure,
+  createS3Client,
+  readS3Settings,
+  type S3Settings,
+} from "./s3-client.ts";
 import type { World } from "../../world.ts";
-import { readS3Settings } from "./s3-settings.ts";
 
 /** Accepts the same bucket names as the AWS CLI, except "." and "..", which a URL's path cannot hold. Each store has its own rules. */
 const ADDRESS = /^s3:\/\/(?!\.\.?(?:\/|$))([\w.-]{1,255})(?:\/(.*))?$/;
@@ -29,10 +34,7 @@ export async function s3Location(
 ): Promise<{ readonly store: BackupStore; readonly name: string | null }> {
   const match = ADDRESS.exec(text);
   if (match === null) {
-    throw new CliError(
-      "badArgument",
-      `${text} is not a valid S3 location: it must be s3://bucket/prefix/`,
-    );
+    throw badArgument(`${text} is not a valid S3 location: it must be s3://bucket/prefix/`);
   }
   const [, bucket = "", path = ""] = match;
   const end = path.lastIndexOf("/") + 1;
@@ -62,13 +64,10 @@ const CHECKED_BYTES = 1024;
 const RESUME_DELAY_MS = 100;
 const EXPECTED_BYTES_DEFAULT: number = 256 * 1024 ** 3;
 
-export interface S3StoreOptions {
+export interface S3StoreOptions extends Pick<S3Settings, "hasFixedKeys" | "maxAttempts"> {
   readonly bucket: string;
   /** Empty, or ending with a slash. */
   readonly prefix: string;
-  readonly hasFixedKeys: boolean;
-  /** A download ends when this many attempts in a row have added nothing to it. */
-  readonly maxAttempts: number;
 }
 
 export class S3Store implements BackupStore {
@@ -161,7 +160,7 @@ export class S3Store implements BackupStore {
     return sizeBytes;
   }
 
-  /** An interrupted download continues where it stopped, provided that the object is still the same. */
+  /** An interrupted download continues where it stopped, provided that the object is still the same. It ends when `maxAttempts` in a row add nothing. */
   async *read(name: string): AsyncGenerator<Buffer> {
     let first: GetObjectCommandOutput | undefined;
     let doneBytes = 0;
@@ -209,12 +208,8 @@ export class S3Store implements BackupStore {
     }
   }
 
-  async #reply<Reply>(name: string, request: Promise<Reply>): Promise<Reply> {
-    try {
-      return await request;
-    } catch (error) {
-      throw this.#failure(name, error);
-    }
+  #reply<Reply>(name: string, request: Promise<Reply>): Promise<Reply> {
+    return request.catch((error: unknown) => Promise.reject(this.#failure(name, error)));
   }
 
   #failure(name: string, error: unknown): CliError {
@@ -222,8 +217,7 @@ export class S3Store implements BackupStore {
     if (!(error instanceof S3ServiceException)) return new CliError("unreachable", text);
     if (error.name === "ExpiredToken" && this.#options.hasFixedKeys) {
       // This code ends `--every` and `--archive`, whose retries could never succeed.
-      return new CliError(
-        "badArgument",
+      return badArgument(
         `${text}; credentials in environment variables cannot be renewed, so use a role or a profile`,
       );
     }

@@ -1,14 +1,30 @@
 /** Compares the type, expiry time and value of given keys on both sides, independently of their encoding. */
 import type { Requester } from "../../connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../../connection/resp-value.ts";
-import { toBytes } from "../key-scan.ts";
+import { toBytes, FOOTER_BYTES } from "../keys.ts";
 import { accepted } from "../source/source-topology.ts";
-import type { DifferenceKind } from "./comparison-report.ts";
-import { hasPages, hasSamePages, PAGE_BYTES, type SessionPair } from "./value-pages.ts";
+import {
+  hasPages,
+  hasSamePages,
+  PAGE_BYTES,
+  type SessionPair,
+  type LargeValue,
+} from "./value-pages.ts";
 import { isDeepStrictEqual } from "node:util";
 import { contentsOf } from "@ferrite/node/rdb";
-import { FOOTER_BYTES } from "../limits.ts";
 import { valueParts } from "../key-request.ts";
+
+/** In the order of the report. */
+export const KINDS = {
+  missing: "Missing in Ferrite",
+  extra: "Only in Ferrite",
+  type: "Different type",
+  value: "Different value",
+  expiry: "Different expiry time",
+  unreadable: "Of a type that cannot be compared",
+} as const;
+
+export type DifferenceKind = keyof typeof KINDS;
 
 /** The clocks of the two sides differ, so a key or field that expires this soon may be gone on one of them. */
 export const CLOCK_TOLERANCE_MS = 2000;
@@ -106,12 +122,7 @@ interface SizedFacts extends Facts {
   sizeBytes: number | null;
 }
 
-interface Value {
-  readonly name: string;
-  readonly key: Buffer;
-  readonly type: string;
-  readonly sizeBytes: number | null;
-}
+type Value = LargeValue & { readonly name: string };
 
 export interface KeyComparisonOptions {
   /** Whether the source has PEXPIRETIME, which came with Redis 7. With PTTL, expiry times may differ slightly. */

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Requester } from "../../connection/node-session.ts";
 import { readFields, RespError, type RespValue, type Word } from "../../connection/resp-value.ts";
-import { toBytes } from "../key-scan.ts";
+import { toBytes } from "../keys.ts";
 import { accepted } from "../source/source-topology.ts";
 
 export const PAGE_BYTES: number = 1024 * 1024;

@@ -8,7 +8,142 @@ import { RdbError } from "../../rdb/byte-source.ts";
 import { StreamReader, type Unit } from "../replay/stream-reader.ts";
 import type { Primary } from "../source/source-topology.ts";
 import type { ReplicaLink } from "./replica-link.ts";
-import { Spool, type SnapshotFile } from "./temporary-files.ts";
+import { randomBytes } from "node:crypto";
+import { open, unlink, type FileHandle } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { RdbFile } from "../copy-file.ts";
+
+/*
+ * Buffers what the source sends, because it may be larger than memory and the source must not wait. Each file is
+ * unlinked at once, so it is private and disappears however the process ends.
+ */
+
+const PIECE_BYTES = 256 * 1024;
+/** A spool moves its bytes to a file when it holds more than this. */
+export const SPOOL_MEMORY_BYTES_MAX: number = 8 * 1024 * 1024;
+
+export interface SnapshotFile extends RdbFile {
+  close(): Promise<void>;
+}
+
+/** `onBytes` receives the size of each piece. The caller must close the result. @throws CliError */
+export async function receiveSnapshot(
+  link: ReplicaLink,
+  name: string,
+  onBytes: (count: number) => void,
+): Promise<SnapshotFile> {
+  const handle = await openTemporary();
+  let sizeBytes = 0;
+  try {
+    await link.receiveSnapshot(async (piece) => {
+      await writeAt(handle, piece, sizeBytes);
+      sizeBytes += piece.length;
+      onBytes(piece.length);
+    });
+  } catch (error) {
+    await handle.close();
+    throw error;
+  }
+  async function* read(): AsyncGenerator<Buffer> {
+    for (let at = 0; at < sizeBytes; at += PIECE_BYTES) yield await readAt(handle, at, sizeBytes);
+  }
+  return { name, sizeBytes, isKept: true, open: read, close: () => handle.close() };
+}
+
+/** A queue of bytes. The older ones are in a file, and the newer ones in memory. */
+export class Spool {
+  #pieces: Buffer[] = [];
+  #piecesBytes = 0;
+  #handle: FileHandle | null = null;
+  #readAt = 0;
+  #writeAt = 0;
+  #turn: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
+
+  /** @throws CliError if the disk is full */
+  write(piece: Buffer): Promise<void> {
+    return this.#inTurn(async () => {
+      if (this.#isClosed) return;
+      this.#pieces.push(piece);
+      this.#piecesBytes += piece.length;
+      if (this.#piecesBytes <= SPOOL_MEMORY_BYTES_MAX) return;
+      const bytes = this.#takePieces(Infinity);
+      await writeAt((this.#handle ??= await openTemporary()), bytes, this.#writeAt);
+      this.#writeAt += bytes.length;
+    });
+  }
+
+  /** The next bytes, or none if the spool is empty. */
+  read(): Promise<Buffer> {
+    return this.#inTurn(async () => {
+      if (this.#handle === null) return this.#takePieces(PIECE_BYTES);
+      const bytes = await readAt(this.#handle, this.#readAt, this.#writeAt);
+      this.#readAt += bytes.length;
+      if (this.#readAt === this.#writeAt) await this.#closeFile();
+      return bytes;
+    });
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.#inTurn(() => {
+      this.#takePieces(Infinity);
+      return this.#closeFile();
+    });
+  }
+
+  async #closeFile(): Promise<void> {
+    await this.#handle?.close();
+    this.#handle = null;
+    this.#readAt = this.#writeAt = 0;
+  }
+
+  #takePieces(bytesWanted: number): Buffer {
+    let count = 0;
+    let bytes = 0;
+    while (count < this.#pieces.length && bytes < bytesWanted)
+      bytes += this.#pieces[count++].length;
+    this.#piecesBytes -= bytes;
+    return Buffer.concat(this.#pieces.splice(0, count));
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#turn.then(work);
+    // The caller receives the error. The next operation only waits for its turn.
+    this.#turn = done.catch(() => undefined);
+    return done;
+  }
+}
+
+async function openTemporary(): Promise<FileHandle> {
+  const path = join(tmpdir(), `ferrite-import-${randomBytes(8).toString("hex")}`);
+  const handle = await open(path, "wx+", 0o600).catch(explainFullDisk);
+  await unlink(path);
+  return handle;
+}
+
+async function writeAt(handle: FileHandle, bytes: Buffer, position: number): Promise<void> {
+  for (let at = 0; at < bytes.length;) {
+    const written = handle.write(bytes, at, bytes.length - at, position + at);
+    at += (await written.catch(explainFullDisk)).bytesWritten;
+  }
+}
+
+async function readAt(handle: FileHandle, position: number, end: number): Promise<Buffer> {
+  const bytes = Buffer.allocUnsafe(Math.min(PIECE_BYTES, end - position));
+  const { bytesRead } = await handle.read(bytes, 0, bytes.length, position);
+  if (bytesRead === bytes.length) return bytes;
+  throw new CliError("damaged", `a temporary file in ${tmpdir()} has lost data`);
+}
+
+function explainFullDisk(error: unknown): never {
+  const { code } = error as NodeJS.ErrnoException;
+  if (code !== "ENOSPC" && code !== "EDQUOT") throw error;
+  const fix = "set TMPDIR to a folder with more free space than the source uses memory";
+  const text = `there is not enough space in ${tmpdir()} for the source's data: ${fix}`;
+  throw new CliError("refused", text, { cause: error });
+}
 
 /** The precision with which the arrival time of a write is kept. */
 const ARRIVAL_PRECISION_MS = 50;

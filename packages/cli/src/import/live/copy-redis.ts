@@ -3,8 +3,7 @@ import { formatHostPort } from "@ferrite/node/config";
 import type { ConnectionFlags } from "../../connection/connection-options.ts";
 import { CliError } from "../../errors.ts";
 import type { World } from "../../world.ts";
-import { compareAll, type Sides } from "../compare/comparison.ts";
-import { ComparisonReport } from "../compare/comparison-report.ts";
+import { compareAll, ComparisonReport, type Sides } from "../compare/comparison.ts";
 import type { CopyOptions } from "../copy-file.ts";
 import { DatabaseSessions, requireNoConflicts, keyCount } from "../database-sessions.ts";
 import { counted, ImportReport } from "../import-report.ts";
@@ -12,21 +11,153 @@ import { openImportSession } from "../import-session.ts";
 import { ImportChannel } from "../replay/import-channel.ts";
 import { loadFactsOf, Replayer } from "../replay/replayer.ts";
 import { IndexCopier } from "../search/index-copier.ts";
-import type { SourceLocation } from "../source/source-options.ts";
+import { SourceTopology, readInfo, type SourceLocation } from "../source/source-topology.ts";
 import { SourceSessions } from "../source/source-sessions.ts";
-import { SourceTopology, readInfo } from "../source/source-topology.ts";
 import { CommandKeys } from "./changed-keys.ts";
-import type { CutoverReport } from "./cutover.ts";
-import { Replication, type Ending } from "./replication.ts";
-import type { HoldOutcome } from "./source-hold.ts";
+import { Cutover, noCutover, type CutoverReport } from "./cutover.ts";
+import { SourceHold, type HoldOutcome } from "./source-hold.ts";
 import { StatusLine } from "./status-line.ts";
-import { ProgressLine } from "../../terminal/progress-line.ts";
+import { ProgressLine, bytesText } from "../../terminal/progress-line.ts";
 import type { OnConflict } from "../key-request.ts";
-import { DATABASES } from "../limits.ts";
-import { readLibraries, writeLibraries } from "../library-writer.ts";
+import { DATABASES } from "../keys.ts";
+import { readLibraries, writeLibraries } from "../key-writer.ts";
 import { KeyCopier } from "./key-copier.ts";
 import type { Requester } from "../../connection/node-session.ts";
 import { printable } from "../../terminal/table.ts";
+import { existsSync } from "node:fs";
+import { pause, untilStopped } from "../../stop-signal.ts";
+import { Follower, type FollowerOptions } from "./follower.ts";
+import { ProgressSignal, SourceLinks } from "./source-links.ts";
+
+const FILE_CHECK_INTERVAL_MS = 200;
+const ALL_ARE_HERE = "all keys are copied; replicating new writes from the source until";
+const STILL_WRITTEN =
+  "the source is still being written to; its most recent writes were not copied";
+
+/** How the import ends. `stop` is aborted by Ctrl-C. */
+export type Ending =
+  | { readonly kind: "caughtUp" }
+  | { readonly kind: "stopped"; readonly stop: AbortSignal }
+  | CutoverEnding;
+
+export interface CutoverEnding {
+  readonly kind: "cutover";
+  readonly stop: AbortSignal;
+  /** The cutover begins when this file exists. Null means at once. */
+  readonly file: string | null;
+  readonly pauseTimeoutMs: number;
+}
+
+export interface ReplicationOptions extends Omit<FollowerOptions, "links" | "progress"> {
+  readonly status: StatusLine;
+  readonly ending: Ending;
+  /** Is called when the copy is over. After a successful cutover, the source is then still held. */
+  readonly onCopied: (cutover: CutoverReport | null) => void;
+}
+
+/** Copies the snapshot of every primary, replays the writes that follow it, and ends the import as the options say. */
+export class Replication {
+  readonly #options: ReplicationOptions;
+  readonly #progress = new ProgressSignal();
+  readonly #links: SourceLinks;
+  readonly #follower: Follower;
+  /** Rejects with the error that ends the import. */
+  #failure: Promise<never>;
+
+  constructor(options: ReplicationOptions) {
+    const { sides, status } = options;
+    const progress = this.#progress;
+    this.#options = options;
+    this.#links = new SourceLinks({ source: sides.source, progress, notify: status.notify });
+    this.#follower = new Follower({ ...options, progress, links: this.#links });
+    this.#failure = this.#links.failure;
+  }
+
+  /** Resolves with null unless a cutover has succeeded. @throws CliError */
+  async run(): Promise<HoldOutcome | null> {
+    const { ending, sides, status, channel, report, onCopied } = this.#options;
+    const links = this.#links;
+    const follower = this.#follower;
+    try {
+      const total = keyCount(await sides.source.sizes());
+      status.show(() => `receiving the snapshot: ${bytesText(links.snapshotBytes)}`);
+      await Promise.race([links.start(), this.#failure]);
+      status.log(() => `copying: ${report.written} of ${counted(total)}, ${follower.status}`);
+      const working = follower.run();
+      const failed = working.then(() => links.failure);
+      this.#failure = Promise.race([links.failure, channel.failure, failed]);
+      await Promise.race([this.#failure, this.#follow()]);
+      if (ending.kind === "cutover") return await this.#cutOver(ending);
+      follower.stop();
+      await working;
+      report.leaveOutEvicted(await channel.close());
+      onCopied(null);
+      return null;
+    } finally {
+      follower.stop();
+      await links.close();
+    }
+  }
+
+  async #follow(): Promise<void> {
+    const { ending, status, report } = this.#options;
+    const follower = this.#follower;
+    await this.#progress.until(() => this.#links.feeds.every(({ isLoaded }) => isLoaded));
+    status.show(() => `following: ${follower.status}`);
+    await follower.catchUp();
+    // The summary comes only at the end, which is too late to decide against a switch.
+    if (ending.kind !== "caughtUp") for (const line of report.leftOutLines()) status.notify(line);
+    if (ending.kind === "cutover") {
+      if (ending.file !== null) await this.#waitForFile(ending.file, ending.stop);
+      if (ending.stop.aborted) throw noCutover("the import was interrupted");
+      return;
+    }
+    if (ending.kind === "stopped") {
+      if (!ending.stop.aborted) status.notify(`${ALL_ARE_HERE} Ctrl-C`);
+      await untilStopped(this.#failure, ending.stop);
+      if (ending.stop.aborted)
+        status.notify("copying the last writes; a second Ctrl-C gives them up");
+      await follower.catchUp();
+    }
+    const { writeCount } = follower;
+    await this.#options.sides.source.requireNoMigration();
+    await follower.catchUp();
+    if (follower.hasMigratingKeys) {
+      throw new CliError("refused", "the source is moving a slot: import again when it has moved");
+    }
+    if (follower.writeCount > writeCount) status.notify(STILL_WRITTEN);
+  }
+
+  async #waitForFile(path: string, stop: AbortSignal): Promise<void> {
+    this.#options.status.notify(`${ALL_ARE_HERE} ${path} exists`);
+    while (!stop.aborted && !existsSync(path) && !this.#links.isClosed) {
+      await pause(FILE_CHECK_INTERVAL_MS, stop);
+    }
+  }
+
+  async #cutOver(ending: CutoverEnding): Promise<HoldOutcome | null> {
+    const { status, channel, onCopied } = this.#options;
+    const follower = this.#follower;
+    const parts = {
+      ...this.#options,
+      ...ending,
+      follower,
+      links: this.#links,
+      failure: this.#failure,
+      notify: status.notify,
+    };
+    const hold = new SourceHold(parts);
+    const cutover = new Cutover({ ...parts, slipped: hold.slipped });
+    status.notify("comparing both sides before the pause");
+    status.show(() => `cutover: ${cutover.status}, ${follower.status}`);
+    const report = await cutover.run();
+    status.show(() => hold.status);
+    onCopied(report);
+    if (report.pausedUntilMs === null) return null;
+    const [outcome] = await Promise.all([hold.run(report.pausedUntilMs), channel.close()]);
+    return outcome;
+  }
+}
 
 /** Copies with SCAN, for managed services that accept no replicas. Concurrent writes may be missed. @throws CliError */
 async function scanRedis(
@@ -35,31 +166,27 @@ async function scanRedis(
   report: ImportReport,
   onConflict: OnConflict,
 ): Promise<void> {
-  const line = new ProgressLine(world.screens.notices);
+  using line = new ProgressLine(world.screens.notices);
   const sizes = await source.sizes();
   for (const database of sizes.keys()) cluster.requireDatabase(database);
   const total = keyCount(sizes);
   let copiedBytes = 0;
-  try {
-    for (const [database, count] of sizes) {
-      if (database >= DATABASES) {
-        report.leaveOutUnnamed("database", count, String(database));
-        continue;
-      }
-      const sides = { source: await source.of(database), cluster: await cluster.of(database) };
-      const copier = new KeyCopier({ ...sides, report, hasExpireTime });
-      for await (const keys of source.scan(database)) {
-        await copier.copy(keys);
-        line.show(() => ({
-          doneBytes: copiedBytes + copier.copiedBytes,
-          totalBytes: null,
-          note: `${report.written} of ${total} keys written`,
-        }));
-      }
-      copiedBytes += copier.copiedBytes;
+  for (const [database, count] of sizes) {
+    if (database >= DATABASES) {
+      report.leaveOutUnnamed("database", count, String(database));
+      continue;
     }
-  } finally {
-    line.clear();
+    const sides = { source: await source.of(database), cluster: await cluster.of(database) };
+    const copier = new KeyCopier({ ...sides, report, hasExpireTime });
+    for await (const keys of source.scan(database)) {
+      await copier.copy(keys);
+      line.show(() => ({
+        doneBytes: copiedBytes + copier.copiedBytes,
+        totalBytes: null,
+        note: `${report.written} of ${total} keys written`,
+      }));
+    }
+    copiedBytes += copier.copiedBytes;
   }
   const libraries = await readLibraries(await source.of(0), report);
   await writeLibraries(cluster.first, libraries, { report, onConflict });

@@ -4,15 +4,18 @@
  */
 import { CliError } from "../../errors.ts";
 import { untilStopped } from "../../stop-signal.ts";
-import { compareAll, compareSome, findSuspects, type Sides } from "../compare/comparison.ts";
-import { ComparisonReport, type Difference } from "../compare/comparison-report.ts";
+import {
+  compareAll,
+  compareSome,
+  findSuspects,
+  ComparisonReport,
+  type Difference,
+} from "../compare/comparison.ts";
 import { counted } from "../import-report.ts";
-import { keyId, takeKeys, type DatabaseKey } from "../key-scan.ts";
-import { KEYS_AT_ONCE } from "../limits.ts";
+import { keyId, takeKeys, KEYS_AT_ONCE, type DatabaseKey } from "../keys.ts";
 import { accepted, reconnecting, type Primary } from "../source/source-topology.ts";
 import type { Follower } from "./follower.ts";
-import type { SlippedWrites } from "./source-hold.ts";
-import type { SourceLinks } from "./source-links.ts";
+import type { SlippedWrites, SourceHoldOptions } from "./source-hold.ts";
 
 /** With this many changed keys, the comparison of all keys is interrupted to compare them. */
 const UNVERIFIED_KEYS_MAX = 50_000;
@@ -24,17 +27,11 @@ const RETRIES_MAX = 2;
 /** A paused primary does not reply to Sentinel, so the pause takes only this share of Sentinel's timeout. */
 const SENTINEL_TIMEOUT_SHARE = 0.8;
 
-export interface CutoverOptions {
-  readonly sides: Sides;
+export interface CutoverOptions extends SourceHoldOptions {
   readonly follower: Follower;
-  readonly links: SourceLinks;
   /** Rejects with the error that ends the import. */
   readonly failure: Promise<never>;
   readonly slipped: SlippedWrites;
-  readonly pauseTimeoutMs: number;
-  readonly names: number;
-  readonly stop: AbortSignal;
-  readonly notify: (text: string) => void;
 }
 
 export class CutoverReport {

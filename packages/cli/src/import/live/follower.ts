@@ -11,12 +11,10 @@ import { bytesText } from "../../terminal/progress-line.ts";
 import type { World } from "../../world.ts";
 import type { Sides } from "../compare/comparison.ts";
 import { checkFile, copyFile, snapshotOptions, type CopyOptions } from "../copy-file.ts";
-import { counted, type ImportReport } from "../import-report.ts";
-import { toBytes, type DatabaseKey } from "../key-scan.ts";
-import { runLibraryCommand } from "../library-writer.ts";
-import { DATABASES, KEYS_AT_ONCE } from "../limits.ts";
-import { channelSessions } from "../replay/channel-writer.ts";
-import type { ImportChannel } from "../replay/import-channel.ts";
+import { counted } from "../import-report.ts";
+import { toBytes, DATABASES, KEYS_AT_ONCE, type DatabaseKey } from "../keys.ts";
+import { runLibraryCommand } from "../key-writer.ts";
+import { channelSessions } from "../replay/import-channel.ts";
 import { KeySet } from "../replay/key-set.ts";
 import {
   optionOf,
@@ -24,29 +22,23 @@ import {
   isWrite,
   Replayer,
   SWEEPING,
-  type FactsOf,
   type WriteOrigin,
+  type ReplayerOptions,
 } from "../replay/replayer.ts";
 import type { StreamCommand, Unit } from "../replay/stream-reader.ts";
 import type { IndexCopier } from "../search/index-copier.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 import type { CommandKeys } from "./changed-keys.ts";
-import { isRedirect } from "./key-copier.ts";
+import { isRedirect, UncertainKeys } from "./key-copier.ts";
 import type { ProgressSignal, PrimaryState, SourceLinks } from "./source-links.ts";
-import { UncertainKeys } from "./uncertain-keys.ts";
 
-export interface FollowerOptions extends CopyOptions {
+export interface FollowerOptions extends CopyOptions, ReplayerOptions {
   readonly world: World;
   readonly sides: Sides;
-  readonly channel: ImportChannel;
   readonly links: SourceLinks;
   readonly progress: ProgressSignal;
   readonly commandKeys: CommandKeys;
-  readonly factsOf: FactsOf;
-  /** See `ReplayerOptions`. */
-  readonly ownKeys: KeySet;
   readonly indexes: IndexCopier | null;
-  readonly report: ImportReport;
 }
 
 export class Follower {

@@ -12,10 +12,148 @@ import {
   writeInParts,
   type Writable,
 } from "../key-request.ts";
-import { toBytes } from "../key-scan.ts";
-import { FOOTER_BYTES } from "../limits.ts";
-import { ChannelWriter } from "../replay/channel-writer.ts";
+import {
+  toBytes,
+  FOOTER_BYTES,
+  firstKeys,
+  keyId,
+  KEYS_AT_ONCE,
+  type DatabaseKey,
+} from "../keys.ts";
+import { ChannelWriter, type ImportChannel } from "../replay/import-channel.ts";
 import { accepted } from "../source/source-topology.ts";
+import { hasSlot, slotOf } from "@ferrite/node/slots";
+import type { Sides } from "../compare/comparison.ts";
+import type { CopyState, Replayer } from "../replay/replayer.ts";
+import { unreachable } from "../../errors.ts";
+import type { ChangeFeed } from "./change-feed.ts";
+
+/** How often the keys of a migrating slot are tried again. */
+const RETRY_INTERVAL_MS = 1000;
+
+/** The value includes all writes up to the offset `from`, and none after `until`. */
+interface Copy {
+  readonly feed: ChangeFeed;
+  readonly replicationId: string;
+  readonly from: number;
+  readonly until: number;
+}
+
+export interface UncertainKeysOptions {
+  readonly sides: Sides;
+  readonly channel: ImportChannel;
+  readonly replayer: Replayer;
+  readonly report: ImportReport;
+  readonly onCopied: (key: DatabaseKey) => void;
+}
+
+/**
+ * Copies the keys whose writes could not be replayed. A value is read between two replication offsets, which say which
+ * writes it includes, so that the replay of a busy key can continue afterwards.
+ */
+export class UncertainKeys {
+  /** The IDs of keys that have left their primary in a slot migration that has not finished. */
+  readonly migrating: Set<string> = new Set();
+  readonly #options: UncertainKeysOptions;
+  /** The copies that are newer than the replayed stream. */
+  readonly #ahead = new Map<string, Copy & { readonly key: DatabaseKey }>();
+  #retryAtMs = 0;
+
+  constructor(options: UncertainKeysOptions) {
+    this.#options = options;
+  }
+
+  get hasCopiesAhead(): boolean {
+    return this.#ahead.size > 0;
+  }
+
+  /** The state of the key for a write of `feed` that ends at `offset`. */
+  stateOf(key: DatabaseKey, feed: ChangeFeed, offset: number): CopyState {
+    if (this.#ahead.size === 0 && this.migrating.size === 0) return "before";
+    const id = keyId(key);
+    if (this.migrating.has(id)) return "unknown";
+    const copy = this.#ahead.get(id);
+    if (copy === undefined) return "before";
+    if (copy.feed !== feed || copy.replicationId !== feed.id) return "unknown";
+    if (offset <= copy.from) return "after";
+    return offset > copy.until ? "before" : "unknown";
+  }
+
+  /** Forgets the copies that the replay has reached. After a failover, the others may hold writes that the source has lost. */
+  review(): void {
+    for (const [id, { key, feed, replicationId, until }] of this.#ahead) {
+      const isLost = feed.isRetired || feed.id !== replicationId;
+      if (isLost) this.#options.replayer.doubt(key, "a failover");
+      if (isLost || feed.offset >= until) this.#ahead.delete(id);
+    }
+    if (performance.now() > this.#retryAtMs) this.retryMigrating();
+  }
+
+  retryMigrating(): void {
+    this.#retryAtMs = performance.now() + RETRY_INTERVAL_MS;
+    for (const key of firstKeys(this.migrating, Infinity)) {
+      this.#options.replayer.doubt(key, "a slot migration");
+    }
+  }
+
+  /** Copies the oldest uncertain keys. Returns false if none could be read. @throws CliError */
+  async copySome(feeds: readonly ChangeFeed[]): Promise<boolean> {
+    const { uncertain } = this.#options.replayer;
+    const keys = firstKeys(uncertain, KEYS_AT_ONCE);
+    const { size } = uncertain;
+    const owners = Map.groupBy(keys, ({ name }) => {
+      const slot = slotOf(toBytes(name));
+      return feeds.find(({ slots }) => hasSlot(slots, slot));
+    });
+    for (const [feed, own] of owners) {
+      if (feed === undefined) for (const key of own) this.#postpone(key);
+      // The snapshot would overwrite the copy with an older value.
+      if (feed === undefined || !feed.isLoaded) continue;
+      for (const [database, group] of Map.groupBy(own, (key) => key.database)) {
+        await this.#copy(feed, database, group);
+      }
+    }
+    return uncertain.size < size;
+  }
+
+  async #copy(feed: ChangeFeed, database: number, keys: readonly DatabaseKey[]): Promise<void> {
+    const { sides, channel, report, replayer, onCopied } = this.#options;
+    let copy: Copy;
+    const observer: CopyObserver = {
+      read(before, after) {
+        const [from, until] = [before, after].map((info) => positionIn(info));
+        copy = { feed, replicationId: feed.id, from: from.offset, until: until.offset };
+        // Another history may belong to a server that has lost its keys, which must not be copied as deletions.
+        return from.id === feed.id && until.id === feed.id && from.offset >= feed.offset;
+      },
+      moved: (name) => this.#postpone({ database, name }),
+      copied: (name) => {
+        const key = { database, name };
+        replayer.uncertain.delete(keyId(key));
+        this.migrating.delete(keyId(key));
+        this.#ahead.set(keyId(key), { ...copy, key });
+        onCopied(key);
+      },
+    };
+    const source = sides.source.at(feed.primary, database);
+    const cluster = new ChannelWriter(channel, database);
+    const copier = new KeyCopier({ ...sides, source, cluster, report, observer });
+    // The keys stay uncertain if the source is unreachable, which the check of the links reports.
+    await copier.copy(keys.map(({ name }) => name)).catch((error: unknown) => {
+      if (!unreachable(error).message.startsWith(source.where)) throw error;
+    });
+  }
+
+  #postpone(key: DatabaseKey): void {
+    this.#options.replayer.uncertain.delete(keyId(key));
+    this.migrating.add(keyId(key));
+  }
+}
+
+function positionIn(info: string): { readonly id: string | undefined; readonly offset: number } {
+  const id = /^master_replid:(\w+)/m.exec(info)?.[1];
+  return { id, offset: Number(/^master_repl_offset:(\d+)/m.exec(info)?.[1]) };
+}
 
 /** The limit on values held in memory at a time, except for a single larger value. */
 const VALUES_BYTES_MAX = 4 * 1024 * 1024;

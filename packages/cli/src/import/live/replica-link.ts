@@ -7,9 +7,8 @@
  *   *3 $3 SET ...                 the writes from `offset` on; the source disconnects without regular ACKs
  */
 import type { Socket } from "node:net";
-import type { NodeSession } from "../../connection/node-session.ts";
+import { connectionProblem, type NodeSession } from "../../connection/node-session.ts";
 import { encodeCommands, RespError } from "../../connection/resp-value.ts";
-import { connectionProblem } from "../../connection/connection-problem.ts";
 import { CliError } from "../../errors.ts";
 import { ByteSource } from "../../rdb/byte-source.ts";
 

@@ -6,9 +6,8 @@ import { CliError, unreachable } from "../../errors.ts";
 import { pause, untilStopped } from "../../stop-signal.ts";
 import type { SourceSessions } from "../source/source-sessions.ts";
 import { readInfo, reconnecting, type Primary } from "../source/source-topology.ts";
-import { ChangeFeed } from "./change-feed.ts";
+import { ChangeFeed, receiveSnapshot } from "./change-feed.ts";
 import { ReplicaLink } from "./replica-link.ts";
-import { receiveSnapshot } from "./temporary-files.ts";
 
 /** Lets the parts of an import wait for one another: for received bytes, for applied writes and for checked links. */
 export class ProgressSignal {

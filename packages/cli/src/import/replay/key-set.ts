@@ -3,7 +3,7 @@
  * 100 million keys, one lookup in 45 million finds a key that is not there.
  */
 import { hash } from "node:crypto";
-import { keyId, type DatabaseKey } from "../key-scan.ts";
+import { keyId, type DatabaseKey } from "../keys.ts";
 
 const FREE = 0;
 const DELETED = -1;

@@ -5,8 +5,7 @@
 import type { RequestFacts } from "@ferrite/node/request-facts";
 import { slotOf } from "@ferrite/node/slots";
 import type { ImportReport } from "../import-report.ts";
-import { keyId, toBytes, type DatabaseKey } from "../key-scan.ts";
-import { DATABASES } from "../limits.ts";
+import { keyId, toBytes, DATABASES, type DatabaseKey } from "../keys.ts";
 import {
   bytesOf,
   TRANSACTION_WORDS_MAX,

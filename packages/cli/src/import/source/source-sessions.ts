@@ -8,10 +8,10 @@ import {
   type RespValue,
   type Word,
 } from "../../connection/resp-value.ts";
-import { RetryingSession, endSession } from "../../connection/retrying-session.ts";
+import { RetryingSession, endSession } from "../import-session.ts";
 import { CliError } from "../../errors.ts";
 import { databaseSizes } from "../database-sessions.ts";
-import { scanKeys } from "../key-scan.ts";
+import { scanKeys } from "../keys.ts";
 import { accepted, reconnecting, type Address, type SourceTopology } from "./source-topology.ts";
 import { keyOfRequest } from "../key-request.ts";
 

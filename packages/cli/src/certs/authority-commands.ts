@@ -1,8 +1,8 @@
-/** `ferrite certs gen`: creates a CA and the certificates of all nodes in one step. */
+/** `ferrite certs init` creates a cluster's CA, and `gen` also creates the certificates of all nodes. */
 import { join, resolve } from "node:path";
 import { Command } from "commander";
 import type { World } from "../world.ts";
-import { AUTHORITY_DAYS_DEFAULT, createAuthority } from "./authority.ts";
+import { AUTHORITY_DAYS_DEFAULT, createAuthority, fingerprintOf } from "./authority.ts";
 import {
   CERTIFICATE_MODE,
   exists,
@@ -20,32 +20,72 @@ import {
   parseDays,
   shown,
   withAlgorithm,
+  withDirectory,
+  type IssueFlags,
 } from "./certs-options.ts";
 import { collect } from "../connection/connection-options.ts";
-import { newLayout, refuseReservedName } from "./directory-layout.ts";
+import { newLayout, refuseReservedName, layoutOf } from "./directory-layout.ts";
 import { CertificateError } from "./errors.ts";
 import { NODE_DAYS_DEFAULT, issueClientCertificate, issueNodeCertificate } from "./issue.ts";
-import type { KeyAlgorithm } from "./key-algorithm.ts";
-import { fingerprintOf } from "./open-authority.ts";
-import { encryptKey } from "./private-key.ts";
+import { encryptKey } from "./keys.ts";
 import { storeIssued, type IssuedPair } from "./certificate-index.ts";
 
-interface Flags {
-  readonly out: string;
-  readonly days: number;
+type InitFlags = Omit<IssueFlags, "caDir" | "keyPassphraseFile"> & { readonly name?: string };
+
+const INIT_NOTES = `
+Anyone with the CA key can issue a certificate for any node or user. Keep the key off the nodes: store it on another
+machine, encrypt it, or both.
+
+Examples:
+  $ ferrite certs init
+  $ ferrite certs init --out /secure/ca --ca-passphrase-file ca.pass
+  $ ferrite certs init --algorithm rsa-3072 --days 1825 --name "Cache CA 2027"`;
+
+export function initCommand(world: World): Command {
+  const command = withAlgorithm(withDirectory(new Command("init")))
+    .description("create a certificate authority (CA) for a cluster")
+    .option(
+      "--days <days>",
+      "validity of the CA certificate, in days",
+      parseDays,
+      AUTHORITY_DAYS_DEFAULT,
+    )
+    .option("--name <name>", "the CA's name, which should be unique")
+    .option(
+      "--ca-passphrase-file <file>",
+      "encrypt the CA key with the passphrase in this file; - is standard input",
+    )
+    .option("--force", "overwrite an existing CA, which invalidates its certificates", false)
+    .addHelpText("after", INIT_NOTES);
+  return command.action(async (flags: InitFlags) => {
+    const layout = layoutOf(resolve(world.workingDirectory, flags.out));
+    if (!flags.force) await refuseExisting(layout.authority);
+    const passphrase = await newKeyPassphrase(world, flags.caPassphraseFile);
+    const pair = await createAuthority(flags);
+    await makeDirectory(layout.directory);
+    await forgetPreviousAuthority(layout);
+    const privateKeyPem = encryptKey(pair.privateKeyPem, passphrase);
+    await writePair(layout.authority, { ...pair, privateKeyPem }, { force: flags.force });
+    const { certFile, keyFile } = layout.authority;
+    const secrecy =
+      passphrase === null ? "keep it secret" : "encrypted; store its passphrase separately";
+    world.print(`CA:        ${shown(world, certFile)} (distribute it to every node and client)`);
+    world.print(`CA key:    ${shown(world, keyFile)} (${secrecy}, and keep it off the nodes)`);
+    world.print(`Next:      ferrite certs node NAME --host ADDRESS --out ${flags.out}`);
+  });
+}
+
+interface GenFlags extends Omit<InitFlags, "name"> {
   readonly caDays: number;
-  readonly algorithm: KeyAlgorithm;
   readonly client: readonly string[];
   readonly discardCaKey: boolean;
-  readonly caPassphraseFile?: string;
-  readonly force: boolean;
   readonly ifMissing: boolean;
 }
 
 /** Far above any real cluster size. */
 export const NODES_MAX = 100;
 
-const NOTES = `
+const GEN_NOTES = `
 Creates ca.pem, and <node>/cert.pem and <node>/key.pem for each node. Specify a node by name, optionally with the hosts
 it is reached at: node1=10.0.0.1,cache-1.example.org. With --discard-ca-key, the CA key is never written to disk.
 Certificates then cannot be renewed or revoked; you can only replace the CA and all certificates together.
@@ -80,11 +120,11 @@ export function genCommand(world: World): Command {
     )
     .option("--force", "overwrite existing files", false)
     .option("--if-missing", "do nothing if all files already exist, for scripts", false)
-    .addHelpText("after", NOTES)
-    .action(async (nodes: readonly string[], flags: Flags) => generate(world, nodes, flags));
+    .addHelpText("after", GEN_NOTES)
+    .action(async (nodes: readonly string[], flags: GenFlags) => generate(world, nodes, flags));
 }
 
-async function generate(world: World, words: readonly string[], flags: Flags): Promise<void> {
+async function generate(world: World, words: readonly string[], flags: GenFlags): Promise<void> {
   if (flags.discardCaKey && flags.caPassphraseFile !== undefined) {
     throw new CertificateError(
       "badArgument",
@@ -151,12 +191,7 @@ async function generate(world: World, words: readonly string[], flags: Flags): P
   world.print("Give each node the CA certificate and only its own folder.");
 }
 
-interface NodeRequest {
-  readonly name: string;
-  readonly hosts: readonly string[];
-}
-
-function parseNodes(words: readonly string[]): readonly NodeRequest[] {
+function parseNodes(words: readonly string[]) {
   const nodes = words.map((word) => {
     const [name, hosts = ""] = word.split(/=(.*)/s);
     refuseReservedName(name);
