@@ -18,13 +18,13 @@ import { standbyCommand } from "./standby/standby-command.ts";
 import { startCommand } from "./start/start-command.ts";
 import { statusCommand } from "./status/status-command.ts";
 import { userCommand } from "./user/user-command.ts";
-import type { World } from "./world.ts";
+import type { World, Finish } from "./world.ts";
 
 export async function allCommands(
   program: Command,
   args: readonly string[],
   world: World,
-  finish: (code: number) => void,
+  finish: Finish,
 ): Promise<Command[]> {
   const commands = [
     devCommand(world, finish),

@@ -12,7 +12,7 @@ import { startCommand } from "./start/start-command.ts";
 import { configureOutput } from "./terminal/command-output.ts";
 import { pathProblem } from "./terminal/paths.ts";
 import { printable } from "./terminal/table.ts";
-import { SIGNAL_EXIT_CODES, type World } from "./world.ts";
+import { SIGNAL_EXIT_CODES, type World, type Finish } from "./world.ts";
 
 const EXAMPLES = `
 Examples:
@@ -68,7 +68,7 @@ export async function run(args: readonly string[], world: World): Promise<number
 async function createProgram(
   args: readonly string[],
   world: World,
-  finish: (code: number) => void,
+  finish: Finish,
 ): Promise<Command> {
   const program = new Command("ferrite")
     .enablePositionalOptions()

@@ -37,6 +37,9 @@ export interface World {
   readonly process: ProcessPort;
 }
 
+/** Receives a command's exit status. */
+export type Finish = (code: number) => void;
+
 /** Standard input. */
 export interface InputPort {
   /** Whether a user can be prompted. */

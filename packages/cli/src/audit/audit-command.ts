@@ -1,6 +1,6 @@
 /** `ferrite audit`: reads the audit logs of all nodes and verifies their files. */
 import { Command, Option } from "commander";
-import type { World } from "../world.ts";
+import type { World, Finish } from "../world.ts";
 import { stopSignal, pause } from "../stop-signal.ts";
 import {
   askMembers,
@@ -177,7 +177,7 @@ const LIMIT_MAX = 10_000_000;
 type AuditSearchFlags = NodeFlags & SearchFlags & { readonly limit: number };
 
 /** The exit status is 1 if a node could not be queried. */
-export function auditSearch(world: World, finish: (code: number) => void): Command {
+export function auditSearch(world: World, finish: Finish): Command {
   const time = moment(() => Date.now());
   const command = withNode(new Command("search"))
     .description("search the audit logs of all nodes")
@@ -233,8 +233,7 @@ Examples:
   $ ferrite audit search --user alice --action 'acl.*' --json
   $ ferrite audit verify /var/lib/ferrite/audit --node 10.0.0.1:6379`;
 
-/** `finish` receives the exit status. */
-export function auditCommand(world: World, finish: (code: number) => void): Command {
+export function auditCommand(world: World, finish: Finish): Command {
   return new Command("audit")
     .description("read the audit logs of all nodes and verify their files")
     .addHelpText("after", EXAMPLES)
@@ -246,7 +245,7 @@ export function auditCommand(world: World, finish: (code: number) => void): Comm
 const LINES_MAX = 1000;
 
 /** `ferrite audit tail`. The exit status is 1 if a node could not be queried, except with `--follow`. */
-function auditTail(world: World, finish: (code: number) => void): Command {
+function auditTail(world: World, finish: Finish): Command {
   return withNode(new Command("tail"))
     .description("show the newest audit records of all nodes, in time order")
     .option("-n, --lines <count>", "number of records per node", wholeNumber(LINES_MAX), 20)

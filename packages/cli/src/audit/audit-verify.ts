@@ -23,7 +23,7 @@ import {
   type TlsFlags,
 } from "../connection/connection-options.ts";
 import { withSession } from "../connection/operator-login.ts";
-import type { World } from "../world.ts";
+import type { World, Finish } from "../world.ts";
 import { readFields, type RespValue } from "../connection/resp-value.ts";
 import type { NodeSession } from "../connection/node-session.ts";
 
@@ -45,8 +45,7 @@ With the key from audit-key-file, a rewrite is detected but a truncation is not.
 
 The exit status is 0 if the log is intact. Otherwise it is 1, and the first invalid record is reported.`;
 
-/** `finish` receives the exit status. */
-export function auditVerify(world: World, finish: (code: number) => void): Command {
+export function auditVerify(world: World, finish: Finish): Command {
   const command = withTls(new Command("verify"))
     .description("verify the hash chain of audit files")
     .argument("<paths...>", "audit directories (one log each), or the files of one log")

@@ -222,22 +222,18 @@ async function readLog({ session, name }: Followed, after: number): Promise<Buff
 function added(pending: Pending | null, bytes: Buffer, first: number): Pending | null {
   if (bytes.length === 0) return pending;
   const { count, lastTerm, times } = logPartFacts(bytes, first);
-  const grown: Pending = pending ?? {
-    pieces: [],
-    sizeBytes: 0,
-    first,
-    next: first,
+  const pieces = pending?.pieces ?? [];
+  pieces.push(bytes);
+  const earlier = pending?.times ?? null;
+  return {
+    pieces,
+    sizeBytes: (pending?.sizeBytes ?? 0) + bytes.length,
+    first: pending?.first ?? first,
+    next: first + count,
     lastTerm,
-    times: null,
-    sinceMs: Date.now(),
+    times: times === null ? earlier : { first: (earlier ?? times).first, last: times.last },
+    sinceMs: pending?.sinceMs ?? Date.now(),
   };
-  grown.pieces.push(bytes);
-  grown.sizeBytes += bytes.length;
-  grown.next = first + count;
-  grown.lastTerm = lastTerm;
-  grown.times =
-    times === null ? grown.times : { first: grown.times?.first ?? times.first, last: times.last };
-  return grown;
 }
 
 async function storePart(

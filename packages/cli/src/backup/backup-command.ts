@@ -6,7 +6,7 @@ import {
   type ConnectionFlags,
 } from "../connection/connection-options.ts";
 import { bytesText } from "../terminal/progress-line.ts";
-import type { World } from "../world.ts";
+import type { World, Finish } from "../world.ts";
 import { ArchiveBackups, readInterval, repeat, untilStopped } from "./backup-schedule.ts";
 import { backupLocation, type BackupLocation } from "./backup-location.ts";
 import { BackupSources } from "./backup-source.ts";
@@ -49,7 +49,7 @@ interface BackupFlags extends ConnectionFlags, KeyFlags {
   readonly checksumsOnly: boolean;
 }
 
-export function backupCommand(world: World, finish: (code: number) => void): Command {
+export function backupCommand(world: World, finish: Finish): Command {
   const command = withConnection(
     new Command("backup")
       .enablePositionalOptions()

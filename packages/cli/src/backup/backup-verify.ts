@@ -5,7 +5,7 @@ import { Command, Option } from "commander";
 import { CliError } from "../errors.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import { printable } from "../terminal/table.ts";
-import type { World } from "../world.ts";
+import type { World, Finish } from "../world.ts";
 import type { ArchiveSecrets } from "./stored-backup.ts";
 import { siblingName } from "./backup-names.ts";
 import { readPlace, SOURCE_HELP, withSourceOptions, type SourceFlags } from "./backup-location.ts";
@@ -35,7 +35,7 @@ shards are verified, one at a time, whichever of them you name.
 
 The exit status is 0 if every backup can be restored with all its keys.`;
 
-export function backupVerify(world: World, finish: (code: number) => void): Command {
+export function backupVerify(world: World, finish: Finish): Command {
   return withSourceOptions(new Command("verify"))
     .argument("<backup...>", SOURCE_HELP)
     .addOption(
@@ -61,7 +61,7 @@ export function backupVerify(world: World, finish: (code: number) => void): Comm
             : verify(world, path, flags, { secrets, losses }),
         );
         if (paths.length > 1 && !flags.json) world.print(`${printable(path)}:`);
-        printResult(world, verified, flags, losses);
+        for (const line of resultLines(verified, flags, losses)) world.print(line);
         if (losses.report(world, `a restore of ${printable(path)} gets all other keys`) !== 0)
           status = 1;
         for (const { shard } of verified.shards ?? []) covered.add(siblingName(path, shard!.id));
@@ -70,23 +70,22 @@ export function backupVerify(world: World, finish: (code: number) => void): Comm
     });
 }
 
-function printResult(
-  world: World,
+function resultLines(
   { header, end, shards }: Verified,
   flags: VerifyFlags,
   losses: Losses,
-): void {
+): string[] {
   if (flags.json) {
-    const ofLog = end === null ? {} : { last_index: end.index, last_time: end.time };
-    const ofShards = shards === undefined ? {} : { shards: shards.map(headerFields) };
-    world.print(
+    const ofLog = end && { last_index: end.index, last_time: end.time };
+    const ofShards = shards && { shards: shards.map(headerFields) };
+    return [
       JSON.stringify({ ...headerFields(header), ...ofLog, ...ofShards, ...losses.fields }, null, 2),
-    );
-  } else {
-    for (const line of (shards ?? [header]).flatMap(headerLines)) world.print(line);
-    if (end !== null) world.print(`reaches index ${end.index}, ${end.time}`);
-    if (!flags.headerOnly && losses.count === 0) world.print("intact: the backup can be restored");
+    ];
   }
+  const lines = (shards ?? [header]).flatMap(headerLines);
+  if (end !== null) lines.push(`reaches index ${end.index}, ${end.time}`);
+  if (!flags.headerOnly && losses.count === 0) lines.push("intact: the backup can be restored");
+  return lines;
 }
 
 async function readHeader(world: World, path: string): Promise<Verified> {

@@ -163,41 +163,32 @@ export function survivorLines(survivor: Survivor): readonly string[] {
     .map(({ record }) => record.name)
     .filter((name) => name !== identity.name);
   const uncertain = machine.appliedIndex - commitIndex;
-  return [
+  const lines = [
     `cluster       ${genesis.clusterId}`,
     `this node     ${identity.name}`,
     `abandoned     ${others.join(", ") || "none"}`,
-    `contains      ${machine.keyspace.size} keys, up to term ${machine.appliedTerm}, index ` +
-      `${machine.appliedIndex}`,
+    `contains      ${machine.keyspace.size} keys, up to term ${machine.appliedTerm}, index ${machine.appliedIndex}`,
     `last write    ${new Date(machine.timeMs).toISOString()}`,
     ...(leftOut === null ? [] : restLines("discarded", leftOut)),
-    ...(uncertain > 0
-      ? [
-          `unconfirmed   the last ${uncertain} entries: this node never learned whether they ` +
-            "were committed. They are kept",
-        ]
-      : []),
-    ...(lacksEntries
-      ? [
-          "incomplete    this disk was corrupt and has not been fully repaired: prefer another " +
-            "survivor",
-        ]
-      : []),
-    ...salvaged.problems.map((problem) => `corrupt       ${problem}`),
-    ...(salvaged.lostKeys > 0
-      ? [
-          `lost          ${salvaged.lostKeys} keys, whose values on disk are unreadable: ` +
-            (salvaged.problems.length > 0
-              ? "name another survivor with --values-from"
-              : "prefer another survivor"),
-          `lost keys     ${survivor.lostKeyList}`,
-        ]
-      : []),
-    ...survivor.omitted.map(
-      ({ index, command }) =>
-        `omitted       the command at ${index}.${command}, which needs an unreadable value`,
-    ),
   ];
+  const add = (label: string, text: string): number => lines.push(label.padEnd(LABEL_WIDTH) + text);
+  const { problems, lostKeys } = salvaged;
+  const prefer = "prefer another survivor";
+  if (uncertain > 0) {
+    const why = "this node never learned whether they were committed. They are kept";
+    add("unconfirmed", `the last ${uncertain} entries: ${why}`);
+  }
+  if (lacksEntries)
+    add("incomplete", `this disk was corrupt and has not been fully repaired: ${prefer}`);
+  for (const problem of problems) add("corrupt", problem);
+  if (lostKeys > 0) {
+    const fix = problems.length > 0 ? "name another survivor with --values-from" : prefer;
+    add("lost", `${lostKeys} keys, whose values on disk are unreadable: ${fix}`);
+    add("lost keys", `${survivor.lostKeyList}`);
+  }
+  for (const place of survivor.omitted)
+    add("omitted", `the command at ${positionText(place)}, which needs an unreadable value`);
+  return lines;
 }
 
 /** @throws CliError unless the operator types the ID, or has given it */

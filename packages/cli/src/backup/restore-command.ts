@@ -4,7 +4,7 @@ import { Command, InvalidArgumentError } from "commander";
 import { wholeNumber } from "../connection/connection-options.ts";
 import { readSettings, addSettingOptions } from "../start/given-settings.ts";
 import { shortPath } from "../terminal/paths.ts";
-import type { World } from "../world.ts";
+import type { World, Finish } from "../world.ts";
 import { Losses } from "./losses.ts";
 import { SOURCE_HELP, withSourceOptions, type SourceFlags } from "./backup-location.ts";
 import { badArgument } from "../errors.ts";
@@ -30,7 +30,7 @@ interface RestoreFlags extends SourceFlags, Readonly<Record<string, unknown>> {
   readonly toIndex?: number;
 }
 
-export function restoreCommand(world: World, finish: (code: number) => void): Command {
+export function restoreCommand(world: World, finish: Finish): Command {
   const command = withSourceOptions(new Command("restore"))
     .argument("<backup>", SOURCE_HELP)
     .description("create the data directory of a new cluster from a backup")

@@ -49,14 +49,10 @@ export interface BackupFile {
   readonly exceedsMemory: boolean;
 }
 
-export interface PartWriting {
-  readonly place: BackupLocation;
+interface PartWriting extends Pick<Writing, "place" | "secret" | "memoryBytesMax"> {
   /** The generated name, which applies if `place` is a folder. */
   readonly name: string;
   readonly facts: BackupFacts;
-  readonly secret: string | null;
-  /** The limit for loading the snapshot. Null skips that check. */
-  readonly memoryBytesMax: number | null;
   readonly onStored: (sizeBytes: number) => void;
   readonly onLost: OnLost;
 }
@@ -186,6 +182,7 @@ export interface TakenBackup {
 
 const NOT_COUNTED = "but it does not count as a success and replaces no older backup";
 
+/** `memoryBytesMax` is the limit for loading the snapshot. Null skips that check. */
 type Writing = BackupRequest & { readonly memoryBytesMax: number | null; readonly losses: Losses };
 type Removed = Pick<TakenBackup, "removed" | "removedSegments">;
 

@@ -108,13 +108,9 @@ export async function setAside(path: string): Promise<void> {
 
 /** Creates a directory for keys. An existing directory keeps its mode, because it may hold other files. */
 export async function makeDirectory(directory: string): Promise<void> {
-  try {
-    if ((await mkdir(directory, { recursive: true, mode: DIRECTORY_MODE })) !== undefined) {
-      await chmod(directory, DIRECTORY_MODE);
-    }
-  } catch (cause) {
-    throw fileSystemError(`The directory ${directory} cannot be created`, cause);
-  }
+  await mkdir(directory, { recursive: true, mode: DIRECTORY_MODE })
+    .then((created) => (created === undefined ? undefined : chmod(directory, DIRECTORY_MODE)))
+    .catch(failsAs(`The directory ${directory} cannot be created`));
 }
 
 /** Returns null if the file does not exist. @throws CertificateError fileSystem */

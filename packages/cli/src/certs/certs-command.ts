@@ -1,6 +1,6 @@
 /** `ferrite certs`: manages certificates without an external tool. */
 import { Command } from "commander";
-import type { World } from "../world.ts";
+import type { World, Finish } from "../world.ts";
 import { checkCommand } from "./check-command.ts";
 import { crlCommand, revokeCommand } from "./revoke-command.ts";
 import { genCommand, initCommand } from "./authority-commands.ts";
@@ -152,8 +152,7 @@ Examples:
   $ ferrite certs show certs                list certificates and their expiry dates
   $ ferrite certs check --cert certs/node-1.crt --key certs/node-1.key --ca certs/ca.crt`;
 
-/** `finish` receives the exit status. */
-export function certsCommand(world: World, finish: (code: number) => void): Command {
+export function certsCommand(world: World, finish: Finish): Command {
   return new Command("certs")
     .description("create, renew, revoke, inspect and check node and client certificates")
     .addHelpText("after", EXAMPLES)

@@ -3,7 +3,7 @@ import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { parseHostPort, type HostPort } from "@ferrite/node/config";
 import { Command, InvalidArgumentError, Option } from "commander";
-import type { Style, World } from "../world.ts";
+import type { Style, World, Finish } from "../world.ts";
 import { printable } from "../terminal/table.ts";
 import { readPem } from "./certificate-files.ts";
 import { shown, outputOption } from "./certs-options.ts";
@@ -23,12 +23,7 @@ export type CheckedFiles = ReturnType<typeof filesOf>;
 
 type CheckOptions = ReturnType<typeof namesOf> & { readonly nowMs: number };
 
-export interface RoleReport {
-  readonly role: Role;
-  /** Reasons why the certificate would be rejected or unusable. Empty if it is valid. */
-  readonly problems: readonly string[];
-  readonly warnings: readonly string[];
-}
+type RoleReport = Awaited<ReturnType<typeof checkRole>>;
 
 /** Messages name these options instead of the node's settings. */
 const OPTION_NAMES = {
@@ -40,19 +35,15 @@ const OPTION_NAMES = {
   revocations: "--crl",
 };
 
-/** For each role: the node's name for it, the key usage that is verified, and the party that verifies it. */
+/** For each role: the node's name for it, the key usage that is verified, the party that verifies it, and its title. */
 const MEANINGS = {
-  server: { use: "clients", usage: "server", other: "A client" },
-  peer: { use: "peers", usage: "both", other: "Another node" },
-  client: { use: "syslog", usage: "client", other: "A node" },
+  server: { use: "clients", usage: "server", other: "A client", title: "as a server, for clients" },
+  peer: { use: "peers", usage: "both", other: "Another node", title: "as a peer, for other nodes" },
+  client: { use: "syslog", usage: "client", other: "A node", title: "as a client, for nodes" },
 } as const;
 
 /** Validates the files as a node does before it uses them, including a test handshake. */
-async function checkRole(
-  role: Role,
-  files: CheckedFiles,
-  options: CheckOptions,
-): Promise<RoleReport> {
+async function checkRole(role: Role, files: CheckedFiles, options: CheckOptions) {
   const { use, usage, other } = MEANINGS[role];
   const checks = { ...options, staleLists: "refuse", settings: OPTION_NAMES } as const;
   const inspection = await inspectCredentials({ ...files, caDirectory: null }, use, checks);
@@ -63,7 +54,12 @@ async function checkRole(
   }
   // Drop warnings about the CA if the verdict has already reported that problem.
   const warnings = inspection.warnings.filter((text) => verdict === null || !text.includes("--ca"));
-  return { role, problems, warnings };
+  return {
+    role,
+    /** Reasons why the certificate would be rejected or unusable. Empty if it is valid. */
+    problems,
+    warnings,
+  };
 }
 
 /** Whether the inspection already lists this problem. */
@@ -108,7 +104,7 @@ Examples:
   $ ferrite certs check --cert certs/client-app.crt --key certs/client-app.key --ca certs/ca.crt --crl certs/ca.crl
   $ ferrite certs check --cert certs/client-app.crt --key certs/client-app.key --ca certs/ca.crt --connect 10.0.0.1:6380`;
 
-export function checkCommand(world: World, finish: (code: number) => void): Command {
+export function checkCommand(world: World, finish: Finish): Command {
   return new Command("check")
     .description("check whether a certificate and its key would be accepted")
     .requiredOption("--cert <file>", "the certificate file")
@@ -198,18 +194,11 @@ async function keyWarnings(world: World, keyFile: string): Promise<string[]> {
   return [`Other users of this machine can access ${file}: chmod 600 ${file}`];
 }
 
-async function handshakeOf(
-  world: World,
-  flags: Flags,
-  { host, port }: HostPort,
-): Promise<HandshakeReport> {
-  try {
-    const context = await readNodeContext(world, filesOf(world, flags), "--ca");
-    const serverName = flags.sni ?? null;
-    return await tryHandshake({ host, port, serverName, context, ping: flags.as !== "peer" });
-  } catch (error) {
-    return failedHandshake(`The handshake failed: ${(error as Error).message}.`);
-  }
+async function handshakeOf(world: World, flags: Flags, server: HostPort): Promise<HandshakeReport> {
+  const how = { ...server, serverName: flags.sni ?? null, ping: flags.as !== "peer" };
+  return await readNodeContext(world, filesOf(world, flags), "--ca")
+    .then((context) => tryHandshake({ ...how, context }))
+    .catch((error: Error) => failedHandshake(`The handshake failed: ${error.message}.`));
 }
 
 interface Found {
@@ -238,16 +227,10 @@ function lines(world: World, flags: Flags, found: Found): string[] {
   ];
 }
 
-const ROLE_TEXTS: Readonly<Record<Role, string>> = {
-  server: "as a server, for clients",
-  peer: "as a peer, for other nodes",
-  client: "as a client, for nodes",
-};
-
 function roleLines({ role, problems, warnings }: RoleReport, style: Style): string[] {
   const verdict = problems.length === 0 ? style.good("good") : style.bad("refused");
   return [
-    `  ${ROLE_TEXTS[role]}: ${verdict}`,
+    `  ${MEANINGS[role].title}: ${verdict}`,
     ...problems.map((text) => `    ${printable(text)}`),
     ...warnings.map((text) => `    warning: ${printable(text)}`),
   ];

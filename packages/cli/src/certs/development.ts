@@ -4,12 +4,7 @@
  */
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { DAY_MS, createAuthority, fingerprintOf } from "./authority.ts";
-import {
-  newLayout,
-  type CertificatePair,
-  type CertificatePaths,
-  type DirectoryLayout,
-} from "./directory-layout.ts";
+import { newLayout, type CertificatePair, type CertificatePaths } from "./directory-layout.ts";
 import { readIfThere, writePair, forgetPreviousAuthority } from "./certificate-files.ts";
 import { NODE_DAYS_DEFAULT, issueClientCertificate, issueNodeCertificate } from "./issue.ts";
 import { storeIssued, type CertificateUse } from "./certificate-index.ts";
@@ -54,13 +49,7 @@ export async function ensureDevelopmentClient(
   return await ensure(await openIssuer(options), "client", options.name);
 }
 
-interface Issuer {
-  readonly layout: DirectoryLayout;
-  readonly authority: CertificatePair;
-  readonly nowMs: number;
-}
-
-async function openIssuer(options: Omit<DevelopmentOptions, "nodeNames">): Promise<Issuer> {
+async function openIssuer(options: Omit<DevelopmentOptions, "nodeNames">) {
   const nowMs = options.nowMs ?? Date.now();
   const layout = newLayout(options.directory, "flat");
   const kept = await goodPair(layout.authority, nowMs, NODE_DAYS_DEFAULT + RENEW_BEFORE_DAYS);
@@ -72,7 +61,7 @@ async function openIssuer(options: Omit<DevelopmentOptions, "nodeNames">): Promi
 }
 
 async function ensure(
-  { layout, authority, nowMs }: Issuer,
+  { layout, authority, nowMs }: Awaited<ReturnType<typeof openIssuer>>,
   use: CertificateUse,
   name: string,
 ): Promise<PeerCertificateFiles> {

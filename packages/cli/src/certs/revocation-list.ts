@@ -279,9 +279,8 @@ function indexed(number: bigint): number {
 
 function listed(entries: readonly IndexEntry[], nowMs: number): Revocation[] {
   return entries.flatMap(({ serial, revokedAt, reason, notAfter }) => {
-    if (revokedAt === null) return [];
     const isPast = notAfter !== null && Date.parse(notAfter) + KEPT_AFTER_EXPIRY_MS < nowMs;
-    if (isPast) return [];
+    if (revokedAt === null || isPast) return [];
     return [{ serial, revokedAtMs: Date.parse(revokedAt), reason: reason ?? "unspecified" }];
   });
 }

@@ -115,7 +115,8 @@ type Chooser = (index: CertificateIndex, nowMs: number) => readonly IndexEntry[]
 
 async function chooser(world: World, target: string, authority: OpenedAuthority): Promise<Chooser> {
   if (looksLikeFile(world, target)) return fileChooser(world, target, authority);
-  if (SERIAL.test(target)) return (index) => [bySerial(index, normalSerial(target), {})];
+  if (SERIAL.test(target))
+    return (index) => [bySerial(index, normalSerial(target), { subject: "", notAfter: null })];
   return (index, nowMs) => byName(index, target, nowMs);
 }
 
@@ -152,7 +153,7 @@ async function fileChooser(
 function bySerial(
   index: CertificateIndex,
   serial: string,
-  facts: { readonly subject?: string; readonly notAfter?: string },
+  { subject, notAfter }: Pick<IndexEntry, "subject" | "notAfter">,
 ): IndexEntry {
   const known = index.entries.find((entry) => entry.serial === serial);
   if (known !== undefined && known.revokedAt !== null) {
@@ -161,7 +162,7 @@ function bySerial(
       `${serial} was already revoked on ${known.revokedAt}.`,
     );
   }
-  const { subject = "", notAfter = null } = facts;
+
   return (
     known ?? { serial, use: "unknown", name: "", subject, notAfter, revokedAt: null, reason: null }
   );

@@ -2,7 +2,7 @@
 import { readdir, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { Command } from "commander";
-import type { World, Style } from "../world.ts";
+import type { World, Style, Finish } from "../world.ts";
 import { readPem, failsAs } from "./certificate-files.ts";
 import { shown, outputOption } from "./certs-options.ts";
 import { CertificateError } from "./errors.ts";
@@ -251,7 +251,7 @@ const ENDINGS = /\.(crt|cer|pem|key|crl)$/;
 /** The limit on files per directory. */
 const FILES_MAX = 1000;
 
-export function showCommand(world: World, finish: (code: number) => void): Command {
+export function showCommand(world: World, finish: Finish): Command {
   return new Command("show")
     .description("show the contents of certificates, keys and revocation lists")
     .argument("<files...>", "files or directories")

@@ -9,14 +9,7 @@ export type Completed =
   | { readonly kind: "directories" }
   | { readonly kind: "words"; readonly words: readonly string[] };
 
-export interface OptionFacts {
-  /** `-w`, `--watch`. */
-  readonly flags: readonly string[];
-  readonly about: string;
-  /** Null if the option takes no value. */
-  readonly value: Completed | null;
-  readonly isValueOptional: boolean;
-}
+type OptionFacts = ReturnType<typeof optionFacts>;
 
 export interface CommandFacts {
   /** `ferrite user set`. */
@@ -54,12 +47,14 @@ export function allCommands(command: CommandFacts): readonly CommandFacts[] {
   return [command, ...command.commands.flatMap(allCommands)];
 }
 
-function optionFacts(option: Option): OptionFacts {
+function optionFacts(option: Option) {
   const { short, long, description, required, optional, argChoices } = option;
   const placeholder = /^[^<[]*[<[](.*)[>\]]/.exec(option.flags)?.[1] ?? "";
   return {
+    /** `-w`, `--watch`. */
     flags: [short, long].filter((flag) => flag !== undefined),
     about: firstSentence(description),
+    /** Null if the option takes no value. */
     value: required || optional ? completed(placeholder, argChoices, long) : null,
     isValueOptional: optional,
   };

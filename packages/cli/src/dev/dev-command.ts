@@ -1,5 +1,5 @@
 /** `ferrite dev`: runs a whole cluster on this machine, from the initial checks until its last process exits. */
-import type { Context } from "./output.ts";
+import { announcementLines, lastLogLines, shortLogLine, type Context } from "./output.ts";
 import { resolve } from "node:path";
 import {
   fieldOfName,
@@ -11,7 +11,7 @@ import {
 import { Command, InvalidArgumentError, Option } from "commander";
 import { wholeNumber } from "../connection/connection-options.ts";
 import { collectSet } from "../start/given-settings.ts";
-import type { World } from "../world.ts";
+import type { World, Finish } from "../world.ts";
 import {
   BASE_PORT_DEFAULT,
   DATA_DIRECTORY_DEFAULT,
@@ -27,7 +27,6 @@ import {
 import { listenForStop, type StopSignals } from "../stop-signal.ts";
 import { shortPath } from "../terminal/paths.ts";
 import { typedCommand } from "../terminal/typed-command.ts";
-import { announcementLines, lastLogLines, shortLogLine } from "./output.ts";
 import {
   DevCluster,
   type ChildNode,
@@ -321,8 +320,7 @@ interface DevFlags extends Pick<DevOptions, "shards" | "basePort" | "tls"> {
   readonly set: readonly FlagValue[];
 }
 
-/** `finish` receives the exit status. */
-export function devCommand(world: World, finish: (code: number) => void): Command {
+export function devCommand(world: World, finish: Finish): Command {
   return new Command("dev")
     .description("start a local cluster for development")
     .addOption(

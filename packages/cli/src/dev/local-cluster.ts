@@ -77,13 +77,11 @@ export async function useLocalCluster(command: Command, world: World): Promise<v
   }
 }
 
-async function localNodes(world: World): Promise<readonly RunningNode[]> {
-  try {
-    return await runningNodes(join(world.workingDirectory, DATA_DIRECTORY_DEFAULT));
-  } catch (error) {
-    // If the folder is inaccessible, fall back to the default port.
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === "EACCES" || code === "ENOTDIR") return [];
+/** If the folder is inaccessible, there are none, and the default port applies. */
+function localNodes(world: World): Promise<readonly RunningNode[]> {
+  const folder = join(world.workingDirectory, DATA_DIRECTORY_DEFAULT);
+  return runningNodes(folder).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === "EACCES" || error.code === "ENOTDIR") return [];
     throw error;
-  }
+  });
 }

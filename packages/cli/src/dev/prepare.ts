@@ -19,7 +19,6 @@ import { typedCommand } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
 import { runningNodes } from "./local-cluster.ts";
 import { listenProblem } from "@ferrite/node/machine";
-import type { PeerCertificateFiles } from "../certs/development.ts";
 
 /** Client ports listen on IPv4 and IPv6, and peer and HTTP ports on IPv4 only. */
 const CLIENT_ADDRESSES = ["127.0.0.1", "::1"];
@@ -141,7 +140,8 @@ export async function prepareDataDirectory(
   await mkdir(dataDirectory, { recursive: true, mode: 0o700 });
   await refuseOtherSize(options);
   const needed = options.tls || nodes.length > 1;
-  const certificates = needed ? await makeCertificates(dataDirectory, nodes) : null;
+  const names = nodes.map(({ name }) => name);
+  const certificates = needed ? await makeCertificates(dataDirectory, names) : null;
   const joinToken = randomBytes(JOIN_TOKEN_BYTES).toString("hex");
   for (const node of nodes) {
     const text = configText(node, {
@@ -157,17 +157,11 @@ export async function prepareDataDirectory(
   }
 }
 
-async function makeCertificates(
-  dataDirectory: string,
-  nodes: readonly PlannedNode[],
-): Promise<ReadonlyMap<string, PeerCertificateFiles>> {
+async function makeCertificates(dataDirectory: string, nodeNames: readonly string[]) {
   // The certificate library is slow to load, and a single node without TLS does not need it.
   const certs = await import("../certs/index.ts");
   const directory = certificateDirectory(dataDirectory);
-  const files = await certs.ensureDevelopmentCertificates({
-    directory,
-    nodeNames: nodes.map((node) => node.name),
-  });
+  const files = await certs.ensureDevelopmentCertificates({ directory, nodeNames });
   await certs.ensureDevelopmentClient({ directory, name: DEVELOPMENT_CLIENT });
   return files;
 }

@@ -56,11 +56,8 @@ function silenceCheck(
   // A paused process keeps its connections, so it also looks like one that cannot be dialed.
   if (problem !== null && member.isStuck !== true) {
     const symptom = `${name} is running, but has no link to the cluster`;
-    return error("links", {
-      symptom,
-      cause: problem,
-      command: linkCommand(name, problem, views[0]),
-    });
+    const command = linkCommand(name, problem, views[0]);
+    return error("links", { symptom, cause: problem, command });
   }
   if (ownProblem !== null) return { ...ownProblem, state: isReached ? "warning" : "error" };
   if (isReached) {
@@ -75,13 +72,8 @@ function silenceCheck(
   const isGossiping = views.some(
     (seen) => seen.isGossiping === true && seen.health === "alive" && seen.suspectedBy.length === 0,
   );
-  if (!isGossiping) {
-    return error(check, {
-      symptom,
-      cause: "the node is down, hung or unreachable",
-      command: startCommand,
-    });
-  }
+  const down = { symptom, cause: "the node is down, hung or unreachable", command: startCommand };
+  if (!isGossiping) return error(check, down);
   const cause =
     "it is running, because its gossip arrives, but no node can connect to its peer port";
   return error(check, { symptom, cause, command: linkCommand(name, cause, views[0]) });
@@ -164,17 +156,12 @@ function leaderChecks(answering: readonly AnsweringMember[]): readonly CheckResu
   const found = answering.flatMap(({ name, answer: { status } }): CheckResult[] => {
     const lag = furthest - status.appliedIndex;
     if (status.leaderId === null || status.writeRefusal !== null) {
-      const reason = status.writeRefusal ?? "it has no leader";
-      return [
-        error(check, {
-          symptom: `writes through ${name} are rejected: ${reason}`,
-          cause:
-            status.leaderId === null
-              ? "the node is partitioned from the quorum, or an election is in progress"
-              : "the error message gives the reason",
-          command: "ferrite status",
-        }),
-      ];
+      const symptom = `writes through ${name} are rejected: ${status.writeRefusal ?? "it has no leader"}`;
+      const cause =
+        status.leaderId === null
+          ? "the node is partitioned from the quorum, or an election is in progress"
+          : "the error message gives the reason";
+      return [error(check, { symptom, cause, command: "ferrite status" })];
     }
     if (lag <= LAG_ENTRIES_MAX) return [];
     const symptom = `${name} is ${lag} entries behind`;

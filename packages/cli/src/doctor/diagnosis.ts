@@ -38,15 +38,10 @@ export function diagnosisLines(
   ];
 }
 
-interface Merged extends Finding {
-  /** A prefix like `node1, node2: `, or empty for the cluster. */
-  readonly who: string;
-  /** Each node may suggest a different command. */
-  readonly commands: readonly string[];
-}
+type Merged = ReturnType<typeof mergeNodes>[number];
 
-/** Merges identical findings of several nodes. */
-function mergeNodes(results: readonly Finding[]): readonly Merged[] {
+/** Merges identical findings of several nodes, each of which may suggest a different command. `who` is a prefix like `node1, node2: `. */
+function mergeNodes(results: readonly Finding[]) {
   const groups = Map.groupBy(results, ({ check, state, symptom, cause }) =>
     JSON.stringify([check, state, symptom, cause]),
   );
@@ -96,15 +91,8 @@ export interface Diagnosis {
 }
 
 export function diagnosis(results: readonly Finding[]): Diagnosis {
-  const count = (state: CheckState): number =>
-    results.filter((result) => result.state === state).length;
-  const counts = {
-    good: count("good"),
-    warning: count("warning"),
-    error: count("error"),
-    manual: count("manual"),
-    unknown: count("unknown"),
-  };
+  const counts = { good: 0, warning: 0, error: 0, manual: 0, unknown: 0 };
+  for (const { state } of results) counts[state]++;
   return { healthy: counts.error === 0, counts, results };
 }
 

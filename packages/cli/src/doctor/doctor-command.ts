@@ -1,7 +1,7 @@
 /** `ferrite doctor`: reports problems with their causes and the commands that fix them. */
 import { Command } from "commander";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
-import type { World } from "../world.ts";
+import type { World, Finish } from "../world.ts";
 import { diagnosis, diagnosisLines } from "./diagnosis.ts";
 
 const EXAMPLES = `
@@ -24,8 +24,7 @@ interface DoctorFlags extends ConnectionFlags {
   readonly verbose: boolean;
 }
 
-/** `finish` receives the exit status. */
-export function doctorCommand(world: World, finish: (code: number) => void): Command {
+export function doctorCommand(world: World, finish: Finish): Command {
   return withConnection(new Command("doctor"))
     .description("diagnose a cluster or a node and suggest fixes")
     .option("--config <file>", "check a stopped node, using its configuration file")

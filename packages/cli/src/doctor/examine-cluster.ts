@@ -226,7 +226,7 @@ export async function examineCluster(
     const shardProblem =
       failure.cause instanceof NotServing ? await askShardProblem(world, flags) : null;
     if (shardProblem !== null) return typed(of(null, [joinCheck(shardProblem)]), contacted);
-    return typed([unreachable(world, flags, failure)], contacted);
+    return typed(of(null, [unreachable(world, flags, failure)]), contacted);
   }
   const { seen, list } = first;
   const own = { members: membersOf(seen, flags), flags, scope, folder };
@@ -363,7 +363,7 @@ function startCommand(world: World, name: string): string {
         "--config FILE there";
 }
 
-function unreachable(world: World, flags: ConnectionFlags, failure: CliError): Finding {
+function unreachable(world: World, flags: ConnectionFlags, failure: CliError): CheckResult {
   const { host, port, unixsocket } = resolveFlags(flags);
   // Without connection options, this folder's development cluster is meant.
   const isOwnCluster =
@@ -372,19 +372,15 @@ function unreachable(world: World, flags: ConnectionFlags, failure: CliError): F
     host === "127.0.0.1" &&
     isThere(join(world.workingDirectory, DATA_DIRECTORY_DEFAULT, "node1.conf"));
   const where = unixsocket ?? formatHostPort({ host, port });
-  if (failure.cause instanceof ReplyTimeout)
-    return { node: null, ...silent(where, failure.message) };
-  if (failure.cause instanceof NotServing) return { node: null, ...notServing(failure.message) };
-  return {
-    node: null,
-    ...error("answer", {
-      symptom: failure.message,
-      cause: `no node is listening at ${where}, or the network blocks the connection`,
-      command: isOwnCluster
-        ? "ferrite dev   # starts the cluster of this folder"
-        : "ferrite doctor --config FILE   # on the node's host, with its configuration file",
-    }),
-  };
+  if (failure.cause instanceof ReplyTimeout) return silent(where, failure.message);
+  if (failure.cause instanceof NotServing) return notServing(failure.message);
+  return error("answer", {
+    symptom: failure.message,
+    cause: `no node is listening at ${where}, or the network blocks the connection`,
+    command: isOwnCluster
+      ? "ferrite dev   # starts the cluster of this folder"
+      : "ferrite doctor --config FILE   # on the node's host, with its configuration file",
+  });
 }
 
 function silent(where: string, symptom: string): CheckResult {

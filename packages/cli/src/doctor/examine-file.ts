@@ -1,4 +1,5 @@
 /** Checks a stopped node: its settings, machine, ports and peers. */
+import type { HostPort } from "@ferrite/node/config";
 import { resolve } from "node:path";
 import { checkNode, error, good, unknown, warning, type CheckResult } from "@ferrite/node/checkup";
 import {
@@ -46,10 +47,8 @@ export async function peerChecks(
   return await Promise.all(targetsOf(config).map((place) => checkPeer(place, context, config)));
 }
 
-interface PeerTarget {
+interface PeerTarget extends HostPort {
   readonly who: string;
-  readonly host: string;
-  readonly port: number;
   /** The name that the peer's certificate must cover, or null if it is not known here. */
   readonly name: string | null;
 }

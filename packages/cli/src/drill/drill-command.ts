@@ -3,7 +3,7 @@ import { resolve, join } from "node:path";
 import { Command } from "commander";
 import { wholeNumber, withLogin, type ConnectionFlags } from "../connection/connection-options.ts";
 import { DATA_DIRECTORY_DEFAULT, LOCAL_NODES_MAX } from "../dev/plan.ts";
-import type { World } from "../world.ts";
+import type { World, Finish } from "../world.ts";
 import { setTimeout as pause } from "node:timers/promises";
 import { CliError } from "../errors.ts";
 import type { WatchedCluster } from "./watched-cluster.ts";
@@ -143,8 +143,7 @@ interface DrillFlags extends Pick<ConnectionFlags, "user" | "loginPasswordFile" 
   readonly shard: number;
 }
 
-/** `finish` receives the exit status. */
-export function drillCommand(world: World, finish: (code: number) => void): Command {
+export function drillCommand(world: World, finish: Finish): Command {
   const command = new Command("drill")
     .description("simulate a failure on a development cluster and measure its effect on clients")
     .enablePositionalOptions()
@@ -153,7 +152,7 @@ export function drillCommand(world: World, finish: (code: number) => void): Comm
   return command;
 }
 
-function oneDrill(world: World, drill: Drill, finish: (code: number) => void): Command {
+function oneDrill(world: World, drill: Drill, finish: Finish): Command {
   const command = new Command(drill.name)
     .description(drill.about)
     .option("--data-dir <path>", "the folder of the development cluster", DATA_DIRECTORY_DEFAULT)

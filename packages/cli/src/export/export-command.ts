@@ -8,7 +8,7 @@ import { backupLocation, withSourceOptions, type SourceFlags } from "../backup/b
 import { Losses } from "../backup/losses.ts";
 import { keyText } from "../terminal/key-text.ts";
 import { bytesText } from "../terminal/progress-line.ts";
-import type { World } from "../world.ts";
+import type { World, Finish } from "../world.ts";
 import type { Exported } from "./export-keys.ts";
 import { badArgument } from "../errors.ts";
 
@@ -63,8 +63,7 @@ interface ExportFlags extends ConnectionFlags, SourceFlags {
   readonly withoutJson?: boolean;
 }
 
-/** `finish` receives the exit status. */
-export function exportCommand(world: World, finish: (code: number) => void): Command {
+export function exportCommand(world: World, finish: Finish): Command {
   return withConnection(
     withSourceOptions(
       new Command("export")

@@ -10,7 +10,7 @@ import {
 import { CliError, badArgument } from "../errors.ts";
 import type { ByteSource } from "../rdb/byte-source.ts";
 import { stopSignal } from "../stop-signal.ts";
-import { SIGNAL_EXIT_CODES, type World } from "../world.ts";
+import { SIGNAL_EXIT_CODES, type World, type Finish } from "../world.ts";
 import { checkAppendOnly, copyAppendOnly, findInput, hasCommands } from "./append-only.ts";
 import { checkFile, copyFile } from "./copy-file.ts";
 import { DatabaseSessions } from "./database-sessions.ts";
@@ -70,8 +70,7 @@ Examples:
   $ ferrite import --from redis://mymaster --from-sentinel redis://sentinel-1 --follow
   $ ferrite import --from redis://old-server --compare`;
 
-/** `finish` receives the exit status. */
-export function importCommand(world: World, finish: (code: number) => void): Command {
+export function importCommand(world: World, finish: Finish): Command {
   const command = new Command("import")
     .argument("[file]", "an RDB file, an append-only file or an appendonlydir; - is standard input")
     .addOption(

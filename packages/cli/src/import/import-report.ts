@@ -88,13 +88,8 @@ export class ImportReport {
   }
 
   leaveOutUnnamed(reason: LeftOutReason, count: number, detail: string | null): Group {
-    const id = `${reason} ${detail}`;
-    const group = this.#groups.getOrInsertComputed(id, () => ({
-      reason,
-      detail,
-      count: 0,
-      names: [],
-    }));
+    const empty = { reason, detail, count: 0, names: [] };
+    const group = this.#groups.getOrInsert(`${reason} ${detail}`, empty);
     group.count += count;
     return group;
   }

@@ -113,11 +113,6 @@ export interface AddFlags extends WaitFlags {
   readonly endSentinel?: boolean;
 }
 
-interface Invitation {
-  readonly id: number;
-  readonly names: readonly string[];
-}
-
 /**
  * `ferrite shard add`: invites a group, says how to start it, and waits until it has joined. Does nothing if these nodes already
  * form the shard. @throws CliError
@@ -125,7 +120,8 @@ interface Invitation {
 export async function addShard(
   world: World,
   flags: AddFlags,
-  { id, names }: Invitation,
+  id: number,
+  names: readonly string[],
 ): Promise<void> {
   const announce = (line: string): void => {
     if (flags.json) world.complain(line);
@@ -140,7 +136,7 @@ export async function addShard(
   };
   const accepted = await withSession(world, flags, async (session) => {
     const before = await readShardList(session);
-    if (before === null || !(await isServing(world, { session, flags, before }, { id, names }))) {
+    if (before === null || !(await isServing(world, session, flags, before, id, names))) {
       const confirmation = flags.endSentinel === true ? ["ENDSENTINEL"] : [];
       await session.askOne("FERRITE.SHARD", "ADD", ...confirmation, String(id), ...names);
     } else isKnown = true;
@@ -148,8 +144,7 @@ export async function addShard(
     return await readAccepted(session);
   });
   let { list } = accepted;
-  if (!hasJoined(list))
-    for (const line of startLines(list, { id, names })) announce(printable(line));
+  if (!hasJoined(list)) for (const line of startLines(list, id, names)) announce(printable(line));
   if (flags.wait) {
     const isGone = ({ shards }: ShardList): boolean => !shards.some((each) => each.id === id);
     if (!hasJoined(list)) world.complain(`waiting for shard ${id} to join`);
@@ -204,11 +199,14 @@ function refuseLoopback({ shards }: ShardList, id: number): void {
 /** Whether these nodes already run as that shard. If not, a new invitation lets a restored group replace it. */
 async function isServing(
   world: World,
-  asked: { readonly session: NodeSession; readonly flags: WaitFlags; readonly before: ShardList },
-  { id, names }: Invitation,
+  session: NodeSession,
+  flags: WaitFlags,
+  before: ShardList,
+  id: number,
+  names: readonly string[],
 ): Promise<boolean> {
-  const { nodeId } = await readStatus(asked.session);
-  const shard = shardsOf(asked.before, nodeId, asked.flags).find((each) => each.id === id);
+  const { nodeId } = await readStatus(session);
+  const shard = shardsOf(before, nodeId, flags).find((each) => each.id === id);
   const named = shard?.nodes.filter(({ name }) => names.includes(name)) ?? [];
   if (shard === undefined || id === 0 || named.length === 0) return false;
   const clusterIdThere = async (): Promise<string> => {
@@ -219,7 +217,11 @@ async function isServing(
   return clusterId !== null && clusterId === shard.clusterId;
 }
 
-function startLines({ shards: [first] }: ShardList, { id, names }: Invitation): string[] {
+function startLines(
+  { shards: [first] }: ShardList,
+  id: number,
+  names: readonly string[],
+): string[] {
   const firstShard = first.members.map(({ name, peerAddress }) => `${name}=${peerAddress}`);
   const peers = names.map((name) => `${name}=HOST:PORT`).join(",");
   return [

@@ -68,7 +68,7 @@ export function shardCommand(world: World): Command {
     .option("--end-sentinel", "shard the cluster although that ends service for Sentinel clients")
     .addHelpText("after", FIRST_ADDITION)
     .action((id: number, names: readonly string[], flags: AddFlags) =>
-      addShard(world, flags, { id, names }),
+      addShard(world, flags, id, names),
     );
 
   withMoves(group.command("rebalance"))

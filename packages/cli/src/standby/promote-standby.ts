@@ -233,11 +233,7 @@ export async function promoteStandby(world: World, flags: PromoteFlags): Promise
   const hasResponded = (name: string): boolean =>
     survey.states.some((state) => state.name === name);
   const lostShards = shardsWithoutStandby(plan, survey.states);
-  const states = await awaitCluster(world, ask, {
-    plan,
-    hasResponded,
-    waitsForRepair: lostShards.length === 0,
-  });
+  const states = await awaitCluster(world, ask, plan, hasResponded, lostShards.length === 0);
   const [first] = states.toSorted((one, other) => one.shardId - other.shardId);
   const voters = states.map(({ name }) => name).toSorted();
   world.print(
@@ -264,20 +260,15 @@ export async function promoteStandby(world: World, flags: PromoteFlags): Promise
   }
 }
 
-interface Awaited {
-  readonly plan: PromotionPlan;
-  readonly hasResponded: (name: string) => boolean;
-  /** False if a shard is lost, because the repair of the slot map then needs the operator. */
-  readonly waitsForRepair: boolean;
-}
-
 /** Returns the states of the nodes that responded to the survey, once all of them are voters of the new cluster. @throws CliError */
 async function awaitCluster(
   world: World,
   ask: Ask,
-  awaited: Awaited,
+  plan: PromotionPlan,
+  hasResponded: (name: string) => boolean,
+  // False if a shard is lost, because the repair of the slot map then needs the operator.
+  waitsForRepair: boolean,
 ): Promise<readonly NodeState[]> {
-  const { plan, hasResponded, waitsForRepair } = awaited;
   const formerIds = new Set(plan.shards.map(({ clusterId }) => clusterId));
   const names = plan.shards
     .flatMap(({ nodes }) => nodes.map(({ name }) => name))

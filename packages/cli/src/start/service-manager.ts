@@ -5,6 +5,7 @@
  *   loading ──▶ waiting for peers ──▶ serving ──▶ READY=1
  *                       └─ after 10 s: READY=1, because the peers may be started only after this unit
  */
+import type { Environment } from "./runtime.ts";
 import type { NodeHandle } from "@ferrite/node";
 import type { Logger } from "pino";
 import { execFile } from "node:child_process";
@@ -19,7 +20,7 @@ const NOTIFY_TIMEOUT_MS = 5_000;
  */
 export async function systemdNotify(
   assignments: readonly string[],
-  environment: Readonly<Record<string, string | undefined>>,
+  environment: Environment,
 ): Promise<void> {
   const { PATH, NOTIFY_SOCKET } = environment;
   // Pass a minimal environment, because the node's may contain passwords.
@@ -45,7 +46,7 @@ const OTHERS_WAIT_MS = 10_000;
 const READY_POLL_MS = 50;
 
 export interface ServiceManagerPorts {
-  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly environment: Environment;
   readonly logger: Logger;
   readonly processId: number;
   /** Sends assignments like READY=1 in one message. */

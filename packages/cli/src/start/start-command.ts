@@ -1,6 +1,6 @@
 /** `ferrite start`: one node, from flags, environment and a file. */
 import { Command } from "commander";
-import type { World } from "../world.ts";
+import type { World, Finish } from "../world.ts";
 import { readSettings, addSettingOptions } from "./given-settings.ts";
 
 const EXAMPLES = `
@@ -13,8 +13,7 @@ Examples:
       --peer-bind 0.0.0.0 --peer-tls-cert-file certs/n1.crt --peer-tls-key-file certs/n1.key \\
       --peer-tls-ca-cert-file certs/ca.crt             one of three nodes`;
 
-/** `finish` receives the exit status. */
-export function startCommand(world: World, finish: (code: number) => void): Command {
+export function startCommand(world: World, finish: Finish): Command {
   const command = new Command("start").description("start one node");
   command.argument("[file]", "configuration file in redis.conf syntax (or FERRITE_CONFIG)");
   command.option("--config <file>", "the configuration file, as an option");

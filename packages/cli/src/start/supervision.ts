@@ -4,22 +4,11 @@
  */
 import type { NodeHandle, StartErrorCode } from "@ferrite/node";
 import type { ProcessPort } from "../world.ts";
-import { shardBalanceOf, type ShardBalance } from "./shard-balance.ts";
+import { shardBalanceOf } from "./shard-balance.ts";
 
 const REMOVED: StartErrorCode = "REMOVED";
 
-export interface NodeStatus {
-  readonly nodeId: string;
-  readonly role: string;
-  readonly term: number;
-  readonly leaderId: string | null;
-  /**
-   * Null only if both reads and writes work, because a user types the first command as soon as the cluster is
-   * announced.
-   */
-  readonly notReady: string | null;
-  readonly balance: ShardBalance | null;
-}
+export type NodeStatus = ReturnType<typeof statusOf>;
 
 export type FromNode =
   /** Sent repeatedly while the node makes progress with its startup, such as loading data. */
@@ -59,13 +48,18 @@ export function notifyIfRemoved(port: ProcessPort, error: unknown): void {
   if (isRemoved) sendToParent(port, { kind: "removed" });
 }
 
-function statusOf(node: NodeHandle): NodeStatus {
+function statusOf(node: NodeHandle) {
   const { replica } = node;
+  const role: string = replica.role();
   return {
     nodeId: node.nodeId,
-    role: replica.role(),
+    role,
     term: replica.term(),
     leaderId: replica.leaderId(),
+    /**
+     * Null only if both reads and writes work, because a user types the first command as soon as the cluster is
+     * announced.
+     */
     notReady: node.notReady() ?? replica.writeRefusal(),
     balance: shardBalanceOf(node),
   };

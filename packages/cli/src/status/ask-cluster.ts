@@ -45,14 +45,6 @@ export async function askNode(address: NodeAddress, options: AskOptions): Promis
   );
 }
 
-/** @throws CliError */
-export async function askShardList(
-  address: NodeAddress,
-  options: AskOptions,
-): Promise<ShardList | null> {
-  return decodeShardList((await askOnce(address, options, ["FERRITE.SHARD", "LIST"])).reply);
-}
-
 async function askOnce(
   address: NodeAddress,
   { user, password, tls, timeoutMs }: AskOptions,
@@ -122,7 +114,9 @@ export async function askCluster(world: World, asked: AskedNode): Promise<Cluste
     const changes = changeWarnings(leaderOf(responses)?.unfinishedChange);
     return { report: { ...report, warnings: [...report.warnings, ...changes] }, responses };
   };
-  const list = seen.shardId === null ? null : await askShardList(named, options);
+  const listed =
+    seen.shardId === null ? null : await askOnce(named, options, ["FERRITE.SHARD", "LIST"]);
+  const list = listed && decodeShardList(listed.reply);
   if (list === null) return { report: (await askGroup(seen)).report, nodes };
   const groups = await Promise.all(
     [...groupsOf(list, seen)].map(async ([id, group]) => [id, await askGroup(group)] as const),

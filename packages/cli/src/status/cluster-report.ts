@@ -60,15 +60,10 @@ function ownerChecks(shard: ListedShard, reports: ShardReports): CheckResult[] {
   const count = countSlots(shard.slots);
   const lost = count === 0 ? "" : `, so ${count} slots have no live owner`;
   if (clusterId === null) {
-    return [
-      {
-        check: "shards",
-        state: count === 0 ? "warning" : "error",
-        symptom: `shard ${id} (${invited.join(", ")}) is invited but has not joined${lost}`,
-        cause: "its nodes are not running, cannot reach the first shard, or were refused",
-        command: `ferrite doctor --host HOST   # a node of shard ${id} reports the reason`,
-      },
-    ];
+    const symptom = `shard ${id} (${invited.join(", ")}) is invited but has not joined${lost}`;
+    const cause = "its nodes are not running, cannot reach the first shard, or were refused";
+    const command = `ferrite doctor --host HOST   # a node of shard ${id} reports the reason`;
+    return [{ check: "shards", state: count === 0 ? "warning" : "error", symptom, cause, command }];
   }
   const outage = outageOf(id, reports);
   if (outage === null) return [];
@@ -129,16 +124,12 @@ function stuckMoveChecks(move: ListedMove, reports: ShardReports): CheckResult[]
       ? (leaderOf(reports.get(move.from))?.moveProblem ?? null)
       : `shard ${down} ${outageOf(down, reports)}`;
   if (reason === null) return [];
-  return [
-    {
-      check: "moves",
-      state: down === undefined ? "warning" : "error",
-      symptom: `the move from shard ${move.from} to shard ${move.to} is stuck: ${reason}`,
-      cause:
-        "a move needs its source, its target and the first shard; it resumes when they return, and ends when a lost one is recovered",
-      command: "ferrite shard list   # ferrite shard cancel drops the remaining moves",
-    },
-  ];
+  const state = down === undefined ? "warning" : "error";
+  const symptom = `the move from shard ${move.from} to shard ${move.to} is stuck: ${reason}`;
+  const cause =
+    "a move needs its source, its target and the first shard; it resumes when they return, and ends when a lost one is recovered";
+  const command = "ferrite shard list   # ferrite shard cancel drops the remaining moves";
+  return [{ check: "moves", state, symptom, cause, command }];
 }
 
 function balanceChecks(shards: readonly ListedShard[], reports: ShardReports): CheckResult[] {

@@ -12,7 +12,7 @@ import {
 } from "../connection/connection-options.ts";
 import { givenPassword } from "../connection/operator-login.ts";
 import { CliError, expected, badArgument } from "../errors.ts";
-import type { World, Style, Screen } from "../world.ts";
+import type { World, Style, Screen, Finish } from "../world.ts";
 import { askCluster, type AskOptions, type AskedNode, type ClusterAnswer } from "./ask-cluster.ts";
 import { WARNING_DAYS } from "./node-report.ts";
 import { statusLines } from "./render-status.ts";
@@ -46,11 +46,11 @@ export async function watchStatus(
   let { report, nodes } = await askCluster(world, asked);
   let view: View = { report, previous: null, problem: null };
   const screen = options.json ? null : world.screens.output;
-  const live = screen === null ? null : new LiveScreen(screen);
+  screen?.write(BEGIN);
   const show = (): void => {
     const columns = screen?.columns ?? world.style.columns;
     const style = { ...world.style, columns };
-    if (live !== null) live.draw(viewLines(view, style, options));
+    if (screen !== null) draw(screen, viewLines(view, style, options));
     else if (options.json) world.print(JSON.stringify({ time: now(), ...jsonOf(view) }));
     else for (const line of [...viewLines(view, style, options), ""]) world.print(line);
   };
@@ -68,10 +68,10 @@ export async function watchStatus(
       view = { report, previous: view.report, problem: null };
     }
   } finally {
-    live?.close();
+    screen?.write(END);
   }
   // Leaving the alternate screen has erased the report, so print it once more.
-  if (live !== null) for (const line of statusLines(report, world.style)) world.print(line);
+  if (screen !== null) for (const line of statusLines(report, world.style)) world.print(line);
   return view.problem === null ? report : null;
 }
 
@@ -123,27 +123,13 @@ const HOME = "\u001b[H";
 const CLEAR_LINE = "\u001b[K";
 const CLEAR_BELOW = "\u001b[J";
 
-/** Draws on the terminal's alternate screen, and restores the terminal when closed. */
-class LiveScreen {
-  readonly #screen: Screen;
-
-  constructor(screen: Screen) {
-    this.#screen = screen;
-    screen.write(BEGIN);
-  }
-
-  /** Overwrites the screen in one write and without clearing it first, to avoid flicker. */
-  draw(lines: readonly string[]): void {
-    const { rows } = this.#screen;
-    const more = lines.length - rows;
-    const fitting = more > 0 ? [...lines.slice(0, rows - 1), `(${more + 1} more lines)`] : lines;
-    const text = fitting.map((line) => `${line}${CLEAR_LINE}`).join("\r\n");
-    this.#screen.write(`${HOME}${text}${CLEAR_BELOW}`);
-  }
-
-  close(): void {
-    this.#screen.write(END);
-  }
+/** Overwrites the screen in one write and without clearing it first, to avoid flicker. */
+function draw(screen: Screen, lines: readonly string[]): void {
+  const { rows } = screen;
+  const more = lines.length - rows;
+  const fitting = more > 0 ? [...lines.slice(0, rows - 1), `(${more + 1} more lines)`] : lines;
+  const text = fitting.map((line) => `${line}${CLEAR_LINE}`).join("\r\n");
+  screen.write(`${HOME}${text}${CLEAR_BELOW}`);
 }
 
 const TIMEOUT_MS_DEFAULT = 2000;
@@ -168,8 +154,7 @@ interface StatusFlags extends ConnectionFlags {
   readonly watch?: number | true;
 }
 
-/** `finish` receives the exit status. */
-export function statusCommand(world: World, finish: (code: number) => void): Command {
+export function statusCommand(world: World, finish: Finish): Command {
   const command = withLogin(withAddress(new Command("status")))
     .description("show the members of a cluster and their health")
     .option("--password <password>", "the login password; visible to other users of this machine")

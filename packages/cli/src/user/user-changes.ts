@@ -1,7 +1,7 @@
 /** `ferrite user set`, `passwd` and `delete` change users through a login, and `recover` does so without one. */
 import { Command } from "commander";
 import { CliError, expected, refusal, badArgument } from "../errors.ts";
-import type { World } from "../world.ts";
+import type { World, Finish } from "../world.ts";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
 import {
   readUser,
@@ -175,7 +175,7 @@ const DELETE_NOTES = `
 The users' connections are closed on all nodes. If one of the users does not exist, the others are still deleted and
 the exit status is 1.`;
 
-export function userDelete(world: World, finish: (code: number) => void): Command {
+export function userDelete(world: World, finish: Finish): Command {
   return withConnection(
     new Command("delete")
       .alias("rm")

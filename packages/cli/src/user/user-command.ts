@@ -1,6 +1,6 @@
 /** `ferrite user`: manages the cluster's ACL users. */
 import { Command } from "commander";
-import type { World, Style } from "../world.ts";
+import type { World, Style, Finish } from "../world.ts";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
 import { withSession, openSession } from "../connection/operator-login.ts";
 import { userDelete, userPasswd, userSet, userRecover } from "./user-changes.ts";
@@ -26,7 +26,7 @@ Examples:
   $ ferrite user explain reader config set maxmemory 1gb --port 6479`;
 
 /** `ferrite user explain`: runs ACL EXPLAIN and formats the result. `finish` receives the exit status. */
-export function userExplain(world: World, finish: (code: number) => void): Command {
+export function userExplain(world: World, finish: Finish): Command {
   return withConnection(
     new RedisWordsCommand("explain")
       .argument("<name>", "the user name")
@@ -183,8 +183,7 @@ Examples:
 
 Once a change is reported as done, it is in effect on every reachable node.`;
 
-/** `finish` receives the exit status. */
-export function userCommand(world: World, finish: (code: number) => void): Command {
+export function userCommand(world: World, finish: Finish): Command {
   return new Command("user")
     .description("show and change users and their permissions")
     .enablePositionalOptions()

@@ -38,13 +38,11 @@ export function hasPages(type: string): boolean {
 class ValueChanged extends Error {}
 
 /** @throws CliError if a side refuses a command */
-export async function hasSamePages(sides: SessionPair, value: LargeValue): Promise<boolean> {
-  try {
-    return await new PagedValue(sides, value.key).isSame(value);
-  } catch (error) {
+export function hasSamePages(sides: SessionPair, value: LargeValue): Promise<boolean> {
+  return new PagedValue(sides, value.key).isSame(value).catch((error: unknown) => {
     if (error instanceof ValueChanged) return false;
     throw error;
-  }
+  });
 }
 
 type List = readonly RespValue[];

@@ -15,7 +15,7 @@ import { SourceTopology, readInfo, type SourceLocation } from "../source/source-
 import { SourceSessions } from "../source/source-sessions.ts";
 import { CommandKeys } from "./changed-keys.ts";
 import { Cutover, noCutover, type CutoverReport } from "./cutover.ts";
-import { SourceHold, type HoldOutcome } from "./source-hold.ts";
+import { SourceHold, type HoldOutcome, type SourceHoldOptions } from "./source-hold.ts";
 import { StatusLine } from "./status-line.ts";
 import { ProgressLine, bytesText } from "../../terminal/progress-line.ts";
 import type { OnConflict } from "../key-request.ts";
@@ -40,13 +40,10 @@ export type Ending =
   | { readonly kind: "stopped"; readonly stop: AbortSignal }
   | CutoverEnding;
 
-export interface CutoverEnding {
-  readonly kind: "cutover";
-  readonly stop: AbortSignal;
-  /** The cutover begins when this file exists. Null means at once. */
-  readonly file: string | null;
-  readonly pauseTimeoutMs: number;
-}
+type CutoverEnding = { readonly kind: "cutover" } & Pick<
+  SourceHoldOptions,
+  "stop" | "file" | "pauseTimeoutMs"
+>;
 
 export interface ReplicationOptions extends Omit<FollowerOptions, "links" | "progress"> {
   readonly status: StatusLine;

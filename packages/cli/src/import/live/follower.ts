@@ -171,13 +171,8 @@ export class Follower {
         // A replica passes on the stream of its primary, which does not begin with SELECT.
         const onFacts = (facts: ReadonlyMap<string, string>): void =>
           feed.select(Number(facts.get("repl-stream-db") ?? 0));
-        await copyFile(
-          world,
-          file,
-          { ...options, ...writing, onFacts },
-          channelSessions(channel),
-          report,
-        );
+        const copying = { ...options, ...writing, onFacts };
+        await copyFile(world, file, copying, channelSessions(channel), report);
         if (keys !== null) {
           const removed = await this.#removeOthers(feed.slots, keys);
           report.written = Math.max(written - removed, keys.size);

@@ -220,11 +220,8 @@ export class KeyCopier {
     );
     return names.map((name, at) => {
       const length = types[at] === "none" ? 0 : lengths[at];
-      return {
-        name,
-        type: types[at],
-        lengthBytes: typeof length === "number" ? length : ASSUMED_BYTES,
-      };
+      const lengthBytes = typeof length === "number" ? length : ASSUMED_BYTES;
+      return { name, type: types[at], lengthBytes };
     });
   }
 

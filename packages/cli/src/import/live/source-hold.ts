@@ -48,6 +48,7 @@ export interface SourceHoldOptions {
   readonly sides: Sides;
   readonly links: SourceLinks;
   readonly stop: AbortSignal;
+  /** The cutover begins when this file exists. Null means at once. */
   readonly file: string | null;
   readonly pauseTimeoutMs: number;
   readonly names: number;
