@@ -1,5 +1,5 @@
 /** Opens an RDB file on disk or on standard input. One pass over it either validates it or writes its keys. */
-import { CliError } from "../errors.ts";
+import { CliError, badArgument } from "../errors.ts";
 import { ByteSource, RdbError } from "../rdb/byte-source.ts";
 import { RdbReader, type RdbKey } from "../rdb/rdb-reader.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
