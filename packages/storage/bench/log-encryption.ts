@@ -8,7 +8,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { performance } from "node:perf_hooks";
-import type { AtRestKeys } from "../src/disk/encryption/at-rest-keys.ts";
+import type { AtRestKeys } from "../src/disk/encryption/file-envelope.ts";
 import type { FileHandle, FileSystem } from "../src/disk/files/file-system.ts";
 import { NodeFileSystem } from "../src/disk/files/node-file-system.ts";
 import { SegmentedLog } from "../src/disk/log/segmented-log.ts";

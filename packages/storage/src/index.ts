@@ -1,35 +1,32 @@
 export * from "./disk/files/file-system.ts";
-export { atRestKeyBytes } from "./disk/encryption/at-rest-keys.ts";
-export type { AtRestKey, AtRestKeys } from "./disk/encryption/at-rest-keys.ts";
+export {
+  atRestKeyBytes,
+  type AtRestKey,
+  type AtRestKeys,
+  type RandomBytes,
+} from "./disk/encryption/file-envelope.ts";
 export * from "./disk/ports.ts";
-export type { ColdStore, SegmentRange } from "./disk/cold-store.ts";
-export { ColdFiles, coldOpenFilesMax } from "./disk/cold/cold-files.ts";
+export { ColdFiles, coldOpenFilesMax, type ColdFilesOptions } from "./disk/cold/cold-files.ts";
 export { coldBlockBytes } from "./disk/formats/cold-file-format.ts";
-export type { ColdFilesOptions } from "./disk/cold/cold-files.ts";
-export type { ColdFile } from "./disk/cold/cold-inventory.ts";
-export { atRestInventory, coldFileNames, isEncryptedColdFile } from "./disk/at-rest-inventory.ts";
-export type {
-  AtRestFile,
-  AtRestInventory,
-  AtRestPaths,
-  AtRestTotal,
+export {
+  atRestInventory,
+  coldFileNames,
+  isEncryptedColdFile,
+  type ColdFile,
+  type AtRestFile,
 } from "./disk/at-rest-inventory.ts";
 export { rewrapFile } from "./disk/rewrap-file.ts";
-export type { RewrapOutcome } from "./disk/rewrap-file.ts";
 export {
   isSealed,
   openSealedBytes,
   sealBytes,
-  sealedBytesMax,
+  type SealedFile,
 } from "./disk/formats/sealed-bytes.ts";
-export type { SealedFile } from "./disk/formats/sealed-bytes.ts";
 export { decodeEntries, encodeEntries } from "./disk/formats/entry-codec.ts";
 export { decodeMessagePack, encodeMessagePack } from "./disk/formats/message-pack.ts";
-export type { RandomBytes } from "./disk/encryption/random-bytes.ts";
 export { ScheduledFileSystem } from "./disk/files/callback-file-system.ts";
 export { FileLogCursor } from "./disk/log/log-cursor.ts";
 export { SegmentedLog } from "./disk/log/segmented-log.ts";
-export { InlineLogWriter } from "./disk/writer/inline-log-writer.ts";
 export type { Schedule } from "./disk/writer/inline-log-writer.ts";
 export {
   FileSnapshotStore,
@@ -44,22 +41,18 @@ export {
   quarantineAll,
   renewNote,
 } from "./disk/repair/disk-repair.ts";
-export type { OpenRepair } from "./disk/repair/disk-repair.ts";
-export { planEmptyLog, planRepair } from "./disk/repair/repair-plan.ts";
-export type { RepairPaths, RepairPlan } from "./disk/repair/repair-plan.ts";
-export type { KeptLog } from "./disk/repair/repaired-segment.ts";
-export type { Damage } from "./disk/errors.ts";
-export { lockDataDirectory } from "./disk/files/data-directory.ts";
-export type { DataDirectoryLock } from "./disk/files/data-directory.ts";
-export { writeFileDurably } from "./disk/files/durable-file.ts";
-export { reserveSpareSpace } from "./disk/files/spare-space.ts";
+export {
+  planEmptyLog,
+  planRepair,
+  type RepairPaths,
+  type RepairPlan,
+} from "./disk/repair/repair-plan.ts";
+export { StorageError, shortageOf, type Damage, type Shortage } from "./disk/errors.ts";
+export { lockDataDirectory, type DataDirectoryLock } from "./disk/files/data-directory.ts";
+export { writeFileDurably, reserveSpareSpace } from "./disk/files/durable-file.ts";
 export type { LogOptions } from "./disk/log/log-options.ts";
 export { NodeFileSystem } from "./disk/files/node-file-system.ts";
 export { WorkerLogWriter, openLog } from "./disk/writer/worker-log-writer.ts";
-export type { OpenLogOptions } from "./disk/writer/worker-log-writer.ts";
-export { StorageError } from "./disk/errors.ts";
-export { shortageOf } from "./disk/errors.ts";
-export type { Shortage, StorageErrorCode } from "./disk/errors.ts";
 export type {
   ByteRange,
   EntryRef,
@@ -68,12 +61,12 @@ export type {
   KeyObserver,
   TouchMemory,
 } from "./keyspace/entries/ports.ts";
-export { segmentsOf } from "./keyspace/cold/cold-segments.ts";
-export type {
-  ColdPlace,
-  ColdRecord,
-  ColdSegment,
-  ColdValues,
+export {
+  segmentsOf,
+  type ColdPlace,
+  type ColdRecord,
+  type ColdSegment,
+  type ColdValues,
 } from "./keyspace/cold/cold-segments.ts";
 export type { UseCounting } from "./keyspace/entries/access-clock.ts";
 export type { KeyPrefetcher } from "./keyspace/entries/key-prefetcher.ts";
@@ -102,13 +95,19 @@ export { StreamId } from "./keyspace/values/stream/stream-id.ts";
 export { STREAM_ENTRY_BYTES_MAX, type StreamTrim } from "./keyspace/values/stream/stream-rows.ts";
 export type { EntryPlace, Streams } from "./keyspace/values/stream/streams.ts";
 export type { RowReader } from "./keyspace/values/stream/stream-row.ts";
-export { addCounters, subtractCounters } from "./keyspace/values/stream/stream-head.ts";
-export type { StreamHead, Counter } from "./keyspace/values/stream/stream-head.ts";
+export {
+  addCounters,
+  subtractCounters,
+  type StreamHead,
+  type Counter,
+} from "./keyspace/values/stream/stream-head.ts";
 export { UNKNOWN_READ, type GroupRecord } from "./keyspace/values/stream/group-record.ts";
 export { SWEPT_FIELDS_MAX } from "./keyspace/values/hash/hashes.ts";
 export { Keyspace, type KeyspaceApi, type KeyspaceOptions } from "./keyspace/keyspace.ts";
-export { SnapshotReader as KeyspaceSnapshotReader } from "./keyspace/snapshot-reader.ts";
-export type { SnapshotRecord } from "./keyspace/snapshot-reader.ts";
+export {
+  SnapshotReader as KeyspaceSnapshotReader,
+  type SnapshotRecord,
+} from "./keyspace/snapshot-reader.ts";
 export type { Journal, Restorable } from "./keyspace/journal.ts";
 export type { InvalidKey } from "./keyspace/restore-session.ts";
 export { beginStateHash, type KeyspaceHashWalk } from "./keyspace/state-hash.ts";
@@ -119,8 +118,12 @@ export {
   untouchedBytes,
 } from "./keyspace/entries/chunk-supply.ts";
 export { KeyspaceError } from "./keyspace/entries/errors.ts";
-export { Quantization, vectorBytes } from "./keyspace/values/vector-set/vector-set-format.ts";
-export type { VectorForm, StoredVector } from "./keyspace/values/vector-set/vector-set-format.ts";
+export {
+  Quantization,
+  vectorBytes,
+  type VectorForm,
+  type StoredVector,
+} from "./keyspace/values/vector-set/vector-set-format.ts";
 export type { VectorSets } from "./keyspace/values/vector-set/vector-sets.ts";
 export type { Chunk, ExportOptions, ValueExport } from "./keyspace/transfer/steps.ts";
 export type { KeyGroups } from "./keyspace/key-groups.ts";
@@ -132,3 +135,5 @@ export {
   scoreWord,
   writeScore,
 } from "./keyspace/values/score-bytes.ts";
+
+export { nonceBytes, seal, unseal } from "./disk/encryption/aead.ts";

@@ -3,14 +3,27 @@
  * key). This shows the progress of enabling encryption, and which node keys can be dropped. It reads only the first
  * sector of each file, needs no keys, and may run at any time.
  */
-import { namesIn } from "./files/directory-names.ts";
-import { isBadBlock } from "./errors.ts";
-import { keySlotsOf } from "./encryption/file-envelope.ts";
-import type { FileSystem } from "./files/file-system.ts";
-import { encryptedIdentity, isUnused, openIfThere, readFirstSector } from "./files/first-sector.ts";
-import { parseColdFileName } from "./formats/cold-file-format.ts";
-import { segmentNumberOf } from "./formats/segment-format.ts";
-import { isSnapshotName } from "./formats/snapshot-format.ts";
+import { isBadBlock, systemErrorCode } from "./errors.ts";
+import { keySlotsOf, type FileIdentity } from "./encryption/file-envelope.ts";
+import {
+  ifThere,
+  readAt,
+  withFile,
+  namesIn,
+  type FileSystem,
+  type FileHandle,
+} from "./files/file-system.ts";
+import {
+  parseColdFileName,
+  encryptedColdIdentity,
+  coldFileBytes,
+} from "./formats/cold-file-format.ts";
+import { segmentNumberOf, encryptedSegmentIdentity } from "./formats/segment-format.ts";
+import { isSnapshotName, encryptedSnapshotIdentity } from "./formats/snapshot-format.ts";
+import { encryptedSealIdentity } from "./formats/sealed-bytes.ts";
+import type { ColdSegment } from "../keyspace/cold/cold-segments.ts";
+import type { CallbackFileSystem } from "./files/callback-file-system.ts";
+import { sectorBytes } from "./formats/file-header.ts";
 
 export interface AtRestFile {
   readonly path: string;
@@ -96,19 +109,12 @@ export function encryptionOf(
 
 /** Returns null if the file is missing or still empty. */
 function look(fileSystem: FileSystem, path: string, kind: AtRestFile["kind"]): AtRestFile | null {
-  const handle = openIfThere(fileSystem, path, "read");
-  if (handle === null) {
-    return null;
-  }
-  try {
-    const sector = readFirstSector(handle);
-    if (isUnused(sector)) {
-      return null;
-    }
+  const inspect = (handle: FileHandle): AtRestFile | null => {
+    const sector = readAt(handle, 0, sectorBytes);
+    if (isUnused(sector)) return null;
     return { path, kind, sizeBytes: handle.sizeBytes(), ...encryptionOf(sector, path) };
-  } finally {
-    handle.close();
-  }
+  };
+  return ifThere(() => withFile(fileSystem, path, "read", inspect));
 }
 
 function totalOf(files: readonly AtRestFile[]): AtRestTotal {
@@ -116,4 +122,53 @@ function totalOf(files: readonly AtRestFile[]): AtRestTotal {
     files: files.length,
     bytes: files.reduce((sum, file) => sum + file.sizeBytes, 0),
   };
+}
+
+/** Whether the file is only preallocated or was just created. */
+export function isUnused(sector: Uint8Array): boolean {
+  return sector.every((byte) => byte === 0);
+}
+
+/** Returns the kind, name, node and cluster that the encryption of the file at `path` authenticates, or null for a plain file. */
+export function encryptedIdentity(sector: Uint8Array, path: string): FileIdentity | null {
+  if (sector.length < sectorBytes) {
+    return null;
+  }
+  return (
+    encryptedSegmentIdentity(sector) ??
+    encryptedSnapshotIdentity(sector, path) ??
+    encryptedColdIdentity(sector, path) ??
+    encryptedSealIdentity(sector)
+  );
+}
+
+// Reads the encryption status of a file of cold values without blocking. It needs no keys.
+
+export interface ColdFile extends AtRestFile {
+  readonly segment: ColdSegment;
+}
+
+/** Resolves with null if the file is missing. A file without a recognizable header counts as unencrypted. */
+export function inspectColdFile(
+  files: Pick<CallbackFileSystem, "open">,
+  path: string,
+  segment: ColdSegment,
+): Promise<ColdFile | null> {
+  return new Promise((resolve, reject) => {
+    files.open(path, "read", (openError, file) => {
+      if (file === null) {
+        return systemErrorCode(openError) === "ENOENT" ? resolve(null) : reject(openError);
+      }
+      const sector = new Uint8Array(sectorBytes);
+      file.read(sector, 0, (readError, count) => {
+        file.close((closeError) => {
+          const error = readError ?? closeError;
+          if (error !== null) return reject(error);
+          const found = encryptionOf(sector.subarray(0, count), path);
+          const sizeBytes = coldFileBytes(segment.sizeBytes, found.encrypted);
+          resolve({ path, kind: "cold", sizeBytes, segment, ...found });
+        });
+      });
+    });
+  });
 }

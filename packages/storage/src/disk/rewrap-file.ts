@@ -6,18 +6,26 @@
  *    written, synced  slot 0: key 1      slot 1: key 2        a crash may leave slot 1 half written: slot 0 is in force
  *    written, synced  slot 0: zeros      slot 1: key 2        a crash may leave slot 0 half cleared: slot 1 is in force
  */
-import type { AtRestKeys } from "./encryption/at-rest-keys.ts";
 import {
   checkAtRestKeys,
   keySlotAt,
   keySlotBytes,
   openKeySlot,
   wrapFileKey,
+  randomBytesOfThisMachine,
+  type AtRestKeys,
+  type RandomBytes,
 } from "./encryption/file-envelope.ts";
-import type { FileHandle, FileSystem } from "./files/file-system.ts";
-import { encryptedIdentity, isUnused, openIfThere, readFirstSector } from "./files/first-sector.ts";
+import {
+  readAt,
+  ifThere,
+  withFile,
+  type FileHandle,
+  type FileSystem,
+} from "./files/file-system.ts";
+import { encryptedIdentity, isUnused } from "./at-rest-inventory.ts";
 import { isZero } from "./log/record-scan.ts";
-import { randomBytesOfThisMachine, type RandomBytes } from "./encryption/random-bytes.ts";
+import { sectorBytes } from "./formats/file-header.ts";
 
 export type RewrapOutcome =
   /** The data key is now wrapped with the current node key only. */
@@ -42,27 +50,17 @@ export function rewrapFile(
   randomBytes: RandomBytes = randomBytesOfThisMachine,
 ): RewrapOutcome {
   checkAtRestKeys(keys);
-  const handle = openIfThere(fileSystem, path, "readWrite");
-  if (handle === null) {
-    return "gone";
-  }
-  try {
-    return rewrap(handle, { path, keys, randomBytes });
-  } finally {
-    handle.close();
-  }
+  const use = (handle: FileHandle): RewrapOutcome => rewrap(handle, path, keys, randomBytes);
+  return ifThere(() => withFile(fileSystem, path, "readWrite", use)) ?? "gone";
 }
 
 function rewrap(
   handle: FileHandle,
-  options: {
-    readonly path: string;
-    readonly keys: AtRestKeys;
-    readonly randomBytes: RandomBytes;
-  },
+  path: string,
+  keys: AtRestKeys,
+  randomBytes: RandomBytes,
 ): RewrapOutcome {
-  const { path, keys, randomBytes } = options;
-  const sector = readFirstSector(handle);
+  const sector = readAt(handle, 0, sectorBytes);
   const identity = encryptedIdentity(sector, path);
   if (identity === null) {
     return isUnused(sector) ? "unused" : "plain";

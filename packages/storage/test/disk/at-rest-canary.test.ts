@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { describe, expect, it } from "vitest";
-import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/file-envelope.ts";
 import { writeFileDurably } from "../../src/disk/files/durable-file.ts";
 import { FileSnapshotStore } from "../../src/disk/snapshots/file-snapshot-store.ts";
 import { NodeFileSystem } from "../../src/disk/files/node-file-system.ts";

@@ -1,8 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { describe, expect, it } from "vitest";
-import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
+import { keySlotAt, type AtRestKeys } from "../../src/disk/encryption/file-envelope.ts";
 import type { StorageError } from "../../src/disk/errors.ts";
-import { keySlotAt } from "../../src/disk/encryption/file-envelope.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import { recordsOf, restampRecord, restampSegment, restampSlot, viewOf } from "./forging.ts";
 import {

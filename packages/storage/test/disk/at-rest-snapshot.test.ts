@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/file-envelope.ts";
 import type { StorageError } from "../../src/disk/errors.ts";
 import { FileSystemSnapshotStore } from "../../src/disk/snapshots/file-snapshot-store.ts";
 import type { SnapshotStoreOptions } from "../../src/disk/snapshots/snapshot-loading.ts";

@@ -1,12 +1,17 @@
 /** The files of cold values on a simulated disk: crashes, a full disk, and the use of descriptors. */
 import { describe, expect, it } from "vitest";
-import { coldOpenFilesMax } from "../../src/disk/cold/cold-files.ts";
+import { coldOpenFilesMax, coldSliceBytes } from "../../src/disk/cold/cold-files.ts";
 import { coldDecryptionBytesMax } from "../../src/disk/cold/cold-reader.ts";
-import { coldSliceBytes } from "../../src/disk/cold/cold-writing.ts";
 import { coldFileName } from "../../src/disk/formats/cold-file-format.ts";
 import { snapshotSyncBytes } from "../../src/disk/snapshots/file-snapshot-sink.ts";
-import { ColdFiles, quarantineAll, rewrapFile, ScheduledFileSystem } from "../../src/index.ts";
-import type { ColdFilesOptions, FileHandle } from "../../src/index.ts";
+import {
+  ColdFiles,
+  quarantineAll,
+  rewrapFile,
+  ScheduledFileSystem,
+  type ColdFilesOptions,
+  type FileHandle,
+} from "../../src/index.ts";
 import {
   holds,
   keysOf,

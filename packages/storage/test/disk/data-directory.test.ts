@@ -4,8 +4,11 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { dataDirectoryOwner, lockDataDirectory } from "../../src/disk/files/data-directory.ts";
-import { describeProcess } from "../../src/disk/files/lock-owner.ts";
+import {
+  dataDirectoryOwner,
+  lockDataDirectory,
+  describeProcess,
+} from "../../src/disk/files/data-directory.ts";
 import { storageErrorOf } from "./log-fixtures.ts";
 
 async function withDirectory(test: (directory: string) => Promise<void> | void): Promise<void> {

@@ -1,10 +1,16 @@
-import { mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
-import { readFileSync } from "node:fs";
+import {
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+  readFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { describe, expect, it } from "vitest";
-import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
+import { keySlotAt, type AtRestKeys } from "../../src/disk/encryption/file-envelope.ts";
 import { StorageError } from "../../src/disk/errors.ts";
-import { keySlotAt } from "../../src/disk/encryption/file-envelope.ts";
 import { snapshotSyncBytes } from "../../src/disk/snapshots/file-snapshot-sink.ts";
 import {
   FileSnapshotStore,

@@ -18,7 +18,7 @@ import {
   removalSliceBytes,
   removeGradually,
 } from "../../src/disk/files/gradual-removal.ts";
-import { sectorBytes } from "../../src/disk/formats/segment-format.ts";
+import { sectorBytes } from "../../src/disk/formats/file-header.ts";
 
 const freedBytes = 2 * removalSliceBytes + 100;
 const sizeBytes = sectorBytes + freedBytes;

@@ -4,8 +4,9 @@ import {
   PieceJoiner,
   piecesOf,
   putPiece,
-} from "../../src/disk/writer/large-write.ts";
-import { prepareWrite, putWrite } from "../../src/disk/writer/write-codec.ts";
+  prepareWrite,
+  putWrite,
+} from "../../src/disk/writer/write-codec.ts";
 import { entries, hardState } from "./log-fixtures.ts";
 
 it("pieces of any size join to the original write, which is returned only with the last piece", () => {

@@ -1,6 +1,6 @@
 /** Builders for logs and entries in tests. */
 import type { Entry, HardState } from "@ferrite/raft";
-import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/file-envelope.ts";
 import { StorageError } from "../../src/disk/errors.ts";
 import type { FileSystem } from "../../src/disk/files/file-system.ts";
 import type { LogOptions } from "../../src/disk/log/log-options.ts";

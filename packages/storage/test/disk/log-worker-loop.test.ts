@@ -1,11 +1,9 @@
 import { describe, expect, it } from "vitest";
-import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
-import { removalSliceBytes } from "../../src/disk/files/gradual-removal.ts";
-import type { UnlinkedSpace } from "../../src/disk/files/gradual-removal.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/file-envelope.ts";
+import { removalSliceBytes, type UnlinkedSpace } from "../../src/disk/files/gradual-removal.ts";
 import type { LogOptions } from "../../src/disk/log/log-options.ts";
 import { LogRing, MessageKind } from "../../src/disk/writer/log-ring.ts";
-import { LogWorkerLoop } from "../../src/disk/writer/log-worker-loop.ts";
-import type { UrgentRequest } from "../../src/disk/writer/log-worker-loop.ts";
+import { LogWorkerLoop, type UrgentRequest } from "../../src/disk/writer/log-worker-loop.ts";
 import { prepareWrite, putWrite } from "../../src/disk/writer/write-codec.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import {

@@ -1,6 +1,6 @@
 /** Conformance tests for every `LogWriter`. */
 import { describe, expect, it } from "vitest";
-import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/file-envelope.ts";
 import type {
   KeyedLogWriter,
   LogWriter,

@@ -1,13 +1,20 @@
 /** A disk with a known history, for corruption and repair tests. */
 import { EntryKind, type Entry, type HardState, type LogPosition } from "@ferrite/raft";
-import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
-import { carryOutRepair, isDamage, openRepair } from "../../src/disk/repair/disk-repair.ts";
-import type { OpenRepair } from "../../src/disk/repair/disk-repair.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/file-envelope.ts";
+import {
+  carryOutRepair,
+  isDamage,
+  openRepair,
+  type OpenRepair,
+} from "../../src/disk/repair/disk-repair.ts";
 import { StorageError } from "../../src/disk/errors.ts";
 import { FileSystemSnapshotStore } from "../../src/disk/snapshots/file-snapshot-store.ts";
 import type { RecoveredLog } from "../../src/disk/ports.ts";
-import { planRepair } from "../../src/disk/repair/repair-plan.ts";
-import type { RepairPaths, RepairPlan } from "../../src/disk/repair/repair-plan.ts";
+import {
+  planRepair,
+  type RepairPaths,
+  type RepairPlan,
+} from "../../src/disk/repair/repair-plan.ts";
 import type { KeptLog } from "../../src/disk/repair/repaired-segment.ts";
 import { SegmentedLog } from "../../src/disk/log/segmented-log.ts";
 import type { FaultFileSystem } from "./fault-file-system.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { atRestInventory } from "../../src/disk/at-rest-inventory.ts";
-import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/file-envelope.ts";
 import { FileSystemSnapshotStore } from "../../src/disk/snapshots/file-snapshot-store.ts";
 import { rewrapFile } from "../../src/disk/rewrap-file.ts";
 import { openSealedBytes, sealBytes } from "../../src/disk/formats/sealed-bytes.ts";

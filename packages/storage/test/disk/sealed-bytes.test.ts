@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/file-envelope.ts";
 import {
   isSealed,
   openSealedBytes,
@@ -7,8 +7,8 @@ import {
   sealedBytesMax,
   sealedKindBytesMax,
   sealedNameBytesMax,
+  type SealedFile,
 } from "../../src/disk/formats/sealed-bytes.ts";
-import type { SealedFile } from "../../src/disk/formats/sealed-bytes.ts";
 import { atRestKeys, keysOf, storageErrorOf } from "./log-fixtures.ts";
 
 const file = { kind: "acl", name: "users.acl", clusterId: "cluster" };

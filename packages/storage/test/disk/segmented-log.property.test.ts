@@ -3,7 +3,7 @@ import { assert, integer, property } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { SegmentedLog } from "../../src/disk/log/segmented-log.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
-import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/file-envelope.ts";
 import { entries, hardState, modes, optionsWith, plain } from "./log-fixtures.ts";
 import {
   emptyState,
@@ -13,8 +13,8 @@ import {
   reset,
   termAt,
   written,
+  type ModelState,
 } from "./log-model.ts";
-import type { ModelState } from "./log-model.ts";
 import { SeededRandom } from "./seeded-random.ts";
 
 /** One run of a log under random operations and crashes, checked against the model. */

@@ -1,5 +1,4 @@
 import { describe, expect, it } from "vitest";
-import { clusterIdBytesMax } from "../../src/disk/formats/segment-format.ts";
 import { nodeIdBytesMax } from "../../src/disk/formats/hard-state-codec.ts";
 import {
   firstSegmentBytes,
@@ -19,6 +18,7 @@ import {
   storageErrorOf,
 } from "./log-fixtures.ts";
 import { SeededRandom } from "./seeded-random.ts";
+import { clusterIdBytesMax } from "../../src/disk/formats/file-header.ts";
 
 describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
   const open = openerOf(encryption);

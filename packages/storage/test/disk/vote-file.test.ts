@@ -1,8 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { StorageError } from "../../src/disk/errors.ts";
-import { VoteFile, readVotes } from "../../src/disk/log/vote-file.ts";
+import { VoteFile, readVotes, type VoteFileOptions } from "../../src/disk/log/vote-file.ts";
 import type { Vote } from "../../src/disk/ports.ts";
-import type { VoteFileOptions } from "../../src/disk/formats/vote-slot-format.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import { clusterId, entries, keysOf, modes, open, storageErrorOf } from "./log-fixtures.ts";
 import { SeededRandom } from "./seeded-random.ts";

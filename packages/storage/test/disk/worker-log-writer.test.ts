@@ -14,7 +14,7 @@ import type { Shortage } from "../../src/disk/errors.ts";
 import type { LogWriterEvents } from "../../src/disk/ports.ts";
 import { SegmentedLog } from "../../src/disk/log/segmented-log.ts";
 import { openLog } from "../../src/disk/writer/worker-log-writer.ts";
-import type { AtRestKeys } from "../../src/disk/encryption/at-rest-keys.ts";
+import type { AtRestKeys } from "../../src/disk/encryption/file-envelope.ts";
 import { entries, hardState, keysBehind, modes, plain } from "./log-fixtures.ts";
 import { closed, logWriterSuite, noEvents, segmentBytes, submitted } from "./log-writer-suite.ts";
 

@@ -22,7 +22,7 @@ const NO_WAITS = {
   replace: "export const WAITS_MAX = 0;",
 };
 const WIDE = "packages/storage/src/keyspace/entries/wide-entries.ts";
-const WRITING = "packages/storage/src/disk/cold/cold-writing.ts";
+const WRITING = "packages/storage/src/disk/cold/cold-files.ts";
 
 /** The indexes in `STEP_CASES` at which all nodes lose their unsynced data. */
 const WRITING_STEPS = 2;

@@ -1,5 +1,5 @@
 /** Writes and reads a backup as a stream, without holding all of it in memory. */
-import { randomBytes } from "node:crypto";
+import { randomBytes, createHmac, hkdfSync, scrypt, timingSafeEqual } from "node:crypto";
 import { pipeline, Readable, type Duplex } from "node:stream";
 import zlib from "node:zlib";
 import {
@@ -8,11 +8,10 @@ import {
   headerLength,
   PREFIX_BYTES,
   type BackupHeader,
+  type BackupEncryption,
 } from "./backup-header.ts";
-import { newBackupKey, openBackupKey } from "./backup-key.ts";
-import { ByteSource } from "./byte-source.ts";
-import { BackupError } from "../export/errors.ts";
 import {
+  ByteSource,
   BLOCK_BYTES,
   FRAME_BYTES,
   openFrames,
@@ -20,9 +19,8 @@ import {
   sealFrames,
   type FrameBinding,
 } from "./frames.ts";
+import { BackupError } from "../export/errors.ts";
 
-const HAS_ZSTD = typeof zlib.createZstdCompress === "function";
-const GZIP = { level: 1, chunkSize: FRAME_BYTES };
 const NONCE_BYTES = 16;
 
 /** The header fields that the caller supplies. */
@@ -42,11 +40,10 @@ export async function* writeBackup(
 ): AsyncGenerator<Buffer> {
   const nonce = randomBytes(NONCE_BYTES);
   const sealed = secret === null ? null : await newBackupKey(secret, nonce, salt);
-  const compression = COMPRESSION_DEFAULT;
   const hasBlocks = facts.kind === "segment" || facts.cold?.isInline === true;
   const header = encodeBackupHeader({
     ...facts,
-    compression,
+    compression: "zstd",
     blockBytes: hasBlocks ? BLOCK_BYTES : undefined,
     encryption: sealed?.encryption ?? null,
     nonce: nonce.toString("base64"),
@@ -54,8 +51,8 @@ export async function* writeBackup(
   yield header.bytes;
   const binding = { key: sealed?.key ?? null, headerDigest: header.digest };
   yield* hasBlocks
-    ? sealFrames(pieces, binding, { partBytes: BLOCK_BYTES, compress: compressBlock })
-    : sealFrames(compressed(pieces, compression), binding);
+    ? sealFrames(pieces, binding, { partBytes: BLOCK_BYTES, compress: zlib.zstdCompressSync })
+    : sealFrames(through(pieces, zlib.createZstdCompress({ chunkSize: FRAME_BYTES })), binding);
 }
 
 /** A range of the uncompressed body that cannot be read. */
@@ -98,7 +95,7 @@ async function openSource(name: string, source: ByteSource): Promise<OpenBackup>
   return {
     name,
     header,
-    body: (secret, onHole = refuseHole) => readBody(source, { header, digest, secret }, onHole),
+    body: (secret, onHole = refuseHole) => readBody(source, header, digest, secret, onHole),
     close: () => source.close(),
   };
 }
@@ -109,14 +106,11 @@ function refuseHole({ error }: Hole): never {
 
 async function* readBody(
   source: ByteSource,
-  from: {
-    readonly header: BackupHeader;
-    readonly digest: Buffer;
-    readonly secret: string | null;
-  },
+  header: BackupHeader,
+  headerDigest: Buffer,
+  secret: string | null,
   onHole: (hole: Hole) => void,
 ): AsyncGenerator<Buffer> {
-  const { header, digest: headerDigest, secret } = from;
   const key = await openBackupKey(header, secret, source.name);
   const bodyBytes = header.sizeBytes + (header.cold?.isInline === true ? header.cold.sizeBytes : 0);
   const { blockBytes = bodyBytes } = header;
@@ -151,15 +145,11 @@ async function* readParts(
   binding: FrameBinding,
   bodyBytes: number,
 ): AsyncGenerator<Buffer | BackupError> {
-  if (compression === "zstd" && !HAS_ZSTD) {
-    throw new BackupError(
-      "NO_ZSTD",
-      `the backup is compressed by zstd, which Node.js ${process.versions.node} does not have: use 22.15 or later`,
-    );
-  }
   if (blockBytes === undefined) {
     try {
-      yield* decompressed(openFrames(source, binding), compression);
+      const frames = openFrames(source, binding);
+      const create = compression === "zstd" ? zlib.createZstdDecompress : zlib.createGunzip;
+      yield* compression === "none" ? frames : through(frames, create({ chunkSize: FRAME_BYTES }));
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
       yield error;
@@ -174,40 +164,117 @@ async function* readParts(
   }
 }
 
-type Compression = BackupHeader["compression"];
-
-const COMPRESSION_DEFAULT: Compression = HAS_ZSTD ? "zstd" : "gzip";
-
-/** zstd where Node.js has it (22.15 and later), else gzip. */
-function compressed(
-  pieces: AsyncIterable<Buffer>,
-  compression: Compression,
-): AsyncIterable<Buffer> {
-  if (compression === "none") return pieces;
-  const stream =
-    compression === "zstd"
-      ? zlib.createZstdCompress({ chunkSize: FRAME_BYTES })
-      : zlib.createGzip(GZIP);
-  return through(pieces, stream);
-}
-
-function compressBlock(block: Buffer): Buffer {
-  return HAS_ZSTD ? zlib.zstdCompressSync(block) : zlib.gzipSync(block, { level: GZIP.level });
-}
-
-function decompressed(
-  pieces: AsyncIterable<Buffer>,
-  compression: Compression,
-): AsyncIterable<Buffer> {
-  if (compression === "none") return pieces;
-  const options = { chunkSize: FRAME_BYTES };
-  return through(
-    pieces,
-    compression === "zstd" ? zlib.createZstdDecompress(options) : zlib.createGunzip(options),
-  );
-}
-
 /** An error in the source or the transform destroys the stream and is thrown to its reader. */
 function through(pieces: AsyncIterable<Buffer>, stream: Duplex): AsyncIterable<Buffer> {
   return pipeline(Readable.from(pieces), stream, () => undefined) as AsyncIterable<Buffer>;
+}
+
+/*
+ * Derives the key of an encrypted backup: scrypt stretches the secret, then HKDF combines the result with the backup's
+ * nonce. An archive of many parts thus costs one scrypt run, yet each part has its own key and can number its frames
+ * from 0.
+ */
+
+/** Takes 128 MiB and about a third of a second. */
+const SCRYPT_COST = 2 ** 17;
+const BLOCK_SIZE = 8;
+const KEY_BYTES = 32;
+const SALT_BYTES = 32;
+const CHECK_BYTES = 8;
+/** The cache of scrypt results can be small: a process writes with one salt and usually reads few others. */
+const STRETCHED_MAX = 16;
+
+const processSalt = randomBytes(SALT_BYTES);
+
+export async function newBackupKey(
+  secret: string,
+  nonce: Buffer,
+  ownSalt: Buffer = processSalt,
+): Promise<{ readonly key: Buffer; readonly encryption: BackupEncryption }> {
+  const key = keyOf(await stretch(secret, ownSalt, SCRYPT_COST), nonce);
+  const encryption = {
+    cipher: "aes-256-gcm",
+    kdf: "scrypt-hkdf",
+    cost: SCRYPT_COST,
+    salt: ownSalt.toString("base64"),
+    check: checkOf(key).toString("base64"),
+  } as const;
+  return { key, encryption };
+}
+
+/** A key for something other than encryption. It is the same for equal arguments. */
+export async function derivedKey(secret: string, ownSalt: Buffer, use: string): Promise<Buffer> {
+  const stretched = await stretch(secret, ownSalt, SCRYPT_COST);
+  return Buffer.from(hkdfSync("sha256", stretched, ownSalt, `ferrite ${use}`, KEY_BYTES));
+}
+
+/** Null for a backup that is not encrypted. @throws BackupError KEY_NEEDED, WRONG_KEY */
+export async function openBackupKey(
+  { encryption, nonce }: BackupHeader,
+  secret: string | null,
+  name: string,
+): Promise<Buffer | null> {
+  if (encryption === null) return null;
+  if (secret === null) {
+    throw new BackupError("KEY_NEEDED", `${name} is encrypted: its key is needed`);
+  }
+  const key = await fittingKey(encryption, nonce, secret);
+  if (key !== null) return key;
+  throw new BackupError("WRONG_KEY", `${name} was encrypted with another key`);
+}
+
+export async function isEncryptedWith(
+  { encryption, nonce }: BackupHeader,
+  secret: string,
+): Promise<boolean> {
+  return encryption !== null && (await fittingKey(encryption, nonce, secret)) !== null;
+}
+
+async function fittingKey(
+  encryption: BackupEncryption,
+  nonce: string,
+  secret: string,
+): Promise<Buffer | null> {
+  const { kdf, cost, check } = encryption;
+  const stretched = await stretch(secret, Buffer.from(encryption.salt, "base64"), cost);
+  // Backups with the older "scrypt" KDF have their own salt and no HKDF step.
+  const key = kdf === "scrypt" ? stretched : keyOf(stretched, Buffer.from(nonce, "base64"));
+  const expected = Buffer.from(check, "base64");
+  return expected.length === CHECK_BYTES && timingSafeEqual(expected, checkOf(key)) ? key : null;
+}
+
+function keyOf(stretched: Buffer, nonce: Buffer): Buffer {
+  return Buffer.from(hkdfSync("sha256", stretched, nonce, "ferrite backup", KEY_BYTES));
+}
+
+function checkOf(key: Buffer): Buffer {
+  return createHmac("sha256", key).update("ferrite backup key").digest().subarray(0, CHECK_BYTES);
+}
+
+const stretchedKeys = new Map<string, Promise<Buffer>>();
+
+/** Runs scrypt, cached by secret, salt and cost. */
+function stretch(secret: string, ownSalt: Buffer, cost: number): Promise<Buffer> {
+  const name = createHmac("sha256", processSalt)
+    .update(ownSalt)
+    .update(`${cost} `)
+    .update(secret)
+    .digest("hex");
+  const known = stretchedKeys.get(name);
+  if (known !== undefined) return known;
+  const [oldest] = stretchedKeys.keys();
+  if (stretchedKeys.size >= STRETCHED_MAX && oldest !== undefined) stretchedKeys.delete(oldest);
+  const stretched = derive(secret, ownSalt, cost);
+  stretchedKeys.set(name, stretched);
+  return stretched;
+}
+
+function derive(secret: string, ownSalt: Buffer, cost: number): Promise<Buffer> {
+  const options = { N: cost, r: BLOCK_SIZE, p: 1, maxmem: 256 * cost * BLOCK_SIZE };
+  return new Promise((resolve, reject) => {
+    scrypt(secret, ownSalt, KEY_BYTES, options, (error, key) => {
+      if (error === null) resolve(key);
+      else reject(error);
+    });
+  });
 }

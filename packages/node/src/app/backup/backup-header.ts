@@ -16,7 +16,7 @@ const FORMAT = 1;
 /** Adds `cold` and the kind "segment". Files without them keep format 1, which earlier versions read. */
 const FORMAT_WITH_SEGMENTS = 2;
 /** Ample for a configuration of a few dozen members. */
-export const HEADER_BYTES_MAX: number = 256 * 1024;
+export const HEADER_BYTES_MAX = 256 * 1024;
 
 const count = z.int().min(0);
 const ids = z.array(z.uuid());
@@ -36,7 +36,6 @@ const encryptionSchema = z.object({
 });
 
 /** A sharded cluster's backup is a set of files, one for each shard. */
-export type BackupShard = Validated<typeof shardSchema>;
 const shardSchema = z.object({
   id: count,
   /** A random ID that all files of the set have. */
@@ -46,7 +45,6 @@ const shardSchema = z.object({
 });
 
 /** The segments of cold values that a backup's snapshot names. */
-export type BackupSegments = Validated<typeof segmentsSchema>;
 const segmentsSchema = z.object({
   segments: count,
   sizeBytes: count,
@@ -120,7 +118,7 @@ export function encodeBackupHeader(header: BackupHeader): EncodedHeader {
 }
 
 /** The magic and the length field. */
-export const PREFIX_BYTES: number = BACKUP_MAGIC.length + 4;
+export const PREFIX_BYTES = BACKUP_MAGIC.length + 4;
 
 /** Reads the header's length from the first `PREFIX_BYTES`. @throws BackupError FOREIGN, DAMAGED */
 export function headerLength(prefix: Buffer, name: string): number {

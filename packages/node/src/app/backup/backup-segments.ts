@@ -15,13 +15,12 @@ import {
 import {
   openBackup,
   writeBackup,
+  derivedKey,
   type BackupFacts,
   type Hole,
   type OpenBackup,
 } from "./backup-file.ts";
-import { derivedKey } from "./backup-key.ts";
-import { ByteSource } from "./byte-source.ts";
-import { FRAME_BYTES } from "./frames.ts";
+import { ByteSource, FRAME_BYTES } from "./frames.ts";
 
 const NAME = /^(\d{10})-[0-9a-f]{16}\.segment$/;
 /** The errors after which another attempt to read a file cannot succeed. A file's name already proves the key. */

@@ -8,17 +8,67 @@
  * length, which detects frames that are reordered, taken from another file or missing at the end.
  */
 import { createCipheriv, createDecipheriv, createHash, timingSafeEqual } from "node:crypto";
-import type { ByteSource } from "./byte-source.ts";
 import { BackupError } from "../export/errors.ts";
 
-export const FRAME_BYTES: number = 256 * 1024;
-const FRAME_BYTES_MAX: number = 1024 * 1024;
+/** Reads exact byte counts from a stream of buffers. */
+export class ByteSource {
+  /** The file name, for error messages. */
+  readonly name: string;
+  readonly #pieces: AsyncIterator<Buffer>;
+  #held: Buffer = Buffer.alloc(0);
+  /** The position of the next unread byte. */
+  offset = 0;
+
+  constructor(name: string, pieces: AsyncIterable<Buffer>) {
+    this.name = name;
+    this.#pieces = pieces[Symbol.asyncIterator]();
+  }
+
+  /** @throws BackupError CUT if the stream ends first */
+  async read(length: number): Promise<Buffer> {
+    const bytes = await this.peek(length);
+    if (bytes.length < length) {
+      throw new BackupError(
+        "CUT",
+        `${this.name} is truncated at byte ${this.offset + bytes.length}: it was not written or ` +
+          "copied completely",
+      );
+    }
+    this.#held = this.#held.subarray(length);
+    this.offset += length;
+    return bytes;
+  }
+
+  /** Returns the next bytes without consuming them. The result is shorter at the end of the stream. */
+  async peek(length: number): Promise<Buffer> {
+    const pieces = [this.#held];
+    for (let heldBytes = this.#held.length; heldBytes < length;) {
+      const next = await this.#pieces.next();
+      if (next.done === true) break;
+      pieces.push(next.value);
+      heldBytes += next.value.length;
+    }
+    if (pieces.length > 1) this.#held = Buffer.concat(pieces);
+    return this.#held.subarray(0, length);
+  }
+
+  async hasMore(): Promise<boolean> {
+    return (await this.peek(1)).length > 0;
+  }
+
+  async close(): Promise<void> {
+    await this.#pieces.return?.();
+  }
+}
+
+export const FRAME_BYTES = 256 * 1024;
+const FRAME_BYTES_MAX = 1024 * 1024;
 /** The body bytes in each frame of a file with cold values. This is the unit that corruption destroys. */
-export const BLOCK_BYTES: number = 16 * 1024;
+export const BLOCK_BYTES = 16 * 1024;
 /** The longest corrupt range after which an intact frame is still found. */
-export const SEARCH_BYTES_MAX: number = 1024 * 1024;
+export const SEARCH_BYTES_MAX = 1024 * 1024;
 /** Bounds the time of one such search to seconds. */
-const SEARCH_HASHED_BYTES_MAX: number = 4 * 1024 ** 3;
+const SEARCH_HASHED_BYTES_MAX = 4 * 1024 ** 3;
 const TAG_BYTES = 16;
 const HEAD_BYTES = 4 + TAG_BYTES;
 const LAST = 0x80000000;

@@ -12,6 +12,11 @@ import type { ApplyListener } from "../../engine/state-machine/apply-listener.ts
 import { SnapshotReader } from "../../engine/state-machine/snapshot-format.ts";
 import { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import { sha1 } from "../../platform/os/sha1.ts";
+import { OverBudget } from "../../engine/commands/views/budget-view.ts";
+import { FEATURE_LEVEL_MAX } from "../../engine/feature-level.ts";
+import { Decoder, LOG_LIMITS } from "../../engine/resp/decoder.ts";
+import { RespReply } from "../../engine/resp/encoder.ts";
+import { ApplyContext } from "../../engine/state-machine/apply-context.ts";
 
 /** An error message may quote client data. */
 const UNPRINTABLE = /\p{Cc}/gu;
@@ -87,5 +92,45 @@ export async function loadState(
 export function replay(machine: StateMachine, entries: Iterable<Entry>, warn: Warn): void {
   for (const entry of entries) {
     if (entry.index > machine.appliedIndex) machine.apply(entry, replayListener(entry, warn));
+  }
+}
+
+// A private state in memory, on which a tool finds out whether a cluster would accept a write.
+
+const NO_MEMBERS = { voters: [], votersOutgoing: [], learners: [], learnersNext: [] };
+
+/** It has the default settings and the newest feature level. */
+export class ScratchState {
+  readonly #table = createCommandTable();
+  readonly #decoder = new Decoder(LOG_LIMITS);
+  readonly #reply = new RespReply();
+  readonly #machine = emptyState("scratch", NO_MEMBERS);
+  readonly #context: ApplyContext;
+
+  constructor() {
+    const { members, keyspace } = this.#machine;
+    members.restore({ ...members.record(), level: FEATURE_LEVEL_MAX });
+    this.#context = new ApplyContext(keyspace, this.#reply, this.#machine);
+  }
+
+  /** Runs one encoded write. Returns the text of its error, or null if it succeeds. */
+  write(request: Buffer, nowMs: number): string | null {
+    const context = this.#context;
+    const { argv } = context;
+    this.#decoder.decode(request, 0, request.length, argv);
+    const command = this.#table.lookup(argv);
+    if (command === null) return this.#table.refusal(argv);
+    if (command.kind !== "write") return `ERR ${command.name} is not a write`;
+    context.nowMs = nowMs;
+    this.#machine.keyspace.makeRoom();
+    try {
+      this.#machine.budget.admit(command.cost, argv, nowMs);
+      command.run(context);
+    } catch (error) {
+      if (!(error instanceof OverBudget)) throw error;
+      this.#reply.error(error.replyText);
+    }
+    const reply = this.#reply.takePending().toString("latin1");
+    return reply.startsWith("-") ? reply.slice(1).trimEnd() : null;
   }
 }

@@ -4,7 +4,6 @@
  */
 import { randomUUID } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { Configuration } from "@ferrite/raft";
 import {
   ColdFiles,
   FileSnapshotStore,
@@ -53,7 +52,7 @@ export async function writeNewCluster(
   machine: StateMachine,
   options: NewClusterOptions,
 ): Promise<NewCluster> {
-  const { fileSystem, config, formerIds, logger } = options;
+  const { fileSystem, config, formerIds } = options;
   const { dataDir, nodeName: name } = config;
   const nodeId = randomUUID();
   const clusterId = randomUUID();
@@ -64,12 +63,7 @@ export async function writeNewCluster(
     clientAddress: config.clientAnnounce,
   };
   machine.changes.stamps.skipLostHistory(Math.max(Date.now(), machine.timeMs));
-  const settings = new Settings(config);
-  const prepared = await prepareNodeAtRest({ settings, fileSystem, logger });
-  const atRest = (await prepared?.begin({ nodeId, clusterId })) ?? null;
-  try {
-    const encryption = atRest?.keys() ?? null;
-    const places = repairPaths({ ...config, clusterId, encryption });
+  await withPlaces(options, { nodeId, clusterId }, async (places) => {
     // Create an empty log, which startup resets to follow the snapshot. Without any log, startup would conclude that
     // the node has lost its votes.
     const { log } = SegmentedLog.open(fileSystem, places.log);
@@ -79,13 +73,27 @@ export async function writeNewCluster(
     await moveSegments(machine, options, places.cold);
     const store = await FileSnapshotStore.open(places.snapshots);
     await takeSnapshot(machine, store, self);
-  } finally {
-    atRest?.close();
-  }
+  });
   const genesis = { clusterId, members: [self] };
   persistGenesis(fileSystem, dataDir, genesis, { id: nodeId, name, isRestored: true });
   persistIdentity(fileSystem, dataDir, { id: nodeId, name, formerIds, hasLog: true });
   return { clusterId, nodeId };
+}
+
+/** Passes the locations and keys of a node's files to `use`. @throws AtRestError as at startup */
+export async function withPlaces<T>(
+  { fileSystem, config, logger }: Pick<NewClusterOptions, "fileSystem" | "config" | "logger">,
+  owner: NewCluster,
+  use: (places: ReturnType<typeof repairPaths>) => T | Promise<T>,
+): Promise<T> {
+  const prepared = await prepareNodeAtRest({ settings: new Settings(config), fileSystem, logger });
+  const atRest = await prepared?.begin(owner);
+  try {
+    const encryption = atRest?.keys() ?? null;
+    return await use(repairPaths({ ...config, clusterId: owner.clusterId, encryption }));
+  } finally {
+    atRest?.close();
+  }
 }
 
 /** Rewrites each segment, because a file is bound to the IDs and keys of its node. */
@@ -115,12 +123,7 @@ async function takeSnapshot(
   store: FileSnapshotStore,
   self: Member,
 ): Promise<void> {
-  const configuration: Configuration = {
-    voters: [self.id],
-    votersOutgoing: [],
-    learners: [],
-    learnersNext: [],
-  };
+  const configuration = { voters: [self.id], votersOutgoing: [], learners: [], learnersNext: [] };
   const state = {
     keyspace: machine.keyspace,
     appliedIndex: machine.appliedIndex,

@@ -1,7 +1,14 @@
 /** Disaster recovery after permanent quorum loss: turns one surviving data directory into a new cluster. */
 import { randomUUID } from "node:crypto";
 import { tmpdir } from "node:os";
-import { lockDataDirectory, NodeFileSystem, type DataDirectoryLock } from "@ferrite/storage";
+import {
+  lockDataDirectory,
+  NodeFileSystem,
+  readStart,
+  isSealed,
+  type DataDirectoryLock,
+  type FileSystem,
+} from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { Genesis } from "../../engine/membership/member.ts";
@@ -11,11 +18,11 @@ import {
   isHalfRecovered,
   recoveredDirectory,
 } from "../startup/identity/identity.ts";
-import { clearUnfinished, finishSwap } from "./swap-files.ts";
-import type { CommandPosition, LogRest } from "./log-rest.ts";
+import type { CommandPosition, LogRest } from "./survivor-replay.ts";
 import { writeNewCluster } from "./new-cluster.ts";
 import { OfflineSegments } from "./offline-segments.ts";
 import { readSlowRest, readSurvivor, type DiskParts, type Survivor } from "./survivor.ts";
+import { rmSync } from "node:fs";
 
 export interface Recovered {
   /** Null if this run only completed an interrupted recovery. */
@@ -26,27 +33,24 @@ export interface Recovered {
 
 /** Locks the data directory, so that no node starts during the recovery. */
 export class Recovery {
-  readonly #fileSystem = new NodeFileSystem();
-  /** Its temporary files are elsewhere, so that the data directory stays unchanged until `run`. */
-  readonly #segments = new OfflineSegments(tmpdir());
-  readonly #config: NodeConfig;
-  readonly #logger: Logger;
+  readonly #parts: DiskParts;
   readonly #lock: DataDirectoryLock;
 
   /** @throws StorageError `directoryLocked` while a node runs on it */
   constructor(config: NodeConfig, logger: Logger) {
-    this.#config = config;
-    this.#logger = logger;
+    // The temporary files are elsewhere, so that the data directory stays unchanged until `run`.
+    const segments = new OfflineSegments(tmpdir());
+    this.#parts = { fileSystem: new NodeFileSystem(), config, logger, segments };
     this.#lock = lockDataDirectory(config.dataDir);
   }
 
   /** True if an interrupted recovery has written the new files and only needs `finish`. */
   get isHalfDone(): boolean {
-    return isHalfRecovered(this.#fileSystem, this.#config.dataDir);
+    return isHalfRecovered(this.#parts.fileSystem, this.#parts.config.dataDir);
   }
 
   finish(): Recovered {
-    const previousFilesDirectory = finishSwap(this.#fileSystem, this.#config.dataDir);
+    const previousFilesDirectory = finishSwap(this.#parts.fileSystem, this.#parts.config.dataDir);
     return { clusterId: null, previousFilesDirectory };
   }
 
@@ -55,7 +59,7 @@ export class Recovery {
     before: CommandPosition | null = null,
     otherDirectories: readonly string[] = [],
   ): Promise<Survivor> {
-    return readSurvivor(this.#parts(), before, otherDirectories);
+    return readSurvivor(this.#parts, before, otherDirectories);
   }
 
   /**
@@ -63,47 +67,114 @@ export class Recovery {
    * aborted midway, so this process must not call `read` afterwards.
    */
   findSlowCommand(timeoutMs: number): Promise<LogRest | null> {
-    return readSlowRest(this.#parts(), timeoutMs);
+    return readSlowRest(this.#parts, timeoutMs);
   }
 
   async run({ identity, machine }: Survivor): Promise<Recovered> {
-    const { dataDir } = this.#config;
+    const { fileSystem, config } = this.#parts;
+    const { dataDir } = config;
     clearUnfinished(dataDir);
-    this.#fileSystem.makeDirectory(recoveredDirectory(dataDir));
+    fileSystem.makeDirectory(recoveredDirectory(dataDir));
     const { clusterId } = await writeNewCluster(machine, {
-      fileSystem: this.#fileSystem,
-      config: { ...this.#config, nodeName: identity.name, dataDir: recoveredDirectory(dataDir) },
+      ...this.#parts,
+      config: { ...config, nodeName: identity.name, dataDir: recoveredDirectory(dataDir) },
       formerIds: [...identity.formerIds, identity.id],
-      logger: this.#logger,
-      segments: this.#segments,
     });
     return { ...this.finish(), clusterId };
   }
 
   /** Replaces the files with those of an empty node that will join the given cluster, and no other. */
   join(genesis: Genesis, former: GenesisOwner): Recovered {
-    const { dataDir } = this.#config;
+    const { fileSystem, config } = this.#parts;
+    const { dataDir } = config;
     const directory = recoveredDirectory(dataDir);
     clearUnfinished(dataDir);
-    this.#fileSystem.makeDirectory(directory);
+    fileSystem.makeDirectory(directory);
     const identity = { id: randomUUID(), name: former.name };
-    persistGenesis(this.#fileSystem, directory, genesis, identity);
+    persistGenesis(fileSystem, directory, genesis, identity);
     const formerIds = [...former.formerIds, former.id];
-    persistIdentity(this.#fileSystem, directory, { ...identity, formerIds, hasLog: false });
+    persistIdentity(fileSystem, directory, { ...identity, formerIds, hasLog: false });
     return { ...this.finish(), clusterId: genesis.clusterId };
   }
 
   close(): void {
-    this.#segments.close();
+    this.#parts.segments.close();
     this.#lock.release();
   }
+}
 
-  #parts(): DiskParts {
-    return {
-      fileSystem: this.#fileSystem,
-      config: this.#config,
-      logger: this.#logger,
-      segments: this.#segments,
-    };
+/*
+ * Replaces a node's files with the recovered ones. The swap happens inside the data directory, because that may be a
+ * mount point, which cannot be renamed.
+ *
+ *   recovered/             the new files, complete once identity.json exists
+ *   before-recovery-<n>/   the old files; nothing is deleted
+ *
+ * After a crash at any step, the node refuses to start and the next `finishSwap` completes the swap.
+ */
+
+/** `identity.json` moves last, because its presence in `recovered/` marks the swap as unfinished. */
+const PARTS = [
+  "log",
+  "snapshots",
+  "cold",
+  "votes",
+  "repair",
+  "corrupt-segment",
+  "scrub-position",
+  "apply-progress.json",
+  "skipped-commands.json",
+  "at-rest.json",
+  "genesis.json",
+  "identity.json",
+];
+/** These stay unless they are encrypted. */
+const SEALED_PARTS = ["acl.conf", "applied-config.json"];
+
+/** Enough to hold the magic bytes of an encrypted ("sealed") file. */
+const HEAD_BYTES = 64;
+
+/** Removes the files of an incomplete earlier attempt. */
+export function clearUnfinished(dataDirectory: string): void {
+  rmSync(recoveredDirectory(dataDirectory), { recursive: true, force: true });
+}
+
+/** Returns the directory that holds the old files. */
+export function finishSwap(fileSystem: FileSystem, dataDirectory: string): string {
+  const from = recoveredDirectory(dataDirectory);
+  const aside = previousFilesDirectory(fileSystem, dataDirectory);
+  fileSystem.makeDirectory(aside);
+  // If the old node had no segments, a repeated swap would otherwise take the new ones for old and move them aside.
+  if (fileSystem.exists(`${from}/cold`) && !fileSystem.exists(`${dataDirectory}/cold`)) {
+    fileSystem.makeDirectory(`${aside}/cold`);
+    fileSystem.syncDirectory(aside);
   }
+  for (const name of [...PARTS.slice(0, -1), ...SEALED_PARTS, ...PARTS.slice(-1)]) {
+    const [fresh, current] = [`${from}/${name}`, `${dataDirectory}/${name}`];
+    const isOld = fileSystem.exists(current) && !fileSystem.exists(`${aside}/${name}`);
+    // A file that is encrypted with the old node's keys would be unreadable, so it is moved.
+    const stays = SEALED_PARTS.includes(name) && !isSealedFile(fileSystem, current);
+    if (isOld && !stays) fileSystem.rename(current, `${aside}/${name}`);
+    if (fileSystem.exists(fresh)) fileSystem.rename(fresh, current);
+    for (const each of [aside, from, dataDirectory]) fileSystem.syncDirectory(each);
+  }
+  clearUnfinished(dataDirectory);
+  fileSystem.syncDirectory(dataDirectory);
+  return aside;
+}
+
+/**
+ * Reuses the newest directory of an interrupted swap: one that lacks the old identity, or whose new identity is not
+ * installed yet.
+ */
+function previousFilesDirectory(fileSystem: FileSystem, dataDirectory: string): string {
+  const pathOf = (number: number): string => `${dataDirectory}/before-recovery-${number}`;
+  let number = 1;
+  while (fileSystem.exists(`${pathOf(number)}/identity.json`)) number++;
+  const isAllAside = number > 1 && !fileSystem.exists(`${dataDirectory}/identity.json`);
+  return pathOf(isAllAside ? number - 1 : number);
+}
+
+function isSealedFile(fileSystem: FileSystem, path: string): boolean {
+  return fileSystem.exists(path) && isSealed(readStart(fileSystem, path, HEAD_BYTES));
 }

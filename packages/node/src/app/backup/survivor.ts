@@ -11,27 +11,29 @@ import {
 } from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
-import { Settings } from "../../config/settings.ts";
 import { keyList, LOST_KEYS_NAMED_MAX } from "../../cluster/replica/tiering/tiering-facts.ts";
 import type { Genesis } from "../../engine/membership/member.ts";
-import { repairPaths } from "../../cluster/disk-repair/paths.ts";
 import { initialConfiguration } from "../../cluster/replica/options.ts";
 import { loadGenesis, type GenesisOwner } from "../startup/identity/genesis-file.ts";
 import { storedIdentity } from "../startup/identity/identity.ts";
-import { prepareNodeAtRest } from "../startup/wiring/node-at-rest.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import { BackupError } from "../export/errors.ts";
 import type { OnLost } from "../export/segment-reading.ts";
 import { emptyState, loadState } from "./loaded-state.ts";
-import { entriesBefore, restOfLog, type CommandPosition, type LogRest } from "./log-rest.ts";
-import type { OfflineSegments } from "./offline-segments.ts";
-import { salvageSegments, type Salvaged } from "./salvage.ts";
-import { replayReadable } from "./survivor-replay.ts";
-import { findSlowCommand } from "./slow-command.ts";
+import {
+  entriesBefore,
+  restOfLog,
+  replayReadable,
+  findSlowCommand,
+  type CommandPosition,
+  type LogRest,
+} from "./survivor-replay.ts";
+import { salvageSegments, type OfflineSegments, type Salvaged } from "./offline-segments.ts";
 import { withoutSkipped } from "../../cluster/replica/safe-mode/skip-votes.ts";
 import { loadVotes } from "../startup/safe-mode/state-files.ts";
+import { withPlaces } from "./new-cluster.ts";
 
-const READ_BYTES: number = 1024 * 1024;
+const READ_BYTES = 1024 * 1024;
 
 export interface Survivor {
   readonly identity: GenesisOwner;
@@ -113,14 +115,13 @@ async function useOtherSurvivor(
     throw new BackupError("DIRECTORY", `${dataDir} holds no node of the cluster ${clusterId}`);
   }
   const config = { ...own.config, dataDir };
-  const prepared = await prepareNodeAtRest({ settings: new Settings(config), fileSystem, logger });
-  const atRest = (await prepared?.begin({ nodeId: identity.id, clusterId })) ?? null;
-  try {
-    const { cold } = repairPaths({ ...config, clusterId, encryption: atRest?.keys() ?? null });
-    segments.addOtherFiles(ColdFiles.open(fileSystem, { ...cold, keepsUnfinished: true }));
-  } finally {
-    atRest?.close();
-  }
+  await withPlaces(
+    { fileSystem, config, logger },
+    { nodeId: identity.id, clusterId },
+    ({ cold }) => {
+      segments.addOtherFiles(ColdFiles.open(fileSystem, { ...cold, keepsUnfinished: true }));
+    },
+  );
 }
 
 async function readDisk({ fileSystem, config, logger, segments }: DiskParts): Promise<Disk> {
@@ -131,11 +132,8 @@ async function readDisk({ fileSystem, config, logger, segments }: DiskParts): Pr
     throw new BackupError("DIRECTORY", `${dataDir} holds no node of a cluster (setting dir)`);
   }
   const { clusterId } = genesis;
-  const settings = new Settings(config);
-  const prepared = await prepareNodeAtRest({ settings, fileSystem, logger });
-  const atRest = (await prepared?.begin({ nodeId: identity.id, clusterId })) ?? null;
-  try {
-    const places = repairPaths({ ...config, clusterId, encryption: atRest?.keys() ?? null });
+  const owner = { nodeId: identity.id, clusterId };
+  return withPlaces({ fileSystem, config, logger }, owner, async (places) => {
     const store = await FileSnapshotStore.open(places.snapshots);
     const snapshot = store.latest();
     const after = { index: snapshot?.index ?? 0, term: snapshot?.term ?? 0 };
@@ -154,9 +152,7 @@ async function readDisk({ fileSystem, config, logger, segments }: DiskParts): Pr
     const commitIndex = Math.max(after.index, recovered.hardState?.commit ?? 0);
     const lacksEntries = (openRepair(fileSystem, places)?.floor ?? null) !== null;
     return { identity, genesis, machine, entries, invalidKeys, commitIndex, lacksEntries };
-  } finally {
-    atRest?.close();
-  }
+  });
 }
 
 async function* bodyOf(store: SnapshotStore, meta: SnapshotMeta): AsyncGenerator<Buffer> {

@@ -14,8 +14,6 @@ export type BackupErrorCode =
   | "KEY_NEEDED"
   /** The file is encrypted with another key. */
   | "WRONG_KEY"
-  /** This release of Node.js has no zstd. */
-  | "NO_ZSTD"
   /** The data directory is in the wrong state for the command. */
   | "DIRECTORY"
   /** The archive has a gap between the backup and the restore point. */

@@ -7,9 +7,8 @@ import type { Backups } from "../../cluster/replica/snapshots/backups.ts";
 import type { SyncRequest } from "../../cluster/replica/replica-view.ts";
 import { ANY_REDIS, type RdbTarget } from "../../engine/rdb/file-writer.ts";
 import type { FeedRecord } from "../../engine/state-machine/feed/change-feed.ts";
-import { OmissionCounts, type Omission } from "./omissions.ts";
+import { OmissionCounts, findOmissions, snapshotRdbPieces, type Omission } from "./snapshot-rdb.ts";
 import { gather, type ReadSegment } from "./segment-reading.ts";
-import { findOmissions, snapshotRdbPieces } from "./snapshot-rdb.ts";
 import { keyspaceStart, stateHeader } from "./state-head.ts";
 
 const PIECE_BYTES = 256 * 1024;

@@ -1,6 +1,13 @@
 /** Iterates over the keys of a streamed snapshot. */
 import { setImmediate } from "node:timers/promises";
-import { Keyspace, ValueType, type EntryRef, type SnapshotRecord } from "@ferrite/storage";
+import {
+  Keyspace,
+  ValueType,
+  type EntryRef,
+  type SnapshotRecord,
+  type ColdPlace,
+  type ColdValues,
+} from "@ferrite/storage";
 import type { Exporter, StreamPart, ValueTypeSpec } from "../../engine/commands/value-type-spec.ts";
 import { VALUE_TYPES } from "../../engine/commands/value-types.ts";
 import {
@@ -13,16 +20,89 @@ import { ValueOutput } from "../../engine/rdb/value-output.ts";
 import { ShardState } from "../../engine/shards/shard-state.ts";
 import type { StateHeader } from "../../engine/state-machine/snapshot-format.ts";
 import { BackupError } from "./errors.ts";
-import { GatheredValues } from "./gathered-values.ts";
 import {
   keyAt,
   readSegments,
   refuseLost,
   withoutSegments,
+  holdsValue,
+  isIntact,
   type OnLost,
   type ReadSegment,
+  type SegmentContents,
 } from "./segment-reading.ts";
 import { keyspaceStart, stateHeader } from "./state-head.ts";
+
+interface Incomplete {
+  partsLeft: number;
+  /** By `nameOf`. Null if a part is lost. */
+  parts: Map<string, Buffer> | null;
+}
+
+/**
+ * Supplies cold values to a keyspace whose segments pass by once, in order. The pages of a collection are kept in memory
+ * until the last of them has arrived.
+ */
+export class GatheredValues implements ColdValues {
+  /** By segment ID, pairs of a key's entry and its page, or 0 for its whole value. */
+  readonly #awaited = new Map<number, number[]>();
+  /** Only for keys with several parts. */
+  readonly #incomplete = new Map<EntryRef, Incomplete>();
+  #segment: SegmentContents | null = null;
+  /** The parts of the current key that were in earlier segments. */
+  #earlier: ReadonlyMap<string, Buffer> | undefined;
+
+  /** Nothing is written to this keyspace. */
+  sealed(): void {}
+
+  read(place: ColdPlace): Buffer {
+    const { segment, bytes } = this.#segment!;
+    if (place.segmentId !== segment.id) return this.#earlier!.get(nameOf(place))!;
+    return bytes.subarray(place.offsetBytes, place.offsetBytes + place.lengthBytes);
+  }
+
+  /** Returns false if the value needs no segment. Otherwise `complete` yields the key later. */
+  postpone({ cold }: Keyspace, ref: EntryRef): boolean {
+    let count = 0;
+    cold.forEachPlace(ref, ({ segmentId }, pageId) => {
+      if (!this.#awaited.has(segmentId)) this.#awaited.set(segmentId, []);
+      this.#awaited.get(segmentId)!.push(ref, pageId);
+      count++;
+    });
+    if (count > 1) this.#incomplete.set(ref, { partsLeft: count, parts: new Map() });
+    return count > 0;
+  }
+
+  /** Yields the keys that the next segment completes. Each is readable until the next is yielded. */
+  *complete(keyspace: Keyspace, contents: SegmentContents, onLost: OnLost): Generator<EntryRef> {
+    const { cold } = keyspace;
+    const { segment, bytes } = (this.#segment = contents);
+    const isPerfect = isIntact(segment, bytes);
+    const awaited = this.#awaited.get(segment.id) ?? [];
+    this.#awaited.delete(segment.id);
+    for (let at = 0; at < awaited.length; at += 2) {
+      const [ref, pageId] = [awaited[at], awaited[at + 1]];
+      const key = this.#incomplete.get(ref);
+      if (key?.parts === null) continue;
+      const place = pageId === 0 ? cold.placeOf(ref)! : cold.pages.placeOf(pageId)!;
+      if (!isPerfect && !holdsValue(bytes, place)) {
+        if (key !== undefined) key.parts = null;
+        onLost(keyAt(keyspace, ref));
+      } else if (key !== undefined && --key.partsLeft > 0) {
+        // A view would keep the whole segment in memory.
+        key.parts.set(nameOf(place), Buffer.from(this.read(place)));
+      } else {
+        this.#earlier = key?.parts;
+        this.#incomplete.delete(ref);
+        yield ref;
+      }
+    }
+  }
+}
+
+function nameOf({ segmentId, offsetBytes }: ColdPlace): string {
+  return `${segmentId} ${offsetBytes}`;
+}
 
 const KEYS_PER_TICK = 2048;
 const BATCH_BYTES = 64 * 1024;

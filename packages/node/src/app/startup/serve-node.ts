@@ -34,7 +34,7 @@ import { serveConsoleData, serveAnswerParts } from "./wiring/http-backends.ts";
 import { printEventClasses } from "../../engine/commands/key-event.ts";
 import { createShards } from "./wiring/node-membership.ts";
 import { memoryRefusal } from "../../server/redis/dispatch/refusals.ts";
-import { AT_REST_OFF } from "../../security/encryption-at-rest/at-rest-off.ts";
+import { AT_REST_OFF } from "../../security/encryption-at-rest/at-rest-view.ts";
 import type { LiveNode } from "../../diagnostics/doctor/checked-node.ts";
 import { NodeCheckup } from "../../diagnostics/doctor/checkup.ts";
 import { hasEvictable } from "../../engine/commands/memory-refusals.ts";

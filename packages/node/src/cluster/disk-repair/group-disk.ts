@@ -28,7 +28,7 @@ import {
   type WorkerLogWriter,
 } from "@ferrite/storage";
 import type { Logger } from "pino";
-import { TrackedSnapshots } from "../../security/encryption-at-rest/tracked-snapshots.ts";
+import { TrackedSnapshots } from "../../security/encryption-at-rest/node-disk.ts";
 import { endDistrust, isStateDistrusted } from "./distrust.ts";
 import { RepairError } from "./errors.ts";
 import type { GroupPaths } from "./paths.ts";

@@ -13,7 +13,7 @@ import {
   type RepairPaths,
 } from "@ferrite/storage";
 import type { Logger } from "pino";
-import { keyringPath } from "../../security/encryption-at-rest/keyring-file.ts";
+import { keyringPath } from "../../security/encryption-at-rest/keyring.ts";
 
 /** Enough to cover the magic bytes of an encrypted ("sealed") file. */
 const HEAD_BYTES = 64;

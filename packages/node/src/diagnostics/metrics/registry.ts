@@ -1,6 +1,6 @@
 /** Collects the metrics of all subsystems. Each node has its own registry, because several nodes may share a process. */
 import { Registry } from "prom-client";
-import { AT_REST_OFF } from "../../security/encryption-at-rest/at-rest-off.ts";
+import { AT_REST_OFF } from "../../security/encryption-at-rest/at-rest-view.ts";
 import {
   accessMetrics,
   authMetrics,

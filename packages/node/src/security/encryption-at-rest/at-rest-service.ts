@@ -9,12 +9,10 @@ import { auditClient } from "../audit/audit-client.ts";
 import type { AuditClient, AuditTrail, AuditEvent } from "../audit/audit-trail.ts";
 import type { ClientView } from "../client/client-view.ts";
 import type { AtRestStatus, AtRestView } from "./at-rest-view.ts";
-import { countFiles, type DiskFile, type DiskFiles } from "./disk-files.ts";
+import { countFiles, Rewriting, type DiskFile, type DiskFiles } from "./rewriting.ts";
 import { AtRestError } from "./errors.ts";
-import type { OpenKeyring } from "./keyring-file.ts";
-import { settled, storageKeys, withNewKey } from "./keyring.ts";
+import { settled, storageKeys, withNewKey, type OpenKeyring } from "./keyring.ts";
 import type { KeySource } from "./key-source.ts";
-import { Rewriting } from "./rewriting.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { auditEvent } from "../audit/events.ts";
 

@@ -12,12 +12,21 @@
  * valid: it opens with keys that have since been retired, but cannot decrypt files created under newer node keys.
  */
 import { randomBytes } from "node:crypto";
-import { atRestKeyBytes, type AtRestKey, type AtRestKeys } from "@ferrite/storage";
+import {
+  atRestKeyBytes,
+  nonceBytes,
+  seal,
+  unseal,
+  readStart,
+  writeFileDurably,
+  type AtRestKey,
+  type AtRestKeys,
+  type FileSystem,
+} from "@ferrite/storage";
 import { z } from "zod";
 import { decodeText, TextFileError } from "../../platform/files/index.ts";
 import { AtRestError } from "./errors.ts";
-import type { WrapContext, WrappedSecret } from "./key-source.ts";
-import { decrypt, encrypt, NONCE_BYTES } from "./gcm.ts";
+import type { WrapContext, WrappedSecret, KeySource } from "./key-source.ts";
 
 /** The decrypted contents of the keyring. */
 export interface Keyring {
@@ -36,16 +45,11 @@ export interface Keyring {
 export const NODE_KEYS_MAX = 16;
 
 /** The parsed file, not yet authenticated. */
-export interface KeyringFile extends WrapContext {
-  readonly format: 1;
-  readonly wrapping: WrappedSecret;
-  readonly nonce: string;
-  readonly sealed: string;
-}
+export type KeyringFile = z.infer<typeof fileSchema>;
 
 const base64 = z.string().regex(/^[A-Za-z0-9+/]*={0,2}$/);
 
-const fileSchema: z.ZodType<KeyringFile> = z.strictObject({
+const fileSchema = z.strictObject({
   format: z.literal(1),
   nodeId: z.string().min(1),
   clusterId: z.string().min(1),
@@ -101,14 +105,14 @@ export function sealKeyring(
       keys: keys.map(({ id, bytes }) => ({ id, bytes: Buffer.from(bytes).toString("base64") })),
     }),
   );
-  const nonce = randomBytes(NONCE_BYTES);
+  const nonce = randomBytes(nonceBytes);
   const outside = { format: 1 as const, nodeId, clusterId, wrapping };
-  const sealed = encrypt(keyringKey, nonce, associatedData(outside), contents);
+  const sealed = seal({ key: keyringKey, nonce, aad: associatedData(outside) }, contents);
   contents.fill(0);
   const file: KeyringFile = {
     ...outside,
     nonce: nonce.toString("base64"),
-    sealed: sealed.toString("base64"),
+    sealed: sealed.toBase64(),
   };
   return Buffer.from(`${JSON.stringify(file, null, 2)}\n`);
 }
@@ -135,9 +139,11 @@ export function parseKeyringFile(bytes: Buffer, path: string): KeyringFile {
 export function openKeyring(file: KeyringFile, keyringKey: Uint8Array, path: string): Keyring {
   const sealed = Buffer.from(file.sealed, "base64");
   const nonce = Buffer.from(file.nonce, "base64");
-  const contents = decrypt(keyringKey, nonce, associatedData(file), sealed);
+  const parameters = { key: keyringKey, nonce, aad: associatedData(file) };
+  const lengthsFit = nonce.length === nonceBytes && keyringKey.length === atRestKeyBytes;
+  const contents = lengthsFit ? unseal(parameters, sealed) : null;
   if (contents === null) throw damaged(path, "it was changed, or put together from two files");
-  const checked = contentsSchema.safeParse(JSON.parse(contents.toString("utf8")));
+  const checked = contentsSchema.safeParse(JSON.parse(new TextDecoder().decode(contents)));
   contents.fill(0);
   if (!checked.success) throw damaged(path, "what it holds is not what this version writes");
   const { keys, ...rest } = checked.data;
@@ -185,10 +191,149 @@ export function withNewKey(keyring: Keyring): Keyring {
 /** Drops the older keys and stops accepting plaintext files. Every file must already use the current key. */
 export function settled(keyring: Keyring): Keyring {
   const [current] = keyring.keys;
-  return {
-    ...keyring,
-    revision: keyring.revision + 1,
-    acceptsPlainFiles: false,
-    keys: [current],
-  };
+  return { ...keyring, revision: keyring.revision + 1, acceptsPlainFiles: false, keys: [current] };
+}
+
+// Reads, replaces and rewraps `at-rest.json` in the data directory.
+
+export const KEYRING_FILE_NAME = "at-rest.json";
+/** A keyring with `NODE_KEYS_MAX` keys takes only a few kilobytes. */
+const FILE_BYTES_MAX = 64 * 1024;
+
+export function keyringPath(dataDirectory: string): string {
+  return `${dataDirectory}/${KEYRING_FILE_NAME}`;
+}
+
+/** Parses the file without authenticating it. Returns null if it does not exist. @throws AtRestError `KEYRING_DAMAGED` */
+export function readKeyringFile(fileSystem: FileSystem, path: string): KeyringFile | null {
+  if (!fileSystem.exists(path)) return null;
+  // An oversized file is truncated here and then fails to parse as JSON.
+  return parseKeyringFile(Buffer.from(readStart(fileSystem, path, FILE_BYTES_MAX)), path);
+}
+
+interface KeyringLocation {
+  readonly fileSystem: FileSystem;
+  readonly path: string;
+}
+
+interface KeyringState {
+  readonly keyring: Keyring;
+  readonly keyringKey: Uint8Array;
+  readonly wrapping: WrappedSecret;
+}
+
+/**
+ * An unlocked keyring. Changes are encrypted with the keyring's own key and need no key-encryption key, so a rotation can finish
+ * while Vault is down.
+ */
+export class OpenKeyring {
+  readonly #at: KeyringLocation;
+  #state: KeyringState;
+
+  private constructor(at: KeyringLocation, state: KeyringState) {
+    this.#at = at;
+    this.#state = state;
+  }
+
+  /** Wraps a new keyring and writes it. @throws AtRestError, in which case no file is created */
+  static async create(
+    at: KeyringLocation,
+    keyring: Keyring,
+    source: KeySource,
+  ): Promise<OpenKeyring> {
+    const keyringKey = newKeyringKey();
+    const wrapping = await source.wrap(keyringKey, keyring);
+    const opened = new OpenKeyring(at, { keyring, keyringKey, wrapping });
+    opened.#write({});
+    return opened;
+  }
+
+  /** @throws AtRestError `WRONG_KEY`, `KEYRING_DAMAGED` or what the source throws; nothing is written */
+  static async open(
+    at: KeyringLocation,
+    file: KeyringFile,
+    source: KeySource,
+  ): Promise<OpenKeyring> {
+    const keyringKey = await unwrapped(at.path, file, source);
+    const keyring = openKeyring(file, keyringKey, at.path);
+    return new OpenKeyring(at, { keyring, keyringKey, wrapping: file.wrapping });
+  }
+
+  get contents(): Keyring {
+    return this.#state.keyring;
+  }
+
+  /** The ID of the key-encryption key that currently wraps the keyring. */
+  get wrappingKeyId(): string {
+    return this.#state.wrapping.keyId;
+  }
+
+  get wrappedBy(): WrappedSecret["by"] {
+    return this.#state.wrapping.by;
+  }
+
+  /** @throws AtRestError if `source` cannot unwrap the keyring's current key */
+  async prove(source: KeySource): Promise<void> {
+    await proveOpens(source, { ...this.#state, context: this.contents });
+  }
+
+  /** The change is durable on return. A file system error is thrown and leaves the old contents, on disk and in memory. */
+  replace(keyring: Keyring): void {
+    this.#write({ keyring });
+  }
+
+  /**
+   * Generates a new keyring key and wraps it with the current key-encryption key. A retired key-encryption key can then open only
+   * older copies of the file.
+   * @throws AtRestError or a file system error, leaving the keyring unchanged
+   */
+  async rewrap(source: KeySource): Promise<void> {
+    const keyringKey = newKeyringKey();
+    const wrapping = await source.wrap(keyringKey, this.#state.keyring);
+    await proveOpens(source, { keyringKey, wrapping, context: this.#state.keyring });
+    const before = this.#state.keyringKey;
+    this.#write({ keyringKey, wrapping });
+    before.fill(0);
+  }
+
+  /** The change takes effect in memory only once it is durable. */
+  #write(change: Partial<KeyringState>): void {
+    const next = { ...this.#state, ...change };
+    const bytes = sealKeyring(next.keyring, next.keyringKey, next.wrapping);
+    writeFileDurably(this.#at.fileSystem, this.#at.path, bytes);
+    this.#state = next;
+  }
+}
+
+async function unwrapped(path: string, file: KeyringFile, source: KeySource): Promise<Uint8Array> {
+  try {
+    return await source.unwrap(file.wrapping, file);
+  } catch (error) {
+    if (!(error instanceof AtRestError)) throw error;
+    throw new AtRestError(error.code, `${path} cannot be opened: ${error.message}`, {
+      cause: error,
+    });
+  }
+}
+
+/** Detects a source that can wrap but not unwrap (such as through a Vault policy), which would otherwise fail the next startup. */
+async function proveOpens(
+  source: KeySource,
+  wrapped: Omit<KeyringState, "keyring"> & { readonly context: WrapContext },
+): Promise<void> {
+  const back = await source.unwrap(wrapped.wrapping, wrapped.context);
+  if (!Buffer.from(back).equals(wrapped.keyringKey)) {
+    throw new AtRestError(
+      "WRONG_KEY",
+      `${source.place} cannot unwrap what it wrapped; nothing was changed`,
+    );
+  }
+}
+
+/** Tests the source by wrapping and unwrapping a throwaway key, before anything depends on it. */
+export async function probeSource(source: KeySource): Promise<void> {
+  const context = { nodeId: "probe", clusterId: "probe" };
+  const keyringKey = newKeyringKey();
+  const wrapping = await source.wrap(keyringKey, context);
+  await proveOpens(source, { keyringKey, wrapping, context });
 }

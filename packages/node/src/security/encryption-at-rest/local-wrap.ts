@@ -10,40 +10,53 @@ import { hkdfSync, randomBytes } from "node:crypto";
 import { AtRestError } from "./errors.ts";
 import {
   contextBytes,
+  readSmallFile,
+  smallText,
   type WrapContext,
   type WrappedSecret,
   type KeySource,
 } from "./key-source.ts";
 import { parseKeyText, rawKey, type LocalKey } from "../../config/key-text.ts";
-import { decrypt, encrypt, NONCE_BYTES } from "./gcm.ts";
-import { readSmallFile, smallText } from "./small-file.ts";
+import { nonceBytes, seal, unseal } from "@ferrite/storage";
 
 export const KEY_VARIABLE = "FERRITE_AT_REST_KEY";
 
-export class GivenKey implements KeySource {
+/** The first key wraps, and any key can unwrap. */
+type LocalKeys = readonly [LocalKey, ...LocalKey[]];
+
+abstract class LocalSource implements KeySource {
+  abstract readonly kind: KeySource["kind"];
+  abstract readonly place: string;
+  protected abstract keys(): Promise<LocalKeys>;
+
+  async currentKeyId(): Promise<string> {
+    return keyIdOf((await this.keys())[0]);
+  }
+
+  async wrap(secret: Uint8Array, context: WrapContext): Promise<WrappedSecret> {
+    return wrapLocally(secret, (await this.keys())[0], context);
+  }
+
+  async unwrap(wrapped: WrappedSecret, context: WrapContext): Promise<Uint8Array> {
+    return unwrapLocally(wrapped, await this.keys(), { place: this.place, context });
+  }
+}
+
+export class GivenKey extends LocalSource {
   readonly kind = "environment";
   readonly place: string = `at-rest-key (${KEY_VARIABLE})`;
   readonly #key: LocalKey;
 
   /** @throws AtRestError `KEY_UNREADABLE` */
   constructor(text: string) {
+    super();
     const parsed = parseKeyText(text);
     if (!parsed.ok) throw new AtRestError("KEY_UNREADABLE", `${this.place}: ${parsed.problem}`);
     this.#key = parsed.key;
   }
 
-  currentKeyId(): Promise<string> {
-    return Promise.resolve(keyIdOf(this.#key));
-  }
-
-  wrap(secret: Uint8Array, context: WrapContext): Promise<WrappedSecret> {
-    return Promise.resolve(wrapLocally(secret, this.#key, context));
-  }
-
-  async unwrap(wrapped: WrappedSecret, context: WrapContext): Promise<Uint8Array> {
-    return await Promise.resolve(
-      unwrapLocally(wrapped, [this.#key], { place: this.place, context }),
-    );
+  protected keys(): Promise<LocalKeys> {
+    return Promise.resolve([this.#key]);
   }
 }
 
@@ -62,10 +75,10 @@ export function forgetKeyVariable(environment: Record<string, string | undefined
 
 const SETTING = "at-rest-key-file";
 const KEYS_MAX = 64;
-export const KEY_FILE_BYTES_MAX: number = 16 * 1024;
+export const KEY_FILE_BYTES_MAX = 16 * 1024;
 const RAW_KEY_BYTES = 32;
 
-export class KeyFile implements KeySource {
+export class KeyFile extends LocalSource {
   readonly kind = "file";
   readonly place: string;
   readonly #path: string;
@@ -73,27 +86,13 @@ export class KeyFile implements KeySource {
 
   /** `warn` is called if other users can read the file. */
   constructor(path: string, warn: (message: string) => void) {
+    super();
     this.#path = path;
     this.place = `${SETTING} ${path}`;
     this.#warn = warn;
   }
 
-  async currentKeyId(): Promise<string> {
-    const keys = await this.#read();
-    return keyIdOf(keys[0]);
-  }
-
-  async wrap(secret: Uint8Array, context: WrapContext): Promise<WrappedSecret> {
-    const keys = await this.#read();
-    return wrapLocally(secret, keys[0], context);
-  }
-
-  async unwrap(wrapped: WrappedSecret, context: WrapContext): Promise<Uint8Array> {
-    const keys = await this.#read();
-    return unwrapLocally(wrapped, keys, { place: this.place, context });
-  }
-
-  async #read(): Promise<readonly [LocalKey, ...LocalKey[]]> {
+  protected async keys(): Promise<LocalKeys> {
     const { bytes, isOpenToOthers } = await readSmallFile(
       this.place,
       this.#path,
@@ -106,7 +105,7 @@ export class KeyFile implements KeySource {
     return keys;
   }
 
-  #parse(bytes: Buffer): readonly [LocalKey, ...LocalKey[]] {
+  #parse(bytes: Buffer): LocalKeys {
     if (bytes.length === RAW_KEY_BYTES) {
       const raw = rawKey(bytes);
       if (!raw.ok) throw this.#refuse(raw.problem);
@@ -148,8 +147,9 @@ export function wrapLocally(
   context: WrapContext,
 ): WrappedSecret {
   const salt = randomBytes(SALT_BYTES);
-  const nonce = randomBytes(NONCE_BYTES);
-  const parts = [salt, nonce, encrypt(derive(key, salt), nonce, contextBytes(context), secret)];
+  const nonce = randomBytes(nonceBytes);
+  const parameters = { key: derive(key, salt), nonce, aad: contextBytes(context) };
+  const parts = [salt, nonce, seal(parameters, secret)];
   return { by: "local", keyId: keyIdOf(key), text: Buffer.concat(parts).toString("base64") };
 }
 
@@ -174,10 +174,11 @@ export function unwrapLocally(
     );
   }
   const bytes = Buffer.from(wrapped.text, "base64");
-  const nonceEnd = SALT_BYTES + NONCE_BYTES;
+  const nonceEnd = SALT_BYTES + nonceBytes;
   const derived = derive(key, bytes.subarray(0, SALT_BYTES));
   const nonce = bytes.subarray(SALT_BYTES, nonceEnd);
-  const secret = decrypt(derived, nonce, contextBytes(from.context), bytes.subarray(nonceEnd));
+  const aad = contextBytes(from.context);
+  const secret = unseal({ key: derived, nonce, aad }, bytes.subarray(nonceEnd));
   if (secret !== null) return secret;
   const text =
     "the keyring's key does not open with the key that wrapped it: the keyring was changed";

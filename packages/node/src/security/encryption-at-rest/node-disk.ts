@@ -7,20 +7,86 @@ import {
   type ColdSegment,
   type FileSystem,
   type SnapshotStore,
+  type SnapshotSink,
 } from "@ferrite/storage";
-import type { DiskFile, DiskFiles } from "./disk-files.ts";
+import type { DiskFile, DiskFiles } from "./rewriting.ts";
 import type { RewrapWork } from "./rewrap-worker.ts";
-import type { TrackedSnapshots } from "./tracked-snapshots.ts";
 import { replyOf, startWorker } from "../../platform/os/worker-thread.ts";
 import { promisify } from "node:util";
 import type { SnapshotMeta } from "@ferrite/raft";
+
+/** Snapshots that can be encrypted. */
+export interface KeyedSnapshots extends SnapshotStore {
+  useKeys(keys: AtRestKeys): void;
+}
+
+/**
+ * Tracks the snapshots that are being written. One that began under an earlier key may not exist as a file yet, but will need that key.
+ */
+export class TrackedSnapshots implements SnapshotStore {
+  readonly #store: KeyedSnapshots;
+  readonly #open = new Set<object>();
+  #earlier: ReadonlySet<object> = new Set();
+
+  constructor(store: KeyedSnapshots) {
+    this.#store = store;
+  }
+
+  useKeys(keys: AtRestKeys): void {
+    this.#store.useKeys(keys);
+    this.#earlier = new Set(this.#open);
+  }
+
+  /** Whether a snapshot that began before the last `useKeys` is still being written. */
+  hasEarlier(): boolean {
+    return !this.#open.isDisjointFrom(this.#earlier);
+  }
+
+  latest(): SnapshotMeta | null {
+    return this.#store.latest();
+  }
+
+  create(meta: SnapshotMeta): SnapshotSink {
+    const sink = this.#store.create(meta);
+    const mark = {};
+    this.#open.add(mark);
+    return {
+      write: (bytes, onWritten) => sink.write(bytes, onWritten),
+      commit: (onDurable) => {
+        sink.commit((error) => {
+          this.#open.delete(mark);
+          onDurable(error);
+        });
+      },
+      abort: () => {
+        this.#open.delete(mark);
+        sink.abort();
+      },
+      get writtenBytes() {
+        return sink.writtenBytes;
+      },
+    };
+  }
+
+  read(...request: Parameters<SnapshotStore["read"]>): void {
+    this.#store.read(...request);
+  }
+
+  prune(keep: number): void {
+    this.#store.prune(keep);
+  }
+
+  hold(meta: SnapshotMeta): () => void {
+    return this.#store.hold(meta);
+  }
+}
 
 /*
  * Replaces a plaintext snapshot with an encrypted copy. The body is identical, so a transfer to a follower can continue from the copy.
  */
 
 /** Four blocks of the file. */
-const PIECE_BYTES: number = 1024 * 1024;
+const PIECE_BYTES = 1024 * 1024;
 
 /** @throws the disk error, leaving the snapshot unchanged */
 export async function copySnapshot(store: SnapshotStore, meta: SnapshotMeta): Promise<void> {

@@ -12,8 +12,7 @@ import { AtRestService } from "./at-rest-service.ts";
 import { configuredSource, patiently } from "./configured-source.ts";
 import { AtRestError } from "./errors.ts";
 import { forgetKeyVariable } from "./local-wrap.ts";
-import { keyringPath, OpenKeyring, probeSource, readKeyringFile } from "./keyring-file.ts";
-import { newKeyring } from "./keyring.ts";
+import { keyringPath, OpenKeyring, probeSource, readKeyringFile, newKeyring } from "./keyring.ts";
 import type { KeySource, WrapContext } from "./key-source.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 

@@ -6,8 +6,12 @@ import type { NodeConfig } from "../../config/node-config.ts";
 import type { SealingKeys } from "../authorization/file-sealing.ts";
 import { requestRefused, sendRequest } from "../authorization/operator-requests.ts";
 import { configuredSource } from "../encryption-at-rest/configured-source.ts";
-import { keyringPath, OpenKeyring, readKeyringFile } from "../encryption-at-rest/keyring-file.ts";
-import { storageKeys } from "../encryption-at-rest/keyring.ts";
+import {
+  keyringPath,
+  OpenKeyring,
+  readKeyringFile,
+  storageKeys,
+} from "../encryption-at-rest/keyring.ts";
 import {
   decodeReply,
   encodeRequest,

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { NodeFileSystem } from "@ferrite/storage";
 import { expect, it, onTestFinished } from "vitest";
-import { finishSwap } from "../../../src/app/backup/swap-files.ts";
+import { finishSwap } from "../../../src/app/backup/recover-survivor.ts";
 import { isHalfRecovered } from "../../../src/app/startup/identity/identity.ts";
 
 const PARTS = ["genesis.json", "identity.json", "log", "snapshots", "votes"];

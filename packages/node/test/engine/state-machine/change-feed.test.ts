@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { randomWrites } from "../../../../../test/compat/replication/random-writes.ts";
-import { BACKLOG_BLOCK_BYTES, FeedBacklog } from "../../../src/app/export/feed-backlog.ts";
+import { BACKLOG_BLOCK_BYTES, FeedBacklog } from "../../../src/app/export/replica-source.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { BatchKind } from "../../../src/engine/state-machine/batch.ts";
 import {

@@ -3,14 +3,15 @@ import { randomBytes } from "node:crypto";
 import { NodeFileSystem, type AtRestKeys, type ColdFile } from "@ferrite/storage";
 import { onTestFinished, vi } from "vitest";
 import { AtRestService } from "../../../src/security/encryption-at-rest/at-rest-service.ts";
-import type { DiskFile, DiskFiles } from "../../../src/security/encryption-at-rest/disk-files.ts";
+import type { DiskFile, DiskFiles } from "../../../src/security/encryption-at-rest/rewriting.ts";
 import { GivenKey } from "../../../src/security/encryption-at-rest/local-wrap.ts";
 import {
   keyringPath,
   OpenKeyring,
   readKeyringFile,
-} from "../../../src/security/encryption-at-rest/keyring-file.ts";
-import { newKeyring, type Keyring } from "../../../src/security/encryption-at-rest/keyring.ts";
+  newKeyring,
+  type Keyring,
+} from "../../../src/security/encryption-at-rest/keyring.ts";
 import type { KeySource } from "../../../src/security/encryption-at-rest/key-source.ts";
 import type { AuditEvent } from "../../../src/security/audit/audit-trail.ts";
 import { temporaryDirectory } from "../authorization/temporary-directory.ts";

@@ -9,8 +9,6 @@ import {
   OpenKeyring,
   probeSource,
   readKeyringFile,
-} from "../../../src/security/encryption-at-rest/keyring-file.ts";
-import {
   NODE_KEYS_MAX,
   newKeyring,
   settled,

@@ -23,17 +23,18 @@ import {
   write,
   type Sample,
 } from "../../../../storage/test/disk/cold-fixtures.ts";
-import { isCurrent, type DiskFile } from "../../../src/security/encryption-at-rest/disk-files.ts";
+import {
+  isCurrent,
+  COLD_FILES_PER_PASS_MAX,
+  Rewriting,
+  type DiskFile,
+} from "../../../src/security/encryption-at-rest/rewriting.ts";
 import {
   NodeDisk,
   placesIn,
   copySnapshot,
+  TrackedSnapshots,
 } from "../../../src/security/encryption-at-rest/node-disk.ts";
-import {
-  COLD_FILES_PER_PASS_MAX,
-  Rewriting,
-} from "../../../src/security/encryption-at-rest/rewriting.ts";
-import { TrackedSnapshots } from "../../../src/security/encryption-at-rest/tracked-snapshots.ts";
 import { temporaryDirectory } from "../authorization/temporary-directory.ts";
 
 const CLUSTER = { clusterId: "cluster-1", groupId: 0 };

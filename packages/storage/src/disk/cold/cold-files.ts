@@ -1,37 +1,82 @@
 /** The segments of cold values of one node, one file each. The writes and the removal of a segment run in the order of the calls. */
-import { dirname } from "node:path";
-import { crc32 } from "node:zlib";
-import type { ColdSegment } from "../../keyspace/cold/cold-segments.ts";
-import type { ColdStore, SegmentRange } from "../cold-store.ts";
-import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
-import { checkAtRestKeys, makeEnvelope } from "../encryption/file-envelope.ts";
-import { randomBytesOfThisMachine, type RandomBytes } from "../encryption/random-bytes.ts";
-import { StorageError, systemErrorCode } from "../errors.ts";
 import {
   NodeCallbackFileSystem,
   ScheduledFileSystem,
+  type Done,
   type CallbackFile,
   type CallbackFileSystem,
+  type Opened,
 } from "../files/callback-file-system.ts";
-import { namesIn } from "../files/directory-names.ts";
-import type { FileSystem } from "../files/file-system.ts";
+import { dirname } from "node:path";
+import { crc32 } from "node:zlib";
+import type { ColdSegment } from "../../keyspace/cold/cold-segments.ts";
+import type { ColdStore, SegmentRange } from "../ports.ts";
 import {
-  checkColdOwner,
+  checkAtRestKeys,
+  makeEnvelope,
+  randomBytesOfThisMachine,
+  type AtRestKeys,
+  type RandomBytes,
+  type FileEnvelope,
+} from "../encryption/file-envelope.ts";
+import { StorageError, systemErrorCode } from "../errors.ts";
+import { namesIn, type FileSystem } from "../files/file-system.ts";
+import {
   coldFileBytes,
   coldFileName,
   coldIdentity,
   corruptColdFile,
   parseColdFileName,
-  type ColdOwner,
+  encodeColdHeader,
+  sealColdBlocks,
 } from "../formats/cold-file-format.ts";
-import { inspectColdFile, type ColdFile } from "./cold-inventory.ts";
+import { inspectColdFile, type ColdFile } from "../at-rest-inventory.ts";
 import { ColdReader, type OnRead } from "./cold-reader.ts";
-import { writeColdFile, type Done, type Slices } from "./cold-writing.ts";
+import { snapshotSyncBytes } from "../snapshots/file-snapshot-sink.ts";
+import { encodeClusterId, type FileOwner } from "../formats/file-header.ts";
+
+// Writes the contents of one file of cold values, slice by slice.
+
+/** The most that one step encrypts and writes. It is a multiple of the block size, and divides `snapshotSyncBytes`. */
+export const coldSliceBytes = 256 * 1024;
+
+/** Supplies the bytes of a segment from `start` to `end`. It is called for consecutive slices. */
+export type Slices = (start: number, end: number, done: OnRead) => void;
+
+export interface ColdContents {
+  readonly owner: FileOwner;
+  readonly segment: ColdSegment;
+  readonly envelope: FileEnvelope | null;
+  readonly slices: Slices;
+}
+
+/** Writes, syncs and closes the file. It is closed after an error too. */
+export function writeColdFile(file: CallbackFile, contents: ColdContents, done: Done): void {
+  const { owner, segment, envelope, slices } = contents;
+  const finish: Done = (error) => file.close((closeError) => done(error ?? closeError));
+  const writeFrom = (start: number): void => {
+    if (start === segment.sizeBytes) return finish(null);
+    const end = Math.min(start + coldSliceBytes, segment.sizeBytes);
+    const next: Done = (error) => (error === null ? writeFrom(end) : finish(error));
+    slices(start, end, (sliceError, plain) => {
+      if (sliceError !== null) return finish(sliceError);
+      const stored = envelope === null ? plain : sealColdBlocks(envelope.key, start, plain);
+      file.write(stored, coldFileBytes(start, envelope !== null), (error) => {
+        const isSyncDue = end === segment.sizeBytes || end % snapshotSyncBytes === 0;
+        if (error === null && isSyncDue) file.sync(next);
+        else next(error);
+      });
+    });
+  };
+  file.write(encodeColdHeader(owner, segment, envelope), 0, (error) =>
+    error === null ? writeFrom(0) : finish(error),
+  );
+}
 
 /** The default number of files that are held open for `read`, and again for `readSync`. */
 export const coldOpenFilesMax = 4096;
 
-export interface ColdFilesOptions extends ColdOwner {
+export interface ColdFilesOptions extends FileOwner {
   /** Created at the first write. */
   readonly directory: string;
   /** The keys for encrypting new files and reading encrypted ones. Default: null, no encryption. */
@@ -81,7 +126,8 @@ export class ColdFiles implements ColdStore {
       readonly keepsUnfinished?: boolean;
     },
   ): ColdFiles {
-    checkColdOwner(options);
+    // This refuses a cluster ID that no file could store.
+    encodeClusterId(options);
     if (options.encryption) checkAtRestKeys(options.encryption);
     const store = new ColdFiles(fileSystem, options.files ?? new NodeCallbackFileSystem(), options);
     for (const name of namesIn(fileSystem, options.directory)) {
@@ -317,11 +363,7 @@ export class ColdFiles implements ColdStore {
   }
 
   /** Creates a file, and before it the directory if that is missing. */
-  #create(
-    { files, reader }: Access,
-    path: string,
-    done: (error: Error | null, file: CallbackFile | null) => void,
-  ): void {
+  #create({ files, reader }: Access, path: string, done: Opened): void {
     const { directory } = this.#options;
     const onOpened: typeof done = (openError, file) => {
       if (file === null || this.#isDirectoryDurable) return done(openError, file);

@@ -1,8 +1,7 @@
 /** Reads ranges of segments. It keeps the most recently used files open, each with the data key from its validated header. */
 import type { ColdSegment } from "../../keyspace/cold/cold-segments.ts";
-import type { SegmentRange } from "../cold-store.ts";
-import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
-import type { FileKey } from "../encryption/file-envelope.ts";
+import type { SegmentRange } from "../ports.ts";
+import type { AtRestKeys, FileKey } from "../encryption/file-envelope.ts";
 import { StorageError, shortageOf } from "../errors.ts";
 import type { CallbackFile, CallbackFileSystem } from "../files/callback-file-system.ts";
 import {
@@ -12,16 +11,15 @@ import {
   corruptColdFile,
   decodeColdHeader,
   openColdBlock,
-  type ColdOwner,
 } from "../formats/cold-file-format.ts";
-import { sectorBytes } from "../formats/segment-format.ts";
+import { sectorBytes, type FileOwner } from "../formats/file-header.ts";
 
 /** A longer range of an encrypted file is read and decrypted in several steps, so that the event loop stays responsive. */
-export const coldDecryptionBytesMax: number = 1024 * 1024;
+export const coldDecryptionBytesMax = 1024 * 1024;
 
 export type OnRead = (error: Error | null, bytes: Buffer) => void;
 
-export interface ColdReaderOptions extends ColdOwner {
+export interface ColdReaderOptions extends FileOwner {
   readonly directory: string;
   readonly openFilesMax: number;
   readonly keys: () => AtRestKeys | null;

@@ -2,8 +2,13 @@
  * AES-256-GCM, the only cipher for encryption at rest. A nonce must never be reused under the same key. Each caller documents how it
  * guarantees that.
  */
-import { createCipheriv, createDecipheriv } from "node:crypto";
-import type { CipherGCM, DecipherGCM, KeyObject } from "node:crypto";
+import {
+  createCipheriv,
+  createDecipheriv,
+  type CipherGCM,
+  type DecipherGCM,
+  type KeyObject,
+} from "node:crypto";
 
 export const nonceBytes = 12;
 export const tagBytes = 16;

@@ -1,5 +1,5 @@
 /**
- * The envelope of an encrypted file holds its random data key, wrapped with a node key (at-rest-keys.ts). It is at the
+ * The envelope of an encrypted file holds its random data key, wrapped with a node key. It is at the
  * same offset in the first sector of every encrypted file:
  *
  *    280           352           424
@@ -15,19 +15,93 @@
  * value distinguishes a wrong key from tampering. It is 32 bits of an HMAC, which reveal nothing useful about a 256-bit
  * key.
  */
-import { createHmac } from "node:crypto";
+import { createHmac, randomBytes, createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
-import { nonceBytes, seal, tagBytes, unseal } from "./aead.ts";
-import { atRestKeyBytes, type AtRestKey, type AtRestKeys } from "./at-rest-keys.ts";
+import { nonceBytes, seal, unseal } from "./aead.ts";
 import { StorageError, damaged } from "../errors.ts";
-import { fileContext, type FileIdentity } from "../file-identity.ts";
 import { readU32, writeU32 } from "../little-endian.ts";
-import type { RandomBytes } from "./random-bytes.ts";
+
+/*
+ * The keys for encryption at rest. The node stores them wrapped with a key-encryption key
+ * (packages/node/src/security/encryption-at-rest). This package sees them unwrapped and only in memory, and may pass them to a worker.
+ *
+ *   key-encryption key (file, environment, Vault)  -> node keys (this file) -> one data key per file -> file contents
+ */
+
+/** AES-256. */
+export const atRestKeyBytes = 32;
+
+/** A node key, which wraps the data keys of files. */
+export interface AtRestKey {
+  /** Identifies the key in file headers. IDs start at 1 and are never reused. */
+  readonly id: number;
+  /** `atRestKeyBytes` long. */
+  readonly bytes: Uint8Array;
+}
+
+/** Plain data, so that structured cloning can send it to the log's thread. */
+export interface AtRestKeys {
+  /** Part of every file's identity, so that another node's files cannot be decrypted. */
+  readonly nodeId: string;
+  /** The key for new files. */
+  readonly current: AtRestKey;
+  /** Earlier keys that existing files may still need. */
+  readonly older: readonly AtRestKey[];
+  /** Whether unencrypted files are accepted. This holds only until a node that enabled encryption has rewritten them all. */
+  readonly acceptsPlainFiles: boolean;
+}
+
+// The source of keys and salts. It is a port, so that the simulator can supply its own and make runs reproducible.
+
+/** Returns `count` cryptographically random bytes. */
+export type RandomBytes = (count: number) => Uint8Array;
+
+export const randomBytesOfThisMachine: RandomBytes = (count) => randomBytes(count);
+
+// The identity that an encrypted file is bound to. A copy under another name, node or cluster cannot be decrypted.
+
+export interface FileIdentity {
+  /** What the file is for: `log`, `snapshot`, `cold`, `votes`, or the kind of a small encrypted file (sealed-bytes.ts). */
+  readonly kind: string;
+  /** The file name without its directory. It includes the segment number or snapshot position. */
+  readonly name: string;
+  /** Null for a file that was created before the cluster existed, and is bound only to the node. */
+  readonly clusterId: string | null;
+  readonly groupId: number;
+}
+
+/** Shared by all kinds of encrypted file. `fileContext` hashes it, so changing it makes existing files unreadable. */
+const envelopeVersion = 1;
+
+export const fileContextBytes = 32;
+
+/**
+ * The SHA-256 hash of the identity, which is part of every AAD in the file. The parts are length-prefixed, so that no two identities
+ * have the same encoding.
+ */
+export function fileContext(identity: FileIdentity, nodeId: string): Uint8Array {
+  const parts = [
+    "ferrite at rest",
+    String(envelopeVersion),
+    identity.kind,
+    identity.name,
+    String(identity.groupId),
+    nodeId,
+    // An empty cluster ID must hash differently from no cluster.
+    ...(identity.clusterId === null ? [] : [identity.clusterId]),
+  ];
+  const hash = createHash("sha256");
+  for (const part of parts) {
+    hash.update(`${Buffer.byteLength(part)}:`);
+    hash.update(part);
+  }
+  return new Uint8Array(hash.digest());
+}
 
 export const keySlotsAt = 280;
 export const keySlotBytes = 72;
 const keySlotCount = 2;
-export const keySlotsEnd: number = keySlotsAt + keySlotCount * keySlotBytes;
+export const keySlotsEnd = keySlotsAt + keySlotCount * keySlotBytes;
 
 /** Highest id of a node key: it is stored in 32 bits. */
 export const nodeKeyIdMax = 4_294_967_295;
@@ -37,7 +111,6 @@ const checkBytes = 4;
 const nonceAt = 8;
 const wrappedAt = 20;
 const checksumAt = 68;
-const wrappedBytes: number = atRestKeyBytes + tagBytes;
 
 /** The key material of one file. It is plain data, because it is sent to the log's worker thread. */
 export interface FileKey {
@@ -126,15 +199,6 @@ export function keySlotsOf(sector: Uint8Array): KeySlot[] {
   return slots;
 }
 
-/** The key of an encrypted file, from its first sector. Throws as `openKeySlot` does. */
-export function openEnvelope(
-  sector: Uint8Array,
-  identity: FileIdentity,
-  opening: { readonly keys: AtRestKeys | null; readonly file: string },
-): FileKey {
-  return openKeySlot(sector, identity, opening).key;
-}
-
 /**
  * Returns a file's data key and the slot that it came from, preferring the current node key's slot. One usable slot is enough.
  *
@@ -161,21 +225,22 @@ export function openKeySlot(
       { place },
     );
   }
-  const known = slots.flatMap((slot) => {
-    const nodeKey = nodeKeyOf(keys, slot.nodeKeyId);
-    return nodeKey === null ? [] : [{ slot, nodeKey }];
-  });
+  // The current key comes first, and with it its slot.
+  const nodeKeys = [keys.current, ...keys.older];
+  const known = nodeKeys.flatMap((nodeKey) =>
+    slots.filter((slot) => slot.nodeKeyId === nodeKey.id).map((slot) => ({ slot, nodeKey })),
+  );
   if (known.length === 0) {
     throw new StorageError(
       "missingKey",
       `This file is encrypted with node key ${ids}, which this node does not have (it has ` +
-        `${idsOf(keys)}). Put the keyring back that has it; nothing was changed`,
+        `${nodeKeys.map((key) => key.id).join(", ")}). Put the keyring back that has it; nothing was changed`,
       { place },
     );
   }
-  const right = known
-    .filter(({ slot, nodeKey }) => isCheckOf(slot, nodeKey))
-    .toSorted((a, b) => rankOf(a.nodeKey, keys) - rankOf(b.nodeKey, keys));
+  const right = known.filter(({ slot, nodeKey }) =>
+    checkOf(nodeKey).every((byte, i) => slot.bytes[checkAt + i] === byte),
+  );
   if (right.length === 0) {
     throw new StorageError(
       "wrongKey",
@@ -187,7 +252,9 @@ export function openKeySlot(
   }
   const context = fileContext(identity, keys.nodeId);
   for (const { slot, nodeKey } of right) {
-    const bytes = unwrap(slot, nodeKey, context);
+    const nonce = slot.bytes.subarray(nonceAt, wrappedAt);
+    const wrapped = slot.bytes.subarray(wrappedAt, checksumAt);
+    const bytes = unseal({ key: nodeKey.bytes, nonce, aad: context }, wrapped);
     if (bytes !== null) {
       return { key: { bytes, context }, place: slot.place, nodeKeyId: nodeKey.id };
     }
@@ -198,29 +265,7 @@ export function openKeySlot(
   );
 }
 
-function unwrap(slot: KeySlot, nodeKey: AtRestKey, context: Uint8Array): Uint8Array | null {
-  const nonce = slot.bytes.subarray(nonceAt, nonceAt + nonceBytes);
-  const wrapped = slot.bytes.subarray(wrappedAt, wrappedAt + wrappedBytes);
-  return unseal({ key: nodeKey.bytes, nonce, aad: context }, wrapped);
-}
-
-function nodeKeyOf(keys: AtRestKeys, id: number): AtRestKey | null {
-  return [keys.current, ...keys.older].find((key) => key.id === id) ?? null;
-}
-
-function rankOf(nodeKey: AtRestKey, keys: AtRestKeys): number {
-  return nodeKey.id === keys.current.id ? 0 : 1;
-}
-
-function idsOf(keys: AtRestKeys): string {
-  return [keys.current, ...keys.older].map((key) => key.id).join(", ");
-}
-
 function checkOf(nodeKey: AtRestKey): Uint8Array {
   const hmac = createHmac("sha256", nodeKey.bytes).update("ferrite node key check");
   return hmac.digest().subarray(0, checkBytes);
-}
-
-function isCheckOf(slot: KeySlot, nodeKey: AtRestKey): boolean {
-  return checkOf(nodeKey).every((byte, i) => slot.bytes[checkAt + i] === byte);
 }

@@ -6,8 +6,11 @@ import { close, closeSync, constants, fsync, open, read, readdir, rename, write 
 import { callbackify } from "node:util";
 import type { FileHandle, FileSystem } from "./file-system.ts";
 import { removeGradually } from "./gradual-removal.ts";
+import { openFlags, fileMode } from "./node-file-system.ts";
 
-type Done = (error: Error | null) => void;
+export type Done = (error: Error | null) => void;
+export type Opened = (error: Error | null, file: CallbackFile | null) => void;
+type Counted = (error: Error | null, count: number) => void;
 
 type Listed = (error: Error | null, names: readonly string[]) => void;
 
@@ -15,11 +18,7 @@ export interface CallbackFile {
   /** Writes all of `bytes` (no short writes). */
   write(bytes: Uint8Array, position: number, done: Done): void;
   /** Reads up to `into.length` bytes; fewer only at the end of the file. */
-  read(
-    into: Uint8Array,
-    position: number,
-    done: (error: Error | null, count: number) => void,
-  ): void;
+  read(into: Uint8Array, position: number, done: Counted): void;
   sync(done: Done): void;
   close(done: Done): void;
   /** Blocks, and throws system errors. */
@@ -28,11 +27,7 @@ export interface CallbackFile {
 
 export interface CallbackFileSystem {
   /** `create` fails when the file (or a symbolic link) exists. */
-  open(
-    path: string,
-    mode: "create" | "read",
-    done: (error: Error | null, file: CallbackFile | null) => void,
-  ): void;
+  open(path: string, mode: "create" | "read", done: Opened): void;
   /** Names in a directory, sorted. */
   list(directory: string, done: Listed): void;
   rename(from: string, to: string, done: Done): void;
@@ -57,11 +52,7 @@ class NodeCallbackFile implements CallbackFile {
     });
   }
 
-  read(
-    into: Uint8Array,
-    position: number,
-    done: (error: Error | null, count: number) => void,
-  ): void {
+  read(into: Uint8Array, position: number, done: Counted): void {
     read(this.#descriptor, into, 0, into.length, position, (error, count) => {
       if (error !== null || count === 0 || count === into.length) {
         done(error, count);
@@ -88,16 +79,8 @@ class NodeCallbackFile implements CallbackFile {
 
 /** The implementation on the real file system. */
 export class NodeCallbackFileSystem implements CallbackFileSystem {
-  open(
-    path: string,
-    mode: "create" | "read",
-    done: (error: Error | null, file: CallbackFile | null) => void,
-  ): void {
-    const flags =
-      mode === "create"
-        ? constants.O_RDWR | constants.O_CREAT | constants.O_EXCL
-        : constants.O_RDONLY;
-    open(path, flags | constants.O_NOFOLLOW, 0o600, (error, descriptor) =>
+  open(path: string, mode: "create" | "read", done: Opened): void {
+    open(path, openFlags[mode], fileMode, (error, descriptor) =>
       done(error, error === null ? new NodeCallbackFile(descriptor) : null),
     );
   }
@@ -137,22 +120,12 @@ export class ScheduledFileSystem implements CallbackFileSystem {
     this.#schedule = schedule;
   }
 
-  open(
-    path: string,
-    mode: "create" | "read",
-    done: (error: Error | null, file: CallbackFile | null) => void,
-  ): void {
-    this.#step(
-      () => this.#file(this.#fileSystem.open(path, mode)),
-      (error, file) => done(error, file ?? null),
-    );
+  open(path: string, mode: "create" | "read", done: Opened): void {
+    this.#step(() => this.#file(this.#fileSystem.open(path, mode)), done, null);
   }
 
   list(directory: string, done: Listed): void {
-    this.#step(
-      () => this.#fileSystem.list(directory),
-      (error, names) => done(error, names ?? []),
-    );
+    this.#step(() => this.#fileSystem.list(directory), done, []);
   }
 
   rename(from: string, to: string, done: Done): void {
@@ -170,24 +143,21 @@ export class ScheduledFileSystem implements CallbackFileSystem {
   #file(handle: FileHandle): CallbackFile {
     return {
       write: (bytes, position, done) => this.#step(() => handle.write(bytes, position), done),
-      read: (into, position, done) =>
-        this.#step(
-          () => handle.read(into, position),
-          (error, count) => done(error, count ?? 0),
-        ),
+      read: (into, position, done) => this.#step(() => handle.read(into, position), done, 0),
       sync: (done) => this.#step(() => handle.sync(), done),
       close: (done) => this.#step(() => handle.close(), done),
       closeSync: () => handle.close(),
     };
   }
 
-  #step<T>(action: () => T, done: (error: Error | null, result: T | undefined) => void): void {
+  /** `failed` is the result that accompanies an error. */
+  #step<T>(action: () => T, done: (error: Error | null, result: T) => void, failed?: T): void {
     this.#schedule(() => {
       let result: T;
       try {
         result = action();
       } catch (error) {
-        done(error instanceof Error ? error : new Error(String(error)), undefined);
+        done(error instanceof Error ? error : new Error(String(error)), failed as T);
         return;
       }
       done(null, result);

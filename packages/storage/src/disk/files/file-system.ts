@@ -10,6 +10,7 @@
  * of dirty pages is undefined. The caller must never just sync again: after ENOSPC, EDQUOT, EMFILE or ENFILE (a "shortage") it
  * rewrites the data, and after any other error it stops the node.
  */
+import { systemErrorCode } from "../errors.ts";
 export interface FileHandle {
   /** Writes all of `bytes` at `position` (no short writes). */
   write(bytes: Uint8Array, position: number): void;
@@ -32,9 +33,11 @@ export interface FileHandle {
   close(): void;
 }
 
+export type OpenMode = "create" | "read" | "readWrite";
+
 export interface FileSystem {
   /** `create` fails when the file exists; files are made with mode 0600. */
-  open(path: string, mode: "create" | "read" | "readWrite"): FileHandle;
+  open(path: string, mode: OpenMode): FileHandle;
   /** Returns false only if the path certainly does not exist. Throws if that is unknown, as with a bad block or denied access. */
   exists(path: string): boolean;
   /** Names in a directory, sorted. */
@@ -45,4 +48,52 @@ export interface FileSystem {
   remove(path: string): void;
   /** Makes creations, renames and removals in `directory` durable. */
   syncDirectory(directory: string): void;
+}
+
+/** Opens a file for the duration of `use`. Unlike `using`, it does not wrap the system error if the close fails too. */
+export function withFile<T>(
+  fileSystem: FileSystem,
+  path: string,
+  mode: OpenMode,
+  use: (handle: FileHandle) => T,
+): T {
+  const handle = fileSystem.open(path, mode);
+  try {
+    return use(handle);
+  } finally {
+    handle.close();
+  }
+}
+
+/** Reads a range, or less at the end of the file. */
+export function readAt(handle: FileHandle, position: number, lengthBytes: number): Uint8Array {
+  const bytes = new Uint8Array(lengthBytes);
+  return bytes.subarray(0, handle.read(bytes, position));
+}
+
+/** Reads a whole file, or its first `bytesMax` bytes. */
+export function readStart(fileSystem: FileSystem, path: string, bytesMax = Infinity): Uint8Array {
+  return withFile(fileSystem, path, "read", (handle) =>
+    readAt(handle, 0, Math.min(handle.sizeBytes(), bytesMax)),
+  );
+}
+
+/** Returns null if `use` finds its file missing, as the error `codes` indicate. Throws other errors. */
+export function ifThere<T>(use: () => T, codes: readonly string[] = ["ENOENT"]): T | null {
+  try {
+    return use();
+  } catch (error) {
+    if (codes.includes(systemErrorCode(error))) return null;
+    throw error;
+  }
+}
+
+/** Returns an empty list for a missing directory. Throws other system errors. */
+export function namesIn(fileSystem: FileSystem, directory: string): string[] {
+  return ifThere(() => fileSystem.list(directory)) ?? [];
+}
+
+export function directoryOf(path: string): string {
+  const end = path.lastIndexOf("/");
+  return end <= 0 ? "/" : path.slice(0, end);
 }

@@ -5,13 +5,20 @@
  *
  * A file with another hard link is not truncated. A file that cannot be opened is removed at once.
  */
-import { closeSync, constants, fstatSync, ftruncateSync, openSync, unlinkSync } from "node:fs";
-import type { Stats } from "node:fs";
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  ftruncateSync,
+  openSync,
+  unlinkSync,
+  type Stats,
+} from "node:fs";
 import { open, unlink } from "node:fs/promises";
-import { sectorBytes } from "../formats/segment-format.ts";
+import { sectorBytes } from "../formats/file-header.ts";
 
 /** The bytes freed per truncation. */
-export const removalSliceBytes: number = 4 * 1024 * 1024;
+export const removalSliceBytes = 4 * 1024 * 1024;
 
 /** Does not follow symbolic links, and does not block on a FIFO. */
 const openFlags = constants.O_WRONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;

@@ -12,15 +12,112 @@ import {
   renameSync,
   unlinkSync,
   writeSync,
+  fsyncSync,
+  mkdirSync,
 } from "node:fs";
-import { makeDirectoryDurably, syncDirectoryNames } from "./durable-directory.ts";
-import { systemErrorCode } from "../errors.ts";
-import type { FileHandle, FileSystem } from "./file-system.ts";
+import { shortageOf } from "../errors.ts";
+import { ifThere, type FileHandle, type FileSystem, type OpenMode } from "./file-system.ts";
 import type { GradualRemoval } from "./gradual-removal.ts";
 import type { Allocate } from "./space-allocation.ts";
-import type { SpareDescriptors } from "./spare-descriptors.ts";
+import { dirname, resolve } from "node:path";
+import { devNull } from "node:os";
 
-const fileMode = 0o600;
+// Creates directories durably. If a crash lost a directory's entry, it would also lose every synced file inside.
+
+const directoryMode = 0o700;
+
+/** Creates the directory and its parents with mode 0700. An existing one is left unchanged. Throws system errors. */
+export function makeDirectoryDurably(directory: string): void {
+  const first = mkdirSync(directory, { recursive: true, mode: directoryMode });
+  for (const holder of holdersOfNew(directory, first)) {
+    syncDirectoryNames(holder);
+  }
+}
+
+/**
+ * The directories that gained an entry when `directory` was created recursively, deepest first. `first` is the result of mkdir: the
+ * first directory that it created, or undefined if it created none.
+ */
+export function holdersOfNew(directory: string, first: string | undefined): string[] {
+  const holders: string[] = [];
+  if (first !== undefined) {
+    const highest = dirname(resolve(first));
+    for (let holder = dirname(resolve(directory)); holder !== highest; holder = dirname(holder)) {
+      holders.push(holder);
+    }
+    holders.push(highest);
+  }
+  return holders;
+}
+
+/** Makes creations, renames and removals in a directory durable. */
+export function syncDirectoryNames(directory: string): void {
+  const descriptor = openSync(directory, constants.O_RDONLY | constants.O_DIRECTORY);
+  try {
+    fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+/** The log opens its next segment and, for a moment, its directory. */
+const spareCount = 4;
+
+/**
+ * File descriptors reserved for the log. When connections have used up all others, the log closes one of these and opens its file
+ * instead. If another thread takes the descriptor first, the log waits, as it does for disk space.
+ */
+export class SpareDescriptors {
+  readonly #held: number[] = [];
+
+  constructor() {
+    this.#refill();
+  }
+
+  /** Runs `open`, releasing spare descriptors as needed. Throws the system error if none is left. */
+  use<T>(open: () => T): T {
+    for (;;) {
+      try {
+        const opened = open();
+        this.#refill();
+        return opened;
+      } catch (error) {
+        const spare = shortageOf(error) === "openFiles" ? this.#held.pop() : undefined;
+        if (spare === undefined) {
+          throw error;
+        }
+        closeSync(spare);
+      }
+    }
+  }
+
+  close(): void {
+    for (const descriptor of this.#held.splice(0)) {
+      closeSync(descriptor);
+    }
+  }
+
+  /** Reserves as many descriptors as are available, up to `spareCount`. */
+  #refill(): void {
+    try {
+      while (this.#held.length < spareCount) {
+        this.#held.push(openSync(devNull, "r"));
+      }
+    } catch (error) {
+      if (shortageOf(error) !== "openFiles") {
+        throw error;
+      }
+    }
+  }
+}
+
+export const fileMode = 0o600;
+/** O_NOFOLLOW: a symbolic link planted in the data directory must not make the node write somewhere else. */
+export const openFlags = {
+  create: constants.O_NOFOLLOW | constants.O_RDWR | constants.O_CREAT | constants.O_EXCL,
+  read: constants.O_NOFOLLOW | constants.O_RDONLY,
+  readWrite: constants.O_NOFOLLOW | constants.O_RDWR,
+};
 
 /** Zeros are written in pieces of this size. */
 const zeroBlockBytes = 1024 * 1024;
@@ -102,31 +199,14 @@ export class NodeFileSystem implements FileSystem {
     this.#spare = spare;
   }
 
-  open(path: string, mode: "create" | "read" | "readWrite"): FileHandle {
-    // O_NOFOLLOW: a symbolic link planted in the data directory must not make the node write somewhere else.
-    const flags =
-      mode === "create"
-        ? constants.O_RDWR | constants.O_CREAT | constants.O_EXCL
-        : mode === "read"
-          ? constants.O_RDONLY
-          : constants.O_RDWR;
-    return new NodeFileHandle(
-      this.#opening(() => openSync(path, flags | constants.O_NOFOLLOW, fileMode)),
-      this.#allocate,
-    );
+  open(path: string, mode: OpenMode): FileHandle {
+    const descriptor = this.#opening(() => openSync(path, openFlags[mode], fileMode));
+    return new NodeFileHandle(descriptor, this.#allocate);
   }
 
   exists(path: string): boolean {
-    try {
-      // A dangling symbolic link counts as existing. Otherwise the caller would recreate data that the operator keeps elsewhere.
-      lstatSync(path);
-      return true;
-    } catch (error) {
-      if (systemErrorCode(error) === "ENOENT") {
-        return false;
-      }
-      throw error;
-    }
+    // A dangling symbolic link counts as existing. Otherwise the caller would recreate data that the operator keeps elsewhere.
+    return ifThere(() => lstatSync(path)) !== null;
   }
 
   list(directory: string): string[] {

@@ -19,11 +19,10 @@
  *    | header   | block 0 | tag  | block 1 | tag  | ...
  *    +----------+---------+------+---------+------+-----
  *
- *    nonce (12):  number of the block u32 | zeros        AAD: the file's context (file-identity.ts)
+ *    nonce (12):  number of the block u32 | zeros        AAD: the file's context (file-envelope.ts)
  *
  * Nonces never repeat, because each file is written once under its own data key. The context covers the name, and thereby the size.
  */
-import { crc32 } from "node:zlib";
 import type { ColdSegment } from "../../keyspace/cold/cold-segments.ts";
 import {
   beginEncryption,
@@ -32,31 +31,34 @@ import {
   unseal,
   type AeadParameters,
 } from "../encryption/aead.ts";
-import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
 import {
   keySlotsAt,
-  keySlotsEnd,
-  openEnvelope,
+  type AtRestKeys,
   type FileEnvelope,
   type FileKey,
+  type FileIdentity,
 } from "../encryption/file-envelope.ts";
-import { StorageError, notEncrypted } from "../errors.ts";
-import type { FileIdentity } from "../file-identity.ts";
-import { readU16, readU32, writeU16, writeU32 } from "../little-endian.ts";
-import { clusterIdBytesMax, sectorBytes } from "./segment-format.ts";
+import { StorageError } from "../errors.ts";
+import { readU32, writeU16, writeU32 } from "../little-endian.ts";
+import {
+  hasMagic,
+  encodeClusterId,
+  checkVersion,
+  checksumWithoutSlots,
+  fileKeyOf,
+  textAt,
+  beginHeader,
+  hasFlag,
+  sectorBytes,
+  type FileOwner,
+} from "./file-header.ts";
 
-export const coldBlockBytes: number = 16 * 1024;
+export const coldBlockBytes = 16 * 1024;
 
-const formatVersion = 1;
-const magic: Uint8Array = new TextEncoder().encode("FERRCLD1");
+const magic = Buffer.from("FERRCLD1");
 const flagEncrypted = 1;
 const clusterIdAt = 32;
 const headerChecksumAt = 508;
-
-export interface ColdOwner {
-  readonly clusterId: string;
-  readonly groupId: number;
-}
 
 export function coldFileName({ id, sizeBytes, checksum }: ColdSegment): string {
   const number = String(id).padStart(10, "0");
@@ -77,7 +79,7 @@ export function parseColdFileName(
 }
 
 export function coldIdentity(
-  { clusterId, groupId }: ColdOwner,
+  { clusterId, groupId }: FileOwner,
   segment: ColdSegment,
 ): FileIdentity {
   return { kind: "cold", name: coldFileName(segment), clusterId, groupId };
@@ -86,7 +88,7 @@ export function coldIdentity(
 /** The identity that an encrypted file of cold values is bound to, or null if this is not the first sector of one. */
 export function encryptedColdIdentity(sector: Uint8Array, path: string): FileIdentity | null {
   const name = parseColdFileName(path.slice(path.lastIndexOf("/") + 1));
-  return name !== null && hasMagic(sector) && isEncrypted(sector)
+  return name !== null && hasMagic(sector, magic) && hasFlag(sector, flagEncrypted)
     ? coldIdentity(ownerOf(sector), name.segment)
     : null;
 }
@@ -97,27 +99,14 @@ export function coldFileBytes(bodyBytes: number, isEncryptedFile: boolean): numb
   return sectorBytes + bodyBytes + tags * tagBytes;
 }
 
-/** Throws `limitExceeded` if the cluster ID is too long. */
-export function checkColdOwner({ clusterId }: ColdOwner): void {
-  const length = Buffer.byteLength(clusterId);
-  if (length > clusterIdBytesMax) {
-    throw new StorageError(
-      "limitExceeded",
-      `The cluster id has ${length} bytes; at most ${clusterIdBytesMax} can be stored`,
-    );
-  }
-}
-
 export function encodeColdHeader(
-  owner: ColdOwner,
+  owner: FileOwner,
   segment: ColdSegment,
   envelope: FileEnvelope | null,
 ): Uint8Array {
-  const clusterId = new TextEncoder().encode(owner.clusterId);
+  const clusterId = encodeClusterId(owner);
   const sector = new Uint8Array(sectorBytes);
-  sector.set(magic, 0);
-  writeU16(sector, 8, formatVersion);
-  writeU16(sector, 10, envelope === null ? 0 : flagEncrypted);
+  beginHeader(sector, magic, envelope === null ? 0 : flagEncrypted);
   writeU32(sector, 12, owner.groupId);
   writeU32(sector, 16, segment.id);
   writeU32(sector, 20, segment.sizeBytes);
@@ -125,7 +114,7 @@ export function encodeColdHeader(
   writeU16(sector, 28, clusterId.length);
   sector.set(clusterId, clusterIdAt);
   if (envelope !== null) sector.set(envelope.slot, keySlotsAt);
-  writeU32(sector, headerChecksumAt, headerChecksum(sector));
+  writeU32(sector, headerChecksumAt, checksumWithoutSlots(sector, headerChecksumAt));
   return sector;
 }
 
@@ -135,7 +124,7 @@ export function encodeColdHeader(
  */
 export function decodeColdHeader(
   sector: Uint8Array,
-  expected: ColdOwner & {
+  expected: FileOwner & {
     readonly segment: ColdSegment;
     readonly file: string;
     readonly keys: AtRestKeys | null;
@@ -145,19 +134,10 @@ export function decodeColdHeader(
   const place = { file, offsetBytes: 0 };
   const isIntact =
     sector.length === sectorBytes &&
-    hasMagic(sector) &&
-    readU32(sector, headerChecksumAt) === headerChecksum(sector);
+    hasMagic(sector, magic) &&
+    readU32(sector, headerChecksumAt) === checksumWithoutSlots(sector, headerChecksumAt);
   if (!isIntact) throw corruptColdFile("has a corrupt header", file, 0);
-  const version = readU16(sector, 8);
-  const flags = readU16(sector, 10);
-  if (version !== formatVersion || (flags & ~flagEncrypted) !== 0) {
-    throw new StorageError(
-      "unknownVersion",
-      `This file of cold values has format version ${version} with flags ${flags}; this program reads version ` +
-        `${formatVersion} with flags up to ${flagEncrypted}. Start the version that wrote it`,
-      { place },
-    );
-  }
+  checkVersion("This file of cold values", sector, flagEncrypted, place);
   const { clusterId, groupId } = ownerOf(sector);
   if (clusterId !== expected.clusterId || groupId !== expected.groupId) {
     throw new StorageError(
@@ -172,11 +152,8 @@ export function decodeColdHeader(
     readU32(sector, 20) === segment.sizeBytes &&
     readU32(sector, 24) === segment.checksum;
   if (!isNamedSegment) throw corruptColdFile("holds another segment than its name says", file, 16);
-  if (isEncrypted(sector)) {
-    return openEnvelope(sector, coldIdentity(expected, segment), { keys, file });
-  }
-  if (keys !== null && !keys.acceptsPlainFiles) throw notEncrypted(place);
-  return null;
+  const identity = hasFlag(sector, flagEncrypted) ? coldIdentity(expected, segment) : null;
+  return fileKeyOf(sector, identity, keys, place);
 }
 
 /** Encrypts a part of a segment that begins at `offsetBytes`, the start of a block. No block may be encrypted twice with one key. */
@@ -213,21 +190,6 @@ function blockParameters(key: FileKey, offsetBytes: number): AeadParameters {
   return { key: key.bytes, nonce, aad: key.context };
 }
 
-function hasMagic(sector: Uint8Array): boolean {
-  return magic.every((byte, i) => sector[i] === byte);
-}
-
-function isEncrypted(sector: Uint8Array): boolean {
-  return (readU16(sector, 10) & flagEncrypted) !== 0;
-}
-
-function ownerOf(sector: Uint8Array): ColdOwner {
-  const clusterId = sector.subarray(clusterIdAt, clusterIdAt + readU16(sector, 28));
-  return { clusterId: new TextDecoder().decode(clusterId), groupId: readU32(sector, 12) };
-}
-
-/** Excludes the key slots, which have their own checksums because a rewrap changes them alone. */
-function headerChecksum(sector: Uint8Array): number {
-  const start = crc32(sector.subarray(0, keySlotsAt));
-  return crc32(sector.subarray(keySlotsEnd, headerChecksumAt), start);
+function ownerOf(sector: Uint8Array): FileOwner {
+  return { clusterId: textAt(sector, clusterIdAt, 28), groupId: readU32(sector, 12) };
 }

@@ -16,7 +16,7 @@ import { readU16, readU64, writeU16, writeU64 } from "../little-endian.ts";
 export const nodeIdBytesMax = 128;
 
 const fixedBytes = 18;
-export const hardStateBytesMax: number = fixedBytes + nodeIdBytesMax;
+export const hardStateBytesMax = fixedBytes + nodeIdBytesMax;
 
 const noBytes: Uint8Array = new Uint8Array(0);
 const encoder = new TextEncoder();

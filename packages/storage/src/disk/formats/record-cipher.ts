@@ -20,10 +20,8 @@
  * (segment-format.ts).
  */
 import { createSecretKey, type KeyObject } from "node:crypto";
-import { beginEncryption, nonceBytes, tagBytes, unseal } from "../encryption/aead.ts";
-import type { FileKey } from "../encryption/file-envelope.ts";
-import { fileContextBytes } from "../file-identity.ts";
-import type { RandomBytes } from "../encryption/random-bytes.ts";
+import { beginEncryption, nonceBytes, unseal } from "../encryption/aead.ts";
+import { fileContextBytes, type FileKey, type RandomBytes } from "../encryption/file-envelope.ts";
 import { recordHeaderBytes } from "./record-format.ts";
 
 /** Bytes of a record's header that the tag covers: all but its own checksum and end mark. */
@@ -34,7 +32,7 @@ const bodyChecksumAt = 40;
 const saltAt = 48;
 const saltBytes = 8;
 /** Long bodies are encrypted in pieces of this size, so that each is copied back while it is still in the CPU cache. */
-const pieceBytes: number = 128 * 1024;
+const pieceBytes = 128 * 1024;
 
 /** The key, nonce and AAD for a record. The arrays are reused for each record. */
 class RecordParameters {
@@ -94,6 +92,6 @@ export class RecordOpener {
 
   /** Returns a plaintext copy of `body`, which ends with the tag, or null if authentication fails. */
   open(header: Uint8Array, body: Uint8Array): Uint8Array | null {
-    return body.length < tagBytes ? null : unseal(this.#parameters.take(header), body);
+    return unseal(this.#parameters.take(header), body);
   }
 }

@@ -31,21 +31,37 @@ import { crc32 } from "node:zlib";
 import type { Index } from "@ferrite/raft";
 import { tagBytes } from "../encryption/aead.ts";
 import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from "../little-endian.ts";
+import type { RecordSealer } from "./record-cipher.ts";
 
 export const recordHeaderBytes = 64;
 export const recordAlignmentBytes = 64;
 /** Longest body of a record: 1 GiB. One write that is larger is refused. */
-export const recordBodyBytesMax: number = 1024 * 1024 * 1024;
+export const recordBodyBytesMax = 1024 * 1024 * 1024;
 
 const recordMagic = 0x43_45_52_46;
 const recordVersion = 1;
 const flagSeal = 1;
 const flagEncrypted = 2;
-const knownFlags: number = flagSeal | flagEncrypted;
+const knownFlags = flagSeal | flagEncrypted;
 const endMark = 0xe7_c3_a5_9c;
 const endMarkBytes = 4;
 const headerChecksumAt = 56;
 const headerEndMarkAt = 60;
+
+/** The header fields that the writer supplies. The others are computed from the bytes. */
+export interface RecordFields extends Omit<RecordHeader, ComputedField> {
+  /** The size before encryption. */
+  readonly bodyBytes: number;
+  readonly salt: number;
+}
+
+type ComputedField = "version" | "flags" | "encrypted" | "bodyChecksum" | "checksum";
+
+/** A record that is ready to be written, and its header checksum. */
+export interface FinishedRecord {
+  readonly bytes: Uint8Array;
+  readonly checksum: number;
+}
 
 export interface RecordHeader {
   readonly version: number;
@@ -65,21 +81,6 @@ export interface RecordHeader {
   readonly checksum: number;
 }
 
-/** The header fields that the writer supplies. The others are computed from the bytes. */
-export interface RecordFields {
-  readonly seal: boolean;
-  readonly sequence: number;
-  readonly firstIndex: Index;
-  readonly entryCount: number;
-  /** The size before encryption. */
-  readonly bodyBytes: number;
-  readonly hardStateBytes: number;
-  readonly segmentNumber: number;
-  readonly position: number;
-  readonly previousChecksum: number;
-  readonly salt: number;
-}
-
 /** Bytes of a body as it is stored. */
 export function storedBodyBytes(bodyBytes: number, isEncrypted: boolean): number {
   return isEncrypted ? bodyBytes + tagBytes : bodyBytes;
@@ -92,12 +93,7 @@ export function recordExtentBytes(bodyBytes: number): number {
 }
 
 /** The space reserved at the end of every segment for its seal, encrypted or not. */
-export const sealExtentBytes: number = recordExtentBytes(tagBytes);
-
-/** Encrypts the body in place and appends its tag (record-cipher.ts). */
-export interface BodySealer {
-  seal(record: Uint8Array, bodyBytes: number): void;
-}
+export const sealExtentBytes = recordExtentBytes(tagBytes);
 
 /**
  * Adds the header, padding and end mark to a record. `bytes` must have the length of the extent, with the body at `recordHeaderBytes`.
@@ -106,7 +102,7 @@ export interface BodySealer {
 export function finishRecord(
   bytes: Uint8Array,
   fields: RecordFields,
-  sealer: BodySealer | null = null,
+  sealer: RecordSealer | null = null,
 ): number {
   const bodyBytes = storedBodyBytes(fields.bodyBytes, sealer !== null);
   const bodyEnd = recordHeaderBytes + bodyBytes;

@@ -18,37 +18,42 @@
  * the file's context and bytes 0..279. The nonce is zero, which is safe because each sealing creates a new data key.
  */
 import { crc32 } from "node:zlib";
-import { nonceBytes, seal, tagBytes, unseal, type AeadParameters } from "../encryption/aead.ts";
-import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
-import { StorageError, damaged, notAuthentic, notEncrypted } from "../errors.ts";
-import type { StorageErrorPlace } from "../errors.ts";
 import {
   checkAtRestKeys,
-  keySlotsAt,
-  keySlotsEnd,
   makeEnvelope,
-  openEnvelope,
+  randomBytesOfThisMachine,
+  type AtRestKeys,
+  type FileIdentity,
+  type RandomBytes,
 } from "../encryption/file-envelope.ts";
-import type { FileKey } from "../encryption/file-envelope.ts";
-import type { FileIdentity } from "../file-identity.ts";
-import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from "../little-endian.ts";
-import { randomBytesOfThisMachine, type RandomBytes } from "../encryption/random-bytes.ts";
-import { clusterIdBytesMax, sectorBytes } from "./segment-format.ts";
+import { StorageError, damaged, notAuthentic, type StorageErrorPlace } from "../errors.ts";
+import { readU32, readU64, writeU16, writeU32, writeU64 } from "../little-endian.ts";
+import {
+  hasMagic,
+  checkVersion,
+  fileKeyOf,
+  checksumWithoutSlots,
+  textAt,
+  beginHeader,
+  hasFlag,
+  sealUnderHeader,
+  openUnderHeader,
+  clusterIdBytesMax,
+  sectorBytes,
+} from "./file-header.ts";
 
 /** Longest contents of a sealed file: 256 MiB. They are encrypted in one piece, in memory. */
-export const sealedBytesMax: number = 256 * 1024 * 1024;
+export const sealedBytesMax = 256 * 1024 * 1024;
 /** Longest kind and name, in bytes of UTF-8. */
 export const sealedKindBytesMax = 32;
 export const sealedNameBytesMax = 128;
 
-const formatVersion = 1;
 const flagOfCluster = 1;
-const magic: Uint8Array = new TextEncoder().encode("FERRSEAL");
+const magic = Buffer.from("FERRSEAL");
 const endMark = 0xc3_9c_e7_a5;
 const kindAt = 32;
 const clusterIdAt = 64;
 const nameAt = 128;
-const tagAt: number = keySlotsEnd;
 const checksumAt = 504;
 const endMarkAt = 508;
 
@@ -64,7 +69,7 @@ export interface SealedFile {
 
 /** Whether the bytes start with the magic of a sealed file. */
 export function isSealed(bytes: Uint8Array): boolean {
-  return bytes.length >= magic.length && magic.every((byte, i) => bytes[i] === byte);
+  return hasMagic(bytes, magic);
 }
 
 /**
@@ -86,17 +91,12 @@ export function sealBytes(
   }
   const envelope = makeEnvelope(identityOf(file), keys, randomBytes);
   const bytes = new Uint8Array(sectorBytes + contents.length);
-  bytes.set(magic, 0);
-  writeU16(bytes, 8, formatVersion);
-  writeU16(bytes, 10, file.clusterId === null ? 0 : flagOfCluster);
+  beginHeader(bytes, magic, file.clusterId === null ? 0 : flagOfCluster);
   writeU16(bytes, 12, putText(bytes, kindAt, file.kind, sealedKindBytesMax));
   writeU16(bytes, 14, putText(bytes, nameAt, file.name, sealedNameBytesMax));
   writeU16(bytes, 16, putText(bytes, clusterIdAt, file.clusterId ?? "", clusterIdBytesMax));
   writeU64(bytes, 24, contents.length);
-  bytes.set(envelope.slot, keySlotsAt);
-  const sealed = seal(parametersOf(bytes, envelope.key), contents);
-  bytes.set(sealed.subarray(0, contents.length), sectorBytes);
-  bytes.set(sealed.subarray(contents.length), tagAt);
+  sealUnderHeader(bytes, sectorBytes, contents, envelope);
   writeU32(bytes, checksumAt, checksumOf(bytes));
   writeU32(bytes, endMarkAt, endMark);
   return bytes;
@@ -114,20 +114,10 @@ export function openSealedBytes(
   bytes: Uint8Array,
 ): Uint8Array {
   const place = { file: file.path, offsetBytes: 0 };
-  if (!isSealed(bytes)) {
-    if (keys !== null && !keys.acceptsPlainFiles) {
-      throw notEncrypted(place);
-    }
-    return bytes;
-  }
-  checkFrame(bytes, place);
-  const identity = sealedIdentity(bytes);
-  checkIdentity(identity, file, place);
-  const key = openEnvelope(bytes, identity, { keys, file: file.path });
-  const sealed = new Uint8Array(bytes.length - sectorBytes + tagBytes);
-  sealed.set(bytes.subarray(sectorBytes), 0);
-  sealed.set(bytes.subarray(tagAt, tagAt + tagBytes), bytes.length - sectorBytes);
-  const contents = unseal(parametersOf(bytes, key), sealed);
+  const identity = isSealed(bytes) ? checkedIdentity(bytes, file, place) : null;
+  const key = fileKeyOf(bytes, identity, keys, place);
+  if (key === null) return bytes;
+  const contents = openUnderHeader(bytes, sectorBytes, bytes.length - sectorBytes, key);
   if (contents === null) {
     throw notAuthentic("This sealed file", place);
   }
@@ -140,11 +130,10 @@ export function encryptedSealIdentity(sector: Uint8Array): FileIdentity | null {
 }
 
 function sealedIdentity(bytes: Uint8Array): FileIdentity {
-  const isOfCluster = (readU16(bytes, 10) & flagOfCluster) !== 0;
   return {
-    kind: `sealed ${textAt(bytes, kindAt, readU16(bytes, 12))}`,
-    name: textAt(bytes, nameAt, readU16(bytes, 14)),
-    clusterId: isOfCluster ? textAt(bytes, clusterIdAt, readU16(bytes, 16)) : null,
+    kind: `sealed ${textAt(bytes, kindAt, 12)}`,
+    name: textAt(bytes, nameAt, 14),
+    clusterId: hasFlag(bytes, flagOfCluster) ? textAt(bytes, clusterIdAt, 16) : null,
     groupId: 0,
   };
 }
@@ -153,13 +142,6 @@ function sealedIdentity(bytes: Uint8Array): FileIdentity {
 function identityOf(file: SealedFile): FileIdentity {
   const { kind, name, clusterId } = file;
   return { kind: `sealed ${kind}`, name, clusterId, groupId: 0 };
-}
-
-function parametersOf(bytes: Uint8Array, key: FileKey): AeadParameters {
-  const aad = new Uint8Array(key.context.length + keySlotsAt);
-  aad.set(key.context, 0);
-  aad.set(bytes.subarray(0, keySlotsAt), key.context.length);
-  return { key: key.bytes, nonce: new Uint8Array(nonceBytes), aad };
 }
 
 function putText(bytes: Uint8Array, at: number, text: string, bytesMax: number): number {
@@ -174,17 +156,15 @@ function putText(bytes: Uint8Array, at: number, text: string, bytesMax: number):
   return encoded.length;
 }
 
-function textAt(bytes: Uint8Array, at: number, sizeBytes: number): string {
-  return new TextDecoder().decode(bytes.subarray(at, at + sizeBytes));
-}
-
 function checksumOf(bytes: Uint8Array): number {
-  const before = crc32(bytes.subarray(0, keySlotsAt));
-  const header = crc32(bytes.subarray(keySlotsEnd, checksumAt), before);
-  return crc32(bytes.subarray(sectorBytes), header);
+  return crc32(bytes.subarray(sectorBytes), checksumWithoutSlots(bytes, checksumAt));
 }
 
-function checkFrame(bytes: Uint8Array, place: StorageErrorPlace): void {
+function checkedIdentity(
+  bytes: Uint8Array,
+  expected: SealedFile,
+  place: StorageErrorPlace,
+): FileIdentity {
   const isWhole =
     bytes.length >= sectorBytes &&
     readU64(bytes, 24) === bytes.length - sectorBytes &&
@@ -193,19 +173,8 @@ function checkFrame(bytes: Uint8Array, place: StorageErrorPlace): void {
   if (!isWhole) {
     throw damaged("This sealed file does not match its checksum", place);
   }
-  const version = readU16(bytes, 8);
-  const flags = readU16(bytes, 10);
-  if (version !== formatVersion || (flags & ~flagOfCluster) !== 0) {
-    throw new StorageError(
-      "unknownVersion",
-      `This sealed file has format version ${version} with flags ${flags}; this program reads version ` +
-        `${formatVersion} with flags up to ${flagOfCluster}. Start the version that wrote it`,
-      { place },
-    );
-  }
-}
-
-function checkIdentity(found: FileIdentity, expected: SealedFile, place: StorageErrorPlace): void {
+  checkVersion("This sealed file", bytes, flagOfCluster, place);
+  const found = sealedIdentity(bytes);
   if (found.clusterId !== null && found.clusterId !== expected.clusterId) {
     throw new StorageError(
       "foreignCluster",
@@ -221,4 +190,5 @@ function checkIdentity(found: FileIdentity, expected: SealedFile, place: Storage
       place,
     );
   }
+  return found;
 }

@@ -33,42 +33,47 @@
  */
 import { crc32 } from "node:zlib";
 import type { HardState, Index, Term } from "@ferrite/raft";
-import { nonceBytes, seal, tagBytes, unseal } from "../encryption/aead.ts";
-import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
-import { StorageError, damaged, notAuthentic, notEncrypted } from "../errors.ts";
-import type { StorageErrorPlace } from "../errors.ts";
-import { keySlotsAt, keySlotsEnd, openEnvelope } from "../encryption/file-envelope.ts";
-import type { FileEnvelope, FileKey } from "../encryption/file-envelope.ts";
-import { fileContextBytes, type FileIdentity } from "../file-identity.ts";
+import type {
+  AtRestKeys,
+  FileEnvelope,
+  FileKey,
+  FileIdentity,
+} from "../encryption/file-envelope.ts";
+import { damaged, notAuthentic } from "../errors.ts";
 import { decodeHardState, encodeHardState } from "./hard-state-codec.ts";
 import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from "../little-endian.ts";
+import {
+  hasMagic,
+  encodeClusterId,
+  checkVersion,
+  checksumWithoutSlots,
+  fileKeyOf,
+  checkOwner,
+  openUnderHeader,
+  textAt,
+  beginHeader,
+  hasFlag,
+  sealUnderHeader,
+  type FileOwner,
+} from "./file-header.ts";
 
-/** A crash leaves each aligned piece of this size old or new, never a mixture. */
-export const sectorBytes = 512;
 /** One sector. */
 export const segmentHeaderBytes = 512;
-/** Longest cluster id, in bytes of UTF-8. */
-export const clusterIdBytesMax = 64;
 
-const formatVersion = 1;
 const flagResetsLog = 1;
 const flagEncrypted = 2;
-const knownFlags: number = flagResetsLog | flagEncrypted;
 
-const magic: Uint8Array = new TextEncoder().encode("FERRLOG1");
+const magic = Buffer.from("FERRLOG1");
 const endMark = 0x9c_a5_c3_e7;
 
 const clusterIdAt = 64;
 const hardStateAt = 128;
-const tagAt: number = keySlotsEnd;
 const checksumAt = 504;
 const endMarkAt = 508;
 
-export interface SegmentHeader {
+export interface SegmentHeader extends FileOwner {
   readonly number: number;
   readonly sizeBytes: number;
-  readonly clusterId: string;
-  readonly groupId: number;
   readonly firstSequence: number;
   /** The last index before this segment. */
   readonly baseIndex: Index;
@@ -85,18 +90,14 @@ export interface OpenedSegmentHeader extends SegmentHeader {
 }
 
 /** What is known of a segment before its header is read. */
-export interface ExpectedSegment {
+export interface ExpectedSegment extends FileOwner {
   readonly file: string;
   readonly number: number;
-  readonly clusterId: string;
-  readonly groupId: number;
   readonly encryption?: AtRestKeys | null;
 }
 
 /** The identity that an encrypted segment is bound to. */
-export function segmentIdentity(
-  segment: Pick<SegmentHeader, "number" | "clusterId" | "groupId">,
-): FileIdentity {
+export function segmentIdentity(segment: FileOwner & { readonly number: number }): FileIdentity {
   const { clusterId, groupId, number } = segment;
   return { kind: "log", name: segmentFileName(number), clusterId, groupId };
 }
@@ -116,22 +117,11 @@ export function encodeSegmentHeader(
   header: SegmentHeader,
   envelope: FileEnvelope | null = null,
 ): Uint8Array {
-  const clusterId = new TextEncoder().encode(header.clusterId);
-  if (clusterId.length > clusterIdBytesMax) {
-    throw new StorageError(
-      "limitExceeded",
-      `The cluster id has ${clusterId.length} bytes; at most ${clusterIdBytesMax} can be stored`,
-    );
-  }
+  const clusterId = encodeClusterId(header);
   const hardState = encodeHardState(header.hardState);
   const bytes = new Uint8Array(segmentHeaderBytes);
-  bytes.set(magic, 0);
-  writeU16(bytes, 8, formatVersion);
-  writeU16(
-    bytes,
-    10,
-    (header.resetsLog ? flagResetsLog : 0) | (envelope === null ? 0 : flagEncrypted),
-  );
+  const resets = header.resetsLog ? flagResetsLog : 0;
+  beginHeader(bytes, magic, resets | (envelope === null ? 0 : flagEncrypted));
   writeU32(bytes, 12, header.groupId);
   writeU64(bytes, 16, header.number);
   writeU64(bytes, 24, header.sizeBytes);
@@ -142,67 +132,39 @@ export function encodeSegmentHeader(
   writeU16(bytes, 60, clusterId.length);
   writeU16(bytes, 62, hardState.length);
   bytes.set(clusterId, clusterIdAt);
-  if (envelope === null) {
-    bytes.set(hardState, hardStateAt);
-  } else {
-    bytes.set(envelope.slot, keySlotsAt);
-    const sealed = seal(sealOf(bytes, envelope.key), hardState);
-    bytes.set(sealed.subarray(0, hardState.length), hardStateAt);
-    bytes.set(sealed.subarray(hardState.length), tagAt);
-  }
+  if (envelope === null) bytes.set(hardState, hardStateAt);
+  else sealUnderHeader(bytes, hardStateAt, hardState, envelope);
   writeU32(bytes, checksumAt, headerChecksum(bytes));
   writeU32(bytes, endMarkAt, endMark);
   return bytes;
 }
 
-/** Key, nonce and AAD of the hard state in the header. */
-function sealOf(
-  bytes: Uint8Array,
-  key: FileKey,
-): { readonly key: Uint8Array; readonly nonce: Uint8Array; readonly aad: Uint8Array } {
-  const aad = new Uint8Array(fileContextBytes + hardStateAt);
-  aad.set(key.context, 0);
-  aad.set(bytes.subarray(0, hardStateAt), fileContextBytes);
-  return { key: key.bytes, nonce: new Uint8Array(nonceBytes), aad };
-}
-
-/** Excludes the key slots, which have their own checksums because a rewrap changes them alone. */
-function headerChecksum(bytes: Uint8Array): number {
-  if (!isEncryptedHeader(bytes)) {
-    return crc32(bytes.subarray(0, checksumAt));
-  }
-  const before = crc32(bytes.subarray(0, keySlotsAt));
-  return crc32(bytes.subarray(keySlotsEnd, checksumAt), before);
-}
-
-function isEncryptedHeader(bytes: Uint8Array): boolean {
-  return (readU16(bytes, 10) & flagEncrypted) !== 0;
-}
-
 /** The identity that an encrypted segment is bound to, or null if this is not the first sector of one. */
 export function encryptedSegmentIdentity(sector: Uint8Array): FileIdentity | null {
-  if (!hasMagic(sector) || !isEncryptedHeader(sector)) {
-    return null;
-  }
-  const clusterId = clusterIdOf(sector);
-  return segmentIdentity({ number: readU64(sector, 16), clusterId, groupId: readU32(sector, 12) });
+  if (!hasMagic(sector, magic) || !hasFlag(sector, flagEncrypted)) return null;
+  return segmentIdentity({ ...ownerOf(sector), number: readU64(sector, 16) });
 }
 
-function hasMagic(bytes: Uint8Array): boolean {
-  return magic.every((byte, i) => bytes[i] === byte);
+function ownerOf(bytes: Uint8Array): FileOwner {
+  return { clusterId: textAt(bytes, clusterIdAt, 60), groupId: readU32(bytes, 12) };
 }
 
-function clusterIdOf(bytes: Uint8Array): string {
-  return new TextDecoder().decode(bytes.subarray(clusterIdAt, clusterIdAt + readU16(bytes, 60)));
+function headerChecksum(bytes: Uint8Array): number {
+  return hasFlag(bytes, flagEncrypted)
+    ? checksumWithoutSlots(bytes, checksumAt)
+    : crc32(bytes.subarray(0, checksumAt));
+}
+
+/** Whether the header was never completely written. `sector` is shorter if the file is. */
+export function isUnwrittenHeader(sector: Uint8Array): boolean {
+  if (sector.every((byte) => byte === 0)) return true;
+  if (sector.length < segmentHeaderBytes) return false;
+  return readU32(sector, checksumAt) !== headerChecksum(sector) && isCutSegmentHeader(sector);
 }
 
 /** Whether the header looks torn, meaning that its first or last bytes are still zero. */
 export function isCutSegmentHeader(bytes: Uint8Array): boolean {
   return readU64(bytes, 0) === 0 || readU32(bytes, endMarkAt) === 0;
-}
-
-export function segmentChecksumFits(bytes: Uint8Array): boolean {
-  return readU32(bytes, checksumAt) === headerChecksum(bytes);
 }
 
 /**
@@ -216,88 +178,34 @@ export function decodeSegmentHeader(
   expected: ExpectedSegment,
 ): OpenedSegmentHeader {
   const place = { file: expected.file, offsetBytes: 0 };
-  if (!segmentChecksumFits(bytes) || !hasMagic(bytes)) {
+  if (readU32(bytes, checksumAt) !== headerChecksum(bytes) || !hasMagic(bytes, magic)) {
     throw damaged("The header of this log segment does not match its checksum", place);
   }
-  const version = readU16(bytes, 8);
-  const flags = readU16(bytes, 10);
-  if (version !== formatVersion || (flags & ~knownFlags) !== 0) {
-    throw new StorageError(
-      "unknownVersion",
-      `This log segment has format version ${version} with flags ${flags}; this program reads version ` +
-        `${formatVersion} with flags up to ${knownFlags}. Start the version that wrote it`,
-      { place },
-    );
-  }
-  const clusterId = clusterIdOf(bytes);
-  if (clusterId !== expected.clusterId) {
-    throw new StorageError(
-      "foreignCluster",
-      `This log segment belongs to cluster ${clusterId}, this node to ${expected.clusterId}. Start the node with ` +
-        `its own data directory`,
-      { place },
-    );
-  }
-  const groupId = readU32(bytes, 12);
-  if (groupId !== expected.groupId) {
-    throw new StorageError(
-      "foreignGroup",
-      `This log segment belongs to group ${groupId}, expected was ${expected.groupId}. Put the file back where it ` +
-        `came from`,
-      { place },
-    );
-  }
+  checkVersion("This log segment", bytes, flagResetsLog | flagEncrypted, place);
+  const owner = ownerOf(bytes);
+  checkOwner("This log segment", owner, expected, place);
   const number = readU64(bytes, 16);
   if (number !== expected.number) {
     throw damaged(`This file holds log segment ${number}, its name says ${expected.number}`, place);
   }
-  const key = keyOfSegment(bytes, expected);
-  const hardState = decodeHardState(hardStateBytesOf(bytes, key, place));
+  const identity = hasFlag(bytes, flagEncrypted) ? segmentIdentity(expected) : null;
+  const key = fileKeyOf(bytes, identity, expected.encryption ?? null, place);
+  const plain = openUnderHeader(bytes, hardStateAt, readU16(bytes, 62), key);
+  if (plain === null) throw notAuthentic("The header of this log segment", place);
+  const hardState = decodeHardState(plain);
   if (hardState === undefined) {
     throw damaged("The hard state in the header of this log segment cannot be read", place);
   }
   return {
     number,
     sizeBytes: readU64(bytes, 24),
-    clusterId,
-    groupId,
+    ...owner,
     firstSequence: readU64(bytes, 32),
     baseIndex: readU64(bytes, 40),
     baseTerm: readU64(bytes, 48),
     salt: readU32(bytes, 56),
-    resetsLog: (flags & flagResetsLog) !== 0,
+    resetsLog: hasFlag(bytes, flagResetsLog),
     hardState,
     key,
   };
-}
-
-function keyOfSegment(bytes: Uint8Array, expected: ExpectedSegment): FileKey | null {
-  const { file } = expected;
-  const keys = expected.encryption ?? null;
-  if (isEncryptedHeader(bytes)) {
-    return openEnvelope(bytes, segmentIdentity(expected), { keys, file });
-  }
-  if (keys !== null && !keys.acceptsPlainFiles) {
-    throw notEncrypted({ file, offsetBytes: 0 });
-  }
-  return null;
-}
-
-function hardStateBytesOf(
-  bytes: Uint8Array,
-  key: FileKey | null,
-  place: StorageErrorPlace,
-): Uint8Array {
-  const stored = bytes.subarray(hardStateAt, hardStateAt + readU16(bytes, 62));
-  if (key === null) {
-    return stored;
-  }
-  const sealed = new Uint8Array(stored.length + tagBytes);
-  sealed.set(stored, 0);
-  sealed.set(bytes.subarray(tagAt, tagAt + tagBytes), stored.length);
-  const plain = unseal(sealOf(bytes, key), sealed);
-  if (plain === null) {
-    throw notAuthentic("The header of this log segment", place);
-  }
-  return plain;
 }

@@ -17,7 +17,7 @@
  * verified too, and local corruption cannot spread to other nodes under a fresh checksum. A release that does not know a flag rejects
  * the file.
  *
- * Flag 0 means that the snapshot is encrypted (snapshot-cipher.ts). The header then fills a sector and holds the wrapped data key. The
+ * Flag 0 means that the snapshot is encrypted. The header then fills a sector and holds the wrapped data key. The
  * meta is followed by a tag, which metaSize includes, and the end has a tag for each block and one for itself:
  *
  *    0            512      512 + metaSize
@@ -29,44 +29,60 @@
  *    header:  as above, CRC-32 of bytes 0..123, 128..279, 424..511 and the meta; 280 key slots (file-envelope.ts)
  *    trailer: as above; its first CRC-32 is that of checksums, tags and end tag
  */
+import { basename } from "node:path";
 import { crc32 } from "node:zlib";
 import type { Index, SnapshotMeta, Term } from "@ferrite/raft";
-import { tagBytes } from "../encryption/aead.ts";
-import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
-import { StorageError, damaged, notAuthentic, notEncrypted } from "../errors.ts";
-import { keySlotsAt, keySlotsEnd, openEnvelope } from "../encryption/file-envelope.ts";
-import type { FileEnvelope } from "../encryption/file-envelope.ts";
-import type { FileIdentity } from "../file-identity.ts";
-import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from "../little-endian.ts";
-import { clusterIdBytesMax, sectorBytes } from "./segment-format.ts";
-import { SnapshotCipher } from "./snapshot-cipher.ts";
+import {
+  tagBytes,
+  beginEncryption,
+  nonceBytes,
+  seal,
+  unseal,
+  type AeadParameters,
+} from "../encryption/aead.ts";
+import {
+  keySlotsAt,
+  keySlotsEnd,
+  type AtRestKeys,
+  type FileEnvelope,
+  type FileIdentity,
+  type FileKey,
+} from "../encryption/file-envelope.ts";
+import { damaged, notAuthentic } from "../errors.ts";
+import { readU32, readU64, writeU16, writeU32, writeU64 } from "../little-endian.ts";
 import { decodeSnapshotMeta, snapshotMetaBytesMax } from "./snapshot-meta.ts";
+import type { CipherGCM } from "node:crypto";
+import {
+  hasMagic,
+  encodeClusterId,
+  checkVersion,
+  fileKeyOf,
+  checkOwner,
+  textAt,
+  beginHeader,
+  hasFlag,
+  sectorBytes,
+  type FileOwner,
+} from "./file-header.ts";
 
 export const snapshotHeaderBytes = 128;
 /** Reading this many bytes always covers the header and the metadata. */
-export const snapshotStartBytesMax: number = sectorBytes + snapshotMetaBytesMax + tagBytes;
+export const snapshotStartBytesMax = sectorBytes + snapshotMetaBytesMax + tagBytes;
 export const snapshotTrailerBytes = 32;
-export const snapshotBlockBytes: number = 256 * 1024;
+export const snapshotBlockBytes = 256 * 1024;
 /** Longest body of a snapshot: 256 GiB. */
-export const snapshotBodyBytesMax: number = 256 * 1024 * 1024 * 1024;
+export const snapshotBodyBytesMax = 256 * 1024 * 1024 * 1024;
 
-const formatVersion = 1;
-const headerMagic: Uint8Array = new TextEncoder().encode("FERRSNP1");
-const trailerMagic: Uint8Array = new TextEncoder().encode("FERRSNPE");
+const headerMagic = Buffer.from("FERRSNP1");
+const trailerMagic = Buffer.from("FERRSNPE");
 const endMark = 0xa5_9c_e7_c3;
 const clusterIdAt = 24;
 const headerChecksumAt = 124;
 const flagEncrypted = 1;
-const knownFlags: number = flagEncrypted;
 const checksumBytes = 4;
 
-export interface SnapshotOwner {
-  readonly clusterId: string;
-  readonly groupId: number;
-}
-
 /** What is known of a snapshot before it is read. */
-export interface ExpectedSnapshot extends SnapshotOwner {
+export interface ExpectedSnapshot extends FileOwner {
   readonly file: string;
   readonly encryption?: AtRestKeys | null;
 }
@@ -104,7 +120,7 @@ export function snapshotPositionOf(
 }
 
 /** The identity that an encrypted snapshot with this file name is bound to. */
-export function snapshotIdentity(owner: SnapshotOwner, name: string): FileIdentity {
+export function snapshotIdentity(owner: FileOwner, name: string): FileIdentity {
   return { kind: "snapshot", name, clusterId: owner.clusterId, groupId: owner.groupId };
 }
 
@@ -120,23 +136,15 @@ function finalNameOf(name: string): string | null {
 
 /** The identity that an encrypted snapshot is bound to, or null if this is not the first sector of one. */
 export function encryptedSnapshotIdentity(sector: Uint8Array, path: string): FileIdentity | null {
-  const name = finalNameOf(baseNameOf(path));
-  if (name === null || !hasMagic(sector) || !isEncryptedStart(sector)) {
+  const name = finalNameOf(basename(path));
+  if (name === null || !hasMagic(sector, headerMagic) || !hasFlag(sector, flagEncrypted)) {
     return null;
   }
-  return snapshotIdentity({ clusterId: clusterIdOf(sector), groupId: readU32(sector, 12) }, name);
+  return snapshotIdentity(ownerOf(sector), name);
 }
 
-function baseNameOf(path: string): string {
-  return path.slice(path.lastIndexOf("/") + 1);
-}
-
-function hasMagic(bytes: Uint8Array): boolean {
-  return headerMagic.every((byte, i) => bytes[i] === byte);
-}
-
-function clusterIdOf(bytes: Uint8Array): string {
-  return new TextDecoder().decode(bytes.subarray(clusterIdAt, clusterIdAt + readU16(bytes, 20)));
+function ownerOf(bytes: Uint8Array): FileOwner {
+  return { clusterId: textAt(bytes, clusterIdAt, 20), groupId: readU32(bytes, 12) };
 }
 
 export function blockCount(bodyBytes: number): number {
@@ -145,23 +153,15 @@ export function blockCount(bodyBytes: number): number {
 
 /** Header and meta, encrypted with an `envelope`. Throws `limitExceeded` when the cluster id is too long. */
 export function encodeSnapshotStart(
-  owner: SnapshotOwner,
+  owner: FileOwner,
   meta: Uint8Array,
   envelope: FileEnvelope | null = null,
 ): SnapshotStart {
-  const clusterId = new TextEncoder().encode(owner.clusterId);
-  if (clusterId.length > clusterIdBytesMax) {
-    throw new StorageError(
-      "limitExceeded",
-      `The cluster id has ${clusterId.length} bytes; at most ${clusterIdBytesMax} can be stored`,
-    );
-  }
+  const clusterId = encodeClusterId(owner);
   const metaAt = envelope === null ? snapshotHeaderBytes : sectorBytes;
   const metaBytes = meta.length + (envelope === null ? 0 : tagBytes);
   const bytes = new Uint8Array(metaAt + metaBytes);
-  bytes.set(headerMagic, 0);
-  writeU16(bytes, 8, formatVersion);
-  writeU16(bytes, 10, envelope === null ? 0 : flagEncrypted);
+  beginHeader(bytes, headerMagic, envelope === null ? 0 : flagEncrypted);
   writeU32(bytes, 12, owner.groupId);
   writeU32(bytes, 16, metaBytes);
   writeU16(bytes, 20, clusterId.length);
@@ -179,13 +179,9 @@ export function encodeSnapshotStart(
   return { bytes, checksum, cipher };
 }
 
-function isEncryptedStart(bytes: Uint8Array): boolean {
-  return (readU16(bytes, 10) & flagEncrypted) !== 0;
-}
-
 /** The offset of the metadata. */
 function metaAtOf(bytes: Uint8Array): number {
-  return isEncryptedStart(bytes) ? sectorBytes : snapshotHeaderBytes;
+  return hasFlag(bytes, flagEncrypted) ? sectorBytes : snapshotHeaderBytes;
 }
 
 /** Excludes the key slots, which have their own checksums because a rewrap changes them alone. */
@@ -193,7 +189,7 @@ function startChecksum(bytes: Uint8Array, metaBytes: number): number {
   const metaAt = metaAtOf(bytes);
   const meta = bytes.subarray(metaAt, metaAt + metaBytes);
   let header = crc32(bytes.subarray(0, headerChecksumAt));
-  if (isEncryptedStart(bytes)) {
+  if (hasFlag(bytes, flagEncrypted)) {
     header = crc32(bytes.subarray(snapshotHeaderBytes, keySlotsAt), header);
     header = crc32(bytes.subarray(keySlotsEnd, sectorBytes), header);
   }
@@ -209,26 +205,30 @@ function startChecksum(bytes: Uint8Array, metaBytes: number): number {
 export function decodeSnapshotStart(
   bytes: Uint8Array,
   expected: ExpectedSnapshot,
-): {
-  readonly meta: SnapshotMeta;
-  readonly bodyAt: number;
-  readonly checksum: number;
-  readonly cipher: SnapshotCipher | null;
-} {
+): Omit<SnapshotStart, "bytes"> & { readonly meta: SnapshotMeta; readonly bodyAt: number } {
   const place = { file: expected.file, offsetBytes: 0 };
   const isLongEnough = bytes.length >= snapshotHeaderBytes;
   const metaBytes = isLongEnough ? readU32(bytes, 16) : 0;
   const metaAt = isLongEnough ? metaAtOf(bytes) : snapshotHeaderBytes;
   const bodyAt = metaAt + metaBytes;
-  if (bytes.length < bodyAt || metaBytes > snapshotMetaBytesMax + tagBytes || !hasMagic(bytes)) {
+  if (
+    bytes.length < bodyAt ||
+    metaBytes > snapshotMetaBytesMax + tagBytes ||
+    !hasMagic(bytes, headerMagic)
+  ) {
     throw damaged("This is not the beginning of a snapshot", place);
   }
   const checksum = readU32(bytes, headerChecksumAt);
   if (startChecksum(bytes, metaBytes) !== checksum) {
     throw damaged("The header of this snapshot does not match its checksum", place);
   }
-  checkSnapshotOwner(bytes, expected);
-  const cipher = cipherOf(bytes, expected);
+  checkVersion("This snapshot", bytes, flagEncrypted, place);
+  checkOwner("This snapshot", ownerOf(bytes), expected, place);
+  const identity = hasFlag(bytes, flagEncrypted)
+    ? snapshotIdentity(expected, basename(expected.file))
+    : null;
+  const key = fileKeyOf(bytes, identity, expected.encryption ?? null, place);
+  const cipher = key && new SnapshotCipher(key);
   const stored = bytes.subarray(metaAt, bodyAt);
   const plain =
     cipher === null ? stored : cipher.openMeta(bytes.subarray(0, headerChecksumAt), stored);
@@ -238,59 +238,11 @@ export function decodeSnapshotStart(
   const meta = decodeSnapshotMeta(plain);
   if (meta === null) {
     throw damaged("The description of this snapshot cannot be read", {
-      file: expected.file,
+      ...place,
       offsetBytes: metaAt,
     });
   }
   return { meta, bodyAt, checksum, cipher };
-}
-
-function cipherOf(bytes: Uint8Array, expected: ExpectedSnapshot): SnapshotCipher | null {
-  const { file } = expected;
-  const keys = expected.encryption ?? null;
-  if (isEncryptedStart(bytes)) {
-    const identity = snapshotIdentity(expected, baseNameOf(file));
-    const key = openEnvelope(bytes, identity, { keys, file });
-    return new SnapshotCipher(key);
-  }
-  if (keys !== null && !keys.acceptsPlainFiles) {
-    throw notEncrypted({ file, offsetBytes: 0 });
-  }
-  return null;
-}
-
-function checkSnapshotOwner(
-  bytes: Uint8Array,
-  expected: SnapshotOwner & { readonly file: string },
-): void {
-  const place = { file: expected.file, offsetBytes: 0 };
-  const version = readU16(bytes, 8);
-  const flags = readU16(bytes, 10);
-  if (version !== formatVersion || (flags & ~knownFlags) !== 0) {
-    throw new StorageError(
-      "unknownVersion",
-      `This snapshot has format version ${version} with flags ${flags}; this program reads version ${formatVersion} ` +
-        `with flags up to ${knownFlags}. Start the version that wrote it`,
-      { place },
-    );
-  }
-  const clusterId = clusterIdOf(bytes);
-  if (clusterId !== expected.clusterId) {
-    throw new StorageError(
-      "foreignCluster",
-      `This snapshot belongs to cluster ${clusterId}, this node to ${expected.clusterId}. Start the node with its own ` +
-        `data directory`,
-      { place },
-    );
-  }
-  const groupId = readU32(bytes, 12);
-  if (groupId !== expected.groupId) {
-    throw new StorageError(
-      "foreignGroup",
-      `This snapshot belongs to group ${groupId}, expected was ${expected.groupId}. Put the file back where it came from`,
-      { place },
-    );
-  }
 }
 
 /** Bytes between body and trailer. */
@@ -330,11 +282,7 @@ export function encodeSnapshotEnd(
 /** Decodes `table`, the bytes between the body and the trailer. Returns null if the end tag fails authentication. */
 export function decodeSnapshotTable(
   table: Uint8Array,
-  end: {
-    readonly bodyBytes: number;
-    readonly headerChecksum: number;
-    readonly cipher: SnapshotCipher | null;
-  },
+  end: Omit<SnapshotEndProof, "table"> & Pick<SnapshotStart, "cipher">,
 ): BlockProofs | null {
   const { cipher, ...proof } = end;
   const blocks = blockCount(end.bodyBytes);
@@ -352,7 +300,7 @@ export function decodeSnapshotTable(
 export function decodeSnapshotTrailer(bytes: Uint8Array): SnapshotTrailer | null {
   const whole =
     bytes.length === snapshotTrailerBytes &&
-    trailerMagic.every((byte, i) => bytes[i] === byte) &&
+    hasMagic(bytes, trailerMagic) &&
     readU32(bytes, 24) === crc32(bytes.subarray(0, 24)) &&
     readU32(bytes, 28) === endMark;
   if (!whole) {
@@ -363,4 +311,88 @@ export function decodeSnapshotTrailer(bytes: Uint8Array): SnapshotTrailer | null
     blocksChecksum: readU32(bytes, 16),
     headerChecksum: readU32(bytes, 20),
   };
+}
+
+const metaPart = 1;
+const blockPart = 2;
+const endPart = 3;
+
+const noBytes: Uint8Array = new Uint8Array(0);
+
+/** The data that the end tag authenticates. */
+export interface SnapshotEndProof {
+  readonly headerChecksum: number;
+  readonly bodyBytes: number;
+  /** The checksums and tags of all blocks, as stored in the file. */
+  readonly table: Uint8Array;
+}
+
+/**
+ * Encrypts and decrypts the parts of one snapshot. Nonces never repeat, because each part has its own, and each file is written once
+ * under its own data key. A retried snapshot is a new file with a new key.
+ *
+ *    nonce (12):  part u32: 1 meta, 2 block, 3 end | number of the block u64
+ *    AAD meta:    the file's context | the header in front of it
+ *    AAD block:   the file's context | its number u64 | its position in the body u64
+ *    AAD end:     the file's context | header checksum u32 | size of the body u64 | checksums and tags of all blocks
+ *
+ * The end consists only of a tag, which authenticates the number and identity of the blocks.
+ */
+export class SnapshotCipher {
+  readonly #key: FileKey;
+
+  constructor(key: FileKey) {
+    this.#key = key;
+  }
+
+  /** Returns the ciphertext and tag of the metadata that follows `header`. */
+  sealMeta(header: Uint8Array, meta: Uint8Array): Uint8Array {
+    return seal(this.#parameters(metaPart, 0, header), meta);
+  }
+
+  /** Returns null if authentication fails. */
+  openMeta(header: Uint8Array, sealed: Uint8Array): Uint8Array | null {
+    return unseal(this.#parameters(metaPart, 0, header), sealed);
+  }
+
+  /** Starts encrypting one block incrementally. It must be called only once per block number, or a nonce would repeat. */
+  beginBlock(number: number, position: number): CipherGCM {
+    return beginEncryption(this.#block(number, position));
+  }
+
+  /** `sealed` is the ciphertext and tag. Returns null if authentication fails. */
+  openBlock(number: number, position: number, sealed: Uint8Array): Uint8Array | null {
+    return unseal(this.#block(number, position), sealed);
+  }
+
+  sealEnd(proof: SnapshotEndProof): Uint8Array {
+    return seal(this.#end(proof), noBytes);
+  }
+
+  isEnd(proof: SnapshotEndProof, tag: Uint8Array): boolean {
+    return unseal(this.#end(proof), tag) !== null;
+  }
+
+  #block(number: number, position: number): AeadParameters {
+    const place = new Uint8Array(16);
+    writeU64(place, 0, number);
+    writeU64(place, 8, position);
+    return this.#parameters(blockPart, number, place);
+  }
+
+  #end(proof: SnapshotEndProof): AeadParameters {
+    const covered = new Uint8Array(12 + proof.table.length);
+    writeU32(covered, 0, proof.headerChecksum);
+    writeU64(covered, 4, proof.bodyBytes);
+    covered.set(proof.table, 12);
+    return this.#parameters(endPart, 0, covered);
+  }
+
+  #parameters(part: number, number: number, covered: Uint8Array): AeadParameters {
+    const nonce = new Uint8Array(nonceBytes);
+    writeU32(nonce, 0, part);
+    writeU64(nonce, 4, number);
+    const { bytes: key, context } = this.#key;
+    return { key, nonce, aad: Buffer.concat([context, covered]) };
+  }
 }

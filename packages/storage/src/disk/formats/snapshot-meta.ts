@@ -5,7 +5,7 @@ import { nodeIdBytesMax } from "./hard-state-codec.ts";
 import { decodeMessagePack, encodeMessagePack } from "./message-pack.ts";
 
 /** Enough for about a thousand members. */
-export const snapshotMetaBytesMax: number = 64 * 1024;
+export const snapshotMetaBytesMax = 64 * 1024;
 
 /** Throws `limitExceeded` when it is longer than `snapshotMetaBytesMax`. */
 export function encodeSnapshotMeta(meta: SnapshotMeta): Uint8Array {
@@ -36,31 +36,19 @@ export function decodeSnapshotMeta(bytes: Uint8Array): SnapshotMeta | null {
   if (!isRecord(value) || !isCount(value["index"]) || !isCount(value["term"])) {
     return null;
   }
-  const configuration = configurationFrom(value["configuration"]);
-  return configuration === null
-    ? null
-    : { index: value["index"], term: value["term"], configuration, sizeBytes: 0 };
+  if (!isRecord(value["configuration"])) return null;
+  const { voters, votersOutgoing, learners, learnersNext } = value["configuration"];
+  const lists = { voters, votersOutgoing, learners, learnersNext };
+  if (!Object.values(lists).every(areNodeIds)) return null;
+  const configuration = lists as Configuration;
+  return { index: value["index"], term: value["term"], configuration, sizeBytes: 0 };
 }
 
-function configurationFrom(value: unknown): Configuration | null {
-  if (!isRecord(value)) {
-    return null;
-  }
-  const voters = nodeIds(value["voters"]);
-  const votersOutgoing = nodeIds(value["votersOutgoing"]);
-  const learners = nodeIds(value["learners"]);
-  const learnersNext = nodeIds(value["learnersNext"]);
-  if (voters === null || votersOutgoing === null || learners === null || learnersNext === null) {
-    return null;
-  }
-  return { voters, votersOutgoing, learners, learnersNext };
-}
-
-function nodeIds(value: unknown): string[] | null {
-  const valid =
+function areNodeIds(value: unknown): boolean {
+  return (
     Array.isArray(value) &&
-    value.every((id) => typeof id === "string" && id.length > 0 && id.length <= nodeIdBytesMax);
-  return valid ? (value as string[]) : null;
+    value.every((id) => typeof id === "string" && id.length > 0 && id.length <= nodeIdBytesMax)
+  );
 }
 
 function isRecord(value: unknown): value is Record<string, unknown> {

@@ -1,14 +1,24 @@
 /** The segment being written. It appends records and maintains the chain of sequence numbers and checksums. */
 import { shortageOf } from "../errors.ts";
 import type { FileHandle } from "../files/file-system.ts";
-import type { RecordBuilder } from "./record-builder.ts";
-import { finishRecord, sealExtentBytes } from "../formats/record-format.ts";
-import type { FileEnvelope, FileKey } from "../encryption/file-envelope.ts";
-import type { RandomBytes } from "../encryption/random-bytes.ts";
+import type { RecordBuilder, RecordPlace } from "./record-builder.ts";
+import { finishRecord, sealExtentBytes, type FinishedRecord } from "../formats/record-format.ts";
+import {
+  makeEnvelope,
+  type FileKey,
+  type RandomBytes,
+  type AtRestKeys,
+} from "../encryption/file-envelope.ts";
 import { RecordSealer } from "../formats/record-cipher.ts";
-import { encodeSegmentHeader, segmentHeaderBytes } from "../formats/segment-format.ts";
-import type { SegmentHeader } from "../formats/segment-format.ts";
-import { zeros } from "./segment-reserve.ts";
+import {
+  encodeSegmentHeader,
+  segmentHeaderBytes,
+  segmentIdentity,
+  type SegmentHeader,
+} from "../formats/segment-format.ts";
+import { zeros, type SegmentReserve } from "./segment-reserve.ts";
+import type { HardState } from "@ferrite/raft";
+import type { LogOptions, LogRandom } from "./log-options.ts";
 
 /** The write position of a segment. */
 export interface SegmentEnd {
@@ -22,15 +32,6 @@ export interface SegmentEnd {
   readonly previousChecksum: number;
   /** Null: the segment is not encrypted. */
   readonly key: FileKey | null;
-}
-
-/** What a new segment needs besides its header. */
-export interface Beginning {
-  /** The header checksum of the last record before the segment, or 0 if there is none. */
-  readonly previousChecksum: number;
-  /** Null if the segment is not encrypted. */
-  readonly envelope: FileEnvelope | null;
-  readonly randomBytes: RandomBytes;
 }
 
 export class ActiveSegment {
@@ -51,7 +52,7 @@ export class ActiveSegment {
    * A record whose write has started but is not known to be durable. A retry must write identical bytes, because parts of it may be on
    * disk, and its nonce must never be used for a different message.
    */
-  #unfinished: { readonly bytes: Uint8Array; readonly checksum: number } | null = null;
+  #unfinished: FinishedRecord | null = null;
 
   /** Whether a write that lacked disk space has yet to be discarded. */
   #hasFailedWrite = false;
@@ -70,26 +71,39 @@ export class ActiveSegment {
     this.#previousChecksum = end.previousChecksum;
   }
 
-  /** Durably writes the header of a preallocated file, which makes the segment part of the log. */
-  static begin(handle: FileHandle, header: SegmentHeader, beginning: Beginning): ActiveSegment {
-    const segment = ActiveSegment.prepare(handle, header, beginning);
-    segment.writeHeader();
-    return segment;
-  }
-
   /** Creates a segment that becomes part of the log when `writeHeader` is called. */
-  static prepare(handle: FileHandle, header: SegmentHeader, beginning: Beginning): ActiveSegment {
-    const { envelope, previousChecksum } = beginning;
-    const end: SegmentEnd = {
-      number: header.number,
-      sizeBytes: header.sizeBytes,
-      salt: header.salt,
+  static prepare(
+    options: LogOptions,
+    number: number,
+    next: NextSegment,
+    takeFile: () => FileHandle,
+  ): ActiveSegment {
+    const { sizeBytes, end, base, hardState, keys, random } = next;
+    const { clusterId, groupId } = options;
+    // The skipped sequence number belongs to the seal, the empty record that will end the previous segment.
+    const firstSequence = end === null ? 1 : end.sequence + 2;
+    const salt = random.salt();
+    const header = {
+      ...base,
+      number,
+      sizeBytes,
+      clusterId,
+      groupId,
+      firstSequence,
+      salt,
+      hardState,
+    };
+    const envelope = keys && makeEnvelope(segmentIdentity(header), keys, random.bytes);
+    const start: SegmentEnd = {
+      number,
+      sizeBytes,
+      salt,
       endBytes: segmentHeaderBytes,
-      sequence: header.firstSequence - 1,
-      previousChecksum,
+      sequence: firstSequence - 1,
+      previousChecksum: end?.previousChecksum ?? 0,
       key: envelope?.key ?? null,
     };
-    const segment = new ActiveSegment(handle, end, beginning.randomBytes);
+    const segment = new ActiveSegment(takeFile(), start, random.bytes);
     segment.#header = encodeSegmentHeader(header, envelope);
     return segment;
   }
@@ -133,7 +147,7 @@ export class ActiveSegment {
    * record. Any other error is fatal.
    */
   write(builder: RecordBuilder): void {
-    this.#unfinished ??= this.#finished(builder);
+    this.#unfinished ??= builder.finish(this.#nextPlace(), this.#sealer);
     this.#append(this.#unfinished);
   }
 
@@ -159,35 +173,24 @@ export class ActiveSegment {
     this.#handle.close();
   }
 
-  #finished(builder: RecordBuilder): { readonly bytes: Uint8Array; readonly checksum: number } {
-    const place = {
+  #nextPlace(): RecordPlace {
+    return {
       sequence: this.#sequence + 1,
       segmentNumber: this.number,
       position: this.#endBytes,
       previousChecksum: this.#previousChecksum,
       salt: this.#salt,
     };
-    return builder.finish(place, this.#sealer);
   }
 
-  #finishedSeal(): { readonly bytes: Uint8Array; readonly checksum: number } {
+  #finishedSeal(): FinishedRecord {
     const bytes = new Uint8Array(sealExtentBytes);
-    const fields = {
-      seal: true,
-      sequence: this.#sequence + 1,
-      firstIndex: 0,
-      entryCount: 0,
-      bodyBytes: 0,
-      hardStateBytes: 0,
-      segmentNumber: this.number,
-      position: this.#endBytes,
-      previousChecksum: this.#previousChecksum,
-      salt: this.#salt,
-    };
+    const empty = { firstIndex: 0, entryCount: 0, bodyBytes: 0, hardStateBytes: 0 };
+    const fields = { ...this.#nextPlace(), ...empty, seal: true };
     return { bytes, checksum: finishRecord(bytes, fields, this.#sealer) };
   }
 
-  #append({ bytes, checksum }: { readonly bytes: Uint8Array; readonly checksum: number }): void {
+  #append({ bytes, checksum }: FinishedRecord): void {
     this.#writeDurably(bytes, this.#endBytes);
     this.#unfinished = null;
     this.#endBytes += bytes.length;
@@ -215,4 +218,31 @@ export class ActiveSegment {
     if (this.#hasFailedWrite) this.#handle.allocate(position, this.sizeBytes);
     this.#hasFailedWrite = false;
   }
+}
+
+export interface NextSegment {
+  readonly sizeBytes: number;
+  /** The end of the previous segment, or null for the first one. */
+  readonly end: SegmentEnd | null;
+  readonly base: Pick<SegmentHeader, "baseIndex" | "baseTerm" | "resetsLog">;
+  readonly hardState: HardState | null;
+  readonly keys: AtRestKeys | null;
+  readonly random: LogRandom;
+}
+
+/**
+ * Preallocates the next segment and builds its header, without writing the header yet.
+ * Throws system errors. After running out of disk space or file descriptors, the log is unchanged and the call may be
+ * retried.
+ */
+export function prepareSegment(
+  options: LogOptions,
+  reserve: SegmentReserve,
+  next: NextSegment,
+): ActiveSegment {
+  let isReserved = false;
+  while (!isReserved) isReserved = reserve.step(next.sizeBytes, Infinity);
+  const number = (next.end?.number ?? 0) + 1;
+  const sized = { ...next, sizeBytes: reserve.reservedBytes };
+  return ActiveSegment.prepare(options, number, sized, () => reserve.take());
 }

@@ -27,7 +27,7 @@ import {
 } from "../formats/segment-format.ts";
 
 /** The size of one read, unless a record is longer. */
-export const cursorBlockBytes: number = 4 * 1024 * 1024;
+export const cursorBlockBytes = 4 * 1024 * 1024;
 
 const nothing: Uint8Array = new Uint8Array(0);
 
@@ -177,9 +177,7 @@ export class FileLogCursor implements LogCursor {
         throw damaged(`Log record ${header.sequence} does not match its checksum`, place);
       }
       const isPassed = header.firstIndex + header.entryCount <= this.nextIndex;
-      const entries = isPassed
-        ? []
-        : entriesOf(header, openBody(rest, { header, opener, place, at: 0 }));
+      const entries = isPassed ? [] : entriesOf(header, openBody(rest, 0, header, opener, place));
       if (entries === null) {
         throw damaged("The entries of a log record cannot be told apart", place);
       }

@@ -1,11 +1,15 @@
 /** Acts on the result of recovery: creates a new log, erases a torn tail, and removes obsolete segments. */
-import type { ActiveSegment } from "./active-segment.ts";
+import { prepareSegment, type ActiveSegment } from "./active-segment.ts";
 import { StorageError, damaged, shortError, shortageOf } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
-import { firstSegmentBytes, segmentBytesOf, voteFileOptions } from "./log-options.ts";
-import type { LogOptions, LogRandom } from "./log-options.ts";
-import { recoverLog, type LogPosition, type Recovery } from "./log-recovery.ts";
-import { prepareSegment } from "./next-segment.ts";
+import {
+  firstSegmentBytes,
+  segmentBytesOf,
+  voteFileOptions,
+  type LogOptions,
+  type LogRandom,
+} from "./log-options.ts";
+import { recoverLog, type LogPosition } from "./log-recovery.ts";
 import type { RecoveredLog } from "../ports.ts";
 import { segmentFileName, segmentHeaderBytes } from "../formats/segment-format.ts";
 import { SegmentReserve } from "./segment-reserve.ts";
@@ -17,7 +21,7 @@ export interface OpenedLog {
 }
 
 /** The size of each write that erases a torn tail. */
-const zeroPieceBytes: number = 1024 * 1024;
+const zeroPieceBytes = 1024 * 1024;
 
 /** Throws `StorageError`. No file is modified until all have been validated. */
 export function openLogDirectory(
@@ -40,12 +44,10 @@ function openOrMake(fileSystem: FileSystem, options: LogOptions, random: LogRand
   fileSystem.makeDirectory(options.directory);
   const recovery = recoverLog(fileSystem, options);
   const { spare } = recovery;
+  const pathOf = (number: number): string => `${options.directory}/${segmentFileName(number)}`;
   const position = withVote(fileSystem, options, recovery.position);
   if (spare !== null && spare.headerTorn) {
-    overwriteWithZeros(fileSystem, `${options.directory}/${segmentFileName(spare.number)}`, {
-      startBytes: 0,
-      endBytes: segmentHeaderBytes,
-    });
+    overwriteWithZeros(fileSystem, pathOf(spare.number), 0, segmentHeaderBytes);
   }
   if (position === null) {
     const first = makeFirstSegment(fileSystem, options, { segmentBytes, random });
@@ -56,8 +58,12 @@ function openOrMake(fileSystem: FileSystem, options: LogOptions, random: LogRand
     };
   }
   settleVotes(fileSystem, options, position);
-  settleTail(fileSystem, options, { position, tornTailBytes: recovery.tornTailBytes });
-  removeVoidSegments(fileSystem, options, recovery);
+  // Sync the recovered records and overwrite a torn tail with zeros. After a process crash, an unsynced record is read back from the
+  // page cache, and Raft will treat it as durable. The next record must be written over durable zeros, so that no part of a torn one is
+  // ever read again. A crash during this step leaves a torn tail as before.
+  const { number, endBytes } = position.active;
+  overwriteWithZeros(fileSystem, pathOf(number), endBytes, endBytes + recovery.tornTailBytes);
+  for (const number of recovery.voidSegments) removeSegment(fileSystem, options.directory, number);
   return {
     position,
     recovered: {
@@ -143,33 +149,17 @@ function makeFirstSegment(
   };
 }
 
-/**
- * Syncs the recovered records and overwrites a torn tail with zeros. After a process crash, an unsynced record is read back from the
- * page cache, and Raft will treat it as durable. The next record must be written over durable zeros, so that no part of a torn one is
- * ever read again. A crash during this step leaves a torn tail as before.
- */
-function settleTail(
-  fileSystem: FileSystem,
-  options: LogOptions,
-  tail: { readonly position: LogPosition; readonly tornTailBytes: number },
-): void {
-  const { number, endBytes } = tail.position.active;
-  overwriteWithZeros(fileSystem, `${options.directory}/${segmentFileName(number)}`, {
-    startBytes: endBytes,
-    endBytes: endBytes + tail.tornTailBytes,
-  });
-}
-
 /** Syncs the file even if the range is empty. */
 function overwriteWithZeros(
   fileSystem: FileSystem,
   path: string,
-  range: { readonly startBytes: number; readonly endBytes: number },
+  startBytes: number,
+  endBytes: number,
 ): void {
   const handle = fileSystem.open(path, "readWrite");
   try {
-    for (let at = range.startBytes; at < range.endBytes; at += zeroPieceBytes) {
-      handle.write(new Uint8Array(Math.min(zeroPieceBytes, range.endBytes - at)), at);
+    for (let at = startBytes; at < endBytes; at += zeroPieceBytes) {
+      handle.write(new Uint8Array(Math.min(zeroPieceBytes, endBytes - at)), at);
     }
     handle.sync();
   } catch (error) {
@@ -192,10 +182,4 @@ export function removeSegment(fileSystem: FileSystem, directory: string, number:
     fileSystem.remove(path);
   }
   fileSystem.syncDirectory(directory);
-}
-
-function removeVoidSegments(fileSystem: FileSystem, options: LogOptions, recovery: Recovery): void {
-  for (const number of recovery.voidSegments) {
-    removeSegment(fileSystem, options.directory, number);
-  }
 }

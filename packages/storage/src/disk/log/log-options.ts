@@ -1,17 +1,20 @@
 /** The options for opening a log, and their limits. */
 import { randomInt } from "node:crypto";
 import type { Index, Term } from "@ferrite/raft";
-import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
+import {
+  randomBytesOfThisMachine,
+  type AtRestKeys,
+  type RandomBytes,
+} from "../encryption/file-envelope.ts";
 import { StorageError } from "../errors.ts";
-import { randomBytesOfThisMachine, type RandomBytes } from "../encryption/random-bytes.ts";
-import type { VoteFileOptions } from "../formats/vote-slot-format.ts";
+import type { VoteFileOptions } from "./vote-file.ts";
 
-export const segmentBytesDefault: number = 64 * 1024 * 1024;
+export const segmentBytesDefault = 64 * 1024 * 1024;
 /** The maximum size of a new log's first segment. It is small because the first start waits for it and later starts read it. */
-export const firstSegmentBytes: number = 4 * 1024 * 1024;
+export const firstSegmentBytes = 4 * 1024 * 1024;
 /** Legal range of `segmentBytes`: one page to 1 GiB. */
 export const segmentBytesMin = 4096;
-export const segmentBytesMax: number = 1024 * 1024 * 1024;
+export const segmentBytesMax = 1024 * 1024 * 1024;
 
 export interface LogOptions {
   /** The directory of the segments, created if missing. It should contain nothing else. */
@@ -62,14 +65,8 @@ export function voteFileOptions(options: LogOptions): VoteFileOptions | null {
   if (voteFile === undefined) {
     return null;
   }
-  const encryption = options.encryption ?? null;
-  return {
-    path: voteFile,
-    clusterId,
-    groupId,
-    encryption,
-    randomBytes: logRandomOf(options).bytes,
-  };
+  const { encryption = null, randomBytes = randomBytesOfThisMachine } = options;
+  return { path: voteFile, clusterId, groupId, encryption, randomBytes };
 }
 
 /** The configured sources of randomness, or the system's by default. */

@@ -2,26 +2,90 @@
  * Reads a log directory at startup: validates every segment, collects the entries after the newest snapshot, and finds the write
  * position. It modifies nothing. Once everything is validated, `SegmentedLog.open` erases a torn tail and removes obsolete segments.
  */
-import type { HardState, Index, LogPosition as Position, Term } from "@ferrite/raft";
+import type { HardState, Index, LogPosition as Position, Term, Entry } from "@ferrite/raft";
 import type { SegmentEnd } from "./active-segment.ts";
 import { StorageError, damaged, type StorageErrorPlace } from "../errors.ts";
-import type { FileSystem } from "../files/file-system.ts";
+import { readAt, withFile, type FileSystem } from "../files/file-system.ts";
 import { lastTermOf, readEntries } from "../formats/entry-codec.ts";
 import { decodeHardState } from "../formats/hard-state-codec.ts";
 import type { LogOptions } from "./log-options.ts";
 import type { RecoveredLog } from "../ports.ts";
-import { RecoveredEntries } from "./recovered-entries.ts";
-import { endOfContent, isZero, scanRecords } from "./record-scan.ts";
+import { endOfContent, isZero, scanRecords, type ScanEnd } from "./record-scan.ts";
 import type { RecordHeader } from "../formats/record-format.ts";
 import {
   decodeSegmentHeader,
-  isCutSegmentHeader,
-  segmentChecksumFits,
   segmentFileName,
   segmentHeaderBytes,
   segmentNumberOf,
+  isUnwrittenHeader,
+  type OpenedSegmentHeader,
 } from "../formats/segment-format.ts";
-import type { OpenedSegmentHeader } from "../formats/segment-format.ts";
+
+/** Entries are dropped from memory in batches, once their size reaches this multiple of `wantedBytes`. */
+const slack = 1.125;
+
+/**
+ * Collects the entries after the snapshot during recovery. They can be as large as the state, so the oldest committed ones are left on
+ * disk and only their terms are kept.
+ */
+export class RecoveredEntries {
+  readonly #wantedBytes: number;
+  readonly #afterIndex: Index;
+  readonly #held: Entry[] = [];
+  #heldBytes = 0;
+  readonly #ends: Position[] = [];
+  #leftBytes = 0;
+
+  constructor(afterIndex: Index, wantedBytes: number) {
+    this.#afterIndex = afterIndex;
+    this.#wantedBytes = wantedBytes;
+  }
+
+  get found(): Pick<RecoveredLog, "entries" | "left"> {
+    const entries = this.#held;
+    const left = { ends: this.#ends, sizeBytes: this.#leftBytes };
+    return this.#ends.length === 0 ? { entries } : { entries, left };
+  }
+
+  add(entry: Entry): void {
+    this.#held.push(entry);
+    this.#heldBytes += entry.data.length;
+  }
+
+  cutFrom(index: Index): void {
+    while ((this.#held.at(-1)?.index ?? -1) >= index) {
+      this.#heldBytes -= this.#held.pop()!.data.length;
+    }
+    const ends = this.#ends;
+    while ((ends.at(-1)?.index ?? -1) >= index) {
+      const { term } = ends.pop()!;
+      if ((ends.at(-1)?.index ?? this.#afterIndex) < index - 1) {
+        ends.push({ index: index - 1, term });
+      }
+    }
+  }
+
+  /** Drops the oldest entries beyond the memory target, but only committed ones. */
+  leaveUpTo(commitIndex: Index): void {
+    if (this.#heldBytes < this.#wantedBytes * slack) {
+      return;
+    }
+    let count = 0;
+    for (const { index, term, data } of this.#held) {
+      if (index > commitIndex || this.#heldBytes - data.length < this.#wantedBytes) {
+        break;
+      }
+      if (this.#ends.at(-1)?.term === term) {
+        this.#ends.pop();
+      }
+      this.#ends.push({ index, term });
+      this.#heldBytes -= data.length;
+      this.#leftBytes += data.length;
+      count += 1;
+    }
+    this.#held.splice(0, count);
+  }
+}
 
 /** A segment that is part of the log. */
 export interface KnownSegment {
@@ -63,13 +127,7 @@ export function recoverLog(fileSystem: FileSystem, options: LogOptions): Recover
   const begun = spare === null ? numbers : numbers.slice(0, -1);
   if (begun.length === 0) {
     checkNewLog(options, spare);
-    return {
-      position: null,
-      entries: [],
-      tornTailBytes: 0,
-      voidSegments: [],
-      spare,
-    };
+    return { position: null, entries: [], tornTailBytes: 0, voidSegments: [], spare };
   }
   return new LogReader(fileSystem, options, spare).read(begun, loader);
 }
@@ -89,25 +147,11 @@ class SegmentLoader {
 
   /** The bytes are valid until the next call. */
   load(file: string): Uint8Array {
-    const handle = this.#fileSystem.open(file, "read");
-    try {
+    return withFile(this.#fileSystem, file, "read", (handle) => {
       const sizeBytes = handle.sizeBytes();
       if (sizeBytes > this.#memory.length) this.#memory = new Uint8Array(sizeBytes);
       return this.#memory.subarray(0, handle.read(this.#memory.subarray(0, sizeBytes), 0));
-    } finally {
-      handle.close();
-    }
-  }
-}
-
-/** Reads the first sector, or less if the file is shorter. */
-function readStart(fileSystem: FileSystem, file: string): Uint8Array {
-  const handle = fileSystem.open(file, "read");
-  try {
-    const bytes = new Uint8Array(segmentHeaderBytes);
-    return bytes.subarray(0, handle.read(bytes, 0));
-  } finally {
-    handle.close();
+    });
   }
 }
 
@@ -146,15 +190,10 @@ function findSpare(
     return null;
   }
   const file = pathOf(options, number);
-  const header = readStart(fileSystem, file);
-  const headerZero = isZero(header, 0, header.length);
-  const headerCut =
-    header.length === segmentHeaderBytes &&
-    !segmentChecksumFits(header) &&
-    isCutSegmentHeader(header);
-  if (!headerZero && !headerCut) {
-    return null;
-  }
+  const header = withFile(fileSystem, file, "read", (handle) =>
+    readAt(handle, 0, segmentHeaderBytes),
+  );
+  if (!isUnwrittenHeader(header)) return null;
   const bytes = loader.load(file);
   if (endOfContent(bytes, header.length) > header.length) {
     throw damaged("The header of this log segment is lost, but it holds records", {
@@ -162,7 +201,7 @@ function findSpare(
       offsetBytes: 0,
     });
   }
-  return { number, headerTorn: !headerZero };
+  return { number, headerTorn: !isZero(header, 0, header.length) };
 }
 
 class LogReader {
@@ -200,7 +239,7 @@ class LogReader {
     const live = headers.slice(Math.max(firstLive, 0));
     this.#checkNumbers(live);
     this.#mayLeave = live[0].baseIndex <= this.#afterIndex;
-    let end: ReturnType<typeof scanRecords> | null = null;
+    let end: ScanEnd | null = null;
     for (const [i, header] of live.entries()) {
       const next = live[i + 1] ?? null;
       end = this.#readSegment(header, next, end?.previousChecksum ?? null, loader);
@@ -241,8 +280,7 @@ class LogReader {
 
   #readHeader(number: number): OpenedSegmentHeader {
     const file = pathOf(this.#options, number);
-    const handle = this.#fileSystem.open(file, "read");
-    try {
+    return withFile(this.#fileSystem, file, "read", (handle) => {
       const bytes = new Uint8Array(segmentHeaderBytes);
       handle.read(bytes, 0);
       const header = decodeSegmentHeader(bytes, { ...this.#options, file, number });
@@ -253,26 +291,17 @@ class LogReader {
         );
       }
       return header;
-    } finally {
-      handle.close();
-    }
+    });
   }
 
   #checkNumbers(live: readonly OpenedSegmentHeader[]): void {
     const first = live[0].number;
-    const expected = live.map((_, i) => first + i);
-    if (this.#spare !== null) {
-      expected.push(first + live.length);
-    }
-    const found = live.map((header) => header.number);
-    if (this.#spare !== null) {
-      found.push(this.#spare.number);
-    }
-    const missing = expected.find((number, i) => found[i] !== number);
-    if (missing !== undefined) {
+    const files = this.#spare === null ? live : [...live, this.#spare];
+    const gapAt = files.findIndex(({ number }, i) => number !== first + i);
+    if (gapAt !== -1) {
       throw new StorageError(
         "segmentMissing",
-        `Log segment ${segmentFileName(missing)} is missing in ${this.#options.directory}, later ones are there. ` +
+        `Log segment ${segmentFileName(first + gapAt)} is missing in ${this.#options.directory}, later ones are there. ` +
           `Put the file back; nothing was changed`,
       );
     }
@@ -283,7 +312,7 @@ class LogReader {
     next: OpenedSegmentHeader | null,
     previousChecksum: number | null,
     loader: SegmentLoader,
-  ): ReturnType<typeof scanRecords> {
+  ): ScanEnd {
     const file = pathOf(this.#options, header.number);
     const bytes = loader.load(file);
     this.#beginSegment(header, { file, offsetBytes: 0 });

@@ -22,10 +22,10 @@ import {
   recordAlignmentBytes,
   recordExtentBytes,
   recordHeaderBytes,
+  type RecordHeader,
 } from "../formats/record-format.ts";
-import type { RecordHeader } from "../formats/record-format.ts";
-import { sectorBytes, segmentHeaderBytes } from "../formats/segment-format.ts";
-import type { OpenedSegmentHeader } from "../formats/segment-format.ts";
+import { segmentHeaderBytes, type OpenedSegmentHeader } from "../formats/segment-format.ts";
+import { sectorBytes } from "../formats/file-header.ts";
 
 /** What is known before the segment is read. */
 export interface ScanContext {
@@ -75,9 +75,17 @@ export function scanRecords(
         sequence === context.lastSequence ? 0 : classifyUnreadable(bytes, at, context, sequence);
       break;
     }
-    checkChain(header, { sequence, previousChecksum, context, at });
     const place = placeOf(context, at);
-    visit(header, openBody(bytes, { header, opener, place, at }), at + recordHeaderBytes);
+    if (header.sequence !== sequence + 1) {
+      throw damaged(
+        `Log record ${sequence + 1} is missing, record ${header.sequence} is in its place`,
+        place,
+      );
+    }
+    if (previousChecksum !== null && header.previousChecksum !== previousChecksum) {
+      throw damaged(`Log record ${header.sequence} does not follow the record before it`, place);
+    }
+    visit(header, openBody(bytes, at, header, opener, place), at + recordHeaderBytes);
     sequence = header.sequence;
     sealed = header.seal;
     if (!sealed) {
@@ -156,14 +164,11 @@ function readWholeRecord(bytes: Uint8Array, at: number, context: ScanContext): R
 /** Returns the plaintext body. A matching checksum with a wrong tag is never a torn write, so it throws. */
 export function openBody(
   bytes: Uint8Array,
-  record: {
-    readonly header: RecordHeader;
-    readonly opener: RecordOpener | null;
-    readonly place: StorageErrorPlace;
-    readonly at: number;
-  },
+  at: number,
+  header: RecordHeader,
+  opener: RecordOpener | null,
+  place: StorageErrorPlace,
 ): Uint8Array {
-  const { header, opener, place, at } = record;
   if (header.encrypted !== (opener !== null)) {
     throw damaged(
       opener === null
@@ -189,29 +194,6 @@ export function isInPlace(header: RecordHeader, at: number, segment: OpenedSegme
   return header.position === at && header.segmentNumber === segment.number % 4_294_967_296;
 }
 
-function checkChain(
-  header: RecordHeader,
-  found: {
-    readonly sequence: number;
-    readonly previousChecksum: number | null;
-    readonly context: ScanContext;
-    readonly at: number;
-  },
-): void {
-  if (header.sequence !== found.sequence + 1) {
-    throw damaged(
-      `Log record ${found.sequence + 1} is missing, record ${header.sequence} is in its place`,
-      placeOf(found.context, found.at),
-    );
-  }
-  if (found.previousChecksum !== null && header.previousChecksum !== found.previousChecksum) {
-    throw damaged(
-      `Log record ${header.sequence} does not follow the record before it`,
-      placeOf(found.context, found.at),
-    );
-  }
-}
-
 /** Returns the length of the torn write at `at`, or 0 for a clean end. Throws if the bytes are corrupt instead. */
 function classifyUnreadable(
   bytes: Uint8Array,
@@ -225,26 +207,11 @@ function classifyUnreadable(
   }
   const header = readRecordHeader(bytes, at, context.header.salt);
   const later = findRecord(bytes, offsetAfter(at, header), context);
-  if (later !== -1) {
-    throw damaged(
-      `Log record ${sequence + 1} does not match its checksum, but a later record is intact (at ` +
-        `offset ${later})`,
-      placeOf(context, at),
-    );
-  }
-  if (context.lastSequence !== null) {
-    throw damaged(
-      `Log record ${sequence + 1} does not match its checksum, but the log goes on in the next segment`,
-      placeOf(context, at),
-    );
-  }
-  if (!isCutOffAt(bytes, at, header)) {
-    throw damaged(
-      `Log record ${sequence + 1} does not match its checksum and is not a write that a crash ` +
-        "interrupted",
-      placeOf(context, at),
-    );
-  }
+  const corrupt = (why: string): StorageError =>
+    damaged(`Log record ${sequence + 1} does not match its checksum${why}`, placeOf(context, at));
+  if (later !== -1) throw corrupt(`, but a later record is intact (at offset ${later})`);
+  if (context.lastSequence !== null) throw corrupt(", but the log goes on in the next segment");
+  if (!isCutOffAt(bytes, at, header)) throw corrupt(" and is not a write that a crash interrupted");
   return end - at;
 }
 

@@ -10,11 +10,11 @@ import { segmentFileName } from "../formats/segment-format.ts";
 
 /** The bounds on the bytes that are zero-filled and synced in one slice. Larger writes cause larger slices. */
 const reserveSliceBytesMin = 512 * 1024;
-export const reserveSliceBytesMax: number = 8 * 1024 * 1024;
+export const reserveSliceBytesMax = 8 * 1024 * 1024;
 export const zeros: Uint8Array = new Uint8Array(reserveSliceBytesMin);
 
 /** Space is allocated instead of written while the recent records average at least this size. */
-const largeRecordBytesMin: number = 256 * 1024;
+const largeRecordBytesMin = 256 * 1024;
 /** The number of records over which their size is averaged. */
 const averagedRecords = 8;
 
@@ -29,7 +29,7 @@ export class SegmentReserve {
    * kernel reports a failed sync once and lets the next succeed without the data, and ext4 also loses later overwrites of those blocks.
    * The uncertain part is therefore truncated and written again.
    */
-  #reservedBytes = 0;
+  reservedBytes = 0;
   /** The length of the file's start that was written, and not only allocated. */
   zeroedBytes = 0;
 
@@ -37,10 +37,6 @@ export class SegmentReserve {
     this.#fileSystem = fileSystem;
     this.#directory = directory;
     this.#number = number;
-  }
-
-  get reservedBytes(): number {
-    return this.#reservedBytes;
   }
 
   get path(): string {
@@ -59,7 +55,7 @@ export class SegmentReserve {
   /** Goes on with the following segment, after this one was taken and has become active. */
   advance(): void {
     this.#number += 1;
-    this.#reservedBytes = 0;
+    this.reservedBytes = 0;
     this.zeroedBytes = 0;
   }
 
@@ -71,19 +67,19 @@ export class SegmentReserve {
     const handle = this.#open();
     const wholeBytes = Math.max(1, Math.ceil(wantedBytes / zeros.length)) * zeros.length;
     const sliceBytes = Math.min(wholeBytes, reserveSliceBytesMax);
-    const sizeBytes = Math.min(targetBytes, this.#reservedBytes + sliceBytes);
-    if (sizeBytes > this.#reservedBytes) {
+    const sizeBytes = Math.min(targetBytes, this.reservedBytes + sliceBytes);
+    if (sizeBytes > this.reservedBytes) {
       this.#cutUncertain(handle);
-      if (!this.hasLargeRecords || !handle.allocate(this.#reservedBytes, sizeBytes)) {
-        for (let at = this.#reservedBytes; at < sizeBytes; at += zeros.length) {
+      if (!this.hasLargeRecords || !handle.allocate(this.reservedBytes, sizeBytes)) {
+        for (let at = this.reservedBytes; at < sizeBytes; at += zeros.length) {
           handle.write(zeros.subarray(0, sizeBytes - at), at);
         }
-        if (this.zeroedBytes === this.#reservedBytes) this.zeroedBytes = sizeBytes;
+        if (this.zeroedBytes === this.reservedBytes) this.zeroedBytes = sizeBytes;
       }
       handle.sync();
-      this.#reservedBytes = sizeBytes;
+      this.reservedBytes = sizeBytes;
     }
-    return this.#reservedBytes >= targetBytes;
+    return this.reservedBytes >= targetBytes;
   }
 
   /** Passes ownership of the fully preallocated file to the caller. */
@@ -98,9 +94,9 @@ export class SegmentReserve {
 
   /** Truncates the file to its durable length. Returns true if it was longer. */
   #cutUncertain(handle: FileHandle): boolean {
-    const isLonger = handle.sizeBytes() > this.#reservedBytes;
+    const isLonger = handle.sizeBytes() > this.reservedBytes;
     if (isLonger) {
-      handle.truncate(this.#reservedBytes);
+      handle.truncate(this.reservedBytes);
     }
     return isLonger;
   }

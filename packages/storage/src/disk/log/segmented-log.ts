@@ -10,34 +10,40 @@
  * unknown. Any other error is fatal.
  */
 import type { HardState, Index, LogPosition as Position, Term } from "@ferrite/raft";
-import { ActiveSegment } from "./active-segment.ts";
+import { ActiveSegment, prepareSegment } from "./active-segment.ts";
 import { tagBytes } from "../encryption/aead.ts";
-import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
-import { entriesSizeBytes, writeEntries, type EncodedEntries } from "../formats/entry-codec.ts";
+import { checkAtRestKeys, type AtRestKeys } from "../encryption/file-envelope.ts";
+import {
+  entriesSizeBytes,
+  writeEntries,
+  copyShared,
+  type EncodedEntries,
+} from "../formats/entry-codec.ts";
 import { StorageError, finalError, shortError, shortageOf } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
-import { checkAtRestKeys } from "../encryption/file-envelope.ts";
 import { hardStateBytesMax } from "../formats/hard-state-codec.ts";
 import { openLogDirectory, removeSegment } from "./log-opening.ts";
-import { logRandomOf, segmentBytesOf, voteFileOptions } from "./log-options.ts";
-import type { LogOptions, LogRandom } from "./log-options.ts";
+import {
+  logRandomOf,
+  segmentBytesOf,
+  voteFileOptions,
+  type LogOptions,
+  type LogRandom,
+} from "./log-options.ts";
 import type { KnownSegment, LogPosition } from "./log-recovery.ts";
-import { prepareSegment } from "./next-segment.ts";
 import type { LogWrite, RecoveredLog, Vote } from "../ports.ts";
-import type { RecordBuilder } from "./record-builder.ts";
+import { WaitingRecords, type RecordBuilder, type AddedEntries } from "./record-builder.ts";
 import { recordBodyBytesMax, sealExtentBytes } from "../formats/record-format.ts";
 import { segmentFileName, segmentHeaderBytes } from "../formats/segment-format.ts";
 import { SegmentReserve } from "./segment-reserve.ts";
 import { VoteFile } from "./vote-file.ts";
-import { copyShared } from "../formats/shared-copy.ts";
-import { WaitingRecords } from "./waiting-records.ts";
 
 /** Sizes of segments for a single large record are rounded up to this. */
 const pageBytes = 4096;
 /** Preallocation runs this much faster than is needed to finish by the time the active segment is full. */
 const reserveLead = 1.5;
 /** The most bytes of entries in one write. */
-const entryBytesMax: number = recordBodyBytesMax - hardStateBytesMax - tagBytes;
+const entryBytesMax = recordBodyBytesMax - hardStateBytesMax - tagBytes;
 
 export class SegmentedLog {
   readonly #fileSystem: FileSystem;
@@ -54,7 +60,7 @@ export class SegmentedLog {
   /** The bytes written since the last `prepare`. */
   #writtenBytes = 0;
   /** The last index, including buffered entries. */
-  #lastIndex: Index;
+  lastIndex: Index;
   /** The state of the log as of the last durable record. */
   #durable: { readonly index: Index; readonly term: Term; readonly hardState: HardState | null };
   readonly #waiting: WaitingRecords;
@@ -106,7 +112,7 @@ export class SegmentedLog {
     this.#open = new Set([this.#active]);
     this.#reserve = new SegmentReserve(fileSystem, options.directory, number + 1);
     this.#resetIndex = position.resetIndex;
-    this.#lastIndex = position.resetIndex?.index ?? position.lastIndex;
+    this.lastIndex = position.resetIndex?.index ?? position.lastIndex;
     this.#durable = {
       index: position.lastIndex,
       term: position.lastTerm,
@@ -115,11 +121,6 @@ export class SegmentedLog {
     this.#waiting = new WaitingRecords(position.hardState, this.#segmentBytes);
     const votes = voteFileOptions(options);
     this.#votes = votes === null ? null : VoteFile.resume(fileSystem, votes);
-  }
-
-  /** Highest index of the log, entries that are not durable yet included. */
-  get lastIndex(): Index {
-    return this.#lastIndex;
   }
 
   /** The number of segments, including the active one but not the preallocated one. */
@@ -258,7 +259,7 @@ export class SegmentedLog {
     if (this.#resetIndex?.index !== index || this.#resetIndex.term !== term) {
       this.sync();
       this.#resetIndex = { index, term };
-      this.#lastIndex = index;
+      this.lastIndex = index;
     }
     this.sync();
   }
@@ -291,10 +292,10 @@ export class SegmentedLog {
 
   /** Returns the record that will hold `sizeBytes` of entries from `index` on. */
   #builderFor(index: Index, sizeBytes: number): RecordBuilder {
-    if (index < 1 || index > this.#lastIndex + 1) {
+    if (index < 1 || index > this.lastIndex + 1) {
       throw new StorageError(
         "logGap",
-        `An entry with index ${index} cannot follow index ${this.#lastIndex}`,
+        `An entry with index ${index} cannot follow index ${this.lastIndex}`,
       );
     }
     if (sizeBytes > entryBytesMax) {
@@ -306,17 +307,9 @@ export class SegmentedLog {
     return this.#waiting.builderFor(index, sizeBytes);
   }
 
-  #added(
-    builder: RecordBuilder,
-    entries: {
-      readonly firstIndex: Index;
-      readonly count: number;
-      readonly lastTerm: Term;
-      readonly sizeBytes: number;
-    },
-  ): void {
+  #added(builder: RecordBuilder, entries: AddedEntries): void {
     builder.add(entries);
-    this.#lastIndex = entries.firstIndex + entries.count - 1;
+    this.lastIndex = entries.firstIndex + entries.count - 1;
   }
 
   #writeRecord(builder: RecordBuilder): void {

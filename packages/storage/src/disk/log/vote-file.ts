@@ -15,12 +15,148 @@
  * The cost is one extra fdatasync per election and none for writes. If the file is missing, the log's hard state is used, and the file
  * is created when the log is opened.
  */
-import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
-import { isBadBlock } from "../errors.ts";
-import type { FileHandle, FileSystem } from "../files/file-system.ts";
+import {
+  keySlotsAt,
+  makeEnvelope,
+  type AtRestKeys,
+  type FileIdentity,
+  type RandomBytes,
+} from "../encryption/file-envelope.ts";
+import { isBadBlock, notAuthentic } from "../errors.ts";
+import { directoryOf, withFile, type FileHandle, type FileSystem } from "../files/file-system.ts";
 import type { Vote } from "../ports.ts";
-import { decodeVoteSlot, encodeVoteSlot, voteSlotBytes } from "../formats/vote-slot-format.ts";
-import type { VoteFileOptions, VoteSlot } from "../formats/vote-slot-format.ts";
+import { crc32 } from "node:zlib";
+import { decodeHardState, encodeHardState } from "../formats/hard-state-codec.ts";
+import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from "../little-endian.ts";
+import {
+  hasMagic,
+  encodeClusterId,
+  checkVersion,
+  fileKeyOf,
+  checkOwner,
+  openUnderHeader,
+  textAt,
+  beginHeader,
+  hasFlag,
+  sealUnderHeader,
+  sectorBytes,
+  type FileOwner,
+} from "../formats/file-header.ts";
+
+/*
+ * One slot of the vote file (vote-file.ts): term and vote, with a checksum. A slot fills one sector.
+ *
+ *    0   magic "FERRVOTE" (8)             128  hard state, commit index 0 (hard-state-codec.ts)
+ *    8   version u16                      280  key slots (144)  } encrypted only
+ *    10  flags u16 (bit 0: encrypted)     424  tag (16)         }
+ *    12  group id u32                     504  CRC-32 of bytes 0..503
+ *    16  counter u64                      508  end mark (4), no byte of it zero
+ *    24  clusterIdSize u16
+ *    26  hardStateSize u16
+ *    64  cluster id, UTF-8
+ *
+ * The counter increases with every write. An encrypted slot gets a new data key at each write, and has the same layout as a segment
+ * header. Its tag also authenticates bytes 0..127.
+ */
+
+export interface VoteFileOptions extends FileOwner {
+  readonly path: string;
+  /** Null: the slots are written in the clear. */
+  readonly encryption: AtRestKeys | null;
+  readonly randomBytes: RandomBytes;
+}
+
+export interface VoteSlot {
+  readonly counter: number;
+  readonly vote: Vote;
+  /** The ID of the node key that decrypts the slot, or 0 if it is not encrypted. */
+  readonly nodeKeyId: number;
+}
+
+export const voteSlotBytes = sectorBytes;
+
+const flagEncrypted = 1;
+const magic = Buffer.from("FERRVOTE");
+const endMark = 0xe7_9c_a5_c3;
+const clusterIdAt = 64;
+const hardStateAt = 128;
+const checksumAt = 504;
+const endMarkAt = 508;
+
+function identityOf(options: VoteFileOptions): FileIdentity {
+  const { clusterId, groupId } = options;
+  return { kind: "votes", name: "votes", clusterId, groupId };
+}
+
+/** Throws `limitExceeded` when the cluster id or the vote is too long. */
+export function encodeVoteSlot(
+  options: VoteFileOptions,
+  counter: number,
+  { term, vote }: Vote,
+): Uint8Array {
+  const clusterId = encodeClusterId(options);
+  const { encryption } = options;
+  const hardState = encodeHardState({ term, vote, commit: 0 });
+  const bytes = new Uint8Array(voteSlotBytes);
+  beginHeader(bytes, magic, encryption === null ? 0 : flagEncrypted);
+  writeU32(bytes, 12, options.groupId);
+  writeU64(bytes, 16, counter);
+  writeU16(bytes, 24, clusterId.length);
+  writeU16(bytes, 26, hardState.length);
+  bytes.set(clusterId, clusterIdAt);
+  if (encryption === null) {
+    bytes.set(hardState, hardStateAt);
+  } else {
+    const envelope = makeEnvelope(identityOf(options), encryption, options.randomBytes);
+    sealUnderHeader(bytes, hardStateAt, hardState, envelope);
+  }
+  writeU32(bytes, checksumAt, crc32(bytes.subarray(0, checksumAt)));
+  writeU32(bytes, endMarkAt, endMark);
+  return bytes;
+}
+
+/**
+ * Decodes a slot, or returns null if it is corrupt.
+ *
+ * Throws `unknownVersion`, `foreignCluster`, `foreignGroup`, `encrypted`, `notEncrypted`, `missingKey` or `wrongKey` for an intact slot
+ * that this node cannot use.
+ */
+export function decodeVoteSlot(
+  bytes: Uint8Array,
+  at: number,
+  options: VoteFileOptions,
+): VoteSlot | null {
+  const place = { file: options.path, offsetBytes: at };
+  const slot = bytes.subarray(at, at + voteSlotBytes);
+  if (!isWhole(slot)) {
+    return null;
+  }
+  checkVersion("The vote file", slot, flagEncrypted, place);
+  const owner = { clusterId: textAt(slot, clusterIdAt, 24), groupId: readU32(slot, 12) };
+  checkOwner("This vote file", owner, options, place);
+  const identity = hasFlag(slot, flagEncrypted) ? identityOf(options) : null;
+  const key = fileKeyOf(slot, identity, options.encryption, place);
+  const plain = openUnderHeader(slot, hardStateAt, readU16(slot, 26), key);
+  if (plain === null) throw notAuthentic("This vote", place);
+  const hardState = decodeHardState(plain);
+  if (hardState === undefined || hardState === null) {
+    return null;
+  }
+  return {
+    counter: readU64(slot, 16),
+    vote: { term: hardState.term, vote: hardState.vote },
+    nodeKeyId: key === null ? 0 : readU32(slot, keySlotsAt),
+  };
+}
+
+function isWhole(slot: Uint8Array): boolean {
+  return (
+    slot.length === voteSlotBytes &&
+    hasMagic(slot, magic) &&
+    readU32(slot, endMarkAt) === endMark &&
+    readU32(slot, checksumAt) === crc32(slot.subarray(0, checksumAt))
+  );
+}
 
 const slotCount = 2;
 
@@ -37,8 +173,7 @@ export function readVotes(fileSystem: FileSystem, options: VoteFileOptions): Vot
   if (!fileSystem.exists(options.path)) {
     return { exists: false, vote: null, slots: [null, null] };
   }
-  const handle = fileSystem.open(options.path, "read");
-  try {
+  return withFile(fileSystem, options.path, "read", (handle) => {
     const bytes = new Uint8Array(slotCount * voteSlotBytes);
     readWhatCanBeRead(handle, bytes);
     const slots = Array.from({ length: slotCount }, (_, slot) =>
@@ -48,9 +183,7 @@ export function readVotes(fileSystem: FileSystem, options: VoteFileOptions): Vot
       .filter((slot) => slot !== null)
       .toSorted((a, b) => b.vote.term - a.vote.term || b.counter - a.counter);
     return { exists: true, vote: newest?.vote ?? null, slots };
-  } finally {
-    handle.close();
-  }
+  });
 }
 
 function readWhatCanBeRead(handle: FileHandle, bytes: Uint8Array): void {
@@ -181,13 +314,9 @@ export class VoteFile {
 
 /** Makes the file's length and directory entry durable before any slot is written. */
 function makeFile(fileSystem: FileSystem, path: string): void {
-  const handle = fileSystem.open(path, "create");
-  try {
+  withFile(fileSystem, path, "create", (handle) => {
     handle.reserve(slotCount * voteSlotBytes);
     handle.sync();
-  } finally {
-    handle.close();
-  }
-  const directoryEnd = path.lastIndexOf("/");
-  fileSystem.syncDirectory(directoryEnd <= 0 ? "/" : path.slice(0, directoryEnd));
+  });
+  fileSystem.syncDirectory(directoryOf(path));
 }

@@ -13,9 +13,8 @@
  */
 import type { LogPosition, Term } from "@ferrite/raft";
 import { coldFileNames, isEncryptedColdFile } from "../at-rest-inventory.ts";
-import { namesIn } from "../files/directory-names.ts";
 import type { StorageError } from "../errors.ts";
-import type { FileSystem } from "../files/file-system.ts";
+import { directoryOf, namesIn, type FileSystem } from "../files/file-system.ts";
 import { voteFileOptions, type LogOptions } from "../log/log-options.ts";
 import { segmentFileName, segmentNumberOf } from "../formats/segment-format.ts";
 import { snapshotPositionOf } from "../formats/snapshot-format.ts";
@@ -40,11 +39,6 @@ function directoriesOf(places: RepairPaths): readonly string[] {
   return [log.directory, snapshots.directory, directoryOf(notePath), cold?.directory ?? []].flat();
 }
 
-function directoryOf(path: string): string {
-  const end = path.lastIndexOf("/");
-  return end <= 0 ? "/" : path.slice(0, end);
-}
-
 /** Carries out a plan that keeps part of the log. Throws `StorageError` or system errors, and may be retried. */
 export function carryOutRepair(
   fileSystem: FileSystem,
@@ -61,7 +55,7 @@ export function carryOutRepair(
   }
   if (plan.damagedSnapshots.length > 0) {
     const names = plan.damagedSnapshots;
-    quarantineFiles(fileSystem, places.snapshots.directory, { names, number });
+    quarantineFiles(fileSystem, places.snapshots.directory, names, number);
   }
   writeRepairedSegment(fileSystem, places.log, { number: firstSegment, kept });
   quarantineSegments(fileSystem, places.log, { firstSegment, number });
@@ -125,13 +119,13 @@ export function quarantineAll(
   const { directory } = places.snapshots;
   const names = namesIn(fileSystem, directory).filter((name) => snapshotPositionOf(name) !== null);
   if (names.length > 0) {
-    quarantineFiles(fileSystem, directory, { names, number });
+    quarantineFiles(fileSystem, directory, names, number);
   }
   quarantineSegments(fileSystem, places.log, { firstSegment: Infinity, number });
   if (places.cold !== undefined) quarantineEncryptedCold(fileSystem, places.cold.directory, number);
   for (const path of [places.log.voteFile ?? places.notePath, places.notePath, ...otherFiles]) {
     const name = path.slice(path.lastIndexOf("/") + 1);
-    quarantineFiles(fileSystem, directoryOf(path), { names: [name], number });
+    quarantineFiles(fileSystem, directoryOf(path), [name], number);
   }
 }
 
@@ -141,7 +135,7 @@ function quarantineEncryptedCold(fileSystem: FileSystem, directory: string, numb
   );
   // The directory is synced even without such files, because an interrupted attempt may have renamed them.
   if (namesIn(fileSystem, directory).length > 0) {
-    quarantineFiles(fileSystem, directory, { names, number });
+    quarantineFiles(fileSystem, directory, names, number);
   }
 }
 
@@ -155,7 +149,7 @@ function quarantineSegments(
     return segment !== null && segment < repair.firstSegment;
   });
   if (names.length > 0) {
-    quarantineFiles(fileSystem, log.directory, { names, number: repair.number });
+    quarantineFiles(fileSystem, log.directory, names, repair.number);
   }
 }
 
@@ -181,12 +175,13 @@ function nextQuarantine(fileSystem: FileSystem, directories: readonly string[]):
 function quarantineFiles(
   fileSystem: FileSystem,
   directory: string,
-  files: { readonly names: readonly string[]; readonly number: number },
+  names: readonly string[],
+  number: number,
 ): void {
-  for (const name of files.names) {
+  for (const name of names) {
     const path = `${directory}/${name}`;
     if (fileSystem.exists(path)) {
-      fileSystem.rename(path, `${path}.damaged-${files.number}`);
+      fileSystem.rename(path, `${path}.damaged-${number}`);
     }
   }
   fileSystem.syncDirectory(directory);

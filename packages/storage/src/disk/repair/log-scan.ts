@@ -85,14 +85,11 @@ class Surveyor {
   take(finding: SegmentFinding): void {
     switch (finding.kind) {
       case "segment":
-        this.#segment(finding.header);
-        return;
+        return this.#segment(finding.header);
       case "record":
-        this.#record(finding.header, finding.body, finding.place);
-        return;
+        return this.#record(finding.header, finding.body, finding.place);
       case "gap":
-        this.#gap(finding.damage, finding.header);
-        return;
+        return this.#gap(finding.damage, finding.header);
     }
   }
 

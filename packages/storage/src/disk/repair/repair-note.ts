@@ -6,9 +6,8 @@
 import { crc32 } from "node:zlib";
 import type { LogPosition } from "@ferrite/raft";
 import { StorageError, isBadBlock, type Damage } from "../errors.ts";
-import type { FileSystem } from "../files/file-system.ts";
+import { readStart, ifThere, type FileSystem } from "../files/file-system.ts";
 import { writeFileDurably } from "../files/durable-file.ts";
-import { openIfThere } from "../files/first-sector.ts";
 
 export interface RepairNote {
   /** The former end of the log, or null if no entries were lost. */
@@ -23,7 +22,7 @@ export interface RepairNote {
 
 export const notedDamagesMax = 16;
 
-const noteBytesMax: number = 256 * 1024;
+const noteBytesMax = 256 * 1024;
 const formatVersion = 1;
 
 /**
@@ -34,26 +33,10 @@ export function readRepairNote(
   fileSystem: FileSystem,
   path: string,
 ): RepairNote | "damaged" | null {
-  const bytes = readNoteBytes(fileSystem, path);
-  return bytes instanceof Uint8Array ? parse(bytes, path) : bytes;
-}
-
-function readNoteBytes(fileSystem: FileSystem, path: string): Uint8Array | "damaged" | null {
   try {
-    const handle = openIfThere(fileSystem, path, "read");
-    if (handle === null) {
-      return null;
-    }
-    try {
-      const bytes = new Uint8Array(Math.min(handle.sizeBytes(), noteBytesMax));
-      return bytes.subarray(0, handle.read(bytes, 0));
-    } finally {
-      handle.close();
-    }
+    return ifThere(() => parse(readStart(fileSystem, path, noteBytesMax), path));
   } catch (error) {
-    if (isBadBlock(error)) {
-      return "damaged";
-    }
+    if (isBadBlock(error)) return "damaged";
     throw error;
   }
 }
@@ -61,15 +44,8 @@ function readNoteBytes(fileSystem: FileSystem, path: string): Uint8Array | "dama
 export function writeRepairNote(fileSystem: FileSystem, path: string, note: RepairNote): void {
   const damages = note.damages.slice(0, notedDamagesMax);
   const line = JSON.stringify({ format: formatVersion, ...note, damages });
-  const bytes = new TextEncoder().encode(`${line}\n`);
-  writeFileDurably(fileSystem, path, concat(bytes, new TextEncoder().encode(`${sumOf(bytes)}\n`)));
-}
-
-function concat(a: Uint8Array, b: Uint8Array): Uint8Array {
-  const all = new Uint8Array(a.length + b.length);
-  all.set(a, 0);
-  all.set(b, a.length);
-  return all;
+  const sum = sumOf(Buffer.from(`${line}\n`));
+  writeFileDurably(fileSystem, path, Buffer.from(`${line}\n${sum}\n`));
 }
 
 function sumOf(bytes: Uint8Array): string {

@@ -8,16 +8,16 @@
  * is behind it. If it is unknown, it is set to the highest index of the newest term, which is too high and therefore safe.
  */
 import type { Entry, Index, LogPosition } from "@ferrite/raft";
-import type { StorageError, Damage } from "../errors.ts";
-import type { FileSystem } from "../files/file-system.ts";
+import { StorageError, type Damage } from "../errors.ts";
+import { namesIn, type FileSystem } from "../files/file-system.ts";
 import { voteFileOptions, type LogOptions } from "../log/log-options.ts";
 import { scanCorruptLog, type LogScan, type Run } from "./log-scan.ts";
 import { readRepairNote } from "./repair-note.ts";
-import type { SnapshotStoreOptions } from "../snapshots/snapshot-loading.ts";
+import { verifySnapshot, type SnapshotStoreOptions } from "../snapshots/snapshot-loading.ts";
 import type { Vote } from "../ports.ts";
 import { withinOneSegment, type KeptLog } from "./repaired-segment.ts";
-import { scanSnapshots, type SnapshotScan } from "./snapshot-scan.ts";
 import { laterVote, readVotes } from "../log/vote-file.ts";
+import { snapshotPositionOf } from "../formats/snapshot-format.ts";
 
 /** The locations of one Raft group's files. `log.after` is ignored. */
 export interface RepairPaths {
@@ -69,12 +69,8 @@ export function planRepair(
   return {
     ...plan,
     kept: fitting,
-    floor: furthest(furthest(floor, left && positionOf(left)), owed),
+    floor: furthest(furthest(floor, left && { index: left.index, term: left.term }), owed),
   };
-}
-
-function positionOf({ index, term }: LogPosition): LogPosition {
-  return { index, term };
 }
 
 /**
@@ -195,4 +191,62 @@ function keptEntries(
   const lastTerm = log.last.term ?? vote.term;
   const isSettled = log.isWhole || run.last.term === lastTerm;
   return isSettled ? run.entries : run.entries.filter((entry) => entry.index <= run.commit);
+}
+
+// Classifies the snapshots in a directory as intact or corrupt, without modifying them.
+
+export interface SnapshotScan {
+  /** The newest intact snapshot, or null. */
+  readonly newest: LogPosition | null;
+  /** The file names of all finished snapshots. */
+  readonly names: readonly string[];
+  /** The file names of the corrupt snapshots. */
+  readonly damagedNames: readonly string[];
+  readonly damages: readonly Damage[];
+  /** The highest position of any snapshot, intact or not, according to the file names. */
+  readonly furthest: LogPosition | null;
+}
+
+/**
+ * Verifies the newest intact snapshot completely, and older ones except for their bodies. Throws `StorageError` for problems other than
+ * corruption: a foreign file, an unknown version or a wrong key.
+ */
+export function scanSnapshots(fileSystem: FileSystem, options: SnapshotStoreOptions): SnapshotScan {
+  const { directory } = options;
+  const names = namesIn(fileSystem, directory);
+  const finished = names.filter((name) => snapshotPositionOf(name) !== null).toReversed();
+  let newest: LogPosition | null = null;
+  const damagedNames: string[] = [];
+  const damages: Damage[] = [];
+  for (const name of finished) {
+    const file = `${directory}/${name}`;
+    const damage = snapshotDamage(fileSystem, { ...options, file, body: newest === null });
+    if (damage === null) {
+      newest ??= snapshotPositionOf(name);
+    } else {
+      damagedNames.push(name);
+      damages.push(damage);
+    }
+  }
+  const last = snapshotPositionOf(finished[0] ?? "");
+  return { newest, names: finished, damagedNames, damages, furthest: last };
+}
+
+function snapshotDamage(
+  fileSystem: FileSystem,
+  snapshot: Parameters<typeof verifySnapshot>[1],
+): Damage | null {
+  try {
+    verifySnapshot(fileSystem, snapshot);
+    return null;
+  } catch (error) {
+    if (!(error instanceof StorageError) || error.code !== "damaged") {
+      throw error;
+    }
+    return {
+      file: error.file ?? snapshot.file,
+      offsetBytes: error.offsetBytes ?? 0,
+      reason: "the snapshot does not match its checksums",
+    };
+  }
 }

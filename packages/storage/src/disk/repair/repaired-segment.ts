@@ -8,7 +8,6 @@ import { entriesSizeBytes, writeEntries } from "../formats/entry-codec.ts";
 import type { FileSystem } from "../files/file-system.ts";
 import { hardStateBytesMax } from "../formats/hard-state-codec.ts";
 import { logRandomOf, segmentBytesOf, type LogOptions } from "../log/log-options.ts";
-import { segmentEnvelope } from "../log/next-segment.ts";
 import { RecordBuilder } from "../log/record-builder.ts";
 import { recordExtentBytes, sealExtentBytes, storedBodyBytes } from "../formats/record-format.ts";
 import { segmentFileName, segmentHeaderBytes } from "../formats/segment-format.ts";
@@ -22,12 +21,12 @@ export interface KeptLog {
 }
 
 /** Entries that do not fit into this size are fetched from the peers again. */
-export const repairedSegmentBytesMax: number = 1024 * 1024 * 1024;
+export const repairedSegmentBytesMax = 1024 * 1024 * 1024;
 
 /** The file name suffix of a segment that is not part of the log yet. */
 const unfinishedSuffix = ".new";
 /** Kept entries go into records of about this size. */
-const recordBytesTarget: number = 4 * 1024 * 1024;
+const recordBytesTarget = 4 * 1024 * 1024;
 const pageBytes = 4096;
 
 interface Chunk {
@@ -119,29 +118,12 @@ function beginSegment(
   try {
     handle.reserve(sizeBytes);
     handle.sync();
-    return ActiveSegment.begin(
-      handle,
-      {
-        number,
-        sizeBytes,
-        clusterId: log.clusterId,
-        groupId: log.groupId,
-        firstSequence: 1,
-        baseIndex: kept.after.index,
-        baseTerm: kept.after.term,
-        salt: random.salt(),
-        resetsLog: true,
-        hardState: kept.hardState,
-      },
-      {
-        previousChecksum: 0,
-        envelope: segmentEnvelope(log, number, {
-          keys: log.encryption ?? null,
-          randomBytes: random.bytes,
-        }),
-        randomBytes: random.bytes,
-      },
-    );
+    const base = { baseIndex: kept.after.index, baseTerm: kept.after.term, resetsLog: true };
+    const keys = log.encryption ?? null;
+    const next = { sizeBytes, end: null, base, hardState: kept.hardState, keys, random };
+    const active = ActiveSegment.prepare(log, number, next, () => handle);
+    active.writeHeader();
+    return active;
   } catch (error) {
     handle.close();
     throw error;

@@ -2,10 +2,8 @@
  * Scans all segments of a corrupt log, and reports intact records and gaps in write order. For each reported record, it has verified
  * the header, body, tag, position and sequence number. A gap stands for any number of lost records.
  */
-import { namesIn } from "../files/directory-names.ts";
-import { StorageError, damaged } from "../errors.ts";
-import type { StorageErrorCode, StorageErrorPlace, Damage } from "../errors.ts";
-import type { FileSystem } from "../files/file-system.ts";
+import { StorageError, damaged, type StorageErrorPlace, type Damage } from "../errors.ts";
+import { readStart, namesIn, type FileSystem } from "../files/file-system.ts";
 import type { LogOptions } from "../log/log-options.ts";
 import { RecordOpener } from "../formats/record-cipher.ts";
 import {
@@ -14,8 +12,8 @@ import {
   recordAlignmentBytes,
   recordExtentBytes,
   recordHeaderBytes,
+  type RecordHeader,
 } from "../formats/record-format.ts";
-import type { RecordHeader } from "../formats/record-format.ts";
 import {
   endOfContent,
   isCutOffAt,
@@ -26,13 +24,12 @@ import {
 } from "../log/record-scan.ts";
 import {
   decodeSegmentHeader,
-  isCutSegmentHeader,
-  segmentChecksumFits,
   segmentFileName,
   segmentHeaderBytes,
   segmentNumberOf,
+  isUnwrittenHeader,
+  type OpenedSegmentHeader,
 } from "../formats/segment-format.ts";
-import type { OpenedSegmentHeader } from "../formats/segment-format.ts";
 
 export type SegmentFinding =
   /** The start of a segment with an intact header. */
@@ -49,9 +46,6 @@ export type SegmentFinding =
 
 type Report = (finding: SegmentFinding) => void;
 
-/** The codes that mean corruption, as opposed to a file that belongs elsewhere. */
-const damageCodes: readonly StorageErrorCode[] = ["damaged"];
-
 /** Returns the numbers of all segments. Throws `StorageError` for intact files that this node cannot use. */
 export function scanCorruptSegments(
   fileSystem: FileSystem,
@@ -62,12 +56,8 @@ export function scanCorruptSegments(
     .map(segmentNumberOf)
     .filter((number) => number !== null);
   const files = numbers.map((number) => openFile(fileSystem, options, number));
-  const live = files.slice(
-    Math.max(
-      0,
-      files.findLastIndex((file) => file.header?.resetsLog),
-    ),
-  );
+  const lastReset = files.findLastIndex((file) => file.header?.resetsLog);
+  const live = files.slice(Math.max(0, lastReset));
   const reader = new ScanReader(live, report);
   for (const [i, file] of live.entries()) {
     reader.read(file, live[i - 1] ?? null, live[i + 1] ?? null);
@@ -86,14 +76,7 @@ interface SegmentFile {
 
 function openFile(fileSystem: FileSystem, options: LogOptions, number: number): SegmentFile {
   const path = `${options.directory}/${segmentFileName(number)}`;
-  const handle = fileSystem.open(path, "read");
-  let bytes: Uint8Array;
-  try {
-    const all = new Uint8Array(handle.sizeBytes());
-    bytes = all.subarray(0, handle.read(all, 0));
-  } finally {
-    handle.close();
-  }
+  const bytes = readStart(fileSystem, path);
   try {
     if (bytes.length < segmentHeaderBytes) {
       throw damaged("This log segment has no header", { file: path, offsetBytes: 0 });
@@ -110,7 +93,7 @@ function openFile(fileSystem: FileSystem, options: LogOptions, number: number): 
           };
     return { path, number, bytes, header, damage };
   } catch (error) {
-    if (!(error instanceof StorageError) || !damageCodes.includes(error.code)) {
+    if (!(error instanceof StorageError) || error.code !== "damaged") {
       throw error;
     }
     const damage = { file: path, offsetBytes: 0, reason: "the segment's header cannot be read" };
@@ -170,12 +153,7 @@ class ScanReader {
 
   /** Handles a segment without a valid header, which is either only preallocated or corrupt. */
   #headless(file: SegmentFile, before: SegmentFile | null, isLast: boolean): void {
-    const sector = file.bytes.subarray(0, segmentHeaderBytes);
-    const wasNotBegun =
-      isZero(sector, 0, sector.length) ||
-      (sector.length === segmentHeaderBytes &&
-        !segmentChecksumFits(sector) &&
-        isCutSegmentHeader(sector));
+    const wasNotBegun = isUnwrittenHeader(file.bytes.subarray(0, segmentHeaderBytes));
     const isSpare =
       isLast && wasNotBegun && isZero(file.bytes, segmentHeaderBytes, file.bytes.length);
     if (isSpare && before !== null && !this.#sealed) {
@@ -252,27 +230,19 @@ class ScanReader {
     const { at, header } = found;
     this.#noteStrays(bytes, at);
     const from = offsetAfter(at, header);
+    const lose = (reason: string, isAlone: boolean): void => {
+      this.#gap(placeOf(file, at), reason, isAlone ? header : null);
+      this.#sequence = isAlone ? (header?.sequence ?? null) : null;
+    };
     for (let next = from; next + recordHeaderBytes <= bytes.length; next += recordAlignmentBytes) {
       if (this.#headerAt(file, segment, next) !== null) {
-        const isAlone = next === from;
-        this.#gap(
-          placeOf(file, at),
-          "a log record does not match its checksum",
-          isAlone ? header : null,
-        );
-        this.#sequence = isAlone ? (header?.sequence ?? null) : null;
+        lose("a log record does not match its checksum", next === from);
         return next;
       }
     }
     const end = endOfContent(bytes, at);
     if (end !== at && !isCutOffAt(bytes, at, header)) {
-      const isAlone = end <= from;
-      this.#gap(
-        placeOf(file, at),
-        "the last log record does not match its checksum",
-        isAlone ? header : null,
-      );
-      this.#sequence = isAlone ? (header?.sequence ?? null) : null;
+      lose("the last log record does not match its checksum", end <= from);
     }
     return -1;
   }

@@ -1,18 +1,19 @@
 /** Writes one snapshot sequentially to a temporary file. A commit adds the trailer, then does fsync, rename and directory fsync. */
-import type { CallbackFile, CallbackFileSystem } from "../files/callback-file-system.ts";
+import type { Done, CallbackFile, CallbackFileSystem } from "../files/callback-file-system.ts";
 import { StorageError } from "../errors.ts";
 import type { SnapshotSink } from "../ports.ts";
 import { BlockWriter, type ReadableBody } from "./snapshot-blocks.ts";
-import { encodeSnapshotEnd, snapshotBodyBytesMax } from "../formats/snapshot-format.ts";
-import type { SnapshotStart } from "../formats/snapshot-format.ts";
+import {
+  encodeSnapshotEnd,
+  snapshotBodyBytesMax,
+  type SnapshotStart,
+} from "../formats/snapshot-format.ts";
 
 /**
  * The file is synced each time it grows by this much. A log sync waits for all earlier writes to the device, so a single final sync
  * would stall the log for the whole snapshot.
  */
-export const snapshotSyncBytes: number = 4 * 1024 * 1024;
-
-type Done = (error: Error | null) => void;
+export const snapshotSyncBytes = 4 * 1024 * 1024;
 
 /** The snapshot's paths and encoded header. */
 export interface SinkTarget {
@@ -166,7 +167,8 @@ export class FileSnapshotSink implements SnapshotSink {
       this.#runNext();
     };
     if (this.#error === null) {
-      next.step(this.#file ?? closedFile, finish);
+      // The steps that follow the close do not use the file.
+      next.step(this.#file!, finish);
     } else {
       finish(null);
     }
@@ -185,12 +187,3 @@ export class FileSnapshotSink implements SnapshotSink {
     }
   }
 }
-
-/** A placeholder for steps that run after the file is closed and do not use it. */
-const closedFile: CallbackFile = {
-  write: (_bytes, _position, done) => done(new StorageError("closed", "The snapshot is closed")),
-  read: (_into, _position, done) => done(new StorageError("closed", "The snapshot is closed"), 0),
-  sync: (done) => done(new StorageError("closed", "The snapshot is closed")),
-  close: (done) => done(null),
-  closeSync: () => undefined,
-};

@@ -6,8 +6,11 @@ import type { CipherGCM } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { tagBytes } from "../encryption/aead.ts";
 import { damaged, notAuthentic } from "../errors.ts";
-import type { SnapshotCipher } from "../formats/snapshot-cipher.ts";
-import { snapshotBlockBytes, type BlockProofs } from "../formats/snapshot-format.ts";
+import {
+  snapshotBlockBytes,
+  type SnapshotCipher,
+  type BlockProofs,
+} from "../formats/snapshot-format.ts";
 
 /** What is needed to read blocks of a finished snapshot. */
 export interface ReadableBody {
@@ -86,10 +89,8 @@ export function openBlock(body: ReadableBody, number: number, stored: Uint8Array
   if (body.cipher === null || body.blocks.tags === null) {
     return stored;
   }
-  const sealed = new Uint8Array(stored.length + tagBytes);
-  sealed.set(stored, 0);
-  const tagAt = number * tagBytes;
-  sealed.set(body.blocks.tags.subarray(tagAt, tagAt + tagBytes), stored.length);
+  const tag = body.blocks.tags.subarray(number * tagBytes, (number + 1) * tagBytes);
+  const sealed = Buffer.concat([stored, tag]);
   const plain = body.cipher.openBlock(number, position, sealed);
   if (plain === null) {
     throw notAuthentic(`Block ${number} of this snapshot`, place);

@@ -2,14 +2,28 @@
  * Loads a snapshot directory at startup. It fails if the newest snapshot is corrupt, because silently using an older one would lose
  * acknowledged writes. It removes temporary files left by a crash.
  */
-import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
-import { checkAtRestKeys } from "../encryption/file-envelope.ts";
-import type { FileSystem } from "../files/file-system.ts";
-import type { RandomBytes } from "../encryption/random-bytes.ts";
-import { snapshotPositionOf, type SnapshotOwner } from "../formats/snapshot-format.ts";
-import { verifySnapshot, type StoredSnapshot } from "./snapshot-verify.ts";
+import { checkAtRestKeys, type AtRestKeys, type RandomBytes } from "../encryption/file-envelope.ts";
+import { readAt, withFile, type FileSystem, type FileHandle } from "../files/file-system.ts";
+import {
+  snapshotPositionOf,
+  decodeSnapshotStart,
+  decodeSnapshotTable,
+  decodeSnapshotTrailer,
+  snapshotBlockBytes,
+  snapshotBodyBytesMax,
+  snapshotFileName,
+  snapshotStartBytesMax,
+  snapshotTableBytes,
+  snapshotTrailerBytes,
+  type ExpectedSnapshot,
+} from "../formats/snapshot-format.ts";
+import { crc32 } from "node:zlib";
+import type { SnapshotMeta } from "@ferrite/raft";
+import { StorageError, damaged, notAuthentic, type StorageErrorPlace } from "../errors.ts";
+import { openBlock, type ReadableBody } from "./snapshot-blocks.ts";
+import type { FileOwner } from "../formats/file-header.ts";
 
-export interface SnapshotStoreOptions extends SnapshotOwner {
+export interface SnapshotStoreOptions extends FileOwner {
   /** The keys for encrypting new snapshots and reading encrypted ones. Default: null, no encryption. */
   readonly encryption?: AtRestKeys | null;
   /** The source of data keys. Defaults to the system's; the simulator passes its own. */
@@ -53,4 +67,89 @@ export function loadSnapshots(
   // After a process crash, the newest rename may not be durable yet, and log compaction is about to rely on it.
   fileSystem.syncDirectory(options.directory);
   return snapshots;
+}
+
+/** A complete snapshot on disk. */
+export interface StoredSnapshot extends ReadableBody {
+  readonly meta: SnapshotMeta;
+}
+
+/**
+ * Verifies the header, metadata, trailer and checksum table, and also every block if `body` is set.
+ *
+ * Throws `damaged`, `unknownVersion`, `foreignCluster`, `foreignGroup`, `limitExceeded`, `encrypted`, `notEncrypted`,
+ * `missingKey` or `wrongKey`, naming file and offset.
+ */
+export function verifySnapshot(
+  fileSystem: FileSystem,
+  expected: ExpectedSnapshot & { readonly body: boolean },
+): StoredSnapshot {
+  return withFile(fileSystem, expected.file, "read", (handle) => {
+    const snapshot = readFrame(handle, expected);
+    if (expected.body) {
+      verifyBody(handle, snapshot);
+    }
+    return snapshot;
+  });
+}
+
+function readFrame(handle: FileHandle, expected: ExpectedSnapshot): StoredSnapshot {
+  const path = expected.file;
+  const at = (offsetBytes: number): StorageErrorPlace => ({ file: path, offsetBytes });
+  const fileBytes = handle.sizeBytes();
+  const start = decodeSnapshotStart(readAt(handle, 0, snapshotStartBytesMax), expected);
+  const { bodyAt, cipher } = start;
+  const trailerAt = fileBytes - snapshotTrailerBytes;
+  const trailer =
+    trailerAt < bodyAt
+      ? null
+      : decodeSnapshotTrailer(readAt(handle, trailerAt, snapshotTrailerBytes));
+  if (trailer === null) {
+    throw damaged(
+      "The end of this snapshot is missing or does not match its checksum",
+      at(Math.max(trailerAt, 0)),
+    );
+  }
+  if (trailer.bodyBytes > snapshotBodyBytesMax) {
+    throw new StorageError(
+      "limitExceeded",
+      `This snapshot has ${trailer.bodyBytes} bytes; at most ${snapshotBodyBytesMax} are allowed`,
+      { place: at(trailerAt) },
+    );
+  }
+  const tableBytes = snapshotTableBytes(trailer.bodyBytes, cipher !== null);
+  const blocksAt = bodyAt + trailer.bodyBytes;
+  const fits = trailer.headerChecksum === start.checksum && blocksAt + tableBytes === trailerAt;
+  if (!fits) {
+    throw damaged("Beginning and end of this snapshot do not belong together", at(trailerAt));
+  }
+  const table = readAt(handle, blocksAt, tableBytes);
+  if (crc32(table) !== trailer.blocksChecksum) {
+    throw damaged("The block checksums of this snapshot are wrong", at(blocksAt));
+  }
+  const blocks = decodeSnapshotTable(table, { ...trailer, cipher });
+  if (blocks === null) {
+    throw notAuthentic("The end of this snapshot", at(blocksAt));
+  }
+  checkName(path, start.meta);
+  return { path, meta: { ...start.meta, sizeBytes: trailer.bodyBytes }, bodyAt, blocks, cipher };
+}
+
+function checkName(path: string, meta: SnapshotMeta): void {
+  if (!path.endsWith(`/${snapshotFileName(meta)}`)) {
+    throw damaged(
+      `This file holds the snapshot at index ${meta.index}, term ${meta.term}; its name says something else`,
+      { file: path, offsetBytes: 0 },
+    );
+  }
+}
+
+function verifyBody(handle: FileHandle, snapshot: StoredSnapshot): void {
+  const block = new Uint8Array(snapshotBlockBytes);
+  for (const number of snapshot.blocks.checksums.keys()) {
+    const start = number * snapshotBlockBytes;
+    const length = Math.min(snapshotBlockBytes, snapshot.meta.sizeBytes - start);
+    const count = handle.read(block.subarray(0, length), snapshot.bodyAt + start);
+    openBlock(snapshot, number, block.subarray(0, count));
+  }
 }

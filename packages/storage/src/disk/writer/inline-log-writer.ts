@@ -3,10 +3,9 @@
  * ordering and the handling of a shortage (of disk space or file descriptors) match the production writer, and one
  * conformance suite tests both.
  */
-import type { Index, Term } from "@ferrite/raft";
-import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
+import type { LogPosition, Index } from "@ferrite/raft";
+import { checkAtRestKeys, type AtRestKeys } from "../encryption/file-envelope.ts";
 import { StorageError, shortageOf, type Shortage } from "../errors.ts";
-import { checkAtRestKeys } from "../encryption/file-envelope.ts";
 import { spaceRetryMs } from "./log-worker-loop.ts";
 import type { KeyedLogWriter, LogWrite, LogWriterEvents, Vote } from "../ports.ts";
 import type { SegmentedLog } from "../log/segmented-log.ts";
@@ -14,23 +13,11 @@ import type { SegmentedLog } from "../log/segmented-log.ts";
 /** Runs `task` after `delayMs`, and never synchronously, even if the delay is 0. */
 export type Schedule = (task: () => void, delayMs: number) => void;
 
+/** A reset or close waits until everything before it is durable. Other requests only `change` the log's buffered state. */
 type Request =
-  | { readonly kind: "write"; readonly write: LogWrite; readonly onDone: () => void }
-  | { readonly kind: "useKeys"; readonly keys: AtRestKeys }
-  | { readonly kind: "roll"; readonly onDone: () => void }
-  | {
-      readonly kind: "reset";
-      readonly position: { readonly index: Index; readonly term: Term };
-      readonly onDone: () => void;
-    }
+  | { readonly kind: "change"; readonly change: () => void }
+  | { readonly kind: "reset"; readonly position: LogPosition; readonly onDone: () => void }
   | { readonly kind: "close"; readonly onDone: () => void };
-
-/** A request that waits until everything before it is durable. */
-type Barrier = Extract<Request, { readonly kind: "reset" | "close" }>;
-
-function isBarrier(request: Request): request is Barrier {
-  return request.kind === "reset" || request.kind === "close";
-}
 
 export class InlineLogWriter implements KeyedLogWriter {
   readonly #log: SegmentedLog;
@@ -58,7 +45,11 @@ export class InlineLogWriter implements KeyedLogWriter {
   }
 
   submit(write: LogWrite, onDurable: () => void): void {
-    this.#request({ kind: "write", write, onDone: onDurable });
+    const change = (): void => {
+      this.#log.append(write);
+      this.#taken.push(onDurable);
+    };
+    this.#request({ kind: "change", change });
   }
 
   keepVote(vote: Vote, onKept: () => void): void {
@@ -85,17 +76,21 @@ export class InlineLogWriter implements KeyedLogWriter {
     this.#wake();
   }
 
-  reset(position: { readonly index: Index; readonly term: Term }, onDurable: () => void): void {
+  reset(position: LogPosition, onDurable: () => void): void {
     this.#request({ kind: "reset", position, onDone: onDurable });
   }
 
   useKeys(keys: AtRestKeys): void {
     checkAtRestKeys(keys);
-    this.#request({ kind: "useKeys", keys });
+    this.#request({ kind: "change", change: () => this.#log.useKeys(keys) });
   }
 
   roll(onRolled: () => void): void {
-    this.#request({ kind: "roll", onDone: onRolled });
+    const change = (): void => {
+      this.#log.roll();
+      this.#rolls.push(onRolled);
+    };
+    this.#request({ kind: "change", change });
   }
 
   close(onClosed: () => void): void {
@@ -174,12 +169,15 @@ export class InlineLogWriter implements KeyedLogWriter {
   /** Processes the queued requests. If a shortage interrupts it, the rest is retried later. */
   #carryOut(): void {
     for (;;) {
-      this.#takeWrites();
+      for (let next = this.#requests[0]; next?.kind === "change"; next = this.#requests[0]) {
+        next.change();
+        this.#requests.shift();
+      }
       this.#log.sync();
       this.#done.push(...this.#taken);
       this.#taken = [];
       const barrier = this.#requests[0];
-      if (barrier === undefined || !isBarrier(barrier)) {
+      if (barrier === undefined || barrier.kind === "change") {
         return;
       }
       if (barrier.kind === "reset") {
@@ -190,33 +188,6 @@ export class InlineLogWriter implements KeyedLogWriter {
         this.#end(barrier.onDone);
         return;
       }
-    }
-  }
-
-  #takeWrites(): void {
-    for (;;) {
-      const request = this.#requests[0];
-      if (request === undefined || isBarrier(request)) {
-        return;
-      }
-      this.#take(request);
-      this.#requests.shift();
-    }
-  }
-
-  #take(request: Exclude<Request, Barrier>): void {
-    switch (request.kind) {
-      case "write":
-        this.#log.append(request.write);
-        this.#taken.push(request.onDone);
-        return;
-      case "useKeys":
-        this.#log.useKeys(request.keys);
-        return;
-      case "roll":
-        this.#log.roll();
-        this.#rolls.push(request.onDone);
-        return;
     }
   }
 

@@ -18,7 +18,7 @@ export const MessageKind = {
   skip: 0,
   /** A write in the encoding of `write-codec.ts`. */
   write: 1,
-  /** A piece of a write that is too large for one message: `large-write.ts`. */
+  /** A piece of a write that is too large for one message: `write-codec.ts`. */
   piece: 2,
   /** index u64, term u64. */
   reset: 3,
@@ -30,7 +30,7 @@ export const MessageKind = {
 export type MessageKind = (typeof MessageKind)[keyof typeof MessageKind];
 
 /** Capacity of the ring: 8 MiB. What does not fit waits in the main thread's memory. */
-export const ringBytesDefault: number = 8 * 1024 * 1024;
+export const ringBytesDefault = 8 * 1024 * 1024;
 
 const messageHeaderBytes = 8;
 const alignmentBytes = 8;
@@ -53,15 +53,15 @@ export class LogRing {
   readonly memory: SharedArrayBuffer;
   readonly #control: Int32Array;
   readonly #cells: BigInt64Array;
-  readonly #bytes: Uint8Array;
+  readonly bytes: Uint8Array;
   readonly #capacityBytes: number;
 
   constructor(memory: SharedArrayBuffer) {
     this.memory = memory;
     this.#control = new Int32Array(memory, 0, controlWords);
     this.#cells = new BigInt64Array(memory, 0, controlBytes / 8);
-    this.#bytes = new Uint8Array(memory, controlBytes);
-    this.#capacityBytes = this.#bytes.length;
+    this.bytes = new Uint8Array(memory, controlBytes);
+    this.#capacityBytes = this.bytes.length;
   }
 
   /** `capacityBytes` must be a power of two. */
@@ -89,19 +89,15 @@ export class LogRing {
       return -1;
     }
     if (skipBytes > 0) {
-      writeU32(this.#bytes, at, MessageKind.skip);
-      writeU32(this.#bytes, at + 4, skipBytes - messageHeaderBytes);
+      writeU32(this.bytes, at, MessageKind.skip);
+      writeU32(this.bytes, at + 4, skipBytes - messageHeaderBytes);
       head = (head + skipBytes) | 0;
       Atomics.store(this.#control, headWord, head);
       at = 0;
     }
-    writeU32(this.#bytes, at, kind);
-    writeU32(this.#bytes, at + 4, payloadBytes);
+    writeU32(this.bytes, at, kind);
+    writeU32(this.bytes, at + 4, payloadBytes);
     return at + messageHeaderBytes;
-  }
-
-  get bytes(): Uint8Array {
-    return this.#bytes;
   }
 
   /** Main thread: hands the claimed message over and wakes the worker. */
@@ -156,11 +152,11 @@ export class LogRing {
     let tail = this.#control[tailWord];
     while (tail !== Atomics.load(this.#control, headWord)) {
       const at = (tail >>> 0) % this.#capacityBytes;
-      const kind = readU32(this.#bytes, at) as MessageKind;
-      const payloadBytes = readU32(this.#bytes, at + 4);
+      const kind = readU32(this.bytes, at) as MessageKind;
+      const payloadBytes = readU32(this.bytes, at + 4);
       if (kind !== MessageKind.skip) {
         const start = at + messageHeaderBytes;
-        return { kind, payload: this.#bytes.subarray(start, start + payloadBytes) };
+        return { kind, payload: this.bytes.subarray(start, start + payloadBytes) };
       }
       tail = (tail + messageHeaderBytes + payloadBytes) | 0;
       Atomics.store(this.#control, tailWord, tail);

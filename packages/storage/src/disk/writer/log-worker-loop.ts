@@ -2,15 +2,15 @@
  * The main loop of the log's worker thread. It drains the ring, persists the batch with one write and one fdatasync (group commit), and
  * notifies the main thread. It blocks only in system calls and `Atomics.wait`, so it never queues behind an event loop or thread pool.
  */
-import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
+import type { LogPosition } from "@ferrite/raft";
+import type { AtRestKeys } from "../encryption/file-envelope.ts";
 import { shortageOf, type Shortage } from "../errors.ts";
 import { removalSliceBytes, type UnlinkedSpace } from "../files/gradual-removal.ts";
-import { PieceJoiner } from "./large-write.ts";
+import { PieceJoiner, appendFromBytes } from "./write-codec.ts";
 import { readU64 } from "../little-endian.ts";
 import { MessageKind, type LogRing } from "./log-ring.ts";
 import type { Vote } from "../ports.ts";
 import type { SegmentedLog } from "../log/segmented-log.ts";
-import { appendFromBytes } from "./write-codec.ts";
 
 /** The delay before a retry after a shortage, which means running out of disk space or file descriptors. */
 export const spaceRetryMs = 200;
@@ -37,11 +37,6 @@ export interface LoopSignals {
   nowMs(): number;
 }
 
-interface Position {
-  readonly index: number;
-  readonly term: number;
-}
-
 export class LogWorkerLoop {
   readonly #log: SegmentedLog;
   readonly #ring: LogRing;
@@ -54,7 +49,7 @@ export class LogWorkerLoop {
   /** The bytes taken from the ring since the last call of `#compact`. */
   #takenBytes = 0;
   #compactedIndex = 0;
-  #reset: Position | null = null;
+  #reset: LogPosition | null = null;
   /** The number of rolls requested, and (below) the number reported as complete. */
   #rollsAsked = 0;
   #rollsDone = 0;
@@ -128,9 +123,11 @@ export class LogWorkerLoop {
       case MessageKind.write:
         appendFromBytes(this.#log, payload);
         return;
-      case MessageKind.piece:
-        this.#takePiece(payload);
+      case MessageKind.piece: {
+        const write = this.#pieces.take(payload);
+        if (write !== null) appendFromBytes(this.#log, write);
         return;
+      }
       case MessageKind.reset:
         this.#reset = { index: readU64(payload, 0), term: readU64(payload, 8) };
         return;
@@ -146,13 +143,6 @@ export class LogWorkerLoop {
         return;
       case MessageKind.skip:
         return;
-    }
-  }
-
-  #takePiece(piece: Uint8Array): void {
-    const write = this.#pieces.take(piece);
-    if (write !== null) {
-      appendFromBytes(this.#log, write);
     }
   }
 

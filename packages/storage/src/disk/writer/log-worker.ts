@@ -2,19 +2,22 @@
  * Entry of the log's worker thread. It imports relative files and Node.js only, so that it runs from source (type
  * stripping) and from the build alike.
  */
-import { parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
-import type { MessagePort } from "node:worker_threads";
-import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
+import {
+  parentPort,
+  receiveMessageOnPort,
+  workerData,
+  type MessagePort,
+} from "node:worker_threads";
+import type { AtRestKeys } from "../encryption/file-envelope.ts";
 import { StorageError, type Shortage, type StorageErrorCode } from "../errors.ts";
 import { GradualRemoval } from "../files/gradual-removal.ts";
 import type { LogOptions } from "../log/log-options.ts";
 import type { LogPosition } from "../log/log-recovery.ts";
 import { LogRing } from "./log-ring.ts";
 import { LogWorkerLoop, type UrgentRequest } from "./log-worker-loop.ts";
-import { NodeFileSystem } from "../files/node-file-system.ts";
+import { NodeFileSystem, SpareDescriptors } from "../files/node-file-system.ts";
 import { SegmentedLog } from "../log/segmented-log.ts";
 import { spaceAllocation } from "../files/space-allocation.ts";
-import { SpareDescriptors } from "../files/spare-descriptors.ts";
 
 export interface LogWorkerData {
   readonly options: LogOptions;

@@ -1,11 +1,10 @@
 /** The production `LogWriter`. It passes writes to a dedicated worker thread, which reports when they are durable. */
 import { MessageChannel, Worker, type MessagePort } from "node:worker_threads";
 import type { Index, Term } from "@ferrite/raft";
-import type { AtRestKeys } from "../encryption/at-rest-keys.ts";
+import { checkAtRestKeys, type AtRestKeys } from "../encryption/file-envelope.ts";
 import { NodeCallbackFileSystem } from "../files/callback-file-system.ts";
 import { StorageError } from "../errors.ts";
-import { checkAtRestKeys } from "../encryption/file-envelope.ts";
-import { piecesOf, putPiece, type WritePiece } from "./large-write.ts";
+import { piecesOf, putPiece, prepareWrite, putWrite } from "./write-codec.ts";
 import { writeU64 } from "../little-endian.ts";
 import { FileLogCursor } from "../log/log-cursor.ts";
 import type { LogOptions } from "../log/log-options.ts";
@@ -24,25 +23,23 @@ import type {
   Vote,
 } from "../ports.ts";
 import { SegmentedLog } from "../log/segmented-log.ts";
-import { prepareWrite, putWrite, type PreparedWrite } from "./write-codec.ts";
 
 export interface OpenLogOptions extends Omit<LogOptions, "randomSalt" | "randomBytes"> {
   /** Capacity of the shared ring buffer to the worker, a power of two; default 8 MiB. Writes beyond it wait in memory. */
   readonly ringBytes?: number;
 }
 
-/** A message to the worker. `onDone` is called when its effect is durable. */
-type Request =
-  | { readonly kind: "write"; readonly write: PreparedWrite; readonly onDone: () => void }
-  | { readonly kind: "piece"; readonly piece: WritePiece; readonly onDone: () => void }
-  | {
-      readonly kind: "reset";
-      readonly position: { readonly index: Index; readonly term: Term };
-      readonly onDone: () => void;
-    }
-  | { readonly kind: "useKeys"; readonly keys: AtRestKeys; readonly onDone: () => void }
-  | { readonly kind: "roll"; readonly onDone: () => void }
-  | { readonly kind: "close"; readonly onDone: () => void };
+/** A message to the worker. */
+interface Request {
+  readonly kind: MessageKind;
+  readonly payloadBytes: number;
+  /** Writes the payload into the ring. */
+  readonly fill: (bytes: Uint8Array, at: number) => void;
+  /** Called when the effect of the message is durable. */
+  readonly onDone: () => void;
+}
+
+const nothing = (): void => undefined;
 
 /**
  * Opens or creates the log in a directory, and starts its worker. Recovery runs on the calling thread, before the node serves requests.
@@ -53,16 +50,9 @@ export async function openLog(
   options: OpenLogOptions,
   events: LogWriterEvents,
 ): Promise<{ readonly writer: WorkerLogWriter; readonly recovered: RecoveredLog }> {
-  const { ringBytes, ...logOptions } = options;
+  const { ringBytes = ringBytesDefault, ...logOptions } = options;
   const { log, recovered } = SegmentedLog.open(new NodeFileSystem(), logOptions);
-  const writer = new WorkerLogWriter(
-    {
-      options: logOptions,
-      position: log.suspend(),
-      ringBytes: ringBytes ?? ringBytesDefault,
-    },
-    events,
-  );
+  const writer = new WorkerLogWriter(logOptions, log.suspend(), ringBytes, events);
   await writer.ready;
   return { writer, recovered };
 }
@@ -99,16 +89,14 @@ export class WorkerLogWriter implements KeyedLogWriter {
   #onClosed: (() => void) | null = null;
 
   constructor(
-    start: {
-      readonly options: LogOptions;
-      readonly position: LogPosition;
-      readonly ringBytes: number;
-    },
+    options: LogOptions,
+    position: LogPosition,
+    ringBytes: number,
     events: LogWriterEvents,
   ) {
     this.#events = events;
-    this.#options = start.options;
-    this.#ring = LogRing.create(start.ringBytes);
+    this.#options = options;
+    this.#ring = LogRing.create(ringBytes);
     const transfers = new MessageChannel();
     const urgent = new MessageChannel();
     this.#transfers = transfers.port1;
@@ -117,8 +105,8 @@ export class WorkerLogWriter implements KeyedLogWriter {
     this.ready = ready.promise;
     this.#onReady = (error) => (error === null ? ready.resolve() : ready.reject(error));
     const data: LogWorkerData = {
-      options: { ...start.options, encryption: keysForWriting(start.options.encryption ?? null) },
-      position: start.position,
+      options: { ...options, encryption: keysForWriting(options.encryption ?? null) },
+      position,
       ringMemory: this.#ring.memory,
       transfers: transfers.port2,
       urgent: urgent.port2,
@@ -140,13 +128,19 @@ export class WorkerLogWriter implements KeyedLogWriter {
     const prepared = prepareWrite(write);
     const { payloadBytesMax } = this.#ring;
     if (prepared.sizeBytes <= payloadBytesMax) {
-      this.#send({ kind: "write", write: prepared, onDone: onDurable });
+      const fill: Request["fill"] = (bytes, at) => putWrite(prepared, bytes, at);
+      this.#send(MessageKind.write, prepared.sizeBytes, fill, onDurable);
       return;
     }
     const pieces = piecesOf(prepared, payloadBytesMax);
     for (const piece of pieces) {
-      const onDone = piece === pieces.at(-1) ? onDurable : () => undefined;
-      this.#send({ kind: "piece", piece, onDone });
+      const onDone = piece === pieces.at(-1) ? onDurable : nothing;
+      this.#send(
+        MessageKind.piece,
+        piece.sizeBytes,
+        (bytes, at) => putPiece(piece, bytes, at),
+        onDone,
+      );
     }
   }
 
@@ -188,17 +182,22 @@ export class WorkerLogWriter implements KeyedLogWriter {
   }
 
   reset(position: { readonly index: Index; readonly term: Term }, onDurable: () => void): void {
-    this.#send({ kind: "reset", position, onDone: onDurable });
+    const fill: Request["fill"] = (bytes, at) => {
+      writeU64(bytes, at, position.index);
+      writeU64(bytes, at + 8, position.term);
+    };
+    this.#send(MessageKind.reset, 16, fill, onDurable);
   }
 
   useKeys(keys: AtRestKeys): void {
     checkAtRestKeys(keys);
     this.#options = { ...this.#options, encryption: keys };
-    this.#send({ kind: "useKeys", keys: keysForWriting(keys), onDone: () => undefined });
+    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a port has no origin
+    this.#send(MessageKind.useKeys, 0, () => this.#transfers.postMessage(keysForWriting(keys)));
   }
 
   roll(onRolled: () => void): void {
-    this.#send({ kind: "roll", onDone: () => undefined });
+    this.#send(MessageKind.roll);
     this.#rolls.push(onRolled);
   }
 
@@ -207,7 +206,7 @@ export class WorkerLogWriter implements KeyedLogWriter {
       onClosed();
       return;
     }
-    this.#send({ kind: "close", onDone: () => undefined });
+    this.#send(MessageKind.close);
     this.#ring.requestClose();
     this.#state = "closing";
     this.#onClosed = onClosed;
@@ -219,7 +218,12 @@ export class WorkerLogWriter implements KeyedLogWriter {
   }
 
   /** Puts a request into the ring, or queues it behind those that wait for space in the ring. */
-  #send(request: Request): void {
+  #send(
+    kind: MessageKind,
+    payloadBytes = 0,
+    fill: Request["fill"] = nothing,
+    onDone = nothing,
+  ): void {
     if (this.#state === "closing") {
       throw new StorageError("closed", "The log was used after close");
     }
@@ -227,45 +231,14 @@ export class WorkerLogWriter implements KeyedLogWriter {
       // The log has closed or failed, and a failure was already reported. The request is dropped.
       return;
     }
+    const request = { kind, payloadBytes, fill, onDone };
     if (this.#waiting.length > 0 || !this.#put(request)) {
       this.#waiting.push(request);
     }
   }
 
   /** False when the ring is full. */
-  #put(request: Request): boolean {
-    if (request.kind === "write") {
-      const { write, onDone } = request;
-      return this.#putMessage(MessageKind.write, write.sizeBytes, onDone, (bytes, at) =>
-        putWrite(write, bytes, at),
-      );
-    }
-    if (request.kind === "piece") {
-      const { piece, onDone } = request;
-      return this.#putMessage(MessageKind.piece, piece.sizeBytes, onDone, (bytes, at) =>
-        putPiece(piece, bytes, at),
-      );
-    }
-    if (request.kind === "reset") {
-      return this.#putMessage(MessageKind.reset, 16, request.onDone, (bytes, at) => {
-        writeU64(bytes, at, request.position.index);
-        writeU64(bytes, at + 8, request.position.term);
-      });
-    }
-    return this.#putMessage(MessageKind[request.kind], 0, request.onDone, () => {
-      if (request.kind === "useKeys") {
-        // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a port has no origin
-        this.#transfers.postMessage(request.keys);
-      }
-    });
-  }
-
-  #putMessage(
-    kind: MessageKind,
-    payloadBytes: number,
-    onDone: () => void,
-    fill: (bytes: Uint8Array, at: number) => void,
-  ): boolean {
+  #put({ kind, payloadBytes, fill, onDone }: Request): boolean {
     const at = this.#ring.claim(kind, payloadBytes);
     if (at === -1) {
       return false;

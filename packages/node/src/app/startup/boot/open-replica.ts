@@ -9,7 +9,7 @@ import {
   type ColdStore,
 } from "@ferrite/storage";
 import type { NodeId } from "@ferrite/raft";
-import type { TrackedSnapshots } from "../../../security/encryption-at-rest/tracked-snapshots.ts";
+import type { TrackedSnapshots } from "../../../security/encryption-at-rest/node-disk.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { hasPeersOrSeeds } from "../../../config/founders.ts";
 import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";

@@ -2,8 +2,7 @@
 import { randomBytes } from "node:crypto";
 import type { AccessControl } from "../../../security/authorization/access-control.ts";
 import type { AccessView } from "../../../security/authorization/access-view.ts";
-import { AT_REST_OFF } from "../../../security/encryption-at-rest/at-rest-off.ts";
-import type { AtRestView } from "../../../security/encryption-at-rest/at-rest-view.ts";
+import { AT_REST_OFF, type AtRestView } from "../../../security/encryption-at-rest/at-rest-view.ts";
 import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import { auditedCommands } from "../../../security/authorization/audited-commands.ts";
 import type { RunnableCommand, LookupCounters } from "../../../engine/commands/command.ts";

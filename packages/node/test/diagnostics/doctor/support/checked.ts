@@ -1,7 +1,7 @@
 /** Builds stopped and running nodes for the doctor's checks. */
 import { createUserTable, type UserTable } from "@ferrite/acl";
 import type { CheckedNode, LiveNode } from "../../../../src/diagnostics/doctor/checked-node.ts";
-import { AT_REST_OFF } from "../../../../src/security/encryption-at-rest/at-rest-off.ts";
+import { AT_REST_OFF } from "../../../../src/security/encryption-at-rest/at-rest-view.ts";
 import { commandCatalogue } from "../../../../src/engine/commands/registry/catalogue.ts";
 import { createCommandTable } from "../../../../src/server/commands/all-commands.ts";
 import { parseConfig } from "../../../../src/config/parse-config.ts";
