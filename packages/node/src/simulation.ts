@@ -25,7 +25,6 @@ export {
 } from "./search/semantic-cache/cache-namespace.ts";
 export type { SemanticCacheError } from "./search/semantic-cache/errors.ts";
 export { isCurrent } from "./security/encryption-at-rest/rewriting.ts";
-export { TrackedSnapshots } from "./security/encryption-at-rest/node-disk.ts";
 export { AuditOff } from "./security/audit/audit-service.ts";
 export type { EvictionPolicy } from "./engine/commands/setting-declarations.ts";
 export { commandCatalogue } from "./engine/commands/registry/catalogue.ts";

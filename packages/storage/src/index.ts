@@ -31,6 +31,7 @@ export type { Schedule } from "./disk/writer/inline-log-writer.ts";
 export {
   FileSnapshotStore,
   FileSystemSnapshotStore,
+  type SnapshotFiles,
 } from "./disk/snapshots/file-snapshot-store.ts";
 export type { SnapshotStoreOptions } from "./disk/snapshots/snapshot-loading.ts";
 export {
@@ -136,4 +137,4 @@ export {
   writeScore,
 } from "./keyspace/values/score-bytes.ts";
 
-export { nonceBytes, seal, unseal } from "./disk/encryption/aead.ts";
+export * from "./disk/encryption/aead.ts";

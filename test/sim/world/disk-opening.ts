@@ -2,8 +2,6 @@
  * Opens a simulated node's log and snapshots, and repairs corruption first. This is a synchronous counterpart of
  * packages/node/src/cluster/disk-repair/group-disk.ts.
  */
-import { endDistrust, isStateDistrusted, TrackedSnapshots } from "@ferrite/node/simulation";
-import type { LogPosition, SnapshotMeta } from "@ferrite/raft";
 import {
   carryOutRepair,
   endRepair,
@@ -15,14 +13,17 @@ import {
   renewNote,
   SegmentedLog,
   StorageError,
+  type SnapshotFiles,
   type RepairPaths,
   type SnapshotStoreOptions,
 } from "@ferrite/storage";
+import { endDistrust, isStateDistrusted } from "@ferrite/node/simulation";
+import type { LogPosition, SnapshotMeta } from "@ferrite/raft";
 import { DATA_DIRECTORY } from "./node-home.ts";
 import type { VirtualDisk } from "./virtual-disk.ts";
 
 export interface OpenedDisk {
-  readonly snapshots: TrackedSnapshots;
+  readonly snapshots: SnapshotFiles;
   readonly snapshot: SnapshotMeta | null;
   readonly log: SegmentedLog;
   readonly recovered: ReturnType<typeof SegmentedLog.open>["recovered"];
@@ -89,7 +90,7 @@ function openOrRepair(opening: DiskOpening): Omit<OpenedDisk, "floor" | "isRepai
 }
 
 function openBoth({ disk, places }: DiskOpening): Omit<OpenedDisk, "floor" | "isRepairing"> {
-  const snapshots = new TrackedSnapshots(FileSystemSnapshotStore.open(disk, places.snapshots));
+  const snapshots = FileSystemSnapshotStore.open(disk, places.snapshots);
   const snapshot = snapshots.latest();
   const after = { index: snapshot?.index ?? 0, term: snapshot?.term ?? 0 };
   const { log, recovered } = SegmentedLog.open(disk, { ...places.log, after });

@@ -38,21 +38,12 @@ export interface AtRestFile {
   readonly nodeKeyIds: readonly number[];
 }
 
-export interface AtRestTotal {
-  readonly files: number;
-  readonly bytes: number;
-}
-
 export interface AtRestInventory {
   /**
    * Log segments, then snapshots (including unfinished ones), then sealed files: small ones that are encrypted in one
    * piece. Preallocated, unused segments are omitted.
    */
   readonly files: readonly AtRestFile[];
-  readonly plain: AtRestTotal;
-  readonly encrypted: AtRestTotal;
-  /** Node keys that are needed to read these files, sorted. */
-  readonly nodeKeyIds: readonly number[];
 }
 
 /** The locations to scan. Missing directories and files count as empty. */
@@ -73,13 +64,7 @@ export function atRestInventory(fileSystem: FileSystem, places: AtRestPaths): At
     ...snapshots.map((name) => look(fileSystem, `${snapshotDirectory}/${name}`, "snapshot")),
     ...(places.sealedFiles ?? []).map((path) => look(fileSystem, path, "sealed")),
   ].filter((file) => file !== null);
-  const ids = new Set(files.flatMap((file) => file.nodeKeyIds));
-  return {
-    files,
-    plain: totalOf(files.filter((file) => !file.encrypted)),
-    encrypted: totalOf(files.filter((file) => file.encrypted)),
-    nodeKeyIds: [...ids].toSorted((a, b) => a - b),
-  };
+  return { files };
 }
 
 /** The names of the finished files of cold values, oldest first. Throws system errors. */
@@ -115,13 +100,6 @@ function look(fileSystem: FileSystem, path: string, kind: AtRestFile["kind"]): A
     return { path, kind, sizeBytes: handle.sizeBytes(), ...encryptionOf(sector, path) };
   };
   return ifThere(() => withFile(fileSystem, path, "read", inspect));
-}
-
-function totalOf(files: readonly AtRestFile[]): AtRestTotal {
-  return {
-    files: files.length,
-    bytes: files.reduce((sum, file) => sum + file.sizeBytes, 0),
-  };
 }
 
 /** Whether the file is only preallocated or was just created. */

@@ -54,15 +54,13 @@ export class StorageError extends Error {
     message: string,
     details: { readonly place?: StorageErrorPlace; readonly cause?: unknown } = {},
   ) {
-    const where =
-      details.place === undefined
-        ? ""
-        : ` (file ${details.place.file}, byte offset ${details.place.offsetBytes})`;
-    super(`${message}${where}`, details.cause === undefined ? {} : { cause: details.cause });
+    const { place, cause } = details;
+    const where = place ? ` (file ${place.file}, byte offset ${place.offsetBytes})` : "";
+    super(`${message}${where}`, cause === undefined ? {} : { cause });
     this.name = "StorageError";
     this.code = code;
-    this.file = details.place?.file ?? null;
-    this.offsetBytes = details.place?.offsetBytes ?? null;
+    this.file = place?.file ?? null;
+    this.offsetBytes = place?.offsetBytes ?? null;
   }
 }
 

@@ -1,6 +1,12 @@
 /** Encryption at rest for one simulated node: its keys across restarts, and the re-encryption of its files. */
-import type { Replica, TrackedSnapshots } from "@ferrite/node/simulation";
-import type { AtRestKeys, ColdFiles, KeyedLogWriter, RandomBytes } from "@ferrite/storage";
+import type {
+  SnapshotFiles,
+  AtRestKeys,
+  ColdFiles,
+  KeyedLogWriter,
+  RandomBytes,
+} from "@ferrite/storage";
+import type { Replica } from "@ferrite/node/simulation";
 import type { Canary } from "../canary.ts";
 import type { Prng } from "../prng.ts";
 import type { Scheduler } from "../scheduler.ts";
@@ -21,7 +27,7 @@ export interface NodeAtRestOptions {
 /** The parts of a running process that re-encryption needs. */
 export interface AttachedLife {
   readonly log: KeyedLogWriter;
-  readonly snapshots: TrackedSnapshots;
+  readonly snapshots: SnapshotFiles;
   readonly cold: ColdFiles;
   readonly replica: Replica;
   readonly schedule: Pick<Scheduler, "after">;

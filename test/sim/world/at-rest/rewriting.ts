@@ -6,10 +6,10 @@
  *   new keys, new segment -> scan -> all current? -> settled
  *                             ^          no -> rewrap encrypted files; replace plaintext files -> wait -'
  */
-import { isCurrent, type Replica, type TrackedSnapshots } from "@ferrite/node/simulation";
 import {
   atRestInventory,
   rewrapFile,
+  type SnapshotFiles,
   type AtRestFile,
   type AtRestKeys,
   type ColdFiles,
@@ -18,6 +18,7 @@ import {
   type KeyedLogWriter,
   type RandomBytes,
 } from "@ferrite/storage";
+import { isCurrent, type Replica } from "@ferrite/node/simulation";
 import type { Scheduler } from "../scheduler.ts";
 import { segmentPath } from "../tiering/segment-paths.ts";
 
@@ -25,7 +26,7 @@ export interface RewritingParts {
   readonly disk: FileSystem;
   readonly directory: string;
   readonly log: KeyedLogWriter;
-  readonly snapshots: TrackedSnapshots;
+  readonly snapshots: SnapshotFiles;
   readonly cold: ColdFiles;
   readonly replica: Replica;
   readonly randomBytes: RandomBytes;

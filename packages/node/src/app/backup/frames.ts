@@ -7,7 +7,8 @@
  * the tag is a digest that detects accidental corruption. Both cover the header's digest, the frame's number and its
  * length, which detects frames that are reordered, taken from another file or missing at the end.
  */
-import { createCipheriv, createDecipheriv, createHash, timingSafeEqual } from "node:crypto";
+import { beginDecryption, beginEncryption, isAuthentic } from "@ferrite/storage";
+import { createHash, timingSafeEqual } from "node:crypto";
 import { BackupError } from "../export/errors.ts";
 
 /** Reads exact byte counts from a stream of buffers. */
@@ -220,8 +221,7 @@ function seal(bytes: Buffer, place: FramePosition): Buffer {
   const word = lengthWord(bytes.length, isLast);
   const associated = associatedData(place, word);
   if (binding.key === null) return Buffer.concat([word, digest(associated, bytes), bytes]);
-  const cipher = createCipheriv("aes-256-gcm", binding.key, nonceOf(number));
-  cipher.setAAD(associated);
+  const cipher = beginEncryption({ key: binding.key, nonce: nonceOf(number), aad: associated });
   const encrypted = cipher.update(bytes);
   cipher.final();
   return Buffer.concat([word, cipher.getAuthTag(), encrypted]);
@@ -234,17 +234,9 @@ function open(frame: Buffer, place: FramePosition): Buffer | null {
   const bytes = frame.subarray(HEAD_BYTES);
   const associated = associatedData(place, frame.subarray(0, 4));
   if (key === null) return timingSafeEqual(digest(associated, bytes), tag) ? bytes : null;
-  const decipher = createDecipheriv("aes-256-gcm", key, nonceOf(place.number));
-  decipher.setAAD(associated);
-  decipher.setAuthTag(tag);
+  const decipher = beginDecryption({ key, nonce: nonceOf(place.number), aad: associated }, tag);
   const plain = decipher.update(bytes);
-  try {
-    decipher.final();
-  } catch {
-    // `final` throws if authentication fails.
-    return null;
-  }
-  return plain;
+  return isAuthentic(decipher) ? plain : null;
 }
 
 function lengthWord(length: number, isLast: boolean): Buffer {

@@ -35,7 +35,7 @@ export {
   loadBackup,
   type RestorePoint,
 } from "./restore-backup.ts";
-export type { CommandPosition, LogRest } from "./survivor-replay.ts";
+export type { CommandPosition, LogRest } from "./survivor.ts";
 export { Recovery } from "./recover-survivor.ts";
 export { ScratchState } from "./loaded-state.ts";
 export {

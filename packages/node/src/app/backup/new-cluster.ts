@@ -152,21 +152,10 @@ async function takeSnapshot(
  */
 function headerFor(machine: StateMachine, self: Member): StateHeader {
   const { level, levelVersion } = machine.members;
+  const priority = PRIORITY_DEFAULT;
+  const record = { ...self, tlsAddress: null, priority, featureLevel: level, version: "" };
   const members: MembersSnapshot = {
-    seats: [
-      {
-        record: {
-          ...self,
-          tlsAddress: null,
-          priority: PRIORITY_DEFAULT,
-          featureLevel: level,
-          version: "",
-        },
-        announcedPriority: PRIORITY_DEFAULT,
-        since: 0,
-        isLeaving: false,
-      },
-    ],
+    seats: [{ record, announcedPriority: priority, since: 0, isLeaving: false }],
     joiners: [],
     removed: [],
     change: null,

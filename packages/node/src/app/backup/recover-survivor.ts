@@ -18,10 +18,16 @@ import {
   isHalfRecovered,
   recoveredDirectory,
 } from "../startup/identity/identity.ts";
-import type { CommandPosition, LogRest } from "./survivor-replay.ts";
+import {
+  readSlowRest,
+  readSurvivor,
+  type CommandPosition,
+  type LogRest,
+  type DiskParts,
+  type Survivor,
+} from "./survivor.ts";
 import { writeNewCluster } from "./new-cluster.ts";
 import { OfflineSegments } from "./offline-segments.ts";
-import { readSlowRest, readSurvivor, type DiskParts, type Survivor } from "./survivor.ts";
 import { rmSync } from "node:fs";
 
 export interface Recovered {

@@ -65,8 +65,7 @@ export class GatheredValues implements ColdValues {
   postpone({ cold }: Keyspace, ref: EntryRef): boolean {
     let count = 0;
     cold.forEachPlace(ref, ({ segmentId }, pageId) => {
-      if (!this.#awaited.has(segmentId)) this.#awaited.set(segmentId, []);
-      this.#awaited.get(segmentId)!.push(ref, pageId);
+      this.#awaited.getOrInsertComputed(segmentId, () => []).push(ref, pageId);
       count++;
     });
     if (count > 1) this.#incomplete.set(ref, { partsLeft: count, parts: new Map() });

@@ -7,7 +7,6 @@
  *   corrupt, entries missing                 repaired, opened with a floor; refused without peers
  *   corrupt, vote unknown                    new node ID (renewal.ts); refused without peers
  */
-import type { LogPosition, SnapshotMeta } from "@ferrite/raft";
 import {
   carryOutRepair,
   ColdFiles,
@@ -20,6 +19,7 @@ import {
   planRepair,
   renewNote,
   StorageError,
+  type SnapshotFiles,
   type Damage,
   type FileSystem,
   type LogWriterEvents,
@@ -27,8 +27,8 @@ import {
   type RepairPlan,
   type WorkerLogWriter,
 } from "@ferrite/storage";
+import type { LogPosition, SnapshotMeta } from "@ferrite/raft";
 import type { Logger } from "pino";
-import { TrackedSnapshots } from "../../security/encryption-at-rest/node-disk.ts";
 import { endDistrust, isStateDistrusted } from "./distrust.ts";
 import { RepairError } from "./errors.ts";
 import type { GroupPaths } from "./paths.ts";
@@ -57,7 +57,7 @@ export interface DamageFacts {
 }
 
 export interface GroupDisk {
-  readonly snapshots: TrackedSnapshots;
+  readonly snapshots: SnapshotFiles;
   readonly snapshot: SnapshotMeta | null;
   readonly cold: ColdFiles;
   readonly writer: WorkerLogWriter;
@@ -137,7 +137,7 @@ async function openBoth(
   { places, heldBytes = Infinity }: GroupDiskOptions,
   events: LogWriterEvents,
 ): Promise<Opened> {
-  const snapshots = new TrackedSnapshots(await FileSnapshotStore.open(places.snapshots));
+  const snapshots = await FileSnapshotStore.open(places.snapshots);
   const snapshot = snapshots.latest();
   const after = { index: snapshot?.index ?? 0, term: snapshot?.term ?? 0 };
   const { writer, recovered } = await openLog({ ...places.log, after, heldBytes }, events);

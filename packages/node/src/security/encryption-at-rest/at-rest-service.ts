@@ -38,77 +38,14 @@ export function atRestChanged(change: {
   return { ...event, client: client ?? undefined, before, after };
 }
 
-/*
- * Checks the key-encryption key periodically. A new first key in the key file triggers a rewrap. A missing key or an expired token
+/**
+ * The interval between checks of the key-encryption key. A new first key in the key file triggers a rewrap. A missing key or an expired token
  * is reported while the node is still running, because the next startup would fail.
  */
 
 export const KEY_WATCH_MS = 60_000;
 /** Vault is checked less often, because each check is a request that appears in Vault's audit log. */
 export const VAULT_WATCH_MS = 600_000;
-
-export interface KeyWatchParts {
-  readonly keyring: OpenKeyring;
-  /** @throws AtRestError */
-  readonly source: () => KeySource;
-  readonly rewrap: () => Promise<unknown>;
-  readonly logger: ServerLogger;
-}
-
-export class KeyWatch {
-  readonly #parts: KeyWatchParts;
-  #timer: NodeJS.Timeout | null = null;
-  #failure: string | null = null;
-  #isStopped = false;
-
-  constructor(parts: KeyWatchParts) {
-    this.#parts = parts;
-  }
-
-  /** The error from the last check, or null. */
-  get failure(): string | null {
-    return this.#failure;
-  }
-
-  start(): void {
-    if (this.#isStopped) return;
-    const isVault = this.#parts.keyring.wrappedBy === "vault";
-    this.#timer = setTimeout(
-      () => {
-        void this.look().then(() => this.start());
-      },
-      isVault ? VAULT_WATCH_MS : KEY_WATCH_MS,
-    );
-    this.#timer.unref();
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-    if (this.#timer !== null) clearTimeout(this.#timer);
-  }
-
-  /** Logs failures and never rejects. */
-  async look(): Promise<void> {
-    const { keyring, source, rewrap, logger } = this.#parts;
-    try {
-      const from = source();
-      const current = await from.currentKeyId();
-      if (current === null) await keyring.prove(from);
-      else if (current !== keyring.wrappingKeyId) await rewrap();
-      if (this.#failure !== null) logger.info({}, "the key-encryption key can be used again");
-      this.#failure = null;
-    } catch (error) {
-      const { message } = error as Error;
-      if (this.#failure !== message) {
-        logger.error(
-          { err: error },
-          "the key-encryption key cannot be used: the node keeps running, but could not restart",
-        );
-      }
-      this.#failure = message;
-    }
-  }
-}
 
 export interface AtRestServiceParts {
   readonly keyring: OpenKeyring;
@@ -137,12 +74,13 @@ export class AtRestService implements AtRestView {
   #turn: Promise<unknown> = Promise.resolve();
   #sourceKind: AtRestStatus["source"];
   #isClosed = false;
-  readonly #watch: KeyWatch;
+  #watchTimer: NodeJS.Timeout | undefined;
+  /** The error from the last check of the key-encryption key, or null. */
+  #keyFailure: string | null = null;
 
   constructor(parts: AtRestServiceParts) {
     this.#parts = parts;
     this.#sourceKind = parts.source().kind;
-    this.#watch = new KeyWatch({ ...parts, rewrap: () => this.#rewrap(null) });
   }
 
   /** Returns the current keys for the log, the snapshots and other encrypted files. */
@@ -178,7 +116,7 @@ export class AtRestService implements AtRestView {
     this.#look();
     if (this.#isUnsettled()) rewriting.begin();
     else void this.look();
-    this.#watch.start();
+    this.#watchKey();
   }
 
   status(): AtRestStatus {
@@ -191,7 +129,7 @@ export class AtRestService implements AtRestView {
       isRewriting: this.#isUnsettled(),
       ...countFiles([...this.#files, ...this.#coldFiles], keys[0].id),
       failure: this.#failure,
-      keyFailure: this.#watch.failure,
+      keyFailure: this.#keyFailure,
       rewraps: this.#rewraps,
       rewrapFailures: this.#rewrapFailures,
     };
@@ -219,7 +157,36 @@ export class AtRestService implements AtRestView {
   /** Rechecks the key-encryption key when a signal requests a reload. Failures are logged. */
   async lookAtKey(): Promise<void> {
     if (this.#parts.keyring.wrappedBy === "vault") await this.rewrap(null);
-    await this.#watch.look();
+    await this.#checkKey();
+  }
+
+  #watchKey(): void {
+    if (this.#isClosed) return;
+    const delayMs = this.#parts.keyring.wrappedBy === "vault" ? VAULT_WATCH_MS : KEY_WATCH_MS;
+    const check = (): void => void this.#checkKey().then(() => this.#watchKey());
+    this.#watchTimer = setTimeout(check, delayMs).unref();
+  }
+
+  /** Logs failures and never rejects. */
+  async #checkKey(): Promise<void> {
+    const { keyring, source, logger } = this.#parts;
+    try {
+      const from = source();
+      const current = await from.currentKeyId();
+      if (current === null) await keyring.prove(from);
+      else if (current !== keyring.wrappingKeyId) await this.#rewrap(null);
+      if (this.#keyFailure !== null) logger.info({}, "the key-encryption key can be used again");
+      this.#keyFailure = null;
+    } catch (error) {
+      const { message } = error as Error;
+      if (this.#keyFailure !== message) {
+        logger.error(
+          { err: error },
+          "the key-encryption key cannot be used: the node keeps running, but could not restart",
+        );
+      }
+      this.#keyFailure = message;
+    }
   }
 
   #rewrap(client: AuditClient | null): Promise<void> {
@@ -265,7 +232,7 @@ export class AtRestService implements AtRestView {
   close(): void {
     this.#isClosed = true;
     this.#attached?.rewriting.stop();
-    this.#watch.stop();
+    clearTimeout(this.#watchTimer);
   }
 
   #isUnsettled(): boolean {

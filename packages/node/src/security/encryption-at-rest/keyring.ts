@@ -87,11 +87,6 @@ export function storageKeys({ nodeId, keys, acceptsPlainFiles }: Keyring): AtRes
   return { nodeId, current, older, acceptsPlainFiles };
 }
 
-/** Generates the key that encrypts the keyring itself. */
-export function newKeyringKey(): Buffer {
-  return randomBytes(atRestKeyBytes);
-}
-
 /** Encrypts the keyring and returns the contents of the file. */
 export function sealKeyring(
   keyring: Keyring,
@@ -241,7 +236,7 @@ export class OpenKeyring {
     keyring: Keyring,
     source: KeySource,
   ): Promise<OpenKeyring> {
-    const keyringKey = newKeyringKey();
+    const keyringKey = newKeyBytes();
     const wrapping = await source.wrap(keyringKey, keyring);
     const opened = new OpenKeyring(at, { keyring, keyringKey, wrapping });
     opened.#write({});
@@ -254,7 +249,11 @@ export class OpenKeyring {
     file: KeyringFile,
     source: KeySource,
   ): Promise<OpenKeyring> {
-    const keyringKey = await unwrapped(at.path, file, source);
+    const keyringKey = await source.unwrap(file.wrapping, file).catch((error: unknown) => {
+      if (!(error instanceof AtRestError)) throw error;
+      const text = `${at.path} cannot be opened: ${error.message}`;
+      throw new AtRestError(error.code, text, { cause: error });
+    });
     const keyring = openKeyring(file, keyringKey, at.path);
     return new OpenKeyring(at, { keyring, keyringKey, wrapping: file.wrapping });
   }
@@ -274,7 +273,7 @@ export class OpenKeyring {
 
   /** @throws AtRestError if `source` cannot unwrap the keyring's current key */
   async prove(source: KeySource): Promise<void> {
-    await proveOpens(source, { ...this.#state, context: this.contents });
+    await proveOpens(source, this.contents, this.#state.keyringKey, this.#state.wrapping);
   }
 
   /** The change is durable on return. A file system error is thrown and leaves the old contents, on disk and in memory. */
@@ -288,9 +287,9 @@ export class OpenKeyring {
    * @throws AtRestError or a file system error, leaving the keyring unchanged
    */
   async rewrap(source: KeySource): Promise<void> {
-    const keyringKey = newKeyringKey();
+    const keyringKey = newKeyBytes();
     const wrapping = await source.wrap(keyringKey, this.#state.keyring);
-    await proveOpens(source, { keyringKey, wrapping, context: this.#state.keyring });
+    await proveOpens(source, this.contents, keyringKey, wrapping);
     const before = this.#state.keyringKey;
     this.#write({ keyringKey, wrapping });
     before.fill(0);
@@ -305,35 +304,24 @@ export class OpenKeyring {
   }
 }
 
-async function unwrapped(path: string, file: KeyringFile, source: KeySource): Promise<Uint8Array> {
-  try {
-    return await source.unwrap(file.wrapping, file);
-  } catch (error) {
-    if (!(error instanceof AtRestError)) throw error;
-    throw new AtRestError(error.code, `${path} cannot be opened: ${error.message}`, {
-      cause: error,
-    });
-  }
-}
-
 /** Detects a source that can wrap but not unwrap (such as through a Vault policy), which would otherwise fail the next startup. */
 async function proveOpens(
   source: KeySource,
-  wrapped: Omit<KeyringState, "keyring"> & { readonly context: WrapContext },
+  context: WrapContext,
+  keyringKey: Uint8Array,
+  wrapping: WrappedSecret,
 ): Promise<void> {
-  const back = await source.unwrap(wrapped.wrapping, wrapped.context);
-  if (!Buffer.from(back).equals(wrapped.keyringKey)) {
-    throw new AtRestError(
-      "WRONG_KEY",
-      `${source.place} cannot unwrap what it wrapped; nothing was changed`,
-    );
-  }
+  if (Buffer.from(await source.unwrap(wrapping, context)).equals(keyringKey)) return;
+  throw new AtRestError(
+    "WRONG_KEY",
+    `${source.place} cannot unwrap what it wrapped; nothing was changed`,
+  );
 }
 
 /** Tests the source by wrapping and unwrapping a throwaway key, before anything depends on it. */
 export async function probeSource(source: KeySource): Promise<void> {
   const context = { nodeId: "probe", clusterId: "probe" };
-  const keyringKey = newKeyringKey();
+  const keyringKey = newKeyBytes();
   const wrapping = await source.wrap(keyringKey, context);
-  await proveOpens(source, { keyringKey, wrapping, context });
+  await proveOpens(source, context, keyringKey, wrapping);
 }

@@ -1,85 +1,19 @@
 /** Implements DiskFiles for the log, snapshots, cold values and other encrypted ("sealed") files of a running node. */
 import {
   atRestInventory,
+  type SnapshotFiles,
   type AtRestKeys,
   type ColdFile,
   type ColdFiles,
   type ColdSegment,
   type FileSystem,
   type SnapshotStore,
-  type SnapshotSink,
 } from "@ferrite/storage";
 import type { DiskFile, DiskFiles } from "./rewriting.ts";
 import type { RewrapWork } from "./rewrap-worker.ts";
 import { replyOf, startWorker } from "../../platform/os/worker-thread.ts";
 import { promisify } from "node:util";
 import type { SnapshotMeta } from "@ferrite/raft";
-
-/** Snapshots that can be encrypted. */
-export interface KeyedSnapshots extends SnapshotStore {
-  useKeys(keys: AtRestKeys): void;
-}
-
-/**
- * Tracks the snapshots that are being written. One that began under an earlier key may not exist as a file yet, but will need that key.
- */
-export class TrackedSnapshots implements SnapshotStore {
-  readonly #store: KeyedSnapshots;
-  readonly #open = new Set<object>();
-  #earlier: ReadonlySet<object> = new Set();
-
-  constructor(store: KeyedSnapshots) {
-    this.#store = store;
-  }
-
-  useKeys(keys: AtRestKeys): void {
-    this.#store.useKeys(keys);
-    this.#earlier = new Set(this.#open);
-  }
-
-  /** Whether a snapshot that began before the last `useKeys` is still being written. */
-  hasEarlier(): boolean {
-    return !this.#open.isDisjointFrom(this.#earlier);
-  }
-
-  latest(): SnapshotMeta | null {
-    return this.#store.latest();
-  }
-
-  create(meta: SnapshotMeta): SnapshotSink {
-    const sink = this.#store.create(meta);
-    const mark = {};
-    this.#open.add(mark);
-    return {
-      write: (bytes, onWritten) => sink.write(bytes, onWritten),
-      commit: (onDurable) => {
-        sink.commit((error) => {
-          this.#open.delete(mark);
-          onDurable(error);
-        });
-      },
-      abort: () => {
-        this.#open.delete(mark);
-        sink.abort();
-      },
-      get writtenBytes() {
-        return sink.writtenBytes;
-      },
-    };
-  }
-
-  read(...request: Parameters<SnapshotStore["read"]>): void {
-    this.#store.read(...request);
-  }
-
-  prune(keep: number): void {
-    this.#store.prune(keep);
-  }
-
-  hold(meta: SnapshotMeta): () => void {
-    return this.#store.hold(meta);
-  }
-}
 
 /*
  * Replaces a plaintext snapshot with an encrypted copy. The body is identical, so a transfer to a follower can continue from the copy.
@@ -116,7 +50,7 @@ export interface NodeDiskParts {
     roll(onRolled: () => void): void;
     compact(index: number): void;
   };
-  readonly snapshots: TrackedSnapshots;
+  readonly snapshots: SnapshotFiles;
   readonly cold: ColdFiles;
   /** Verifies a segment in the background, and fetches it from a peer if its file is corrupt. */
   readonly verifyCold: (segment: ColdSegment) => void;

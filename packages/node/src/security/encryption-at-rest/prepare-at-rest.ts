@@ -47,12 +47,27 @@ export async function prepareAtRest(boot: AtRestBoot): Promise<PreparedAtRest | 
   const file = readKeyringFile(boot.fileSystem, path);
   const found = boot.findFiles();
   if (!boot.config().atRestEncryption) {
-    refuseSwitchedOff(file === null ? found.encrypted : path);
-    return null;
+    const evidence = file === null ? found.encrypted : path;
+    if (evidence === null) return null;
+    throw new AtRestError(
+      "SWITCHED_OFF",
+      `${evidence} is there, so this data directory is encrypted, but at-rest-encryption is no. Set it to yes, with the ` +
+        "key-encryption key it was used with. There is no way back to plain files on the same directory: to leave " +
+        "encryption, copy the keys into a new cluster. Nothing was changed",
+    );
   }
-  if (file === null && found.encrypted !== null) throw keyringMissing(path, found.encrypted);
+  if (file === null && found.encrypted !== null) {
+    throw new AtRestError(
+      "KEYRING_MISSING",
+      `${path} is missing, but ${found.encrypted} is encrypted: without the keyring it cannot be read. ` +
+        "Put the file back from a copy of this data directory, or start with an empty one as a new " +
+        "node. Nothing was changed",
+    );
+  }
   const source = rememberingSource(boot);
   forgetKeyVariable(process.env);
+  const service = (keyring: OpenKeyring): AtRestService =>
+    new AtRestService({ keyring, isNew: file === null, source, logger: boot.logger });
   const at = { fileSystem: boot.fileSystem, path };
   if (file === null) {
     await withRetries(boot, () => probeSource(source()));
@@ -64,7 +79,7 @@ export async function prepareAtRest(boot: AtRestBoot): Promise<PreparedAtRest | 
         if (found.hasPlain) {
           boot.logger.info({}, "encryption at rest was switched on: what is on disk is rewritten");
         }
-        return new AtRestService({ keyring, isNew: true, source, logger: boot.logger });
+        return service(keyring);
       },
     };
   }
@@ -75,9 +90,7 @@ export async function prepareAtRest(boot: AtRestBoot): Promise<PreparedAtRest | 
     begin: (context) => {
       if (file.nodeId !== context.nodeId) throw foreign(path, `node ${file.nodeId}`);
       if (file.clusterId !== context.clusterId) throw foreign(path, `cluster ${file.clusterId}`);
-      return Promise.resolve(
-        new AtRestService({ keyring, isNew: false, source, logger: boot.logger }),
-      );
+      return Promise.resolve(service(keyring));
     },
   };
 }
@@ -101,25 +114,6 @@ function withRetries<T>(boot: AtRestBoot, run: () => Promise<T>): Promise<T> {
       boot.logger.warn({ reason: error.message }, "the start waits for the key-encryption key");
     },
   });
-}
-
-function refuseSwitchedOff(file: string | null): void {
-  if (file === null) return;
-  throw new AtRestError(
-    "SWITCHED_OFF",
-    `${file} is there, so this data directory is encrypted, but at-rest-encryption is no. Set it to yes, with the ` +
-      "key-encryption key it was used with. There is no way back to plain files on the same directory: to leave " +
-      "encryption, copy the keys into a new cluster. Nothing was changed",
-  );
-}
-
-function keyringMissing(path: string, encrypted: string): AtRestError {
-  return new AtRestError(
-    "KEYRING_MISSING",
-    `${path} is missing, but ${encrypted} is encrypted: without the keyring it cannot be read. ` +
-      "Put the file back from a copy of this data directory, or start with an empty one as a new " +
-      "node. Nothing was changed",
-  );
 }
 
 function foreign(path: string, whose: string): AtRestError {

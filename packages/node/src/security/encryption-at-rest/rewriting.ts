@@ -108,10 +108,7 @@ export class Rewriting {
   }
 
   #after(pauseMs: number): void {
-    this.#timer = setTimeout(() => {
-      void this.#step();
-    }, pauseMs);
-    this.#timer.unref();
+    this.#timer = setTimeout(() => void this.#step(), pauseMs).unref();
   }
 
   async #step(): Promise<void> {

@@ -45,7 +45,7 @@ export class VaultTransit implements KeySource {
 
   async wrap(secret: Uint8Array, context: WrapContext): Promise<WrappedSecret> {
     const plaintext = Buffer.from(secret).toString("base64");
-    const data = await this.#ask("encrypt", { plaintext }, { context, secrets: [plaintext] });
+    const data = await this.#ask("encrypt", { plaintext }, context, [plaintext]);
     const text = data["ciphertext"];
     const version = typeof text === "string" ? versionOf(text) : null;
     if (typeof text !== "string" || version === null) throw this.#strange("encrypt");
@@ -62,7 +62,7 @@ export class VaultTransit implements KeySource {
           "(CONFIG SET, then FERRITE.ATREST REWRAP)",
       );
     }
-    const data = await this.#ask("decrypt", { ciphertext: wrapped.text }, { context, secrets: [] });
+    const data = await this.#ask("decrypt", { ciphertext: wrapped.text }, context);
     const plaintext = data["plaintext"];
     if (typeof plaintext !== "string") throw this.#strange("decrypt");
     return Buffer.from(plaintext, "base64");
@@ -71,7 +71,8 @@ export class VaultTransit implements KeySource {
   async #ask(
     operation: "encrypt" | "decrypt",
     body: Readonly<Record<string, string>>,
-    bound: { readonly context: WrapContext; readonly secrets: readonly string[] },
+    context: WrapContext,
+    secrets: readonly string[] = [],
   ): Promise<Readonly<Record<string, unknown>>> {
     const { address, mount, key, namespace, caCertFile, timeoutMs } = this.#options;
     return await askVault({
@@ -80,8 +81,8 @@ export class VaultTransit implements KeySource {
       namespace,
       ca: caCertFile === null ? null : await readAuthorities(caCertFile),
       timeoutMs,
-      body: { ...body, associated_data: contextBytes(bound.context).toString("base64") },
-      secrets: bound.secrets,
+      body: { ...body, associated_data: contextBytes(context).toString("base64") },
+      secrets,
     });
   }
 
@@ -131,6 +132,12 @@ function versionOf(ciphertext: string): number | null {
  */
 
 const ERROR_TEXT_CHARACTERS_MAX = 200;
+const REFUSALS: Readonly<Record<number, string>> = {
+  403: "the token in at-rest-vault-token-file is expired, or its policies do not allow `update` there",
+  404: "there is no such mount or key; check at-rest-vault-mount, at-rest-vault-transit-key and at-rest-vault-namespace",
+};
+/** These statuses mean rate limiting, or a standby that cannot forward the request. */
+const BUSY_STATUSES = new Set([412, 429, 472, 473]);
 
 export interface VaultRequest {
   readonly url: string;
@@ -210,34 +217,18 @@ function refusal(ask: VaultRequest, status: number, text: string): AtRestError {
   const said = errorTextOf(ask, text);
   const refused = (why: string): AtRestError =>
     new AtRestError("VAULT_REFUSED", `Vault refuses ${path} (status ${status}): ${why}${said}`);
-  switch (status) {
-    case 403:
-      return refused(
-        "the token in at-rest-vault-token-file is expired, or its policies do not allow `update` there",
-      );
-    case 404:
-      return refused(
-        "there is no such mount or key; check at-rest-vault-mount, at-rest-vault-transit-key and at-rest-vault-namespace",
-      );
-    case 503:
-      return new AtRestError("VAULT_UNAVAILABLE", `Vault is sealed or in maintenance${said}`);
-    // These statuses mean rate limiting, or a standby that cannot forward the request.
-    case 412:
-    case 429:
-    case 472:
-    case 473:
-      return new AtRestError("VAULT_UNAVAILABLE", `Vault is busy (status ${status})${said}`);
-    default:
-  }
+  const later = (why: string): AtRestError =>
+    new AtRestError("VAULT_UNAVAILABLE", `Vault ${why}${said}`);
+  if (status in REFUSALS) return refused(REFUSALS[status]);
+  if (status === 503) return later("is sealed or in maintenance");
+  if (BUSY_STATUSES.has(status)) return later(`is busy (status ${status})`);
   if (status >= 300 && status < 400) {
     return refused(
       "this Vault node redirects the request; set at-rest-vault-address to the active node's " +
         "address",
     );
   }
-  if (status >= 500) {
-    return new AtRestError("VAULT_UNAVAILABLE", `Vault fails (status ${status})${said}`);
-  }
+  if (status >= 500) return later(`fails (status ${status})`);
   return refused("Vault considers the request invalid");
 }
 

@@ -1,11 +1,7 @@
 import { EntryKind, type Entry } from "@ferrite/raft";
 import { describe, expect, it, vi } from "vitest";
 import { emptyState, replay } from "../../../src/app/backup/loaded-state.ts";
-import {
-  entriesBefore,
-  restOfLog,
-  findSlowCommand,
-} from "../../../src/app/backup/survivor-replay.ts";
+import { entriesBefore, restOfLog, findSlowCommand } from "../../../src/app/backup/survivor.ts";
 import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import { incr } from "../../../src/engine/commands/string/counter-commands.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";

@@ -1,8 +1,4 @@
 /** Re-encryption on a real disk, with the log, snapshots and a sealed file of a fake node. */
-import { randomBytes } from "node:crypto";
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { EntryKind, type SnapshotMeta } from "@ferrite/raft";
 import {
   ColdFiles,
   FileSnapshotStore,
@@ -10,12 +6,17 @@ import {
   openLog,
   openSealedBytes,
   sealBytes,
+  type SnapshotFiles,
   type AtRestKey,
   type AtRestKeys,
   type KeyedLogWriter,
   type SnapshotSink,
   type SnapshotStore,
 } from "@ferrite/storage";
+import { randomBytes } from "node:crypto";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { EntryKind, type SnapshotMeta } from "@ferrite/raft";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   holds,
@@ -33,7 +34,6 @@ import {
   NodeDisk,
   placesIn,
   copySnapshot,
-  TrackedSnapshots,
 } from "../../../src/security/encryption-at-rest/node-disk.ts";
 import { temporaryDirectory } from "../authorization/temporary-directory.ts";
 
@@ -89,7 +89,7 @@ interface World {
   readonly directory: string;
   readonly disk: NodeDisk;
   readonly log: KeyedLogWriter;
-  readonly snapshots: TrackedSnapshots;
+  readonly snapshots: SnapshotFiles;
   readonly cold: ColdFiles;
   readonly verified: readonly number[];
   readonly state: { last: number; applied: number; taken: number };
@@ -103,9 +103,11 @@ async function world(keys: AtRestKeys | null): Promise<World> {
 
 async function open(directory: string, encryption: AtRestKeys | null): Promise<World> {
   const { logDirectory, snapshotDirectory, coldDirectory } = placesIn(directory);
-  const snapshots = new TrackedSnapshots(
-    await FileSnapshotStore.open({ ...CLUSTER, directory: snapshotDirectory, encryption }),
-  );
+  const snapshots = await FileSnapshotStore.open({
+    ...CLUSTER,
+    directory: snapshotDirectory,
+    encryption,
+  });
   const latest = snapshots.latest();
   const { writer: log, recovered } = await openLog(
     {

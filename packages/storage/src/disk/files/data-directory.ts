@@ -5,15 +5,7 @@
  * The lock prevents starting a node twice on one machine. It cannot detect a process in another container or on another machine that
  * mounts the same directory.
  */
-import {
-  linkSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  unlinkSync,
-  writeFileSync,
-  readdirSync,
-} from "node:fs";
+import * as fs from "node:fs";
 import { makeDirectoryDurably, NodeFileSystem } from "./node-file-system.ts";
 import { StorageError, systemErrorCode } from "../errors.ts";
 import { withSpareSpace } from "./durable-file.ts";
@@ -49,17 +41,17 @@ export function lockDataDirectory(
   const temporaryPath = `${path}.${process.pid}.tmp`;
   try {
     withSpareSpace(new NodeFileSystem(), directory, () => {
-      writeFileSync(temporaryPath, mine, { mode: 0o600 });
+      fs.writeFileSync(temporaryPath, mine, { mode: 0o600 });
     });
     takeLock(path, temporaryPath, waitMsMax);
   } finally {
-    rmSync(temporaryPath, { force: true });
+    fs.rmSync(temporaryPath, { force: true });
   }
   return {
     release: () => {
       // If another process took the lock over by mistake, the file is now that process's.
       if (readLock(path) === mine) {
-        unlinkSync(path);
+        fs.unlinkSync(path);
       }
     },
   };
@@ -97,7 +89,7 @@ function refuseLiving(path: string, owner: string | null, waitMsMax: number): vo
 function takeLock(path: string, temporaryPath: string, waitMsMax: number): void {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
     try {
-      linkSync(temporaryPath, path);
+      fs.linkSync(temporaryPath, path);
       return;
     } catch (error) {
       if (systemErrorCode(error) !== "EEXIST") {
@@ -116,14 +108,14 @@ function takeLock(path: string, temporaryPath: string, waitMsMax: number): void 
 /** Two processes may find the same stale lock. The moved file is therefore checked again, and restored if it is a new lock. */
 function moveStaleLock(path: string, owner: string): void {
   const aside = `${path}.${process.pid}.stale`;
-  if (ifThere(() => renameSync(path, aside)) === null) return;
-  if (readLock(aside) !== owner) linkSync(aside, path);
-  unlinkSync(aside);
+  if (ifThere(() => fs.renameSync(path, aside)) === null) return;
+  if (readLock(aside) !== owner) fs.linkSync(aside, path);
+  fs.unlinkSync(aside);
 }
 
 /** The owner's line, or null when there is no lock. */
 function readLock(path: string): string | null {
-  return ifThere(() => readFileSync(path, "utf8").slice(0, lockBytesMax));
+  return ifThere(() => fs.readFileSync(path, "utf8").slice(0, lockBytesMax));
 }
 
 /*
@@ -193,7 +185,7 @@ function isInUse(pid: number): boolean {
  */
 function stateOfThreads(pid: number): OwnerState {
   const tasks = `/proc/${pid}/task`;
-  const ids = ifThere(() => readdirSync(tasks), GONE_CODES);
+  const ids = ifThere(() => fs.readdirSync(tasks), GONE_CODES);
   if (ids === null) {
     // Without /proc, the only available fact is that the ID is in use.
     return "running";
@@ -224,5 +216,5 @@ function fieldsBehindName(stat: string): string[] {
 }
 
 function readIfThere(path: string): string | null {
-  return ifThere(() => readFileSync(path, "utf8"), GONE_CODES);
+  return ifThere(() => fs.readFileSync(path, "utf8"), GONE_CODES);
 }

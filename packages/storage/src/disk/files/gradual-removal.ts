@@ -5,15 +5,7 @@
  *
  * A file with another hard link is not truncated. A file that cannot be opened is removed at once.
  */
-import {
-  closeSync,
-  constants,
-  fstatSync,
-  ftruncateSync,
-  openSync,
-  unlinkSync,
-  type Stats,
-} from "node:fs";
+import * as fs from "node:fs";
 import { open, unlink } from "node:fs/promises";
 import { sectorBytes } from "../formats/file-header.ts";
 
@@ -21,10 +13,10 @@ import { sectorBytes } from "../formats/file-header.ts";
 export const removalSliceBytes = 4 * 1024 * 1024;
 
 /** Does not follow symbolic links, and does not block on a FIFO. */
-const openFlags = constants.O_WRONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
+const openFlags = fs.constants.O_WRONLY | fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK;
 
 /** Keeps the first sector, so that a reader that has just opened the file to check its keys does not see it as unencrypted. */
-function bytesToFree({ nlink, size }: Stats): number {
+function bytesToFree({ nlink, size }: fs.Stats): number {
   return nlink === 0 ? Math.max(0, size - sectorBytes) : 0;
 }
 
@@ -66,8 +58,8 @@ export class GradualRemoval implements UnlinkedSpace {
     this.close();
     this.#descriptor = openOrNull(path);
     try {
-      unlinkSync(path);
-      this.#leftBytes = this.#descriptor === null ? 0 : bytesToFree(fstatSync(this.#descriptor));
+      fs.unlinkSync(path);
+      this.#leftBytes = this.#descriptor === null ? 0 : bytesToFree(fs.fstatSync(this.#descriptor));
     } finally {
       if (this.#leftBytes === 0) {
         this.close();
@@ -82,7 +74,7 @@ export class GradualRemoval implements UnlinkedSpace {
       return leftBytes;
     }
     try {
-      ftruncateSync(this.#descriptor, sectorBytes + leftBytes - bytesMax);
+      fs.ftruncateSync(this.#descriptor, sectorBytes + leftBytes - bytesMax);
     } catch (error) {
       this.close();
       throw error;
@@ -97,7 +89,7 @@ export class GradualRemoval implements UnlinkedSpace {
     this.#descriptor = null;
     this.#leftBytes = 0;
     if (descriptor !== null) {
-      closeSync(descriptor);
+      fs.closeSync(descriptor);
     }
   }
 }
@@ -105,7 +97,7 @@ export class GradualRemoval implements UnlinkedSpace {
 /** Ignores errors, because the unlink reports any real problem. */
 function openOrNull(path: string): number | null {
   try {
-    return openSync(path, openFlags);
+    return fs.openSync(path, openFlags);
   } catch {
     return null;
   }

@@ -1,20 +1,5 @@
 /** The `FileSystem` port on the real disk: synchronous node:fs calls, for the log's worker thread and for boot. */
-import {
-  closeSync,
-  constants,
-  fdatasyncSync,
-  fstatSync,
-  ftruncateSync,
-  lstatSync,
-  openSync,
-  readdirSync,
-  readSync,
-  renameSync,
-  unlinkSync,
-  writeSync,
-  fsyncSync,
-  mkdirSync,
-} from "node:fs";
+import * as fs from "node:fs";
 import { shortageOf } from "../errors.ts";
 import { ifThere, type FileHandle, type FileSystem, type OpenMode } from "./file-system.ts";
 import type { GradualRemoval } from "./gradual-removal.ts";
@@ -28,7 +13,7 @@ const directoryMode = 0o700;
 
 /** Creates the directory and its parents with mode 0700. An existing one is left unchanged. Throws system errors. */
 export function makeDirectoryDurably(directory: string): void {
-  const first = mkdirSync(directory, { recursive: true, mode: directoryMode });
+  const first = fs.mkdirSync(directory, { recursive: true, mode: directoryMode });
   for (const holder of holdersOfNew(directory, first)) {
     syncDirectoryNames(holder);
   }
@@ -52,11 +37,11 @@ export function holdersOfNew(directory: string, first: string | undefined): stri
 
 /** Makes creations, renames and removals in a directory durable. */
 export function syncDirectoryNames(directory: string): void {
-  const descriptor = openSync(directory, constants.O_RDONLY | constants.O_DIRECTORY);
+  const descriptor = fs.openSync(directory, fs.constants.O_RDONLY | fs.constants.O_DIRECTORY);
   try {
-    fsyncSync(descriptor);
+    fs.fsyncSync(descriptor);
   } finally {
-    closeSync(descriptor);
+    fs.closeSync(descriptor);
   }
 }
 
@@ -86,14 +71,14 @@ export class SpareDescriptors {
         if (spare === undefined) {
           throw error;
         }
-        closeSync(spare);
+        fs.closeSync(spare);
       }
     }
   }
 
   close(): void {
     for (const descriptor of this.#held.splice(0)) {
-      closeSync(descriptor);
+      fs.closeSync(descriptor);
     }
   }
 
@@ -101,7 +86,7 @@ export class SpareDescriptors {
   #refill(): void {
     try {
       while (this.#held.length < spareCount) {
-        this.#held.push(openSync(devNull, "r"));
+        this.#held.push(fs.openSync(devNull, "r"));
       }
     } catch (error) {
       if (shortageOf(error) !== "openFiles") {
@@ -114,9 +99,10 @@ export class SpareDescriptors {
 export const fileMode = 0o600;
 /** O_NOFOLLOW: a symbolic link planted in the data directory must not make the node write somewhere else. */
 export const openFlags = {
-  create: constants.O_NOFOLLOW | constants.O_RDWR | constants.O_CREAT | constants.O_EXCL,
-  read: constants.O_NOFOLLOW | constants.O_RDONLY,
-  readWrite: constants.O_NOFOLLOW | constants.O_RDWR,
+  create:
+    fs.constants.O_NOFOLLOW | fs.constants.O_RDWR | fs.constants.O_CREAT | fs.constants.O_EXCL,
+  read: fs.constants.O_NOFOLLOW | fs.constants.O_RDONLY,
+  readWrite: fs.constants.O_NOFOLLOW | fs.constants.O_RDWR,
 };
 
 /** Zeros are written in pieces of this size. */
@@ -136,14 +122,14 @@ class NodeFileHandle implements FileHandle {
     // A signal or a nearly full disk can cause a short write, so continue until all is written or the kernel reports an error.
     let done = 0;
     while (done < bytes.length) {
-      done += writeSync(this.#descriptor, bytes, done, bytes.length - done, position + done);
+      done += fs.writeSync(this.#descriptor, bytes, done, bytes.length - done, position + done);
     }
   }
 
   read(into: Uint8Array, position: number): number {
     let done = 0;
     while (done < into.length) {
-      const count = readSync(this.#descriptor, into, done, into.length - done, position + done);
+      const count = fs.readSync(this.#descriptor, into, done, into.length - done, position + done);
       if (count === 0) {
         break;
       }
@@ -153,7 +139,7 @@ class NodeFileHandle implements FileHandle {
   }
 
   sync(): void {
-    fdatasyncSync(this.#descriptor);
+    fs.fdatasyncSync(this.#descriptor);
   }
 
   reserve(sizeBytes: number): void {
@@ -162,7 +148,7 @@ class NodeFileHandle implements FileHandle {
     while (position < sizeBytes) {
       const length = Math.min(zeroBlockBytes, sizeBytes - position);
       // After a short write, the next iteration continues from the new size.
-      position += writeSync(this.#descriptor, zeroBlock, 0, length, position);
+      position += fs.writeSync(this.#descriptor, zeroBlock, 0, length, position);
     }
   }
 
@@ -171,15 +157,15 @@ class NodeFileHandle implements FileHandle {
   }
 
   truncate(sizeBytes: number): void {
-    ftruncateSync(this.#descriptor, sizeBytes);
+    fs.ftruncateSync(this.#descriptor, sizeBytes);
   }
 
   sizeBytes(): number {
-    return fstatSync(this.#descriptor).size;
+    return fs.fstatSync(this.#descriptor).size;
   }
 
   close(): void {
-    closeSync(this.#descriptor);
+    fs.closeSync(this.#descriptor);
   }
 }
 
@@ -200,17 +186,17 @@ export class NodeFileSystem implements FileSystem {
   }
 
   open(path: string, mode: OpenMode): FileHandle {
-    const descriptor = this.#opening(() => openSync(path, openFlags[mode], fileMode));
+    const descriptor = this.#opening(() => fs.openSync(path, openFlags[mode], fileMode));
     return new NodeFileHandle(descriptor, this.#allocate);
   }
 
   exists(path: string): boolean {
     // A dangling symbolic link counts as existing. Otherwise the caller would recreate data that the operator keeps elsewhere.
-    return ifThere(() => lstatSync(path)) !== null;
+    return ifThere(() => fs.lstatSync(path)) !== null;
   }
 
   list(directory: string): string[] {
-    return readdirSync(directory).toSorted();
+    return fs.readdirSync(directory).toSorted();
   }
 
   makeDirectory(directory: string): void {
@@ -218,12 +204,12 @@ export class NodeFileSystem implements FileSystem {
   }
 
   rename(from: string, to: string): void {
-    renameSync(from, to);
+    fs.renameSync(from, to);
   }
 
   remove(path: string): void {
     if (this.#removal === null) {
-      unlinkSync(path);
+      fs.unlinkSync(path);
     } else {
       this.#removal.remove(path);
     }

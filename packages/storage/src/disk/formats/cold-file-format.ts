@@ -40,18 +40,7 @@ import {
 } from "../encryption/file-envelope.ts";
 import { StorageError } from "../errors.ts";
 import { readU32, writeU16, writeU32 } from "../little-endian.ts";
-import {
-  hasMagic,
-  encodeClusterId,
-  checkVersion,
-  checksumWithoutSlots,
-  fileKeyOf,
-  textAt,
-  beginHeader,
-  hasFlag,
-  sectorBytes,
-  type FileOwner,
-} from "./file-header.ts";
+import * as headers from "./file-header.ts";
 
 export const coldBlockBytes = 16 * 1024;
 
@@ -79,7 +68,7 @@ export function parseColdFileName(
 }
 
 export function coldIdentity(
-  { clusterId, groupId }: FileOwner,
+  { clusterId, groupId }: headers.FileOwner,
   segment: ColdSegment,
 ): FileIdentity {
   return { kind: "cold", name: coldFileName(segment), clusterId, groupId };
@@ -88,7 +77,7 @@ export function coldIdentity(
 /** The identity that an encrypted file of cold values is bound to, or null if this is not the first sector of one. */
 export function encryptedColdIdentity(sector: Uint8Array, path: string): FileIdentity | null {
   const name = parseColdFileName(path.slice(path.lastIndexOf("/") + 1));
-  return name !== null && hasMagic(sector, magic) && hasFlag(sector, flagEncrypted)
+  return name !== null && headers.hasMagic(sector, magic) && headers.hasFlag(sector, flagEncrypted)
     ? coldIdentity(ownerOf(sector), name.segment)
     : null;
 }
@@ -96,17 +85,17 @@ export function encryptedColdIdentity(sector: Uint8Array, path: string): FileIde
 /** The length of a file that holds the first `bodyBytes` of a segment. At the start of a block, this is the block's position. */
 export function coldFileBytes(bodyBytes: number, isEncryptedFile: boolean): number {
   const tags = isEncryptedFile ? Math.ceil(bodyBytes / coldBlockBytes) : 0;
-  return sectorBytes + bodyBytes + tags * tagBytes;
+  return headers.sectorBytes + bodyBytes + tags * tagBytes;
 }
 
 export function encodeColdHeader(
-  owner: FileOwner,
+  owner: headers.FileOwner,
   segment: ColdSegment,
   envelope: FileEnvelope | null,
 ): Uint8Array {
-  const clusterId = encodeClusterId(owner);
-  const sector = new Uint8Array(sectorBytes);
-  beginHeader(sector, magic, envelope === null ? 0 : flagEncrypted);
+  const clusterId = headers.encodeClusterId(owner);
+  const sector = new Uint8Array(headers.sectorBytes);
+  headers.beginHeader(sector, magic, envelope === null ? 0 : flagEncrypted);
   writeU32(sector, 12, owner.groupId);
   writeU32(sector, 16, segment.id);
   writeU32(sector, 20, segment.sizeBytes);
@@ -114,7 +103,7 @@ export function encodeColdHeader(
   writeU16(sector, 28, clusterId.length);
   sector.set(clusterId, clusterIdAt);
   if (envelope !== null) sector.set(envelope.slot, keySlotsAt);
-  writeU32(sector, headerChecksumAt, checksumWithoutSlots(sector, headerChecksumAt));
+  writeU32(sector, headerChecksumAt, headers.checksumWithoutSlots(sector, headerChecksumAt));
   return sector;
 }
 
@@ -124,7 +113,7 @@ export function encodeColdHeader(
  */
 export function decodeColdHeader(
   sector: Uint8Array,
-  expected: FileOwner & {
+  expected: headers.FileOwner & {
     readonly segment: ColdSegment;
     readonly file: string;
     readonly keys: AtRestKeys | null;
@@ -133,11 +122,11 @@ export function decodeColdHeader(
   const { segment, file, keys } = expected;
   const place = { file, offsetBytes: 0 };
   const isIntact =
-    sector.length === sectorBytes &&
-    hasMagic(sector, magic) &&
-    readU32(sector, headerChecksumAt) === checksumWithoutSlots(sector, headerChecksumAt);
+    sector.length === headers.sectorBytes &&
+    headers.hasMagic(sector, magic) &&
+    readU32(sector, headerChecksumAt) === headers.checksumWithoutSlots(sector, headerChecksumAt);
   if (!isIntact) throw corruptColdFile("has a corrupt header", file, 0);
-  checkVersion("This file of cold values", sector, flagEncrypted, place);
+  headers.checkVersion("This file of cold values", sector, flagEncrypted, place);
   const { clusterId, groupId } = ownerOf(sector);
   if (clusterId !== expected.clusterId || groupId !== expected.groupId) {
     throw new StorageError(
@@ -152,8 +141,8 @@ export function decodeColdHeader(
     readU32(sector, 20) === segment.sizeBytes &&
     readU32(sector, 24) === segment.checksum;
   if (!isNamedSegment) throw corruptColdFile("holds another segment than its name says", file, 16);
-  const identity = hasFlag(sector, flagEncrypted) ? coldIdentity(expected, segment) : null;
-  return fileKeyOf(sector, identity, keys, place);
+  const identity = headers.hasFlag(sector, flagEncrypted) ? coldIdentity(expected, segment) : null;
+  return headers.fileKeyOf(sector, identity, keys, place);
 }
 
 /** Encrypts a part of a segment that begins at `offsetBytes`, the start of a block. No block may be encrypted twice with one key. */
@@ -190,6 +179,6 @@ function blockParameters(key: FileKey, offsetBytes: number): AeadParameters {
   return { key: key.bytes, nonce, aad: key.context };
 }
 
-function ownerOf(sector: Uint8Array): FileOwner {
-  return { clusterId: textAt(sector, clusterIdAt, 28), groupId: readU32(sector, 12) };
+function ownerOf(sector: Uint8Array): headers.FileOwner {
+  return { clusterId: headers.textAt(sector, clusterIdAt, 28), groupId: readU32(sector, 12) };
 }

@@ -28,19 +28,7 @@ import {
 } from "../encryption/file-envelope.ts";
 import { StorageError, damaged, notAuthentic, type StorageErrorPlace } from "../errors.ts";
 import { readU32, readU64, writeU16, writeU32, writeU64 } from "../little-endian.ts";
-import {
-  hasMagic,
-  checkVersion,
-  fileKeyOf,
-  checksumWithoutSlots,
-  textAt,
-  beginHeader,
-  hasFlag,
-  sealUnderHeader,
-  openUnderHeader,
-  clusterIdBytesMax,
-  sectorBytes,
-} from "./file-header.ts";
+import * as headers from "./file-header.ts";
 
 /** Longest contents of a sealed file: 256 MiB. They are encrypted in one piece, in memory. */
 export const sealedBytesMax = 256 * 1024 * 1024;
@@ -69,7 +57,7 @@ export interface SealedFile {
 
 /** Whether the bytes start with the magic of a sealed file. */
 export function isSealed(bytes: Uint8Array): boolean {
-  return hasMagic(bytes, magic);
+  return headers.hasMagic(bytes, magic);
 }
 
 /**
@@ -90,13 +78,13 @@ export function sealBytes(
     );
   }
   const envelope = makeEnvelope(identityOf(file), keys, randomBytes);
-  const bytes = new Uint8Array(sectorBytes + contents.length);
-  beginHeader(bytes, magic, file.clusterId === null ? 0 : flagOfCluster);
+  const bytes = new Uint8Array(headers.sectorBytes + contents.length);
+  headers.beginHeader(bytes, magic, file.clusterId === null ? 0 : flagOfCluster);
   writeU16(bytes, 12, putText(bytes, kindAt, file.kind, sealedKindBytesMax));
   writeU16(bytes, 14, putText(bytes, nameAt, file.name, sealedNameBytesMax));
-  writeU16(bytes, 16, putText(bytes, clusterIdAt, file.clusterId ?? "", clusterIdBytesMax));
+  writeU16(bytes, 16, putText(bytes, clusterIdAt, file.clusterId ?? "", headers.clusterIdBytesMax));
   writeU64(bytes, 24, contents.length);
-  sealUnderHeader(bytes, sectorBytes, contents, envelope);
+  headers.sealUnderHeader(bytes, headers.sectorBytes, contents, envelope);
   writeU32(bytes, checksumAt, checksumOf(bytes));
   writeU32(bytes, endMarkAt, endMark);
   return bytes;
@@ -115,9 +103,14 @@ export function openSealedBytes(
 ): Uint8Array {
   const place = { file: file.path, offsetBytes: 0 };
   const identity = isSealed(bytes) ? checkedIdentity(bytes, file, place) : null;
-  const key = fileKeyOf(bytes, identity, keys, place);
+  const key = headers.fileKeyOf(bytes, identity, keys, place);
   if (key === null) return bytes;
-  const contents = openUnderHeader(bytes, sectorBytes, bytes.length - sectorBytes, key);
+  const contents = headers.openUnderHeader(
+    bytes,
+    headers.sectorBytes,
+    bytes.length - headers.sectorBytes,
+    key,
+  );
   if (contents === null) {
     throw notAuthentic("This sealed file", place);
   }
@@ -131,9 +124,11 @@ export function encryptedSealIdentity(sector: Uint8Array): FileIdentity | null {
 
 function sealedIdentity(bytes: Uint8Array): FileIdentity {
   return {
-    kind: `sealed ${textAt(bytes, kindAt, 12)}`,
-    name: textAt(bytes, nameAt, 14),
-    clusterId: hasFlag(bytes, flagOfCluster) ? textAt(bytes, clusterIdAt, 16) : null,
+    kind: `sealed ${headers.textAt(bytes, kindAt, 12)}`,
+    name: headers.textAt(bytes, nameAt, 14),
+    clusterId: headers.hasFlag(bytes, flagOfCluster)
+      ? headers.textAt(bytes, clusterIdAt, 16)
+      : null,
     groupId: 0,
   };
 }
@@ -157,7 +152,10 @@ function putText(bytes: Uint8Array, at: number, text: string, bytesMax: number):
 }
 
 function checksumOf(bytes: Uint8Array): number {
-  return crc32(bytes.subarray(sectorBytes), checksumWithoutSlots(bytes, checksumAt));
+  return crc32(
+    bytes.subarray(headers.sectorBytes),
+    headers.checksumWithoutSlots(bytes, checksumAt),
+  );
 }
 
 function checkedIdentity(
@@ -166,14 +164,14 @@ function checkedIdentity(
   place: StorageErrorPlace,
 ): FileIdentity {
   const isWhole =
-    bytes.length >= sectorBytes &&
-    readU64(bytes, 24) === bytes.length - sectorBytes &&
+    bytes.length >= headers.sectorBytes &&
+    readU64(bytes, 24) === bytes.length - headers.sectorBytes &&
     readU32(bytes, endMarkAt) === endMark &&
     readU32(bytes, checksumAt) === checksumOf(bytes);
   if (!isWhole) {
     throw damaged("This sealed file does not match its checksum", place);
   }
-  checkVersion("This sealed file", bytes, flagOfCluster, place);
+  headers.checkVersion("This sealed file", bytes, flagOfCluster, place);
   const found = sealedIdentity(bytes);
   if (found.clusterId !== null && found.clusterId !== expected.clusterId) {
     throw new StorageError(

@@ -28,7 +28,7 @@
  *
  * Flag 0 means that the log was reset here, and all earlier segments are obsolete. Flag 1 means that the segment is encrypted with the
  * data key in the key slots (file-envelope.ts). The hard state is then encrypted, and the tag authenticates it together with bytes
- * 0..127. Its nonce is twelve zeros, which no record uses (record-cipher.ts), and a data key encrypts only one header. A release that
+ * 0..127. Its nonce is twelve zeros, which no record uses (record-format.ts), and a data key encrypts only one header. A release that
  * does not know a flag rejects the file.
  */
 import { crc32 } from "node:zlib";
@@ -42,20 +42,7 @@ import type {
 import { damaged, notAuthentic } from "../errors.ts";
 import { decodeHardState, encodeHardState } from "./hard-state-codec.ts";
 import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from "../little-endian.ts";
-import {
-  hasMagic,
-  encodeClusterId,
-  checkVersion,
-  checksumWithoutSlots,
-  fileKeyOf,
-  checkOwner,
-  openUnderHeader,
-  textAt,
-  beginHeader,
-  hasFlag,
-  sealUnderHeader,
-  type FileOwner,
-} from "./file-header.ts";
+import * as headers from "./file-header.ts";
 
 /** One sector. */
 export const segmentHeaderBytes = 512;
@@ -71,7 +58,7 @@ const hardStateAt = 128;
 const checksumAt = 504;
 const endMarkAt = 508;
 
-export interface SegmentHeader extends FileOwner {
+export interface SegmentHeader extends headers.FileOwner {
   readonly number: number;
   readonly sizeBytes: number;
   readonly firstSequence: number;
@@ -90,14 +77,16 @@ export interface OpenedSegmentHeader extends SegmentHeader {
 }
 
 /** What is known of a segment before its header is read. */
-export interface ExpectedSegment extends FileOwner {
+export interface ExpectedSegment extends headers.FileOwner {
   readonly file: string;
   readonly number: number;
   readonly encryption?: AtRestKeys | null;
 }
 
 /** The identity that an encrypted segment is bound to. */
-export function segmentIdentity(segment: FileOwner & { readonly number: number }): FileIdentity {
+export function segmentIdentity(
+  segment: headers.FileOwner & { readonly number: number },
+): FileIdentity {
   const { clusterId, groupId, number } = segment;
   return { kind: "log", name: segmentFileName(number), clusterId, groupId };
 }
@@ -117,11 +106,11 @@ export function encodeSegmentHeader(
   header: SegmentHeader,
   envelope: FileEnvelope | null = null,
 ): Uint8Array {
-  const clusterId = encodeClusterId(header);
+  const clusterId = headers.encodeClusterId(header);
   const hardState = encodeHardState(header.hardState);
   const bytes = new Uint8Array(segmentHeaderBytes);
   const resets = header.resetsLog ? flagResetsLog : 0;
-  beginHeader(bytes, magic, resets | (envelope === null ? 0 : flagEncrypted));
+  headers.beginHeader(bytes, magic, resets | (envelope === null ? 0 : flagEncrypted));
   writeU32(bytes, 12, header.groupId);
   writeU64(bytes, 16, header.number);
   writeU64(bytes, 24, header.sizeBytes);
@@ -133,7 +122,7 @@ export function encodeSegmentHeader(
   writeU16(bytes, 62, hardState.length);
   bytes.set(clusterId, clusterIdAt);
   if (envelope === null) bytes.set(hardState, hardStateAt);
-  else sealUnderHeader(bytes, hardStateAt, hardState, envelope);
+  else headers.sealUnderHeader(bytes, hardStateAt, hardState, envelope);
   writeU32(bytes, checksumAt, headerChecksum(bytes));
   writeU32(bytes, endMarkAt, endMark);
   return bytes;
@@ -141,17 +130,17 @@ export function encodeSegmentHeader(
 
 /** The identity that an encrypted segment is bound to, or null if this is not the first sector of one. */
 export function encryptedSegmentIdentity(sector: Uint8Array): FileIdentity | null {
-  if (!hasMagic(sector, magic) || !hasFlag(sector, flagEncrypted)) return null;
+  if (!headers.hasMagic(sector, magic) || !headers.hasFlag(sector, flagEncrypted)) return null;
   return segmentIdentity({ ...ownerOf(sector), number: readU64(sector, 16) });
 }
 
-function ownerOf(bytes: Uint8Array): FileOwner {
-  return { clusterId: textAt(bytes, clusterIdAt, 60), groupId: readU32(bytes, 12) };
+function ownerOf(bytes: Uint8Array): headers.FileOwner {
+  return { clusterId: headers.textAt(bytes, clusterIdAt, 60), groupId: readU32(bytes, 12) };
 }
 
 function headerChecksum(bytes: Uint8Array): number {
-  return hasFlag(bytes, flagEncrypted)
-    ? checksumWithoutSlots(bytes, checksumAt)
+  return headers.hasFlag(bytes, flagEncrypted)
+    ? headers.checksumWithoutSlots(bytes, checksumAt)
     : crc32(bytes.subarray(0, checksumAt));
 }
 
@@ -178,19 +167,19 @@ export function decodeSegmentHeader(
   expected: ExpectedSegment,
 ): OpenedSegmentHeader {
   const place = { file: expected.file, offsetBytes: 0 };
-  if (readU32(bytes, checksumAt) !== headerChecksum(bytes) || !hasMagic(bytes, magic)) {
+  if (readU32(bytes, checksumAt) !== headerChecksum(bytes) || !headers.hasMagic(bytes, magic)) {
     throw damaged("The header of this log segment does not match its checksum", place);
   }
-  checkVersion("This log segment", bytes, flagResetsLog | flagEncrypted, place);
+  headers.checkVersion("This log segment", bytes, flagResetsLog | flagEncrypted, place);
   const owner = ownerOf(bytes);
-  checkOwner("This log segment", owner, expected, place);
+  headers.checkOwner("This log segment", owner, expected, place);
   const number = readU64(bytes, 16);
   if (number !== expected.number) {
     throw damaged(`This file holds log segment ${number}, its name says ${expected.number}`, place);
   }
-  const identity = hasFlag(bytes, flagEncrypted) ? segmentIdentity(expected) : null;
-  const key = fileKeyOf(bytes, identity, expected.encryption ?? null, place);
-  const plain = openUnderHeader(bytes, hardStateAt, readU16(bytes, 62), key);
+  const identity = headers.hasFlag(bytes, flagEncrypted) ? segmentIdentity(expected) : null;
+  const key = headers.fileKeyOf(bytes, identity, expected.encryption ?? null, place);
+  const plain = headers.openUnderHeader(bytes, hardStateAt, readU16(bytes, 62), key);
   if (plain === null) throw notAuthentic("The header of this log segment", place);
   const hardState = decodeHardState(plain);
   if (hardState === undefined) {
@@ -204,7 +193,7 @@ export function decodeSegmentHeader(
     baseIndex: readU64(bytes, 40),
     baseTerm: readU64(bytes, 48),
     salt: readU32(bytes, 56),
-    resetsLog: hasFlag(bytes, flagResetsLog),
+    resetsLog: headers.hasFlag(bytes, flagResetsLog),
     hardState,
     key,
   };

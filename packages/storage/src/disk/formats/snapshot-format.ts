@@ -52,22 +52,11 @@ import { damaged, notAuthentic } from "../errors.ts";
 import { readU32, readU64, writeU16, writeU32, writeU64 } from "../little-endian.ts";
 import { decodeSnapshotMeta, snapshotMetaBytesMax } from "./snapshot-meta.ts";
 import type { CipherGCM } from "node:crypto";
-import {
-  hasMagic,
-  encodeClusterId,
-  checkVersion,
-  fileKeyOf,
-  checkOwner,
-  textAt,
-  beginHeader,
-  hasFlag,
-  sectorBytes,
-  type FileOwner,
-} from "./file-header.ts";
+import * as headers from "./file-header.ts";
 
 export const snapshotHeaderBytes = 128;
 /** Reading this many bytes always covers the header and the metadata. */
-export const snapshotStartBytesMax = sectorBytes + snapshotMetaBytesMax + tagBytes;
+export const snapshotStartBytesMax = headers.sectorBytes + snapshotMetaBytesMax + tagBytes;
 export const snapshotTrailerBytes = 32;
 export const snapshotBlockBytes = 256 * 1024;
 /** Longest body of a snapshot: 256 GiB. */
@@ -82,7 +71,7 @@ const flagEncrypted = 1;
 const checksumBytes = 4;
 
 /** What is known of a snapshot before it is read. */
-export interface ExpectedSnapshot extends FileOwner {
+export interface ExpectedSnapshot extends headers.FileOwner {
   readonly file: string;
   readonly encryption?: AtRestKeys | null;
 }
@@ -120,7 +109,7 @@ export function snapshotPositionOf(
 }
 
 /** The identity that an encrypted snapshot with this file name is bound to. */
-export function snapshotIdentity(owner: FileOwner, name: string): FileIdentity {
+export function snapshotIdentity(owner: headers.FileOwner, name: string): FileIdentity {
   return { kind: "snapshot", name, clusterId: owner.clusterId, groupId: owner.groupId };
 }
 
@@ -137,14 +126,18 @@ function finalNameOf(name: string): string | null {
 /** The identity that an encrypted snapshot is bound to, or null if this is not the first sector of one. */
 export function encryptedSnapshotIdentity(sector: Uint8Array, path: string): FileIdentity | null {
   const name = finalNameOf(basename(path));
-  if (name === null || !hasMagic(sector, headerMagic) || !hasFlag(sector, flagEncrypted)) {
+  if (
+    name === null ||
+    !headers.hasMagic(sector, headerMagic) ||
+    !headers.hasFlag(sector, flagEncrypted)
+  ) {
     return null;
   }
   return snapshotIdentity(ownerOf(sector), name);
 }
 
-function ownerOf(bytes: Uint8Array): FileOwner {
-  return { clusterId: textAt(bytes, clusterIdAt, 20), groupId: readU32(bytes, 12) };
+function ownerOf(bytes: Uint8Array): headers.FileOwner {
+  return { clusterId: headers.textAt(bytes, clusterIdAt, 20), groupId: readU32(bytes, 12) };
 }
 
 export function blockCount(bodyBytes: number): number {
@@ -153,15 +146,15 @@ export function blockCount(bodyBytes: number): number {
 
 /** Header and meta, encrypted with an `envelope`. Throws `limitExceeded` when the cluster id is too long. */
 export function encodeSnapshotStart(
-  owner: FileOwner,
+  owner: headers.FileOwner,
   meta: Uint8Array,
   envelope: FileEnvelope | null = null,
 ): SnapshotStart {
-  const clusterId = encodeClusterId(owner);
-  const metaAt = envelope === null ? snapshotHeaderBytes : sectorBytes;
+  const clusterId = headers.encodeClusterId(owner);
+  const metaAt = envelope === null ? snapshotHeaderBytes : headers.sectorBytes;
   const metaBytes = meta.length + (envelope === null ? 0 : tagBytes);
   const bytes = new Uint8Array(metaAt + metaBytes);
-  beginHeader(bytes, headerMagic, envelope === null ? 0 : flagEncrypted);
+  headers.beginHeader(bytes, headerMagic, envelope === null ? 0 : flagEncrypted);
   writeU32(bytes, 12, owner.groupId);
   writeU32(bytes, 16, metaBytes);
   writeU16(bytes, 20, clusterId.length);
@@ -181,7 +174,7 @@ export function encodeSnapshotStart(
 
 /** The offset of the metadata. */
 function metaAtOf(bytes: Uint8Array): number {
-  return hasFlag(bytes, flagEncrypted) ? sectorBytes : snapshotHeaderBytes;
+  return headers.hasFlag(bytes, flagEncrypted) ? headers.sectorBytes : snapshotHeaderBytes;
 }
 
 /** Excludes the key slots, which have their own checksums because a rewrap changes them alone. */
@@ -189,9 +182,9 @@ function startChecksum(bytes: Uint8Array, metaBytes: number): number {
   const metaAt = metaAtOf(bytes);
   const meta = bytes.subarray(metaAt, metaAt + metaBytes);
   let header = crc32(bytes.subarray(0, headerChecksumAt));
-  if (hasFlag(bytes, flagEncrypted)) {
+  if (headers.hasFlag(bytes, flagEncrypted)) {
     header = crc32(bytes.subarray(snapshotHeaderBytes, keySlotsAt), header);
-    header = crc32(bytes.subarray(keySlotsEnd, sectorBytes), header);
+    header = crc32(bytes.subarray(keySlotsEnd, headers.sectorBytes), header);
   }
   return crc32(meta, header);
 }
@@ -214,7 +207,7 @@ export function decodeSnapshotStart(
   if (
     bytes.length < bodyAt ||
     metaBytes > snapshotMetaBytesMax + tagBytes ||
-    !hasMagic(bytes, headerMagic)
+    !headers.hasMagic(bytes, headerMagic)
   ) {
     throw damaged("This is not the beginning of a snapshot", place);
   }
@@ -222,12 +215,12 @@ export function decodeSnapshotStart(
   if (startChecksum(bytes, metaBytes) !== checksum) {
     throw damaged("The header of this snapshot does not match its checksum", place);
   }
-  checkVersion("This snapshot", bytes, flagEncrypted, place);
-  checkOwner("This snapshot", ownerOf(bytes), expected, place);
-  const identity = hasFlag(bytes, flagEncrypted)
+  headers.checkVersion("This snapshot", bytes, flagEncrypted, place);
+  headers.checkOwner("This snapshot", ownerOf(bytes), expected, place);
+  const identity = headers.hasFlag(bytes, flagEncrypted)
     ? snapshotIdentity(expected, basename(expected.file))
     : null;
-  const key = fileKeyOf(bytes, identity, expected.encryption ?? null, place);
+  const key = headers.fileKeyOf(bytes, identity, expected.encryption ?? null, place);
   const cipher = key && new SnapshotCipher(key);
   const stored = bytes.subarray(metaAt, bodyAt);
   const plain =
@@ -300,7 +293,7 @@ export function decodeSnapshotTable(
 export function decodeSnapshotTrailer(bytes: Uint8Array): SnapshotTrailer | null {
   const whole =
     bytes.length === snapshotTrailerBytes &&
-    hasMagic(bytes, trailerMagic) &&
+    headers.hasMagic(bytes, trailerMagic) &&
     readU32(bytes, 24) === crc32(bytes.subarray(0, 24)) &&
     readU32(bytes, 28) === endMark;
   if (!whole) {

@@ -1,24 +1,153 @@
 /** The segment being written. It appends records and maintains the chain of sequence numbers and checksums. */
+import { randomInt } from "node:crypto";
 import { shortageOf } from "../errors.ts";
-import type { FileHandle } from "../files/file-system.ts";
+import type { FileHandle, FileSystem } from "../files/file-system.ts";
 import type { RecordBuilder, RecordPlace } from "./record-builder.ts";
-import { finishRecord, sealExtentBytes, type FinishedRecord } from "../formats/record-format.ts";
+import {
+  finishRecord,
+  sealExtentBytes,
+  RecordSealer,
+  type FinishedRecord,
+} from "../formats/record-format.ts";
 import {
   makeEnvelope,
+  randomBytesOfThisMachine,
   type FileKey,
   type RandomBytes,
   type AtRestKeys,
 } from "../encryption/file-envelope.ts";
-import { RecordSealer } from "../formats/record-cipher.ts";
 import {
   encodeSegmentHeader,
   segmentHeaderBytes,
   segmentIdentity,
+  segmentFileName,
   type SegmentHeader,
 } from "../formats/segment-format.ts";
-import { zeros, type SegmentReserve } from "./segment-reserve.ts";
 import type { HardState } from "@ferrite/raft";
-import type { LogOptions, LogRandom } from "./log-options.ts";
+import type { LogOptions } from "./log-options.ts";
+
+/** The bounds on the bytes that are zero-filled and synced in one slice. Larger writes cause larger slices. */
+const reserveSliceBytesMin = 512 * 1024;
+export const reserveSliceBytesMax = 8 * 1024 * 1024;
+export const zeros: Uint8Array = new Uint8Array(reserveSliceBytesMin);
+
+/** Space is allocated instead of written while the recent records average at least this size. */
+const largeRecordBytesMin = 256 * 1024;
+/** The number of records over which their size is averaged. */
+const averagedRecords = 8;
+
+/**
+ * Preallocates the next segment in slices between the log's writes, because zero-filling 64 MiB at once would delay them. The file has
+ * its final name from the start, and counts as empty until it has a header.
+ *
+ * Zeros are written for small records, so that their syncs need not update the file's metadata. For large records that update costs less
+ * than the zeros would, so their space is only allocated. Recovery reads zeros either way.
+ */
+export class SegmentReserve {
+  readonly #fileSystem: FileSystem;
+  readonly #directory: string;
+  #number: number;
+  #averageRecordBytes = 0;
+  #handle: FileHandle | null = null;
+  /**
+   * The length that is known to be durable. The file may be longer after a failed sync, or if an earlier process never synced. The
+   * kernel reports a failed sync once and lets the next succeed without the data, and ext4 also loses later overwrites of those blocks.
+   * The uncertain part is therefore truncated and written again.
+   */
+  reservedBytes = 0;
+  /** The length of the file's start that was written, and not only allocated. */
+  zeroedBytes = 0;
+
+  constructor(fileSystem: FileSystem, directory: string, number: number) {
+    this.#fileSystem = fileSystem;
+    this.#directory = directory;
+    this.#number = number;
+  }
+
+  get path(): string {
+    return `${this.#directory}/${segmentFileName(this.#number)}`;
+  }
+
+  get hasLargeRecords(): boolean {
+    return this.#averageRecordBytes >= largeRecordBytesMin;
+  }
+
+  /** Notes the size of a record that is about to be written. */
+  noteRecord(sizeBytes: number): void {
+    this.#averageRecordBytes += (sizeBytes - this.#averageRecordBytes) / averagedRecords;
+  }
+
+  /** Goes on with the following segment, after this one was taken and has become active. */
+  advance(): void {
+    this.#number += 1;
+    this.reservedBytes = 0;
+    this.zeroedBytes = 0;
+  }
+
+  /**
+   * Durably zero-fills about `wantedBytes` more, up to `targetBytes` in total. Returns true once the target is reached.
+   * Throws system errors. A retry after a full disk continues from the durable length.
+   */
+  step(targetBytes: number, wantedBytes: number): boolean {
+    const handle = this.#open();
+    const wholeBytes = Math.max(1, Math.ceil(wantedBytes / zeros.length)) * zeros.length;
+    const sliceBytes = Math.min(wholeBytes, reserveSliceBytesMax);
+    const sizeBytes = Math.min(targetBytes, this.reservedBytes + sliceBytes);
+    if (sizeBytes > this.reservedBytes) {
+      this.#cutUncertain(handle);
+      if (!this.hasLargeRecords || !handle.allocate(this.reservedBytes, sizeBytes)) {
+        for (let at = this.reservedBytes; at < sizeBytes; at += zeros.length) {
+          handle.write(zeros.subarray(0, sizeBytes - at), at);
+        }
+        if (this.zeroedBytes === this.reservedBytes) this.zeroedBytes = sizeBytes;
+      }
+      handle.sync();
+      this.reservedBytes = sizeBytes;
+    }
+    return this.reservedBytes >= targetBytes;
+  }
+
+  /** Passes ownership of the fully preallocated file to the caller. */
+  take(): FileHandle {
+    const handle = this.#open();
+    if (this.#cutUncertain(handle)) {
+      handle.sync();
+    }
+    this.#handle = null;
+    return handle;
+  }
+
+  /** Truncates the file to its durable length. Returns true if it was longer. */
+  #cutUncertain(handle: FileHandle): boolean {
+    const isLonger = handle.sizeBytes() > this.reservedBytes;
+    if (isLonger) {
+      handle.truncate(this.reservedBytes);
+    }
+    return isLonger;
+  }
+
+  close(): void {
+    this.#handle?.close();
+    this.#handle = null;
+  }
+
+  #open(): FileHandle {
+    if (this.#handle !== null) {
+      return this.#handle;
+    }
+    const exists = this.#fileSystem.exists(this.path);
+    const handle = this.#fileSystem.open(this.path, exists ? "readWrite" : "create");
+    try {
+      // The directory entry must be durable before the header. A segment that vanished would be data loss, not a torn write.
+      this.#fileSystem.syncDirectory(this.#directory);
+    } catch (error) {
+      handle.close();
+      throw error;
+    }
+    this.#handle = handle;
+    return handle;
+  }
+}
 
 /** The write position of a segment. */
 export interface SegmentEnd {
@@ -57,7 +186,7 @@ export class ActiveSegment {
   /** Whether a write that lacked disk space has yet to be discarded. */
   #hasFailedWrite = false;
 
-  /** Takes ownership of `handle`. Each instance draws its own nonce salt (record-cipher.ts). */
+  /** Takes ownership of `handle`. Each instance draws its own nonce salt (record-format.ts). */
   constructor(handle: FileHandle, end: SegmentEnd, randomBytes: RandomBytes) {
     this.#handle = handle;
     this.number = end.number;
@@ -78,11 +207,11 @@ export class ActiveSegment {
     next: NextSegment,
     takeFile: () => FileHandle,
   ): ActiveSegment {
-    const { sizeBytes, end, base, hardState, keys, random } = next;
-    const { clusterId, groupId } = options;
+    const { sizeBytes, end, base, hardState, keys } = next;
+    const { clusterId, groupId, randomBytes = randomBytesOfThisMachine } = options;
     // The skipped sequence number belongs to the seal, the empty record that will end the previous segment.
     const firstSequence = end === null ? 1 : end.sequence + 2;
-    const salt = random.salt();
+    const salt = options.randomSalt?.() ?? randomInt(2 ** 32);
     const header = {
       ...base,
       number,
@@ -93,7 +222,7 @@ export class ActiveSegment {
       salt,
       hardState,
     };
-    const envelope = keys && makeEnvelope(segmentIdentity(header), keys, random.bytes);
+    const envelope = keys && makeEnvelope(segmentIdentity(header), keys, randomBytes);
     const start: SegmentEnd = {
       number,
       sizeBytes,
@@ -103,7 +232,7 @@ export class ActiveSegment {
       previousChecksum: end?.previousChecksum ?? 0,
       key: envelope?.key ?? null,
     };
-    const segment = new ActiveSegment(takeFile(), start, random.bytes);
+    const segment = new ActiveSegment(takeFile(), start, randomBytes);
     segment.#header = encodeSegmentHeader(header, envelope);
     return segment;
   }
@@ -227,7 +356,6 @@ export interface NextSegment {
   readonly base: Pick<SegmentHeader, "baseIndex" | "baseTerm" | "resetsLog">;
   readonly hardState: HardState | null;
   readonly keys: AtRestKeys | null;
-  readonly random: LogRandom;
 }
 
 /**

@@ -8,8 +8,8 @@ import { decodeEntries } from "../formats/entry-codec.ts";
 import { damaged } from "../errors.ts";
 import type { LogOptions } from "./log-options.ts";
 import type { EntriesRead, LogCursor, TermLookup } from "../ports.ts";
-import { RecordOpener } from "../formats/record-cipher.ts";
 import {
+  RecordOpener,
   bodyChecksumFits,
   readRecordHeader,
   recordExtentBytes,

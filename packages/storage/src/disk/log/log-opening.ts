@@ -1,5 +1,5 @@
 /** Acts on the result of recovery: creates a new log, erases a torn tail, and removes obsolete segments. */
-import { prepareSegment, type ActiveSegment } from "./active-segment.ts";
+import { prepareSegment, SegmentReserve, type ActiveSegment } from "./active-segment.ts";
 import { StorageError, damaged, shortError, shortageOf } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
 import {
@@ -7,12 +7,10 @@ import {
   segmentBytesOf,
   voteFileOptions,
   type LogOptions,
-  type LogRandom,
 } from "./log-options.ts";
 import { recoverLog, type LogPosition } from "./log-recovery.ts";
 import type { RecoveredLog } from "../ports.ts";
 import { segmentFileName, segmentHeaderBytes } from "../formats/segment-format.ts";
-import { SegmentReserve } from "./segment-reserve.ts";
 import { VoteFile, laterVote, readVotes } from "./vote-file.ts";
 
 export interface OpenedLog {
@@ -24,13 +22,9 @@ export interface OpenedLog {
 const zeroPieceBytes = 1024 * 1024;
 
 /** Throws `StorageError`. No file is modified until all have been validated. */
-export function openLogDirectory(
-  fileSystem: FileSystem,
-  options: LogOptions,
-  random: LogRandom,
-): OpenedLog {
+export function openLogDirectory(fileSystem: FileSystem, options: LogOptions): OpenedLog {
   try {
-    return openOrMake(fileSystem, options, random);
+    return openOrMake(fileSystem, options);
   } catch (error) {
     const shortage = shortageOf(error);
     throw shortage === null
@@ -39,7 +33,7 @@ export function openLogDirectory(
   }
 }
 
-function openOrMake(fileSystem: FileSystem, options: LogOptions, random: LogRandom): OpenedLog {
+function openOrMake(fileSystem: FileSystem, options: LogOptions): OpenedLog {
   const segmentBytes = Math.min(segmentBytesOf(options), firstSegmentBytes);
   fileSystem.makeDirectory(options.directory);
   const recovery = recoverLog(fileSystem, options);
@@ -50,12 +44,9 @@ function openOrMake(fileSystem: FileSystem, options: LogOptions, random: LogRand
     overwriteWithZeros(fileSystem, pathOf(spare.number), 0, segmentHeaderBytes);
   }
   if (position === null) {
-    const first = makeFirstSegment(fileSystem, options, { segmentBytes, random });
+    const first = makeFirstSegment(fileSystem, options, segmentBytes);
     settleVotes(fileSystem, options, first);
-    return {
-      position: first,
-      recovered: { hardState: null, entries: [], tornTailBytes: 0 },
-    };
+    return { position: first, recovered: { hardState: null, entries: [], tornTailBytes: 0 } };
   }
   settleVotes(fileSystem, options, position);
   // Sync the recovered records and overwrite a torn tail with zeros. After a process crash, an unsynced record is read back from the
@@ -64,15 +55,9 @@ function openOrMake(fileSystem: FileSystem, options: LogOptions, random: LogRand
   const { number, endBytes } = position.active;
   overwriteWithZeros(fileSystem, pathOf(number), endBytes, endBytes + recovery.tornTailBytes);
   for (const number of recovery.voidSegments) removeSegment(fileSystem, options.directory, number);
-  return {
-    position,
-    recovered: {
-      hardState: position.hardState,
-      entries: recovery.entries,
-      ...(recovery.left === undefined ? {} : { left: recovery.left }),
-      tornTailBytes: recovery.tornTailBytes,
-    },
-  };
+  const { entries, left, tornTailBytes } = recovery;
+  const recovered = { hardState: position.hardState, entries, tornTailBytes };
+  return { position, recovered: left === undefined ? recovered : { ...recovered, left } };
 }
 
 /** Merges in the vote file, the second copy of the term and vote. After a crash, it may be one write ahead of the log. */
@@ -121,18 +106,17 @@ function settleVotes(fileSystem: FileSystem, options: LogOptions, position: LogP
 function makeFirstSegment(
   fileSystem: FileSystem,
   options: LogOptions,
-  first: { readonly segmentBytes: number; readonly random: LogRandom },
+  sizeBytes: number,
 ): LogPosition {
   const reserve = new SegmentReserve(fileSystem, options.directory, 1);
   let segment: ActiveSegment | null = null;
   try {
     segment = prepareSegment(options, reserve, {
-      sizeBytes: first.segmentBytes,
+      sizeBytes,
       end: null,
       base: { baseIndex: 0, baseTerm: 0, resetsLog: false },
       hardState: null,
       keys: options.encryption ?? null,
-      random: first.random,
     });
     segment.writeHeader();
   } finally {

@@ -1,5 +1,4 @@
 /** The options for opening a log, and their limits. */
-import { randomInt } from "node:crypto";
 import type { Index, Term } from "@ferrite/raft";
 import {
   randomBytesOfThisMachine,
@@ -38,11 +37,6 @@ export interface LogOptions {
   readonly randomSalt?: () => number;
 }
 
-export interface LogRandom {
-  readonly salt: () => number;
-  readonly bytes: RandomBytes;
-}
-
 /** Throws `limitExceeded` when `segmentBytes` is out of range. */
 export function segmentBytesOf(options: LogOptions): number {
   const segmentBytes = options.segmentBytes ?? segmentBytesDefault;
@@ -67,12 +61,4 @@ export function voteFileOptions(options: LogOptions): VoteFileOptions | null {
   }
   const { encryption = null, randomBytes = randomBytesOfThisMachine } = options;
   return { path: voteFile, clusterId, groupId, encryption, randomBytes };
-}
-
-/** The configured sources of randomness, or the system's by default. */
-export function logRandomOf(options: LogOptions): LogRandom {
-  return {
-    salt: options.randomSalt ?? (() => randomInt(2 ** 32)),
-    bytes: options.randomBytes ?? randomBytesOfThisMachine,
-  };
 }

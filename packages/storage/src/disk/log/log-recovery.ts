@@ -122,14 +122,14 @@ export function recoverLog(fileSystem: FileSystem, options: LogOptions): Recover
     .list(options.directory)
     .map(segmentNumberOf)
     .filter((number) => number !== null);
-  const loader = new SegmentLoader(fileSystem);
-  const spare = findSpare(fileSystem, options, numbers, loader);
+  const load = segmentLoader(fileSystem);
+  const spare = findSpare(fileSystem, options, numbers, load);
   const begun = spare === null ? numbers : numbers.slice(0, -1);
   if (begun.length === 0) {
     checkNewLog(options, spare);
     return { position: null, entries: [], tornTailBytes: 0, voidSegments: [], spare };
   }
-  return new LogReader(fileSystem, options, spare).read(begun, loader);
+  return new LogReader(fileSystem, options, spare).read(begun, load);
 }
 
 function pathOf(options: LogOptions, number: number): string {
@@ -137,23 +137,18 @@ function pathOf(options: LogOptions, number: number): string {
 }
 
 /** Reads whole segments into one buffer, because the page faults of new memory cost more than the read. */
-class SegmentLoader {
-  readonly #fileSystem: FileSystem;
-  #memory = new Uint8Array(0);
-
-  constructor(fileSystem: FileSystem) {
-    this.#fileSystem = fileSystem;
-  }
-
-  /** The bytes are valid until the next call. */
-  load(file: string): Uint8Array {
-    return withFile(this.#fileSystem, file, "read", (handle) => {
+function segmentLoader(fileSystem: FileSystem): LoadSegment {
+  let memory = new Uint8Array(0);
+  return (file) =>
+    withFile(fileSystem, file, "read", (handle) => {
       const sizeBytes = handle.sizeBytes();
-      if (sizeBytes > this.#memory.length) this.#memory = new Uint8Array(sizeBytes);
-      return this.#memory.subarray(0, handle.read(this.#memory.subarray(0, sizeBytes), 0));
+      if (sizeBytes > memory.length) memory = new Uint8Array(sizeBytes);
+      return memory.subarray(0, handle.read(memory.subarray(0, sizeBytes), 0));
     });
-  }
 }
+
+/** The bytes are valid until the next call. */
+type LoadSegment = (file: string) => Uint8Array;
 
 /** A log cannot be new if a snapshot exists. An empty directory then means that votes and acknowledged entries were lost. */
 function checkNewLog(options: LogOptions, spare: Recovery["spare"]): void {
@@ -183,7 +178,7 @@ function findSpare(
   fileSystem: FileSystem,
   options: LogOptions,
   numbers: readonly number[],
-  loader: SegmentLoader,
+  load: LoadSegment,
 ): Recovery["spare"] {
   const number = numbers.at(-1);
   if (number === undefined) {
@@ -194,7 +189,7 @@ function findSpare(
     readAt(handle, 0, segmentHeaderBytes),
   );
   if (!isUnwrittenHeader(header)) return null;
-  const bytes = loader.load(file);
+  const bytes = load(file);
   if (endOfContent(bytes, header.length) > header.length) {
     throw damaged("The header of this log segment is lost, but it holds records", {
       file,
@@ -233,7 +228,7 @@ class LogReader {
     this.#entries = new RecoveredEntries(this.#afterIndex, options.heldBytes ?? Infinity);
   }
 
-  read(numbers: readonly number[], loader: SegmentLoader): Recovery {
+  read(numbers: readonly number[], load: LoadSegment): Recovery {
     const headers = numbers.map((number) => this.#readHeader(number));
     const firstLive = headers.findLastIndex((header) => header.resetsLog);
     const live = headers.slice(Math.max(firstLive, 0));
@@ -242,7 +237,7 @@ class LogReader {
     let end: ScanEnd | null = null;
     for (const [i, header] of live.entries()) {
       const next = live[i + 1] ?? null;
-      end = this.#readSegment(header, next, end?.previousChecksum ?? null, loader);
+      end = this.#readSegment(header, next, end?.previousChecksum ?? null, load);
     }
     const active = live.at(-1)!;
     if (end!.sealed) {
@@ -311,10 +306,10 @@ class LogReader {
     header: OpenedSegmentHeader,
     next: OpenedSegmentHeader | null,
     previousChecksum: number | null,
-    loader: SegmentLoader,
+    load: LoadSegment,
   ): ScanEnd {
     const file = pathOf(this.#options, header.number);
-    const bytes = loader.load(file);
+    const bytes = load(file);
     this.#beginSegment(header, { file, offsetBytes: 0 });
     let highest = header.baseIndex;
     const context = {

@@ -4,12 +4,12 @@
  */
 import type { HardState, Index, Term } from "@ferrite/raft";
 import { encodeHardState, hardStateBytesMax } from "../formats/hard-state-codec.ts";
-import type { RecordSealer } from "../formats/record-cipher.ts";
 import {
   finishRecord,
   recordExtentBytes,
   recordHeaderBytes,
   storedBodyBytes,
+  type RecordSealer,
   type RecordFields,
   type FinishedRecord,
 } from "../formats/record-format.ts";

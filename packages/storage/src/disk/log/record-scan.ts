@@ -11,8 +11,8 @@
  * completely and corrupted later.
  */
 import { StorageError, damaged, notAuthentic, type StorageErrorPlace } from "../errors.ts";
-import { RecordOpener } from "../formats/record-cipher.ts";
 import {
+  RecordOpener,
   bodyChecksumFits,
   isCutRecordEnd,
   hasNoRecordEnd,

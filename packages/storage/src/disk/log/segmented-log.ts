@@ -10,9 +10,13 @@
  * unknown. Any other error is fatal.
  */
 import type { HardState, Index, LogPosition as Position, Term } from "@ferrite/raft";
-import { ActiveSegment, prepareSegment } from "./active-segment.ts";
+import { ActiveSegment, prepareSegment, SegmentReserve } from "./active-segment.ts";
 import { tagBytes } from "../encryption/aead.ts";
-import { checkAtRestKeys, type AtRestKeys } from "../encryption/file-envelope.ts";
+import {
+  checkAtRestKeys,
+  randomBytesOfThisMachine,
+  type AtRestKeys,
+} from "../encryption/file-envelope.ts";
 import {
   entriesSizeBytes,
   writeEntries,
@@ -23,19 +27,12 @@ import { StorageError, finalError, shortError, shortageOf } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
 import { hardStateBytesMax } from "../formats/hard-state-codec.ts";
 import { openLogDirectory, removeSegment } from "./log-opening.ts";
-import {
-  logRandomOf,
-  segmentBytesOf,
-  voteFileOptions,
-  type LogOptions,
-  type LogRandom,
-} from "./log-options.ts";
+import { segmentBytesOf, voteFileOptions, type LogOptions } from "./log-options.ts";
 import type { KnownSegment, LogPosition } from "./log-recovery.ts";
 import type { LogWrite, RecoveredLog, Vote } from "../ports.ts";
 import { WaitingRecords, type RecordBuilder, type AddedEntries } from "./record-builder.ts";
 import { recordBodyBytesMax, sealExtentBytes } from "../formats/record-format.ts";
 import { segmentFileName, segmentHeaderBytes } from "../formats/segment-format.ts";
-import { SegmentReserve } from "./segment-reserve.ts";
 import { VoteFile } from "./vote-file.ts";
 
 /** Sizes of segments for a single large record are rounded up to this. */
@@ -49,7 +46,6 @@ export class SegmentedLog {
   readonly #fileSystem: FileSystem;
   readonly #options: LogOptions;
   readonly #segmentBytes: number;
-  readonly #random: LogRandom;
   #keys: AtRestKeys | null;
   /** Oldest first; the last one is `#active`. */
   readonly #segments: KnownSegment[];
@@ -80,7 +76,7 @@ export class SegmentedLog {
     if (options.encryption) {
       checkAtRestKeys(options.encryption);
     }
-    const { position, recovered } = openLogDirectory(fileSystem, options, logRandomOf(options));
+    const { position, recovered } = openLogDirectory(fileSystem, options);
     const log = SegmentedLog.resume(fileSystem, options, position);
     try {
       log.sync();
@@ -104,20 +100,20 @@ export class SegmentedLog {
     this.#fileSystem = fileSystem;
     this.#options = options;
     this.#segmentBytes = segmentBytesOf(options);
-    this.#random = logRandomOf(options);
     this.#keys = options.encryption ?? null;
     this.#segments = [...position.segments];
     const handle = fileSystem.open(path, "readWrite");
-    this.#active = new ActiveSegment(handle, position.active, this.#random.bytes);
+    this.#active = new ActiveSegment(
+      handle,
+      position.active,
+      options.randomBytes ?? randomBytesOfThisMachine,
+    );
     this.#open = new Set([this.#active]);
     this.#reserve = new SegmentReserve(fileSystem, options.directory, number + 1);
     this.#resetIndex = position.resetIndex;
     this.lastIndex = position.resetIndex?.index ?? position.lastIndex;
-    this.#durable = {
-      index: position.lastIndex,
-      term: position.lastTerm,
-      hardState: position.hardState,
-    };
+    const { lastIndex: index, lastTerm: term, hardState } = position;
+    this.#durable = { index, term, hardState };
     this.#waiting = new WaitingRecords(position.hardState, this.#segmentBytes);
     const votes = voteFileOptions(options);
     this.#votes = votes === null ? null : VoteFile.resume(fileSystem, votes);
@@ -398,7 +394,6 @@ export class SegmentedLog {
       base: { baseIndex: base.index, baseTerm: base.term, resetsLog: base.resetsLog },
       hardState: this.#durable.hardState,
       keys: this.#keys,
-      random: this.#random,
     });
     this.#open.add(next);
     this.#steps.push(

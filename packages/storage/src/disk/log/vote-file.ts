@@ -28,20 +28,7 @@ import type { Vote } from "../ports.ts";
 import { crc32 } from "node:zlib";
 import { decodeHardState, encodeHardState } from "../formats/hard-state-codec.ts";
 import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from "../little-endian.ts";
-import {
-  hasMagic,
-  encodeClusterId,
-  checkVersion,
-  fileKeyOf,
-  checkOwner,
-  openUnderHeader,
-  textAt,
-  beginHeader,
-  hasFlag,
-  sealUnderHeader,
-  sectorBytes,
-  type FileOwner,
-} from "../formats/file-header.ts";
+import * as headers from "../formats/file-header.ts";
 
 /*
  * One slot of the vote file (vote-file.ts): term and vote, with a checksum. A slot fills one sector.
@@ -59,7 +46,7 @@ import {
  * header. Its tag also authenticates bytes 0..127.
  */
 
-export interface VoteFileOptions extends FileOwner {
+export interface VoteFileOptions extends headers.FileOwner {
   readonly path: string;
   /** Null: the slots are written in the clear. */
   readonly encryption: AtRestKeys | null;
@@ -73,7 +60,7 @@ export interface VoteSlot {
   readonly nodeKeyId: number;
 }
 
-export const voteSlotBytes = sectorBytes;
+export const voteSlotBytes = headers.sectorBytes;
 
 const flagEncrypted = 1;
 const magic = Buffer.from("FERRVOTE");
@@ -94,11 +81,11 @@ export function encodeVoteSlot(
   counter: number,
   { term, vote }: Vote,
 ): Uint8Array {
-  const clusterId = encodeClusterId(options);
+  const clusterId = headers.encodeClusterId(options);
   const { encryption } = options;
   const hardState = encodeHardState({ term, vote, commit: 0 });
   const bytes = new Uint8Array(voteSlotBytes);
-  beginHeader(bytes, magic, encryption === null ? 0 : flagEncrypted);
+  headers.beginHeader(bytes, magic, encryption === null ? 0 : flagEncrypted);
   writeU32(bytes, 12, options.groupId);
   writeU64(bytes, 16, counter);
   writeU16(bytes, 24, clusterId.length);
@@ -108,7 +95,7 @@ export function encodeVoteSlot(
     bytes.set(hardState, hardStateAt);
   } else {
     const envelope = makeEnvelope(identityOf(options), encryption, options.randomBytes);
-    sealUnderHeader(bytes, hardStateAt, hardState, envelope);
+    headers.sealUnderHeader(bytes, hardStateAt, hardState, envelope);
   }
   writeU32(bytes, checksumAt, crc32(bytes.subarray(0, checksumAt)));
   writeU32(bytes, endMarkAt, endMark);
@@ -131,12 +118,12 @@ export function decodeVoteSlot(
   if (!isWhole(slot)) {
     return null;
   }
-  checkVersion("The vote file", slot, flagEncrypted, place);
-  const owner = { clusterId: textAt(slot, clusterIdAt, 24), groupId: readU32(slot, 12) };
-  checkOwner("This vote file", owner, options, place);
-  const identity = hasFlag(slot, flagEncrypted) ? identityOf(options) : null;
-  const key = fileKeyOf(slot, identity, options.encryption, place);
-  const plain = openUnderHeader(slot, hardStateAt, readU16(slot, 26), key);
+  headers.checkVersion("The vote file", slot, flagEncrypted, place);
+  const owner = { clusterId: headers.textAt(slot, clusterIdAt, 24), groupId: readU32(slot, 12) };
+  headers.checkOwner("This vote file", owner, options, place);
+  const identity = headers.hasFlag(slot, flagEncrypted) ? identityOf(options) : null;
+  const key = headers.fileKeyOf(slot, identity, options.encryption, place);
+  const plain = headers.openUnderHeader(slot, hardStateAt, readU16(slot, 26), key);
   if (plain === null) throw notAuthentic("This vote", place);
   const hardState = decodeHardState(plain);
   if (hardState === undefined || hardState === null) {
@@ -152,7 +139,7 @@ export function decodeVoteSlot(
 function isWhole(slot: Uint8Array): boolean {
   return (
     slot.length === voteSlotBytes &&
-    hasMagic(slot, magic) &&
+    headers.hasMagic(slot, magic) &&
     readU32(slot, endMarkAt) === endMark &&
     readU32(slot, checksumAt) === crc32(slot.subarray(0, checksumAt))
   );

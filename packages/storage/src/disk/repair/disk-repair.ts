@@ -88,12 +88,8 @@ export function renewNote(fileSystem: FileSystem, places: RepairPaths, term: Ter
   const floor = { index: endlessIndex, term };
   const damage = { file: places.notePath, offsetBytes: 0, reason: "the note cannot be read" };
   const number = nextQuarantine(fileSystem, directoriesOf(places));
-  writeRepairNote(fileSystem, places.notePath, {
-    floor,
-    firstSegment: 0,
-    number,
-    damages: [damage],
-  });
+  const note = { floor, firstSegment: 0, number, damages: [damage] };
+  writeRepairNote(fileSystem, places.notePath, note);
   return floor;
 }
 
@@ -165,7 +161,8 @@ const quarantined: RegExp = /\.damaged-([0-9]+)$/;
 
 /** The number for a new repair, which is higher than any in these directories. */
 function nextQuarantine(fileSystem: FileSystem, directories: readonly string[]): number {
-  return 1 + Math.max(0, ...directories.flatMap((each) => numbersIn(fileSystem, each)));
+  const names = directories.flatMap((each) => namesIn(fileSystem, each));
+  return 1 + Math.max(0, ...names.flatMap((name) => numberOf(name) ?? []));
 }
 
 /**
@@ -198,10 +195,6 @@ function pruneQuarantines(fileSystem: FileSystem, directories: readonly string[]
       }
     }
   }
-}
-
-function numbersIn(fileSystem: FileSystem, directory: string): number[] {
-  return namesIn(fileSystem, directory).flatMap((name) => numberOf(name) ?? []);
 }
 
 function numberOf(name: string): number | null {

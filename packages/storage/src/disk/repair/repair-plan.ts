@@ -53,7 +53,8 @@ export function planRepair(
   const after = snapshots.newest ?? { index: 0, term: 0 };
   const log = scanCorruptLog(fileSystem, { ...places.log, after });
   const found = [...snapshots.damages, ...log.damages];
-  const damages = found.length > 0 ? found : [damageOf(cause, places)];
+  const place = { file: cause.file ?? places.log.directory, offsetBytes: cause.offsetBytes ?? 0 };
+  const damages = found.length > 0 ? found : [{ ...place, reason: cause.message }];
   const plan = { damages, segments: log.segments, damagedSnapshots: snapshots.damagedNames };
   const vote = certainVote(fileSystem, places.log, log);
   // If opening failed for a reason that the scan cannot find, the scan's results cannot be trusted either.
@@ -61,9 +62,9 @@ export function planRepair(
   if (vote === null || !isExplained) {
     return { ...plan, kept: null, floor: null };
   }
-  const floor = floorOf({ log, snapshots, after, term: vote.term });
+  const floor = floorOf(log, snapshots, after, vote.term);
   const owed = owedFloor(fileSystem, places.notePath, vote.term);
-  const kept = keep(log, { after, vote, floor });
+  const kept = keep(log, after, vote, floor);
   const fitting = withinOneSegment(kept);
   const left = fitting.entries.length < kept.entries.length ? (kept.entries.at(-1) ?? null) : null;
   return {
@@ -96,15 +97,7 @@ export function planEmptyLog(
   const floor = furthest(furthest(end, snapshots.furthest), owed);
   const nothing = { index: 0, term: 0 };
   const empty: LogScan = { ...log, run: null };
-  return { ...plan, kept: keep(empty, { after: nothing, vote, floor }), floor };
-}
-
-function damageOf(cause: StorageError, places: RepairPaths): Damage {
-  return {
-    file: cause.file ?? places.log.directory,
-    offsetBytes: cause.offsetBytes ?? 0,
-    reason: cause.message,
-  };
+  return { ...plan, kept: keep(empty, nothing, vote, floor), floor };
 }
 
 /**
@@ -120,13 +113,12 @@ function certainVote(fileSystem: FileSystem, options: LogOptions, log: LogScan):
 }
 
 /** Returns null if no acknowledged entry is missing. */
-function floorOf(found: {
-  readonly log: LogScan;
-  readonly snapshots: SnapshotScan;
-  readonly after: LogPosition;
-  readonly term: number;
-}): LogPosition | null {
-  const { log, snapshots, after, term } = found;
+function floorOf(
+  log: LogScan,
+  snapshots: SnapshotScan,
+  after: LogPosition,
+  term: number,
+): LogPosition | null {
   const lostSnapshot = isBehind(after, snapshots.furthest) ? snapshots.furthest : null;
   if (log.isWhole) {
     // An intact log that connects to an older snapshot, or to index 0, can replace the lost snapshot.
@@ -154,12 +146,8 @@ function furthest(a: LogPosition | null, b: LogPosition | null): LogPosition | n
   return a === null || isBehind(a, b) ? b : a;
 }
 
-function keep(
-  log: LogScan,
-  known: { readonly after: LogPosition; readonly vote: Vote; readonly floor: LogPosition | null },
-): KeptLog {
-  const { after, vote, floor } = known;
-  const entries = log.run === null ? [] : keptEntries(log.run, log, known);
+function keep(log: LogScan, after: LogPosition, vote: Vote, floor: LogPosition | null): KeptLog {
+  const entries = log.run === null ? [] : keptEntries(log.run, log, after, vote);
   // No vote was cast in a term that is known only from a snapshot, because its log record never became durable.
   const term = Math.max(vote.term, after.term, floor?.term ?? 0);
   return {
@@ -179,12 +167,7 @@ function keep(
  * run (the intact entries after the snapshot), but only with entries of a later term. A run that ends in the last term
  * is therefore kept entirely, and any other up to its commit index.
  */
-function keptEntries(
-  run: Run,
-  log: LogScan,
-  known: { readonly after: LogPosition; readonly vote: Vote },
-): readonly Entry[] {
-  const { after, vote } = known;
+function keptEntries(run: Run, log: LogScan, after: LogPosition, vote: Vote): readonly Entry[] {
   if (run.last.index < after.index || run.contradictsSnapshot) {
     return [];
   }

@@ -7,7 +7,7 @@ import { ActiveSegment } from "../log/active-segment.ts";
 import { entriesSizeBytes, writeEntries } from "../formats/entry-codec.ts";
 import type { FileSystem } from "../files/file-system.ts";
 import { hardStateBytesMax } from "../formats/hard-state-codec.ts";
-import { logRandomOf, segmentBytesOf, type LogOptions } from "../log/log-options.ts";
+import { segmentBytesOf, type LogOptions } from "../log/log-options.ts";
 import { RecordBuilder } from "../log/record-builder.ts";
 import { recordExtentBytes, sealExtentBytes, storedBodyBytes } from "../formats/record-format.ts";
 import { segmentFileName, segmentHeaderBytes } from "../formats/segment-format.ts";
@@ -86,7 +86,7 @@ export function writeRepairedSegment(
   if (fileSystem.exists(unfinishedPath)) {
     fileSystem.remove(unfinishedPath);
   }
-  const active = beginSegment(fileSystem, log, { path: unfinishedPath, number, kept });
+  const active = beginSegment(fileSystem, log, unfinishedPath, number, kept);
   try {
     for (const chunk of chunksOf(kept)) {
       const entries = kept.entries.slice(chunk.from, chunk.to);
@@ -107,20 +107,20 @@ export function writeRepairedSegment(
 function beginSegment(
   fileSystem: FileSystem,
   log: LogOptions,
-  segment: { readonly path: string; readonly number: number; readonly kept: KeptLog },
+  path: string,
+  number: number,
+  kept: KeptLog,
 ): ActiveSegment {
-  const { number, kept } = segment;
-  const random = logRandomOf(log);
   const recordBytes = chunksOf(kept).reduce((sum, chunk) => sum + extentBytesOf(chunk), 0);
   const neededBytes = segmentHeaderBytes + recordBytes + sealExtentBytes;
   const sizeBytes = Math.max(segmentBytesOf(log), Math.ceil(neededBytes / pageBytes) * pageBytes);
-  const handle = fileSystem.open(segment.path, "create");
+  const handle = fileSystem.open(path, "create");
   try {
     handle.reserve(sizeBytes);
     handle.sync();
     const base = { baseIndex: kept.after.index, baseTerm: kept.after.term, resetsLog: true };
     const keys = log.encryption ?? null;
-    const next = { sizeBytes, end: null, base, hardState: kept.hardState, keys, random };
+    const next = { sizeBytes, end: null, base, hardState: kept.hardState, keys };
     const active = ActiveSegment.prepare(log, number, next, () => handle);
     active.writeHeader();
     return active;

@@ -5,8 +5,8 @@
 import { StorageError, damaged, type StorageErrorPlace, type Damage } from "../errors.ts";
 import { readStart, namesIn, type FileSystem } from "../files/file-system.ts";
 import type { LogOptions } from "../log/log-options.ts";
-import { RecordOpener } from "../formats/record-cipher.ts";
 import {
+  RecordOpener,
   bodyChecksumFits,
   readRecordHeader,
   recordAlignmentBytes,
@@ -188,7 +188,7 @@ class ScanReader {
           // All records that the next segment relies on were read, so these bytes can only be the seal.
           return;
         }
-        const next = this.#unreadable(file, segment, { at, header });
+        const next = this.#unreadable(file, segment, at, header);
         if (next === -1) {
           return;
         }
@@ -224,10 +224,10 @@ class ScanReader {
   #unreadable(
     file: SegmentFile,
     segment: OpenedSegmentHeader,
-    found: { readonly at: number; readonly header: RecordHeader | null },
+    at: number,
+    header: RecordHeader | null,
   ): number {
     const { bytes } = file;
-    const { at, header } = found;
     this.#noteStrays(bytes, at);
     const from = offsetAfter(at, header);
     const lose = (reason: string, isAlone: boolean): void => {

@@ -33,6 +33,8 @@ export interface SinkEvents {
   onReplacing(): void;
   /** The commit has ended. `body` is null if it failed, in which case `onReplacing` may not have been called. */
   onReplaced(body: FinishedBody | null): void;
+  /** The snapshot was aborted, or the result of its commit is about to be reported. */
+  onEnded(): void;
 }
 
 type Step = (file: CallbackFile, done: Done) => void;
@@ -114,16 +116,18 @@ export class FileSnapshotSink implements SnapshotSink {
       (_, done) => this.#files.syncDirectory(this.#target.directory, done),
       (error) => {
         this.#events.onReplaced(error === null ? body : null);
-        if (error === null) {
-          onDurable(null);
-        } else {
-          this.#discard(() => onDurable(error));
-        }
+        const report = (): void => {
+          this.#events.onEnded();
+          onDurable(error);
+        };
+        if (error === null) report();
+        else this.#discard(report);
       },
     );
   }
 
   abort(): void {
+    this.#events.onEnded();
     if (!this.#ended) {
       this.#ended = true;
       this.#error ??= new StorageError("closed", "The snapshot was aborted");

@@ -56,6 +56,9 @@ export class SnapshotFiles implements SnapshotStore {
   readonly #holds: Set<{ readonly path: string }> = new Set();
   /** Undelivered reads, oldest first. `answer` is set when the result is ready. */
   readonly #unanswered: { answer: (() => void) | null }[] = [];
+  /** The snapshots that are being written, and (below) those that were at the last `useKeys`. */
+  readonly #open = new Set<object>();
+  #earlier: ReadonlySet<object> = new Set();
   #temporaryCount = 0;
   #keys: AtRestKeys | null;
 
@@ -79,6 +82,12 @@ export class SnapshotFiles implements SnapshotStore {
   useKeys(keys: AtRestKeys): void {
     checkAtRestKeys(keys);
     this.#keys = keys;
+    this.#earlier = new Set(this.#open);
+  }
+
+  /** Whether a snapshot from before the last `useKeys` is still being written. It needs an earlier key, and may have no file yet. */
+  hasEarlier(): boolean {
+    return !this.#open.isDisjointFrom(this.#earlier);
   }
 
   /** Throws `limitExceeded` if the metadata is too long. The sink reports disk errors. */
@@ -93,7 +102,9 @@ export class SnapshotFiles implements SnapshotStore {
       temporaryPath: `${path}.${this.#temporaryCount}${temporarySuffix}`,
       start: this.#startOf(meta),
     };
+    this.#open.add(target);
     return new FileSnapshotSink(this.#files, target, {
+      onEnded: () => this.#open.delete(target),
       // Keep any reads that already wait for another writer of this path. A lost read would block all later ones.
       onReplacing: () => this.#replacing.set(path, this.#replacing.get(path) ?? []),
       onReplaced: (body) => {

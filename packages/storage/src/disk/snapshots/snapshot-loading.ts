@@ -4,19 +4,7 @@
  */
 import { checkAtRestKeys, type AtRestKeys, type RandomBytes } from "../encryption/file-envelope.ts";
 import { readAt, withFile, type FileSystem, type FileHandle } from "../files/file-system.ts";
-import {
-  snapshotPositionOf,
-  decodeSnapshotStart,
-  decodeSnapshotTable,
-  decodeSnapshotTrailer,
-  snapshotBlockBytes,
-  snapshotBodyBytesMax,
-  snapshotFileName,
-  snapshotStartBytesMax,
-  snapshotTableBytes,
-  snapshotTrailerBytes,
-  type ExpectedSnapshot,
-} from "../formats/snapshot-format.ts";
+import * as format from "../formats/snapshot-format.ts";
 import { crc32 } from "node:zlib";
 import type { SnapshotMeta } from "@ferrite/raft";
 import { StorageError, damaged, notAuthentic, type StorageErrorPlace } from "../errors.ts";
@@ -49,7 +37,7 @@ export function loadSnapshots(
   }
   fileSystem.makeDirectory(options.directory);
   const names = fileSystem.list(options.directory);
-  const finished = names.filter((name) => snapshotPositionOf(name) !== null);
+  const finished = names.filter((name) => format.snapshotPositionOf(name) !== null);
   const snapshots = finished.map((name, i) =>
     verifySnapshot(fileSystem, {
       file: `${options.directory}/${name}`,
@@ -82,7 +70,7 @@ export interface StoredSnapshot extends ReadableBody {
  */
 export function verifySnapshot(
   fileSystem: FileSystem,
-  expected: ExpectedSnapshot & { readonly body: boolean },
+  expected: format.ExpectedSnapshot & { readonly body: boolean },
 ): StoredSnapshot {
   return withFile(fileSystem, expected.file, "read", (handle) => {
     const snapshot = readFrame(handle, expected);
@@ -93,31 +81,34 @@ export function verifySnapshot(
   });
 }
 
-function readFrame(handle: FileHandle, expected: ExpectedSnapshot): StoredSnapshot {
+function readFrame(handle: FileHandle, expected: format.ExpectedSnapshot): StoredSnapshot {
   const path = expected.file;
   const at = (offsetBytes: number): StorageErrorPlace => ({ file: path, offsetBytes });
   const fileBytes = handle.sizeBytes();
-  const start = decodeSnapshotStart(readAt(handle, 0, snapshotStartBytesMax), expected);
+  const start = format.decodeSnapshotStart(
+    readAt(handle, 0, format.snapshotStartBytesMax),
+    expected,
+  );
   const { bodyAt, cipher } = start;
-  const trailerAt = fileBytes - snapshotTrailerBytes;
+  const trailerAt = fileBytes - format.snapshotTrailerBytes;
   const trailer =
     trailerAt < bodyAt
       ? null
-      : decodeSnapshotTrailer(readAt(handle, trailerAt, snapshotTrailerBytes));
+      : format.decodeSnapshotTrailer(readAt(handle, trailerAt, format.snapshotTrailerBytes));
   if (trailer === null) {
     throw damaged(
       "The end of this snapshot is missing or does not match its checksum",
       at(Math.max(trailerAt, 0)),
     );
   }
-  if (trailer.bodyBytes > snapshotBodyBytesMax) {
+  if (trailer.bodyBytes > format.snapshotBodyBytesMax) {
     throw new StorageError(
       "limitExceeded",
-      `This snapshot has ${trailer.bodyBytes} bytes; at most ${snapshotBodyBytesMax} are allowed`,
+      `This snapshot has ${trailer.bodyBytes} bytes; at most ${format.snapshotBodyBytesMax} are allowed`,
       { place: at(trailerAt) },
     );
   }
-  const tableBytes = snapshotTableBytes(trailer.bodyBytes, cipher !== null);
+  const tableBytes = format.snapshotTableBytes(trailer.bodyBytes, cipher !== null);
   const blocksAt = bodyAt + trailer.bodyBytes;
   const fits = trailer.headerChecksum === start.checksum && blocksAt + tableBytes === trailerAt;
   if (!fits) {
@@ -127,7 +118,7 @@ function readFrame(handle: FileHandle, expected: ExpectedSnapshot): StoredSnapsh
   if (crc32(table) !== trailer.blocksChecksum) {
     throw damaged("The block checksums of this snapshot are wrong", at(blocksAt));
   }
-  const blocks = decodeSnapshotTable(table, { ...trailer, cipher });
+  const blocks = format.decodeSnapshotTable(table, { ...trailer, cipher });
   if (blocks === null) {
     throw notAuthentic("The end of this snapshot", at(blocksAt));
   }
@@ -136,7 +127,7 @@ function readFrame(handle: FileHandle, expected: ExpectedSnapshot): StoredSnapsh
 }
 
 function checkName(path: string, meta: SnapshotMeta): void {
-  if (!path.endsWith(`/${snapshotFileName(meta)}`)) {
+  if (!path.endsWith(`/${format.snapshotFileName(meta)}`)) {
     throw damaged(
       `This file holds the snapshot at index ${meta.index}, term ${meta.term}; its name says something else`,
       { file: path, offsetBytes: 0 },
@@ -145,10 +136,10 @@ function checkName(path: string, meta: SnapshotMeta): void {
 }
 
 function verifyBody(handle: FileHandle, snapshot: StoredSnapshot): void {
-  const block = new Uint8Array(snapshotBlockBytes);
+  const block = new Uint8Array(format.snapshotBlockBytes);
   for (const number of snapshot.blocks.checksums.keys()) {
-    const start = number * snapshotBlockBytes;
-    const length = Math.min(snapshotBlockBytes, snapshot.meta.sizeBytes - start);
+    const start = number * format.snapshotBlockBytes;
+    const length = Math.min(format.snapshotBlockBytes, snapshot.meta.sizeBytes - start);
     const count = handle.read(block.subarray(0, length), snapshot.bodyAt + start);
     openBlock(snapshot, number, block.subarray(0, count));
   }

@@ -128,7 +128,7 @@ export function putPiece(piece: WritePiece, into: Uint8Array, at: number): void 
  * and reaches the log atomically. Transferring an ArrayBuffer instead would be slower overall: after a thread's first
  * transfer, V8 checks every buffer access on it for detachment.
  *
- *    piece:   | size of the whole write u64 | the next bytes of it (write-codec.ts) |
+ *    piece:   | size of the whole write u64 | the next bytes of it |
  */
 export class PieceJoiner {
   #whole: Uint8Array | null = null;

@@ -1,15 +1,15 @@
 /** Recovers the state on disk and creates a replica with the real clock, disk and peer links. */
-import { randomBytes } from "node:crypto";
-import { getHeapStatistics } from "node:v8";
-import { promisify } from "node:util";
 import {
   KeyspaceError,
+  type SnapshotFiles,
   type UseCounting,
   type WorkerLogWriter,
   type ColdStore,
 } from "@ferrite/storage";
+import { randomBytes } from "node:crypto";
+import { getHeapStatistics } from "node:v8";
+import { promisify } from "node:util";
 import type { NodeId } from "@ferrite/raft";
-import type { TrackedSnapshots } from "../../../security/encryption-at-rest/node-disk.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { hasPeersOrSeeds } from "../../../config/founders.ts";
 import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
@@ -155,7 +155,7 @@ export interface RunningReplica {
 interface RunningDisk {
   /** Its `ping` is a liveness check: the worker calls back unless it is blocked on the disk. A full disk does not count as blocked. */
   readonly log: WorkerLogWriter;
-  readonly snapshots: TrackedSnapshots;
+  readonly snapshots: SnapshotFiles;
   readonly cold: GroupDisk["cold"];
   readonly verifyCold: ColdTier["verify"];
 }
