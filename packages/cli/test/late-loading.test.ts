@@ -54,7 +54,7 @@ test("starting a node loads all slow modules, loads the program once, and avoids
   const loaded = loadedBy("start", "--data-dir", "data", ...files);
   expect(slowAmong(loaded)).toEqual(SLOW_TO_LOAD);
   expect(loaded.filter((url) => url.endsWith("/cli/src/program.ts"))).toHaveLength(1);
-  for (const user of ["/http-post.ts", "/vault-request.ts"]) {
+  for (const user of ["/http-post.ts", "/vault-transit.ts"]) {
     expect(loaded).toContainEqual(expect.stringContaining(user));
   }
   expect(loaded).not.toContainEqual(expect.stringContaining("/@aws-sdk/"));

@@ -14,15 +14,16 @@ export {
   isEncryptedColdFile,
   type ColdFile,
   type AtRestFile,
-} from "./disk/at-rest-inventory.ts";
-export { rewrapFile } from "./disk/rewrap-file.ts";
+  type AtRestPaths,
+} from "./disk/at-rest-files.ts";
+export { rewrapFile } from "./disk/at-rest-files.ts";
 export {
   isSealed,
   openSealedBytes,
   sealBytes,
   type SealedFile,
 } from "./disk/formats/sealed-bytes.ts";
-export { decodeEntries, encodeEntries } from "./disk/formats/entry-codec.ts";
+export { decodeEntries, encodeEntries } from "./disk/formats/record-contents.ts";
 export { decodeMessagePack, encodeMessagePack } from "./disk/formats/message-pack.ts";
 export { ScheduledFileSystem } from "./disk/files/callback-file-system.ts";
 export { FileLogCursor } from "./disk/log/log-cursor.ts";

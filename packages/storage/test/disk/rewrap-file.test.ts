@@ -1,8 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { atRestInventory } from "../../src/disk/at-rest-inventory.ts";
+import { atRestInventory, rewrapFile } from "../../src/disk/at-rest-files.ts";
 import type { AtRestKeys } from "../../src/disk/encryption/file-envelope.ts";
 import { FileSystemSnapshotStore } from "../../src/disk/snapshots/file-snapshot-store.ts";
-import { rewrapFile } from "../../src/disk/rewrap-file.ts";
 import { openSealedBytes, sealBytes } from "../../src/disk/formats/sealed-bytes.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { nodeIdBytesMax } from "../../src/disk/formats/hard-state-codec.ts";
+import { nodeIdBytesMax } from "../../src/disk/formats/record-contents.ts";
 import {
   firstSegmentBytes,
   segmentBytesMax,

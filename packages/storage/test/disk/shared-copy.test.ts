@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { copyShared } from "../../src/disk/formats/entry-codec.ts";
+import { copyShared } from "../../src/disk/formats/record-contents.ts";
 
 const shared = (length: number): Uint8Array => new Uint8Array(new SharedArrayBuffer(length));
 

@@ -1,5 +1,13 @@
 /** Writes and reads a backup as a stream, without holding all of it in memory. */
-import { randomBytes, createHmac, hkdfSync, scrypt, timingSafeEqual } from "node:crypto";
+import {
+  randomBytes,
+  createHmac,
+  hkdfSync,
+  scrypt,
+  timingSafeEqual,
+  type ScryptOptions,
+} from "node:crypto";
+import { promisify } from "node:util";
 import { pipeline, Readable, type Duplex } from "node:stream";
 import zlib from "node:zlib";
 import {
@@ -264,17 +272,9 @@ function stretch(secret: string, ownSalt: Buffer, cost: number): Promise<Buffer>
   if (known !== undefined) return known;
   const [oldest] = stretchedKeys.keys();
   if (stretchedKeys.size >= STRETCHED_MAX && oldest !== undefined) stretchedKeys.delete(oldest);
-  const stretched = derive(secret, ownSalt, cost);
+  const options = { N: cost, r: BLOCK_SIZE, p: 1, maxmem: 256 * cost * BLOCK_SIZE };
+  const derive = promisify<string, Buffer, number, ScryptOptions, Buffer>(scrypt);
+  const stretched = derive(secret, ownSalt, KEY_BYTES, options);
   stretchedKeys.set(name, stretched);
   return stretched;
-}
-
-function derive(secret: string, ownSalt: Buffer, cost: number): Promise<Buffer> {
-  const options = { N: cost, r: BLOCK_SIZE, p: 1, maxmem: 256 * cost * BLOCK_SIZE };
-  return new Promise((resolve, reject) => {
-    scrypt(secret, ownSalt, KEY_BYTES, options, (error, key) => {
-      if (error === null) resolve(key);
-      else reject(error);
-    });
-  });
 }

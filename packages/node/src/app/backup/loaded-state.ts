@@ -2,7 +2,7 @@
  * A standalone state machine that loads a snapshot and replays log entries. It runs the same code as a node, so the
  * result is the cluster's state at that position.
  */
-import type { Configuration, Entry, Index, Term } from "@ferrite/raft";
+import type { SnapshotMeta, Configuration, Entry } from "@ferrite/raft";
 import type { ColdSegment, ColdValues, InvalidKey } from "@ferrite/storage";
 import { createCommandTable } from "../../server/commands/all-commands.ts";
 import type { Member } from "../../engine/membership/member.ts";
@@ -42,12 +42,6 @@ export function replayListener({ index }: Entry, warn: Warn): ApplyListener {
   };
 }
 
-export interface StatePosition {
-  readonly index: Index;
-  readonly term: Term;
-  readonly configuration: Configuration;
-}
-
 /** The initial state of the cluster with this ID. */
 export function emptyState(
   clusterId: string,
@@ -75,7 +69,7 @@ export function sealedSegments({ keyspace }: StateMachine): readonly ColdSegment
 /** Loads a snapshot's body, with `onInvalid` also if some of its values are invalid. @throws ReplicaError, KeyspaceError */
 export async function loadState(
   machine: StateMachine,
-  at: StatePosition,
+  at: Omit<SnapshotMeta, "sizeBytes">,
   pieces: AsyncIterable<Buffer>,
   onInvalid?: (key: InvalidKey) => void,
 ): Promise<void> {

@@ -2,6 +2,7 @@
  * The segments of a state machine that runs without a node. Those that a stopped node already has are read in place.
  * All others go to a temporary directory, encrypted with a key that exists only in this process.
  */
+import { promisify } from "node:util";
 import { randomBytes, randomUUID } from "node:crypto";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -104,12 +105,9 @@ export class OfflineSegments implements ColdValues {
   }
 
   /** Deletes the segment's temporary file, if it has one. */
-  discard(segment: ColdSegment): Promise<void> {
+  async discard(segment: ColdSegment): Promise<void> {
     const store = this.#temporary?.store;
-    if (store?.has(segment) !== true) return Promise.resolve();
-    return new Promise((resolve, reject) => {
-      store.remove(segment, (error) => (error === null ? resolve() : reject(error)));
-    });
+    if (store?.has(segment) === true) await promisify(store.remove.bind(store))(segment);
   }
 
   /** Deletes the temporary files that the keyspace no longer needs. */

@@ -1,4 +1,5 @@
 /** Reads the snapshot and log of a stopped node and combines them as startup does. */
+import { promisify } from "node:util";
 import type { Entry, Index, SnapshotMeta } from "@ferrite/raft";
 import {
   ColdFiles,
@@ -159,13 +160,9 @@ async function readDisk({ fileSystem, config, logger, segments }: DiskParts): Pr
 }
 
 async function* bodyOf(store: SnapshotStore, meta: SnapshotMeta): AsyncGenerator<Buffer> {
+  const read = promisify(store.read.bind(store));
   for (let offsetBytes = 0; offsetBytes < meta.sizeBytes; offsetBytes += READ_BYTES) {
-    yield await new Promise<Buffer>((resolve, reject) => {
-      store.read(meta, { offsetBytes, lengthBytes: READ_BYTES }, (error, bytes) => {
-        if (error === null) resolve(Buffer.from(bytes));
-        else reject(error);
-      });
-    });
+    yield Buffer.from(await read(meta, { offsetBytes, lengthBytes: READ_BYTES }));
   }
 }
 
@@ -261,22 +258,15 @@ export function findSlowCommand(
   const context = createContext({ turn });
   while (at < entries.length) {
     // Entries without client commands do bounded work and have no command position to report.
-    if (!hasCommands()) step();
-    else if (timesOut(() => watched.runInContext(context, { timeout: timeoutMs + TURN_MS }))) {
-      return running;
+    try {
+      if (hasCommands()) watched.runInContext(context, { timeout: timeoutMs + TURN_MS });
+      else step();
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === "ERR_SCRIPT_EXECUTION_TIMEOUT") return running;
+      throw error;
     }
   }
   return null;
-}
-
-function timesOut(work: () => unknown): boolean {
-  try {
-    work();
-    return false;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ERR_SCRIPT_EXECUTION_TIMEOUT") return true;
-    throw error;
-  }
 }
 
 /** Returns the positions of the omitted commands. @throws ReplicaError if a script in a log below feature level 12 reads a lost value without declaring its key */

@@ -1,6 +1,8 @@
 /** Implements DiskFiles for the log, snapshots, cold values and other encrypted ("sealed") files of a running node. */
 import {
   atRestInventory,
+  type AtRestPaths,
+  type KeyedLogWriter,
   type SnapshotFiles,
   type AtRestKeys,
   type ColdFile,
@@ -45,11 +47,7 @@ export interface NodeDiskParts {
   readonly dataDirectory: string;
   /** Files that this node seals: the ACL file and `applied-config.json`. */
   readonly sealedFiles: readonly string[];
-  readonly log: {
-    useKeys(keys: AtRestKeys): void;
-    roll(onRolled: () => void): void;
-    compact(index: number): void;
-  };
+  readonly log: Pick<KeyedLogWriter, "useKeys" | "roll" | "compact">;
   readonly snapshots: SnapshotFiles;
   readonly cold: ColdFiles;
   /** Verifies a segment in the background, and fetches it from a peer if its file is corrupt. */
@@ -84,9 +82,7 @@ export class NodeDisk implements DiskFiles {
   }
 
   async roll(): Promise<void> {
-    await new Promise<void>((resolve) => {
-      this.#parts.log.roll(resolve);
-    });
+    await new Promise<void>((resolve) => this.#parts.log.roll(resolve));
     this.#rolledAt = this.#parts.state.lastIndex();
   }
 
@@ -162,11 +158,7 @@ export class NodeDisk implements DiskFiles {
 }
 
 /** Where a node keeps its log, snapshots and cold values. */
-export function placesIn(dataDirectory: string): {
-  readonly logDirectory: string;
-  readonly snapshotDirectory: string;
-  readonly coldDirectory: string;
-} {
+export function placesIn(dataDirectory: string): AtRestPaths & { readonly coldDirectory: string } {
   return {
     logDirectory: `${dataDirectory}/log`,
     snapshotDirectory: `${dataDirectory}/snapshots`,

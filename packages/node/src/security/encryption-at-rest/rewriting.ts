@@ -7,19 +7,13 @@
  *
  * Stopping is safe at any point: the keyring keeps every key until a scan finds all files current, and the next startup resumes.
  */
-import { shortageOf, type AtRestKeys, type ColdFile } from "@ferrite/storage";
+import { shortageOf, type AtRestFile, type AtRestKeys, type ColdFile } from "@ferrite/storage";
 import type { AtRestStatus, FileCount } from "./at-rest-view.ts";
 
 // The storage operations needed to bring all files under the current node key. node-disk.ts implements them.
 
 /** A file that holds users' data. */
-export interface DiskFile {
-  readonly path: string;
-  readonly sizeBytes: number;
-  readonly encrypted: boolean;
-  /** The node keys that wrap the file's data key. There are two during a rewrap. */
-  readonly nodeKeyIds: readonly number[];
-}
+export type DiskFile = Omit<AtRestFile, "kind">;
 
 export interface DiskFiles {
   /** Files that are started after this call use the newest key. */

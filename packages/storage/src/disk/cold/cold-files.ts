@@ -30,7 +30,7 @@ import {
   encodeColdHeader,
   sealColdBlocks,
 } from "../formats/cold-file-format.ts";
-import { inspectColdFile, type ColdFile } from "../at-rest-inventory.ts";
+import { inspectColdFile, type ColdFile } from "../at-rest-files.ts";
 import { ColdReader, type OnRead } from "./cold-reader.ts";
 import { snapshotSyncBytes } from "../snapshots/file-snapshot-sink.ts";
 import { encodeClusterId, type FileOwner } from "../formats/file-header.ts";

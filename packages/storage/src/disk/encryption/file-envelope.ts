@@ -8,7 +8,7 @@
  *    +-------------+-------------+               68 CRC-32 of bytes 0..67
  *
  * Normally one slot is in use. A rewrap with a new node key writes and syncs the free slot before it zeroes the old
- * one, so one slot is always intact (rewrap-file.ts). The sector's checksum and tag exclude the slots, so a rewrap does
+ * one, so one slot is always intact (at-rest-files.ts). The sector's checksum and tag exclude the slots, so a rewrap does
  * not change them.
  *
  * A node key wraps one data key per file under a random 96-bit nonce, which is safe for up to 2^32 files. The check

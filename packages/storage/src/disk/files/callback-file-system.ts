@@ -35,53 +35,31 @@ export interface CallbackFileSystem {
   syncDirectory(directory: string, done: Done): void;
 }
 
-class NodeCallbackFile implements CallbackFile {
-  readonly #descriptor: number;
-
-  constructor(descriptor: number) {
-    this.#descriptor = descriptor;
-  }
-
-  write(bytes: Uint8Array, position: number, done: Done): void {
-    write(this.#descriptor, bytes, 0, bytes.length, position, (error, count) => {
-      if (error !== null || count === bytes.length) {
-        done(error);
-      } else {
-        this.write(bytes.subarray(count), position + count, done);
-      }
-    });
-  }
-
-  read(into: Uint8Array, position: number, done: Counted): void {
-    read(this.#descriptor, into, 0, into.length, position, (error, count) => {
-      if (error !== null || count === 0 || count === into.length) {
-        done(error, count);
-      } else {
-        this.read(into.subarray(count), position + count, (nextError, nextCount) =>
-          done(nextError, count + nextCount),
-        );
-      }
-    });
-  }
-
-  sync(done: Done): void {
-    fsync(this.#descriptor, done);
-  }
-
-  close(done: Done): void {
-    close(this.#descriptor, (error) => done(error ?? null));
-  }
-
-  closeSync(): void {
-    closeSync(this.#descriptor);
-  }
+function nodeCallbackFile(descriptor: number): CallbackFile {
+  const file: CallbackFile = {
+    write: (bytes, position, done) =>
+      write(descriptor, bytes, 0, bytes.length, position, (error, count) => {
+        if (error !== null || count === bytes.length) done(error);
+        else file.write(bytes.subarray(count), position + count, done);
+      }),
+    read: (into, position, done) =>
+      read(descriptor, into, 0, into.length, position, (error, count) => {
+        if (error !== null || count === 0 || count === into.length) return done(error, count);
+        const onRest: Counted = (restError, restCount) => done(restError, count + restCount);
+        file.read(into.subarray(count), position + count, onRest);
+      }),
+    sync: (done) => fsync(descriptor, done),
+    close: (done) => close(descriptor, (error) => done(error ?? null)),
+    closeSync: () => closeSync(descriptor),
+  };
+  return file;
 }
 
 /** The implementation on the real file system. */
 export class NodeCallbackFileSystem implements CallbackFileSystem {
   open(path: string, mode: "create" | "read", done: Opened): void {
     open(path, openFlags[mode], fileMode, (error, descriptor) =>
-      done(error, error === null ? new NodeCallbackFile(descriptor) : null),
+      done(error, error === null ? nodeCallbackFile(descriptor) : null),
     );
   }
 

@@ -9,19 +9,15 @@ import { shortageOf } from "../errors.ts";
 export function writeFileDurably(fileSystem: FileSystem, path: string, bytes: Uint8Array): void {
   const directory = directoryOf(path);
   const temporaryPath = `${path}.tmp`;
-  withSpareSpace(fileSystem, directory, () => writeReplacement(fileSystem, temporaryPath, bytes));
+  withSpareSpace(fileSystem, directory, () => {
+    if (fileSystem.exists(temporaryPath)) fileSystem.remove(temporaryPath);
+    withFile(fileSystem, temporaryPath, "create", (handle) => {
+      handle.write(bytes, 0);
+      handle.sync();
+    });
+  });
   fileSystem.rename(temporaryPath, path);
   fileSystem.syncDirectory(directory);
-}
-
-function writeReplacement(fileSystem: FileSystem, path: string, bytes: Uint8Array): void {
-  if (fileSystem.exists(path)) {
-    fileSystem.remove(path);
-  }
-  withFile(fileSystem, path, "create", (handle) => {
-    handle.write(bytes, 0);
-    handle.sync();
-  });
 }
 
 /*

@@ -167,21 +167,6 @@ export function bodyChecksumFits(bytes: Uint8Array, at: number, header: RecordHe
   return crc32(bytes.subarray(start, start + header.bodyBytes)) === header.bodyChecksum;
 }
 
-/** Whether the first bytes of a header were never written: its sector is missing. */
-export function hasNoRecordStart(bytes: Uint8Array, at: number): boolean {
-  return readU32(bytes, at) === 0;
-}
-
-/** Whether the last bytes of a header were never written: the write ended inside it. */
-export function hasNoRecordEnd(bytes: Uint8Array, at: number): boolean {
-  return bytes[at + recordHeaderBytes - 1] === 0;
-}
-
-/** Whether the end mark of a record that ends at `end` was not written completely. */
-export function isCutRecordEnd(bytes: Uint8Array, end: number): boolean {
-  return bytes[end - 1] === 0;
-}
-
 /*
  * Encrypts and decrypts the bodies of log records. The tag follows the ciphertext inside the body, so the body's checksum covers both,
  * and a torn write can be detected without a key:

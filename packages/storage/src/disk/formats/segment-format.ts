@@ -13,7 +13,7 @@
  *
  *    0   magic "FERRLOG1" (8)             64   cluster id, UTF-8 (clusterIdSize)
  *    8   version u16                      128  hard state at the time the segment began
- *    10  flags u16                             (hardStateSize; hard-state-codec.ts)
+ *    10  flags u16                             (hardStateSize; record-contents.ts)
  *    12  group id u32                     280  key slots (144)  } encrypted segments only
  *    16  segment number u64               424  tag (16)         }
  *    24  size of the file in bytes u64    504  CRC-32 of bytes 0..503 without the key slots (u32)
@@ -40,7 +40,7 @@ import type {
   FileIdentity,
 } from "../encryption/file-envelope.ts";
 import { damaged, notAuthentic } from "../errors.ts";
-import { decodeHardState, encodeHardState } from "./hard-state-codec.ts";
+import { decodeHardState, encodeHardState } from "./record-contents.ts";
 import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from "../little-endian.ts";
 import * as headers from "./file-header.ts";
 

@@ -1,7 +1,7 @@
 /** Snapshot metadata as MessagePack. Decoding validates every field, because MessagePack has no schema. */
 import type { Configuration, SnapshotMeta } from "@ferrite/raft";
 import { StorageError } from "../errors.ts";
-import { nodeIdBytesMax } from "./hard-state-codec.ts";
+import { nodeIdBytesMax } from "./record-contents.ts";
 import { decodeMessagePack, encodeMessagePack } from "./message-pack.ts";
 
 /** Enough for about a thousand members. */

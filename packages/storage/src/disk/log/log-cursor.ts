@@ -4,7 +4,7 @@
  */
 import type { Entry, Index } from "@ferrite/raft";
 import type { CallbackFileSystem } from "../files/callback-file-system.ts";
-import { decodeEntries } from "../formats/entry-codec.ts";
+import { decodeEntries } from "../formats/record-contents.ts";
 import { damaged } from "../errors.ts";
 import type { LogOptions } from "./log-options.ts";
 import type { EntriesRead, LogCursor, TermLookup } from "../ports.ts";

@@ -6,8 +6,7 @@ import type { HardState, Index, LogPosition as Position, Term, Entry } from "@fe
 import type { SegmentEnd } from "./active-segment.ts";
 import { StorageError, damaged, type StorageErrorPlace } from "../errors.ts";
 import { readAt, withFile, type FileSystem } from "../files/file-system.ts";
-import { lastTermOf, readEntries } from "../formats/entry-codec.ts";
-import { decodeHardState } from "../formats/hard-state-codec.ts";
+import { lastTermOf, readEntries, decodeHardState } from "../formats/record-contents.ts";
 import type { LogOptions } from "./log-options.ts";
 import type { RecoveredLog } from "../ports.ts";
 import { endOfContent, isZero, scanRecords, type ScanEnd } from "./record-scan.ts";

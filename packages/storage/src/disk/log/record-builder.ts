@@ -3,7 +3,11 @@
  * space for the header, and is written from there.
  */
 import type { HardState, Index, Term } from "@ferrite/raft";
-import { encodeHardState, hardStateBytesMax } from "../formats/hard-state-codec.ts";
+import {
+  encodeHardState,
+  hardStateBytesMax,
+  type EncodedEntries,
+} from "../formats/record-contents.ts";
 import {
   finishRecord,
   recordExtentBytes,
@@ -13,7 +17,6 @@ import {
   type RecordFields,
   type FinishedRecord,
 } from "../formats/record-format.ts";
-import type { EncodedEntries } from "../formats/entry-codec.ts";
 
 const bufferBytesInitial = 256 * 1024;
 /** A larger buffer is released after its record is written. */

@@ -10,13 +10,11 @@
  * sector either old or new, so a torn write shows zeros in place of data. An invalid last record without such zeros was written
  * completely and corrupted later.
  */
+import { readU32 } from "../little-endian.ts";
 import { StorageError, damaged, notAuthentic, type StorageErrorPlace } from "../errors.ts";
 import {
   RecordOpener,
   bodyChecksumFits,
-  isCutRecordEnd,
-  hasNoRecordEnd,
-  hasNoRecordStart,
   isKnownRecord,
   readRecordHeader,
   recordAlignmentBytes,
@@ -111,14 +109,15 @@ function placeOf(context: ScanContext, offsetBytes: number): StorageErrorPlace {
 export function isCutOffAt(bytes: Uint8Array, at: number, header: RecordHeader | null): boolean {
   const end = endOfContent(bytes, at);
   if (header === null) {
-    return (
-      hasNoRecordStart(bytes, at) || (hasNoRecordEnd(bytes, at) && end < at + recordHeaderBytes)
-    );
+    // Either the header's sector is missing, or the write ended inside the header.
+    const headerEnd = at + recordHeaderBytes;
+    return readU32(bytes, at) === 0 || (bytes[headerEnd - 1] === 0 && end < headerEnd);
   }
   const extentEnd = offsetAfter(at, header);
   // Records are written one at a time, so no data can follow a torn one.
   if (end > extentEnd) return false;
-  return isCutRecordEnd(bytes, extentEnd) || hasEmptySector(bytes, at, extentEnd);
+  // Either the end mark is incomplete, or a sector is missing.
+  return bytes[extentEnd - 1] === 0 || hasEmptySector(bytes, at, extentEnd);
 }
 
 /** The first offset at which another record can start after the invalid record at `at`. */

@@ -21,11 +21,11 @@ import {
   entriesSizeBytes,
   writeEntries,
   copyShared,
+  hardStateBytesMax,
   type EncodedEntries,
-} from "../formats/entry-codec.ts";
+} from "../formats/record-contents.ts";
 import { StorageError, finalError, shortError, shortageOf } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
-import { hardStateBytesMax } from "../formats/hard-state-codec.ts";
 import { openLogDirectory, removeSegment } from "./log-opening.ts";
 import { segmentBytesOf, voteFileOptions, type LogOptions } from "./log-options.ts";
 import type { KnownSegment, LogPosition } from "./log-recovery.ts";
@@ -77,7 +77,7 @@ export class SegmentedLog {
       checkAtRestKeys(options.encryption);
     }
     const { position, recovered } = openLogDirectory(fileSystem, options);
-    const log = SegmentedLog.resume(fileSystem, options, position);
+    const log = new SegmentedLog(fileSystem, options, position);
     try {
       log.sync();
     } catch (error) {
@@ -90,11 +90,7 @@ export class SegmentedLog {
   }
 
   /** Resumes at a position from `suspend`, without reading the log again. */
-  static resume(fileSystem: FileSystem, options: LogOptions, position: LogPosition): SegmentedLog {
-    return new SegmentedLog(fileSystem, options, position);
-  }
-
-  private constructor(fileSystem: FileSystem, options: LogOptions, position: LogPosition) {
+  constructor(fileSystem: FileSystem, options: LogOptions, position: LogPosition) {
     const number = position.active.number;
     const path = `${options.directory}/${segmentFileName(number)}`;
     this.#fileSystem = fileSystem;
@@ -137,12 +133,8 @@ export class SegmentedLog {
       const sizeBytes = entriesSizeBytes(entries);
       const builder = this.#builderFor(first.index, sizeBytes);
       writeEntries(builder.reserve(sizeBytes), builder.entriesAt, entries);
-      this.#added(builder, {
-        firstIndex: first.index,
-        count: entries.length,
-        lastTerm: entries.at(-1)!.term,
-        sizeBytes,
-      });
+      const lastTerm = entries.at(-1)!.term;
+      this.#added(builder, { firstIndex: first.index, count: entries.length, lastTerm, sizeBytes });
     }
     if (hardState !== null) {
       this.#waiting.setHardState(hardState);
@@ -272,7 +264,7 @@ export class SegmentedLog {
     }
   }
 
-  /** Closes the files and returns the position for `resume`. No write may be waiting for `sync`, but a reset may be pending. */
+  /** Closes the files and returns the position for a new instance. No write may be waiting for `sync`, but a reset may be pending. */
   suspend(): LogPosition {
     const position: LogPosition = {
       segments: [...this.#segments],

@@ -26,14 +26,14 @@ import { isBadBlock, notAuthentic } from "../errors.ts";
 import { directoryOf, withFile, type FileHandle, type FileSystem } from "../files/file-system.ts";
 import type { Vote } from "../ports.ts";
 import { crc32 } from "node:zlib";
-import { decodeHardState, encodeHardState } from "../formats/hard-state-codec.ts";
+import { decodeHardState, encodeHardState } from "../formats/record-contents.ts";
 import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from "../little-endian.ts";
 import * as headers from "../formats/file-header.ts";
 
 /*
  * One slot of the vote file (vote-file.ts): term and vote, with a checksum. A slot fills one sector.
  *
- *    0   magic "FERRVOTE" (8)             128  hard state, commit index 0 (hard-state-codec.ts)
+ *    0   magic "FERRVOTE" (8)             128  hard state, commit index 0 (record-contents.ts)
  *    8   version u16                      280  key slots (144)  } encrypted only
  *    10  flags u16 (bit 0: encrypted)     424  tag (16)         }
  *    12  group id u32                     504  CRC-32 of bytes 0..503
@@ -162,7 +162,11 @@ export function readVotes(fileSystem: FileSystem, options: VoteFileOptions): Vot
   }
   return withFile(fileSystem, options.path, "read", (handle) => {
     const bytes = new Uint8Array(slotCount * voteSlotBytes);
-    readWhatCanBeRead(handle, bytes);
+    try {
+      handle.read(bytes, 0);
+    } catch (error) {
+      if (!isBadBlock(error)) throw error;
+    }
     const slots = Array.from({ length: slotCount }, (_, slot) =>
       decodeVoteSlot(bytes, slot * voteSlotBytes, options),
     );
@@ -171,16 +175,6 @@ export function readVotes(fileSystem: FileSystem, options: VoteFileOptions): Vot
       .toSorted((a, b) => b.vote.term - a.vote.term || b.counter - a.counter);
     return { exists: true, vote: newest?.vote ?? null, slots };
   });
-}
-
-function readWhatCanBeRead(handle: FileHandle, bytes: Uint8Array): void {
-  try {
-    handle.read(bytes, 0);
-  } catch (error) {
-    if (!isBadBlock(error)) {
-      throw error;
-    }
-  }
 }
 
 /**

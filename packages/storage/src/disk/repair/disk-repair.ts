@@ -12,7 +12,7 @@
  * The note stays until the log has reached the floor again (`endRepair`). Every start until then passes the floor to Raft.
  */
 import type { LogPosition, Term } from "@ferrite/raft";
-import { coldFileNames, isEncryptedColdFile } from "../at-rest-inventory.ts";
+import { coldFileNames, isEncryptedColdFile } from "../at-rest-files.ts";
 import type { StorageError } from "../errors.ts";
 import { directoryOf, namesIn, type FileSystem } from "../files/file-system.ts";
 import { voteFileOptions, type LogOptions } from "../log/log-options.ts";
@@ -57,7 +57,7 @@ export function carryOutRepair(
     const names = plan.damagedSnapshots;
     quarantineFiles(fileSystem, places.snapshots.directory, names, number);
   }
-  writeRepairedSegment(fileSystem, places.log, { number: firstSegment, kept });
+  writeRepairedSegment(fileSystem, places.log, firstSegment, kept);
   quarantineSegments(fileSystem, places.log, { firstSegment, number });
 }
 

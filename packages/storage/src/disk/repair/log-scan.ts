@@ -11,13 +11,12 @@
  * earlier ones.
  */
 import type { Entry, HardState, Index, LogPosition, Term } from "@ferrite/raft";
-import { lastTermOf, readEntries } from "../formats/entry-codec.ts";
+import { lastTermOf, readEntries, decodeHardState } from "../formats/record-contents.ts";
 import type { StorageErrorPlace, Damage } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
-import { decodeHardState } from "../formats/hard-state-codec.ts";
 import type { LogOptions } from "../log/log-options.ts";
 import type { RecordHeader } from "../formats/record-format.ts";
-import { scanCorruptSegments, type SegmentFinding } from "./segment-scan.ts";
+import { scanCorruptSegments, type SegmentFindings } from "./segment-scan.ts";
 import type { OpenedSegmentHeader } from "../formats/segment-format.ts";
 
 /** A gap-free sequence of entries after the snapshot, as the log held it at some time. */
@@ -51,7 +50,7 @@ export interface LogScan {
  */
 export function scanCorruptLog(fileSystem: FileSystem, options: LogOptions): LogScan {
   const surveyor = new Surveyor(options.after ?? { index: 0, term: 0 });
-  const segments = scanCorruptSegments(fileSystem, options, (finding) => surveyor.take(finding));
+  const segments = scanCorruptSegments(fileSystem, options, surveyor);
   return surveyor.result(segments);
 }
 
@@ -66,7 +65,7 @@ interface OpenRun {
 
 const unknownEnd: LogScan["last"] = { index: null, term: null };
 
-class Surveyor {
+class Surveyor implements SegmentFindings {
   readonly #after: LogPosition;
   readonly #damages: Damage[] = [];
   /** The current run, or null after a gap. */
@@ -82,19 +81,8 @@ class Surveyor {
     this.#after = after;
   }
 
-  take(finding: SegmentFinding): void {
-    switch (finding.kind) {
-      case "segment":
-        return this.#segment(finding.header);
-      case "record":
-        return this.#record(finding.header, finding.body, finding.place);
-      case "gap":
-        return this.#gap(finding.damage, finding.header);
-    }
-  }
-
   result(segments: readonly number[]): LogScan {
-    if (this.#isFirst && this.#damages.length === 0) {
+    if (this.#isFirst) {
       // No segment was found. Only a log that failed to open is scanned, so its entries count as lost.
       this.#lose(null);
     }
@@ -109,7 +97,7 @@ class Surveyor {
     };
   }
 
-  #segment(header: OpenedSegmentHeader): void {
+  segment(header: OpenedSegmentHeader): void {
     const { baseIndex, baseTerm, resetsLog } = header;
     if (resetsLog) {
       this.#run = null;
@@ -128,7 +116,7 @@ class Surveyor {
     this.#noteHardState(header.hardState);
   }
 
-  #record(header: RecordHeader, body: Uint8Array, place: StorageErrorPlace): void {
+  record(header: RecordHeader, body: Uint8Array, place: StorageErrorPlace): void {
     const entriesEnd = body.length - header.hardStateBytes;
     const hardState = entriesEnd < 0 ? undefined : decodeHardState(body.subarray(entriesEnd));
     const entries = body.subarray(0, Math.max(0, entriesEnd));
@@ -136,7 +124,7 @@ class Surveyor {
     const isReadable =
       hardState !== undefined && (lastTerm !== -1 || entries.length + header.entryCount === 0);
     if (!isReadable) {
-      this.#gap({ ...place, reason: "a log record cannot be read" }, header);
+      this.gap({ ...place, reason: "a log record cannot be read" }, header);
       return;
     }
     if (header.entryCount > 0) {
@@ -178,7 +166,7 @@ class Surveyor {
     }
   }
 
-  #gap(damage: Damage, header: RecordHeader | null): void {
+  gap(damage: Damage, header: RecordHeader | null): void {
     this.#damages.push(damage);
     this.#lose(header);
   }

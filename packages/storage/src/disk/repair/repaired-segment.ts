@@ -4,9 +4,8 @@
  */
 import type { Entry, HardState, LogPosition } from "@ferrite/raft";
 import { ActiveSegment } from "../log/active-segment.ts";
-import { entriesSizeBytes, writeEntries } from "../formats/entry-codec.ts";
+import { entriesSizeBytes, writeEntries, hardStateBytesMax } from "../formats/record-contents.ts";
 import type { FileSystem } from "../files/file-system.ts";
-import { hardStateBytesMax } from "../formats/hard-state-codec.ts";
 import { segmentBytesOf, type LogOptions } from "../log/log-options.ts";
 import { RecordBuilder } from "../log/record-builder.ts";
 import { recordExtentBytes, sealExtentBytes, storedBodyBytes } from "../formats/record-format.ts";
@@ -77,9 +76,9 @@ export function withinOneSegment(kept: KeptLog): KeptLog {
 export function writeRepairedSegment(
   fileSystem: FileSystem,
   log: LogOptions,
-  segment: { readonly number: number; readonly kept: KeptLog },
+  number: number,
+  kept: KeptLog,
 ): void {
-  const { number, kept } = segment;
   const path = `${log.directory}/${segmentFileName(number)}`;
   const unfinishedPath = `${path}${unfinishedSuffix}`;
   fileSystem.makeDirectory(log.directory);

@@ -31,26 +31,20 @@ import {
   type OpenedSegmentHeader,
 } from "../formats/segment-format.ts";
 
-export type SegmentFinding =
+export interface SegmentFindings {
   /** The start of a segment with an intact header. */
-  | { readonly kind: "segment"; readonly header: OpenedSegmentHeader }
+  segment(header: OpenedSegmentHeader): void;
   /** An intact record with its plaintext body. The seal, the empty record that ends a segment, is not reported. */
-  | {
-      readonly kind: "record";
-      readonly header: RecordHeader;
-      readonly body: Uint8Array;
-      readonly place: StorageErrorPlace;
-    }
+  record(header: RecordHeader, body: Uint8Array, place: StorageErrorPlace): void;
   /** Lost records: exactly one if `header` is set, and otherwise any number. */
-  | { readonly kind: "gap"; readonly damage: Damage; readonly header: RecordHeader | null };
-
-type Report = (finding: SegmentFinding) => void;
+  gap(damage: Damage, header: RecordHeader | null): void;
+}
 
 /** Returns the numbers of all segments. Throws `StorageError` for intact files that this node cannot use. */
 export function scanCorruptSegments(
   fileSystem: FileSystem,
   options: LogOptions,
-  report: Report,
+  report: SegmentFindings,
 ): readonly number[] {
   const numbers = namesIn(fileSystem, options.directory)
     .map(segmentNumberOf)
@@ -102,12 +96,12 @@ function openFile(fileSystem: FileSystem, options: LogOptions, number: number): 
 }
 
 class ScanReader {
-  readonly #report: Report;
+  readonly #report: SegmentFindings;
   /**
    * The checksum salts of all segments. A misdirected record, which the disk wrote to the wrong place, has the salt of
    * the segment that it was meant for.
    */
-  readonly #salts: readonly number[];
+  readonly #salts: ReadonlySet<number>;
   /** The sequence number of the last record read, or null if it is unknown. */
   #sequence: number | null = null;
   /** The last segment ended with a seal. */
@@ -115,11 +109,9 @@ class ScanReader {
   /** The highest sequence number of any misdirected record. */
   #straySequence = 0;
 
-  constructor(files: readonly SegmentFile[], report: Report) {
+  constructor(files: readonly SegmentFile[], report: SegmentFindings) {
     this.#report = report;
-    this.#salts = [
-      ...new Set(files.flatMap(({ header }) => (header === null ? [] : [header.salt]))),
-    ];
+    this.#salts = new Set(files.flatMap(({ header }) => header?.salt ?? []));
   }
 
   read(file: SegmentFile, before: SegmentFile | null, next: SegmentFile | null): void {
@@ -140,10 +132,10 @@ class ScanReader {
     }
     this.#sequence = header.firstSequence - 1;
     this.#sealed = false;
-    this.#report({ kind: "segment", header });
+    this.#report.segment(header);
     this.#records(file, header, next?.header?.firstSequence ?? null);
     if (file.damage !== null) {
-      this.#report({ kind: "gap", damage: file.damage, header: null });
+      this.#report.gap(file.damage, null);
       this.#sequence = null;
     }
     if (isLast) {
@@ -161,7 +153,7 @@ class ScanReader {
       return;
     }
     const damage = file.damage ?? { ...placeOf(file, 0), reason: "the segment has no header" };
-    this.#report({ kind: "gap", damage, header: null });
+    this.#report.gap(damage, null);
     this.#sequence = null;
   }
 
@@ -201,7 +193,7 @@ class ScanReader {
       this.#sequence = header.sequence;
       this.#sealed = header.seal;
       if (!header.seal) {
-        this.#report({ kind: "record", header, body, place: placeOf(file, at) });
+        this.#report.record(header, body, placeOf(file, at));
       }
       at += recordExtentBytes(header.bodyBytes);
     }
@@ -267,7 +259,7 @@ class ScanReader {
   }
 
   #gap(place: StorageErrorPlace, reason: string, header: RecordHeader | null = null): void {
-    this.#report({ kind: "gap", damage: { ...place, reason }, header });
+    this.#report.gap({ ...place, reason }, header);
   }
 }
 

@@ -40,10 +40,8 @@ export function loadSnapshots(
   const finished = names.filter((name) => format.snapshotPositionOf(name) !== null);
   const snapshots = finished.map((name, i) =>
     verifySnapshot(fileSystem, {
+      ...options,
       file: `${options.directory}/${name}`,
-      clusterId: options.clusterId,
-      groupId: options.groupId,
-      encryption: options.encryption ?? null,
       body: i === finished.length - 1,
     }),
   );
@@ -122,17 +120,12 @@ function readFrame(handle: FileHandle, expected: format.ExpectedSnapshot): Store
   if (blocks === null) {
     throw notAuthentic("The end of this snapshot", at(blocksAt));
   }
-  checkName(path, start.meta);
-  return { path, meta: { ...start.meta, sizeBytes: trailer.bodyBytes }, bodyAt, blocks, cipher };
-}
-
-function checkName(path: string, meta: SnapshotMeta): void {
+  const { meta } = start;
   if (!path.endsWith(`/${format.snapshotFileName(meta)}`)) {
-    throw damaged(
-      `This file holds the snapshot at index ${meta.index}, term ${meta.term}; its name says something else`,
-      { file: path, offsetBytes: 0 },
-    );
+    const text = `This file holds the snapshot at index ${meta.index}, term ${meta.term}; its name says something else`;
+    throw damaged(text, at(0));
   }
+  return { path, meta: { ...meta, sizeBytes: trailer.bodyBytes }, bodyAt, blocks, cipher };
 }
 
 function verifyBody(handle: FileHandle, snapshot: StoredSnapshot): void {

@@ -102,11 +102,7 @@ export class LogRing {
 
   /** Main thread: hands the claimed message over and wakes the worker. */
   publish(payloadBytes: number): void {
-    Atomics.store(
-      this.#control,
-      headWord,
-      (this.#control[headWord] + alignedSize(payloadBytes)) | 0,
-    );
+    this.#advance(headWord, payloadBytes);
     this.#wake();
   }
 
@@ -171,11 +167,7 @@ export class LogRing {
 
   /** Worker: frees the space of the message from `peek`. */
   release(payloadBytes: number): void {
-    Atomics.store(
-      this.#control,
-      tailWord,
-      (this.#control[tailWord] + alignedSize(payloadBytes)) | 0,
-    );
+    this.#advance(tailWord, payloadBytes);
   }
 
   /** Worker: the index up to which compaction was asked for. */
@@ -197,6 +189,10 @@ export class LogRing {
   /** Worker: sleeps until there is something new since `wakeCount` was read, or for `timeoutMs`. */
   sleep(seen: number, timeoutMs: number): void {
     Atomics.wait(this.#control, wakeWord, seen, timeoutMs);
+  }
+
+  #advance(word: number, payloadBytes: number): void {
+    Atomics.store(this.#control, word, (this.#control[word] + alignedSize(payloadBytes)) | 0);
   }
 
   #wake(): void {

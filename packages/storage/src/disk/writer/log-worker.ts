@@ -59,7 +59,7 @@ function run(data: LogWorkerData): void {
   const removal = new GradualRemoval();
   try {
     const fileSystem = new NodeFileSystem(spare, removal, spaceAllocation());
-    const log = SegmentedLog.resume(fileSystem, data.options, data.position);
+    const log = new SegmentedLog(fileSystem, data.options, data.position);
     const loop = new LogWorkerLoop(log, new LogRing(data.ringMemory), removal, {
       done: () => post(doneMessage),
       space: (lacks) => post({ kind: "space", lacks }),

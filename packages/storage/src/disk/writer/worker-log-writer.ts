@@ -259,7 +259,8 @@ export class WorkerLogWriter implements KeyedLogWriter {
         this.#onReady = null;
         return;
       case "rolled":
-        this.#runRolled(message.count);
+        for (const onRolled of this.#rolls.splice(0, message.count - this.#rollsDone)) onRolled();
+        this.#rollsDone = message.count;
         return;
       case "space":
         this.#events.onSpace(message.lacks);
@@ -290,14 +291,6 @@ export class WorkerLogWriter implements KeyedLogWriter {
     this.#nextDone = 0;
     while (this.#waiting.length > 0 && this.#put(this.#waiting[0])) {
       this.#waiting.shift();
-    }
-  }
-
-  #runRolled(count: number): void {
-    const done = this.#rolls.splice(0, count - this.#rollsDone);
-    this.#rollsDone = count;
-    for (const onRolled of done) {
-      onRolled();
     }
   }
 

@@ -1,5 +1,5 @@
 /**
- * The encoding of a `LogWrite` between the main thread and the log's worker. Entries use the log's own encoding (entry-codec.ts), so
+ * The encoding of a `LogWrite` between the main thread and the log's worker. Entries use the log's own encoding (record-contents.ts), so
  * the worker copies them without parsing.
  *
  *    0                   4                8                16              24
@@ -13,10 +13,10 @@ import {
   entryParts,
   writeEntries,
   copyShared,
-  type EncodedEntries,
-} from "../formats/entry-codec.ts";
+  decodeHardState,
+  encodeHardState,
+} from "../formats/record-contents.ts";
 import { StorageError } from "../errors.ts";
-import { decodeHardState, encodeHardState } from "../formats/hard-state-codec.ts";
 import { readU32, readU64, writeU32, writeU64 } from "../little-endian.ts";
 import type { LogWrite } from "../ports.ts";
 import type { SegmentedLog } from "../log/segmented-log.ts";
@@ -71,16 +71,10 @@ export function appendFromBytes(log: SegmentedLog, bytes: Uint8Array): void {
   if (hardState === undefined) {
     throw new StorageError("deviceFailed", "A write reached the log's worker thread garbled");
   }
-  const entries: EncodedEntries | null =
-    count === 0
-      ? null
-      : {
-          firstIndex: readU64(bytes, 8),
-          count,
-          lastTerm: readU64(bytes, 16),
-          bytes: bytes.subarray(entriesAt),
-        };
-  log.appendEncoded(hardState, entries);
+  if (count === 0) return log.appendEncoded(hardState, null);
+  const firstIndex = readU64(bytes, 8);
+  const lastTerm = readU64(bytes, 16);
+  log.appendEncoded(hardState, { firstIndex, count, lastTerm, bytes: bytes.subarray(entriesAt) });
 }
 
 const pieceHeaderBytes = 8;
