@@ -5,7 +5,7 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { Keyspace, KeyspaceError, type ColdRecord } from "@ferrite/storage";
 import { snapshotOf } from "../../packages/storage/test/keyspace/snapshot-taking.ts";
-import { setText } from "../../packages/storage/test/keyspace/twin.ts";
+import { setText } from "../../packages/storage/test/keyspace/keyspace-model.ts";
 import type { Prng } from "../compat/prng.ts";
 import { announceSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";
 import { addCollections, NOW_MS, readCollections } from "./keyspace-collections.ts";

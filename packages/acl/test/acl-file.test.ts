@@ -68,7 +68,7 @@ describe("an ACL file", () => {
     ["CRLF", `${DEFAULT}\r\n`],
     ["comments and blank lines", `# hello\n\n   \n  # again\n${DEFAULT}\n#user x +nosuch`],
     ["spaces and tabs around and between", `  \tuser   default \t off  \t`],
-    ["no line end", DEFAULT],
+    ["no final newline", DEFAULT],
   ])("with %s is read (F58)", (_, text) => {
     expect(usersOf(text)).toMatchObject([{ name: "default", rules: ["off"] }]);
   });
@@ -102,16 +102,16 @@ describe("an ACL file", () => {
     ["plaintext", "user u on >secret +nosuch", "plaintext passwords (> and <) are not allowed"],
     ["plaintext to remove", "user u <secret", "plaintext passwords (> and <) are not allowed"],
     ["plaintext in a selector", "user u (~a >secret)", "'((redacted))': Syntax error"],
-    ["a broken hash", "user u #secret", "'#(redacted)': The password hash must be"],
+    ["an invalid hash", "user u #secret", "'#(redacted)': The password hash must be"],
     ["an unknown command", "user u +nosuch", "'+nosuch': Unknown command or category name"],
     ["an unknown category", "user u -@nosuch", "'-@nosuch': Unknown command or category name"],
     ["an unknown rule", "user u what", "'what': Syntax error"],
     ["a first word other than 'user'", "usr u on", "does not begin with 'user <name>'"],
     ["a no-break space", "user\xc2\xa0u on", "has a no-break space"],
     ["no name", "user", "does not begin with 'user <name>'"],
-    ["an open quote", `user "u on`, "quotes are not balanced"],
+    ["an unclosed quote", `user "u on`, "quotes are not balanced"],
     ["text directly after a quote", `user "u"x on`, "quotes are not balanced"],
-    ["an open selector", "user u (~a +get", "parenthesis is not closed"],
+    ["an unclosed selector", "user u (~a +get", "parenthesis is not closed"],
     ["a space in the name", `user "a b" on`, "no spaces"],
     ["the default user twice", "user default on", "defined in line 1 already"],
     ["a default user that expires", "user default expire-at=5", "cannot expire"],

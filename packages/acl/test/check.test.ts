@@ -36,9 +36,12 @@ describe("commands", () => {
     // As in Redis, a category that includes a container command also includes its subcommands.
     [["+@slow"], "config|set", Verdict.Allowed],
     [["+@admin"], "config", Verdict.Command],
-  ])("with %j, %s gets verdict %i (F31, F32, F23)", (rules, command, expected) => {
-    expect(verdict(rules, { command })).toBe(expected);
-  });
+  ])(
+    "with the rules %j, the command %s gets verdict %i (F31, F32, F23)",
+    (rules, command, expected) => {
+      expect(verdict(rules, { command })).toBe(expected);
+    },
+  );
 
   it("can be allowed by first argument, which must match exactly except for case", () => {
     const verdictFor = (firstArgument?: string): Verdict =>
@@ -102,7 +105,7 @@ describe("keys", () => {
     // Two patterns are not combined: a single pattern must allow the whole access.
     [["%R~a*", "%W~*c"], "abc", ReadWrite, Verdict.Key],
     [["%R~a*", "%W~a*"], "abc", ReadWrite, Verdict.Allowed],
-    // Neither read nor written (EXISTS): any pattern will do.
+    // For a key that is neither read nor written (as by EXISTS), any matching pattern is enough.
     [["%R~a*"], "abc", None, Verdict.Allowed],
     [["%W~a*"], "abc", None, Verdict.Allowed],
     [["%W~a*"], "b", None, Verdict.Key],
@@ -111,7 +114,7 @@ describe("keys", () => {
     [[], "x", Read, Verdict.Key],
     [["~"], "", Read, Verdict.Allowed],
   ])(
-    "with %j, key %j with access %i gets verdict %i (F21, F36)",
+    "with the rules %j, the key %j with access %i gets verdict %i (F21, F36)",
     (rules, key, access, expected) => {
       expect(verdict(["+get", ...rules], { command: "get", keys: [key], access: [access] })).toBe(
         expected,
@@ -127,7 +130,7 @@ describe("keys", () => {
     );
   });
 
-  it("can all be read at once only if the selector that allows the command may read every key", () => {
+  it("allow a command that reads every key only if the selector that allows the command may read every key", () => {
     const all = { command: "get", keys: [""], access: [KeyAccess.ReadAll] };
     expect(verdict(["+get", "~*"], all)).toBe(Verdict.Allowed);
     expect(verdict(["+get", "%R~*"], all)).toBe(Verdict.Allowed);
@@ -167,14 +170,17 @@ describe("channels", () => {
     [["&news.*"], ["news.a*"], true, Verdict.Channel],
     [["&*"], ["*"], true, Verdict.Allowed],
     [[], ["x"], false, Verdict.Channel],
-  ])("with %j, %j (patterns: %s) gets verdict %i (F39)", (rules, names, arePatterns, expected) => {
-    expect(verdict(["+@pubsub", ...rules], channels(names, arePatterns))).toBe(expected);
-    const user = userWith("+@pubsub", ...rules);
-    const allSubscribed = names.every((name) =>
-      user.maySubscribe(Buffer.from(name, "latin1"), arePatterns),
-    );
-    expect(allSubscribed).toBe(expected === Verdict.Allowed);
-  });
+  ])(
+    "with the rules %j, access to %j (as patterns: %s) gets verdict %i (F39)",
+    (rules, names, arePatterns, expected) => {
+      expect(verdict(["+@pubsub", ...rules], channels(names, arePatterns))).toBe(expected);
+      const user = userWith("+@pubsub", ...rules);
+      const allSubscribed = names.every((name) =>
+        user.maySubscribe(Buffer.from(name, "latin1"), arePatterns),
+      );
+      expect(allSubscribed).toBe(expected === Verdict.Allowed);
+    },
+  );
 });
 
 describe("selectors", () => {
@@ -187,11 +193,14 @@ describe("selectors", () => {
     ["set", "a1", Write, Verdict.Key],
     ["get", "b1", Read, Verdict.Key],
     ["del", "b1", Write, Verdict.Command],
-  ])("%s of %s with access %i gets verdict %i (F30)", (command, key, access, expected) => {
-    expect(verdict(rules, { command, keys: [key], access: [access] })).toBe(expected);
-  });
+  ])(
+    "the command %s on the key %s with access %i gets verdict %i (F30)",
+    (command, key, access, expected) => {
+      expect(verdict(rules, { command, keys: [key], access: [access] })).toBe(expected);
+    },
+  );
 
-  it("report the highest denial, then the furthest key, as Redis does", () => {
+  it("that all deny a request report the highest-ranking kind of denial, then the last denied key, as Redis does", () => {
     const user = userWith("+mget", "~a", "(+mget ~a ~b)", "(+set ~a)");
     expect(user.check(request(catalogue, { command: "mget", keys: ["a", "b", "c"] }))).toBe(
       Verdict.Key,

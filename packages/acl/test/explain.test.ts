@@ -44,7 +44,7 @@ describe("an explanation", () => {
         "by name",
     ],
     [["-auth"], "auth", "own rules: no: 'auth' is denied by '-auth'"],
-  ])("with %j names the rule that allows or denies %s", (list, command, expected) => {
+  ])("for the rules %j names the rule that allows or denies %s", (list, command, expected) => {
     expect(lines(list, { command })[1]).toBe(expected);
   });
 

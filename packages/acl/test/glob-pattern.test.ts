@@ -22,7 +22,7 @@ describe("the glob pattern of an ACL rule", () => {
     ["app:*", "application", false],
     ["*", "x", true],
     ["**", "x", true],
-    // As in Redis: an empty text is matched by the empty pattern only.
+    // As in Redis, an empty text is matched only by the empty pattern.
     ["*", "", false],
     ["**", "", false],
     ["a*", "a", true],
@@ -68,7 +68,7 @@ describe("the glob pattern of an ACL rule", () => {
     // Characters are signed in C: 0xff is -1, so this range covers 0xff and everything up to "a".
     ["[a-\xff]", "b", false],
     ["[a-\xff]", "B", true],
-  ])("%j on %j is %s (S11, D10)", (pattern, text, expected) => {
+  ])("%j matches the text %j: %s (S11, D10)", (pattern, text, expected) => {
     expect(matches(pattern, text)).toBe(expected);
     expect(redisGlob(pattern, text)).toBe(expected);
   });

@@ -38,10 +38,10 @@ describe("A glob pattern", () => {
     ["\\*", "a", false],
     ["a\\", "a\\", true],
     ["[\x80-\xff]", "\x90", true],
-    // Compared as signed bytes: 0xff is -1, so this range is -1 to 97.
+    // Bytes are compared as signed numbers: 0xff is -1, so this range is -1 to 97.
     ["[a-\xff]", "b", false],
     ["[a-\xff]", "A", true],
-  ] as const)("%j on %j: %s", (pattern, text, expected) => {
+  ] as const)("%j matches the text %j: %s", (pattern, text, expected) => {
     expect(matches(pattern, text)).toBe(expected);
   });
 
@@ -71,7 +71,7 @@ describe("A glob pattern", () => {
     ["*ab", "xxab", 6],
     ["a[bc]", "ac", 4],
   ])(
-    "%s on %s is charged to a script as %i comparisons, the same in every version",
+    "matching %s against %s adds %i comparisons to a script's work budget, a count that must not change between versions",
     (pattern, text, looks) => {
       const glob = new Glob(Buffer.from(pattern));
       glob.matches(Buffer.from(text), 0, text.length);

@@ -104,7 +104,7 @@ describe("commands that a later version adds (S10)", () => {
     [{ policy: "deny" }],
     [{ policy: "deny", known: [5] }],
     ["deny"],
-  ])("cause a record with the policy %j to be refused", (commands) => {
+  ])("make the restore of a user table fail if its stored policy is malformed: %j", (commands) => {
     const record = { ...createUserTable(newer).record(), commands };
     expect(() => createUserTable(newer).restore(record)).toThrow(
       expect.objectContaining({ code: "MALFORMED_USERS" }),

@@ -168,7 +168,7 @@ describe("expiry times in a rule change", () => {
     [["expire-in=10"], ["expire-at=15"]],
     [["expire-in", "0"], ["expire-at=0"]],
     [["max-clients=5"], ["max-clients=5"]],
-  ])("%j become %j, which means the same on every node", async (rules, expected) => {
+  ])("%j are rewritten as %j, which means the same on every node", async (rules, expected) => {
     const prepared = await prepareRules(rules, undefined, passwordWork(4_500));
     expect(prepared).toEqual({ ok: true, rules: expected });
   });

@@ -23,7 +23,7 @@ const UNKNOWN = "Unknown command or category name in ACL";
 const NONE = "off resetchannels -@all";
 
 describe("a new user", () => {
-  it("is off, without password, and may do nothing (F17)", () => {
+  it("is disabled, has no password and has no permissions (F17)", () => {
     expect(after()).toBe(NONE);
   });
 });
@@ -51,9 +51,12 @@ describe("flags and passwords", () => {
     [[`#${one}`, "resetpass"], NONE],
     [["nopass", "resetpass"], NONE],
     [[`#${one}`, `#${two}`, `!${one}`], `off #${two} resetchannels -@all`],
-  ])("passwords %#: kept in order, once each (F30)", (rules, line) => {
-    expect(after(...rules)).toBe(line);
-  });
+  ])(
+    "passwords are printed in the order they were added, without duplicates or removed ones, case %# (F30)",
+    (rules, line) => {
+      expect(after(...rules)).toBe(line);
+    },
+  );
 
   it("cannot remove a password that does not exist", () => {
     expect(after(`!${one}`)).toBe(

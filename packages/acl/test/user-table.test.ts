@@ -156,7 +156,7 @@ describe("replacing all users", () => {
     ["a malformed line", ["nonsense"], "ERR User 2 of the list: A line begins with"],
     ["an unknown command", ["user u +nosuch"], "Unknown command or category"],
     ["plaintext", ["user u >secret"], "have to be hashed"],
-    ["an open selector", ["user u (~a"], "parenthesis"],
+    ["an unclosed selector", ["user u (~a"], "parenthesis"],
     ["a user twice", ["user u", "user u"], "ERR User 3 of the list is there twice"],
   ])("with %s changes nothing (F55)", (_, more, text) => {
     const table = tableWith(["alice", "on"]);
@@ -174,7 +174,7 @@ describe("replacing all users", () => {
     expect(table.get("default")?.isUnrestricted).toBe(false);
   });
 
-  it("by seeding takes effect only if the users have never been changed", () => {
+  it("with initial users (seed) takes effect only if the users have never been changed", () => {
     const table = createUserTable(catalogue);
     expect(table.seed([DEFAULT_LINE, alice], 0)).toMatchObject({
       count: 2,
@@ -206,7 +206,7 @@ describe("expiring users", () => {
       "ERR Error in ACL SETUSER modifier 'expire-at=5': The time of expiry has already passed",
     );
     expect(errorOf(table.setUser("default", ["expire-at=50"], 0))).toContain("cannot expire");
-    // Any other change to an expired user succeeds without an error about its expiry time.
+    // A change that sets no expiry time succeeds, even if the user has already expired.
     expect(table.setUser("a", ["on"], 30_000).ok).toBe(true);
   });
 
@@ -254,7 +254,7 @@ describe("a serialized user table", () => {
     expect(older.get("keep")).toBeDefined();
   });
 
-  it("is preserved by a version with different commands, so that nodes of both versions agree", () => {
+  it("is restored unchanged by a version with different commands, so that nodes of both versions agree", () => {
     const record = tableWith(["u", "+@all", "-@hyperloglog", "-@admin", "-get"]).record();
     const newer = createUserTable(testCatalogue(["debug", "config"]));
     newer.restore(record);

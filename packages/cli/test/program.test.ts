@@ -24,7 +24,7 @@ describe("the command line", () => {
   });
 
   it.each(["", "1"])(
-    "an unexpected error has a stack only with FERRITE_STACK_TRACE=%j",
+    "an unexpected error is printed with a stack trace only if the variable is set: FERRITE_STACK_TRACE=%j",
     async (value) => {
       const world = new FakeWorld();
       world.environment = { FERRITE_STACK_TRACE: value };
@@ -37,7 +37,7 @@ describe("the command line", () => {
     },
   );
 
-  it("without arguments it shows the help and fails", async () => {
+  it("without arguments, the program shows the help and fails", async () => {
     const world = new FakeWorld();
     expect(await run([], world)).toBe(1);
     expect(world.errors).toContain("Usage: ferrite");

@@ -4,7 +4,15 @@
  */
 import { describe, expect, test } from "vitest";
 import { EntryKind, InvariantError } from "../src/index.ts";
-import { append, appendAnswer, Bench, chunk, heartbeat, vote, voteAsked } from "./harness/bench.ts";
+import {
+  append,
+  appendResponse,
+  Bench,
+  chunk,
+  heartbeat,
+  vote,
+  voteRequest,
+} from "./harness/bench.ts";
 import { bytesOf, ELECTION_TICKS, entriesOf, simpleConfiguration } from "./harness/options.ts";
 
 /** Returns a node that acknowledged entries 1..20, with terms up to 4, and can now read only 1..5 (terms 1, 1, 2, 2, 3). */
@@ -29,7 +37,7 @@ function emptied(): Bench {
 /** The entries 6..20 that `corrupted` lost: three of term 3, then term 4. */
 const LOST = entriesOf([3, 3, 3, 4, 4, 4, 4, 4, 4, 4, 4, 4, 4, 4, 4], 6);
 
-describe("a node with a corrupt log that has not regained its former end (the floor)", () => {
+describe("a node with a corrupt log that has not yet regained the position where its log ended (its floor)", () => {
   test("never campaigns, however long it has no leader", () => {
     const node = corrupted();
     node.tick(20 * ELECTION_TICKS);
@@ -54,11 +62,11 @@ describe("a node with a corrupt log that has not regained its former end (the fl
     { lastTerm: 4, lastIndex: 20, granted: true },
     { lastTerm: 5, lastIndex: 7, granted: true },
   ])(
-    "grants a vote to a log that ends at $lastIndex in term $lastTerm: $granted, as with the intact log",
+    "votes as it would with its intact log: for a candidate whose log ends at $lastIndex in term $lastTerm, granted is $granted",
     ({ lastTerm, lastIndex, granted }) => {
       for (const kind of ["preVoteRequest", "voteRequest"] as const) {
         const node = corrupted();
-        node.step(voteAsked({ kind, from: "c", to: "a", term: 6, lastTerm, lastIndex }));
+        node.step(voteRequest({ kind, from: "c", to: "a", term: 6, lastTerm, lastIndex }));
         const responses = [...node.take("voteResponse"), ...node.take("preVoteResponse")];
         expect(responses).toMatchObject([{ granted }]);
       }
@@ -73,7 +81,7 @@ describe("a node with a corrupt log that has not regained its former end (the fl
       floor: { index: 1, term: 1 },
     });
     expect(node.core.floor()).toBeNull();
-    node.step(voteAsked({ from: "c", to: "a", term: 6, lastTerm: 1, lastIndex: 9 }));
+    node.step(voteRequest({ from: "c", to: "a", term: 6, lastTerm: 1, lastIndex: 9 }));
     expect(node.take("voteResponse")).toMatchObject([{ granted: false }]);
   });
 
@@ -147,7 +155,7 @@ describe("a node with a corrupt log that has not regained its former end (the fl
     expect(node.core.role()).toBe("follower");
   });
 
-  test("tolerates a heartbeat that commits lost entries, which stops a node without a floor", () => {
+  test("tolerates a heartbeat that commits its lost entries, although such a heartbeat stops a node whose log was never corrupt", () => {
     const node = corrupted();
     node.step(heartbeat({ from: "b", to: "a", term: 4, commit: 19 }));
     expect(node.core.commitIndex()).toBe(5);
@@ -183,8 +191,8 @@ describe("the leader of a follower with a corrupt log", () => {
     return leader.acknowledge("a").forget();
   }
 
-  function report(matchIndex: number): ReturnType<typeof appendAnswer> {
-    return appendAnswer({
+  function report(matchIndex: number): ReturnType<typeof appendResponse> {
+    return appendResponse({
       from: "a",
       to: "b",
       term: 1,
@@ -224,7 +232,7 @@ describe("the leader of a follower with a corrupt log", () => {
     expect(leader.core.commitIndex()).toBe(21);
   });
 
-  test("corrects a late acknowledgement from before the corruption at the next report", () => {
+  test("lowers the match index again at the follower's next loss report if a delayed acknowledgement has raised it", () => {
     const leader = leaderWith20();
     leader.step(report(5)).acknowledge("a", 20);
     expect(leader.core.status().progress.get("a")).toMatchObject({ matchIndex: 20 });
@@ -232,7 +240,7 @@ describe("the leader of a follower with a corrupt log", () => {
     expect(leader.core.status().progress.get("a")).toMatchObject({ matchIndex: 5 });
   });
 
-  test("leaves the pipeline unchanged if a report does not lower the match index", () => {
+  test("leaves the pipeline unchanged if the follower's loss report does not lower the match index", () => {
     const leader = leaderWith20();
     leader.propose().forget();
     const before = leader.core.status().progress.get("a");
@@ -241,7 +249,7 @@ describe("the leader of a follower with a corrupt log", () => {
     expect(leader.take("append")).toEqual([]);
   });
 
-  test("does not transfer leadership to it, and a single voter with a corrupt log waits for repair", () => {
+  test("does not transfer leadership to that follower, and a single voter with a corrupt log does not elect itself", () => {
     const alone = new Bench({
       id: "a",
       voters: ["a"],
@@ -261,13 +269,13 @@ describe("the leader of a follower with a corrupt log", () => {
 
 test("a vote cast before the corruption is still binding", () => {
   const node = corrupted();
-  node.step(voteAsked({ from: "c", to: "a", term: 4, lastTerm: 4, lastIndex: 25 }));
+  node.step(voteRequest({ from: "c", to: "a", term: 4, lastTerm: 4, lastIndex: 25 }));
   expect(node.take("voteResponse")).toMatchObject([{ granted: false, term: 4 }]);
   node.step(vote({ from: "c", to: "a", term: 4 }));
   expect(node.core.role()).toBe("follower");
 });
 
-describe("a floor whose index is unknown", () => {
+describe("a floor (the former end of a corrupt log) whose index is unknown", () => {
   function withUnknownFloor(): Bench {
     const node = new Bench({
       id: "a",
@@ -281,9 +289,9 @@ describe("a floor whose index is unknown", () => {
     return node;
   }
 
-  const asked = voteAsked({ from: "c", to: "a", term: 6, lastTerm: 4, lastIndex: 20 });
+  const asked = voteRequest({ from: "c", to: "a", term: 6, lastTerm: 4, lastIndex: 20 });
 
-  test("is not reached by any number of entries of its term, so logs of that term get no vote", () => {
+  test("is not reached by any number of entries of its term, so candidates whose logs end in that term get no vote", () => {
     const node = withUnknownFloor();
     expect(node.core.floor()).not.toBeNull();
     node.tick(ELECTION_TICKS).step(asked);
@@ -298,7 +306,7 @@ describe("a floor whose index is unknown", () => {
     expect(node.take("voteResponse")).toMatchObject([{ granted: true }]);
   });
 
-  test("after being lowered, is reached only when that entry is on disk", () => {
+  test("after being lowered to an entry, is reached only when that entry is on disk", () => {
     const node = withUnknownFloor();
     node.holdWrites = true;
     const entries = entriesOf([4], 21);

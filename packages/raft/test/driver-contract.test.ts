@@ -1,7 +1,10 @@
-/** Tests the guarantees that ready.ts gives a driver, and the core's requirements on the driver. */
+/**
+ * Tests the guarantees that ready.ts gives a driver (the code that does I/O for the Raft core), and the core's requirements on the
+ * driver.
+ */
 import { describe, expect, test } from "vitest";
 import { committedEntriesPerReadyMax, InvariantError, RaftCore, RaftError } from "../src/index.ts";
-import { append, Bench, heartbeat, voteAsked } from "./harness/bench.ts";
+import { append, Bench, heartbeat, voteRequest } from "./harness/bench.ts";
 import { entriesOf, entryOf, optionsOf } from "./harness/options.ts";
 
 describe("Ready", () => {
@@ -63,7 +66,7 @@ describe("Ready", () => {
 });
 
 describe("durability", () => {
-  test("a write that was truncated since does not count, even if the same index and term are written again", () => {
+  test("the completion of a write whose entries were since truncated is ignored, even if the same index and term are written again", () => {
     const node = new Bench({ id: "a" });
     node.holdWrites = true;
     const from = (term: number, entries: readonly number[], first: number) =>
@@ -160,7 +163,7 @@ describe("restart", () => {
   test("a node without a configuration never campaigns, but grants votes", () => {
     const node = new Bench({ id: "a", voters: [] }).tick(100);
     expect(node.core.role()).toBe("learner");
-    node.step(voteAsked({ from: "b", to: "a", term: 1 }));
+    node.step(voteRequest({ from: "b", to: "a", term: 1 }));
     expect(node.take("voteResponse")).toMatchObject([{ granted: true }]);
   });
 });

@@ -1,9 +1,15 @@
-/** Batches, windows, recovery of lost messages, back-pressure and commit pushes. */
+/**
+ * Batching, limits on appends in flight (windows), recovery of lost messages, back-pressure, and pushes of the commit index to
+ * followers.
+ */
 import { describe, expect, test } from "vitest";
-import { appendAnswer, Bench, heartbeatAnswer } from "./harness/bench.ts";
+import { appendResponse, Bench, heartbeatResponse } from "./harness/bench.ts";
 import { bytesOf, entriesOf } from "./harness/options.ts";
 
-/** A leader whose followers are in the replicate state; windows: 4 messages, 4096 bytes; 64 bytes per append. */
+/**
+ * Returns a leader whose followers are in the replicate state. A window holds 4 messages or 4096 bytes, and an append holds 64
+ * bytes.
+ */
 function leaderOfThree(limits = {}): Bench {
   const leader = new Bench({ id: "a", limits }).makeLeader();
   return leader.acknowledge("b").acknowledge("c").forget();
@@ -63,7 +69,7 @@ describe("lost, late and repeated messages", () => {
     const leader = leaderOfThree().propose("1").propose("2").propose("3").forget();
     // The first append was lost, so the follower rejects the second.
     leader.step(
-      appendAnswer({
+      appendResponse({
         from: "b",
         to: "a",
         term: 1,
@@ -76,7 +82,7 @@ describe("lost, late and repeated messages", () => {
     expect(appendsTo(leader, "b")).toMatchObject([{ previousIndex: 1, entries: [{}, {}, {}] }]);
     // The rejection of the third append is stale by now.
     leader.step(
-      appendAnswer({
+      appendResponse({
         from: "b",
         to: "a",
         term: 1,
@@ -89,20 +95,20 @@ describe("lost, late and repeated messages", () => {
     expect(appendsTo(leader, "b")).toEqual([]);
   });
 
-  test("a lost tail is detected at the second heartbeat response without progress", () => {
+  test("the loss of the last append is detected at the second heartbeat response without progress", () => {
     const leader = leaderOfThree().propose("1").forget();
-    const answer = heartbeatAnswer({ from: "b", to: "a", term: 1 });
-    leader.step(answer);
+    const response = heartbeatResponse({ from: "b", to: "a", term: 1 });
+    leader.step(response);
     expect(appendsTo(leader, "b")).toEqual([]);
-    leader.step(answer);
+    leader.step(response);
     expect(appendsTo(leader, "b")).toMatchObject([{ previousIndex: 2, entries: [] }]);
   });
 
   test("a lost probe is resent at the second heartbeat response", () => {
     const leader = new Bench({ id: "a" }).makeLeader().forget();
-    leader.step(heartbeatAnswer({ from: "b", to: "a", term: 1 }));
+    leader.step(heartbeatResponse({ from: "b", to: "a", term: 1 }));
     expect(appendsTo(leader, "b")).toEqual([]);
-    leader.step(heartbeatAnswer({ from: "b", to: "a", term: 1 }));
+    leader.step(heartbeatResponse({ from: "b", to: "a", term: 1 }));
     expect(appendsTo(leader, "b")).toMatchObject([{ previousIndex: 0 }]);
   });
 
@@ -112,7 +118,7 @@ describe("lost, late and repeated messages", () => {
     leader.drain();
     expect(leader.core.status().progress.get("b")).toMatchObject({ state: "probe", nextIndex: 2 });
     expect(appendsTo(leader, "b")).toEqual([]);
-    leader.step(heartbeatAnswer({ from: "b", to: "a", term: 1 }));
+    leader.step(heartbeatResponse({ from: "b", to: "a", term: 1 }));
     expect(appendsTo(leader, "b")).toMatchObject([{ previousIndex: 1, entries: [{}, {}] }]);
   });
 
@@ -121,7 +127,7 @@ describe("lost, late and repeated messages", () => {
     leader.acknowledge("b", 3).acknowledge("b", 2).acknowledge("b", 3);
     expect(leader.core.status().progress.get("b")).toMatchObject({ matchIndex: 3, nextIndex: 4 });
     leader.step(
-      appendAnswer({
+      appendResponse({
         from: "b",
         to: "a",
         term: 1,
@@ -139,12 +145,12 @@ describe("lost, late and repeated messages", () => {
 
   test("an acknowledgement beyond the leader's log stops the leader", () => {
     const leader = leaderOfThree();
-    const wrong = appendAnswer({ from: "b", to: "a", term: 1, matchIndex: 99 });
+    const wrong = appendResponse({ from: "b", to: "a", term: 1, matchIndex: 99 });
     expect(() => leader.core.step(wrong)).toThrow(/matchBeyondLog/);
   });
 });
 
-describe("commit pushes", () => {
+describe("pushing the commit index to followers", () => {
   test("followers that lack the commit index get it once, in an empty append", () => {
     const leader = leaderOfThree();
     leader.propose().forget().acknowledge("b");
@@ -175,7 +181,7 @@ describe("commit pushes", () => {
     ]);
   });
 
-  test("a commit index is pushed if no append has carried it between two overdue checks", () => {
+  test("pushOverdueCommit sends the commit index if no append has carried it since the previous call", () => {
     const leader = leaderOfThree();
     leader.core.pushCommit();
     leader.core.pushOverdueCommit();
@@ -195,7 +201,7 @@ describe("commit pushes", () => {
     expect(leader.take("append")).toEqual([]);
   });
 
-  test("no overdue push is sent while appends carry the commit index", () => {
+  test("pushOverdueCommit sends nothing while appends carry the commit index", () => {
     const leader = leaderOfThree();
     leader.core.pushCommit();
     leader.core.pushOverdueCommit();

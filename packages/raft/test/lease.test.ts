@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { enterJoint, encodeConfiguration, EntryKind, leaseLengthTicks } from "../src/index.ts";
-import { Bench, heartbeat, heartbeatAnswer, vote, voteAsked } from "./harness/bench.ts";
+import { Bench, heartbeat, heartbeatResponse, vote, voteRequest } from "./harness/bench.ts";
 import { ELECTION_TICKS, HEARTBEAT_TICKS, simpleConfiguration } from "./harness/options.ts";
 
 /** The hard state of a node that has run before. */
@@ -29,7 +29,7 @@ function promise(bench: Bench, ...peers: readonly string[]): number {
   const tick = beats[0]?.lease?.tick ?? 0;
   expect(tick).toBeGreaterThan(0);
   for (const from of peers) {
-    bench.step(heartbeatAnswer({ from, to: "a", term: 1, leaseTick: tick }));
+    bench.step(heartbeatResponse({ from, to: "a", term: 1, leaseTick: tick }));
   }
   return tick;
 }
@@ -63,11 +63,11 @@ describe("the leader's lease", () => {
     const bench = leader();
     bench.tick(HEARTBEAT_TICKS);
     const tick = bench.take("heartbeat")[0]?.lease?.tick ?? 0;
-    bench.tick(3).step(heartbeatAnswer({ from: "b", to: "a", term: 1, leaseTick: tick }));
+    bench.tick(3).step(heartbeatResponse({ from: "b", to: "a", term: 1, leaseTick: tick }));
     expect(bench.core.leaseTicksLeft()).toBe(LENGTH - 3);
   });
 
-  test("expires unless it is renewed", () => {
+  test("expires unless new promises renew it", () => {
     const bench = leader();
     promise(bench, "b");
     bench.tick(LENGTH);
@@ -77,8 +77,8 @@ describe("the leader's lease", () => {
 
   test("is not granted by a response without a promise, or with a tick in the future", () => {
     const bench = leader().tick(HEARTBEAT_TICKS);
-    bench.step(heartbeatAnswer({ from: "b", to: "a", term: 1 }));
-    bench.step(heartbeatAnswer({ from: "b", to: "a", term: 1, leaseTick: 1000 }));
+    bench.step(heartbeatResponse({ from: "b", to: "a", term: 1 }));
+    bench.step(heartbeatResponse({ from: "b", to: "a", term: 1, leaseTick: 1000 }));
     expect(bench.core.leaseTicksLeft()).toBe(0);
   });
 
@@ -110,7 +110,7 @@ describe("the leader's lease", () => {
     expect(bench.core.leaseTicksLeft()).toBe(0);
     for (let beat = 0; beat < 8; beat += 1) {
       bench.tick(HEARTBEAT_TICKS);
-      bench.step(heartbeatAnswer({ from: "c", to: "a", term: 1, leaseTick: beat }));
+      bench.step(heartbeatResponse({ from: "c", to: "a", term: 1, leaseTick: beat }));
     }
     // The transfer has timed out, but TimeoutNow may still reach the target.
     expect(bench.core.status().transferTarget).toBeNull();
@@ -182,7 +182,7 @@ describe("the leader's lease", () => {
     expect(bench.take("heartbeat")[0]).not.toHaveProperty("lease");
     bench.core.wantLease();
     for (let tick = 0; tick < 40 * ELECTION_TICKS; tick += 1) {
-      bench.tick().step(heartbeatAnswer({ from: "b", to: "a", term: 1 }));
+      bench.tick().step(heartbeatResponse({ from: "b", to: "a", term: 1 }));
     }
     expect(bench.take("heartbeat").at(-1)).not.toHaveProperty("lease");
   });
@@ -197,7 +197,7 @@ describe("the leader's lease", () => {
 });
 
 describe("a follower's promise", () => {
-  const request = voteAsked({ from: "c", to: "a", term: 2, lastIndex: 9, lastTerm: 1 });
+  const request = voteRequest({ from: "c", to: "a", term: 2, lastIndex: 9, lastTerm: 1 });
 
   test("is given in the heartbeat response, and only on request", () => {
     expect(promised().take("heartbeatResponse")).toMatchObject([{ leaseTick: 7 }]);
@@ -218,7 +218,7 @@ describe("a follower's promise", () => {
     expect(node.take("voteResponse")).toMatchObject([{ granted: true }]);
   });
 
-  test("outlasts the link to the leader: no vote is granted before it expires", () => {
+  test("stays binding when the link to the leader breaks: no vote is granted before it expires", () => {
     const node = promised();
     node.core.peerUnreachable("b");
     node.tick(ELECTION_TICKS - 1).step({ ...request, kind: "preVoteRequest" }, request);
@@ -229,7 +229,7 @@ describe("a follower's promise", () => {
     expect(node.take("voteResponse")).toMatchObject([{ granted: true }]);
   });
 
-  test("if absent, lets the follower vote as soon as the link to the leader breaks", () => {
+  test("is the only obstacle to voting: without a promise, the follower votes as soon as the link to the leader breaks", () => {
     const node = new Bench({ id: "a", leases: true }).step(
       heartbeat({ from: "b", to: "a", term: 1 }),
     );
@@ -247,7 +247,7 @@ describe("a follower's promise", () => {
     expect(node.core.role()).toBe("preCandidate");
   });
 
-  test("outlasts the term: a message of a later term does not release it", () => {
+  test("stays binding when a message of a later term arrives", () => {
     const node = promised();
     node.step(vote({ kind: "preVoteResponse", from: "c", to: "a", term: 2, granted: false }));
     expect(node.core.term()).toBe(2);
@@ -287,7 +287,7 @@ describe("a follower's promise", () => {
     expect(off.take("heartbeat")[0]).not.toHaveProperty("lease");
   });
 
-  test("does not keep a single voter from leading immediately", () => {
+  test("does not delay a restarted single voter, which becomes leader at its first tick", () => {
     const node = new Bench({ id: "a", leases: true, voters: ["a"], hardState: USED }).tick();
     expect(node.core.role()).toBe("leader");
   });
@@ -301,7 +301,7 @@ describe("a follower whose ticks were deferred while it was idle", () => {
   /** Returns whether the node votes for another candidate one tick before its promise expires. */
   function votesEarly(bench: Bench): boolean {
     bench.tick(ELECTION_TICKS - 1).forget();
-    const asked = voteAsked({ from: "c", to: "a", term: 2, lastIndex: 9, lastTerm: 1 });
+    const asked = voteRequest({ from: "c", to: "a", term: 2, lastIndex: 9, lastTerm: 1 });
     return bench
       .step(asked)
       .take("voteResponse")

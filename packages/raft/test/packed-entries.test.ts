@@ -83,7 +83,7 @@ test("entries that were read stay unchanged when their chunks are reused", () =>
   expect(memory.takenCount).toBeLessThanOrEqual(1);
 });
 
-test("a few entries are packed once they reach PACK_BYTES and as many bytes follow them", () => {
+test("a few large entries are packed once they total PACK_BYTES and another PACK_BYTES of entries follow them", () => {
   const entries = [2, 3, 4, 5].map((index) => entryAt(index, PACK_BYTES / 2));
   const log = logOf([entryAt(1), ...entries]);
   log.compactTo(1);
@@ -94,7 +94,7 @@ test("a few entries are packed once they reach PACK_BYTES and as many bytes foll
   expect(areCopies()).toEqual([true, true, false, false]);
 });
 
-test("entries above PACKED_BYTES_MAX and the latest ones are not copied", () => {
+test("entries larger than PACKED_BYTES_MAX and the latest entries are not copied into packs", () => {
   const entries = Array.from({ length: COUNT }, (_, at) => entryAt(at + 1));
   entries[3] = entryAt(4, PACKED_BYTES_MAX);
   entries[4] = entryAt(5, PACKED_BYTES_MAX + 1);
@@ -107,7 +107,7 @@ test("entries above PACKED_BYTES_MAX and the latest ones are not copied", () => 
   expect(read.at(-PACK_ENTRIES)).toBe(entries.at(-PACK_ENTRIES));
 });
 
-test("a lagging follower gets the same entries from packs that the other follower got", () => {
+test("a lagging follower gets the same entries from the packed log that the other follower got before packing", () => {
   const leader = new Bench({ id: "a" }).makeLeader().acknowledge("b").forget();
   const sentTo = (peer: string): Entry[] =>
     leader.take("append").flatMap(({ to, entries }) => (to === peer ? entries : []));
@@ -120,7 +120,7 @@ test("a lagging follower gets the same entries from packs that the other followe
   expect(late[0]).not.toBe(first[0]);
 });
 
-test("pooled entries are not packed, and each is reported once when it is compacted and durable", () => {
+test("entries in pooled memory are not packed, and each is reported for reuse once, when it is compacted and durable", () => {
   const entries = Array.from({ length: COUNT }, (_, at) => entryAt(at + 1));
   const memory = Object.assign(new ReusedMemory(), {
     isPooled: (data: Uint8Array) => data.length === 12,

@@ -1,6 +1,6 @@
 /** Raft paper, section 8, and thesis, section 6.4: reads that need no log entry (ReadIndex). */
 import { describe, expect, test } from "vitest";
-import { append, appendAnswer, Bench, heartbeat, heartbeatAnswer } from "./harness/bench.ts";
+import { append, appendResponse, Bench, heartbeat, heartbeatResponse } from "./harness/bench.ts";
 import { ELECTION_TICKS, entriesOf } from "./harness/options.ts";
 
 function leaderWithCommit(): Bench {
@@ -14,12 +14,12 @@ describe("thesis 6.4: ReadIndex at the leader", () => {
     const hardState = { term: 1, vote: null, commit: 1 };
     const leader = new Bench({ id: "a", entries: entriesOf([1, 1]), hardState }).makeLeader();
     leader.core.readIndex(7);
-    leader.drain().step(heartbeatAnswer({ from: "b", to: "a", term: 2, readRound: 99 }));
+    leader.drain().step(heartbeatResponse({ from: "b", to: "a", term: 2, readRound: 99 }));
     expect(leader.reads).toEqual([]);
     leader.acknowledge("b");
     const round = leader.take("heartbeat").at(-1)?.readRound ?? 0;
     expect(leader.reads).toEqual([]);
-    leader.step(heartbeatAnswer({ from: "b", to: "a", term: 2, readRound: round }));
+    leader.step(heartbeatResponse({ from: "b", to: "a", term: 2, readRound: round }));
     expect(leader.reads).toEqual([{ requestId: 7, index: 3 }]);
   });
 
@@ -30,9 +30,9 @@ describe("thesis 6.4: ReadIndex at the leader", () => {
     const [beat] = leader.take("heartbeat");
     expect(beat?.readRound).toBe(1);
     expect(leader.reads).toEqual([]);
-    leader.step(heartbeatAnswer({ from: "b", to: "a", term: 1, readRound: 0 }));
+    leader.step(heartbeatResponse({ from: "b", to: "a", term: 1, readRound: 0 }));
     expect(leader.reads).toEqual([]);
-    leader.step(heartbeatAnswer({ from: "b", to: "a", term: 1, readRound: 1 }));
+    leader.step(heartbeatResponse({ from: "b", to: "a", term: 1, readRound: 1 }));
     expect(leader.reads).toEqual([{ requestId: 1, index: 1 }]);
   });
 
@@ -42,7 +42,7 @@ describe("thesis 6.4: ReadIndex at the leader", () => {
     leader.core.readIndex(1);
     leader.drain();
     const respond = (from: string): void => {
-      leader.step(heartbeatAnswer({ from, to: "a", term: 1, readRound: 1 }));
+      leader.step(heartbeatResponse({ from, to: "a", term: 1, readRound: 1 }));
     };
     respond("b");
     respond("b");
@@ -55,22 +55,22 @@ describe("thesis 6.4: ReadIndex at the leader", () => {
     const leader = new Bench({ id: "a", voters: ["a", "b", "c"], learners: ["d"] }).makeLeader();
     leader.acknowledge("b");
     leader.core.readIndex(1);
-    leader.drain().step(heartbeatAnswer({ from: "d", to: "a", term: 1, readRound: 1 }));
+    leader.drain().step(heartbeatResponse({ from: "d", to: "a", term: 1, readRound: 1 }));
     expect(leader.reads).toEqual([]);
   });
 
-  test("concurrent requests share one round, and a later response confirms earlier rounds", () => {
+  test("concurrent reads share one heartbeat round, and a response to a later round confirms earlier rounds", () => {
     const leader = leaderWithCommit();
     [1, 2, 3].forEach((requestId) => leader.core.readIndex(requestId));
     leader.drain();
     expect(leader.take("heartbeat")).toHaveLength(2);
     leader.core.readIndex(4);
     leader.drain();
-    leader.step(heartbeatAnswer({ from: "c", to: "a", term: 1, readRound: 2 }));
+    leader.step(heartbeatResponse({ from: "c", to: "a", term: 1, readRound: 2 }));
     expect(leader.reads.map((read) => read.requestId)).toEqual([1, 2, 3, 4]);
   });
 
-  test("a lost round is repeated with the next heartbeat", () => {
+  test("a lost heartbeat round for a read is repeated with the next heartbeat", () => {
     const leader = leaderWithCommit();
     leader.core.readIndex(1);
     leader.drain().forget();
@@ -78,16 +78,16 @@ describe("thesis 6.4: ReadIndex at the leader", () => {
     expect(leader.take("heartbeat").map((beat) => beat.readRound)).toEqual([1, 1]);
   });
 
-  test("the rounds in flight are limited, and later requests share the next round", () => {
+  test("the heartbeat rounds in flight are limited, and later reads share the next round", () => {
     const leader = leaderWithCommit();
     for (let requestId = 1; requestId <= 20; requestId += 1) {
       leader.core.readIndex(requestId);
       leader.drain();
     }
     expect(Math.max(...leader.take("heartbeat").map((beat) => beat.readRound))).toBe(8);
-    leader.step(heartbeatAnswer({ from: "b", to: "a", term: 1, readRound: 8 }));
+    leader.step(heartbeatResponse({ from: "b", to: "a", term: 1, readRound: 8 }));
     expect(leader.reads).toHaveLength(8);
-    leader.step(heartbeatAnswer({ from: "b", to: "a", term: 1, readRound: 9 }));
+    leader.step(heartbeatResponse({ from: "b", to: "a", term: 1, readRound: 9 }));
     expect(leader.reads).toHaveLength(20);
   });
 
@@ -96,7 +96,7 @@ describe("thesis 6.4: ReadIndex at the leader", () => {
     leader.core.readIndex(1);
     leader.drain();
     leader.step(append({ from: "b", to: "a", term: 2 }));
-    leader.step(heartbeatAnswer({ from: "c", to: "a", term: 1, readRound: 1 }));
+    leader.step(heartbeatResponse({ from: "c", to: "a", term: 1, readRound: 1 }));
     expect(leader.reads).toEqual([]);
     expect(leader.readsFailed).toEqual([1]);
   });
@@ -127,7 +127,7 @@ describe("thesis 6.4: ReadIndex at a follower", () => {
     const leader = leaderWithCommit();
     leader.step({ kind: "readIndexRequest", from: "c", to: "a", term: 1, requestId: 5 });
     expect(leader.take("readIndexResponse")).toEqual([]);
-    leader.step(heartbeatAnswer({ from: "b", to: "a", term: 1, readRound: 1 }));
+    leader.step(heartbeatResponse({ from: "b", to: "a", term: 1, readRound: 1 }));
     expect(leader.take("readIndexResponse")).toMatchObject([{ to: "c", requestId: 5, index: 1 }]);
   });
 
@@ -160,7 +160,7 @@ describe("thesis 6.4: ReadIndex at a follower", () => {
   test("a leader that steps down refuses the followers' pending requests", () => {
     const leader = leaderWithCommit();
     leader.step({ kind: "readIndexRequest", from: "c", to: "a", term: 1, requestId: 5 });
-    leader.step(appendAnswer({ from: "b", to: "a", term: 3, success: false }));
+    leader.step(appendResponse({ from: "b", to: "a", term: 3, success: false }));
     expect(leader.take("readIndexResponse")).toMatchObject([{ to: "c", requestId: 5, index: 0 }]);
   });
 

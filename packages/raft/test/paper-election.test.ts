@@ -1,7 +1,7 @@
 /** Raft paper, section 5.2: leader election, with pre-vote (thesis 9.6). */
 import { describe, expect, test } from "vitest";
 import { encodeConfiguration, EntryKind } from "../src/index.ts";
-import { append, Bench, heartbeat, vote, voteAsked } from "./harness/bench.ts";
+import { append, Bench, heartbeat, vote, voteRequest } from "./harness/bench.ts";
 import { ELECTION_TICKS, simpleConfiguration } from "./harness/options.ts";
 
 function candidate(voters: readonly string[] = ["a", "b", "c"]): Bench {
@@ -111,11 +111,14 @@ describe("paper 5.2: leader election", () => {
     { voters: ["a", "b", "c", "d", "e"], grants: ["b"], role: "candidate" },
     { voters: ["a", "b", "c", "d", "e"], grants: ["b", "b", "b"], role: "candidate" },
     { voters: ["a", "b", "c"], grants: ["x", "y"], role: "candidate" },
-  ])("with voters $voters and votes of $grants it is a $role", ({ voters, grants, role }) => {
-    const node = candidate(voters);
-    grants.forEach((from) => node.step(vote({ from, to: "a", term: 1 })));
-    expect(node.core.role()).toBe(role);
-  });
+  ])(
+    "with the voters $voters and votes from $grants, the node is a $role",
+    ({ voters, grants, role }) => {
+      const node = candidate(voters);
+      grants.forEach((from) => node.step(vote({ from, to: "a", term: 1 })));
+      expect(node.core.role()).toBe(role);
+    },
+  );
 
   test("a majority of rejections ends the candidacy", () => {
     const node = candidate();
@@ -128,8 +131,8 @@ describe("paper 5.2: leader election", () => {
   test("each server votes for at most one candidate per term, first come first served", () => {
     const node = new Bench({ id: "a" });
     node.step(
-      voteAsked({ from: "b", to: "a", term: 1 }),
-      voteAsked({ from: "c", to: "a", term: 1 }),
+      voteRequest({ from: "b", to: "a", term: 1 }),
+      voteRequest({ from: "c", to: "a", term: 1 }),
     );
     const granted = node.take("voteResponse").map((response) => [response.to, response.granted]);
     expect(granted).toContainEqual(["b", true]);
@@ -139,8 +142,8 @@ describe("paper 5.2: leader election", () => {
   test("a repeated request from the same candidate is granted again", () => {
     const node = new Bench({ id: "a" });
     node.step(
-      voteAsked({ from: "b", to: "a", term: 1 }),
-      voteAsked({ from: "b", to: "a", term: 1 }),
+      voteRequest({ from: "b", to: "a", term: 1 }),
+      voteRequest({ from: "b", to: "a", term: 1 }),
     );
     expect(node.take("voteResponse")).toMatchObject([{ granted: true }, { granted: true }]);
   });
@@ -148,7 +151,7 @@ describe("paper 5.2: leader election", () => {
   test("a vote is on disk before the response is sent, and survives a restart", () => {
     const node = new Bench({ id: "a" });
     node.holdWrites = true;
-    node.step(voteAsked({ from: "b", to: "a", term: 1 }));
+    node.step(voteRequest({ from: "b", to: "a", term: 1 }));
     expect(node.take("voteResponse")).toEqual([]);
     node.persist();
     expect(node.take("voteResponse")).toMatchObject([{ granted: true }]);
@@ -158,7 +161,7 @@ describe("paper 5.2: leader election", () => {
       id: "a",
       hardState: hardState ?? { term: 0, vote: null, commit: 0 },
     });
-    again.step(voteAsked({ from: "c", to: "a", term: 1 }));
+    again.step(voteRequest({ from: "c", to: "a", term: 1 }));
     expect(again.take("voteResponse")).toMatchObject([{ granted: false }]);
   });
 
@@ -228,17 +231,20 @@ describe("paper 5.2: leader election", () => {
   test.each([
     { log: ["a", "b"], bootstrap: ["a"], role: "follower" },
     { log: ["a"], bootstrap: ["a", "b"], role: "leader" },
-  ])("after a restart, the voters in the log ($log) decide whether it can lead alone", (given) => {
-    const data = encodeConfiguration(simpleConfiguration(given.log));
-    const node = new Bench({
-      id: "a",
-      voters: given.bootstrap,
-      hardState: { term: 1, vote: "a", commit: 0 },
-      entries: [{ index: 1, term: 1, kind: EntryKind.Configuration, data }],
-    });
-    node.tick();
-    expect(node.core.role()).toBe(given.role);
-  });
+  ])(
+    "after a restart, the voters in the log ($log), not the bootstrap list, decide whether a node can lead alone",
+    (given) => {
+      const data = encodeConfiguration(simpleConfiguration(given.log));
+      const node = new Bench({
+        id: "a",
+        voters: given.bootstrap,
+        hardState: { term: 1, vote: "a", commit: 0 },
+        entries: [{ index: 1, term: 1, kind: EntryKind.Configuration, data }],
+      });
+      node.tick();
+      expect(node.core.role()).toBe(given.role);
+    },
+  );
 });
 
 describe("thesis 9.6: pre-vote", () => {
@@ -266,7 +272,7 @@ describe("thesis 9.6: pre-vote", () => {
     });
     voter.step(append({ from: "b", to: "a", term: 4, entries: [] })).tick(ELECTION_TICKS);
     voter.forget();
-    voter.step(voteAsked({ kind: "preVoteRequest", from: "c", to: "a", term: 4, lastIndex: 0 }));
+    voter.step(voteRequest({ kind: "preVoteRequest", from: "c", to: "a", term: 4, lastIndex: 0 }));
     expect(voter.take("preVoteResponse")).toMatchObject([{ granted: false, term: 4 }]);
   });
 

@@ -3,13 +3,13 @@ import { describe, expect, test } from "vitest";
 import { encodeConfiguration, enterJoint, EntryKind } from "../src/index.ts";
 import {
   append,
-  appendAnswer,
+  appendResponse,
   Bench,
   chunk,
   heartbeat,
-  heartbeatAnswer,
+  heartbeatResponse,
   vote,
-  voteAsked,
+  voteRequest,
 } from "./harness/bench.ts";
 import { bytesOf, ELECTION_TICKS, entriesOf, simpleConfiguration } from "./harness/options.ts";
 
@@ -70,7 +70,7 @@ describe("figure 2, rules for servers", () => {
       follower.tick();
       for (const beat of leader.take("heartbeat").filter(({ to }) => to === "b")) {
         follower.step(beat);
-        leader.step(heartbeatAnswer({ from: "b", to: "a", term: 1 }));
+        leader.step(heartbeatResponse({ from: "b", to: "a", term: 1 }));
       }
     }
     expect(follower.core.role()).toBe("follower");
@@ -79,7 +79,7 @@ describe("figure 2, rules for servers", () => {
 
   test("granting a vote resets the election timer", () => {
     const node = new Bench({ id: "a" }).tick(ELECTION_TICKS - 1);
-    node.step(voteAsked({ from: "b", to: "a", term: 1 }));
+    node.step(voteRequest({ from: "b", to: "a", term: 1 }));
     node.tick(ELECTION_TICKS - 1);
     expect(node.core.role()).toBe("follower");
   });
@@ -94,7 +94,7 @@ describe("figure 2, rules for servers", () => {
         node.tick();
         count += 1;
         if (count === 5 && node === asked) {
-          node.step(voteAsked({ from: "b", to: "a", term: 2 }));
+          node.step(voteRequest({ from: "b", to: "a", term: 2 }));
         }
       }
       return count;
@@ -110,15 +110,15 @@ describe("figure 2, rules for servers", () => {
     expect(node.core.role()).toBe("candidate");
   });
 
-  test("an append that succeeds moves nextIndex and matchIndex, one that fails moves nextIndex back and is retried", () => {
+  test("a successful append advances nextIndex and matchIndex, and a rejected append lowers nextIndex and is retried", () => {
     const leader = new Bench({ id: "a", entries: entriesOf([1, 1, 1]) }).makeLeader().forget();
     const ends = { from: "b", to: "a", term: 2 } as const;
     leader.step(
-      appendAnswer({ ...ends, success: false, rejectedIndex: 3, hintIndex: 1, hintTerm: 1 }),
+      appendResponse({ ...ends, success: false, rejectedIndex: 3, hintIndex: 1, hintTerm: 1 }),
     );
     const [retry] = leader.take("append");
     expect(retry).toMatchObject({ to: "b", previousIndex: 1 });
-    leader.step(appendAnswer({ ...ends, matchIndex: 4 }));
+    leader.step(appendResponse({ ...ends, matchIndex: 4 }));
     expect(leader.core.status().progress.get("b")).toMatchObject({ matchIndex: 4, nextIndex: 5 });
   });
 
@@ -145,8 +145,8 @@ describe("section 6, joint consensus", () => {
   test("log entries are replicated to all servers in both configurations", () => {
     const leader = joint();
     leader.acknowledge("b").acknowledge("c");
-    leader.step(heartbeatAnswer({ from: "d", to: "a", term: 1 }));
-    leader.step(heartbeatAnswer({ from: "e", to: "a", term: 1 }));
+    leader.step(heartbeatResponse({ from: "d", to: "a", term: 1 }));
+    leader.step(heartbeatResponse({ from: "e", to: "a", term: 1 }));
     const receivers = new Set(leader.take("append").map(({ to }) => to));
     expect([...receivers].toSorted()).toEqual(["b", "c", "d", "e"]);
   });

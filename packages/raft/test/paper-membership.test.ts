@@ -9,7 +9,7 @@ import {
   RaftError,
   type Configuration,
 } from "../src/index.ts";
-import { append, Bench, heartbeatAnswer, voteAsked, vote } from "./harness/bench.ts";
+import { append, Bench, heartbeatResponse, voteRequest, vote } from "./harness/bench.ts";
 import { ELECTION_TICKS, entryOf, simpleConfiguration } from "./harness/options.ts";
 
 const OLD = simpleConfiguration(["a", "b", "c"]);
@@ -64,7 +64,7 @@ describe("paper 6 and thesis 4: membership", () => {
     expect(node.core.status().configuration).toEqual(OLD);
   });
 
-  test("no change is accepted before the leader has committed an entry of its term (the 2015 bug)", () => {
+  test("no change is accepted before the leader has committed an entry of its term (the single-server change bug found in 2015)", () => {
     const leader = new Bench({ id: "a" }).makeLeader();
     expect(propose(leader, simpleConfiguration(["a", "b"]))).toMatchObject({
       accepted: false,
@@ -182,14 +182,14 @@ describe("paper 6 and thesis 4: membership", () => {
 
   test("a learner responds to a vote request, as its own configuration may be outdated", () => {
     const learner = new Bench({ id: "d", voters: ["a", "b", "c"], learners: ["d"] });
-    learner.step(voteAsked({ from: "a", to: "d", term: 1 }));
+    learner.step(voteRequest({ from: "a", to: "d", term: 1 }));
     expect(learner.take("voteResponse")).toMatchObject([{ granted: true }]);
   });
 
   test("R17: messages from and about unknown nodes are harmless", () => {
     const leader = readyLeader();
     leader.step(
-      heartbeatAnswer({ from: "stranger", to: "a", term: 1, readRound: 3 }),
+      heartbeatResponse({ from: "stranger", to: "a", term: 1, readRound: 3 }),
       vote({ from: "stranger", to: "a", term: 1 }),
     );
     leader.core.snapshotAvailable("stranger", {
@@ -237,7 +237,10 @@ describe("paper 6 and thesis 4: membership", () => {
   test.each([
     { name: "no voters", configuration: simpleConfiguration([]) },
     { name: "an id twice", configuration: simpleConfiguration(["a", "a"]) },
-    { name: "voter and learner", configuration: simpleConfiguration(["a"], ["a"]) },
+    {
+      name: "a node that is both voter and learner",
+      configuration: simpleConfiguration(["a"], ["a"]),
+    },
     { name: "a blank id", configuration: simpleConfiguration(["a b"]) },
     { name: "an empty id", configuration: simpleConfiguration([""]) },
     { name: "an id above 255 bytes", configuration: simpleConfiguration(["x".repeat(256)]) },
@@ -251,7 +254,7 @@ describe("paper 6 and thesis 4: membership", () => {
       name: "a future learner that is not leaving",
       configuration: { ...OLD, learnersNext: ["z"] },
     },
-  ])("it refuses to encode $name", ({ configuration }) => {
+  ])("encoding refuses a configuration with $name", ({ configuration }) => {
     expect(() => encodeConfiguration(configuration)).toThrow(RaftError);
   });
 });

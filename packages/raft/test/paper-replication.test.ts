@@ -1,7 +1,7 @@
 /** Raft paper, section 5.3 and figure 2 "AppendEntries": log replication. */
 import { describe, expect, test } from "vitest";
 import { InvariantError } from "../src/index.ts";
-import { append, appendAnswer, Bench, heartbeat } from "./harness/bench.ts";
+import { append, appendResponse, Bench, heartbeat } from "./harness/bench.ts";
 import { entriesOf, textOf } from "./harness/options.ts";
 
 function follower(terms: readonly number[], commit = 0, term = terms.at(-1) ?? 0): Bench {
@@ -50,12 +50,15 @@ describe("paper 5.3: log replication", () => {
     { voters: 3, acknowledgements: [], committed: false },
     { voters: 5, acknowledgements: ["b"], committed: false },
     { voters: 5, acknowledgements: ["b", "c"], committed: true },
-  ])("an entry is committed once a majority of $voters has it: $acknowledgements", (row) => {
-    const voters = ["a", "b", "c", "d", "e"].slice(0, row.voters);
-    const leader = new Bench({ id: "a", voters }).makeLeader();
-    row.acknowledgements.forEach((peer) => leader.acknowledge(peer));
-    expect(leader.core.commitIndex()).toBe(row.committed ? 1 : 0);
-  });
+  ])(
+    "an entry is committed only when a majority of $voters voters has it (acknowledged by $acknowledgements)",
+    (row) => {
+      const voters = ["a", "b", "c", "d", "e"].slice(0, row.voters);
+      const leader = new Bench({ id: "a", voters }).makeLeader();
+      row.acknowledgements.forEach((peer) => leader.acknowledge(peer));
+      expect(leader.core.commitIndex()).toBe(row.committed ? 1 : 0);
+    },
+  );
 
   test("the leader's own copy counts only when it is on disk (R23)", () => {
     const leader = new Bench({ id: "a" }).makeLeader();
@@ -181,7 +184,7 @@ describe("paper 5.3: log replication", () => {
     }).makeLeader();
     leader.forget();
     leader.step(
-      appendAnswer({
+      appendResponse({
         from: "a",
         to: "b",
         term: 8,
@@ -262,7 +265,7 @@ describe("paper 5.3: log replication", () => {
     ).toThrow(/twoLeadersInTerm/);
   });
 
-  test("if a follower is slow the leader keeps trying, and applying does not wait for it", () => {
+  test("the leader keeps sending to a slow follower, and applies entries without waiting for it", () => {
     const leader = new Bench({ id: "a" }).makeLeader().acknowledge("b");
     expect(leader.committed).toHaveLength(1);
     leader.forget();

@@ -1,6 +1,6 @@
 /** Raft paper, figure 2 "rules for servers" and section 5.1: terms and roles. */
 import { describe, expect, test } from "vitest";
-import { append, appendAnswer, Bench, heartbeat, vote, voteAsked } from "./harness/bench.ts";
+import { append, appendResponse, Bench, heartbeat, vote, voteRequest } from "./harness/bench.ts";
 import { entriesOf } from "./harness/options.ts";
 
 describe("paper 5.1: terms", () => {
@@ -43,7 +43,7 @@ describe("paper 5.1: terms", () => {
     node.step(
       append({ from: "b", to: "a", term: 4 }),
       heartbeat({ from: "b", to: "a", term: 4 }),
-      voteAsked({ from: "c", to: "a", term: 4 }),
+      voteRequest({ from: "c", to: "a", term: 4 }),
     );
     expect(node.take("appendResponse")).toMatchObject([
       { term: 5, success: false },
@@ -55,7 +55,7 @@ describe("paper 5.1: terms", () => {
 
   test("a leader steps down when a response has a higher term", () => {
     const leader = new Bench({ id: "a" }).makeLeader();
-    leader.step(appendAnswer({ from: "b", to: "a", term: 4, success: false }));
+    leader.step(appendResponse({ from: "b", to: "a", term: 4, success: false }));
     expect(leader.core.role()).toBe("follower");
     expect(leader.core.term()).toBe(4);
   });
@@ -63,7 +63,7 @@ describe("paper 5.1: terms", () => {
   test("a response from a stale term changes nothing", () => {
     const leader = new Bench({ id: "a", hardState: { term: 4, vote: null, commit: 0 } });
     leader.makeLeader();
-    leader.step(appendAnswer({ from: "b", to: "a", term: 4, matchIndex: 1 }));
+    leader.step(appendResponse({ from: "b", to: "a", term: 4, matchIndex: 1 }));
     expect(leader.core.commitIndex()).toBe(0);
   });
 

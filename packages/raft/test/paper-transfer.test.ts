@@ -1,6 +1,6 @@
 /** Thesis, section 3.10: leadership transfer. */
 import { describe, expect, test } from "vitest";
-import { append, Bench, heartbeat, heartbeatAnswer, voteAsked } from "./harness/bench.ts";
+import { append, Bench, heartbeat, heartbeatResponse, voteRequest } from "./harness/bench.ts";
 import { bytesOf, ELECTION_TICKS } from "./harness/options.ts";
 
 function leaderOfThree(): Bench {
@@ -38,7 +38,7 @@ describe("thesis 3.10: leadership transfer", () => {
     const leader = leaderOfThree();
     leader.core.transferLeadership("c");
     for (let tick = 0; tick < ELECTION_TICKS; tick += 1) {
-      leader.step(heartbeatAnswer({ from: "b", to: "a", term: 1 })).tick();
+      leader.step(heartbeatResponse({ from: "b", to: "a", term: 1 })).tick();
     }
     expect(leader.core.status()).toMatchObject({ role: "leader", transferTarget: null });
     expect(leader.core.propose(bytesOf("x")).accepted).toBe(true);
@@ -71,7 +71,7 @@ describe("thesis 3.10: leadership transfer", () => {
     const leader = leaderOfThree();
     leader.core.transferLeadership("c");
     leader.drain().forget();
-    leader.step(heartbeatAnswer({ from: "c", to: "a", term: 1 }));
+    leader.step(heartbeatResponse({ from: "c", to: "a", term: 1 }));
     expect(leader.take("timeoutNow")).toHaveLength(1);
   });
 
@@ -111,19 +111,19 @@ describe("thesis 4.2.3: disruptive servers", () => {
   test("a node that recently heard from a leader neither votes nor adopts a candidate's term", () => {
     const voter = new Bench({ id: "a" }).step(heartbeat({ from: "b", to: "a", term: 1 })).forget();
     voter.tick(ELECTION_TICKS - 1);
-    voter.step(voteAsked({ from: "c", to: "a", term: 9 }));
+    voter.step(voteRequest({ from: "c", to: "a", term: 9 }));
     expect(voter.take("voteResponse")).toEqual([]);
     expect(voter.core.term()).toBe(1);
-    voter.step(voteAsked({ kind: "preVoteRequest", from: "c", to: "a", term: 9 }));
+    voter.step(voteRequest({ kind: "preVoteRequest", from: "c", to: "a", term: 9 }));
     expect(voter.take("preVoteResponse")).toMatchObject([{ granted: false }]);
     voter.tick(1).forget();
-    voter.step(voteAsked({ from: "c", to: "a", term: 9 }));
+    voter.step(voteRequest({ from: "c", to: "a", term: 9 }));
     expect(voter.take("voteResponse")).toMatchObject([{ granted: true, term: 9 }]);
   });
 
   test("a leader is not deposed by a vote request with a higher term", () => {
     const leader = leaderOfThree();
-    leader.step(voteAsked({ from: "c", to: "a", term: 9, lastIndex: 99, lastTerm: 9 }));
+    leader.step(voteRequest({ from: "c", to: "a", term: 9, lastIndex: 99, lastTerm: 9 }));
     expect(leader.core.status()).toMatchObject({ role: "leader", term: 1 });
   });
 
@@ -143,13 +143,13 @@ describe("thesis 4.2.3: disruptive servers", () => {
     const voters = ["a", "b", "c", "d", "e"];
     const leader = new Bench({ id: "a", voters, learners: ["x"] }).makeLeader();
     for (let tick = 0; tick < 3 * ELECTION_TICKS; tick += 1) {
-      leader.step(heartbeatAnswer({ from: "b", to: "a", term: 1 }));
-      leader.step(heartbeatAnswer({ from: "c", to: "a", term: 1 })).tick();
+      leader.step(heartbeatResponse({ from: "b", to: "a", term: 1 }));
+      leader.step(heartbeatResponse({ from: "c", to: "a", term: 1 })).tick();
     }
     expect(leader.core.role()).toBe("leader");
     for (let tick = 0; tick < ELECTION_TICKS; tick += 1) {
-      leader.step(heartbeatAnswer({ from: "b", to: "a", term: 1 }));
-      leader.step(heartbeatAnswer({ from: "x", to: "a", term: 1 })).tick();
+      leader.step(heartbeatResponse({ from: "b", to: "a", term: 1 }));
+      leader.step(heartbeatResponse({ from: "x", to: "a", term: 1 })).tick();
     }
     expect(leader.core.role()).toBe("follower");
   });

@@ -1,7 +1,7 @@
 /** Election priorities. They decide which node campaigns first and which is the target of a transfer, but never which may lead. */
 import { describe, expect, test } from "vitest";
 import { enterJoint, encodeConfiguration, EntryKind } from "../src/index.ts";
-import { Bench, heartbeat, heartbeatAnswer } from "./harness/bench.ts";
+import { Bench, heartbeat, heartbeatResponse } from "./harness/bench.ts";
 import { ELECTION_TICKS, HEARTBEAT_TICKS, simpleConfiguration } from "./harness/options.ts";
 
 function prioritiesOf(given: Readonly<Record<string, number>>): ReadonlyMap<string, number> {
@@ -36,9 +36,12 @@ describe("the campaign delay by priority", () => {
     { priorities: { a: 0 }, waits: 6 + 2 * ELECTION_TICKS },
     { priorities: { a: 0, b: 0, c: 0 }, waits: 0 },
     { priorities: { a: 40, b: 40, c: 40, stranger: 90 }, waits: 0 },
-  ])("with $priorities, node a waits $waits ticks longer", ({ priorities, waits }) => {
-    expect(extraDelay(priorities)).toBe(waits);
-  });
+  ])(
+    "with the priorities $priorities, node a waits $waits ticks longer before it campaigns",
+    ({ priorities, waits }) => {
+      expect(extraDelay(priorities)).toBe(waits);
+    },
+  );
 
   test("is short after the link to the leader breaks, so that failover stays fast", () => {
     const failoverTicks = (priority: number): number => {
@@ -83,7 +86,7 @@ describe("a leader of lower priority", () => {
     for (let tick = 0; tick < ticks; tick += 1) {
       bench.tick();
       for (const from of ["b", "c"]) {
-        bench.step(heartbeatAnswer({ from, to: "a", term: 1 }));
+        bench.step(heartbeatResponse({ from, to: "a", term: 1 }));
       }
     }
   }
@@ -97,7 +100,7 @@ describe("a leader of lower priority", () => {
   });
 
   test.each([{}, { a: 50, b: 50 }, { a: 60, b: 55 }, { x: 99 }])(
-    "stays if no voter has a higher priority: %o",
+    "keeps its leadership if no voter has a higher priority: %o",
     (priorities) => {
       const bench = leader(priorities);
       run(bench, 5 * WAIT);
@@ -115,7 +118,7 @@ describe("a leader of lower priority", () => {
     }
     const withSilentTarget = leader({ c: 80 });
     for (let tick = 0; tick < 2 * WAIT; tick += 1) {
-      withSilentTarget.tick().step(heartbeatAnswer({ from: "b", to: "a", term: 1 }));
+      withSilentTarget.tick().step(heartbeatResponse({ from: "b", to: "a", term: 1 }));
     }
     expect(withSilentTarget.take("timeoutNow")).toEqual([]);
     expect(withSilentTarget.core.role()).toBe("leader");
@@ -167,7 +170,7 @@ describe("a leadership transfer without a target", () => {
     expect(bench.core.status().transferTarget).toBe("d");
   });
 
-  test("avoids priority 0 despite a longer log, if another voter has all committed entries", () => {
+  test("avoids a voter of priority 0 despite its longer log, if another voter has all committed entries", () => {
     const bench = new Bench({ id: "a", voters: ["a", "b", "c", "d", "e"] }).makeLeader();
     bench.core.setPriorities(prioritiesOf({ b: 0 }));
     bench.acknowledge("b").acknowledge("c").propose().acknowledge("b", 2);
@@ -184,7 +187,7 @@ describe("a leadership transfer without a target", () => {
     expect(bench.core.status().transferTarget).toBe("b");
   });
 
-  test("chooses priority 0 if no other voter has all committed entries", () => {
+  test("chooses a voter of priority 0 if no other voter has all committed entries", () => {
     const bench = new Bench({ id: "a" }).makeLeader();
     bench.core.setPriorities(prioritiesOf({ b: 0 }));
     bench.acknowledge("b").acknowledge("c").propose().acknowledge("b", 2);

@@ -35,7 +35,7 @@ function naiveMajorityIndex(voters: readonly string[], values: Record<string, nu
 }
 
 describe("quorum arithmetic", () => {
-  test("the majority index is what more than half have reached", async () => {
+  test("the majority index is the highest index that more than half of the voters have reached", async () => {
     await fc.assert(
       fc.property(someNodes, reached, (voters, values) => {
         const index = majorityIndex(voters, (voter) => values[voter] ?? 0);
@@ -44,7 +44,7 @@ describe("quorum arithmetic", () => {
     );
   });
 
-  test("a joint configuration needs what both halves have reached", async () => {
+  test("the quorum index of a joint configuration is the lower of the majority indexes of its old and new voters", async () => {
     await fc.assert(
       fc.property(someNodes, someNodes, reached, (voters, outgoing, values) => {
         const halves = [voters, ...(outgoing.length > 0 ? [outgoing] : [])];
@@ -103,7 +103,7 @@ describe("quorum arithmetic", () => {
   });
 });
 
-describe("configuration bytes", () => {
+describe("encoded configurations", () => {
   const target = fc
     .tuple(fc.subarray(NAMES, { minLength: 1 }), fc.subarray(NAMES))
     .map(([voters, rest]): Configuration => ({
@@ -126,7 +126,7 @@ describe("configuration bytes", () => {
     );
   });
 
-  test("that are arbitrary are decoded or refused as configurationMalformed", async () => {
+  test("made of arbitrary bytes are either decoded or refused as configurationMalformed", async () => {
     await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         let code: unknown = "configurationMalformed";
@@ -223,7 +223,7 @@ describe("the log in memory", () => {
 });
 
 describe("the window of appends in flight", () => {
-  test("behaves like a plain list", async () => {
+  test("behaves like a plain list of the unacknowledged appends", async () => {
     const action = fc.record({ add: fc.boolean(), bytes: fc.nat(50), free: fc.nat(3) });
     await fc.assert(
       fc.property(fc.array(action, { maxLength: 80 }), (actions) => {

@@ -1,7 +1,7 @@
 /** Reordered appends, and probes that may be rejected, must not cause much retransmission. */
 import { describe, expect, test } from "vitest";
 import { probeBytesMax } from "../src/replicator.ts";
-import { append, appendAnswer, Bench, heartbeat, heartbeatAnswer } from "./harness/bench.ts";
+import { append, appendResponse, Bench, heartbeat, heartbeatResponse } from "./harness/bench.ts";
 import { entryOf, optionsOf } from "./harness/options.ts";
 import { TestPrng } from "./harness/prng.ts";
 import { TestNode, type NodeEvents } from "./harness/test-node.ts";
@@ -47,7 +47,7 @@ describe("an append that arrives before its predecessors", () => {
     expect(node.core.lastIndex()).toBe(2);
   });
 
-  test("is rejected beyond three quarters of the window, since the missing append must be lost", () => {
+  test("is rejected if the buffer already holds three quarters of a window, since the missing append must be lost", () => {
     const node = follower();
     for (let index = 3; index < 9; index += 1) {
       node.step(appendOf(index));
@@ -83,19 +83,19 @@ describe("an append that arrives before its predecessors", () => {
   });
 });
 
-describe("a probe", () => {
+describe("a probe (an append that searches for the point where the follower's log matches)", () => {
   function leader(sizeBytes: number): Bench {
     const limits = { appendBytesMax: 1 << 20, uncommittedBytesMax: 1 << 24 };
     const bench = new Bench({ id: "a", limits }).makeLeader().acknowledge("b").acknowledge("c");
     bench.core.peerUnreachable("b");
     bench.propose("x".repeat(sizeBytes)).forget();
-    return bench.step(heartbeatAnswer({ from: "b", to: "a", term: 1 }));
+    return bench.step(heartbeatResponse({ from: "b", to: "a", term: 1 }));
   }
 
   test("omits an entry above probeBytesMax, which is sent once the probe matches", () => {
     const bench = leader(probeBytesMax + 1);
     expect(bench.take("append")).toMatchObject([{ to: "b", previousIndex: 1, entries: [] }]);
-    bench.step(appendAnswer({ from: "b", to: "a", term: 1, matchIndex: 1 }));
+    bench.step(appendResponse({ from: "b", to: "a", term: 1, matchIndex: 1 }));
     expect(bench.take("append")[0]?.entries.map((entry) => entry.index)).toEqual([2]);
   });
 

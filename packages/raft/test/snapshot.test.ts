@@ -1,7 +1,7 @@
 /** Paper, section 7, and the rules for chunks in types.ts and ready.ts. */
 import { describe, expect, test } from "vitest";
 import { snapshotChunksInFlightMax, type SnapshotMeta } from "../src/index.ts";
-import { append, appendAnswer, Bench, chunk, heartbeatAnswer } from "./harness/bench.ts";
+import { append, appendResponse, Bench, chunk, heartbeatResponse } from "./harness/bench.ts";
 import { bytesOf, ELECTION_TICKS, entriesOf, simpleConfiguration } from "./harness/options.ts";
 
 const CONFIGURATION = simpleConfiguration(["a", "b", "c"]);
@@ -22,7 +22,7 @@ function leaderThatNeedsSnapshot(): Bench {
 
 function rejection(leader: Bench) {
   const rejectedIndex = (leader.core.status().progress.get("c")?.nextIndex ?? 0) - 1;
-  return appendAnswer({ from: "c", to: "a", term: 2, success: false, rejectedIndex });
+  return appendResponse({ from: "c", to: "a", term: 2, success: false, rejectedIndex });
 }
 
 function respond(leader: Bench, nextOffsetBytes: number, installed = false, index = 5): void {
@@ -40,8 +40,8 @@ function respond(leader: Bench, nextOffsetBytes: number, installed = false, inde
 /** Ticks while the followers respond to heartbeats but send nothing else. */
 function tickWithHeartbeats(leader: Bench, ticks: number): void {
   for (let tick = 0; tick < ticks; tick += 1) {
-    leader.step(heartbeatAnswer({ from: "b", to: "a", term: 2 }));
-    leader.step(heartbeatAnswer({ from: "c", to: "a", term: 2 })).tick();
+    leader.step(heartbeatResponse({ from: "b", to: "a", term: 2 }));
+    leader.step(heartbeatResponse({ from: "c", to: "a", term: 2 })).tick();
   }
 }
 
@@ -61,7 +61,7 @@ describe("sending a snapshot", () => {
     leader.acknowledge("b");
     leader.core.compact(5);
     for (let tick = 0; tick < 2 * ELECTION_TICKS; tick += 1) {
-      leader.step(heartbeatAnswer({ from: "b", to: "a", term: 2 })).tick();
+      leader.step(heartbeatResponse({ from: "b", to: "a", term: 2 })).tick();
     }
     leader.core.peerUnreachable("c");
     leader.drain();
@@ -101,7 +101,7 @@ describe("sending a snapshot", () => {
     respond(leader, 100, true);
     expect(leader.core.status().progress.get("c")).toMatchObject({ state: "probe", matchIndex: 5 });
     expect(leader.take("append")).toMatchObject([{ to: "c", previousIndex: 5, previousTerm: 1 }]);
-    leader.step(appendAnswer({ from: "c", to: "a", term: 2, matchIndex: 7 }));
+    leader.step(appendResponse({ from: "c", to: "a", term: 2, matchIndex: 7 }));
     expect(leader.core.status().progress.get("c")).toMatchObject({
       state: "replicate",
       matchIndex: 7,
@@ -138,7 +138,7 @@ describe("sending a snapshot", () => {
     leader.core.peerUnreachable("c");
     leader.forget().tick(3);
     expect(leader.take("snapshotChunk")).toEqual([]);
-    leader.step(heartbeatAnswer({ from: "c", to: "a", term: 2 }));
+    leader.step(heartbeatResponse({ from: "c", to: "a", term: 2 }));
     expect(leader.take("snapshotChunk").map((part) => part.offsetBytes)).toEqual([32, 48, 64, 80]);
     expect(leader.wanted).toHaveLength(1);
   });
@@ -202,7 +202,7 @@ describe("sending a snapshot", () => {
     expect(leader.wanted).toHaveLength(2);
   });
 
-  test("every chunk of another node's file names its source, and no older snapshot is sent afterwards", () => {
+  test("every chunk of a snapshot that another node supplies names that node, and no older snapshot is requested afterwards", () => {
     const leader = leaderThatNeedsSnapshot();
     const source = { node: "b", incarnation: 7 };
     leader.core.snapshotAvailable("c", metaAt(9), source);
@@ -224,7 +224,7 @@ describe("sending a snapshot", () => {
 
   test("the transfer is dropped if the follower catches up by other means", () => {
     const leader = leaderThatNeedsSnapshot();
-    leader.step(appendAnswer({ from: "c", to: "a", term: 2, matchIndex: 6 }));
+    leader.step(appendResponse({ from: "c", to: "a", term: 2, matchIndex: 6 }));
     expect(leader.core.status().progress.get("c")?.state).toBe("probe");
   });
 });
@@ -314,17 +314,20 @@ describe("receiving a snapshot", () => {
     ["another node's file", { node: "d", incarnation: 1 }],
     ["the file of another incarnation", { node: "c", incarnation: 2 }],
     ["the leader's own file", null],
-  ])("%s at the same position does not continue the first transfer", (_what, source) => {
-    const first = { node: "c", incarnation: 1 };
-    const node = new Bench({ id: "a" }).step({ ...part(0, "abc"), source: first });
-    node.core.snapshotChunkStored(metaAt(9, 6), 3);
-    node.drain().forget();
-    node.step({ ...part(3, "def", true), source });
-    expect(node.chunks).toHaveLength(1);
-    expect(node.take("snapshotResponse").at(-1)).toMatchObject({ nextOffsetBytes: 0 });
-    node.step({ ...part(0, "xyz"), source }, { ...part(3, "uvw", true), source });
-    expect(node.chunks.map((one) => one.offsetBytes)).toEqual([0, 0, 3]);
-  });
+  ])(
+    "a chunk of %s at the same log position does not continue a transfer from a different source",
+    (_what, source) => {
+      const first = { node: "c", incarnation: 1 };
+      const node = new Bench({ id: "a" }).step({ ...part(0, "abc"), source: first });
+      node.core.snapshotChunkStored(metaAt(9, 6), 3);
+      node.drain().forget();
+      node.step({ ...part(3, "def", true), source });
+      expect(node.chunks).toHaveLength(1);
+      expect(node.take("snapshotResponse").at(-1)).toMatchObject({ nextOffsetBytes: 0 });
+      node.step({ ...part(0, "xyz"), source }, { ...part(3, "uvw", true), source });
+      expect(node.chunks.map((one) => one.offsetBytes)).toEqual([0, 0, 3]);
+    },
+  );
 
   test("a driver that finds the complete snapshot corrupt can have it resent", () => {
     const node = new Bench({ id: "a" }).step(part(0, "abcdef", true)).forget();

@@ -1,7 +1,7 @@
 /** Appends to a follower that the quorum does not need are batched, without delaying any client of that follower. */
 import { describe, expect, test } from "vitest";
 import { waitingBytesMax } from "../src/spare-followers.ts";
-import { Bench, heartbeatAnswer } from "./harness/bench.ts";
+import { Bench, heartbeatResponse } from "./harness/bench.ts";
 import type { CoreSetup } from "./harness/options.ts";
 
 /** Returns the leader "a" with two up-to-date followers. Up to two entries may be held back from "c". */
@@ -23,14 +23,14 @@ function sentTo(leader: Bench, peer: string): readonly number[] {
 }
 
 describe("a follower that the quorum does not need", () => {
-  test("gets the held entries in one append once there are more than waitingEntriesMax", () => {
+  test("gets its held-back entries in one append once there are more than waitingEntriesMax", () => {
     const leader = leaderOfThree().propose().propose();
     expect(sentTo(leader, "c")).toEqual([]);
     leader.propose();
     expect(sentTo(leader, "c")).toEqual([3]);
   });
 
-  test("waits for two ticks at most", () => {
+  test("gets its held-back entries after two ticks at most", () => {
     const leader = leaderOfThree().propose();
     expect(leader.core.ticksUntilDue()).toBe(1);
     leader.tick();
@@ -39,7 +39,7 @@ describe("a follower that the quorum does not need", () => {
     expect(sentTo(leader, "c")).toEqual([1]);
   });
 
-  test("keeps its held entries from being compacted", () => {
+  test("keeps the leader from compacting the entries that are held back from it", () => {
     const leader = leaderOfThree().propose().acknowledge("b").propose().acknowledge("b");
     leader.core.compact(leader.core.commitIndex());
     expect(leader.core.status().firstIndex).toBe(2);
@@ -48,7 +48,7 @@ describe("a follower that the quorum does not need", () => {
     expect(leader.core.status().firstIndex).toBe(leader.core.commitIndex() + 1);
   });
 
-  test("gets all held entries immediately for a commit push, a read or a leadership transfer", () => {
+  test("gets all held-back entries immediately for a commit push, a read or a leadership transfer", () => {
     const leader = leaderOfThree().propose();
     leader.core.pushCommit("c");
     expect(sentTo(leader.drain(), "c")).toEqual([1]);
@@ -59,7 +59,7 @@ describe("a follower that the quorum does not need", () => {
     expect(sentTo(leader.drain(), "c")).toEqual([1]);
   });
 
-  test("replaces a quorum follower that does not respond", () => {
+  test("gets entries without delay when the follower that the quorum needed does not respond", () => {
     const leader = leaderOfThree().propose().tick().propose().tick();
     leader.acknowledge("c").forget();
     expect(leader.core.commitIndex()).toBe(leader.core.lastIndex());
@@ -87,7 +87,7 @@ describe("entries are not held back", () => {
     expect(sentTo(make().propose(), "c")).toEqual([1]);
   });
 
-  test("beyond 64 KiB", () => {
+  test("once they exceed 64 KiB", () => {
     const leader = leaderOfThree().propose("x".repeat(waitingBytesMax));
     expect(sentTo(leader, "c")).toEqual([]);
     leader.propose("x");
@@ -106,5 +106,5 @@ function lateDisk(): Bench {
   leader.holdWrites = true;
   // Both followers have an entry that is not yet on the leader's disk.
   leader.propose().tick(2).acknowledge("b").acknowledge("c");
-  return leader.step(heartbeatAnswer({ from: "c", to: "a", term: 1 })).forget();
+  return leader.step(heartbeatResponse({ from: "c", to: "a", term: 1 })).forget();
 }

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { ForgottenTerms, forgottenTermsMax } from "../src/forgotten-terms.ts";
 import { RaftLog } from "../src/log.ts";
-import { appendAnswer, Bench } from "./harness/bench.ts";
+import { appendResponse, Bench } from "./harness/bench.ts";
 import { entriesOf, entryOf, simpleConfiguration } from "./harness/options.ts";
 
 const ENTRIES = entriesOf([1, 1, 1, 3, 3, 3, 3, 3, 3]);
@@ -13,7 +13,7 @@ function leaderOfLagging(): Bench {
   const bench = new Bench({ id: "a", entries: ENTRIES, limits: { readsStoredEntries: true } });
   bench.makeLeader().acknowledge("b").core.compact(ENTRIES.length);
   const hint = { success: false, rejectedIndex: 9, hintIndex: 6, hintTerm: 2 };
-  bench.forget().step(appendAnswer({ from: "c", to: "a", term: 4, ...hint }));
+  bench.forget().step(appendResponse({ from: "c", to: "a", term: 4, ...hint }));
   expect(bench.take("append")).toMatchObject([{ previousIndex: 3, previousTerm: 1, entries: [] }]);
   bench.acknowledge("c", 3);
   expect(bench.entriesWanted.splice(0)).toEqual([FROM_FOUR]);
@@ -52,7 +52,7 @@ describe("a follower that needs entries from before the in-memory log", () => {
     expect(bench.wanted).toEqual([{ to: "c", minimumIndex: 9 }]);
   });
 
-  it("gets that snapshot even if more was compacted while it was taken", () => {
+  it("gets a snapshot even if more entries were compacted while that snapshot was taken", () => {
     const bench = leaderOfLagging();
     bench.core.entriesRead(FROM_FOUR, []);
     bench.drain().core.compact(10);
@@ -100,7 +100,7 @@ describe("the terms of compacted entries", () => {
     },
   );
 
-  it("are limited to forgottenTermsMax", () => {
+  it("are remembered only for the latest forgottenTermsMax terms", () => {
     const log = logOf(Array.from({ length: forgottenTermsMax + 2 }, (_, at) => at + 2));
     const forgotten = new ForgottenTerms(START);
     forgotten.keep(log, log.lastIndex);

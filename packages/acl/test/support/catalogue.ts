@@ -60,7 +60,7 @@ const ROWS: readonly Row[] = [
 
 const NO_AUTH = new Set(["auth", "hello", "quit", "reset"]);
 
-/** @param without names to leave out, as an older version would */
+/** Builds the command table. `without` names commands to leave out, as an older version would lack them. */
 export function testCatalogue(without: readonly string[] = []): CommandCatalogue {
   const byName = new Map<string, CommandEntry>();
   const entryOf = ([name, categories, subcommands = []]: Row): CommandEntry => {

@@ -14,7 +14,7 @@ interface PlainSelector {
   allKeys: boolean;
   readonly channels: Set<string>;
   allChannels: boolean;
-  /** Commands that a "-" rule names and no later rule grants. */
+  /** The commands that a "-" rule denies by name and that no later rule grants. */
   readonly deniedByName: Set<string>;
 }
 

@@ -6,7 +6,7 @@ import type { CommandCatalogue } from "../../src/catalogue.ts";
 export interface RequestWords {
   readonly command: string;
   readonly firstArgument?: string;
-  /** Byte strings. `access` gives each key's access, which defaults to Read. */
+  /** The keys, as byte strings. `access` gives each key's access, which defaults to Read. */
   readonly keys?: readonly string[];
   readonly access?: readonly KeyAccess[];
   readonly channels?: readonly string[];

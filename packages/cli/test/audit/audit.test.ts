@@ -11,7 +11,7 @@ import {
 } from "../../src/audit/audit-records.ts";
 import { run } from "../../src/program.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
-import { FakeNodes, hashOf, trailLines, type FakeRecord } from "./fake-trails.ts";
+import { FakeNodes, hashOf, auditLogLines, type FakeRecord } from "./fake-audit-logs.ts";
 import { PLAIN_STYLE } from "../../src/terminal/screen.ts";
 
 const AUDIT_LOGS = {
@@ -95,11 +95,11 @@ describe("ferrite audit tail", () => {
     Array.from({ length: count }, (_, at) => ({ seconds: 100 + at }));
 
   it.each([
-    ["an empty disk", trailLines("n2", later(2), "d"), [1, 2]],
-    ["a new log that is already longer", trailLines("n2", later(4), "d"), [1, 2, 3, 4]],
+    ["an empty disk", auditLogLines("n2", later(2), "d"), [1, 2]],
+    ["a new log that is already longer", auditLogLines("n2", later(4), "d"), [1, 2, 3, 4]],
     [
       "a new chain after the old one",
-      [...trailLines("n2", AUDIT_LOGS.n2), ...trailLines("n2", later(5), "d").slice(3)],
+      [...auditLogLines("n2", AUDIT_LOGS.n2), ...auditLogLines("n2", later(5), "d").slice(3)],
       [4, 5],
     ],
   ])("--follow misses no record of a node that restarts with %s", async (_, lines, sequences) => {
@@ -120,18 +120,21 @@ describe("ferrite audit tail", () => {
   it.each([
     ["joins", "n3", later(2), [1, 2]],
     ["has moved", "n2", [...AUDIT_LOGS.n2, ...later(2)], [4, 5]],
-  ])("--follow finds a member that %s", async (_, name, records, sequences) => {
-    const nodes = await FakeNodes.start(AUDIT_LOGS);
-    const world = new FakeWorld();
-    const args = ["audit", "tail", "--follow", "--json", "--port", String(nodes.port("n1"))];
-    const exited = run(args, world);
-    await expect.poll(() => nodes.following).toBe(2);
-    await nodes.place(name, records);
-    await expect.poll(() => nodes.following).toBe(nodes.lines.size);
-    world.fakeProcess.emit("SIGINT");
-    expect(await exited).toBe(0);
-    expect(world.printed.slice(8).map((line) => readRecord(line)?.sequence)).toEqual(sequences);
-  });
+  ])(
+    "--follow prints the records of a member that %s while it runs",
+    async (_, name, records, sequences) => {
+      const nodes = await FakeNodes.start(AUDIT_LOGS);
+      const world = new FakeWorld();
+      const args = ["audit", "tail", "--follow", "--json", "--port", String(nodes.port("n1"))];
+      const exited = run(args, world);
+      await expect.poll(() => nodes.following).toBe(2);
+      await nodes.addOrMove(name, records);
+      await expect.poll(() => nodes.following).toBe(nodes.lines.size);
+      world.fakeProcess.emit("SIGINT");
+      expect(await exited).toBe(0);
+      expect(world.printed.slice(8).map((line) => readRecord(line)?.sequence)).toEqual(sequences);
+    },
+  );
 
   it("--follow does not reconnect to a removed member", async () => {
     const nodes = await FakeNodes.start(AUDIT_LOGS);
@@ -160,7 +163,7 @@ describe("ferrite audit tail", () => {
     const world = new FakeWorld();
     const exited = run(["audit", "tail", "--follow", "--port", String(nodes.port("n1"))], world);
     await expect.poll(() => nodes.following).toBe(2);
-    nodes.restart("n2", trailLines("n2", [...AUDIT_LOGS.n2, ...later(4)]).toSpliced(3, 2));
+    nodes.restart("n2", auditLogLines("n2", [...AUDIT_LOGS.n2, ...later(4)]).toSpliced(3, 2));
     await expect.poll(() => world.printed.length).toBe(10);
     world.fakeProcess.emit("SIGINT");
     expect(await exited).toBe(0);
@@ -254,7 +257,7 @@ describe("ferrite audit search", () => {
 
 describe("Records from other machines", () => {
   it("cannot inject terminal control characters or crash the formatter", () => {
-    const [line = ""] = trailLines("n1", [{ seconds: 0, user: "a\u001b[2J", reason: "x\ny" }]);
+    const [line = ""] = auditLogLines("n1", [{ seconds: 0, user: "a\u001b[2J", reason: "x\ny" }]);
     const record = readRecord(line)!;
     // oxlint-disable-next-line no-control-regex -- control characters are what is looked for
     expect(recordText(record, PLAIN_STYLE)).not.toMatch(/[\u0000-\u001f]/);
@@ -267,7 +270,7 @@ describe("Records from other machines", () => {
 
   it("keep the order of their node when its clock was set back", () => {
     const read = (times: number[]): NonNullable<ReturnType<typeof readRecord>>[] =>
-      trailLines(
+      auditLogLines(
         "n",
         times.map((at) => ({ seconds: at })),
       ).map((line) => readRecord(line)!);
@@ -299,7 +302,7 @@ describe("ferrite audit verify", () => {
   }
 
   it("accepts an intact audit log offline (S51)", async () => {
-    const lines = trailLines("n1", AUDIT_LOGS.n1);
+    const lines = auditLogLines("n1", AUDIT_LOGS.n1);
     const { code, world } = await verify(auditLogDirectory("audit", lines));
     expect([code, world.output]).toEqual([
       0,
@@ -308,7 +311,7 @@ describe("ferrite audit verify", () => {
   });
 
   it("names the first broken record: file, line, sequence and what is wrong (S51)", async () => {
-    const lines = trailLines("n1", AUDIT_LOGS.n1);
+    const lines = auditLogLines("n1", AUDIT_LOGS.n1);
     const directory = auditLogDirectory("audit", lines.with(2, lines[2].replace("eve", "adm")));
     const { code, world } = await verify(directory);
     expect([code, world.output]).toEqual([
@@ -319,7 +322,7 @@ describe("ferrite audit verify", () => {
   });
 
   it("checks an audit log against the anchor given by --anchor (S51)", async () => {
-    const lines = trailLines("n1", AUDIT_LOGS.n1);
+    const lines = auditLogLines("n1", AUDIT_LOGS.n1);
     const anchor = `5:${hashOf(lines[4])}`;
     expect((await verify(auditLogDirectory("a", lines), "--anchor", anchor)).code).toBe(0);
     const cut = await verify(
@@ -347,13 +350,13 @@ describe("ferrite audit verify", () => {
     ]);
     const forged = auditLogDirectory(
       "forged",
-      trailLines("n2", AUDIT_LOGS.n2.with(1, { seconds: 20, user: "eve" })),
+      auditLogLines("n2", AUDIT_LOGS.n2.with(1, { seconds: 20, user: "eve" })),
     );
     const bad = await verify(forged, ...node);
     expect(bad.code).toBe(1);
     expect(bad.world.output).toContain("the audit log was rewritten");
     const unknownNode = await verify(
-      auditLogDirectory("x", trailLines("n9", AUDIT_LOGS.n2)),
+      auditLogDirectory("x", auditLogLines("n9", AUDIT_LOGS.n2)),
       ...node,
     );
     expect([unknownNode.code, unknownNode.world.errors]).toEqual([
@@ -374,7 +377,7 @@ describe("ferrite audit verify", () => {
   });
 
   it("refuses --anchor with more than one audit log", async () => {
-    const lines = trailLines("n1", AUDIT_LOGS.n1);
+    const lines = auditLogLines("n1", AUDIT_LOGS.n1);
     const anchor = `5:${hashOf(lines[4])}`;
     const both = [auditLogDirectory("a", lines), auditLogDirectory("b", lines)];
     expect((await verify(...both, "--anchor", anchor)).world.errors).toContain(

@@ -43,7 +43,7 @@ it.each([
   expect(contents(text).lackingBackup(after)).toBe(lacking);
 });
 
-describe("The backups of an archive", () => {
+describe("The backups that the log archiver takes", () => {
   const take = vi.fn<() => Promise<{ index: number }>>();
   let backups: ArchiveBackups;
   beforeEach(() => {
@@ -66,13 +66,13 @@ describe("The backups of an archive", () => {
     return begun;
   }
 
-  it("are taken until one reaches the index that the log needs", async () => {
+  it("are repeated until a backup reaches the index from which the archived log continues", async () => {
     take.mockResolvedValueOnce({ index: 4 }).mockResolvedValue({ index: 5 });
     backups.need(5);
     expect(await begunWithin(10)).toEqual([0, 2]);
   });
 
-  it("are not taken once the need is withdrawn, as after a change of cluster", async () => {
+  it("are not taken if the request for a backup is withdrawn, as after a change of cluster", async () => {
     backups.need(5000);
     backups.need(null);
     expect(await begunWithin(10)).toEqual([]);

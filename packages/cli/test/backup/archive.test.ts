@@ -16,7 +16,7 @@ const SECRET = { FERRITE_BACKUP_KEY: "one key" };
 let folder = "";
 let target = "";
 let node: OneNode;
-/** A time at which "a" was 2. */
+/** A time at which the key "a" had the value 2. */
 let moment = "";
 let momentIndex = 0;
 
@@ -198,7 +198,7 @@ it("takes a new backup when the node no longer has the log", async () => {
   expect(await valueIn("before")).toBe("2");
 });
 
-it("deletes log parts together with the backup that they follow", async () => {
+it("deletes the archived log files that follow a backup when it deletes that backup", async () => {
   const before = parts();
   const fourth = archive("--every", "1h", "--keep", "1");
   await vi.waitFor(() => expect(fourth.world.output).toContain("removed ferrite-"), SOON);
@@ -207,7 +207,7 @@ it("deletes log parts together with the backup that they follow", async () => {
   expect((await restored("last")).errors).toBe("");
 });
 
-it("archives the writes made while it was stopped, even if it starts with a backup", async () => {
+it("archives the writes made while the archiver was stopped, even if its new run starts with a backup", async () => {
   await askNode(node.port, ["SET", "a", "6"]);
   const index = await appliedIndex();
   await askNode(node.port, ["SET", "a", "7"]);
@@ -220,9 +220,9 @@ it("archives the writes made while it was stopped, even if it starts with a back
 
 it.each([
   ["the first", [], 0],
-  ["one by the clock", ["--every", "1h"], 1],
+  ["a scheduled", ["--every", "1h"], 1],
 ])(
-  "keeps archiving the log while %s backup is stored, even if that outlasts the node's log cache",
+  "keeps archiving the log while %s backup is stored, even if that takes longer than the node keeps the log in memory",
   async (name, words, existingBackups) => {
     if (existingBackups === 0) target = join(folder, "slow");
     const slow = { begun: Promise.withResolvers<void>(), mayEnd: Promise.withResolvers<void>() };
@@ -254,7 +254,7 @@ it.each([
   },
 );
 
-describe("an archive whose key changes", () => {
+describe("an archive whose encryption key changes", () => {
   const keyFile = (name: string): string[] => ["--key-file", join(folder, `${name}.key`)];
   /** For each key, the index of a write made while the archiver was stopped to switch to that key. */
   const indexes = new Map<string, string>();
@@ -310,7 +310,7 @@ describe("an archive whose key changes", () => {
     expect(await valueIn("typed")).toBe("before new");
   });
 
-  it("takes a new backup when it cannot read the last one", async () => {
+  it("gets a new backup when the archiver cannot read the last backup", async () => {
     writeFileSync(join(target, backups().toSorted().at(-1) ?? ""), "");
     await archiveWith("new");
     expect(warnings.at(-1)).toContain("is not a Ferrite backup: taking a new backup");

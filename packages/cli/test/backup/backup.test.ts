@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { run } from "../../src/program.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
-import { OneNode, type Answer, type Person } from "../user/one-node.ts";
+import { OneNode, type CommandResult, type Person } from "../user/one-node.ts";
 import { askNode } from "./ask-node.ts";
 
 const VALUE = Buffer.from([0, 13, 10, 255, 200]);
@@ -22,7 +22,7 @@ const KEYS = 3000;
 let folder = "";
 let node: OneNode;
 
-async function command(args: readonly string[], person: Person = {}): Promise<Answer> {
+async function command(args: readonly string[], person: Person = {}): Promise<CommandResult> {
   const world = new FakeWorld();
   world.workingDirectory = folder;
   world.typed = person.typed ?? null;
@@ -139,15 +139,15 @@ describe("backup and restore", () => {
     await askNode(node.port, ["ACL", "SETUSER", "narrow", "on", "~app:*", "+@all", ">secret"]);
     const environment = { FERRITE_PASSWORD: "secret" };
     const args = ["backup", "no.backup", "--port", node.port, "--user", "narrow"];
-    const answer = await command(args, { environment });
-    expect(answer.errors).toContain("the command reads all, and this user may not");
-    expect(answer.code).toBe(1);
+    const result = await command(args, { environment });
+    expect(result.errors).toContain("the command reads all, and this user may not");
+    expect(result.code).toBe(1);
   });
 });
 
 describe("an invalid backup is refused with a specific error", () => {
   const backup = (): Buffer => readFileSync(join(folder, "sealed.backup"));
-  const verify = async (bytes: Buffer, key = "one key"): Promise<Answer> => {
+  const verify = async (bytes: Buffer, key = "one key"): Promise<CommandResult> => {
     writeFileSync(join(folder, "changed.backup"), bytes);
     const environment = key === "" ? {} : { FERRITE_BACKUP_KEY: key };
     return await command(["backup", "verify", "changed.backup"], { environment });
@@ -166,7 +166,7 @@ describe("an invalid backup is refused with a specific error", () => {
     expect((await verify(backup())).errors).toBe("");
   });
 
-  it("truncated at any position", async () => {
+  it("when it is truncated at any position", async () => {
     const intact = backup();
     for (const length of [
       intact.length - 1,
@@ -180,7 +180,7 @@ describe("an invalid backup is refused with a specific error", () => {
     }
   });
 
-  it("corrupt in the header or the body, or followed by extra data", async () => {
+  it("when its header or body is corrupt, or extra data follows it", async () => {
     const intact = backup();
     for (const at of [30, intact.length - 1, Math.floor(intact.length / 2)]) {
       const bytes = Buffer.from(intact);
@@ -192,7 +192,7 @@ describe("an invalid backup is refused with a specific error", () => {
     );
   });
 
-  it("a missing file", async () => {
+  it("when its file is missing", async () => {
     const missing = await command(["backup", "verify", "missing.backup"], {});
     expect([missing.code, missing.errors]).toEqual([
       1,
@@ -200,7 +200,7 @@ describe("an invalid backup is refused with a specific error", () => {
     ]);
   });
 
-  it("another file type, a newer format, a wrong key or no key", async () => {
+  it("when it has another file type or a newer format, or the key is wrong or missing", async () => {
     expect((await verify(Buffer.from("REDIS0011"))).errors).toContain("is not a Ferrite backup");
     expect((await verify(Buffer.from("REDIS0011 and more of it"))).errors).toContain(
       "is not a Ferrite backup; it is an RDB file",
@@ -215,10 +215,10 @@ describe("an invalid backup is refused with a specific error", () => {
   });
 
   it("restore refuses a non-empty directory and leaves it unchanged", async () => {
-    const answer = await command(["restore", "sealed.backup", "--dir", "."], {
+    const result = await command(["restore", "sealed.backup", "--dir", "."], {
       environment: { FERRITE_BACKUP_KEY: "one key" },
     });
-    expect(answer.errors).toContain("is not empty: restore a backup into an empty directory");
+    expect(result.errors).toContain("is not empty: restore a backup into an empty directory");
     expect(readdirSync(folder)).toContain("sealed.backup");
   });
 });
@@ -226,7 +226,7 @@ describe("an invalid backup is refused with a specific error", () => {
 describe("the metric for the last backup", () => {
   const storedSeconds = async (): Promise<number> =>
     Number(/^ferrite_backup_last_success_timestamp_seconds (.+)$/m.exec(await node.metrics())![1]);
-  const backUp = (...words: string[]): Promise<Answer> =>
+  const backUp = (...words: string[]): Promise<CommandResult> =>
     command(["backup", ...words, "--port", node.port]);
 
   it("advances only when a current backup has been stored", async () => {
@@ -245,7 +245,7 @@ describe("the metric for the last backup", () => {
     expect(await storedSeconds()).toBeLessThan(Date.now() / 1000 + 1);
   });
 
-  it("causes only a warning if the user may not update it", async () => {
+  it("causes only a warning if the backup's user has no permission to update it", async () => {
     const rules = ["on", ">secret", "~*", "+@all", "-ferrite.backup|stored"];
     await askNode(node.port, ["ACL", "SETUSER", "narrow", ...rules]);
     const words = ["backup", "narrow.backup", "--port", node.port, "--user", "narrow"];

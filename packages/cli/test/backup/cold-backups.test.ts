@@ -1,4 +1,4 @@
-/** Backups and exports of a node with cold values. */
+/** Backups and exports of a node with cold values, which are values stored on disk in segment files instead of in memory. */
 import { randomBytes } from "node:crypto";
 import {
   copyFileSync,
@@ -15,7 +15,7 @@ import { run } from "../../src/program.ts";
 import { OneNode } from "../user/one-node.ts";
 import { askNode } from "./ask-node.ts";
 import { LOCATION, startS3 } from "./s3-fixture.ts";
-import { errorXml } from "./s3-stand-in.ts";
+import { errorXml } from "./mock-s3.ts";
 import { contentsAt, filesBelow, filesWithPlaintext, TieredNode, writesOf } from "./tiered-node.ts";
 
 const SECRET = { FERRITE_BACKUP_KEY: "one key" };
@@ -56,7 +56,7 @@ function flipByte(path: string, fromEnd: number): void {
   writeFileSync(path, bytes);
 }
 
-it("refuses a client that does not read segments", async () => {
+it("refuses a backup client that does not read the segment files", async () => {
   const [plain, stale] = await askNode(
     tiered.port,
     ["FERRITE.BACKUP", "BEGIN"],
@@ -66,8 +66,8 @@ it("refuses a client that does not read segments", async () => {
   expect(stale).toEqual(plain);
 });
 
-describe("a single file", () => {
-  it("contains everything, and restores exactly the segments of its snapshot", async () => {
+describe("a backup to a single file", () => {
+  it("contains all data, and restores exactly the segment files that its snapshot refers to", async () => {
     const { segments } = await backUp(["one.backup"]);
     expect(segments).toBeGreaterThan(2);
     expect(await tiered.ferrite(["backup", "verify", "one.backup"])).toContain("in this file");
@@ -77,7 +77,7 @@ describe("a single file", () => {
     expect(await tiered.contentsOf("one")).toEqual(await tiered.expected());
   });
 
-  it("passes through standard output and input, encrypted", async () => {
+  it("can be written to standard output and read from standard input, with encryption", async () => {
     const writing = tiered.newWorld(SECRET);
     expect(await run(["backup", "-", "--port", tiered.port], writing)).toBe(0);
     const reading = tiered.newWorld(SECRET);
@@ -90,7 +90,7 @@ describe("a single file", () => {
     ["is truncated", (path: string) => truncateSync(path, 1000)],
     ["data after its end", (path: string) => writeFileSync(path, "x", { flag: "a" })],
   ])(
-    "is refused with the error '%s' outside its segments, and leaves no file behind",
+    "is refused with the error '%s' if it was changed outside its segments, and the restore leaves no file behind",
     async (text, change) => {
       change((await backUp(["bad.backup"])).path);
       expect(await tiered.failure(["backup", "verify", "bad.backup"])).toContain(text);
@@ -100,7 +100,7 @@ describe("a single file", () => {
   );
 });
 
-describe("a folder", () => {
+describe("a backup folder", () => {
   it("stores each segment once, and prunes those that no kept backup needs", async () => {
     const first = await backUp(["kept/", "--keep", "2"]);
     expect(first.new_segment_files).toBe(first.segments);
@@ -138,7 +138,7 @@ describe("a folder", () => {
     expect(await tiered.ferrite(["backup", "verify", "harmed/"])).toContain("intact");
   });
 
-  it("is needed to read a backup whose segments it holds", async () => {
+  it("is needed to verify a backup whose segments are separate files, so verifying from standard input fails", async () => {
     const world = tiered.newWorld();
     world.piped = readFileSync((await backUp(["piped/"])).path);
     expect(await tiered.failure(["backup", "verify", "-"], world)).toContain("in separate files");
@@ -176,7 +176,7 @@ describe("a folder", () => {
     expect(await tiered.contentsOf("at-rest", settings)).toEqual(await tiered.expected());
   });
 
-  it("keeps all segments while a backup's segment list is missing", async () => {
+  it("prunes no segment while the segment list of any backup is missing", async () => {
     const old = await backUp(["unlisted/"]);
     const atOld = await tiered.expected();
     rmSync(filesIn("unlisted", ".list")[0]);
@@ -232,7 +232,7 @@ describe("an export", () => {
     return await contentsAt(node.port);
   }
 
-  it.each(["node", "export.backup", "export/"])("of %s has every value", async (source) => {
+  it.each(["node", "export.backup", "export/"])("of %s includes every value", async (source) => {
     if (source !== "node") await backUp([source]);
     const from = source === "node" ? ["--port", tiered.port] : ["--backup", source];
     await tiered.ferrite(["export", "all.rdb", ...from]);

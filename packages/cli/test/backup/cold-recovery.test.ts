@@ -1,4 +1,4 @@
-/** Point-in-time recovery and disaster recovery of a node with cold values. */
+/** Point-in-time recovery and disaster recovery of a node with cold values (values stored on disk in segment files). */
 import { randomBytes } from "node:crypto";
 import { cpSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import {
   writesOf,
 } from "./tiered-node.ts";
 
-/** These read cold values when they are replayed, and leave segments almost empty. */
+/** Commands that read cold values when they are replayed, and that leave the segments almost empty. */
 const CHANGES = [
   ["APPEND", "a:1", "more"],
   ["HSET", "a:hash", "another", "field"],
@@ -70,7 +70,7 @@ it("restores any point of a log whose commands read the backup's cold values", a
   expect(restored).toEqual(expected);
 });
 
-it("restores across spills and compaction, from a backup without cold values", async () => {
+it("restores a log in which values move to disk and segments are compacted, from a backup without cold values", async () => {
   const tiered = await new TieredNode().start();
   onTestFinished(() => tiered.close());
   await tiered.write([["CONFIG", "SET", "debug-spill-bytes", "0"]]);
@@ -92,7 +92,7 @@ it("restores across spills and compaction, from a backup without cold values", a
   expect(restored).toEqual(expected);
 });
 
-it("recovers without a script whose undeclared value is lost, and keeps the writes around it", async () => {
+it("omits a script that reads a lost value through an undeclared key, and keeps the writes before and after it", async () => {
   const tiered = await new TieredNode().start();
   onTestFinished(() => tiered.close());
   await tiered.write([["SET", "lost", valueOf("lost", 4096)]]);
@@ -182,7 +182,7 @@ describe("ferrite recover", () => {
 
   it("reports the keys of a corrupt segment as lost, and keeps its readable values", async () => {
     copy("harmed");
-    // A file of this size holds more than 15 of the strings.
+    // A segment file of more than 32,000 bytes holds more than 15 of the string values.
     const path = inCopy(
       "harmed",
       oldFiles.findLast((file) => statSync(file).size > 32_000)!,

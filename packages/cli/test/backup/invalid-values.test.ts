@@ -35,11 +35,11 @@ beforeAll(async () => {
 });
 afterAll(() => tiered.close());
 
-it("fails the backup and names the key", () => {
+it("an invalid value fails the backup, and the error names its key", () => {
   expect(backupErrors).toContain(NAMED);
 });
 
-it("keeps the node from starting, and recovers all other keys as the message says", async () => {
+it("an invalid value keeps the node from starting, and the suggested recovery command saves all other keys", async () => {
   const start = tiered.open("data");
   await expect(start).rejects.toThrow(NAMED);
   await expect(start).rejects.toThrow("ferrite recover --from-survivor");
@@ -55,7 +55,7 @@ it("keeps the node from starting, and recovers all other keys as the message say
   expect(await tiered.contentsOf("data")).toEqual(await tiered.expected());
 });
 
-it("verifies, exports and restores a backup without the key", async () => {
+it("a backup with an invalid value is verified, exported and restored without that key", async () => {
   for (const words of [
     ["backup", "verify", "unchecked.backup"],
     ["export", "keys.rdb", "--backup", "unchecked.backup"],

@@ -67,7 +67,7 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-it("changes nothing without the id of the cluster", async () => {
+it("recover changes nothing unless it is confirmed with the cluster's ID", async () => {
   const before = readdirSync(join(folder, "old"));
   expect((await recover("old")).errors).toContain(`--yes-i-give-up-the-other-members ${clusterId}`);
   const wrong = await recover("old", "--yes-i-give-up-the-other-members", "no");
@@ -83,7 +83,7 @@ it.each([
   [["--before", "48211"], "It must be a log position like 48211.1"],
   [["--before", "3.0"], "It must be a log position like 48211.1"],
   [["--before", "48211.1"], "not 48211"],
-])("changes nothing for %j", async (words, text) => {
+])("recover leaves the cluster ID unchanged with the options %j", async (words, text) => {
   const { output, errors } = await recover("old", ...words);
   expect(output + errors).toContain(text);
   expect(idOf("old")).toBe(clusterId);

@@ -33,7 +33,7 @@ it("deletes a burst of backups once newer backups exist", () => {
   expect(retained([...WITH_BURST, 74.4, 98.4, 122.4], 24)).toEqual([74.4, 98.4, 122.4]);
 });
 
-it("hourly backups still cover the retained days, with fewer than twice as many files", () => {
+it("with hourly backups, the kept files still cover the retained days and number fewer than twice the limit", () => {
   const hours = Array.from({ length: 100 }, (_, hour) => hour);
   expect(retained(hours, 24)).toEqual([66, 88, 97, 98, 99]);
 });

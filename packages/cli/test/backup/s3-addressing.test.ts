@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { s3Location } from "../../src/backup/s3/s3-store.ts";
 import { readS3Settings } from "../../src/backup/s3/s3-client.ts";
 import { KEYS, piecesOf, setVariables, startS3, type S3Fixture } from "./s3-fixture.ts";
-import { BUCKET, DOMAIN } from "./s3-stand-in.ts";
+import { BUCKET, DOMAIN } from "./mock-s3.ts";
 
 const VIRTUAL = { AWS_S3_ADDRESSING_STYLE: "virtual" };
 const toLoopback: LookupFunction = (_name, { all }, done) =>
@@ -68,14 +68,17 @@ it("puts the bucket into the path if it cannot be part of the host name", async 
 it.each([
   ["", false],
   ["path", true],
-])("for AWS itself, the style %j forces the path: %s", async (style, forcesPathStyle) => {
-  await startS3({
-    ...KEYS,
-    AWS_ENDPOINT_URL: "",
-    AWS_S3_ADDRESSING_STYLE: style,
-  });
-  expect(await readS3Settings()).toMatchObject({ endpoint: null, forcesPathStyle });
-});
+])(
+  "for AWS itself, the addressing style %j forces path-style requests: %s",
+  async (style, forcesPathStyle) => {
+    await startS3({
+      ...KEYS,
+      AWS_ENDPOINT_URL: "",
+      AWS_S3_ADDRESSING_STYLE: style,
+    });
+    expect(await readS3Settings()).toMatchObject({ endpoint: null, forcesPathStyle });
+  },
+);
 
 it("sends a backup to the store in the profile's services section", async () => {
   const [other, fixture] = [

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { KEYS, setVariables, startS3 } from "./s3-fixture.ts";
-import { ACCESS_KEY, SECRET_KEY } from "./s3-stand-in.ts";
+import { ACCESS_KEY, SECRET_KEY } from "./mock-s3.ts";
 
 const HOUR_MS = 3_600_000;
 const ROLE = "arn:aws:iam::123456789012:role/backups";
@@ -172,7 +172,7 @@ it.each([
   ["web_identity_token_file = /nonexistent", "its role was not assumed"],
   ["source_profile: default", "line 5: the AWS SDK ignores this line"],
 ])(
-  "uses neither the keys nor the machine's role if a profile's role has %j",
+  "fails instead of using the profile's keys or the instance role if the profile's role is configured with %j",
   async (lines, message) => {
     const { home, open } = await startS3({});
     const issuer = await startIssuer();

@@ -9,7 +9,7 @@ import type { BackupStore } from "../../src/backup/backup-store.ts";
 import { PART_BYTES_MIN } from "../../src/backup/s3/s3-store.ts";
 import { createAuthority, issueNodeCertificate } from "../../src/certs/index.ts";
 import { KEYS, piecesOf, setVariables, startS3 } from "./s3-fixture.ts";
-import { errorXml } from "./s3-stand-in.ts";
+import { errorXml } from "./mock-s3.ts";
 
 const THREE_PARTS = randomBytes(2 * PART_BYTES_MIN + 123);
 const TWO_PARTS = THREE_PARTS.subarray(0, PART_BYTES_MIN + 1);
@@ -31,13 +31,18 @@ function write(store: BackupStore, bytes: Buffer): Promise<number> {
 it.each([
   [THREE_PARTS.length, [PART_BYTES_MIN, PART_BYTES_MIN, 123]],
   [10_000 * PART_BYTES_MIN, [2 * PART_BYTES_MIN, 123]],
-])("uploads parts of one size, large enough for %i bytes", async (expectedBytes, sizes) => {
-  const { s3, open } = await startS3();
-  const store = await open();
-  expect(await store.write("file", piecesOf(THREE_PARTS), expectedBytes)).toBe(THREE_PARTS.length);
-  expect(s3.puts.map(({ sizeBytes }) => sizeBytes)).toEqual(sizes);
-  expect((await buffer(store.read("file"))).equals(THREE_PARTS)).toBe(true);
-});
+])(
+  "uploads in equal parts whose size suits an expected total of %i bytes",
+  async (expectedBytes, sizes) => {
+    const { s3, open } = await startS3();
+    const store = await open();
+    expect(await store.write("file", piecesOf(THREE_PARTS), expectedBytes)).toBe(
+      THREE_PARTS.length,
+    );
+    expect(s3.puts.map(({ sizeBytes }) => sizeBytes)).toEqual(sizes);
+    expect((await buffer(store.read("file"))).equals(THREE_PARTS)).toBe(true);
+  },
+);
 
 it("sends the checksum that Object Lock requires with every object and part", async () => {
   const { s3, open } = await startS3();
@@ -88,7 +93,7 @@ async function* failingSource(): AsyncGenerator<Buffer> {
   throw new Error("the node is gone");
 }
 
-it("deletes the parts when the source fails, and reports both errors if it cannot", async () => {
+it("deletes the uploaded parts when reading the data fails, and reports both errors if the deletion fails too", async () => {
   const { s3, open } = await startS3();
   const store = await open();
   await expect(store.write("file", failingSource(), 0)).rejects.toThrow(/^the node is gone$/);
@@ -105,7 +110,7 @@ function listing(truncated: string, token: string): string {
 }
 
 it.each(["false", ""])(
-  "ends a listing at an empty token when IsTruncated is %j",
+  "ends a listing at an empty continuation token when IsTruncated is %j",
   async (truncated) => {
     const { s3, open } = await startS3();
     s3.fault = { request: /^GET/, status: 200, body: listing(truncated, ""), count: 10 };
@@ -114,11 +119,14 @@ it.each(["false", ""])(
   },
 );
 
-it.each(["", "same"])("rejects a truncated listing whose token is always %j", async (token) => {
-  const { s3, open } = await startS3();
-  s3.fault = { request: /^GET/, status: 200, body: listing("true", token), count: 10 };
-  await expect((await open()).list()).rejects.toThrow("incomplete listing");
-});
+it.each(["", "same"])(
+  "rejects a truncated listing whose continuation token is always %j",
+  async (token) => {
+    const { s3, open } = await startS3();
+    s3.fault = { request: /^GET/, status: 200, body: listing("true", token), count: 10 };
+    await expect((await open()).list()).rejects.toThrow("incomplete listing");
+  },
+);
 
 const NOT_LISTINGS = [
   ...FAILURES,
@@ -155,13 +163,16 @@ it.each([
   expect(await (await open()).list()).toEqual([]);
 });
 
-it.each(["", "2"])("rejects a later page that is truncated and has the token %j", async (token) => {
-  const { s3, open } = await startS3();
-  const store = await open();
-  for (const name of ["a", "b", "c"]) await store.write(name, piecesOf(SMALL), SMALL.length);
-  s3.fault = { request: /token=2/, status: 200, body: listing("true", token), count: 10 };
-  await expect(store.list()).rejects.toThrow("incomplete listing");
-});
+it.each(["", "2"])(
+  "rejects a later page that is truncated and has the continuation token %j",
+  async (token) => {
+    const { s3, open } = await startS3();
+    const store = await open();
+    for (const name of ["a", "b", "c"]) await store.write(name, piecesOf(SMALL), SMALL.length);
+    s3.fault = { request: /token=2/, status: 200, body: listing("true", token), count: 10 };
+    await expect(store.list()).rejects.toThrow("incomplete listing");
+  },
+);
 
 it.each(FAILURES)("does not accept %j as confirmation of a deletion", async (body) => {
   const { s3, open } = await startS3();
@@ -192,7 +203,7 @@ it.each([200, 503])("retries when the connection breaks within a %i reply", asyn
   const store = await open();
   await write(store, SMALL);
   s3.fault = { request: /^GET/, status, body: listing("", ""), count: 3, breaksOff: true };
-  // Any other error would make `--every` and `--archive` exit.
+  // Any other kind of error would make `ferrite backup --every` and `--archive` exit.
   await expect(store.list()).rejects.toMatchObject({ name: "CliError", code: "unreachable" });
   expect(await store.list()).toEqual([{ name: "file", sizeBytes: SMALL.length }]);
 });

@@ -7,7 +7,7 @@ import { onTestFinished, vi } from "vitest";
 import type { BackupStore } from "../../src/backup/backup-store.ts";
 import { s3Location } from "../../src/backup/s3/s3-store.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
-import { ACCESS_KEY, BUCKET, S3StandIn, SECRET_KEY } from "./s3-stand-in.ts";
+import { ACCESS_KEY, BUCKET, MockS3, SECRET_KEY } from "./mock-s3.ts";
 
 type Variables = Readonly<Record<string, string>>;
 
@@ -15,7 +15,7 @@ export const KEYS: Variables = { AWS_ACCESS_KEY_ID: ACCESS_KEY, AWS_SECRET_ACCES
 export const LOCATION: string = `s3://${BUCKET}/shop/a b+c/`;
 
 export interface S3Fixture {
-  readonly s3: S3StandIn;
+  readonly s3: MockS3;
   readonly world: FakeWorld;
   /** The directory in which a test may write the files `credentials` and `config`. */
   readonly home: string;
@@ -28,7 +28,7 @@ export function setVariables(variables: Variables): void {
 }
 
 export async function startS3(variables: Variables = KEYS): Promise<S3Fixture> {
-  const s3 = await S3StandIn.start();
+  const s3 = await MockS3.start();
   const home = mkdtempSync(join(tmpdir(), "ferrite-s3-"));
   // A request for AWS itself fails before it leaves the process.
   globalAgent.options.lookup = (name, _, done) => done(new Error(`${name} is not the mock`), "");

@@ -6,7 +6,7 @@ import { run } from "../../src/program.ts";
 import { OneNode } from "../user/one-node.ts";
 import { askNode } from "./ask-node.ts";
 import { KEYS, LOCATION, setVariables, startS3 } from "./s3-fixture.ts";
-import { ACCESS_KEY, errorXml, SECRET_KEY } from "./s3-stand-in.ts";
+import { ACCESS_KEY, errorXml, SECRET_KEY } from "./mock-s3.ts";
 
 let node: OneNode;
 beforeAll(async () => {

@@ -74,7 +74,7 @@ it("--allow-plaintext backs up an encrypted cluster without a key", async () => 
   expect(await ferrite(["backup", "verify", "plain.backup"], {}).status).toBe(0);
 });
 
-it("the archive's deadline advances only while the log is stored, and a restore repeats no fencing token", async () => {
+it("the metric for the archive's next due time advances only while the log is archived, and a restore repeats no fencing token", async () => {
   expect(await dueSeconds()).toBe(0);
   const { world, status } = ferrite(["backup", "kept/", "--archive", "1s", "--port", node.port]);
   const kept = join(folder, "kept");

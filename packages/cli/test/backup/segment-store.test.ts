@@ -65,7 +65,7 @@ it("keeps the segments of an interrupted backup until it counts as abandoned", a
   expect(await prune(10)).toEqual([2]);
 });
 
-it("keeps unlisted segments that a later snapshot may need", async () => {
+it("keeps segments that no backup lists yet if a later snapshot may need them", async () => {
   const beforeRead = (id: number): Promise<void> =>
     id === 4 ? Promise.reject(new Error("the node has gone")) : Promise.resolve();
   await expect(upload(1, [1, 2, 3, 4], { beforeRead })).rejects.toThrow("the node has gone");

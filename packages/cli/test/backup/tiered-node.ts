@@ -1,4 +1,7 @@
-/** A node with cold values of every type, and a reference node without tiering that gets the same writes. */
+/**
+ * A node with cold values (values stored on disk) of every type, and a reference node that gets the same writes but keeps all
+ * values in memory.
+ */
 import { createHash } from "node:crypto";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -46,7 +49,7 @@ export function writesOf(prefix: string, round = 0): Requests {
       valueOf(prefix, 4000),
     ],
     ["DEL", `${prefix}:queue`, `${prefix}:stream`],
-    // The pages of these two are in several segments.
+    // The list and the stream are so large that their pages are spread over several segments.
     ["RPUSH", `${prefix}:queue`, ...parts("queue").map((part) => valueOf(part, 6000))],
     ...parts("stream").map((part, at) => [
       "XADD",

@@ -13,14 +13,14 @@ import { FakeWorld } from "../fixtures/fake-world.ts";
 import { OneNode } from "../user/one-node.ts";
 import { askNode } from "./ask-node.ts";
 import { LOCATION, startS3 } from "./s3-fixture.ts";
-import { errorXml } from "./s3-stand-in.ts";
+import { errorXml } from "./mock-s3.ts";
 import { contentsAt, filesBelow, SOON, TieredNode, valueOf, writesOf } from "./tiered-node.ts";
 
 type Contents = Readonly<Record<string, string>>;
 type Variables = Readonly<Record<string, string>>;
 
 const SECRET = { FERRITE_BACKUP_KEY: "one key" };
-/** A block of 16 KiB overlaps at most this many of the values of 2000 bytes and the small collections. */
+/** The most values that one block of 16 KiB can overlap, given strings of 2000 bytes and the small collections. */
 const VALUES_PER_BLOCK = 14;
 let tiered: TieredNode;
 let counter = 0;
@@ -32,7 +32,7 @@ async function startNode(): Promise<void> {
 
 afterEach(() => vi.restoreAllMocks());
 
-/** Each backup follows a write, so that it gets its own name. */
+/** Takes a backup after a write, so that each backup has its own log index and file name. */
 async function backUp(words: readonly string[], variables: Variables = {}) {
   await tiered.write([["SET", "counter", String(++counter)]]);
   const world = tiered.newWorld(variables);
@@ -115,7 +115,7 @@ describe("with an intact node", () => {
     await tiered.ferrite(["backup", "verify", `${name}/`], tiered.newWorld(SECRET));
   });
 
-  it("a segment that a lifecycle rule has archived is stored again", async () => {
+  it("a segment that an S3 lifecycle rule has moved to archival storage is uploaded again", async () => {
     const { s3 } = await startS3();
     const variables = process.env as Variables;
     await backUp([LOCATION], variables);
@@ -152,24 +152,29 @@ describe("with an intact node", () => {
     ["lying/", ".backup."],
     ["lying/", ".segment."],
     ["lying/named.backup", ".backup."],
-  ])("%s keeps its backup if the disk corrupts a new %s file", async (target, kind) => {
-    rmSync(join(tiered.folder, "lying"), { recursive: true, force: true });
-    const path = (await backUp([target])).report["path"] as string;
-    const before = readFileSync(path);
-    await tiered.write(writesOf("a", counter));
-    const reports = watchReports();
-    const spy = vi.spyOn(FolderStore.prototype, "read");
-    spy.mockImplementation(function (this: FolderStore, name) {
-      if (name.includes(kind) && name.endsWith(".partial"))
-        overwrite(this.pathOf(name), -30, flipBit);
-      return Readable.from([readFileSync(this.pathOf(name))]).iterator() as AsyncGenerator<Buffer>;
-    });
-    const failed = await backUp(target.endsWith("/") ? [target, "--keep", "1"] : [target]);
-    expect(failed.errors).toContain("is corrupt");
-    expect([failed.status, reports()]).toEqual([1, 0]);
-    expect([...filesIn("lying", ".backup"), ...filesIn("lying", ".partial")]).toEqual([path]);
-    expect(readFileSync(path).equals(before)).toBe(true);
-  });
+  ])(
+    "the target %s keeps its previous backup if the disk corrupts a new %s file",
+    async (target, kind) => {
+      rmSync(join(tiered.folder, "lying"), { recursive: true, force: true });
+      const path = (await backUp([target])).report["path"] as string;
+      const before = readFileSync(path);
+      await tiered.write(writesOf("a", counter));
+      const reports = watchReports();
+      const spy = vi.spyOn(FolderStore.prototype, "read");
+      spy.mockImplementation(function (this: FolderStore, name) {
+        if (name.includes(kind) && name.endsWith(".partial"))
+          overwrite(this.pathOf(name), -30, flipBit);
+        return Readable.from([
+          readFileSync(this.pathOf(name)),
+        ]).iterator() as AsyncGenerator<Buffer>;
+      });
+      const failed = await backUp(target.endsWith("/") ? [target, "--keep", "1"] : [target]);
+      expect(failed.errors).toContain("is corrupt");
+      expect([failed.status, reports()]).toEqual([1, 0]);
+      expect([...filesIn("lying", ".backup"), ...filesIn("lying", ".partial")]).toEqual([path]);
+      expect(readFileSync(path).equals(before)).toBe(true);
+    },
+  );
 
   it("no backup is stored if the snapshot cannot be loaded", async () => {
     const { report } = await backUp(["unloadable/"]);
@@ -188,7 +193,7 @@ describe("with an intact node", () => {
     expect(filesIn("unloadable", ".backup")).toEqual([report["path"]]);
   });
 
-  it("verify, export and restore report a state that does not load in one line", async () => {
+  it("verify, export and restore print a one-line error for a backup whose snapshot cannot be loaded", async () => {
     const path = (await backUp(["invalid/"])).report["path"] as string;
     const backup = await openBackup(path, Readable.from([readFileSync(path)]));
     const pieces = Readable.from([
@@ -276,7 +281,7 @@ describe("with a value that is lost on the node", () => {
   });
   afterAll(() => tiered.close());
 
-  it("a folder that has the segment still gets a complete backup", async () => {
+  it("a backup to a folder that already has the value's segment is complete", async () => {
     expect((await backUp(["older/"])).status).toBe(0);
     expect(await salvage("older/")).toEqual([]);
   });
@@ -313,7 +318,7 @@ describe("with a value that is lost on the node", () => {
     expect(filesIn("fresh", ".backup")).toHaveLength(2);
   });
 
-  it("an archived object is not replaced with a partly corrupt copy", async () => {
+  it("a segment in S3 archival storage is not replaced with the node's partly corrupt copy", async () => {
     const { s3 } = await startS3();
     const variables = process.env as Variables;
     await backUp([LOCATION], variables);
@@ -394,7 +399,7 @@ describe("with an archived log after a backup that lacks a value", () => {
   });
 });
 
-it("a report counts all lost keys, and limits the names and reasons", () => {
+it("the report of lost keys counts all of them, but lists only a limited number of names and reasons", () => {
   const losses = new Losses();
   for (let at = 0; at < NAMED_KEYS_MAX + 2; at++) {
     losses.onLost({ database: 0, name: Buffer.from(`key:${at}`) });

@@ -9,7 +9,7 @@ export async function certs(...args: readonly string[]): Promise<string[]> {
   return world.printed;
 }
 
-/** Like `certs`, with a given world, such as one with a terminal. */
+/** Like `certs`, but runs in the given fake process environment (`world`), such as one with a terminal. */
 export async function certsIn(world: FakeWorld, ...args: readonly string[]): Promise<void> {
   const code = await run(["certs", ...args], world);
   if (code !== 0) throw new Error(world.errors);

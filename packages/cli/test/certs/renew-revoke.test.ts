@@ -333,7 +333,7 @@ describe("DER integers", () => {
     [127n, [2, 1, 0x7f]],
     [128n, [2, 2, 0, 0x80]],
     [65_536n, [2, 3, 1, 0, 0]],
-  ])("%s", (value, bytes) => {
+  ])("%s is encoded and decoded", (value, bytes) => {
     expect([...encodeDerInteger(value)]).toEqual(bytes);
     expect(decodeDerInteger(Uint8Array.from(bytes))).toBe(value);
   });

@@ -23,6 +23,9 @@ describe.each(["import --from", "status --host", "audit verify trail --node"])(
   },
 );
 
-it.each(["redis://user@[::1]:7", "redis://user:@[::1]:7"])("%s has no password", (url) => {
-  expect(parseLocation(url)).toEqual({ host: "::1", port: 7, user: "user", tls: false });
-});
+it.each(["redis://user@[::1]:7", "redis://user:@[::1]:7"])(
+  "accepts the URL %s, which has no password",
+  (url) => {
+    expect(parseLocation(url)).toEqual({ host: "::1", port: 7, user: "user", tls: false });
+  },
+);

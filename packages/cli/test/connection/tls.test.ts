@@ -12,7 +12,7 @@ import {
 } from "../../src/connection/connection-options.ts";
 import { certs } from "../certs/certs-runner.ts";
 import { PATIENTLY } from "../status/fake-cluster.ts";
-import { OneNode, type Answer } from "../user/one-node.ts";
+import { OneNode, type CommandResult } from "../user/one-node.ts";
 
 let node: OneNode;
 const path = (name: string): string => join(node.directory, "certs", name);
@@ -48,7 +48,7 @@ function clientFlags(stem = "client-ops"): string[] {
   return ["--cert", path(`${stem}.crt`), "--key", path(`${stem}.key`)];
 }
 
-async function list(...options: string[]): Promise<Answer> {
+async function list(...options: string[]): Promise<CommandResult> {
   return node.run(["user", "list", "--port", node.tlsPort, ...options]);
 }
 
@@ -300,7 +300,7 @@ describe("node addresses", () => {
     ["[::1]", { host: "::1", port: null, user: null, tls: false }],
     ["redis://h:7", { host: "h", port: 7, user: null, tls: false }],
     ["rediss://ops@[::1]:7/0", { host: "::1", port: 7, user: "ops", tls: true }],
-  ])("%s", (text, location) => {
+  ])("%s is parsed into host, port, user and TLS flag", (text, location) => {
     expect(parseLocation(text)).toEqual(location);
   });
 

@@ -51,7 +51,7 @@ it("does not time out while a node loads its data or slots are moving", async ()
   expect(await cluster.untilLeadersKnown(new AbortController().signal)).toHaveLength(2);
 });
 
-it("stops waiting for slots when the slot map does not change for too long", async () => {
+it("stops waiting for the slots to be balanced when the slot map does not change for too long", async () => {
   const clock = vi.spyOn(performance, "now").mockReturnValue(0);
   onTestFinished(() => clock.mockRestore());
   const revisions = [1, 2, 3, 3, 3, 3];

@@ -1,4 +1,4 @@
-/** How a drill controls the nodes of `ferrite dev`, and what happens to them when the drill disconnects. */
+/** How a drill (a failure exercise) controls the nodes of `ferrite dev`, and what happens to them when the drill disconnects. */
 import { connect } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { run } from "../../src/program.ts";

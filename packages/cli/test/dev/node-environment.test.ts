@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { nodeEnvironment } from "../../src/dev/dev-command.ts";
 import { startDev } from "./started-dev.ts";
 
-it("passes on shared settings and lists every other variable", () => {
+it("passes variables with shared settings on to the nodes, and lists the other settings variables as ignored", () => {
   const shared = { LANG: "C", FERRITE_AUTH_TOKEN: "t", FERRITE_TLS_AUTH_CLIENTS: "yes" };
   const ignored = [
     "FERRITE_AUTH_TOKN",

@@ -105,31 +105,37 @@ describe("the plan of a development cluster", () => {
     });
   });
 
-  it.each(["sentinel-port", "sentinel-tls-port"])("gives each node its own %s", (name) => {
-    const nodes = planCluster(options());
-    const settings = [{ name, value: "26379", flag: `--set ${name}` }];
-    expect(configText(nodes[2], { nodes, certificates: null, settings })).toContain(
-      `${name} 26579`,
-    );
-  });
+  it.each(["sentinel-port", "sentinel-tls-port"])(
+    "gives each node its own value of the Sentinel setting %s",
+    (name) => {
+      const nodes = planCluster(options());
+      const settings = [{ name, value: "26379", flag: `--set ${name}` }];
+      expect(configText(nodes[2], { nodes, certificates: null, settings })).toContain(
+        `${name} 26579`,
+      );
+    },
+  );
 
-  it.each(["semantic-cache-port", "answers-port"])("gives each node its own %s", (name) => {
-    const plan = planCluster(options());
-    const settings = [
-      { name, value: "3000", flag: `--set ${name}` },
-      { name: "gossip-port", value: "auto", flag: "--set gossip-port" },
-    ];
-    const ports = plan.map((node) => {
-      const text = configText(node, { nodes: plan, certificates: null, settings });
-      const { answersPort, gossipPort } = read(text);
-      return [answersPort, gossipPort];
-    });
-    expect(ports).toEqual([
-      [3000, 0],
-      [3100, 0],
-      [3200, 0],
-    ]);
-  });
+  it.each(["semantic-cache-port", "answers-port"])(
+    "gives each node its own value of the semantic cache setting %s",
+    (name) => {
+      const plan = planCluster(options());
+      const settings = [
+        { name, value: "3000", flag: `--set ${name}` },
+        { name: "gossip-port", value: "auto", flag: "--set gossip-port" },
+      ];
+      const ports = plan.map((node) => {
+        const text = configText(node, { nodes: plan, certificates: null, settings });
+        const { answersPort, gossipPort } = read(text);
+        return [answersPort, gossipPort];
+      });
+      expect(ports).toEqual([
+        [3000, 0],
+        [3100, 0],
+        [3200, 0],
+      ]);
+    },
+  );
 
   it("gives a single node no peers, and certificates only for client connections", () => {
     const plan = planCluster(options({ nodes: 1 }));
@@ -255,7 +261,7 @@ describe("log lines on the screen", () => {
     ['{"a":1}', '{"a":1}'],
     ["\u001b[2Jgone", " [2Jgone"],
     ["x".repeat(1000), `${"x".repeat(300)}...`],
-  ])("%j becomes %j", (line, shown) => {
+  ])("the line %j is shown as %j", (line, shown) => {
     expect(shortLogLine(line)).toBe(shown);
   });
 

@@ -83,7 +83,7 @@ describe("ferrite dev", () => {
     const pids = nodePids(dev.dataDirectory);
     dev.process.kill("SIGINT");
     await dev.printed("Stopping all nodes");
-    // An earlier signal would be treated as a duplicate of the first.
+    // A second signal within SIGNAL_ECHO_MS would be treated as a duplicate of the first, so the test waits.
     await new Promise((resolve) => setTimeout(resolve, SIGNAL_ECHO_MS + 50));
     dev.process.kill("SIGINT");
     expect(await dev.exited).toBe(130);

@@ -21,7 +21,7 @@ export interface Dev {
   readonly exited: Promise<number | null>;
 }
 
-/** The distance to the base port that `ferrite dev` suggests when the given one is taken. */
+/** The difference between a base port that is in use and the base port that `ferrite dev` suggests instead. */
 const OFFER_STEP = 1000;
 
 /** Reserves the ports of a cluster, and those of the cluster that would be suggested instead. */

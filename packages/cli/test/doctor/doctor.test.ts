@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { ensureDevelopmentCertificates } from "../../src/certs/index.ts";
 import { run } from "../../src/program.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
-import { OneNode, type Answer } from "../user/one-node.ts";
+import { OneNode, type CommandResult } from "../user/one-node.ts";
 
 let node: OneNode;
 
@@ -30,11 +30,11 @@ interface Report {
   }[];
 }
 
-function reportOf({ printed }: Answer): Report {
+function reportOf({ printed }: CommandResult): Report {
   return JSON.parse(printed.join("\n")) as Report;
 }
 
-function errorsIn(result: Answer): string[] {
+function errorsIn(result: CommandResult): string[] {
   return reportOf(result).results.flatMap(({ state, check }) => (state === "error" ? [check] : []));
 }
 

@@ -45,7 +45,7 @@ it("adds the doctor's connection options to each suggested ferrite command that 
   );
 });
 
-it("omits the options that the folder of ferrite init provides, but only for its machines", () => {
+it("omits the options that the folder of `ferrite init` provides, but only for hosts of that folder's cluster", () => {
   expect(suggested("ferrite status", { given: LOGIN, folder: FOLDER })).toBe(
     "ferrite status --host a",
   );
@@ -57,7 +57,7 @@ it("omits the options that the folder of ferrite init provides, but only for its
   );
 });
 
-it("verifies the backups where ferrite init has put them, and suggests nothing that cannot run", () => {
+it("suggests verifying the backups at the location set by `ferrite init`, and suggests no command that cannot run", () => {
   const backups = { state: "manual", check: "backups", node: "a" } as const;
   const ofOldNode = "ferrite backup verify FILE";
   expect(suggested(ofOldNode, { ...backups, folder: FOLDER })).toBe(

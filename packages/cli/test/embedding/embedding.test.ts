@@ -24,7 +24,7 @@ describe("the URL of a node", () => {
     [{ resp: ["0.0.0.0:20379"], tls: [] }, "redis://127.0.0.1:20379"],
     [{ resp: ["[::]:20379"], tls: [] }, "redis://[::1]:20379"],
     [{ resp: [], tls: ["localhost:6380"] }, "rediss://localhost:6380"],
-  ])("of %j is %s", (addresses, url) => {
+  ])("with the addresses %j is %s", (addresses, url) => {
     expect(clientUrl(addresses, open)).toBe(url);
   });
 
@@ -106,20 +106,23 @@ describe("the plan of a cluster", () => {
   });
 });
 
-it.each([0, 500])("a cluster start fails after %d ms if not all nodes join", async (timeoutMs) => {
-  const directory = mkdtempSync(join(tmpdir(), "ferrite-embedding-"));
-  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  const nodeNames = ["node1", "node2", "node3"];
-  const certificates = await ensureDevelopmentCertificates({ directory, nodeNames });
-  const ports = await reservePorts(6);
-  const [alone] = planCluster({}, 1, directory, certificates, ports);
-  const cluster = new EmbeddedCluster([alone], undefined, () => Promise.resolve());
-  await expect(cluster.start(timeoutMs)).rejects.toThrow(
-    `joined the cluster within ${timeoutMs} ms`,
-  );
-  expect(cluster.nodes[0].handle).toBeNull();
-  releasePorts(ports);
-});
+it.each([0, 500])(
+  "starting a cluster fails after a timeout of %d ms if not all nodes join",
+  async (timeoutMs) => {
+    const directory = mkdtempSync(join(tmpdir(), "ferrite-embedding-"));
+    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+    const nodeNames = ["node1", "node2", "node3"];
+    const certificates = await ensureDevelopmentCertificates({ directory, nodeNames });
+    const ports = await reservePorts(6);
+    const [alone] = planCluster({}, 1, directory, certificates, ports);
+    const cluster = new EmbeddedCluster([alone], undefined, () => Promise.resolve());
+    await expect(cluster.start(timeoutMs)).rejects.toThrow(
+      `joined the cluster within ${timeoutMs} ms`,
+    );
+    expect(cluster.nodes[0].handle).toBeNull();
+    releasePorts(ports);
+  },
+);
 
 describe("ports of embedded nodes", () => {
   it("are free, and reserved within this process until they are released", async () => {

@@ -70,7 +70,7 @@ function forgedStream(times: readonly number[], fields: number, rest: readonly n
   return Buffer.concat([Buffer.of(19, times.length), ...nodes, Buffer.from(rest)]);
 }
 
-/** Length, last id, first id, highest deleted id, and entries ever added. */
+/** The stream's metadata: its length, last ID, first ID, highest deleted ID, and the number of entries ever added. */
 const TWO_ENTRIES = [2, 2, 0, 1, 0, 0, 0, 2];
 /** One group with a name, a last ID, a count of entries read and one pending entry, but no consumer that owns the entry. */
 const GROUP_WITHOUT_CONSUMER = [1, 1, 0x67, 0, 0, 0, 1, ...Buffer.alloc(24), 1, 0];
@@ -162,7 +162,8 @@ describe("A collection that is written in parts", () => {
     input.count();
     input.string();
     input.string();
-    // Three entries, the last id, and two groups, each with its name and last id, and without entries and consumers.
+    // The stream has three entries, the last ID and two groups. Each group has a name and a last ID, but no pending entries or
+    // consumers.
     const rest = [3, 3, 1, 2, 1, 0x61, 0, 0, 0, 0, 1, 0x62, 3, 1, 0, 0];
     const old = Buffer.concat([Buffer.of(15), bytes.subarray(0, input.at), Buffer.from(rest)]);
     const cluster = new Cluster();

@@ -122,7 +122,7 @@ describe("ferrite init", () => {
     expect(archivers).toEqual(["c", "w1"]);
   });
 
-  it("adds a shard with its own founders, and replaces the log archive with scheduled backups", async () => {
+  it("adds a shard with its own initial members, and replaces the log archive with scheduled backups", async () => {
     await init(...THREE, "--backups", "s3://bucket/shop/");
     expect(read("c/ferrite-backup.service")).toContain("s3://bucket/shop/main/ --archive");
     const output = await init(
@@ -159,7 +159,7 @@ describe("ferrite init", () => {
     expect(configOf("only")).toMatchObject({ seedsFile: null, expectedMembers: null });
   });
 
-  it("copies a renewed certificate, and opens encrypted CAs only to sign", async () => {
+  it("copies a renewed certificate to its machine's folder, and needs the CA's passphrase only to sign a new certificate", async () => {
     writeFileSync(join(folder, "ca.pass"), "a made-up passphrase\n", { mode: 0o600 });
     const passphrase = ["--ca-passphrase-file", join(folder, "ca.pass")];
     await init("a=10.0.0.1", ...passphrase);

@@ -123,30 +123,33 @@ it.each([
   ["promote", null, { old: "learner" }, "cancelled"],
   ["demote", null, { old: "learner" }, "done"],
   ["demote", null, { old: "voter" }, "cancelled"],
-])("infers that %s (%s) with the members %j is %s", (kind, newcomer, roles, phase) => {
-  const members = Object.entries(roles).map(([name, role]) => [
-    "id",
-    name,
-    "name",
-    name,
-    "role",
-    role,
-  ]);
-  const replacedId = kind === "replace" ? "old" : null;
-  const change = {
-    id: 1,
-    kind,
-    name: "old",
-    newcomer,
-    targetId: null,
-    replacedId,
-    phase: "asked",
-    reason: null,
-  };
-  expect(outcomeByMembers(change, decodeMembership(["members", members])!.members).phase).toBe(
-    phase,
-  );
-});
+])(
+  "infers that the change %s (new member: %s) is, given the members %j, %s",
+  (kind, newcomer, roles, phase) => {
+    const members = Object.entries(roles).map(([name, role]) => [
+      "id",
+      name,
+      "name",
+      name,
+      "role",
+      role,
+    ]);
+    const replacedId = kind === "replace" ? "old" : null;
+    const change = {
+      id: 1,
+      kind,
+      name: "old",
+      newcomer,
+      targetId: null,
+      replacedId,
+      phase: "asked",
+      reason: null,
+    };
+    expect(outcomeByMembers(change, decodeMembership(["members", members])!.members).phase).toBe(
+      phase,
+    );
+  },
+);
 
 /**
  * Fakes one of five pods, which exits when it is removed. The removal of another pod completes at the next LIST, and further removals

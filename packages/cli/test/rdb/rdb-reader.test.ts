@@ -220,7 +220,7 @@ describe("An RDB file from a newer server", () => {
   it.each([
     [[32, ...text("h"), 8, ...VALUES], 'key "h" in database 0: the file has no hash template 8'],
     [[30, ...text("h"), ...packed(7, 36)], "a hash has 1 values for the 2 fields of its template"],
-  ])("is refused if a hash does not fit a template", async (key, message) => {
+  ])("is refused if a template hash does not match its template", async (key, message) => {
     await expect(readAll(file("0015", TEMPLATE, key))).rejects.toThrow(message);
   });
 
@@ -278,7 +278,7 @@ describe("A corrupt length", () => {
   const PIECE = Buffer.alloc(1024 * 1024);
   const PIECES = 8;
 
-  /** Returns the error, the number of pieces that were read, and the most bytes that the source held. */
+  /** Reads a corrupt file. Returns the error, the number of input chunks that were read, and the most bytes that were buffered. */
   async function refusal(part: readonly number[]) {
     let pieces = 0;
     let heldBytes = 0;

@@ -93,7 +93,7 @@ it("follows a rebalancing through another node when the first one exits, and ign
   expect(first.changes).toEqual(["REBALANCE"]);
 });
 
-it("attaches to a running plan with a progress bar, and fails with the plan's error", async () => {
+it("attaches to a running rebalancing plan with a progress bar, and fails with the plan's error", async () => {
   const ports: number[] = [];
   const running = (): RespValue => listOf(2, UNEVEN, { ports, moves: [MOVE] });
   const failed = (): RespValue => listOf(3, UNEVEN, { ports, failure: "OOM on shard 1" });
@@ -109,7 +109,7 @@ it("attaches to a running plan with a progress bar, and fails with the plan's er
   expect(drawn).toContain("[....................]   0%  0 of 8192 slots moved");
 });
 
-it("fails on a timeout or when no node responds, and says that the plan continues", async () => {
+it("fails on a timeout or when no node responds, and says that the rebalancing continues", async () => {
   const ports: number[] = [];
   const lists = (): RespValue[] => [1, 2].map((at) => listOf(at, UNEVEN, { ports, moves: [MOVE] }));
   const node = await fakeNode(lists);

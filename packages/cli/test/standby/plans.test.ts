@@ -34,8 +34,8 @@ function state(name: string, more: Partial<NodeState> = {}): NodeState {
 const plan = (states: NodeState[], without: string[] = [], id = "first") =>
   planPromotion({ states, silent: [] }, without, id);
 
-describe("the plan of a promotion", () => {
-  it("prefers intact data, then the higher term, then the longer log", () => {
+describe("the plan for promoting a standby region", () => {
+  it("chooses the source node by intact data, then the higher term, then the longer log", () => {
     const states = [
       state("a"),
       state("b", { index: 11 }),
@@ -55,7 +55,7 @@ describe("the plan of a promotion", () => {
     expect(() => plan([state("a", { electorate: ["a", "b"] })])).toThrow("only 1 of 2");
   });
 
-  it("waits for a restarting source, unless it is excluded before any node has joined it", () => {
+  it("waits for a source node that does not respond, unless --without excludes it before any node has joined it", () => {
     const begun = plan([state("a"), state("b", { index: 11 }), state("c")]);
     const waiting = [state("a", { plan: begun }), state("c")];
     expect(() => plan(waiting)).toThrow("the source b does not respond");
@@ -73,17 +73,17 @@ describe("the plan of a promotion", () => {
     const inCluster = (clusterId: string) => ({ genesis: { clusterId, members: [] } });
     const source = state("b", { plan: begun, ...inCluster("new") });
 
-    it("does not choose a second source while the first one runs", () => {
+    it("does not choose a second source node while the first one is running", () => {
       expect(() => plan([waiting, source], ["b"])).toThrow("the source b is running");
     });
 
-    it("checks again for a live primary region when the source is excluded", () => {
+    it("checks again that the primary region is down when the source node is excluded", () => {
       const leader = state("e1", { region: "east" });
       expect(() => plan([waiting, state("c"), leader], ["b"])).toThrow("the voter e1 is running");
       expect(() => plan([waiting, state("c", { hasLeader: true })], ["b"])).toThrow("has a leader");
     });
 
-    it("makes a new plan if the source never received the first one", () => {
+    it("makes a new plan if the source node never received the first plan", () => {
       const leader = state("e1", { region: "east" });
       expect(() => plan([waiting, state("b"), leader])).toThrow("the voter e1 is running");
       expect(plan([waiting, state("b"), state("c", { index: 12 })]).shards[0].source).toBe("c");
@@ -109,7 +109,7 @@ describe("the plan of a promotion", () => {
     expect(() => plan(states)).toThrow(text);
   });
 
-  it("reports a shard as lost once all its unreachable nodes are excluded", () => {
+  it("reports a shard as lost if none of its nodes responds and --without excludes them all", () => {
     const shards = [{ id: 1, names: ["e2", "d"] }];
     const states = [state("a", { shards }), state("b", { shards })];
     expect(() => plan(states)).toThrow(/shard 1 responds; .* --without e2 d$/);

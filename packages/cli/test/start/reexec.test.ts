@@ -62,15 +62,18 @@ it.each([
   [2, 1],
   [3, 2],
   [4, 3],
-])("with %i cores, leaves one to the main thread and gives V8 %i threads", (cores, threads) => {
-  const process = aProcess({ execArgv: [] });
-  reexecWithRuntimeOptions(process, { ...SMALL, cores });
-  expect(process.execve).toHaveBeenCalledExactlyOnceWith(
-    "/usr/bin/node",
-    ["/usr/bin/node", `--v8-pool-size=${threads}`, YOUNG, NO_SNAPSHOT, ...process.argv.slice(1)],
-    { LANG: "C" },
-  );
-});
+])(
+  "with %i cores, gives V8 %i background threads, which leaves a core for the main thread where possible",
+  (cores, threads) => {
+    const process = aProcess({ execArgv: [] });
+    reexecWithRuntimeOptions(process, { ...SMALL, cores });
+    expect(process.execve).toHaveBeenCalledExactlyOnceWith(
+      "/usr/bin/node",
+      ["/usr/bin/node", `--v8-pool-size=${threads}`, YOUNG, NO_SNAPSHOT, ...process.argv.slice(1)],
+      { LANG: "C" },
+    );
+  },
+);
 
 it("does not re-execute if the thread pool size is already set", () => {
   for (const process of [

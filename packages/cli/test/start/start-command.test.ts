@@ -143,7 +143,7 @@ describe("ferrite start: each error is one clear message, with status 1 and no s
       ["redis"],
       /^ferrite: redis: configuration file: .*does not exist/,
     ],
-  ])("%s", async (_name, args, message) => {
+  ])("for %s", async (_name, args, message) => {
     const world = new FakeWorld();
     expect(await run(["start", ...args], world)).toBe(1);
     expect(world.errors).toMatch(message);
@@ -196,7 +196,7 @@ describe("ferrite start: each error is one clear message, with status 1 and no s
       "this user has no permission to access /srv/x; set another dir",
     ],
     ["any other error", {}, "boom"],
-  ])("%s", async (_name, fields, message) => {
+  ])("when the start fails with %s", async (_name, fields, message) => {
     const world = new FakeWorld();
     world.startError = Object.assign(new Error("boom"), fields);
     const tls = ["--tls-port", "6380", "--tls-cert-file", "x.crt", "--tls-key-file", "x.key"];

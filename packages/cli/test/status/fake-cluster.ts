@@ -31,7 +31,7 @@ interface FakeState {
   missing: readonly string[];
 }
 
-/** Members that reply to FERRITE.STATUS, each on its own port. */
+/** A cluster of fake members, each of which replies to FERRITE.STATUS on its own port. */
 export class FakeCluster {
   readonly states = new Map<string, FakeState>();
   /** The `unfinished_change` field of FERRITE.STATUS. Undefined leaves it out, as older nodes do. */
@@ -146,7 +146,7 @@ export class FakeCluster {
   }
 }
 
-/** A map as RESP2 sends it. */
+/** Encodes a map as RESP2 sends it. */
 export function map(fields: Readonly<Record<string, RespValue>>): RespValue {
   return Object.entries(fields).flatMap(([name, value]) => [name, value]);
 }

@@ -10,7 +10,7 @@ function shard(id: number, first: number, last: number): ListedShard {
   return { id, clusterId: `c${id}`, members: [], invited: [], slots, leaving: false, repair: null };
 }
 
-/** @param nodes for each shard, the fields that differ from a healthy leader, or null if no node responds */
+/** In `nodes`, each shard has the fields in which it differs from a healthy leader, or null if none of its nodes responds. */
 function symptoms(list: Partial<ShardList>, ...nodes: (Partial<NodeReport> | null)[]): string[] {
   const shards = [shard(0, 0, 8191), shard(1, 8192, 16_383)];
   const healthy = { role: "leader", term: 1, leaderId: "a", dataBytes: 0, moveProblem: null };
@@ -37,7 +37,7 @@ it("finds no problem in a balanced cluster, or while slots move", () => {
   expect(symptoms({ shards, moves: MOVES }, {}, {})).toEqual([]);
 });
 
-it("reports a repair that waits for a shard, and slots that it has left without an owner", () => {
+it("reports a slot map repair that waits for a shard to report its slots, and slots that are left without an owner", () => {
   const shards = [shard(0, 0, 8191), { ...shard(1, 8192, 16_383), repair: "awaited" }];
   expect(symptoms({ shards }, {}, {})).toEqual([
     expect.stringMatching(/^error: .* not reported their slots: shard 1$/),
@@ -45,7 +45,7 @@ it("reports a repair that waits for a shard, and slots that it has left without 
   expect(symptoms({ lostSlots: [[5, 7]] }, {}, {})).toEqual(["error: 3 slots have no owner"]);
 });
 
-it("reports slots without a live owner, and the move that waits for their shard", () => {
+it("reports the slots of a shard without a reachable leader, and a slot move that is stuck", () => {
   expect(symptoms({}, {}, { role: "candidate", leaderId: null })).toEqual([
     "error: shard 1 has no leader, so 8192 slots have no live owner",
   ]);
@@ -64,7 +64,7 @@ it("reports the shards that lag according to the first shard's leader", () => {
   ]);
 });
 
-it("warns of a pending invitation, a failed plan and uneven slots", () => {
+it("warns of an invited shard that has not joined, a failed rebalancing plan and unevenly spread slots", () => {
   const invited = { ...shard(2, 1, 0), clusterId: null, invited: ["n7"] };
   const shards = [shard(0, 0, 12_287), shard(1, 12_288, 16_383), invited];
   expect(symptoms({ shards, failure: "OOM" }, {}, {})).toEqual([
@@ -74,7 +74,7 @@ it("warns of a pending invitation, a failed plan and uneven slots", () => {
   ]);
 });
 
-it("warns of uneven memory only above a minimum", () => {
+it("warns of uneven memory use only above a minimum size", () => {
   expect(symptoms({}, { dataBytes: 2 * UNEVEN_BYTES_MIN }, {})).toEqual([]);
   expect(symptoms({}, { dataBytes: 200e6 }, {})).toEqual([
     "warning: shard 0 holds 200 MB of data, and the mean is 100 MB",

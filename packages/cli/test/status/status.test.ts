@@ -169,7 +169,7 @@ describe("ferrite status", () => {
       "Warning: n2: its certificate for peers (CN=n1) has 29 days left",
     );
     expect(soon.world.output).toContain("Warning: n2: peers: the list is ?[31mstale");
-    // A three-day certificate that is renewed automatically.
+    // A short-lived certificate that is renewed automatically causes no warning, although it has only two days left.
     cluster.state("n2").certificates = [certificate("peers", { days_left: 2, ends_soon: 0 })];
     expect((await status(cluster, "n1")).world.output).not.toContain("Warning");
     cluster.state("n2").certificates = [certificate("peers", { days_left: 30 })];

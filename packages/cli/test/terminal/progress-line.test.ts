@@ -26,10 +26,13 @@ describe("The progress line", () => {
   it.each([
     [{ isTTY: false }, {}],
     [{ isTTY: true }, { TERM: "dumb" }],
-  ])("is drawn only on a capable terminal: %j %j", (stream, environment) => {
-    const write = (): void => expect.fail("something was written");
-    const screen = screenOf({ ...stream, write }, environment);
-    new ProgressLine(screen).show(() => half);
-    expect(screen).toBeNull();
-  });
+  ])(
+    "is not drawn on the stream %j with the environment %j, which is not a capable terminal",
+    (stream, environment) => {
+      const write = (): void => expect.fail("something was written");
+      const screen = screenOf({ ...stream, write }, environment);
+      new ProgressLine(screen).show(() => half);
+      expect(screen).toBeNull();
+    },
+  );
 });

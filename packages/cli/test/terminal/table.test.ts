@@ -50,10 +50,13 @@ describe("a table on a narrow terminal", () => {
     [33, "A           B"],
     [21, "A"],
     [5, "A"],
-  ])("of %s columns drops optional columns, starting from the right", (width, head) => {
-    const lines = renderTable(columns, [0], { ...PLAIN_STYLE, columns: width });
-    expect(lines[0]).toBe(head);
-  });
+  ])(
+    "that is %s characters wide drops the optional columns that do not fit, starting from the right",
+    (width, head) => {
+      const lines = renderTable(columns, [0], { ...PLAIN_STYLE, columns: width });
+      expect(lines[0]).toBe(head);
+    },
+  );
 });
 
 describe("colours", () => {

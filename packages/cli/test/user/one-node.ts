@@ -7,7 +7,7 @@ import { parseConfig } from "@ferrite/node/config";
 import { run } from "../../src/program.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 
-export interface Answer {
+export interface CommandResult {
   readonly code: number;
   readonly printed: readonly string[];
   readonly errors: string;
@@ -31,7 +31,7 @@ export class OneNode {
     this.#node = node;
   }
 
-  /** `settingsFor` receives the node's temporary directory. */
+  /** Starts the node. `settingsFor` receives the node's temporary directory and returns the node's settings. */
   static async start(
     settingsFor: (directory: string) => Promise<Record<string, string>> = () => Promise.resolve({}),
   ): Promise<OneNode> {
@@ -70,13 +70,13 @@ export class OneNode {
   }
 
   /** Runs `ferrite user <words>`, with the connection options after the subcommand. */
-  async user(words: readonly string[], person: Person = {}): Promise<Answer> {
+  async user(words: readonly string[], person: Person = {}): Promise<CommandResult> {
     const [subcommand = "", ...rest] = words;
     return this.run(["user", subcommand, "--port", this.port, ...rest], person);
   }
 
   /** Runs any command line. */
-  async run(args: readonly string[], person: Person = {}): Promise<Answer> {
+  async run(args: readonly string[], person: Person = {}): Promise<CommandResult> {
     const world = new FakeWorld();
     world.typed = person.typed ?? null;
     world.piped = person.piped ?? "";

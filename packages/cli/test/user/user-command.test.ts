@@ -320,11 +320,14 @@ describe("ferrite user explain", () => {
     [["--port", "PORT", "get", "--mine"], "--mine"],
     [["--port", "PORT", "--", "get", "--json"], "--json"],
     [["get", "--port", "PORT", "--", "--"], "--"],
-  ])("separates its own options in %j from the key %s", async (words, key) => {
-    const args = words.map((word) => word.replace("PORT", node.port));
-    const { printed, errors } = await node.run(["user", "explain", "dave", ...args]);
-    expect([printed[0], errors]).toEqual([`denied: the key "${key}"`, ""]);
-  });
+  ])(
+    "separates the CLI's own options in %j from the key %s of the explained command",
+    async (words, key) => {
+      const args = words.map((word) => word.replace("PORT", node.port));
+      const { printed, errors } = await node.run(["user", "explain", "dave", ...args]);
+      expect([printed[0], errors]).toEqual([`denied: the key "${key}"`, ""]);
+    },
+  );
 
   it.each([["--prot"], ["--hots=x"], ["--jsn"]])(
     "refuses %s as a mistyped option, and suggests the right one",

@@ -154,9 +154,11 @@ export class Bench {
     return this;
   }
 
-  /** `peer` acknowledges the log up to `matchIndex` (all of it when not given). */
+  /** Makes `peer` acknowledge the log up to `matchIndex`, or the entire log by default. */
   acknowledge(peer: string, matchIndex: number = this.core.lastIndex()): this {
-    return this.step(appendAnswer({ from: peer, to: this.id, term: this.core.term(), matchIndex }));
+    return this.step(
+      appendResponse({ from: peer, to: this.id, term: this.core.term(), matchIndex }),
+    );
   }
 
   #completeWrites(count = this.#held.length): void {
@@ -191,7 +193,7 @@ export function append(given: Defaults<AppendRequest>): AppendRequest {
   return { kind: "append", previousIndex: 0, previousTerm: 0, entries: [], commit: 0, ...given };
 }
 
-export function appendAnswer(given: Defaults<AppendResponse>): AppendResponse {
+export function appendResponse(given: Defaults<AppendResponse>): AppendResponse {
   return {
     kind: "appendResponse",
     success: true,
@@ -203,7 +205,7 @@ export function appendAnswer(given: Defaults<AppendResponse>): AppendResponse {
   };
 }
 
-export function voteAsked(given: Defaults<VoteRequest>): VoteRequest {
+export function voteRequest(given: Defaults<VoteRequest>): VoteRequest {
   return { kind: "voteRequest", lastIndex: 0, lastTerm: 0, transfer: false, ...given };
 }
 
@@ -215,7 +217,7 @@ export function heartbeat(given: Defaults<Heartbeat>): Heartbeat {
   return { kind: "heartbeat", commit: 0, readRound: 0, ...given };
 }
 
-export function heartbeatAnswer(given: Defaults<HeartbeatResponse>): HeartbeatResponse {
+export function heartbeatResponse(given: Defaults<HeartbeatResponse>): HeartbeatResponse {
   return { kind: "heartbeatResponse", readRound: 0, ...given };
 }
 

@@ -56,7 +56,7 @@ export function optionsOf(setup: CoreSetup): RaftOptions {
   };
 }
 
-/** Entries with these terms from index 1 (or `first`) on; each carries its own position as data. */
+/** Returns entries with these terms, starting at index `first` (1 by default). Each entry's data is its own position. */
 export function entriesOf(terms: readonly number[], first = 1): readonly Entry[] {
   return terms.map((term, position) => entryOf(first + position, term));
 }

@@ -1,6 +1,6 @@
 /**
- * A driver for one core, with an in-memory disk, a hashing state machine and a log mirror built only from the Readys.
- * It handles each Ready as ready.ts requires, unless a canary breaks that contract.
+ * A driver for one core, with an in-memory disk, a hashing state machine and a log mirror built only from the Readys. It handles
+ * each Ready as ready.ts requires, unless a test injects a `DriverBug`.
  */
 import { RaftCore } from "../../src/index.ts";
 import type {
@@ -19,7 +19,7 @@ import { bytesOf, textOf } from "./options.ts";
 const STORED_ENTRIES_MAX = 20;
 
 /** Deliberate violations of the driver's contract. The invariants must catch each one. */
-export type Canary =
+export type DriverBug =
   | "forgetVoteAtRestart"
   | "acknowledgeBeforePersist"
   | "loseLogTailAtRestart"
@@ -49,7 +49,7 @@ export class TestNode {
   readonly disk: MemoryDisk;
   readonly #options: RaftOptions;
   readonly #events: NodeEvents;
-  readonly #canary: Canary | null;
+  readonly #driverBug: DriverBug | null;
   core: RaftCore;
   up = true;
   state = "";
@@ -59,16 +59,16 @@ export class TestNode {
   mirrorStart: number;
   #restarts = 0;
   /** Ticks that have not been passed to the core yet. */
-  restedTicks = 0;
+  deferredTicks = 0;
   #incoming = "";
   /** The snapshot to install once the writes before it are durable. */
   #incomingWhole: SnapshotMeta | null = null;
 
-  constructor(options: RaftOptions, events: NodeEvents, canary: Canary | null = null) {
+  constructor(options: RaftOptions, events: NodeEvents, driverBug: DriverBug | null = null) {
     this.id = options.id;
     this.#options = options;
     this.#events = events;
-    this.#canary = canary;
+    this.#driverBug = driverBug;
     this.disk = new MemoryDisk(options.restored.snapshot.configuration);
     this.disk.hardState = options.restored.hardState;
     this.disk.snapshot = options.restored.snapshot;
@@ -91,13 +91,13 @@ export class TestNode {
 
   restart(): void {
     const { disk } = this;
-    if (this.#canary === "forgetVoteAtRestart") {
+    if (this.#driverBug === "forgetVoteAtRestart") {
       disk.hardState = { ...disk.hardState, vote: null };
     }
-    if (this.#canary === "loseLogTailAtRestart") {
+    if (this.#driverBug === "loseLogTailAtRestart") {
       disk.entries.splice(Math.max(0, disk.hardState.commit - disk.snapshot.index));
     }
-    if (this.#canary === "forgetFloorAtRestart") {
+    if (this.#driverBug === "forgetFloorAtRestart") {
       const { hardState, snapshot, entries } = disk;
       const end = snapshot.index + entries.length;
       disk.hardState = { ...hardState, commit: Math.min(hardState.commit, end) };
@@ -110,7 +110,7 @@ export class TestNode {
       restored: disk.restored(),
     });
     this.up = true;
-    this.restedTicks = 0;
+    this.deferredTicks = 0;
     this.state = disk.snapshotBytes;
     this.appliedIndex = disk.snapshot.index;
     this.mirrorStart = disk.snapshot.index;
@@ -120,12 +120,12 @@ export class TestNode {
     this.pump();
   }
 
-  /** Defers one tick and returns true, unless the core is due. */
-  rests(): boolean {
-    if (!this.up || this.core.ticksUntilDue() <= this.restedTicks + 1) {
+  /** Defers one tick and returns true, unless the core has a timer that is due by that tick. */
+  deferTick(): boolean {
+    if (!this.up || this.core.ticksUntilDue() <= this.deferredTicks + 1) {
       return false;
     }
-    this.restedTicks += 1;
+    this.deferredTicks += 1;
     return true;
   }
 
@@ -138,7 +138,7 @@ export class TestNode {
 
   #wake(): void {
     const isQuiet = !this.core.hasReady();
-    for (; this.restedTicks > 0; this.restedTicks -= 1) {
+    for (; this.deferredTicks > 0; this.deferredTicks -= 1) {
       this.core.tick();
       if (isQuiet && this.core.hasReady()) {
         throw new Error(`${this.id} had something to do before it was due`);
@@ -226,7 +226,7 @@ export class TestNode {
     const { hardState, entries, messagesAfterPersist } = ready;
     const last = entries.at(-1);
     const { core } = this;
-    const early = this.#canary === "acknowledgeBeforePersist";
+    const early = this.#driverBug === "acknowledgeBeforePersist";
     if (early) {
       for (const message of messagesAfterPersist) {
         this.#release(core, message);

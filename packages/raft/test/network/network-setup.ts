@@ -1,11 +1,11 @@
 /** The options and result of a random network run. */
-import type { Canary } from "../harness/test-node.ts";
+import type { DriverBug } from "../harness/test-node.ts";
 
 export interface NetworkSetup {
   readonly seed: number;
   readonly nodes: number;
   readonly steps: number;
-  readonly canary?: Canary;
+  readonly driverBug?: DriverBug;
   readonly membershipChanges?: boolean;
   /** Corrupts the logs of stopped nodes, never of more than a minority. */
   readonly damage?: boolean;

@@ -24,7 +24,11 @@ export function drawPriorities(
  * May corrupt a stopped node's log from a random index, and returns whether it did. Only a minority is ever corrupt at
  * once.
  */
-export function damageMaybe(prng: TestPrng, nodes: readonly TestNode[], node: TestNode): boolean {
+export function maybeCorruptLog(
+  prng: TestPrng,
+  nodes: readonly TestNode[],
+  node: TestNode,
+): boolean {
   const tolerated = Math.floor((nodes.length - 1) / 2);
   const others = nodes.filter((peer) => peer !== node && peer.disk.floor !== null);
   if (others.length >= tolerated || !prng.chance(50)) {

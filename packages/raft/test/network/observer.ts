@@ -2,7 +2,7 @@
 import type { Entry, SnapshotMeta } from "../../src/index.ts";
 import type { TestNode } from "../harness/test-node.ts";
 
-/** One of the safety properties of figure 3 of the paper. Throws when it does not hold. */
+/** An invariant checks one safety property, such as those in figure 3 of the paper, and throws when it is violated. */
 export interface Invariant {
   appended?(node: TestNode, entries: readonly Entry[]): void;
   applied?(node: TestNode, entry: Entry): void;

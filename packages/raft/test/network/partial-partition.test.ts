@@ -103,7 +103,7 @@ function settles(names: readonly string[], cut: ReadonlySet<string>, seed: numbe
 }
 
 describe("R34: one-way link failures", () => {
-  test("all 64 cut sets of three nodes with a connected majority lead to a stable leader", () => {
+  test("each of the 64 sets of cut links among three nodes leads to a stable leader if a majority stays connected", () => {
     const names = ["a", "b", "c"];
     const links = directedLinks(names);
     let tried = 0;
@@ -126,7 +126,7 @@ describe("R34: one-way link failures", () => {
   });
 
   test(
-    "a sample of the cut sets of five nodes with a connected majority lead to a stable leader",
+    "a sample of the sets of cut links among five nodes leads to a stable leader if a majority stays connected",
     { timeout: 300_000 },
     () => {
       const names = ["a", "b", "c", "d", "e"];

@@ -2,12 +2,12 @@ import { describe, expect, test } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
 import { InvariantError } from "../../src/index.ts";
 import { breakCommitRule } from "../../src/testing.ts";
-import type { Canary } from "../harness/test-node.ts";
+import type { DriverBug } from "../harness/test-node.ts";
 import { InvariantBroken } from "./observer.ts";
 import type { NetworkSetup, Outcome } from "./network-setup.ts";
 import { RandomNetwork } from "./random-network.ts";
 
-/** Runs per kind of network. Set `RAFT_SEEDS=5000` for a deeper search. */
+/** The number of runs for each kind of network. Set `RAFT_SEEDS=5000` for a deeper search. */
 const SEEDS = Number(process.env["RAFT_SEEDS"] ?? scaled(150));
 
 /** Runs with faults, then without. Safety is checked at every step, and all members must end with the same state. */
@@ -94,7 +94,7 @@ describe("a network with random faults", () => {
     expect(total.snapshotsInstalled).toBeGreaterThan(0);
   });
 
-  test("does not let a leader defer ticks while it lacks a majority of a new configuration", () => {
+  test("does not let an idle leader defer ticks while it lacks a majority of a new configuration (a regression seed)", () => {
     expect(() => run({ seed: 218, nodes: 5, steps: 5000, membershipChanges: true })).not.toThrow();
   });
 
@@ -126,13 +126,13 @@ describe("a network with random faults", () => {
 
   test("catches a driver that forgets where a corrupt log ended (R58)", () => {
     const setup = { nodes: 3, steps: 3000, damage: true, storm: true } as const;
-    expect(firstFailure({ ...setup, canary: "forgetFloorAtRestart" }, 500)).toBe("an invariant");
+    expect(firstFailure({ ...setup, driverBug: "forgetFloorAtRestart" }, 500)).toBe("an invariant");
   });
 
-  test.each<Canary>(["forgetVoteAtRestart", "acknowledgeBeforePersist", "loseLogTailAtRestart"])(
+  test.each<DriverBug>(["forgetVoteAtRestart", "acknowledgeBeforePersist", "loseLogTailAtRestart"])(
     "catches a driver with the bug %s",
-    (canary) => {
-      expect(firstFailure({ nodes: 3, steps: 3000, canary, storm: true }, 1500)).toBe(
+    (driverBug) => {
+      expect(firstFailure({ nodes: 3, steps: 3000, driverBug, storm: true }, 1500)).toBe(
         "an invariant",
       );
     },

@@ -23,7 +23,7 @@ import { ReadFreshness } from "./invariants/read-freshness.ts";
 import { RefusedStaysOut } from "./invariants/refused-stays-out.ts";
 import { StateMachineSafety } from "./invariants/state-machine-safety.ts";
 import type { NetworkSetup } from "./network-setup.ts";
-import { damageMaybe, drawMembers, drawPriorities } from "./node-faults.ts";
+import { maybeCorruptLog, drawMembers, drawPriorities } from "./node-faults.ts";
 import type { Invariant } from "./observer.ts";
 import { CALM, drawFaultRates, type FaultRates } from "./fault-rates.ts";
 
@@ -86,7 +86,7 @@ export class RandomNetwork implements NodeEvents {
             leases: setup.leases === true,
           }),
           this,
-          setup.canary ?? null,
+          setup.driverBug ?? null,
         ),
     );
   }
@@ -176,7 +176,7 @@ export class RandomNetwork implements NodeEvents {
     for (const node of this.nodes) {
       const isSlow =
         this.#leaseFreshness !== null && node === this.nodes[0] && this.#ticks % 10 === 0;
-      if (!isSlow && !node.rests()) {
+      if (!isSlow && !node.deferTick()) {
         this.#act(node, () => node.core.tick());
       }
       if (this.#leaseFreshness !== null && node.core.role() === "leader") {
@@ -324,8 +324,8 @@ export class RandomNetwork implements NodeEvents {
     }
     // Usually deliver the oldest message, and sometimes a random one.
     const late = this.#prng.chance(this.#faultRates.reorderPercent);
-    const place = late ? this.#prng.below(this.#inFlight.length) : 0;
-    const [message] = this.#inFlight.splice(place, 1);
+    const position = late ? this.#prng.below(this.#inFlight.length) : 0;
+    const [message] = this.#inFlight.splice(position, 1);
     if (message === undefined || this.#prng.chance(this.#faultRates.lossPercent)) {
       return;
     }
@@ -373,7 +373,7 @@ export class RandomNetwork implements NodeEvents {
   }
 
   #maybeDamage(node: TestNode): void {
-    if (this.#damage && damageMaybe(this.#prng, this.nodes, node)) {
+    if (this.#damage && maybeCorruptLog(this.#prng, this.nodes, node)) {
       this.logsDamaged += 1;
     }
   }

@@ -22,10 +22,10 @@ export function parseCommandLine(text: string): CommandLine & { readonly name: s
 }
 
 /** Returns a required argument, and throws if it is missing. */
-export function wordAt(line: CommandLine, place: number): string {
-  const word = line.words[place];
+export function wordAt(line: CommandLine, position: number): string {
+  const word = line.words[position];
   if (word === undefined) {
-    throw new Error(`a word is missing at place ${place + 1}`);
+    throw new Error(`a word is missing at position ${position + 1}`);
   }
   return word;
 }

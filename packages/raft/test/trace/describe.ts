@@ -19,14 +19,14 @@ export function describeConfiguration(configuration: Configuration): string {
 }
 
 export function describeEntry(entry: Entry): string {
-  const place = `${entry.index}.${entry.term}`;
+  const position = `${entry.index}.${entry.term}`;
   switch (entry.kind) {
     case EntryKind.NoOp:
-      return `${place}:noop`;
+      return `${position}:noop`;
     case EntryKind.Configuration:
-      return `${place}:{${describeConfiguration(decodeConfiguration(entry.data))}}`;
+      return `${position}:{${describeConfiguration(decodeConfiguration(entry.data))}}`;
     default:
-      return `${place}:${textOf(entry.data)}`;
+      return `${position}:${textOf(entry.data)}`;
   }
 }
 

@@ -15,7 +15,10 @@ const canary = "canary-4e1b0c7d-in-the-clear";
 const vote = "canary-voter-91";
 const contents: Uint8Array = Buffer.from(`${canary} `.repeat(50));
 
-/** Writes a log (values, votes and a large write), a snapshot, an unfinished snapshot and a sealed file. Returns all bytes on disk. */
+/**
+ * Writes a log (values, votes and a large write), a snapshot, an unfinished snapshot and a small encrypted ("sealed") file. Returns
+ * all bytes on disk.
+ */
 async function bytesOnDisk(encryption: AtRestKeys | null): Promise<Buffer> {
   const home = mkdtempSync(`${tmpdir()}/ferrite-canary-`);
   try {

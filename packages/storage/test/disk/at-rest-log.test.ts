@@ -145,7 +145,8 @@ describe("an encrypted log that was tampered with", () => {
         restampSlot(segment, keySlotAt(0));
       }
       if (isFreeSlot || (at >= keySlotAt(0) + 68 && at < keySlotAt(1))) {
-        // Harmless: a slot checksum that was recomputed, or a free slot, which a crash may leave half written.
+        // This change is harmless: it hit a key slot's checksum, which was recomputed, or a free key slot, which a crash may leave
+        // half written.
         expect(openEncrypted(copy).recovered.entries).toHaveLength(2);
         continue;
       }
@@ -306,7 +307,7 @@ describe("an encrypted log and the keys it is opened with", () => {
     log.sync();
     expect(log.segmentCount).toBe(segments + 1);
     log.close();
-    // The plaintext segments are unchanged except for their seal record.
+    // The plaintext segments are unchanged except for the seal record that marks their end.
     for (const [name, bytes] of before) {
       const now = disk.contents(`${directory}/${name}`);
       const content = bytes.findLastIndex((byte) => byte !== 0) + 1;

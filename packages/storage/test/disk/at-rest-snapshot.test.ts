@@ -135,7 +135,7 @@ describe("an encrypted snapshot that was tampered with", () => {
     const length = disk.contents(path).length;
     const { bodyAt, checksumsAt, trailerAt } = partsOf(disk.contents(path));
     const free = (at: number): boolean =>
-      // The second key slot, the unused parts of the sector, and the checksum that `restamp` recomputes.
+      // The test skips the second key slot, the unused parts of the sector, and the checksum that `restamp` recomputes.
       (at >= 128 && at < 280) || (at >= 348 && at < 512) || (at >= 124 && at < 128);
     for (let at = 0; at < length; at += at < bodyAt || at >= checksumsAt ? 1 : 9_973) {
       const isStamp =

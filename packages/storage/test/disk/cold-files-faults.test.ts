@@ -1,4 +1,4 @@
-/** The files of cold values on a simulated disk: crashes, a full disk, and the use of descriptors. */
+/** The segment files that store cold (on-disk) values, on a simulated disk: crashes, a full disk, and the use of file descriptors. */
 import { describe, expect, it } from "vitest";
 import { coldOpenFilesMax, coldSliceBytes } from "../../src/disk/cold/cold-files.ts";
 import { coldDecryptionBytesMax } from "../../src/disk/cold/cold-reader.ts";
@@ -209,7 +209,7 @@ describe("reads", () => {
     expect(disk.opens).toBe(3);
   });
 
-  it("finish when the store is closed meanwhile, or an earlier read finds its file missing", async () => {
+  it("finish even if the store is closed meanwhile, or an earlier read finds its file missing", async () => {
     const { disk, store, all } = await filled(3, { openFilesMax: 1 });
     const missing = read(store, sample(9, 1));
     const reading = holdsAll(store, all);
@@ -220,7 +220,7 @@ describe("reads", () => {
     await expect.poll(() => disk.descriptors).toBe(0);
   });
 
-  it("share the descriptors that the process has left, also with a write", async () => {
+  it("share the few file descriptors that the process has left with each other and with a write", async () => {
     const { disk, store, all } = await filled(20);
     disk.descriptorsMax = 0;
     const failed = await Promise.allSettled(all.map((each) => read(store, each)));
@@ -231,7 +231,7 @@ describe("reads", () => {
     await write(store, sample(21, 300));
   });
 
-  it("close idle background descriptors for a blocking read, and vice versa", async () => {
+  it("close an idle descriptor of asynchronous reads to free one for a synchronous read, and vice versa", async () => {
     const { disk, store, all } = await filled(3);
     disk.descriptorsMax = 1;
     const { segment, bytes } = all[1];

@@ -1,4 +1,4 @@
-/** The files of cold values on a real disk. */
+/** The segment files that store cold (on-disk) values, on a real disk. */
 import { createHash } from "node:crypto";
 import { copyFileSync, existsSync, mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
@@ -74,7 +74,7 @@ describe.each([
     expect(readFileSync(pathOf(second)).includes(second.bytes.subarray(0, 32))).toBe(!encryption);
   });
 
-  it("return every range in a buffer of its own", async () => {
+  it("return each range that is read in a separate buffer", async () => {
     const store = world({ encryption }).open();
     const stored = sample(1, 2 * coldDecryptionBytesMax + 777);
     const { segment, bytes } = stored;
@@ -179,7 +179,7 @@ describe.each([
     expect(await holds(store, stored)).toBe(true);
   });
 
-  it("get a new directory if it was deleted", async () => {
+  it("have their directory recreated at the next write if it was deleted", async () => {
     const { open, directory } = world({ encryption });
     const store = open();
     const stored = sample(1, 300);
@@ -211,8 +211,8 @@ it("version 1 of the format does not change", () => {
   `);
 });
 
-describe("the keys of files of cold values", () => {
-  it("fail with their own error codes", async () => {
+describe("the encryption keys of files of cold values", () => {
+  it("cause a specific error code if they are absent, incomplete or wrong", async () => {
     const { open } = world();
     const [plain, encrypted] = [sample(1, 300), sample(2, 300)];
     const keys = keysOf(1);
@@ -269,7 +269,7 @@ describe("the keys of files of cold values", () => {
     expect(starts.size).toBe(80);
   });
 
-  it("are rewrapped while the file is open", async () => {
+  it("can be rewrapped with a new node key while the file is open", async () => {
     const { open, pathOf } = world({ encryption: keysOf(1) });
     const store = open();
     const stored = sample(1, 40_000);
@@ -286,7 +286,7 @@ describe("the keys of files of cold values", () => {
     expect(await holds(open({ encryption: keysOf(2) }), stored)).toBe(true);
   });
 
-  it("are reported as needed until the writes that began with them have finished", async () => {
+  it("are still reported as in use after a rotation until the writes that began with them have finished", async () => {
     const store = world({ encryption: keysOf(1) }).open();
     const [earlier, later] = [sample(1, 300), sample(2, 300)];
     const writing = write(store, earlier);
@@ -304,7 +304,7 @@ describe("the keys of files of cold values", () => {
 describe("rewriting a plaintext file of cold values", () => {
   const encryption = { ...keysOf(1), acceptsPlainFiles: true };
 
-  it("encrypts it while it is being read", async () => {
+  it("encrypts the file while it is being read", async () => {
     const { open } = world();
     const stored = sample(1, 700_000);
     await write(open(), stored);
@@ -319,7 +319,7 @@ describe("rewriting a plaintext file of cold values", () => {
     expect(await holds(open({ encryption: keysOf(1) }), stored)).toBe(true);
   });
 
-  it("does not authenticate corrupt bytes", async () => {
+  it("fails on a corrupt file and leaves it unchanged, instead of encrypting the corrupt bytes as valid", async () => {
     const { open, pathOf, directory } = world();
     const stored = sample(1, 700_000);
     await write(open(), stored);
@@ -330,7 +330,7 @@ describe("rewriting a plaintext file of cold values", () => {
     expect(readFileSync(pathOf(stored)).equals(before)).toBe(true);
   });
 
-  it("does not bring back a file that is removed before or during it", async () => {
+  it("does not bring back a file that is removed before or during the rewrite", async () => {
     const { open, directory } = world();
     const [before, during] = [sample(1, 700_000), sample(2, 700_000)];
     await Promise.all([write(open(), before), write(open(), during)]);

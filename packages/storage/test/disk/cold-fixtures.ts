@@ -51,7 +51,7 @@ export function read(
   return promisify(store.read.bind(store))({ segment, offsetBytes, lengthBytes });
 }
 
-/** Whether the whole segment reads back. */
+/** Returns whether the entire segment reads back unchanged. */
 export async function holds(store: ColdFiles, stored: Sample): Promise<boolean> {
   return (await read(store, stored)).equals(stored.bytes);
 }

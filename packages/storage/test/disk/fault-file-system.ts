@@ -35,7 +35,7 @@ export class FaultFileSystem implements FileSystem {
   capacityBytes: number = Infinity;
   /** Every sync fails with EIO while set. */
   failSyncs = false;
-  /** Steps (writes, syncs, directory changes) until the machine stops, or null for no limit. */
+  /** The number of steps (writes, syncs, directory changes) until the simulated machine stops, or null for no limit. */
   stepsLeft: number | null = null;
   /** Number of steps so far. */
   steps = 0;
@@ -105,7 +105,7 @@ export class FaultFileSystem implements FileSystem {
     }
   }
 
-  /** Power failure: unsynced data survives only in part, and open handles become invalid. */
+  /** Simulates a power failure: unsynced data survives only in part, and open handles become invalid. */
   crash(random: SeededRandom): void {
     this.#epoch += 1;
     this.stepsLeft = null;
@@ -212,11 +212,11 @@ export class FaultFileSystem implements FileSystem {
       },
       reserve: (sizeBytes) => {
         step();
-        const room = this.#roomFor(node, sizeBytes);
-        if (room > node.bytes.length) {
-          this.#write(node, new Uint8Array(room - node.bytes.length), node.bytes.length);
+        const reachableBytes = this.#reachableSize(node, sizeBytes);
+        if (reachableBytes > node.bytes.length) {
+          this.#write(node, new Uint8Array(reachableBytes - node.bytes.length), node.bytes.length);
         }
-        if (room < sizeBytes) {
+        if (reachableBytes < sizeBytes) {
           throw systemError("ENOSPC", path);
         }
       },
@@ -235,14 +235,14 @@ export class FaultFileSystem implements FileSystem {
     };
   }
 
-  /** The size that the file can reach, up to `sizeBytes`. */
-  #roomFor(node: FileNode, sizeBytes: number): number {
+  /** Returns the size that the file can reach with the free disk space, at most `sizeBytes`. */
+  #reachableSize(node: FileNode, sizeBytes: number): number {
     const free = this.capacityBytes - this.usedBytes();
     return Math.min(sizeBytes, node.bytes.length + Math.max(0, free));
   }
 
   #makeRoom(node: FileNode, sizeBytes: number, path: string): void {
-    if (sizeBytes > node.bytes.length && this.#roomFor(node, sizeBytes) < sizeBytes) {
+    if (sizeBytes > node.bytes.length && this.#reachableSize(node, sizeBytes) < sizeBytes) {
       throw systemError("ENOSPC", path);
     }
   }

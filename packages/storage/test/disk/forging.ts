@@ -5,7 +5,7 @@ import { recordExtentBytes } from "../../src/disk/formats/record-format.ts";
 
 const headerBytes = 64;
 
-/** Offsets of a segment's records, including its seal. */
+/** Returns the offsets of a segment's records, including the seal record that marks its end. */
 export function recordsOf(segment: Uint8Array): number[] {
   const view = viewOf(segment);
   const positions: number[] = [];

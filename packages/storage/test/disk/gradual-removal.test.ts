@@ -23,7 +23,10 @@ import { sectorBytes } from "../../src/disk/formats/file-header.ts";
 const freedBytes = 2 * removalSliceBytes + 100;
 const sizeBytes = sectorBytes + freedBytes;
 
-/** Creates a file of more than two slices in its own folder. `sizeNow` returns its size even after it is unlinked. */
+/**
+ * Creates a file in its own folder that is larger than two slices (the amount freed in one step). `sizeNow` returns its size even
+ * after it is unlinked.
+ */
 function largeFile(): { home: string; path: string; sizeNow: () => number } {
   const home = mkdtempSync(`${tmpdir()}/ferrite-removal-`);
   const path = `${home}/large`;
@@ -50,7 +53,7 @@ describe.each([
   { how: "through the thread pool", remove: removeGradually },
   { how: "between writes", remove: removeBetweenWrites },
 ])("a file that is removed $how", ({ remove }) => {
-  it("is truncated to its last slice before it is closed", async () => {
+  it("is truncated in steps until at most one slice remains, and is then closed", async () => {
     const { home, path, sizeNow } = largeFile();
     await remove(path);
     expect(readdirSync(home)).toEqual([]);
@@ -85,7 +88,7 @@ describe.each([
   });
 });
 
-describe("a removal between writes", () => {
+describe("a file removal that frees space in steps between log writes", () => {
   it("unlinks the file immediately, and frees no more space than requested", () => {
     const { home, path, sizeNow } = largeFile();
     const removal = new GradualRemoval();
@@ -97,7 +100,7 @@ describe("a removal between writes", () => {
     expect(removal.free(Infinity)).toBe(0);
   });
 
-  it("handles one file at a time, and releases the previous one", () => {
+  it("frees one file at a time, and closes the previous file when the next one is removed", () => {
     const [first, second] = [largeFile(), largeFile()];
     const removal = new GradualRemoval();
     removal.remove(first.path);

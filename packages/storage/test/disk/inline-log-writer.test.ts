@@ -59,13 +59,13 @@ function start(disk: FaultFileSystem) {
     onSpace: (lacks) => reported.push(lacks === null ? "room" : "full"),
   };
   const { log } = open(disk);
-  return { time, told: reported, writer: new InlineLogWriter(log, events, time.schedule) };
+  return { time, reported, writer: new InlineLogWriter(log, events, time.schedule) };
 }
 
 describe("a full disk under the inline log writer", () => {
   it("O19: is reported once, and writes wait and then continue in order when space is free", () => {
     const disk = new FaultFileSystem();
-    const { time, told: reported, writer } = start(disk);
+    const { time, reported, writer } = start(disk);
     disk.capacityBytes = disk.usedBytes();
     const done: number[] = [];
     for (let index = 1; index <= 30; index += 1) {
@@ -89,7 +89,7 @@ describe("a full disk under the inline log writer", () => {
 
   it("O19: is reported while the segment still has space, so that a vote can still be stored", () => {
     const disk = new FaultFileSystem();
-    const { time, told: reported, writer } = start(disk);
+    const { time, reported, writer } = start(disk);
     disk.capacityBytes = disk.usedBytes();
     let durable = 0;
     writer.submit({ hardState: null, entries: entries(1, 1, 1, 2500) }, () => (durable += 1));
@@ -103,7 +103,7 @@ describe("a full disk under the inline log writer", () => {
 
   it("resumes writing when compaction frees space", () => {
     const disk = new FaultFileSystem();
-    const { time, told: reported, writer } = start(disk);
+    const { time, reported, writer } = start(disk);
     for (let index = 1; index <= 20; index += 1) {
       writer.submit({ hardState: null, entries: entries(index, 1, 1, 900) }, () => undefined);
       time.advance(1);
@@ -142,7 +142,7 @@ describe("a full disk under the inline log writer", () => {
 describe("a failing disk under the inline log writer", () => {
   it("R50: a failed sync is reported once and never retried", () => {
     const disk = new FaultFileSystem();
-    const { time, told: reported, writer } = start(disk);
+    const { time, reported, writer } = start(disk);
     let durable = 0;
     writer.submit({ hardState: null, entries: entries(1, 1) }, () => (durable += 1));
     time.advance(1);

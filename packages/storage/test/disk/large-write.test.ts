@@ -9,7 +9,7 @@ import {
 } from "../../src/disk/writer/write-codec.ts";
 import { entries, hardState } from "./log-fixtures.ts";
 
-it("pieces of any size join to the original write, which is returned only with the last piece", () => {
+it("a large write that is split into pieces of any size is reassembled, and returned only with the last piece", () => {
   const joiner = new PieceJoiner();
   for (let pieceBytesMax = 9; pieceBytesMax < 300; pieceBytesMax += 1) {
     const write = prepareWrite({
@@ -29,7 +29,7 @@ it("pieces of any size join to the original write, which is returned only with t
   }
 });
 
-it("the joiner reuses its buffer up to a limit", () => {
+it("PieceJoiner reuses its buffer for writes of up to joinedBytesKept bytes", () => {
   const joiner = new PieceJoiner();
   const join = (sizeBytes: number): ArrayBufferLike => {
     const piece = new Uint8Array(8 + sizeBytes);

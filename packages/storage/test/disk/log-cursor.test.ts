@@ -101,7 +101,7 @@ describe.each(modes)("a cursor in a log, $mode", ({ encryption }) => {
     expect(log.segmentCount).toBeGreaterThan(3);
   });
 
-  it("returns the entries that fit, or at least one, even across and beyond cursorBlockBytes", () => {
+  it("returns the entries that fit into the byte limit, or at least one, even if they cross or exceed a read block (cursorBlockBytes)", () => {
     const { write, cursorAt, next } = setUp({ segmentBytes: 4 * cursorBlockBytes });
     const sizes = [0.9, 0.6, 0.6, 1.1].map((share) => Math.floor(share * cursorBlockBytes));
     write(entries(1, 3, 1, 400));
@@ -132,7 +132,7 @@ describe.each(modes)("a cursor in a log, $mode", ({ encryption }) => {
     expect(() => next(cursorAt(1, () => 1))).toThrow(/cannot be told apart/);
   });
 
-  it("skips a corrupt seal, as recovery does", () => {
+  it("skips a corrupt seal record at the end of a segment, as recovery does", () => {
     const { disk, log, model, write, cursorAt, rest } = setUp();
     for (let index = 1; index <= 20; index += 1) write(entries(index, 1, 1, 300));
     expect(log.segmentCount).toBeGreaterThan(1);

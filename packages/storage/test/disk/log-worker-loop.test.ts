@@ -43,7 +43,7 @@ class SlowDisk extends FaultFileSystem implements UnlinkedSpace {
 class Bench {
   readonly disk: SlowDisk = new SlowDisk();
   readonly ring: LogRing = LogRing.create(65_536);
-  readonly told: string[] = [];
+  readonly reported: string[] = [];
   readonly keys: AtRestKeys[] = [];
   readonly urgent: UrgentRequest[] = [];
   onSpace: (full: boolean) => void = () => undefined;
@@ -52,18 +52,18 @@ class Bench {
 
   constructor(options: Partial<LogOptions> = {}) {
     this.#loop = new LogWorkerLoop(open(this.disk, options).log, this.ring, this.disk, {
-      done: () => this.told.push(`done ${this.ring.takeDone()}`),
+      done: () => this.reported.push(`done ${this.ring.takeDone()}`),
       space: (lacks) => {
-        this.told.push(lacks === null ? "room" : "full");
+        this.reported.push(lacks === null ? "room" : "full");
         this.onSpace(lacks !== null);
       },
       takeUrgent: () => this.urgent.shift()!,
       answered: (id) => {
-        this.told.push(`answered ${id}`);
+        this.reported.push(`answered ${id}`);
         this.onAnswer(id);
       },
       takeKeys: () => this.keys.shift()!,
-      rolled: (count) => this.told.push(`rolled ${count}`),
+      rolled: (count) => this.reported.push(`rolled ${count}`),
       nowMs: () => performance.now(),
     });
   }
@@ -116,7 +116,7 @@ describe("the loop of the log's worker thread", () => {
     const before = bench.disk.fileSyncs;
     bench.run();
     expect(bench.disk.fileSyncs - before).toBe(1);
-    expect(bench.told).toEqual(["done 21"]);
+    expect(bench.reported).toEqual(["done 21"]);
     expect(open(bench.disk).recovered.entries).toHaveLength(20);
   });
 
@@ -133,7 +133,7 @@ describe("the loop of the log's worker thread", () => {
     }
     bench.close();
     bench.run();
-    expect(bench.told).toEqual(["full", "done 21", "room"]);
+    expect(bench.reported).toEqual(["full", "done 21", "room"]);
     const { recovered } = open(bench.disk);
     expect(plain(recovered.entries)).toEqual(plain(entries(1, 20, 1, 900)));
     expect(recovered.hardState).toEqual(hardState(20));
@@ -160,7 +160,7 @@ describe("the loop of the log's worker thread", () => {
     };
     bench.close();
     bench.run();
-    expect(bench.told).toEqual(["full", "answered 1", "answered 2", "done 21", "room"]);
+    expect(bench.reported).toEqual(["full", "answered 1", "answered 2", "done 21", "room"]);
     expect(open(bench.disk, { voteFile }).recovered.hardState).toMatchObject(vote);
   });
 
@@ -177,13 +177,13 @@ describe("the loop of the log's worker thread", () => {
     bench.disk.capacityBytes = bench.disk.usedBytes() + 2 * 4096;
     bench.close();
     bench.run();
-    expect(bench.told).toEqual(["full", "done 13", "room"]);
+    expect(bench.reported).toEqual(["full", "done 13", "room"]);
     expect(bench.disk.exists(segmentPath(1))).toBe(false);
     const after = { index: 6, term: 1 };
     expect(open(bench.disk, { after }).recovered.entries).toHaveLength(6);
   });
 
-  describe("a compaction of two segments of two slices each", () => {
+  describe("a compaction that removes two segments, each freed in two steps (slices)", () => {
     const slice = removalSliceBytes;
 
     /** Records each amount that is freed, in slices, and then calls `then` with the number of frees so far. */
@@ -196,7 +196,7 @@ describe("the loop of the log's worker thread", () => {
       bench.disk.fileBytes = 2 * slice;
       let count = 0;
       bench.disk.onFreed = (bytes) => {
-        bench.told.push(`freed ${Math.round(bytes / slice)}`);
+        bench.reported.push(`freed ${Math.round(bytes / slice)}`);
         count += 1;
         then(bench, count);
       };
@@ -213,7 +213,7 @@ describe("the loop of the log's worker thread", () => {
         }
       });
       bench.run();
-      expect(bench.told.filter((told) => told !== "freed 0")).toEqual([
+      expect(bench.reported.filter((event) => event !== "freed 0")).toEqual([
         "done 9",
         "freed 1",
         "done 10",
@@ -224,7 +224,7 @@ describe("the loop of the log's worker thread", () => {
       ]);
     });
 
-    it("frees as many bytes as were written, in addition to the slice", () => {
+    it("frees as many extra bytes as a write has added, on top of the regular slice", () => {
       const bench = compacting((running, count) => {
         if (count === 1) {
           expect(slice - running.disk.leftBytes).toBeGreaterThan(9 * 900);
@@ -232,7 +232,7 @@ describe("the loop of the log's worker thread", () => {
         }
       });
       bench.run();
-      expect(bench.told).toEqual(["done 9", "freed 1", "done 10", "freed 1", "freed 2"]);
+      expect(bench.reported).toEqual(["done 9", "freed 1", "done 10", "freed 1", "freed 2"]);
     });
 
     it("frees all remaining space before it reports a full disk", () => {
@@ -246,7 +246,7 @@ describe("the loop of the log's worker thread", () => {
         }
       });
       bench.run();
-      expect(bench.told).toEqual(["done 9", "freed 1", "freed 1", "freed 2", "done 11"]);
+      expect(bench.reported).toEqual(["done 9", "freed 1", "freed 1", "freed 2", "done 11"]);
     });
   });
 
@@ -259,7 +259,7 @@ describe("the loop of the log's worker thread", () => {
     bench.close();
     bench.ring.requestClose();
     bench.run();
-    expect(bench.told).toEqual(["full"]);
+    expect(bench.reported).toEqual(["full"]);
   });
 
   it("S40: rolls to a new segment without a write and reports it, waiting for space on a full disk", () => {
@@ -277,7 +277,7 @@ describe("the loop of the log's worker thread", () => {
     bench.useKeys(keysOf(1, { acceptsPlainFiles: true }));
     bench.roll();
     bench.run();
-    expect(bench.told).toEqual(["done 2", "full", "rolled 1", "room", "done 5", "rolled 2"]);
+    expect(bench.reported).toEqual(["done 2", "full", "rolled 1", "room", "done 5", "rolled 2"]);
     const header = bench.disk.contents(segmentPath(3));
     expect(header[280]).toBe(2);
     expect(bench.disk.contents(segmentPath(2))[280]).toBe(1);
@@ -290,11 +290,11 @@ describe("the loop of the log's worker thread", () => {
     bench.disk.failSyncs = true;
     const error = storageErrorOf(() => bench.run());
     expect(error.code).toBe("deviceFailed");
-    expect(bench.told).toEqual([]);
+    expect(bench.reported).toEqual([]);
   });
 });
 
-describe("the ring to the log's worker thread", () => {
+describe("the ring buffer that carries requests to the log's worker thread", () => {
   it("keeps messages intact and in order when the buffer and its counters wrap around", () => {
     const ring = LogRing.create(65_536);
     const payloadBytes = 15_001;

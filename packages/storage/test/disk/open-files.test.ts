@@ -8,7 +8,7 @@ const OPEN_FILES_MAX = 64;
 const SEGMENTS = 12;
 const source = new URL("../../src/disk/writer/worker-log-writer.ts", import.meta.url).href;
 
-/** Takes every free descriptor after each write until the log reports that it has none, then releases them. */
+/** A program that uses up all free file descriptors after each write until the log reports the shortage, and then releases them. */
 const program = `
   import { closeSync, openSync } from "node:fs";
   const { openLog } = await import(${JSON.stringify(source)});

@@ -26,7 +26,7 @@ export const snapshotDirectory = "/data/snapshots";
 export const voteFile = "/data/votes";
 export const notePath = "/data/repair";
 
-export function placesWith(
+export function repairPathsWith(
   encryption: AtRestKeys | null,
   hasVotes: boolean = true,
   segmentBytes = 4096,

@@ -10,7 +10,7 @@ import { FaultFileSystem } from "./fault-file-system.ts";
 import { modes, plain } from "./log-fixtures.ts";
 import {
   liveThrough,
-  placesWith,
+  repairPathsWith,
   snapshotDirectory,
   startRepairing,
   voteFile,
@@ -161,7 +161,7 @@ function filesOf(disk: FaultFileSystem): Map<string, string> {
 }
 
 describe.each(modes)("on a $mode disk", ({ encryption }) => {
-  describe.each(Object.keys(corrupters))("%s", (name) => {
+  describe.each(Object.keys(corrupters))("after the corruption: %s", (name) => {
     it.each([
       ["with a vote file", true],
       ["without a vote file, as in an older directory", false],
@@ -171,7 +171,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
         const counts = { whole: 0, repaired: 0, uncertain: 0 };
         for (let seed = 1; seed <= rounds; seed += 1) {
           const random = new SeededRandom(seed);
-          const repairPaths = placesWith(encryption, hasVotes);
+          const repairPaths = repairPathsWith(encryption, hasVotes);
           const disk = new FaultFileSystem();
           const history = liveThrough(disk, repairPaths, random);
           const corruption = corrupters[name](disk, random);
@@ -208,7 +208,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
   it("a crash at any step of a repair leaves a disk that is repaired at the next start (R16)", () => {
     for (let seed = 1; seed <= crashRounds; seed += 1) {
       const random = new SeededRandom(seed);
-      const repairPaths = placesWith(encryption);
+      const repairPaths = repairPathsWith(encryption);
       const whole = new FaultFileSystem();
       const history = liveThrough(whole, repairPaths, random);
       const name = pick(random, Object.keys(corrupters));
@@ -234,7 +234,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
   });
 
   it("recovers the vote from one intact slot, but not if both slots and the log's tail are corrupt (R58)", () => {
-    const repairPaths = placesWith(encryption);
+    const repairPaths = repairPathsWith(encryption);
     const disk = new FaultFileSystem();
     const history = liveThrough(disk, repairPaths, new SeededRandom(7));
     for (const damagedSlots of [[0], [1], [0, 1]]) {

@@ -65,7 +65,7 @@ async function checkReadable(disk: FaultFileSystem, keys: AtRestKeys): Promise<v
   expect(new TextDecoder().decode(opened)).toBe("user ann");
 }
 
-/** The files on the disk, their totals, and the node keys that they need. */
+/** Returns the files on the disk, their totals, and the node keys that they need. */
 function inventoryOf(disk: FaultFileSystem) {
   const { files } = atRestInventory(disk, paths);
   const total = (encrypted: boolean) => {

@@ -24,7 +24,7 @@ function openSealed(
   return new TextDecoder().decode(opened);
 }
 
-describe("sealed files", () => {
+describe("sealed files (small files that are encrypted in one piece)", () => {
   it("S40: open with the key, and contain no plaintext", () => {
     const sealed = sealBytes(atRestKeys, file, contents);
     expect(isSealed(sealed)).toBe(true);

@@ -209,7 +209,7 @@ export function snapshotStoreSuite(name: string, makeHome: () => StoreHome): voi
         expect(home.files()).toHaveLength(2);
       }));
 
-    it("keeps a held snapshot through any number of prunes", () =>
+    it("keeps a snapshot that a caller holds, however often old snapshots are pruned", () =>
       withHome(async (home) => {
         const kept = await home.open();
         await store(kept, metaAt(1), bodyOf(1, 100));

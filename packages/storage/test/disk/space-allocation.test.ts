@@ -113,7 +113,7 @@ describe.runIf(process.platform === "linux")("allocating on the real disk", () =
     expect(readFileSync(path).equals(expected)).toBe(true);
   });
 
-  it("reports a file that cannot allocate as unsupported", () => {
+  it("returns false for a file that does not support allocation", () => {
     const handle = new NodeFileSystem(null, null, spaceAllocation()).open("/dev/null", "readWrite");
     expect(handle.allocate(0, MIB)).toBe(false);
     handle.close();

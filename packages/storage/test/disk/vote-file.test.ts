@@ -86,7 +86,7 @@ describe.each(modes)("the vote file on a $mode disk", ({ encryption }) => {
     }
   });
 
-  it("uses the later of two slots if an old one was restored", () => {
+  it("uses the newer vote if one of its two slots is reverted to older contents", () => {
     const disk = withVotes([{ term: 3, vote: "a" }]);
     const old = disk.contents(path).slice(0, 512);
     const file = VoteFile.resume(disk, options);

@@ -72,14 +72,14 @@ for (const { mode, encryption } of modes) {
 }
 
 async function withLog(
-  test: (home: string, events: LogWriterEvents & { told: string[] }) => Promise<void>,
+  test: (home: string, events: LogWriterEvents & { reported: string[] }) => Promise<void>,
 ): Promise<void> {
   const home = temporaryDirectory();
-  const told: string[] = [];
+  const reported: string[] = [];
   const events = {
-    told,
-    onFailure: (error: Error) => void told.push(error.message),
-    onSpace: (lacks: Shortage | null) => void told.push(lacks ?? "enough"),
+    reported,
+    onFailure: (error: Error) => void reported.push(error.message),
+    onSpace: (lacks: Shortage | null) => void reported.push(lacks ?? "enough"),
   };
   try {
     await test(home, events);
@@ -165,13 +165,13 @@ describe("the log's worker thread", () => {
         });
       }
       await failed.promise;
-      expect(events.told).toEqual(["The log's worker thread exited unexpectedly"]);
+      expect(events.reported).toEqual(["The log's worker thread exited unexpectedly"]);
       const { log, recovered } = SegmentedLog.open(new NodeFileSystem(), optionsIn(home));
       log.close();
       expect(recovered.entries.length).toBeGreaterThanOrEqual(acknowledged);
       expect(plain(recovered.entries)).toEqual(plain(entries(1, recovered.entries.length)));
       await closed(writer);
-      expect(events.told).toHaveLength(1);
+      expect(events.reported).toHaveLength(1);
     }));
 
   it("rejects with the recovery's error and starts no worker when the log belongs to another cluster", () =>

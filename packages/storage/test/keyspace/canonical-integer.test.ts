@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { setText } from "./twin.ts";
+import { setText } from "./keyspace-model.ts";
 
 const MAX = 2n ** 63n - 1n;
 const MIN = -(2n ** 63n);

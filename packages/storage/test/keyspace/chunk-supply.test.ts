@@ -11,7 +11,7 @@ import {
   untouchedBytes,
 } from "../../src/keyspace/entries/chunk-supply.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { removeText, setText } from "./twin.ts";
+import { removeText, setText } from "./keyspace-model.ts";
 
 const DIRT = 0xa5;
 
@@ -37,8 +37,8 @@ function supplyWith(count: number) {
   return { thread, supply, chunks: Array.from({ length: count }, () => supply.take()) };
 }
 
-describe("the supply of chunks", () => {
-  it("keeps nothing ready for a small arena, and a few chunks for a larger one", () => {
+describe("the supply of memory chunks for the arena", () => {
+  it("pre-faults no chunks for a small arena, and a few chunks for a larger one", () => {
     const { thread, supply } = supplyWith(SINGLE_CHUNKS_MAX);
     expect(thread.waiting).toEqual([]);
     supply.take();
@@ -47,17 +47,17 @@ describe("the supply of chunks", () => {
     expect(thread.waiting).toEqual([]);
   });
 
-  it("reports the untouched bytes of its newest region", () => {
+  it("reports how many bytes of its newest memory region are still untouched", () => {
     const before = untouchedBytes();
     const { thread, supply } = supplyWith(SINGLE_CHUNKS_MAX + REGION_CHUNKS + 1);
     const cutBytes = (): number => REGION_CHUNKS * CHUNK_BYTES - (untouchedBytes() - before);
-    // The thread holds one chunk besides those that were taken.
+    // The pre-faulting thread holds one chunk in addition to the chunks that were taken.
     expect(cutBytes()).toBe(2 * CHUNK_BYTES);
     thread.work();
     expect(cutBytes()).toBe(CHUNK_BYTES + supply.readyBytes);
   });
 
-  it("returns pre-faulted chunks while the thread keeps up, across regions", () => {
+  it("returns pre-faulted chunks while the pre-faulting thread keeps up, also across memory regions", () => {
     const { thread, supply } = supplyWith(SINGLE_CHUNKS_MAX + 1);
     for (let taken = 0; taken < 2 * REGION_CHUNKS; taken += 1) {
       thread.work();
@@ -65,7 +65,7 @@ describe("the supply of chunks", () => {
     }
   });
 
-  it("continues if the thread hangs, and gives it no more work", () => {
+  it("continues if the pre-faulting thread hangs, and gives that thread no more work", () => {
     const { thread, chunks } = supplyWith(2 * REGION_CHUNKS);
     expect(new Set(chunks.map(({ length }) => length))).toEqual(new Set([CHUNK_BYTES]));
     expect(thread.waiting).toHaveLength(1);
@@ -80,14 +80,17 @@ describe("the supply of chunks", () => {
   it.each([
     [KEPT_CHUNKS_MAX, true],
     [KEPT_CHUNKS_MAX + 1, false],
-  ])("with %d chunks used, keeps a region that has become empty: %s", (used, isKept) => {
-    // The thread holds one more chunk.
-    const { supply, chunks } = supplyWith(SINGLE_CHUNKS_MAX + used - 1);
-    for (const chunk of chunks.slice(SINGLE_CHUNKS_MAX)) supply.giveBack(chunk);
-    expect(supply.take().buffer === chunks.at(-1)!.buffer).toBe(isKept);
-  });
+  ])(
+    "after %d chunks of a region were used and returned, keeps the empty region: %s",
+    (used, isKept) => {
+      // The pre-faulting thread holds one more chunk, so the test takes one fewer.
+      const { supply, chunks } = supplyWith(SINGLE_CHUNKS_MAX + used - 1);
+      for (const chunk of chunks.slice(SINGLE_CHUNKS_MAX)) supply.giveBack(chunk);
+      expect(supply.take().buffer === chunks.at(-1)!.buffer).toBe(isKept);
+    },
+  );
 
-  it("never lets the thread write to a chunk in use, and keeps little memory once all are returned", async () => {
+  it("never lets the pre-faulting thread write to a chunk in use, and keeps little memory once all chunks are returned", async () => {
     const step = fc.tuple(fc.constantFrom("take", "giveBack", "work"), fc.nat(REGION_CHUNKS));
     const property = fc.property(fc.array(step, { maxLength: 15, size: "max" }), (steps) => {
       const { thread, supply } = supplyWith(0);

@@ -1,4 +1,7 @@
-/** Values in segments. The state machine's property test covers collections, because it has their commands. */
+/**
+ * Cold values are stored on disk in segments, and their keys hold stubs that point to them. The state machine's property test
+ * covers cold collections, because it has their commands.
+ */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
@@ -9,7 +12,14 @@ import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { beginStateHash } from "../../src/keyspace/state-hash.ts";
 import { apply, operations, type Operation, type Pair } from "./operations.ts";
 import { CheckedValues, CollectedBytes, finish, snapshotOf } from "./snapshot-taking.ts";
-import { expectSame, findText, removeText, setText, Twin, valueOf } from "./twin.ts";
+import {
+  expectSame,
+  findText,
+  removeText,
+  setText,
+  KeyspaceModel,
+  valueOf,
+} from "./keyspace-model.ts";
 
 const SEGMENT_BYTES = 4096;
 
@@ -34,24 +44,24 @@ const steps = fc.array(
 ) as fc.Arbitrary<Step[]>;
 
 function runSteps(pair: Pair, script: readonly Step[], slice: () => unknown): void {
-  const { keyspace, twin } = pair;
+  const { keyspace, model } = pair;
   for (const step of script) {
     if (step.kind === "spill") {
-      [...twin.entries.keys()].forEach((key, at) => {
+      [...model.entries.keys()].forEach((key, at) => {
         const ref = findText(keyspace, key, 0);
         const moves = keyspace.cold.isCold(ref) || keyspace.cold.isEligible(ref, 1);
         if (moves && at % step.every === 0) keyspace.cold.spill(ref, step.segmentBytes);
       });
     } else if (step.kind === "flushLazily") {
       keyspace.clearDatabaseLazily();
-      twin.entries.clear();
+      model.entries.clear();
     } else if (step.kind === "seal") keyspace.cold.segments.seal();
     else if (step.kind === "makeRoom") keyspace.makeRoom();
     else if (step.kind === "slice") slice();
     else apply(pair, step as Operation);
   }
   keyspace.checkInvariants();
-  expectSame(keyspace, twin);
+  expectSame(keyspace, model);
 }
 
 function restored(record: ColdRecord | null, bytes: Buffer, coldValues?: ColdValues): Keyspace {
@@ -69,15 +79,15 @@ function spill(keyspace: Keyspace, key: string, value: string): void {
 }
 
 describe("a keyspace with cold values", () => {
-  it("matches a Map model, and so do its snapshot and its streamed hash", async () => {
+  it("matches a Map model, and so do its snapshot and its incrementally computed state hash", async () => {
     const property = fc.property(steps, steps, steps, (before, duringSnapshot, duringHash) => {
       const coldValues = new CheckedValues();
       const keyspace = new Keyspace({ hashSeed: 7, coldValues });
       const { segments } = keyspace.cold;
-      const pair = { keyspace, twin: new Twin(), nowMs: 1_800_000_000_000 };
+      const pair = { keyspace, model: new KeyspaceModel(), nowMs: 1_800_000_000_000 };
       runSteps(pair, before, () => undefined);
 
-      const [twin, hash, record] = [pair.twin.clone(), keyspace.stateHash(), segments.record()];
+      const [model, hash, record] = [pair.model.clone(), keyspace.stateHash(), segments.record()];
       const [digest, { totalBytes }] = [segments.digest(), keyspace.sizes];
       const snapshot = keyspace.beginSnapshot();
       const out = new CollectedBytes();
@@ -86,7 +96,7 @@ describe("a keyspace with cold values", () => {
         snapshot.step(out, { slots: 3, bytes: 2000 });
       });
       const copy = restored(record, finish(snapshot, out), coldValues);
-      expectSame(copy, twin);
+      expectSame(copy, model);
       expect(copy.stateHash()).toBe(hash);
       expect(copy.cold.segments.digest()).toBe(digest);
       expect(copy.sizes.totalBytes).toBe(totalBytes);
@@ -102,7 +112,7 @@ describe("a keyspace with cold values", () => {
     await fc.assert(property, { numRuns: scaled(60) });
   });
 
-  it("keeps its stubs intact when the arena is compacted during a snapshot", () => {
+  it("keeps its pointers to on-disk values (stubs) intact when the arena is compacted during a snapshot", () => {
     const coldValues = new CheckedValues();
     const keyspace = new Keyspace({ hashSeed: 7, coldValues });
     const keyOf = (number: number): string => String(number).padEnd(2000);
@@ -121,7 +131,7 @@ describe("a keyspace with cold values", () => {
     expect(refs().map((ref) => String(valueOf(keyspace, ref)))).toEqual(["v0", "v4000", "v7980"]);
   });
 
-  it("spills only values and keys within the size limits", () => {
+  it("moves a value to disk only if the value and its key are within the size limits", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     const isEligible = (keyBytes: number, valueBytes: number): boolean =>
       keyspace.cold.isEligible(setText(keyspace, "k".repeat(keyBytes), "v".repeat(valueBytes)));
@@ -134,7 +144,7 @@ describe("a keyspace with cold values", () => {
     keyspace.checkInvariants();
   });
 
-  it("seals a segment before it would exceed its size, and gives a larger value its own segment", () => {
+  it("closes a segment before it would exceed the segment size, and gives a larger value its own segment", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     for (const [at, bytes] of [3000, 1097, 10_000, 4095, 1, 7].entries()) {
       spill(keyspace, `k${at}`, "v".repeat(bytes));
@@ -186,7 +196,7 @@ describe("a snapshot with cold values", () => {
     ["is missing", null],
     ["lacks a segment", { ...record, sealed: [] }],
     ["has a shorter segment", { ...record, sealed: [[id, sizeBytes - 1, checksum]] }],
-  ])("is refused if its table %s", (_name, table) => {
+  ])("is refused if its segment table %s", (_name, table) => {
     expect(() => restored(table, bytes)).toThrow(
       expect.objectContaining({ code: "RESTORE_INVALID_VALUES" }),
     );
@@ -205,7 +215,7 @@ describe("a snapshot with cold values", () => {
     ["a fractional size", { ...record, sealed: [[id, 0.5, 0]] }],
     ["an open segment among the sealed ones", { ...record, openId: id }],
     ["no bytes for the open segment", { ...record, open: "text" }],
-  ])("is refused if its table has %s", (_name, table) => {
+  ])("is refused if its segment table has %s", (_name, table) => {
     expect(() => restored(table as ColdRecord, bytes)).toThrow(RangeError);
   });
 });

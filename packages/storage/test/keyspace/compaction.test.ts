@@ -16,7 +16,7 @@ import {
 import { SLAB_BYTES } from "../../src/keyspace/entries/arena.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { CollectedBytes, restored } from "./snapshot-taking.ts";
-import { findText, removeText, setText, valueOf } from "./twin.ts";
+import { findText, removeText, setText, valueOf } from "./keyspace-model.ts";
 
 const CHUNKS_MAX = 16;
 
@@ -139,7 +139,7 @@ describe("compaction without memory pressure", () => {
 
   it.each([
     ["slabs", 4000, 8000, COMPACTED_SLABS_MAX],
-    // Each slab has 341 blocks in use, so the fourth exceeds MOVED_BLOCKS_MAX.
+    // Each slab has 341 blocks in use, so compaction stops after the fourth slab, which takes it past MOVED_BLOCKS_MAX.
     ["blocks", 250_000, 60, 4],
   ])("one command compacts a limited number of %s", (_, count, length, slabsMax) => {
     const keyspace = filled(count, length);
@@ -171,7 +171,7 @@ describe("compaction without memory pressure", () => {
   );
 });
 
-it("everything up to blockBytesMax fits, whatever was added and removed before", async () => {
+it("every write fits while the blocks in use total less than blockBytesMax, whatever was added and removed before", async () => {
   const step = fc.record({
     length: fc.oneof(fc.integer({ min: 0, max: 60 }), fc.integer({ min: 0, max: 16_000 })),
     count: fc.integer({ min: 1, max: 3000 }),

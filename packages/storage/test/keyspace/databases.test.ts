@@ -3,7 +3,7 @@ import { EntryStore } from "../../src/keyspace/entries/entry-store.ts";
 import { FREED_KEYS_PER_STEP } from "../../src/keyspace/entries/flushed-keys.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { CollectedBytes, finish, restored, snapshotOf } from "./snapshot-taking.ts";
-import { findText, keyOf, setText, textRange } from "./twin.ts";
+import { findText, keyOf, setText, textRange } from "./keyspace-model.ts";
 
 it("operations on a small database do not scan all keys of a large one", () => {
   const keyspace = new Keyspace({ hashSeed: 7 });
@@ -32,7 +32,7 @@ it("clears one database and keeps another, also while a snapshot is taken", () =
       setText(keyspace, `key:${number}`, `value ${database}`, { expireAtMs });
     }
   }
-  // A set that is large enough to have pages.
+  // This set is large enough to be stored as a tree of pages.
   keyspace.sets.edit(textRange("large"), 0, 0);
   for (let number = 0; number < 2000; number += 1) {
     keyspace.sets.add(textRange(`member:${number}`));
@@ -133,7 +133,7 @@ it.each([1, 16, 17])("hides the keys of %i lazy flushes immediately", (flushes) 
   expect([keyspace.size, keyspace.hasWaste]).toEqual([0, false]);
 });
 
-it("reads a flushed key from a version 4 snapshot, and does not export it", () => {
+it("restores a lazily flushed key from a version 4 snapshot as invisible, and does not export it", () => {
   const entry = ["09", "00", "01000000", "01000000", "6b", "76"].join("");
   const bytes = Buffer.from(`464b53040100000000000000${entry}ff464b53040000000000000000ff`, "hex");
   const keyspace = restored(bytes);
@@ -145,7 +145,7 @@ it("reads a flushed key from a version 4 snapshot, and does not export it", () =
   expect(takeString).not.toHaveBeenCalled();
 });
 
-it("frees lazily flushed keys in the same small steps after a restore", () => {
+it("a restored keyspace frees lazily flushed keys in the same small steps as the original", () => {
   const keyspace = lazilyFlushed(3 * FREED_KEYS_PER_STEP, 2);
   let steps = 0;
   for (; keyspace.hasWaste && steps < 100; steps += 1) {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { findText, keyOf, removeText, setText } from "./twin.ts";
+import { findText, keyOf, removeText, setText } from "./keyspace-model.ts";
 
 function collect(
   keyspace: Keyspace,

@@ -6,7 +6,7 @@ import { HashIndex } from "../../src/keyspace/entries/hash-index.ts";
 import { HASH_END, KeyHasher } from "../../src/keyspace/entries/hash.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
-import { keyOf, setText } from "./twin.ts";
+import { keyOf, setText } from "./keyspace-model.ts";
 
 /** An index of numbered keys whose hashes a test chooses. */
 class Numbered {

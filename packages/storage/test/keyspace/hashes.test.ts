@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
-import { findText, keyOf, range, removeText, setText, textRange } from "./twin.ts";
+import { findText, keyOf, range, removeText, setText, textRange } from "./keyspace-model.ts";
 
 const NOW_MS = 1_800_000_000_000;
 
@@ -13,7 +13,7 @@ type Fields = Map<string, { readonly value: string; readonly deadlineMs: number 
 
 class Pair {
   keyspace = new Keyspace({ hashSeed: 7 });
-  twin = new Map<string, Fields>();
+  model = new Map<string, Fields>();
   nowMs = NOW_MS;
 
   constructor() {
@@ -29,15 +29,15 @@ class Pair {
     const ref = findText(this.keyspace, key, this.nowMs);
     this.keyspace.hashes.edit(textRange(key), ref, this.nowMs);
     this.#forgetExpired();
-    return this.twin.get(key) ?? new Map();
+    return this.model.get(key) ?? new Map();
   }
 
   #forgetExpired(): void {
-    for (const [key, fields] of this.twin) {
+    for (const [key, fields] of this.model) {
       for (const [field, { deadlineMs }] of fields) {
         if (deadlineMs !== 0 && deadlineMs < this.nowMs) fields.delete(field);
       }
-      if (fields.size === 0) this.twin.delete(key);
+      if (fields.size === 0) this.model.delete(key);
     }
   }
 
@@ -48,7 +48,7 @@ class Pair {
     const isNew = hashes.put(textRange(field), textRange(value), keepsDeadline);
     expect(isNew).toBe(old === undefined);
     const deadlineMs = keepsDeadline ? (old?.deadlineMs ?? 0) : 0;
-    this.twin.set(key, fields.set(field, { value, deadlineMs }));
+    this.model.set(key, fields.set(field, { value, deadlineMs }));
   }
 
   delete(key: string, names: readonly string[]): void {
@@ -57,7 +57,7 @@ class Pair {
       const { buffer, start, end } = textRange(field);
       expect(this.keyspace.hashes.delete(buffer, start, end)).toBe(fields.delete(field));
     }
-    if (fields.size === 0) this.twin.delete(key);
+    if (fields.size === 0) this.model.delete(key);
   }
 
   expire(key: string, field: string, afterMs: number): void {
@@ -93,23 +93,23 @@ class Pair {
   copy(from: string, to: string, isMove: boolean): void {
     const ref = findText(this.keyspace, from, this.nowMs);
     if (ref === 0 || from === to) return;
-    const fields = this.twin.get(from) ?? new Map();
+    const fields = this.model.get(from) ?? new Map();
     if (isMove) this.keyspace.moveTo(ref, textRange(to), NOW_MS);
     else this.keyspace.copyTo(ref, textRange(to), NOW_MS);
-    this.twin.set(to, new Map(fields));
-    if (isMove) this.twin.delete(from);
+    this.model.set(to, new Map(fields));
+    if (isMove) this.model.delete(from);
   }
 
   remove(key: string): void {
     this.sweep();
     this.#forgetExpired();
-    expect(removeText(this.keyspace, key, this.nowMs)).toBe(this.twin.delete(key));
+    expect(removeText(this.keyspace, key, this.nowMs)).toBe(this.model.delete(key));
   }
 
   replaceByString(key: string): void {
     setText(this.keyspace, key, "text");
     removeText(this.keyspace, key);
-    this.twin.delete(key);
+    this.model.delete(key);
   }
 
   /** Continues with a keyspace restored from a snapshot. */
@@ -125,11 +125,11 @@ class Pair {
     this.keyspace.checkInvariants();
     this.#forgetExpired();
     // Before the sweep, expired fields are still stored but invisible.
-    for (const [key, fields] of this.twin) this.#expectSameHash(key, fields);
+    for (const [key, fields] of this.model) this.#expectSameHash(key, fields);
     this.sweep();
     this.keyspace.checkInvariants();
-    expect(this.keyspace.size).toBe(this.twin.size);
-    for (const [key, fields] of this.twin) this.#expectSameHash(key, fields);
+    expect(this.keyspace.size).toBe(this.model.size);
+    for (const [key, fields] of this.model) this.#expectSameHash(key, fields);
   }
 
   #expectSameHash(key: string, fields: Fields): void {

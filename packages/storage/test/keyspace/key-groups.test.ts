@@ -2,18 +2,18 @@ import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { findText, keyOf, removeText, setText, textRange } from "./twin.ts";
+import { findText, keyOf, removeText, setText, textRange } from "./keyspace-model.ts";
 
 const GROUPS = 3;
 const groupOf = (buffer: Uint8Array, _start: number, end: number): number =>
   buffer[end - 1] % GROUPS;
-/** Many keys share a hash, within a group and across groups. */
+/** With this hash function, many keys collide, both within a group and across groups. */
 const COLLIDING = {
   hash: (buffer: Uint8Array, start: number, end: number): number =>
     buffer.subarray(start, end).reduce((sum, byte) => (sum * 31 + byte) % 701, 0) * 3_000_000,
 };
 
-it("finds exactly the live keys of each group, whatever changes during and after its build", async () => {
+it("the index of key groups finds exactly the live keys of each group, whatever changes while and after it is built", async () => {
   const actions = fc.array(fc.noBias(fc.tuple(fc.nat(99), fc.nat(1500))), {
     maxLength: 300,
     size: "max",
@@ -52,7 +52,7 @@ it("finds exactly the live keys of each group, whatever changes during and after
   );
 });
 
-it("uses less than 10 bytes per key, and frees them when the keys are removed", () => {
+it("the index of key groups uses less than 10 bytes per key, and frees that memory when the keys are removed", () => {
   const count = 100_000;
   const keyspace = new Keyspace({ hashSeed: 1 });
   const groups = keyspace.groupKeys(groupOf);

@@ -51,7 +51,7 @@ describe("prefetching keys", () => {
     expect(fetched(keyspace, long)).toBe(1);
   });
 
-  it("uses the keyspace as it is at the time of the fetch", () => {
+  it("uses the keyspace as it is when the keys are fetched, not when they were queued", () => {
     const [key] = keysOf(1);
     const keyspace = keyspaceWith([key]);
     keyspace.prefetcher.add(key, 0, key.length);

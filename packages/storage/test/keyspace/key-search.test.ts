@@ -7,7 +7,7 @@ import { PageTree } from "../../src/keyspace/pages/page-tree.ts";
 import { Pages } from "../../src/keyspace/pages/pages.ts";
 import { checkTree } from "../../src/keyspace/pages/whole-tree.ts";
 import { TreeRoot } from "../../src/keyspace/pages/tree-root.ts";
-import { range } from "./twin.ts";
+import { range } from "./keyspace-model.ts";
 
 /** Bytes at which signed and unsigned order differ, or a key and its zero padding could be confused. */
 const edgeBytes = fc.array(fc.constantFrom(0, 1, 0x7f, 0x80, 0xff), { maxLength: 5 });
@@ -19,7 +19,7 @@ const valueBytes = fc.oneof(
   { weight: 40, arbitrary: fc.nat(3) },
   { weight: 1, arbitrary: fc.constantFrom(247, 248, 20_000) },
 );
-/** Prefix lengths around the word boundaries, the end of the last word, and the limit of a one-byte length. */
+/** Prefix lengths around the boundaries of the machine words that the search compares, and around the limit of a one-byte length. */
 const sharedBytes = fc.constantFrom(1, 3, 4, 6, 8, 14, 21, 24, 244);
 
 describe("Keys with a common prefix", () => {
@@ -56,7 +56,7 @@ describe("Keys with a common prefix", () => {
     },
   );
 
-  it("are also skipped correctly where reading a whole word would overrun the Buffer", () => {
+  it("are also skipped correctly where reading a full machine word would overrun the Buffer", () => {
     const pages = new Pages({});
     const { entries } = pages.live.store;
     const count = 3000;

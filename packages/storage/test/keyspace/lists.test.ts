@@ -10,7 +10,7 @@ import { CollectionEntries } from "../../src/keyspace/values/collection-entries.
 import { defaultCollectionLimits } from "../../src/keyspace/values/collection-limits.ts";
 import { Lists, type ListSide } from "../../src/keyspace/values/list/lists.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
-import { findText, range, textRange } from "./twin.ts";
+import { findText, range, textRange } from "./keyspace-model.ts";
 
 const KEY = "list";
 const NOW_MS = 1;
@@ -242,7 +242,7 @@ describe("A list", () => {
       writer.bulkRange(buffer, start, end);
     }
     writer.end();
-    // Redis 7.0 uses 5 and 16 bytes per element.
+    // For comparison, Redis 7.0 uses 5 bytes per element without the prefix and 16 bytes with it.
     expect(keyspace.blockBytes / 100_000).toBeLessThan(stem === "" ? 4.1 : 5.1);
   });
 });

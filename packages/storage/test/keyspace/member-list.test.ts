@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { MemberList } from "../../src/keyspace/values/member-list.ts";
-import { textRange } from "./twin.ts";
+import { textRange } from "./keyspace-model.ts";
 
 /** Most members share their hash with others. */
 const poorHasher = {

@@ -14,7 +14,7 @@ import { CHUNK_BYTES } from "../../src/keyspace/entries/chunk-supply.ts";
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/keyspace/entries/entry-layout.ts";
 import { EntryStore } from "../../src/keyspace/entries/entry-store.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { findText, removeText, setText, textRange, valueOf } from "./twin.ts";
+import { findText, removeText, setText, textRange, valueOf } from "./keyspace-model.ts";
 
 const EMPTY_BYTES = new Keyspace({ hashSeed: 7 }).usedBytes;
 
@@ -167,7 +167,7 @@ describe("memory of the keyspace", () => {
     expect(keyspace.usedBytes / count).toBeLessThan(110);
   });
 
-  it("reported for an entry covers its value, also a long one", () => {
+  it("that is reported for an entry includes its value, even a long value", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     for (const length of [0, 64, 5000, 16_384, 1_000_000]) {
       const bytes = keyspace.entryBytes(setText(keyspace, "key", "v".repeat(length)));

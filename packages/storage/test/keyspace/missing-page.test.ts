@@ -3,13 +3,16 @@ import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { PAGE_ID_BYTES } from "../../src/keyspace/pages/tree-root.ts";
 import { SnapshotReader } from "../../src/keyspace/snapshot-reader.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
-import { textRange } from "./twin.ts";
+import { textRange } from "./keyspace-model.ts";
 
 const NOW_MS = 1_800_000_000_000;
 /** An ID that no page has, because IDs count up from 1. */
 const UNUSED_ID = Buffer.from("feffffffffff", "hex");
 
-/** Builds two hashes with expiring fields. Each has its own trees, and an entry in the calendar tree that they share. */
+/**
+ * Builds two hashes with expiring fields. Each has its own trees, and an entry in the shared tree of field expiry times (the
+ * calendar).
+ */
 function withExpiringFields(): Keyspace {
   const keyspace = new Keyspace({ hashSeed: 7 });
   for (const key of ["one", "other"]) {
@@ -74,7 +77,7 @@ describe("A snapshot from which a page is missing", () => {
     }
   });
 
-  it("loads completely if it was the metadata page or one of the two calendar pages", () => {
+  it("loads completely if the missing page is the metadata page or one of the two pages of the field expiry calendar", () => {
     const complete = outcomes.filter(({ lost }) => lost.length === 0);
     expect(complete).toHaveLength(3);
     for (const { damaged } of complete) expect(restored(damaged).size).toBe(2);

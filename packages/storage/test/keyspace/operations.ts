@@ -1,7 +1,7 @@
 /** Random operations for property tests, applied to a keyspace and to its reference model. */
 import * as fc from "fast-check";
 import type { Keyspace } from "../../src/keyspace/keyspace.ts";
-import { findText, range, setText, textRange, type Twin } from "./twin.ts";
+import { findText, range, setText, textRange, type KeyspaceModel } from "./keyspace-model.ts";
 
 export type Operation =
   | { kind: "set"; key: string; value: Buffer; expire: "none" | "keep" | "soon" | "later" }
@@ -130,13 +130,13 @@ export const operations: fc.Arbitrary<Operation> = fc.oneof(
 
 export interface Pair {
   readonly keyspace: Keyspace;
-  readonly twin: Twin;
+  readonly model: KeyspaceModel;
   nowMs: number;
 }
 
 /** Applies `operation` to both and throws if their results differ. */
 export function apply(pair: Pair, operation: Operation): void {
-  const { keyspace, twin, nowMs } = pair;
+  const { keyspace, model, nowMs } = pair;
   switch (operation.kind) {
     case "set":
       return set(pair, operation);
@@ -160,7 +160,7 @@ export function apply(pair: Pair, operation: Operation): void {
       for (let number = 0; number < operation.count; number += 1) {
         const key = `many:${operation.first + number}`;
         setText(keyspace, key, key, { nowMs });
-        twin.set(key, Buffer.from(key), 0, nowMs);
+        model.set(key, Buffer.from(key), 0, nowMs);
       }
       return undefined;
     case "shrink":
@@ -170,21 +170,21 @@ export function apply(pair: Pair, operation: Operation): void {
       return undefined;
     case "select":
       keyspace.database = operation.database;
-      twin.database = operation.database;
+      model.database = operation.database;
       return undefined;
     case "move":
       return move(pair, operation);
     case "exchange":
       keyspace.exchangeDatabases(operation.first, operation.second);
-      twin.exchange(operation.first, operation.second);
+      model.exchange(operation.first, operation.second);
       return undefined;
     case "clear":
       keyspace.clear();
-      for (const entries of twin.databases) entries.clear();
+      for (const entries of model.databases) entries.clear();
       return undefined;
     case "clearDatabase":
       keyspace.clearDatabase();
-      twin.entries.clear();
+      model.entries.clear();
       return undefined;
   }
 }
@@ -192,33 +192,33 @@ export function apply(pair: Pair, operation: Operation): void {
 /** Looks up a key and throws unless both or neither have it. */
 function find(pair: Pair, key: string): number {
   const ref = findText(pair.keyspace, key, pair.nowMs);
-  same(ref !== 0, pair.twin.living(key, pair.nowMs) !== undefined, "find");
+  same(ref !== 0, pair.model.living(key, pair.nowMs) !== undefined, "find");
   return ref;
 }
 
 function set(pair: Pair, operation: Operation & { kind: "set" }): void {
-  const { keyspace, twin, nowMs } = pair;
+  const { keyspace, model, nowMs } = pair;
   const { key, value } = operation;
   const expiries = { none: 0, keep: -1, soon: nowMs + 500, later: nowMs + 100_000 };
   const expireAtMs = expiries[operation.expire];
   if (value.length % 2 === 0) {
     keyspace.setString(textRange(key), range(value), { expireAtMs, nowMs });
   } else {
-    // As from the decoder: key and value share one buffer, at unaligned offsets.
+    // As in a request from the RESP decoder, key and value share one buffer, at unaligned offsets.
     const line = Buffer.concat([Buffer.from("*3"), Buffer.from(key, "latin1"), value]);
     keyspace.setStringFast(line, 2, 2 + key.length, 2 + key.length, line.length, expireAtMs, nowMs);
   }
-  twin.set(key, Buffer.from(value), expireAtMs, nowMs);
+  model.set(key, Buffer.from(value), expireAtMs, nowMs);
 }
 
 function remove(pair: Pair, key: string): void {
   const bytes = Buffer.from(key, "latin1");
   const removed = pair.keyspace.remove(bytes, 0, bytes.length, pair.nowMs);
-  same(removed, pair.twin.remove(key, pair.nowMs), "remove");
+  same(removed, pair.model.remove(key, pair.nowMs), "remove");
 }
 
 function write(pair: Pair, operation: Operation & { kind: "write" }): void {
-  const { keyspace, twin, nowMs } = pair;
+  const { keyspace, model, nowMs } = pair;
   const ref = find(pair, operation.key);
   if (ref === 0) {
     return;
@@ -227,7 +227,7 @@ function write(pair: Pair, operation: Operation & { kind: "write" }): void {
   const length = Math.max(keyspace.valueLength(ref), end);
   const moved = keyspace.resizeString(ref, length);
   operation.value.copy(keyspace.valueBuffer(moved), keyspace.valueStart(moved) + operation.at);
-  const entry = twin.living(operation.key, nowMs)!;
+  const entry = model.living(operation.key, nowMs)!;
   const value = Buffer.alloc(length);
   entry.value.copy(value);
   operation.value.copy(value, operation.at);
@@ -240,7 +240,7 @@ function resize(pair: Pair, operation: Operation & { kind: "resize" }): void {
     return;
   }
   pair.keyspace.resizeString(ref, operation.length);
-  const entry = pair.twin.living(operation.key, pair.nowMs)!;
+  const entry = pair.model.living(operation.key, pair.nowMs)!;
   const value = Buffer.alloc(operation.length);
   entry.value.copy(value);
   entry.value = value;
@@ -251,19 +251,19 @@ function expire(pair: Pair, key: string, expireAtMs: number): void {
   if (ref !== 0) {
     const moved = pair.keyspace.setExpireAt(ref, expireAtMs);
     same(pair.keyspace.expireAtMs(moved), expireAtMs, "expireAtMs");
-    pair.twin.living(key, pair.nowMs)!.expireAtMs = expireAtMs;
+    pair.model.living(key, pair.nowMs)!.expireAtMs = expireAtMs;
   }
 }
 
 function copy(pair: Pair, operation: Operation & { kind: "copy" | "rename" }): void {
-  const { keyspace, twin, nowMs } = pair;
+  const { keyspace, model, nowMs } = pair;
   const ref = find(pair, operation.from);
   if (ref === 0) {
     return;
   }
   keyspace.copyTo(ref, textRange(operation.to), nowMs);
-  const entry = twin.living(operation.from, nowMs)!;
-  twin.entries.set(operation.to, { ...entry, value: Buffer.from(entry.value) });
+  const entry = model.living(operation.from, nowMs)!;
+  model.entries.set(operation.to, { ...entry, value: Buffer.from(entry.value) });
   if (operation.kind === "rename" && operation.from !== operation.to) {
     remove(pair, operation.from);
   }
@@ -271,21 +271,21 @@ function copy(pair: Pair, operation: Operation & { kind: "copy" | "rename" }): v
 
 /** Moves a key to another database, replacing any key of that name. */
 function move(pair: Pair, { key, database }: Operation & { kind: "move" }): void {
-  const { keyspace, twin, nowMs } = pair;
+  const { keyspace, model, nowMs } = pair;
   const ref = find(pair, key);
-  if (ref === 0 || database === twin.database) {
+  if (ref === 0 || database === model.database) {
     return;
   }
-  const from = twin.database;
+  const from = model.database;
   keyspace.database = database;
   keyspace.moveTo(ref, textRange(key), nowMs);
   keyspace.database = from;
-  twin.databases[database].set(key, twin.living(key, nowMs)!);
-  twin.entries.delete(key);
+  model.databases[database].set(key, model.living(key, nowMs)!);
+  model.entries.delete(key);
 }
 
 function same<T>(actual: T, expected: T, what: string): void {
   if (actual !== expected) {
-    throw new Error(`${what}: the keyspace says ${String(actual)}, the twin ${String(expected)}`);
+    throw new Error(`${what}: the keyspace says ${String(actual)}, the model ${String(expected)}`);
   }
 }

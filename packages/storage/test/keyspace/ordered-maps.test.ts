@@ -9,7 +9,7 @@ function fill(map: OrderedMap, from: number, to: number): void {
   for (let at = from; at < to; at++) map.set(keyAt(at), Buffer.from(`value ${at}`));
 }
 
-it("Small maps account for their share of a host's memory, and free it when they are closed", () => {
+it("Small ordered maps that share a host map's memory account for their share, and free it when they are closed", () => {
   const host = new OrderedMaps();
   const [kept, closed] = [new OrderedMaps(host), new OrderedMaps(host)];
   const map = kept.newMap(PAIRS);
@@ -18,12 +18,12 @@ it("Small maps account for their share of a host's memory, and free it when they
   expect(kept.dataBytes + closed.dataBytes).toBe(host.dataBytes - EMPTY_BYTES);
   closed.close();
   expect(closed.dataBytes).toBe(0);
-  // The host keeps its metadata page.
+  // The host map keeps its metadata page, so a few bytes remain.
   expect(host.dataBytes - EMPTY_BYTES - kept.dataBytes).toBeLessThan(100);
   expect(map.rank(keyAt(999))).toBe(999);
 });
 
-it("Maps that outgrow their host move to their own memory with all entries", () => {
+it("Ordered maps that outgrow the shared host map move to their own memory with all entries", () => {
   const host = new OrderedMaps();
   const maps = new OrderedMaps(host);
   const [pairs, keys] = [maps.newMap(PAIRS), maps.newMap({ ...PAIRS, element: "key" })];

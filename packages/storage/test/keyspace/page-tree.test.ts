@@ -11,7 +11,7 @@ import { checkMetadata } from "../../src/keyspace/restore-session.ts";
 import { checkTree, treeBytes } from "../../src/keyspace/pages/whole-tree.ts";
 import { TreeCursor, TreeWalk, type TreeElement } from "../../src/keyspace/pages/tree-walk.ts";
 import { TreeRoot, type TreeShape } from "../../src/keyspace/pages/tree-root.ts";
-import { range } from "./twin.ts";
+import { range } from "./keyspace-model.ts";
 
 /** Small leaves, so that few elements make a tall tree. */
 const LEAF_BYTES_MAX = 40;
@@ -140,7 +140,7 @@ function rowOf(value: Buffer): Row {
   return { buffer, start: 0, end: buffer.length, count: 1 };
 }
 
-/** Most are short; some do not fit a leaf, and some not even a block of the arena. */
+/** Most elements are short. Some do not fit into a leaf, and some do not even fit into a block of the arena. */
 const bytes = fc.oneof(
   { weight: 30, arbitrary: fc.integer({ min: 0, max: 300 }).map((n) => Buffer.from(`${n}`)) },
   { weight: 5, arbitrary: fc.uint8Array({ maxLength: 60 }).map((b) => Buffer.from(b)) },

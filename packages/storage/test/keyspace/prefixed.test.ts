@@ -22,7 +22,7 @@ const STRINGS: readonly Buffer[] = [
   ...Array.from(DIGITS_MARKED_BYTES, (bytes, at) => Buffer.alloc(1 + bytes, DIGITS_MARK_MIN + at)),
 ];
 
-it("finds where each string of a row begins, and where the last one ends", async () => {
+it("finds where each of several consecutive strings begins, and where the last one ends", async () => {
   const runs = fc.array(fc.tuple(fc.nat(STRINGS.length - 1), fc.nat(4)), { maxLength: 6 });
   await fc.assert(
     fc.property(runs, (drawn) => {

@@ -5,7 +5,7 @@ import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/keyspace/entries/entry
 import { KeyspaceError } from "../../src/keyspace/entries/errors.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
-import { contentsOf, setText } from "./twin.ts";
+import { contentsOf, setText } from "./keyspace-model.ts";
 
 const START_BYTES = 12;
 
@@ -103,7 +103,7 @@ describe("restore", () => {
     }
   });
 
-  it("restores strings with empty values if emptiesStrings is set, and still detects a duplicate key", () => {
+  it("discards the contents of string values if emptiesStrings is set, and still detects a duplicate key", () => {
     const key = record("a", "value");
     const keyspace = new Keyspace({ hashSeed: 7 });
     const session = keyspace.restore({ emptiesStrings: true });

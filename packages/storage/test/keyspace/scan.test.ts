@@ -4,7 +4,7 @@ import { scaled } from "../../../../test/depth.ts";
 import { HASH_END } from "../../src/keyspace/entries/hash.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
-import { keyOf, removeText, setText } from "./twin.ts";
+import { keyOf, removeText, setText } from "./keyspace-model.ts";
 
 /** Calls `between` after each SCAN call. Returns how often each key was visited. */
 function scanAll(
@@ -130,7 +130,7 @@ describe("SCAN", () => {
     expect(keyspace.scan(BigInt(HASH_END) - 1n, 10, 0, () => undefined)).toBe(0n);
   });
 
-  it("returns all keys of one hash in one call", () => {
+  it("returns all keys with the same hash code in one call", () => {
     const keyspace = new Keyspace({ hashSeed: 7 }, { hash: () => 77 });
     for (let number = 0; number < 50; number += 1) {
       setText(keyspace, `key:${number}`, "x");

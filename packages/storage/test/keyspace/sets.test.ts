@@ -5,14 +5,14 @@ import { scaled } from "../../../../test/depth.ts";
 import type { SetReader } from "../../src/keyspace/values/set/set-reader.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
-import { findText, removeText, textRange } from "./twin.ts";
+import { findText, removeText, textRange } from "./keyspace-model.ts";
 
 const NOW_MS = 1_800_000_000_000;
 const INT64_MAX = 2n ** 63n - 1n;
 
 class Pair {
   keyspace = new Keyspace({ hashSeed: 7 });
-  twin = new Map<string, Set<string>>();
+  model = new Map<string, Set<string>>();
 
   constructor() {
     this.keyspace.limits.setIntegersMax = 30;
@@ -24,26 +24,26 @@ class Pair {
 
   add(key: string, members: readonly string[]): void {
     this.#edit(key);
-    const model = this.twin.get(key) ?? new Set<string>();
+    const model = this.model.get(key) ?? new Set<string>();
     for (const member of members) {
       expect(this.keyspace.sets.add(textRange(member))).toBe(!model.has(member));
       model.add(member);
     }
-    this.twin.set(key, model);
+    this.model.set(key, model);
   }
 
   delete(key: string, members: readonly string[]): void {
     this.#edit(key);
-    const model = this.twin.get(key);
+    const model = this.model.get(key);
     for (const member of members) {
       const { buffer, start, end } = textRange(member);
       expect(this.keyspace.sets.delete(buffer, start, end)).toBe(model?.delete(member) ?? false);
     }
-    if (model?.size === 0) this.twin.delete(key);
+    if (model?.size === 0) this.model.delete(key);
   }
 
   deleteAt(key: string, rank: number): void {
-    const model = this.twin.get(key);
+    const model = this.model.get(key);
     if (model === undefined) return;
     const position = rank % model.size;
     const reader = this.keyspace.sets.open(findText(this.keyspace, key, NOW_MS));
@@ -57,18 +57,18 @@ class Pair {
     });
     expect(taken).toEqual([member]);
     expect(left !== 0).toBe(model.size > 0);
-    if (model.size === 0) this.twin.delete(key);
+    if (model.size === 0) this.model.delete(key);
   }
 
   copy(from: string, to: string): void {
     const ref = findText(this.keyspace, from, NOW_MS);
     if (ref === 0 || from === to) return;
     this.keyspace.copyTo(ref, textRange(to), NOW_MS);
-    this.twin.set(to, new Set(this.twin.get(from)));
+    this.model.set(to, new Set(this.model.get(from)));
   }
 
   remove(key: string): void {
-    expect(removeText(this.keyspace, key, NOW_MS)).toBe(this.twin.delete(key));
+    expect(removeText(this.keyspace, key, NOW_MS)).toBe(this.model.delete(key));
   }
 
   /** Continues with a keyspace restored from a snapshot. */
@@ -82,10 +82,10 @@ class Pair {
   expectSame(): void {
     this.keyspace.makeRoom();
     this.keyspace.checkInvariants();
-    expect(this.keyspace.size).toBe(this.twin.size);
-    for (const [key, members] of this.twin) this.#expectSameSet(key, members);
-    for (const left of this.twin.keys()) {
-      for (const right of this.twin.keys()) this.#expectSameCommon(left, right);
+    expect(this.keyspace.size).toBe(this.model.size);
+    for (const [key, members] of this.model) this.#expectSameSet(key, members);
+    for (const left of this.model.keys()) {
+      for (const right of this.model.keys()) this.#expectSameCommon(left, right);
     }
   }
 
@@ -125,7 +125,7 @@ class Pair {
     const probed = sets.open(findText(this.keyspace, right, NOW_MS), 1);
     const common: string[] = [];
     while (walked.next()) if (probed.hasThatOf(walked)) common.push(textOf(walked));
-    const [ours, theirs] = [this.twin.get(left)!, this.twin.get(right)!];
+    const [ours, theirs] = [this.model.get(left)!, this.model.get(right)!];
     expect(new Set(common)).toEqual(new Set([...ours].filter((name) => theirs.has(name))));
     const shared = readShared(this.keyspace, left, right);
     if (shared !== null) expect(shared).toEqual(common);
@@ -213,7 +213,7 @@ describe("Sets", () => {
       { numRuns: 40, examples: [[[(pair: Pair) => pair.add("a", ["x".repeat(65)])]]] },
     );
     expect([...seen].some((set) => set.startsWith("intset"))).toBe(true);
-    // A value of 13 bytes is the root of a tree.
+    // The set's stored value has 13 bytes when it is the root of a tree, so this checks that a tree occurred.
     expect(seen).toContain("hashtable 13");
   });
 

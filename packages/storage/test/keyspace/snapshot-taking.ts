@@ -39,7 +39,7 @@ export class CheckedValues implements ColdValues {
   }
 }
 
-/** Steps to the end in slices of the given size. */
+/** Runs the snapshot to its end, in slices of the given size. */
 export function finish(
   snapshot: KeyspaceSnapshot,
   out: CollectedBytes,

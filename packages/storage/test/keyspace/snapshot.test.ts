@@ -6,7 +6,14 @@ import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { SnapshotWriter } from "../../src/keyspace/entries/snapshot-writer.ts";
 import { apply, operations, type Operation } from "./operations.ts";
 import { CollectedBytes, finish, restored, snapshotOf } from "./snapshot-taking.ts";
-import { expectSame, findText, removeText, setText, Twin, valueOf } from "./twin.ts";
+import {
+  expectSame,
+  findText,
+  removeText,
+  setText,
+  KeyspaceModel,
+  valueOf,
+} from "./keyspace-model.ts";
 
 const START_MS = 1_800_000_000_000;
 
@@ -28,11 +35,15 @@ const scripts = fc.record({
 
 /** Takes a snapshot while `during` runs, and compares its contents with the state at its start. */
 function run(script: { before: readonly Operation[]; during: readonly Step[] }): void {
-  const pair = { keyspace: new Keyspace({ hashSeed: 7 }), twin: new Twin(), nowMs: START_MS };
+  const pair = {
+    keyspace: new Keyspace({ hashSeed: 7 }),
+    model: new KeyspaceModel(),
+    nowMs: START_MS,
+  };
   for (const operation of script.before) {
     apply(pair, operation);
   }
-  const twinThen = pair.twin.clone();
+  const modelAtStart = pair.model.clone();
   const hashThen = pair.keyspace.stateHash();
   const snapshot = pair.keyspace.beginSnapshot();
   const out = new CollectedBytes();
@@ -46,12 +57,12 @@ function run(script: { before: readonly Operation[]; during: readonly Step[] }):
   }
   const copy = restored(finish(snapshot, out), [1, 7, 4096, 3, 100_000]);
   copy.checkInvariants();
-  expectSame(copy, twinThen);
+  expectSame(copy, modelAtStart);
   expect(copy.stateHash()).toBe(hashThen);
   pair.keyspace.checkInvariants();
-  expectSame(pair.keyspace, pair.twin);
-  // The next snapshot has all changes, so no entry was left with a wrong epoch.
-  expectSame(restored(snapshotOf(pair.keyspace)), pair.twin);
+  expectSame(pair.keyspace, pair.model);
+  // The next snapshot must have all changes, which shows that no entry was left marked with the wrong snapshot number (epoch).
+  expectSame(restored(snapshotOf(pair.keyspace)), pair.model);
 }
 
 function filled(count: number): Keyspace {
@@ -67,7 +78,7 @@ describe("a snapshot", () => {
     await fc.assert(fc.property(scripts, run), { numRuns: scaled(50) });
   });
 
-  it("control: the test detects a write that does not save the old image", () => {
+  it("control: the test detects a write that does not save the entry's previous contents for the snapshot", () => {
     const mustSave = vi.spyOn(SnapshotWriter.prototype, "mustSave").mockReturnValue(false);
     const script = {
       before: [{ kind: "grow", count: 100, first: 0 } as const],
@@ -141,7 +152,7 @@ describe("a snapshot", () => {
     expect(valueOf(keyspace, ref).toString()).toBe("y".repeat(500_000) + "x".repeat(500_000));
   });
 
-  it("counts old images as used memory until they are written", () => {
+  it("counts saved copies of changed entries as used memory until they are written", () => {
     const keyspace = filled(1000);
     const before = keyspace.usedBytes;
     const snapshot = keyspace.beginSnapshot();

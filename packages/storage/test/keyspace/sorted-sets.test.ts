@@ -5,7 +5,7 @@ import { scaled } from "../../../../test/depth.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { readScore, writeScore } from "../../src/keyspace/values/score-bytes.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
-import { findText, textRange } from "./twin.ts";
+import { findText, textRange } from "./keyspace-model.ts";
 
 interface Scored {
   member: string;

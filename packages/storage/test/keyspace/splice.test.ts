@@ -15,7 +15,7 @@ function valueOf({ store: { entries } }: LiveEntries, ref: number): Buffer {
   return entries.valueBuffer(ref).subarray(start, start + entries.valueLength(ref));
 }
 
-/** Few distinct lengths, so that blocks are shared and reused, plus all lengths around the longest narrow value. */
+/** A few distinct lengths, so that blocks are shared and reused, plus all lengths around NARROW_VALUE_BYTES_MAX. */
 const lengths = fc.oneof(
   fc.constantFrom(0, 1, 30, 31, 600),
   fc.integer({ min: NARROW_VALUE_BYTES_MAX - 8, max: NARROW_VALUE_BYTES_MAX + 8 }),
@@ -27,7 +27,7 @@ const changes = fc.record({
   length: lengths,
 });
 
-describe("A spliced value", () => {
+describe("A value in which a byte range is replaced (spliced)", () => {
   it("keeps its other bytes and its expiry, and is found after it has moved", async () => {
     await fc.assert(
       fc.property(fc.array(changes, { maxLength: 200, size: "max" }), (chosen) => {

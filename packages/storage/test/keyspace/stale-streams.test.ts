@@ -1,9 +1,12 @@
-/** Snapshots from releases in which XTRIM did not write a stream's head if it removed only a row of deleted entries. */
+/**
+ * Snapshots from releases in which XTRIM did not update a stream's head (its metadata) if it removed only a row (a block of
+ * entries) whose entries were all deleted.
+ */
 import { describe, expect, it } from "vitest";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { StreamId } from "../../src/keyspace/values/stream/stream-id.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
-import { findText, textRange } from "./twin.ts";
+import { findText, textRange } from "./keyspace-model.ts";
 
 const NOW_MS = 1_800_000_000_000;
 const ROW_ENTRIES = 2;
@@ -46,7 +49,7 @@ function expectRepaired(prepare: (keyspace: Keyspace, isWritten: boolean) => voi
   expect(restored(snapshotOf(stale)).stateHash()).toBe(right.stateHash());
 }
 
-describe("A stream whose head was not written", () => {
+describe("A stream whose metadata (head) was not updated after a trim", () => {
   it("is repaired by a restore, for any trimmed row and any size of tree", () => {
     for (const rows of [1, 2, 3, 80]) {
       for (let row = 1; row <= rows; row += 1) {

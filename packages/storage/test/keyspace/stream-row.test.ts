@@ -23,7 +23,7 @@ const anyEntry = fc.record({
 });
 type Entry = typeof anyEntry extends fc.Arbitrary<infer Made> ? Made : never;
 
-/** Mostly sorted, although XSETID allows a row in any order. */
+/** A row of entries that is usually sorted by ID. Some are not, because XSETID allows entries in any order. */
 const anyRow = fc
   .tuple(fc.array(anyEntry, { minLength: 1, maxLength: 12 }), fc.nat(3))
   .map(([entries, dice]) =>
@@ -61,7 +61,7 @@ function from(entries: readonly Entry[], stays: (entry: Entry) => boolean): stri
   return position < 0 ? [] : entries.slice(position).map(({ id }) => id.buffer.toString("hex"));
 }
 
-describe("The reader of a row", () => {
+describe("The reader of a row (a block of stream entries)", () => {
   it("skips exactly the entries before an ID", async () => {
     const property = fc.property(anyRow, anyId, (entries, id) => {
       const reader = opened(entries);

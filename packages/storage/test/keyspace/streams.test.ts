@@ -1,4 +1,4 @@
-/** Applies the same operations to streams and to arrays. Rows are short, so that few entries fill many of them. */
+/** Applies the same operations to streams and to arrays. Rows (blocks of entries) are short, so that few entries fill many rows. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
@@ -8,7 +8,7 @@ import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { StreamId } from "../../src/keyspace/values/stream/stream-id.ts";
 import { ValueType } from "../../src/keyspace/values/value-type.ts";
 import { CollectedBytes, finish, restored, snapshotOf } from "./snapshot-taking.ts";
-import { findText, textRange } from "./twin.ts";
+import { findText, textRange } from "./keyspace-model.ts";
 
 const NOW_MS = 1_800_000_000_000;
 const KEY = "s";

@@ -50,7 +50,7 @@ function textRange(text: string): ByteRange {
 /** A vector set under the key "v", and a model of its elements by name, oldest first. */
 class Pair {
   readonly keyspace = new Keyspace({ hashSeed: 7 });
-  readonly twin = new Map<string, Element>();
+  readonly model = new Map<string, Element>();
 
   get ref(): EntryRef {
     return refOf(this.keyspace, "v");
@@ -60,8 +60,8 @@ class Pair {
     const { vectorSets } = this.keyspace;
     const name = `element ${step.name}`;
     const range = textRange(name);
-    const before = this.twin.get(name);
-    if (this.twin.size > 0) vectorSets.open(this.ref);
+    const before = this.model.get(name);
+    if (this.model.size > 0) vectorSets.open(this.ref);
     else if (step.kind === "put") vectorSets.make(textRange("v"), FORM, NOW_MS);
     else return;
     if (step.kind === "put") {
@@ -69,14 +69,14 @@ class Pair {
       const given = step.attribute === null ? null : textRange(step.attribute);
       const isNew = vectorSets.put(range, { bytes, norm: 2, range: 0.5 }, given);
       expect(isNew).toBe(before === undefined);
-      this.twin.delete(name);
+      this.model.delete(name);
       const attribute = step.attribute ?? before?.attribute ?? "";
-      this.twin.set(name, { vector: step.vector, attribute });
+      this.model.set(name, { vector: step.vector, attribute });
     } else if (step.kind === "delete") {
-      expect(vectorSets.delete(range.buffer, 0, range.end)).toBe(this.twin.delete(name));
+      expect(vectorSets.delete(range.buffer, 0, range.end)).toBe(this.model.delete(name));
     } else if (vectorSets.find(range.buffer, 0, range.end)) {
       vectorSets.setAttribute(textRange(step.attribute));
-      this.twin.set(name, { vector: before!.vector, attribute: step.attribute });
+      this.model.set(name, { vector: before!.vector, attribute: step.attribute });
     } else expect(before).toBeUndefined();
   }
 }
@@ -119,7 +119,7 @@ describe("A vector set", () => {
     const run = ([before, during]: [readonly Step[], readonly Step[]]): void => {
       const pair = new Pair();
       for (const step of before) pair.apply(step);
-      const then = [...pair.twin];
+      const then = [...pair.model];
       expect(contentsOf(pair.keyspace)).toEqual(then);
       const hash = pair.keyspace.stateHash();
       const snapshot = pair.keyspace.beginSnapshot();
@@ -134,7 +134,7 @@ describe("A vector set", () => {
       expect(contentsOf(copy)).toEqual(then);
       expect(copy.stateHash()).toBe(hash);
       pair.keyspace.checkInvariants();
-      expect(contentsOf(pair.keyspace)).toEqual([...pair.twin]);
+      expect(contentsOf(pair.keyspace)).toEqual([...pair.model]);
     };
     await fc.assert(fc.property(scripts, run), { numRuns: scaled(60) });
   });

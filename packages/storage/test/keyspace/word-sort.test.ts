@@ -6,7 +6,7 @@ import { sortByWords } from "../../src/keyspace/values/word-sort.ts";
 
 const lengths = { maxLength: 400, size: "max" } as const;
 
-it("Strings are sorted by their words, however long their common prefix is", async () => {
+it("The radix sort orders strings by their bytes, however long their common prefix is", async () => {
   const endings = fc.array(fc.array(fc.constantFrom(0, 1, 0x7f, 0x80, 0xff)), lengths);
   await fc.assert(
     fc.property(fc.constantFrom(0, 3, 38, 50), endings, (shared, rests) => {
@@ -23,7 +23,7 @@ it("Strings are sorted by their words, however long their common prefix is", asy
   );
 });
 
-it("Scores are sorted by their words", async () => {
+it("The radix sort orders scores numerically", async () => {
   const score = fc.oneof(
     fc.double({ noNaN: true }),
     fc.constantFrom(-0, 0),

@@ -6,7 +6,7 @@ import {
   CollectedBytes,
   finish,
 } from "../../../../storage/test/keyspace/snapshot-taking.ts";
-import { findText } from "../../../../storage/test/keyspace/twin.ts";
+import { findText } from "../../../../storage/test/keyspace/keyspace-model.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
 import type { CommandTable } from "../../../src/engine/commands/registry/table.ts";

@@ -7,7 +7,7 @@ import {
   QUEUE_END_BYTES,
 } from "../../../../storage/src/keyspace/cold/cold-pages.ts";
 import { CheckedValues } from "../../../../storage/test/keyspace/snapshot-taking.ts";
-import { findText } from "../../../../storage/test/keyspace/twin.ts";
+import { findText } from "../../../../storage/test/keyspace/keyspace-model.ts";
 import { BACKLOG_RANK, type Candidate } from "../../../src/cluster/replica/eviction/candidates.ts";
 import {
   SpillCandidates,

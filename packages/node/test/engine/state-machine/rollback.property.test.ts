@@ -7,7 +7,7 @@ import { Keyspace, type ValueExport } from "@ferrite/storage";
 import { afterEach, expect, it, vi } from "vitest";
 import { EntryJournal } from "../../../../storage/src/keyspace/entries/entry-journal.ts";
 import { TreeWatchers } from "../../../../storage/src/keyspace/pages/pages.ts";
-import { findText, textRange } from "../../../../storage/test/keyspace/twin.ts";
+import { findText, textRange } from "../../../../storage/test/keyspace/keyspace-model.ts";
 import { Prng } from "../../../../../test/compat/prng.ts";
 import { atDepth } from "../../../../../test/depth.ts";
 import { familyOf } from "../../../../../test/fuzz/command-rounds.ts";

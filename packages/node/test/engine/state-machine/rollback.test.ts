@@ -2,7 +2,7 @@
 import { KeyspaceError } from "@ferrite/storage";
 import { describe, expect, it, vi } from "vitest";
 import { CheckedValues } from "../../../../storage/test/keyspace/snapshot-taking.ts";
-import { findText } from "../../../../storage/test/keyspace/twin.ts";
+import { findText } from "../../../../storage/test/keyspace/keyspace-model.ts";
 import { withoutCommand } from "../../../src/cluster/replica/safe-mode/logged-command.ts";
 import { BatchKind } from "../../../src/engine/state-machine/batch.ts";
 import { ColdMachine, transaction, transactionOf } from "./cold-machine.ts";

@@ -1,6 +1,6 @@
 /** The limits within which indexes and searches load cold values. `SPILL_ALL=1` runs the search tests on cold documents. */
 import { describe, expect, it } from "vitest";
-import { findText, setText } from "../../../../storage/test/keyspace/twin.ts";
+import { findText, setText } from "../../../../storage/test/keyspace/keyspace-model.ts";
 import { GROUP_KEYS_MAX, RETRY_MS } from "../../../src/search/follower/cold-backlog.ts";
 import { KeyFollower } from "../../../src/search/follower/key-follower.ts";
 import { TestTier } from "../../cluster/replica/tiering/test-tier.ts";

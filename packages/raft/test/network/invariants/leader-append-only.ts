@@ -4,7 +4,7 @@ import type { Invariant } from "../observer.ts";
 import type { TestNode } from "../../harness/test-node.ts";
 
 export class LeaderAppendOnly implements Invariant {
-  /** Per node: its last index when it was seen leading, and in which term. */
+  /** For each node, its term and last index when it was last seen as leader. */
   readonly #seen = new Map<string, { readonly term: number; readonly lastIndex: number }>();
 
   appended(node: TestNode, entries: readonly { readonly index: number }[]): void {

@@ -4,7 +4,7 @@ import type { Invariant } from "../observer.ts";
 import type { TestNode } from "../../harness/test-node.ts";
 
 export class LeaderCompleteness implements Invariant {
-  /** Per index: the entry's term, and the term of the leader that committed it. */
+  /** For each index, the entry's term and the term of the leader that committed it. */
   readonly #committed: { readonly entryTerm: number; readonly inTerm: number }[] = [];
   readonly #checkedTerm = new Map<string, number>();
 

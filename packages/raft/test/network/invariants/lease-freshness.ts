@@ -14,7 +14,7 @@ export class LeaseFreshness implements Invariant {
     this.#holders.add(node);
     for (const holder of this.#holders) {
       // A real driver accounts for elapsed time before it trusts a lease.
-      if (holder.up && holder.core.leaseTicksLeft() > holder.restedTicks) {
+      if (holder.up && holder.core.leaseTicksLeft() > holder.deferredTicks) {
         this.#check(holder);
       }
     }

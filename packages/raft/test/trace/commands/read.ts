@@ -1,4 +1,4 @@
-/** A node is asked for read indexes. `read a 1`, `read a 1 2 3` (together). */
+/** Requests read indexes from a node. `read a 1`, `read a 1 2 3` (all in one Ready). */
 import { wordAt, type Command } from "../command.ts";
 
 export const read: Command = (world, line) => {

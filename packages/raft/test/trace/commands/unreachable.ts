@@ -1,4 +1,4 @@
-/** A node learns that its link to another broke. `unreachable a b`. */
+/** Reports to a node that its link to another node broke. `unreachable a b`. */
 import { wordAt, type Command } from "../command.ts";
 
 export const unreachable: Command = (world, line) => {

@@ -22,7 +22,7 @@ import type { ApplyListener } from "../../../../src/engine/state-machine/apply-l
 import { BatchKind } from "../../../../src/engine/state-machine/batch.ts";
 import { spillRecord } from "../../../../src/engine/state-machine/spills.ts";
 import { ColdMachine, request } from "../../../engine/state-machine/cold-machine.ts";
-import { removeText, setText } from "../../../../../storage/test/keyspace/twin.ts";
+import { removeText, setText } from "../../../../../storage/test/keyspace/keyspace-model.ts";
 import type { ColdWait } from "../../../../src/cluster/replica/tiering/cold-wait.ts";
 import { TestTier } from "./test-tier.ts";
 

@@ -12,7 +12,7 @@ import {
 } from "../../../../src/cluster/replica/tiering/segment-repairs.ts";
 import { LOST_KEYS_NAMED_MAX } from "../../../../src/cluster/replica/tiering/tiering-facts.ts";
 import { ColdMachine } from "../../../engine/state-machine/cold-machine.ts";
-import { removeText, setText } from "../../../../../storage/test/keyspace/twin.ts";
+import { removeText, setText } from "../../../../../storage/test/keyspace/keyspace-model.ts";
 import { TestTier } from "./test-tier.ts";
 
 /** A node without peers. Each list of lengths becomes one segment, and the keys are k0, k1 and so on. */

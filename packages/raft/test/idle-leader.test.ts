@@ -1,6 +1,6 @@
 /** An idle leader sends as few heartbeats as the election timeout allows, and returns to the normal rate when it has work. */
 import { describe, expect, test } from "vitest";
-import { Bench, heartbeatAnswer } from "./harness/bench.ts";
+import { Bench, heartbeatResponse } from "./harness/bench.ts";
 
 const ELECTION_TICKS = 50;
 const HEARTBEAT_TICKS = 5;
@@ -37,7 +37,7 @@ function nextHeartbeat(bench: Bench, ...responding: readonly string[]): number {
     if (bench.take("heartbeat").length > 0) {
       expect(isDue, "ticksUntilDue announced the heartbeat").toBe(true);
       for (const from of responding) {
-        bench.step(heartbeatAnswer({ from, to: "a", term: bench.core.term() }));
+        bench.step(heartbeatResponse({ from, to: "a", term: bench.core.term() }));
       }
       return ticks;
     }

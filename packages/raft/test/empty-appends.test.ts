@@ -1,4 +1,4 @@
-/** Which empty appends a follower responds to. */
+/** A follower responds to some empty appends, but not to those that only advance its commit index. */
 import { expect, test } from "vitest";
 import { append, Bench } from "./harness/bench.ts";
 import { entryOf } from "./harness/options.ts";

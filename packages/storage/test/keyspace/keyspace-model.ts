@@ -2,22 +2,25 @@
 import { DATABASES } from "../../src/keyspace/entries/entry-layout.ts";
 import type { Keyspace } from "../../src/keyspace/keyspace.ts";
 
-export interface TwinEntry {
+export interface ModelEntry {
   value: Buffer;
   /** The expiry time, or 0 if the key does not expire. */
   expireAtMs: number;
 }
 
-export class Twin {
+export class KeyspaceModel {
   database = 0;
-  readonly databases: Map<string, TwinEntry>[] = Array.from({ length: DATABASES }, () => new Map());
+  readonly databases: Map<string, ModelEntry>[] = Array.from(
+    { length: DATABASES },
+    () => new Map(),
+  );
 
   /** The current database by latin1 key, including expired keys that are not removed yet. */
-  get entries(): Map<string, TwinEntry> {
+  get entries(): Map<string, ModelEntry> {
     return this.databases[this.database];
   }
 
-  living(key: string, nowMs: number): TwinEntry | undefined {
+  living(key: string, nowMs: number): ModelEntry | undefined {
     const entry = this.entries.get(key);
     return entry === undefined || isExpired(entry, nowMs) ? undefined : entry;
   }
@@ -40,15 +43,15 @@ export class Twin {
   }
 
   /** A deep copy. */
-  clone(): Twin {
-    const twin = new Twin();
-    twin.database = this.database;
+  clone(): KeyspaceModel {
+    const model = new KeyspaceModel();
+    model.database = this.database;
     for (const [database, entries] of this.databases.entries()) {
       for (const [key, { value, expireAtMs }] of entries) {
-        twin.databases[database].set(key, { value: Buffer.from(value), expireAtMs });
+        model.databases[database].set(key, { value: Buffer.from(value), expireAtMs });
       }
     }
-    return twin;
+    return model;
   }
 
   get volatileSize(): number {
@@ -56,13 +59,13 @@ export class Twin {
   }
 }
 
-export function isExpired(entry: TwinEntry, nowMs: number): boolean {
+export function isExpired(entry: ModelEntry, nowMs: number): boolean {
   return entry.expireAtMs !== 0 && nowMs > entry.expireAtMs;
 }
 
 /** The contents of the keyspace's current database, including expired keys. */
-export function contentsOf(keyspace: Keyspace): Map<string, TwinEntry> {
-  const contents = new Map<string, TwinEntry>();
+export function contentsOf(keyspace: Keyspace): Map<string, ModelEntry> {
+  const contents = new Map<string, ModelEntry>();
   keyspace.forEach(0, (ref) => {
     const key = keyOf(keyspace, ref);
     if (contents.has(key)) {
@@ -84,32 +87,32 @@ export function valueOf(keyspace: Keyspace, ref: number): Buffer {
 }
 
 /** Throws if the keyspace and the model differ in any database. */
-export function expectSame(keyspace: Keyspace, twin: Twin): void {
-  const before = [keyspace.database, twin.database] as const;
+export function expectSame(keyspace: Keyspace, model: KeyspaceModel): void {
+  const before = [keyspace.database, model.database] as const;
   for (let database = 0; database < DATABASES; database += 1) {
     keyspace.database = database;
-    twin.database = database;
-    expectSameDatabase(keyspace, twin);
+    model.database = database;
+    expectSameDatabase(keyspace, model);
   }
-  [keyspace.database, twin.database] = before;
-  const size = twin.databases.reduce((sum, entries) => sum + entries.size, 0);
+  [keyspace.database, model.database] = before;
+  const size = model.databases.reduce((sum, entries) => sum + entries.size, 0);
   if (keyspace.size !== size) {
-    throw new Error(`keyspace and twin differ: sizes ${keyspace.size} and ${size}`);
+    throw new Error(`keyspace and model differ: sizes ${keyspace.size} and ${size}`);
   }
 }
 
-function expectSameDatabase(keyspace: Keyspace, twin: Twin): void {
+function expectSameDatabase(keyspace: Keyspace, model: KeyspaceModel): void {
   const contents = contentsOf(keyspace);
   const problems: string[] = [];
   const size = keyspace.sizeOf(keyspace.database);
-  if (contents.size !== twin.entries.size || size !== twin.entries.size) {
-    problems.push(`sizes ${contents.size}, ${size} and ${twin.entries.size}`);
+  if (contents.size !== model.entries.size || size !== model.entries.size) {
+    problems.push(`sizes ${contents.size}, ${size} and ${model.entries.size}`);
   }
   const volatileSize = keyspace.volatileSizeOf(keyspace.database);
-  if (volatileSize !== twin.volatileSize) {
-    problems.push(`volatile sizes ${volatileSize} and ${twin.volatileSize}`);
+  if (volatileSize !== model.volatileSize) {
+    problems.push(`volatile sizes ${volatileSize} and ${model.volatileSize}`);
   }
-  for (const [key, entry] of twin.entries) {
+  for (const [key, entry] of model.entries) {
     const there = contents.get(key);
     if (there === undefined) {
       problems.push(`a key of ${key.length} bytes is missing`);
@@ -120,7 +123,7 @@ function expectSameDatabase(keyspace: Keyspace, twin: Twin): void {
     }
   }
   if (problems.length > 0) {
-    throw new Error(`keyspace and twin differ: ${problems.join("; ")}`);
+    throw new Error(`keyspace and model differ: ${problems.join("; ")}`);
   }
 }
 

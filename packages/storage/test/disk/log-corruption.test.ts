@@ -290,7 +290,7 @@ describe.each(modes)("a corrupt $mode log", ({ encryption }) => {
     log.append({ hardState: null, entries: entries(1, 1) });
     log.sync();
     const start = contentEnd(disk.contents(segmentPath(1)));
-    // A value full of records that are valid except for the salt, one for each offset at which it may be stored.
+    // This value is full of log records that are valid except for the salt, one for each offset at which the value may be stored.
     const data = new Uint8Array(1600);
     for (let at = 0; at + 128 <= data.length; at += 64) {
       finishRecord(data.subarray(at, at + 128), {

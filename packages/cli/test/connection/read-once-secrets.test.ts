@@ -66,10 +66,13 @@ describe.each([
   it.each([
     ["of the user", ["--login-password-file", "-", "--key-passphrase-file"], "passphrase"],
     ["of the key", ["--key-passphrase-file", "-", "--login-password-file"], "password"],
-  ])("reads the secret '%s' from standard input", async (secret, options, file) => {
-    const result = await node.run([...words(), ...options, path(file)], { piped: `${secret}\n` });
-    expect(result).toMatchObject({ code: 0, errors: "" });
-  });
+  ])(
+    "reads the secret '%s' from standard input and the other secret from a file",
+    async (secret, options, file) => {
+      const result = await node.run([...words(), ...options, path(file)], { piped: `${secret}\n` });
+      expect(result).toMatchObject({ code: 0, errors: "" });
+    },
+  );
 
   it("reads all certificates and secrets from pipes", async () => {
     const secrets = [

@@ -112,7 +112,7 @@ it.each([
   [".part", "verify"],
   [".backup", "export"],
 ] as const)(
-  "a plaintext %s is refused by %s without --allow-plaintext",
+  "a plaintext %s file in an encrypted archive is refused by %s without --allow-plaintext",
   async (ending, command) => {
     const path = files(ending).at(-1)!;
     await makePlain(path);
@@ -128,7 +128,7 @@ it.each([
 );
 
 it.each([".backup", ".part"])(
-  "refuses a plaintext %s if the passphrase is typed",
+  "refuses a plaintext %s file if a passphrase is typed at the prompt",
   async (ending) => {
     const path = files(ending).at(-1)!;
     await makePlain(path);
@@ -146,7 +146,7 @@ it("reads a plaintext archive without a key, unless encryption is required", asy
   );
 });
 
-it("refuses --require-encryption where it would prove nothing", async () => {
+it("refuses --require-encryption with --header-only, and in an export without --backup", async () => {
   const header = await ferrite([...VERIFY, "--header-only", "--require-encryption"]);
   expect(header.errors).toContain("cannot be used with");
   expect((await ferrite(["export", "--require-encryption"])).errors).toContain("needs --backup");

@@ -25,7 +25,7 @@ export function errorXml(code: string): string {
   return `<Error><Code>${code}</Code><Message>no &amp; no</Message></Error>`;
 }
 
-export class S3StandIn {
+export class MockS3 {
   readonly objects = new Map<string, Buffer>();
   /** The keys that a lifecycle rule has moved to a storage class that cannot be read. */
   readonly archived = new Set<string>();
@@ -42,12 +42,12 @@ export class S3StandIn {
 
   private constructor() {
     this.#server = createServer((request, response) => {
-      void this.#answer(request, response);
+      void this.#respond(request, response);
     });
   }
 
-  static async start(): Promise<S3StandIn> {
-    const standIn = new S3StandIn();
+  static async start(): Promise<MockS3> {
+    const standIn = new MockS3();
     await new Promise<void>((resolve) => standIn.#server.listen(0, "127.0.0.1", resolve));
     return standIn;
   }
@@ -65,7 +65,7 @@ export class S3StandIn {
     await new Promise((resolve) => this.#server.close(resolve));
   }
 
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const pieces: Buffer[] = [];
     for await (const piece of request) pieces.push(piece as Buffer);
     const body = Buffer.concat(pieces);

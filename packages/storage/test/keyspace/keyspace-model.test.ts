@@ -4,12 +4,12 @@ import { scaled } from "../../../../test/depth.ts";
 import { HashIndex } from "../../src/keyspace/entries/hash-index.ts";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { apply, operations, type Operation } from "./operations.ts";
-import { expectSame, Twin } from "./twin.ts";
+import { expectSame, KeyspaceModel } from "./keyspace-model.ts";
 
 const START_MS = 1_800_000_000_000;
 
 function run(steps: readonly Operation[], keyspace: Keyspace): void {
-  const pair = { keyspace, twin: new Twin(), nowMs: START_MS };
+  const pair = { keyspace, model: new KeyspaceModel(), nowMs: START_MS };
   for (const [number, step] of steps.entries()) {
     apply(pair, step);
     if (number % 25 === 0) {
@@ -17,7 +17,7 @@ function run(steps: readonly Operation[], keyspace: Keyspace): void {
     }
   }
   pair.keyspace.checkInvariants();
-  expectSame(pair.keyspace, pair.twin);
+  expectSame(pair.keyspace, pair.model);
 }
 
 const sequences = fc.array(operations, { maxLength: 150, size: "max" });

@@ -9,7 +9,7 @@ import { readRevocationList, signRevocationList } from "../../src/certs/revocati
 import { certs } from "./certs-runner.ts";
 import { hasOpenssl, openssl } from "./openssl.ts";
 
-/** More entries than the certificate library can parse. */
+/** A number of revocations that is larger than the certificate library can parse. */
 const COUNT = 3000;
 const YEAR_2051_MS = Date.UTC(2051, 0, 2, 3, 4, 5);
 
@@ -69,7 +69,7 @@ describe("A revocation list of thousands of certificates", () => {
 
 describe.skipIf(!hasOpenssl)("A revocation list written by openssl", () => {
   it.each(["80000000", "0102030405060708", "7E".repeat(20), "FF".repeat(20)])(
-    "is shown with its number %s, which is incremented unless it is the maximum",
+    "is shown with its CRL number %s, which a revocation increments unless it is the maximum",
     async (number) => {
       writeFileSync(path("index.txt"), "");
       writeFileSync(path("number"), `${number}\n`);

@@ -12,7 +12,7 @@ export interface FakeRecord {
 }
 
 /** Returns the log's lines without newlines. */
-export function trailLines(node: string, records: readonly FakeRecord[], chain = "c"): string[] {
+export function auditLogLines(node: string, records: readonly FakeRecord[], chain = "c"): string[] {
   let prev = "0".repeat(64);
   return records.map((record, at) => {
     const seq = at + 1;
@@ -63,7 +63,7 @@ export class FakeNodes {
   static async start(trails: Readonly<Record<string, readonly FakeRecord[]>>): Promise<FakeNodes> {
     const nodes = new FakeNodes();
     for (const [name, records] of Object.entries(trails)) {
-      nodes.lines.set(name, trailLines(name, records));
+      nodes.lines.set(name, auditLogLines(name, records));
       await nodes.#listen(name);
     }
     onTestFinished(() => nodes.stop());
@@ -76,7 +76,7 @@ export class FakeNodes {
 
   /** Replaces a node's log with a longer one and wakes the clients that follow it. */
   extend(name: string, records: readonly FakeRecord[]): void {
-    this.lines.set(name, trailLines(name, records));
+    this.lines.set(name, auditLogLines(name, records));
     for (const wake of this.#followers.get(name)?.splice(0) ?? []) wake();
   }
 
@@ -88,10 +88,10 @@ export class FakeNodes {
   }
 
   /** Adds a member, or moves it to a new port. */
-  async place(name: string, records: readonly FakeRecord[]): Promise<void> {
+  async addOrMove(name: string, records: readonly FakeRecord[]): Promise<void> {
     this.#servers.get(name)?.close();
     await this.#listen(name);
-    this.restart(name, trailLines(name, records));
+    this.restart(name, auditLogLines(name, records));
   }
 
   get following(): number {
@@ -148,7 +148,7 @@ export class FakeNodes {
     return undefined;
   }
 
-  /** Small pages, so that there are several. */
+  /** Returns the COUNT of a request. The default is small, so that reading a log takes several requests. */
   #count(words: readonly string[]): number {
     return words[3] === "COUNT" ? Number(words[4]) : 3;
   }
