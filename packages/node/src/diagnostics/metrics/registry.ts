@@ -54,7 +54,7 @@ import { raftMetrics, type RaftMetricsSource } from "./raft-metrics.ts";
 import { shardMetrics, type ShardMetricsSource } from "./shard-metrics.ts";
 import type { ElementIndex } from "../../search/vector-set-index/element-index.ts";
 import type { DocumentIndexes } from "../../search/document-index/document-indexes.ts";
-import type { SemanticCacheFacts } from "../../search/semantic-cache/cache-view.ts";
+import type { SemanticCacheFacts } from "../../search/semantic-cache/cache-index.ts";
 
 export interface MetricsSources {
   readonly replica: RaftMetricsSource & TieringMetricsSource;

@@ -1,7 +1,7 @@
 /** Metrics of the search indexes, the semantic cache and the vector set index. */
 import type { Metric } from "prom-client";
 import { counter, counterBy, gauge, gauges, histogram } from "./metric.ts";
-import type { SemanticCacheFacts } from "../../search/semantic-cache/cache-view.ts";
+import type { SemanticCacheFacts } from "../../search/semantic-cache/cache-index.ts";
 import type { SemanticCacheCounts } from "../../server/http/semantic-cache/cache-counts.ts";
 import type { ElementIndex } from "../../search/vector-set-index/element-index.ts";
 import type { DocumentIndexes } from "../../search/document-index/document-indexes.ts";

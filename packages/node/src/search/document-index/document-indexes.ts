@@ -1,5 +1,4 @@
 /** The contents of all FT indexes on this node. It builds them from the replicated definitions and decides when a search may run. */
-import type { Worker } from "node:worker_threads";
 import { OrderedMaps, type KeyspaceApi } from "@ferrite/storage";
 import { withDatabase } from "../../engine/commands/arguments/database.ts";
 import type {
@@ -12,13 +11,12 @@ import type {
 } from "../../engine/commands/views/document-search-view.ts";
 import type { IndexDefinition } from "../../engine/search/index-definition.ts";
 import type { MatchRequest, SearchRequest, TextStatistics } from "../../engine/search/query.ts";
-import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { DurationCounts } from "../../platform/os/duration-counts.ts";
 import { eventLoop, type EventLoop } from "../../platform/os/event-loop.ts";
-import type { KeyEvents } from "../follower/key-follower.ts";
 import { VectorsThread } from "../worker/vectors-thread.ts";
+import type { IndexOptions } from "../follower/key-follower.ts";
 import type { FieldVectors } from "./field-vectors.ts";
-import type { ColdKeys, DiskWait } from "../../engine/commands/views/cold-keys.ts";
+import type { DiskWait } from "../../engine/commands/views/cold-keys.ts";
 import { ColdRows } from "./cold-rows.ts";
 import { FollowedIndex } from "./followed-index.ts";
 import { IndexAccess } from "./index-access.ts";
@@ -34,7 +32,7 @@ const CATCH_UP_STEP_NS = 50_000;
 const OUT_OF_MEMORY =
   "OOM the index does not fit into this node's memory; raise maxmemory, delete keys or drop an index";
 
-export interface DocumentIndexesOptions {
+export interface DocumentIndexesOptions extends IndexOptions<DocumentIndexLimits> {
   readonly state: {
     readonly keyspace: KeyspaceApi;
     definitions(): readonly IndexDefinition[];
@@ -45,13 +43,6 @@ export interface DocumentIndexesOptions {
     /** Announces that the event loop may block, so that peers do not take the pause for a failure. */
     mayBlock(): void;
   };
-  readonly keyEvents: KeyEvents;
-  readonly cold?: ColdKeys | undefined;
-  readonly logger: ServerLogger;
-  readonly limits?: Partial<DocumentIndexLimits>;
-  /** Tests replace the event loop and the worker thread for vectors. */
-  readonly loop?: EventLoop;
-  readonly startWorker?: () => Worker;
 }
 
 /**
@@ -100,11 +91,10 @@ export class DocumentIndexes implements DocumentSearchView {
     this.#loop = options.loop ?? eventLoop;
     this.#router = new PrefixRouter(options.keyEvents);
     this.#thread = new VectorsThread({
+      ...options,
       owners: "documents",
-      logger: options.logger,
       limits: this.#limits,
       loop: this.#loop,
-      startWorker: options.startWorker,
       lost: () => {
         for (const vectors of this.#vectorFields()) vectors.sendAllAgain();
       },
@@ -332,17 +322,14 @@ export class DocumentIndexes implements DocumentSearchView {
   }
 
   #add(definition: IndexDefinition): FollowedIndex {
-    const { state } = this.#options;
     const { scannedNumbersMax } = this.#limits;
     const index = new FollowedIndex(definition, {
+      ...this.#options,
       router: this.#router,
-      cold: this.#options.cold,
       host: (this.#host ??= new OrderedMaps()),
       loop: this.#loop,
       limits: this.#limits,
       vectors: { thread: this.#thread, scannedNumbersMax, newSpace: () => ++this.#lastSpace },
-      keyspace: () => state.keyspace,
-      reading: () => state.mayBlock(),
       paused: () => {
         this.#checkMemory();
         this.#feed.work();

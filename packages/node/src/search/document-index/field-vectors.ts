@@ -129,11 +129,8 @@ export class FieldVectors {
       if (!mayContinue()) return true;
       const { buffer, valueStart, valueEnd } = this.#map.get(idKey(id))!;
       const copy = new Uint8Array(buffer.subarray(valueStart, valueEnd));
-      this.#ports.thread.add(
-        this.#space,
-        id,
-        narrowed(new (vectorTypeOf(this.field))(copy.buffer)),
-      );
+      const vector = new (vectorTypeOf(this.field))(copy.buffer);
+      this.#ports.thread.add(this.#space, id, narrowed(vector));
       this.#unsent.delete(id);
     }
     return false;

@@ -33,8 +33,7 @@ export class FilterPlan {
     this.#scoresTags = command !== "ft.hybrid";
     this.#scope = scope;
     this.#language = language;
-    this.#scoring =
-      scorer && new Scoring(scorer, scope.contents, statistics, (ns) => scope.charge(ns));
+    this.#scoring = scorer && new Scoring(scope, scorer, statistics);
     this.#root = this.#planOf(filter, this.#scoring);
   }
 

@@ -23,14 +23,12 @@ const KEYS_PER_STEP = 16;
 
 export interface FollowedIndexPorts {
   readonly router: PrefixRouter;
-  readonly cold: ColdKeys | undefined;
+  readonly cold?: ColdKeys | undefined;
   readonly loop: EventLoop;
   readonly limits: DocumentIndexLimits;
   readonly vectors: VectorPorts;
   readonly host: OrderedMaps;
-  keyspace(): KeyspaceApi;
-  /** Called before each document is read. */
-  reading(): void;
+  readonly state: { readonly keyspace: KeyspaceApi; mayBlock(): void };
   /** Called after each slice of work. */
   paused(): void;
 }
@@ -45,24 +43,22 @@ export class FollowedIndex {
   #walkedKeys = 0;
 
   constructor(definition: IndexDefinition, ports: FollowedIndexPorts) {
-    const { router, loop, limits } = ports;
+    const { router, limits, state } = ports;
     this.#ports = ports;
     this.reader = new DocumentReader(definition, limits);
     this.contents = new IndexContents(definition, ports.vectors, ports.host);
     this.follower = new KeyFollower({
+      ...ports,
+      ...limits,
       keyEvents: router.eventsOf(definition.prefixes),
-      loop,
-      cold: ports.cold,
-      sliceMs: limits.sliceMs,
-      waitingKeysMax: limits.waitingKeysMax,
       nameOf: (buffer, start, end, _event, database) =>
         database === 0 ? byteString(buffer, start, end) : null,
       follows: (database) => database === 0,
       walk: (cursor, visit) => this.#walk(cursor, visit),
       closedError: () => new Error("the index was dropped"),
       look: (key) => {
-        ports.reading();
-        this.contents.update(key, this.reader.read(ports.keyspace(), key, BEFORE_ALL_TIME_MS));
+        state.mayBlock();
+        this.contents.update(key, this.reader.read(state.keyspace, key, BEFORE_ALL_TIME_MS));
       },
       forget: () => {
         this.contents.close();
@@ -70,14 +66,13 @@ export class FollowedIndex {
         this.#walkedKeys = 0;
         this.isFirstBuild = false;
       },
-      paused: () => ports.paused(),
     });
   }
 
   /** From 0 to 1. */
   get builtShare(): number {
     if (!this.follower.isWalking) return 1;
-    return Math.min(this.#walkedKeys / (this.#ports.keyspace().sizeOf(0) || 1), 0.99);
+    return Math.min(this.#walkedKeys / (this.#ports.state.keyspace.sizeOf(0) || 1), 0.99);
   }
 
   facts(access: IndexAccess): IndexFacts {
@@ -111,7 +106,7 @@ export class FollowedIndex {
   }
 
   #walk(cursor: bigint, visit: (key: string) => void): bigint {
-    const keyspace = this.#ports.keyspace();
+    const keyspace = this.#ports.state.keyspace;
     return keyspace.scan(cursor, KEYS_PER_STEP, BEFORE_ALL_TIME_MS, (ref) => {
       this.#walkedKeys++;
       const start = keyspace.keyStart(ref);

@@ -42,12 +42,10 @@ export class IndexAccess {
     readonly totalLength: number;
   } {
     const { lengths } = contents;
-    if (this.mayRead === null)
-      return {
-        isCounted: null,
-        documentCount: contents.documentCount,
-        totalLength: contents.totalLength,
-      };
+    if (this.mayRead === null) {
+      const { documentCount, totalLength } = contents;
+      return { isCounted: null, documentCount, totalLength };
+    }
     this.#context.budget?.require(0, lengths.length);
     const isCounted = new Uint8Array(lengths.length);
     let [documentCount, totalLength] = [0, 0];

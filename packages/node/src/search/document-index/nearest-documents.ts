@@ -60,12 +60,8 @@ function fromThread(
   const rivals = scope.askWithin("rivals", query, bound);
   if (rivals === null) return null;
   const best = new BestMatches(scope, query.count);
-  for (const id of matching(
-    scope,
-    filter,
-    rivals,
-    near.map(({ id }) => id),
-  )) {
+  const nearIds = near.map(({ id }) => id);
+  for (const id of matching(scope, filter, rivals, nearIds)) {
     const distance = scope.distance(id, query);
     if (distance !== null && distance <= bound) best.offer(id, distance);
   }
@@ -86,11 +82,8 @@ function fromGraph(
   let explored = EXPLORED_MIN;
   while (explored < Math.max(needed, given) && explored <= EXPLORED_MAX) explored *= 2;
   for (; explored <= EXPLORED_MAX; explored *= EXPLORED_GROWTH) {
-    const question = {
-      kind: "nearest",
-      query: Float32Array.from(query.vector),
-      count: explored,
-    } as const;
+    const vector = Float32Array.from(query.vector);
+    const question = { kind: "nearest", query: vector, count: explored } as const;
     const { candidates } = scope.ask(`nearest ${explored}`, query, question);
     if (candidates === null) return null;
     const best = new BestMatches(scope, query.count);

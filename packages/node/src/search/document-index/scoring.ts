@@ -1,7 +1,7 @@
 /** The scorers of Redis. Their arithmetic follows Redis down to its 32-bit floats, so that the scores agree. */
 import { log } from "../../engine/lua/numbers/elementary.ts";
 import type { Scorer, TextStatistics } from "../../engine/search/query.ts";
-import type { IndexContents } from "./index-contents.ts";
+import type { SearchScope } from "./search-scope.ts";
 
 const { fround } = Math;
 const K1 = fround(1.2);
@@ -16,29 +16,22 @@ export class Scoring {
   /** The older scorers divide by the distance between the words of the query. */
   readonly usesDistance: boolean;
   readonly #scorer: Scorer;
-  readonly #contents: IndexContents;
+  readonly #scope: SearchScope;
   readonly #documentCount: number;
   readonly #averageLength: number;
   readonly #frequencies: ReadonlyMap<string, number>;
   readonly #standardIdfs = new Map<number, number>();
-  readonly #charge: (workNs: number) => void;
 
-  constructor(
-    scorer: Scorer,
-    contents: IndexContents,
-    statistics: TextStatistics | undefined,
-    charge: (workNs: number) => void,
-  ) {
-    const { documentCount, totalLength } = statistics ?? contents;
+  constructor(scope: SearchScope, scorer: Scorer, statistics: TextStatistics | undefined) {
+    const { documentCount, totalLength } = statistics ?? scope.contents;
     this.takesBest = scorer === "DISMAX";
     this.usesDistance = scorer === "BM25" || scorer.startsWith("TFIDF");
     this.#scorer = scorer;
-    this.#contents = contents;
+    this.#scope = scope;
     this.#documentCount = documentCount;
     // Statistics gathered from all shards are slightly older than the contents, and may still be zero.
     this.#averageLength = totalLength / documentCount || 1;
     this.#frequencies = new Map(statistics?.frequencies);
-    this.#charge = charge;
   }
 
   /** Returns the function that scores one term in one document. `localCount` documents of this node have the term. */
@@ -47,7 +40,7 @@ export class Scoring {
     const total = Math.max(this.#documentCount, count);
     const average = this.#averageLength;
     if (this.#scorer.startsWith("BM25STD")) {
-      const { lengths } = this.#contents;
+      const { lengths } = this.#scope.contents;
       const idf = this.#standardIdf(total, count);
       return (frequency, id) =>
         (idf * frequency * K1_PLUS_1) /
@@ -61,7 +54,7 @@ export class Scoring {
 
   /** Turns the sum over the query's terms into the document's score. */
   finish(sum: number, id: number, distance: number): number {
-    const { factors, frequencyMaxima, lengths } = this.#contents;
+    const { factors, frequencyMaxima, lengths } = this.#scope.contents;
     const score = factors[id] * sum;
     switch (this.#scorer) {
       case "BM25STD":
@@ -88,7 +81,7 @@ export class Scoring {
 
   #standardIdf(total: number, count: number): number {
     return this.#standardIdfs.getOrInsertComputed(count, () => {
-      this.#charge(IDF_NS);
+      this.#scope.charge(IDF_NS);
       return log(fround(1 + fround(fround(total - count + 0.5) / fround(count + 0.5))));
     });
   }

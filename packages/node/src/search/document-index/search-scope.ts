@@ -296,11 +296,8 @@ export class SearchScope {
   askWithin(name: string, query: VectorQuery, distance: number): Uint32Array | null {
     const vectors = this.contents.vectors.get(query.field)!;
     const similarityMin = vectors.cosineMin(distance, this.queryLength(query));
-    const asked = {
-      kind: "within",
-      query: Float32Array.from(query.vector),
-      similarityMin,
-    } as const;
+    const vector = Float32Array.from(query.vector);
+    const asked = { kind: "within", query: vector, similarityMin } as const;
     const { question, candidates } = this.ask(name, query, asked);
     if (candidates === null || !(question.similarityMin! <= similarityMin)) return null;
     return this.idsIn([candidates.found, candidates.others]);

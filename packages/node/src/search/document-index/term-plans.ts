@@ -144,12 +144,8 @@ export function tagPlan(
     estimate: plan.estimate,
     run(within) {
       const { ids } = plan.run(within);
-      return scored(ids, [
-        scope.union(
-          readers.map((read) => read(ids)),
-          true,
-        ),
-      ]);
+      const parts = readers.map((read) => read(ids));
+      return scored(ids, [scope.union(parts, true)]);
     },
   };
 }

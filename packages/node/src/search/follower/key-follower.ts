@@ -7,6 +7,19 @@ import type { EventLoop } from "../../platform/os/event-loop.ts";
 import type { KeyChangeListener } from "../../engine/state-machine/key-changes.ts";
 import type { ColdKeys } from "../../engine/commands/views/cold-keys.ts";
 import { ColdBacklog } from "./cold-backlog.ts";
+import type { Worker } from "node:worker_threads";
+import type { ServerLogger } from "../../platform/logging/server-logger.ts";
+
+/** The options that all indexes share. */
+export interface IndexOptions<Limits> {
+  readonly keyEvents: KeyEvents;
+  readonly cold?: ColdKeys | undefined;
+  readonly logger: ServerLogger;
+  readonly limits?: Partial<Limits>;
+  /** Tests replace the event loop and the worker. */
+  readonly loop?: EventLoop;
+  readonly startWorker?: () => Worker;
+}
 
 /** Receives key changes; see `KeyChangeListener`. */
 export type KeyListener = Omit<KeyChangeListener, "listens">;
@@ -242,26 +255,22 @@ class WaitingKeys {
    * a finished iterator does not see later additions.
    */
   #next: Iterator<string> = this.#keys.values();
-  #heard = 0;
+  /** The number of keys ever added. */
+  heard = 0;
 
   get count(): number {
     return this.#keys.size;
   }
 
-  /** The number of keys ever added. */
-  get heard(): number {
-    return this.#heard;
-  }
-
   /** The number of keys ever removed. */
   get taken(): number {
-    return this.#heard - this.#keys.size;
+    return this.heard - this.#keys.size;
   }
 
   add(key: string): void {
     if (this.#keys.has(key)) return;
     this.#keys.add(key);
-    this.#heard++;
+    this.heard++;
   }
 
   take(): string | null {

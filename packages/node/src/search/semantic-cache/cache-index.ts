@@ -6,23 +6,16 @@
  *                                       └─▶ vector-feeder ─▶ vectors-thread (worker: their vectors)
  *   search ─▶ vectors-thread: candidates ─▶ rescored against the current keyspace
  */
-import type { Worker } from "node:worker_threads";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { DurationCounts } from "../../platform/os/duration-counts.ts";
-import { eventLoop, type EventLoop } from "../../platform/os/event-loop.ts";
+import { eventLoop } from "../../platform/os/event-loop.ts";
 import { namespacePrefix, splitCacheEntryKey, type CacheNamespace } from "./cache-namespace.ts";
 import { copyEmbedding, DIMENSIONS_MAX, dimensionsIn } from "./entry-record.ts";
-import { cacheValues, type ColdKeys } from "../../engine/commands/views/cold-keys.ts";
+import { cacheValues } from "../../engine/commands/views/cold-keys.ts";
 import { CacheSearch } from "./cache-search.ts";
 import { CacheEntryTable } from "./entry-table.ts";
-import type {
-  SemanticCacheFacts,
-  SemanticCacheView,
-  FoundCacheEntry,
-  NamespaceFacts,
-  NamespaceMember,
-} from "./cache-view.ts";
-import { KeyFollower, type KeyEvents } from "../follower/key-follower.ts";
+import type { FoundCacheEntry, NamespaceFacts, NamespaceMember } from "./cache-view.ts";
+import { KeyFollower, type IndexOptions } from "../follower/key-follower.ts";
 import { SemanticCacheError } from "./errors.ts";
 import { DEFAULT_SEMANTIC_CACHE_LIMITS, type SemanticCacheLimits } from "./limits.ts";
 import { NearestOthers } from "./nearest-others.ts";
@@ -39,21 +32,27 @@ import type { SlotOwnership } from "../../engine/shards/shard-state.ts";
  * soon, but enough to keep the worker busy.
  */
 const READING_SHARE = 1 / 4;
+const STOPPING = "this node is stopping and no longer searches the semantic cache";
 
-export interface SemanticCacheIndexOptions {
+export interface SemanticCacheIndexOptions extends IndexOptions<SemanticCacheLimits> {
   readonly state: StoredState;
   /** Searches skip stored keys whose slots belong to another shard. Counts include them. */
   readonly shards?: { readonly slots: SlotOwnership };
-  readonly keyEvents: KeyEvents;
-  readonly cold?: ColdKeys | undefined;
-  readonly logger: ServerLogger;
-  readonly limits?: Partial<SemanticCacheLimits>;
-  /** Tests replace the worker and the event loop. */
-  readonly startWorker?: () => Worker;
-  readonly loop?: EventLoop;
 }
 
-export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts {
+/** The queries that the HTTP service needs. Tests implement them with a scan. */
+export type SemanticCacheView = Pick<SemanticCacheIndex, CacheSearches | CacheLookups> &
+  Partial<Pick<SemanticCacheIndex, "loadQuestion">>;
+type CacheSearches = "ready" | "nearest" | "within" | "nearestOthers" | "isCurrent" | "changeCount";
+type CacheLookups = "toQuestion" | "byId" | "dimensionsOf" | "memberOf" | "places" | "count";
+
+/** The figures for metrics. */
+export type SemanticCacheFacts = Pick<SemanticCacheIndex, CacheSizes | CacheHealth>;
+type CacheSizes = "knownCacheEntries" | "knownNamespaces" | "tableBytes" | "vectorBytes";
+type CacheHealth = "vectorLosses" | "searchRefusal" | "searchDurations";
+
+export class SemanticCacheIndex {
+  /** Durations of similarity searches. */
   readonly searchDurations: DurationCounts = new DurationCounts();
   readonly others: NearestOthers;
   readonly #limits: SemanticCacheLimits;
@@ -75,30 +74,30 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
     this.#logger = options.logger;
     this.#stored = new StoredCacheEntries(options.state, options.shards, options.cold);
     this.#thread = new VectorsThread({
+      ...options,
       owners: "answers",
-      logger: options.logger,
       limits,
       loop,
-      startWorker: options.startWorker,
       lost: () => this.#feeder.lost(),
       roomMade: () => this.#feeder.feed.plan(),
     });
-    const parts = { table: () => this.#table, thread: this.#thread, stored: this.#stored };
-    this.#feeder = new VectorFeeder({ ...parts, limits, loop });
+    const parts = {
+      table: () => this.#table,
+      thread: this.#thread,
+      stored: this.#stored,
+      limits,
+      loop,
+    };
+    this.#feeder = new VectorFeeder(parts);
     this.#follower = new KeyFollower({
-      keyEvents: options.keyEvents,
-      cold: options.cold,
+      ...options,
       loop,
       sliceMs: limits.sliceMs,
       waitingKeysMax: limits.answersMax,
       nameOf: changedCacheEntryKey,
       follows: (database) => database === 0,
       walk: (cursor, visit) => this.#stored.walk(cursor, visit),
-      closedError: () =>
-        new SemanticCacheError(
-          "CLOSED",
-          "this node is stopping and no longer searches the semantic cache",
-        ),
+      closedError: () => new SemanticCacheError("CLOSED", STOPPING),
       look: (key) => this.#look(key),
       forget: () => this.#forget(),
       paused: (hasMore) => this.#feeder.feed.work(hasMore ? READING_SHARE : 1),
@@ -108,10 +107,8 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
       follower: this.#follower,
       feeder: this.#feeder,
       durations: this.searchDurations,
-      limits,
-      loop,
     });
-    this.others = new NearestOthers({ search: this.#search, stored: this.#stored, limits, loop });
+    this.others = new NearestOthers({ ...parts, search: this.#search });
   }
 
   /**
@@ -130,10 +127,19 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
 
   // ---- queries ----
 
+  /**
+   * Resolves once all current entries are indexed; their vectors may follow later. Until then, the synchronous methods
+   * may miss recent entries, or all entries just after a start. Rejects with a `SemanticCacheError` on timeout, as
+   * searches do.
+   */
   ready(): Promise<void> {
     return this.#search.ready();
   }
 
+  /**
+   * The at most `count` nearest live entries, best first. When more candidates are needed to replace expired ones,
+   * those below `similarityMin` are not considered.
+   */
   nearest(
     place: CacheNamespace,
     embedding: Float32Array,
@@ -143,6 +149,7 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
     return this.#search.nearest(place, embedding, count, similarityMin);
   }
 
+  /** All entries with at least this similarity, from an exhaustive scan, in no particular order. */
   within(
     place: CacheNamespace,
     embedding: Float32Array,
@@ -151,15 +158,24 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
     return this.#search.within(place, embedding, similarityMin);
   }
 
+  /**
+   * Samples entries from these namespaces and returns each one's similarity to its nearest other entry. Entries with
+   * the same question or response do not count as other. `places` must be sorted largest first.
+   */
   nearestOthers(places: readonly CacheNamespace[]): Promise<readonly number[]> {
     return this.others.find(places);
   }
 
+  /** Brings the entry that `toQuestion` reads into memory, if it is on disk. */
   loadQuestion(place: CacheNamespace, question: string): Promise<void> {
     const [row] = this.#table.byQuestion(place, plainQuestion(question));
     return cacheValues(this.#stored.cold, row === undefined ? [] : [this.#table.keyOf(row)]);
   }
 
+  /**
+   * The key of the newest entry for this question, ignoring white space and case. The newest has the greatest ID, since
+   * UUIDv7 starts with the time.
+   */
   toQuestion(place: CacheNamespace, question: string): string | null {
     this.#follower.look();
     const plain = plainQuestion(question);
@@ -173,6 +189,7 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
     return null;
   }
 
+  /** The key of the entry with this ID, in any namespace. */
   byId(id: string): string | null {
     this.#follower.look();
     for (const row of this.#table.byId(id)) {
@@ -182,11 +199,13 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
     return null;
   }
 
+  /** Null for an empty namespace. */
   dimensionsOf(place: CacheNamespace): number | null {
     this.#follower.look();
     return this.#table.spaces.dimensionsOf(namespacePrefix(place));
   }
 
+  /** An entry of the namespace with these dimensions that is now in the keyspace; null if none is known. */
   memberOf(place: CacheNamespace, dimensions: number): NamespaceMember | null {
     this.#follower.look();
     const space = this.#table.spaces.find(namespacePrefix(place), dimensions);
@@ -202,16 +221,22 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
     return isOne ? { key, isLiving: living !== null } : null;
   }
 
+  /** True if the index reflects every applied change. */
   get isCurrent(): boolean {
     this.#follower.look();
     return !this.#follower.isBehind;
   }
 
+  /**
+   * The namespaces, largest first, counting only the entries of their most common embedding size. The iteration is
+   * lazy, as there can be a million, and must be synchronous.
+   */
   places(): Iterable<NamespaceFacts> {
     this.#follower.look();
     return this.#table.spaces.places();
   }
 
+  /** Increases whenever an entry may have been added or removed on this node. */
   get changeCount(): number {
     return this.#follower.changeCount;
   }
@@ -221,7 +246,7 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
     return this.#table.count;
   }
 
-  // ---- metrics ----
+  // ---- metrics, which do not start the index ----
 
   get knownCacheEntries(): number {
     return this.#table.count;
@@ -231,18 +256,22 @@ export class SemanticCacheIndex implements SemanticCacheView, SemanticCacheFacts
     return this.#table.spaces.placeCount;
   }
 
+  /** Memory for lookups by ID and question. */
   get tableBytes(): number {
     return this.#table.usedBytes;
   }
 
+  /** Memory for the vectors. */
   get vectorBytes(): number {
     return this.#thread.usedBytes;
   }
 
+  /** The number of times that the worker thread for vectors has crashed. */
   get vectorLosses(): number {
     return this.#thread.lossCount;
   }
 
+  /** Why similarity searches are currently refused, or null. */
   get searchRefusal(): string | null {
     return this.#thread.refusal;
   }

@@ -4,7 +4,6 @@
  * A space holds the entries of one namespace that have the same dimensions.
  */
 import type { DurationCounts } from "../../platform/os/duration-counts.ts";
-import type { EventLoop } from "../../platform/os/event-loop.ts";
 import { Turns } from "../../platform/os/turns.ts";
 import { escaped, namespacePrefix, type CacheNamespace } from "./cache-namespace.ts";
 import { copyEmbedding, DIMENSIONS_MAX } from "./entry-record.ts";
@@ -13,25 +12,16 @@ import type { CacheEntryTable } from "./entry-table.ts";
 import type { FoundCacheEntry } from "./cache-view.ts";
 import { SemanticCacheError } from "./errors.ts";
 import type { KeyFollower } from "../follower/key-follower.ts";
-import type { SemanticCacheLimits } from "./limits.ts";
 import { cosine, hasDirection } from "../vectors/cosine.ts";
-import type { StoredCacheEntries } from "./stored-entries.ts";
-import type { VectorFeeder } from "./vector-feeder.ts";
+import type { VectorFeeder, FeederPorts } from "./vector-feeder.ts";
 import type { VectorSearch } from "../worker/vector-messages.ts";
-import type { VectorsThread } from "../worker/vectors-thread.ts";
 import { leadsClearly } from "../vectors/rough-order.ts";
 import { cacheValues } from "../../engine/commands/views/cold-keys.ts";
 
-export interface CacheSearchPorts {
-  /** The table is replaced when the index is rebuilt. */
-  table(): CacheEntryTable;
+export interface CacheSearchPorts extends FeederPorts {
   readonly follower: KeyFollower;
   readonly feeder: VectorFeeder;
-  readonly thread: VectorsThread;
-  readonly stored: StoredCacheEntries;
   readonly durations: DurationCounts;
-  readonly limits: SemanticCacheLimits;
-  readonly loop: EventLoop;
 }
 
 interface Wanted {
@@ -60,7 +50,7 @@ const ROUNDING = 1e-6;
 
 export class CacheSearch {
   readonly #ports: CacheSearchPorts;
-  readonly #limit: SearchLimit;
+  #underWay = 0;
   readonly #turns: Turns;
   /** Scratch space for the embedding being compared. */
   readonly #embedding = new Float32Array(DIMENSIONS_MAX);
@@ -68,11 +58,10 @@ export class CacheSearch {
   constructor(ports: CacheSearchPorts) {
     this.#ports = ports;
     this.#turns = new Turns(ports.loop);
-    this.#limit = new SearchLimit(ports.limits, ports.loop, () => this.#lateError());
   }
 
   ready(): Promise<void> {
-    return this.#limit.run(() => this.#ports.follower.caughtUp());
+    return this.#limited(() => this.#ports.follower.caughtUp());
   }
 
   nearest(
@@ -82,9 +71,9 @@ export class CacheSearch {
     similarityMin = -1,
   ): Promise<readonly FoundCacheEntry[]> {
     const query = embedding.slice();
-    return this.#search(place, query, (space, deadline) => {
-      return this.#nearest(space, query, { count, similarityMin, goesOn: deadline.check });
-    });
+    return this.#search(place, query, (space, { check }) =>
+      this.#nearest(space, query, { count, similarityMin, goesOn: check }),
+    );
   }
 
   within(
@@ -104,7 +93,7 @@ export class CacheSearch {
   /** The keys of at most `count` entries, sampled evenly from a namespace. */
   some(place: CacheNamespace, count: number): Promise<readonly string[]> {
     const prefix = namespacePrefix(place);
-    return this.#limit.run(() =>
+    return this.#limited(() =>
       this.#inSpace(
         ({ spaces }) => spaces.find(prefix, spaces.facts(prefix)?.dimensions ?? 0),
         async (space) => {
@@ -125,7 +114,7 @@ export class CacheSearch {
     query: Float32Array,
     search: (space: CacheSpace, deadline: Deadline) => Promise<readonly FoundCacheEntry[] | null>,
   ): Promise<readonly FoundCacheEntry[]> {
-    return this.#limit.run(async (deadline) => {
+    return this.#limited(async (deadline) => {
       if (!hasDirection(query)) return [];
       const prefix = namespacePrefix(place);
       const { loop } = this.#ports;
@@ -225,10 +214,8 @@ export class CacheSearch {
       const isThere = (one: number): boolean => table.wasThere(one, space, time);
       if (isThere(row) && cold?.lackingBytes(table.keyOf(row))) {
         const next = Array.from(rows.slice(at, at + LOADED_CANDIDATES)).filter(isThere);
-        await cacheValues(
-          cold,
-          next.map((one) => table.keyOf(one)),
-        );
+        const keys = next.map((one) => table.keyOf(one));
+        await cacheValues(cold, keys);
         goesOn();
       }
       if (!isThere(row)) continue;
@@ -244,6 +231,37 @@ export class CacheSearch {
     const value = this.#ports.stored.living(key);
     if (value === null || copyEmbedding(value, this.#embedding) !== query.length) return null;
     return { key, id, similarity: cosine(query, this.#embedding) };
+  }
+
+  /** Limits the number and duration of concurrent searches. A timed-out search counts until it has stopped. */
+  async #limited<Found>(search: (deadline: Deadline) => Promise<Found>): Promise<Found> {
+    const { searchMsMax, searchesMax } = this.#ports.limits;
+    if (this.#underWay >= searchesMax) {
+      const text =
+        `${searchesMax} semantic cache searches are already running on this node; try again in ` +
+        "a moment";
+      throw new SemanticCacheError("BUSY", text);
+    }
+    this.#underWay++;
+    const { promise: late, reject } = Promise.withResolvers<never>();
+    let lateness: SemanticCacheError | null = null;
+    const end = this.#ports.loop.after(searchMsMax, () => {
+      lateness = this.#lateError();
+      reject(lateness);
+    });
+    const check = (): void => {
+      if (lateness !== null) throw lateness;
+    };
+    const renew = (): void => {
+      check();
+      end.refresh();
+    };
+    const done = search({ check, renew }).finally(() => this.#underWay--);
+    try {
+      return await Promise.race([done, late]);
+    } finally {
+      end.close();
+    }
   }
 
   #lateError(): SemanticCacheError {
@@ -267,48 +285,4 @@ interface Deadline {
   readonly check: () => void;
   /** Restarts the timeout. */
   readonly renew: () => void;
-}
-
-/** Limits the number and duration of concurrent searches. A timed-out search counts until it has stopped. */
-class SearchLimit {
-  readonly #limits: SemanticCacheLimits;
-  readonly #loop: EventLoop;
-  readonly #lateError: () => SemanticCacheError;
-  #underWay = 0;
-
-  constructor(limits: SemanticCacheLimits, loop: EventLoop, lateError: () => SemanticCacheError) {
-    this.#limits = limits;
-    this.#loop = loop;
-    this.#lateError = lateError;
-  }
-
-  async run<Found>(search: (deadline: Deadline) => Promise<Found>): Promise<Found> {
-    const { searchMsMax, searchesMax } = this.#limits;
-    if (this.#underWay >= searchesMax) {
-      const text =
-        `${searchesMax} semantic cache searches are already running on this node; try again in ` +
-        "a moment";
-      throw new SemanticCacheError("BUSY", text);
-    }
-    this.#underWay++;
-    const { promise: late, reject } = Promise.withResolvers<never>();
-    let lateness: SemanticCacheError | null = null;
-    const end = this.#loop.after(searchMsMax, () => {
-      lateness = this.#lateError();
-      reject(lateness);
-    });
-    const check = (): void => {
-      if (lateness !== null) throw lateness;
-    };
-    const renew = (): void => {
-      check();
-      end.refresh();
-    };
-    const done = search({ check, renew }).finally(() => this.#underWay--);
-    try {
-      return await Promise.race([done, late]);
-    } finally {
-      end.close();
-    }
-  }
 }

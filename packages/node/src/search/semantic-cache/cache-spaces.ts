@@ -2,7 +2,7 @@
  * The namespaces that have entries. The entries of a namespace are divided into spaces by embedding size, so it nearly
  * always has exactly one space.
  */
-import { readCacheEntryKey, type CacheNamespace } from "./cache-namespace.ts";
+import { readCacheEntryKey } from "./cache-namespace.ts";
 import type { NamespaceFacts } from "./cache-view.ts";
 import { NO_ROW } from "./word-rows.ts";
 import { ReleasingMap } from "../../engine/state-machine/releasing-map.ts";
@@ -17,7 +17,7 @@ export interface CacheSpace {
   count: number;
   /** The next space of the same namespace. */
   other: CacheSpace | null;
-  /** The table rows of the oldest and newest entry; see `SpaceRows`. */
+  /** The table rows of the oldest and newest entry. */
   first: number;
   last: number;
   /** Links to spaces with the same entry count; see `SpacesBySize`. */
@@ -93,7 +93,11 @@ export class CacheSpaces {
     const spaces = this.#of(prefix);
     if (spaces.length === 0) return null;
     const count = spaces.reduce((sum, space) => sum + space.count, 0);
-    return { place: placeOf(prefix), dimensions: largestOf(spaces).dimensions, count };
+    return {
+      place: readCacheEntryKey(prefix)!.place,
+      dimensions: largestOf(spaces).dimensions,
+      count,
+    };
   }
 
   /** Yields the namespaces lazily, largest first. */
@@ -105,11 +109,8 @@ export class CacheSpaces {
 
   #of(prefix: string): CacheSpace[] {
     const spaces: CacheSpace[] = [];
-    let space = this.#byPrefix.get(prefix) ?? null;
-    while (space !== null) {
+    for (let space = this.#byPrefix.get(prefix) ?? null; space !== null; space = space.other)
       spaces.push(space);
-      space = space.other;
-    }
     return spaces;
   }
 
@@ -145,10 +146,6 @@ function largestOf(spaces: readonly CacheSpace[]): CacheSpace {
   });
 }
 
-function placeOf(prefix: string): CacheNamespace {
-  return readCacheEntryKey(prefix)!.place;
-}
-
 const PARTS = 1024;
 
 /**
@@ -157,11 +154,7 @@ const PARTS = 1024;
  */
 class DividedMap<Value> {
   readonly #parts: (Map<string, Value> | undefined)[] = Array.from({ length: PARTS });
-  #size = 0;
-
-  get size(): number {
-    return this.#size;
-  }
+  size = 0;
 
   get(key: string): Value | undefined {
     return this.#parts[partOf(key)]?.get(key);
@@ -169,13 +162,13 @@ class DividedMap<Value> {
 
   set(key: string, value: Value): void {
     const part = (this.#parts[partOf(key)] ??= new Map<string, Value>());
-    this.#size -= part.size;
+    this.size -= part.size;
     part.set(key, value);
-    this.#size += part.size;
+    this.size += part.size;
   }
 
   delete(key: string): void {
-    if (this.#parts[partOf(key)]?.delete(key) === true) this.#size--;
+    if (this.#parts[partOf(key)]?.delete(key) === true) this.size--;
   }
 }
 
@@ -201,27 +194,21 @@ class SpacesBySize {
   /** Moves `space`, which had `before` entries, to the list for its current count. */
   changed(space: CacheSpace, before: number): void {
     if (before > 0) this.#unlink(space, before);
-    if (space.count > 0) this.#link(space);
+    if (space.count === 0) return;
+    const next = this.#bySize.get(space.count) ?? null;
+    if (next !== null) next.previousOfSize = space;
+    space.nextOfSize = next;
+    space.previousOfSize = null;
+    this.#bySize.set(space.count, space);
   }
 
   /** Largest first. */
   *[Symbol.iterator](): Generator<CacheSpace> {
     const sizes = [...this.#bySize.keys()].sort((one, other) => other - one);
     for (const size of sizes) {
-      let space = this.#bySize.get(size) ?? null;
-      while (space !== null) {
+      for (let space = this.#bySize.get(size) ?? null; space !== null; space = space.nextOfSize)
         yield space;
-        space = space.nextOfSize;
-      }
     }
-  }
-
-  #link(space: CacheSpace): void {
-    const next = this.#bySize.get(space.count) ?? null;
-    if (next !== null) next.previousOfSize = space;
-    space.nextOfSize = next;
-    space.previousOfSize = null;
-    this.#bySize.set(space.count, space);
   }
 
   #unlink(space: CacheSpace, size: number): void {

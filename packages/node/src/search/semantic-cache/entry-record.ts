@@ -16,7 +16,6 @@ const FORMAT = 2;
 const HEAD_BYTES = 32;
 const FLOAT_BYTES = 4;
 const END_BYTES = 4;
-const IS_LITTLE_ENDIAN = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1;
 export const DIMENSIONS_MAX = 4096;
 
 export interface CacheEntry {
@@ -54,27 +53,21 @@ export function writeCacheEntry(answer: CacheEntry): Buffer {
   bytes.writeUInt32LE(isPacked ? farCount : 0, 24);
   bytes.writeUInt32LE(0, 28);
   if (isPacked) packFloats(embedding, packing, bytes, HEAD_BYTES);
-  else writeNumbers(bytes, embedding);
+  else
+    bytes.set(
+      new Uint8Array(embedding.buffer, embedding.byteOffset, embedding.byteLength),
+      HEAD_BYTES,
+    );
   let at = questionAt + bytes.write(answer.question, questionAt);
   at += bytes.write(answer.answer, at);
   for (const end of partEnds) at = bytes.writeUInt32LE(end, at);
   return bytes;
 }
 
-function writeNumbers(bytes: Buffer, numbers: Float32Array): void {
-  if (IS_LITTLE_ENDIAN) {
-    const { buffer, byteOffset, byteLength } = numbers;
-    bytes.set(new Uint8Array(buffer, byteOffset, byteLength), HEAD_BYTES);
-    return;
-  }
-  let at = HEAD_BYTES;
-  for (const number of numbers) at = bytes.writeFloatLE(number, at);
-}
-
 /** Returns null if the bytes are not a valid entry. */
 export function readAnswer(bytes: Buffer): CacheEntry | null {
-  const embedding = readEmbedding(bytes);
-  if (embedding === null) return null;
+  const embedding = new Float32Array(dimensionsIn(bytes));
+  if (copyEmbedding(bytes, embedding) === 0) return null;
   const questionAt = questionStart(bytes);
   const answerAt = questionAt + bytes.readUInt32LE(4);
   const partsAt = answerAt + bytes.readUInt32LE(8);
@@ -91,12 +84,6 @@ export function readAnswer(bytes: Buffer): CacheEntry | null {
   };
 }
 
-/** Returns a copy of the embedding, or null for an invalid entry. */
-function readEmbedding(bytes: Buffer): Float32Array | null {
-  const embedding = new Float32Array(dimensionsIn(bytes));
-  return copyEmbedding(bytes, embedding) === 0 ? null : embedding;
-}
-
 /** Copies the embedding to the start of `target` and returns its dimensions, or 0 for an invalid entry. */
 export function copyEmbedding(bytes: Buffer, target: Float32Array): number {
   const dimensions = dimensionsIn(bytes);
@@ -106,15 +93,8 @@ export function copyEmbedding(bytes: Buffer, target: Float32Array): number {
     const isWhole = unpackFloats(bytes, HEAD_BYTES, packing, target.subarray(0, dimensions));
     return isWhole ? dimensions : 0;
   }
-  if (IS_LITTLE_ENDIAN) {
-    const sizeBytes = dimensions * FLOAT_BYTES;
-    const into = new Uint8Array(target.buffer, target.byteOffset, sizeBytes);
-    bytes.copy(into, 0, HEAD_BYTES, HEAD_BYTES + sizeBytes);
-    return dimensions;
-  }
-  for (let place = 0; place < dimensions; place++) {
-    target[place] = bytes.readFloatLE(HEAD_BYTES + place * FLOAT_BYTES);
-  }
+  const into = new Uint8Array(target.buffer, target.byteOffset, dimensions * FLOAT_BYTES);
+  bytes.copy(into, 0, HEAD_BYTES, HEAD_BYTES + into.length);
   return dimensions;
 }
 

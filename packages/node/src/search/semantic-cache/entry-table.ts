@@ -20,38 +20,31 @@ const SPACE = ID_WORDS;
 const SINCE = SPACE + 1;
 const BY_ID = SINCE + 1;
 const BY_QUESTION = BY_ID + 3;
-const OF_SPACE = BY_QUESTION + 3;
-const WORDS = OF_SPACE + 2;
+/** The entries of a space form a doubly linked list, oldest first. */
+const NEXT = BY_QUESTION + 3;
+const PREVIOUS = NEXT + 1;
+const WORDS = PREVIOUS + 1;
 /** No question has this hash. */
 const NO_QUESTION = 0xffff_ffff;
 
 export class CacheEntryTable {
   readonly spaces: CacheSpaces = new CacheSpaces();
   readonly #rows = new WordRows(WORDS);
-  readonly #ids = new RowIds(this.#rows, 0);
+  readonly #ids = new RowIds(this.#rows);
   readonly #byId = new RowTrees(this.#rows, BY_ID, (one, other) =>
     this.#compare(one, this.spaceOf(other).prefix, this.idOf(other)),
   );
   readonly #byQuestion = new RowTrees(this.#rows, BY_QUESTION, (one, other) =>
     this.#ids.compare(other, one),
   );
-  readonly #ofSpace = new SpaceRows(this.#rows, OF_SPACE);
-  #count = 0;
+  count = 0;
   #firstFree = NO_ROW;
   /** A logical clock that counts added entries and wraps at 2^32. */
-  #time = 0;
-
-  get count(): number {
-    return this.#count;
-  }
+  time = 0;
 
   /** Follows the peak entry count. Excludes namespaces and IDs that are not UUIDs. */
   get usedBytes(): number {
     return this.#rows.usedBytes + this.#byId.usedBytes + this.#byQuestion.usedBytes;
-  }
-
-  get time(): number {
-    return this.#time;
   }
 
   /** Returns the entry's row, or NO_ROW. `prefix` is the key prefix of its namespace. */
@@ -67,12 +60,13 @@ export class CacheEntryTable {
     about: { readonly dimensions: number; readonly question: string | null },
   ): number {
     const row = this.#take();
-    this.#time = (this.#time + 1) >>> 0;
+    this.time = (this.time + 1) >>> 0;
     this.#ids.set(row, id);
     const space = this.spaces.enter(prefix, about.dimensions);
     this.#rows.set(row, SPACE, space.number);
-    this.#rows.set(row, SINCE, this.#time);
-    this.#ofSpace.append(space, row);
+    this.#rows.set(row, SINCE, this.time);
+    this.#link(space, space.last, row);
+    this.#link(space, row, NO_ROW);
     this.#byId.add(row, idHash(id));
     if (about.question === null) this.#rows.set(row, BY_QUESTION, NO_QUESTION);
     else this.#byQuestion.add(row, textHash(prefix + about.question));
@@ -84,13 +78,13 @@ export class CacheEntryTable {
     this.#byId.remove(row);
     if (this.#rows.get(row, BY_QUESTION) !== NO_QUESTION) this.#byQuestion.remove(row);
     const space = this.spaceOf(row);
-    this.#ofSpace.remove(space, row);
+    this.#link(space, this.#rows.get(row, PREVIOUS), this.after(row));
     this.spaces.leave(space);
     this.#ids.forget(row);
     this.#rows.set(row, SPACE, 0);
     this.#rows.set(row, SINCE, this.#firstFree);
     this.#firstFree = row;
-    this.#count--;
+    this.count--;
   }
 
   /** Whether the row holds an entry of `space` that already existed at `time`. */
@@ -101,7 +95,7 @@ export class CacheEntryTable {
 
   /** The next newer entry of the same space, or NO_ROW. */
   after(row: number): number {
-    return this.#ofSpace.after(row);
+    return this.#rows.get(row, NEXT);
   }
 
   spaceOf(row: number): CacheSpace {
@@ -138,50 +132,20 @@ export class CacheEntryTable {
     return compareTexts(this.spaceOf(row).prefix, prefix) || compareTexts(this.idOf(row), id);
   }
 
+  /** Makes two rows neighbours in the list of their space. NO_ROW stands for an end of the list. */
+  #link(space: CacheSpace, previous: number, next: number): void {
+    if (previous === NO_ROW) space.first = next;
+    else this.#rows.set(previous, NEXT, next);
+    if (next === NO_ROW) space.last = previous;
+    else this.#rows.set(next, PREVIOUS, previous);
+  }
+
   #take(): number {
-    this.#count++;
+    this.count++;
     const row = this.#firstFree;
     // If no row is free, all rows up to the count are in use.
-    if (row === NO_ROW) return this.#count;
+    if (row === NO_ROW) return this.count;
     this.#firstFree = this.#rows.get(row, SINCE);
     return row;
-  }
-}
-
-/**
- * A doubly linked list of each space's entries, oldest first, stored in the table's rows.
- *
- *   words of a row, from `first` on:   next row | row before
- */
-class SpaceRows {
-  readonly #rows: WordRows;
-  readonly #next: number;
-  readonly #previous: number;
-
-  constructor(rows: WordRows, first: number) {
-    this.#rows = rows;
-    this.#next = first;
-    this.#previous = first + 1;
-  }
-
-  append(space: CacheSpace, row: number): void {
-    this.#rows.set(row, this.#next, NO_ROW);
-    this.#rows.set(row, this.#previous, space.last);
-    if (space.last === NO_ROW) space.first = row;
-    else this.#rows.set(space.last, this.#next, row);
-    space.last = row;
-  }
-
-  remove(space: CacheSpace, row: number): void {
-    const next = this.after(row);
-    const previous = this.#rows.get(row, this.#previous);
-    if (previous === NO_ROW) space.first = next;
-    else this.#rows.set(previous, this.#next, next);
-    if (next === NO_ROW) space.last = previous;
-    else this.#rows.set(next, this.#previous, previous);
-  }
-
-  after(row: number): number {
-    return this.#rows.get(row, this.#next);
   }
 }

@@ -3,21 +3,14 @@
  * different question, so treating it as a hit risks a wrong response.
  */
 import { cacheValues } from "../../engine/commands/views/cold-keys.ts";
-import type { EventLoop } from "../../platform/os/event-loop.ts";
 import type { CacheNamespace } from "./cache-namespace.ts";
 import { readAnswer } from "./entry-record.ts";
 import type { CacheSearch } from "./cache-search.ts";
 import { SemanticCacheError } from "./errors.ts";
-import type { SemanticCacheLimits } from "./limits.ts";
 import { plainQuestionIn, textHash } from "./question.ts";
-import type { StoredCacheEntries } from "./stored-entries.ts";
+import type { FeederPorts } from "./vector-feeder.ts";
 
-export interface NearestOthersPorts {
-  readonly search: Pick<CacheSearch, "nearest" | "some">;
-  readonly stored: StoredCacheEntries;
-  readonly limits: SemanticCacheLimits;
-  readonly loop: EventLoop;
-}
+type NearestOthersPorts = FeederPorts & { readonly search: CacheSearch };
 
 /** A stored entry. Its response and its normalized question are given as hashes. */
 export interface Sample {
@@ -40,7 +33,7 @@ export class NearestOthers {
     this.#ports = ports;
   }
 
-  /** See `SemanticCacheView.nearestOthers`. */
+  /** See `SemanticCacheIndex.nearestOthers`. */
   find(places: readonly CacheNamespace[]): Promise<readonly number[]> {
     return this.#alone(() => this.#compare(places));
   }

@@ -1,5 +1,5 @@
 /**
- * Stores entry IDs, which are UUIDs, in four words of their rows. Other IDs, from hand-written keys, are kept as
+ * Stores entry IDs, which are UUIDs, in the first four words of their rows. Other IDs, from hand-written keys, are kept as
  * strings.
  */
 import { randomBytes } from "node:crypto";
@@ -21,13 +21,10 @@ const text = Buffer.alloc(UUID_LENGTH, DASH);
 
 export class RowIds {
   readonly #rows: WordRows;
-  readonly #first: number;
   readonly #others = new Map<number, string>();
 
-  /** `first` is the index of the first ID word in a row. */
-  constructor(rows: WordRows, first: number) {
+  constructor(rows: WordRows) {
     this.#rows = rows;
-    this.#first = first;
   }
 
   set(row: number, id: string): void {
@@ -35,9 +32,7 @@ export class RowIds {
       this.#others.set(row, id);
       words.fill(0);
     }
-    for (let word = 0; word < ID_WORDS; word++) {
-      this.#rows.set(row, this.#first + word, words[word]);
-    }
+    for (let word = 0; word < ID_WORDS; word++) this.#rows.set(row, word, words[word]);
   }
 
   get(row: number): string {
@@ -45,7 +40,7 @@ export class RowIds {
     if (other !== undefined) return other;
     let at = 0;
     for (let word = 0; word < ID_WORDS; word++) {
-      const value = this.#rows.get(row, this.#first + word);
+      const value = this.#rows.get(row, word);
       for (let digit = DIGITS_OF_WORD - 1; digit >= 0; digit--) {
         if (isDashAt(at)) at++;
         text[at++] = DIGITS[(value >>> (4 * digit)) & 0xf];
@@ -59,7 +54,7 @@ export class RowIds {
     if (this.#others.has(one) || this.#others.has(other)) {
       return compareTexts(this.get(one), this.get(other));
     }
-    for (let word = this.#first; word < this.#first + ID_WORDS; word++) {
+    for (let word = 0; word < ID_WORDS; word++) {
       const difference = this.#rows.get(one, word) - this.#rows.get(other, word);
       if (difference !== 0) return difference;
     }

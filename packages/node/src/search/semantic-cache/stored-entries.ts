@@ -62,7 +62,8 @@ export class StoredCacheEntries {
   walk(cursor: bigint, visit: (key: string) => void): bigint {
     const { keyspace } = this.#state;
     return keyspace.scan(cursor, KEYS_AT_ONCE, NEVER_MS, (ref) => {
-      if (isCacheEntryKey(keyspace, ref)) visit(keyOf(keyspace, ref));
+      const key = entryKeyOf(keyspace, ref);
+      if (key !== null) visit(key);
     });
   }
 
@@ -72,7 +73,7 @@ export class StoredCacheEntries {
     for (let count = 0; count < SAMPLED_KEYS; count++) {
       const ref = keyspace.randomKey(random, NEVER_MS);
       if (ref === 0) return false;
-      if (isCacheEntryKey(keyspace, ref)) return true;
+      if (entryKeyOf(keyspace, ref) !== null) return true;
     }
     return false;
   }
@@ -115,12 +116,10 @@ function mayBeCacheEntryKey(buffer: Uint8Array, start: number, end: number): boo
   return true;
 }
 
-function isCacheEntryKey(keyspace: KeyspaceApi, ref: EntryRef): boolean {
+/** Returns null unless the key has the prefix of entry keys. */
+function entryKeyOf(keyspace: KeyspaceApi, ref: EntryRef): string | null {
+  const buffer = keyspace.keyBuffer(ref);
   const start = keyspace.keyStart(ref);
-  return mayBeCacheEntryKey(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
-}
-
-function keyOf(keyspace: KeyspaceApi, ref: EntryRef): string {
-  const start = keyspace.keyStart(ref);
-  return byteString(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
+  const end = start + keyspace.keyLength(ref);
+  return mayBeCacheEntryKey(buffer, start, end) ? byteString(buffer, start, end) : null;
 }

@@ -12,11 +12,13 @@ import { hasDirection } from "../vectors/cosine.ts";
 import type { StoredCacheEntries } from "./stored-entries.ts";
 import { ColdBacklog, GROUP_KEYS_MAX } from "../follower/cold-backlog.ts";
 import { VectorFeed, type FeedPorts } from "../worker/vector-feed.ts";
+import type { SemanticCacheLimits } from "./limits.ts";
 
 export interface FeederPorts extends FeedPorts {
   /** The table is replaced when the index is rebuilt. */
   table(): CacheEntryTable;
   readonly stored: StoredCacheEntries;
+  readonly limits: SemanticCacheLimits;
 }
 
 interface Search {
@@ -55,7 +57,11 @@ export class VectorFeeder {
   /** `row` must be the newest entry of `space`. */
   added(space: CacheSpace, row: number): void {
     if (this.#unsentOf(space) === NO_ROW) space.unsent = row;
-    this.#queueSpace(space);
+    if (space.isInSendQueue) return;
+    space.isInSendQueue = true;
+    if (this.#lastQueued === null) this.#firstQueued = space;
+    else this.#lastQueued.nextQueued = space;
+    this.#lastQueued = space;
   }
 
   /** Call before `row` is removed from `space`. */
@@ -88,10 +94,8 @@ export class VectorFeeder {
   #refusal(): SemanticCacheError | null {
     const { refusal } = this.#ports.thread;
     if (refusal === null) return null;
-    return new SemanticCacheError(
-      "NO_VECTORS",
-      `semantic cache entries now match only by exact text: ${refusal}`,
-    );
+    const text = `semantic cache entries now match only by exact text: ${refusal}`;
+    return new SemanticCacheError("NO_VECTORS", text);
   }
 
   /** Call when the table was replaced. Waiting searches resolve and must retry with the new table. */
@@ -199,14 +203,6 @@ export class VectorFeeder {
       this.#lostFrom = this.#lostFrom < spaces.lastNumber ? this.#lostFrom + 1 : 0;
     }
     return null;
-  }
-
-  #queueSpace(space: CacheSpace): void {
-    if (space.isInSendQueue) return;
-    space.isInSendQueue = true;
-    if (this.#lastQueued === null) this.#firstQueued = space;
-    else this.#lastQueued.nextQueued = space;
-    this.#lastQueued = space;
   }
 
   #unsentOf(space: CacheSpace): number {

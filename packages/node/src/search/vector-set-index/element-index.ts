@@ -1,40 +1,45 @@
 /**
  * Finds the nearest elements of large vector sets. Each node derives the index from its own keyspace. VSIM runs twice:
- * 1. `candidates` returns "later", and the client waits. element-search.ts asks the vector thread, a worker to which
- *    indexed-sets.ts sends the elements of searched sets.
+ * 1. `candidates` returns "later", and the client waits. The search asks the vector thread, a worker to which
+ *    indexed-sets.ts sends the elements of searched sets. Elements that the thread lacks are scanned here.
  * 2. `candidates` returns the IDs that were found, and VSIM rescores them against the current keyspace.
  */
-import type { Worker } from "node:worker_threads";
 import type { VectorSets } from "@ferrite/storage";
 import { scanCost } from "../../engine/commands/vector-set/scan-cost.ts";
 import type {
   ElementQuery,
   ElementSearchView,
 } from "../../engine/commands/views/element-search-view.ts";
-import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { DurationCounts } from "../../platform/os/duration-counts.ts";
-import { eventLoop, type EventLoop } from "../../platform/os/event-loop.ts";
-import type { KeyEvents } from "../follower/key-follower.ts";
+import { eventLoop } from "../../platform/os/event-loop.ts";
 import { VectorsThread } from "../worker/vectors-thread.ts";
+import type { IndexOptions } from "../follower/key-follower.ts";
 import { DIMENSIONS_MAX } from "../vectors/memory-map.ts";
-import { ElementSearch, type AskedQuestion, type FoundElements } from "./element-search.ts";
-import { IndexedSets, type IndexedSet } from "./indexed-sets.ts";
+import { IndexedSets, type IndexedSet, type IndexedSetsPorts } from "./indexed-sets.ts";
 import { DEFAULT_ELEMENT_INDEX_LIMITS, type ElementIndexLimits } from "./limits.ts";
-import { StoredSets, type StoredState } from "./stored-sets.ts";
+import { openSet, type SetKey, type StoredState } from "./stored-sets.ts";
 import { hasDirection } from "../vectors/cosine.ts";
 import { Turns } from "../../platform/os/turns.ts";
+import { BestElements } from "../../engine/commands/vector-set/best-elements.ts";
+import { leadsClearly } from "../vectors/rough-order.ts";
 
-export type { FoundElements } from "./element-search.ts";
+type AskedQuestion = ElementQuery & SetKey;
 
-export interface ElementIndexOptions {
-  readonly state: StoredState;
-  readonly keyEvents: KeyEvents;
-  readonly logger: ServerLogger;
-  readonly limits?: Partial<ElementIndexLimits>;
-  /** Tests replace the event loop and the worker. */
-  readonly loop?: EventLoop;
-  readonly startWorker?: () => Worker;
+export interface FoundElements {
+  readonly uid: number;
+  readonly ids: Iterable<number>;
 }
+
+/** The thread's order is approximate, so a search asks for extra candidates. */
+const SPARE_CANDIDATES = 16;
+const CANDIDATES_PER_ELEMENT = 2;
+/** Growth factor when too few candidates exist and match the filter. */
+const MORE_CANDIDATES = 8;
+/** Beyond this many candidates, a full scan is faster, and it is exact. */
+const CANDIDATES_MAX = 10_000;
+
+/** Elements scanned between checks of the clock. */
+const ELEMENTS_AT_ONCE = 16;
 
 /** The state of the running command, if it is allowed to wait. */
 interface Offer {
@@ -44,42 +49,23 @@ interface Offer {
 
 export class ElementIndex implements ElementSearchView {
   readonly searchDurations: DurationCounts = new DurationCounts();
-  readonly #stored: StoredSets;
-  readonly #loop: EventLoop;
-  readonly #thread: VectorsThread;
+  readonly #parts: IndexedSetsPorts;
+  readonly #turns: Turns;
   readonly #sets: IndexedSets;
-  readonly #search: ElementSearch;
-  readonly #costAtOnceMax: number;
   #offer: Offer | null = null;
 
-  constructor(options: ElementIndexOptions) {
+  constructor(options: IndexOptions<ElementIndexLimits> & { readonly state: StoredState }) {
     const limits = { ...DEFAULT_ELEMENT_INDEX_LIMITS, ...options.limits };
-    const loop = options.loop ?? eventLoop;
-    const stored = new StoredSets(options.state);
-    this.#stored = stored;
-    this.#loop = loop;
-    this.#thread = new VectorsThread({
+    const parts = { ...options, limits, loop: options.loop ?? eventLoop };
+    const thread = new VectorsThread({
+      ...parts,
       owners: "vector-sets",
-      logger: options.logger,
-      limits,
-      loop,
-      startWorker: options.startWorker,
       lost: () => this.#sets.startOver(),
       roomMade: () => this.#sets.plan(),
     });
-    const thread = this.#thread;
-    this.#sets = new IndexedSets({ stored, keyEvents: options.keyEvents, loop, limits, thread });
-    const { sliceMs, costAtOnceMax } = limits;
-    this.#costAtOnceMax = costAtOnceMax;
-    const indexed = (question: AskedQuestion): IndexedSet | null => this.#indexed(question);
-    this.#search = new ElementSearch({
-      stored,
-      loop,
-      thread,
-      turns: new Turns(loop),
-      sliceMs,
-      indexed,
-    });
+    this.#parts = { ...parts, thread };
+    this.#turns = new Turns(parts.loop);
+    this.#sets = new IndexedSets(this.#parts);
   }
 
   /** The number of indexed sets. */
@@ -89,7 +75,7 @@ export class ElementIndex implements ElementSearchView {
 
   /** Memory used in the vector thread. */
   get vectorBytes(): number {
-    return this.#thread.usedBytes;
+    return this.#parts.thread.usedBytes;
   }
 
   /**
@@ -107,38 +93,148 @@ export class ElementIndex implements ElementSearchView {
     return offer.asked === null ? null : this.#find(offer.asked);
   }
 
-  async #find(question: AskedQuestion): Promise<FoundElements | null> {
-    const sinceMs = this.#loop.nowMs();
-    const found = await this.#search.find(question);
-    this.searchDurations.add((this.#loop.nowMs() - sinceMs) / 1000);
-    return found;
-  }
-
   candidates(
     sets: VectorSets,
     cost: number,
     question: () => ElementQuery,
   ): Iterable<number> | "all" | "later" {
     const offer = this.#offer;
-    if (offer === null || cost <= this.#costAtOnceMax) return "all";
+    if (offer === null || cost <= this.#parts.limits.costAtOnceMax) return "all";
     const { uid } = sets;
     // The key may hold a different set by now.
     if (offer.found?.uid === uid) return offer.found.ids;
-    offer.asked = { uid, database: this.#stored.database, ...question() };
+    offer.asked = { uid, database: this.#parts.state.keyspace.database, ...question() };
     return "later";
   }
 
   async close(): Promise<void> {
     this.#sets.close();
-    await this.#thread.close();
+    await this.#parts.thread.close();
   }
 
   #indexed(question: AskedQuestion): IndexedSet | null {
     const { isExact, vector } = question;
     if (isExact || vector.length > DIMENSIONS_MAX || !hasDirection(vector)) return null;
-    const sets = this.#stored.open(question);
+    const sets = openSet(this.#parts.state, question);
     // A search that is expensive only because of its filter needs no index.
-    if (sets === null || scanCost(sets, false) <= this.#costAtOnceMax) return null;
+    if (sets === null || scanCost(sets, false) <= this.#parts.limits.costAtOnceMax) return null;
     return this.#sets.ask(sets, question);
+  }
+
+  /** Resolves to null if the key no longer holds the set. */
+  async #find(question: AskedQuestion): Promise<FoundElements | null> {
+    const { loop } = this.#parts;
+    const sinceMs = loop.nowMs();
+    const count = question.count * CANDIDATES_PER_ELEMENT + SPARE_CANDIDATES;
+    const set = this.#indexed(question);
+    const ids =
+      (set && (await this.#findIndexed(set, question, count))) ??
+      (await this.#scan(question, 0, count));
+    this.searchDurations.add((loop.nowMs() - sinceMs) / 1000);
+    return ids && { uid: question.uid, ids };
+  }
+
+  /** Resolves to null if a full scan is needed. */
+  async #findIndexed(
+    set: IndexedSet,
+    question: AskedQuestion,
+    count: number,
+  ): Promise<Iterable<number> | null> {
+    const fromId = set.sentId + 1;
+    const near = set.hasSent ? await this.#near(set, question, count) : null;
+    if (near === null) return null;
+    const others = await this.#scan(question, fromId, count);
+    // An element sent during the thread's search can be in both lists.
+    return others === null ? null : new Set([...near, ...others]);
+  }
+
+  /** The thread's candidates. Null if the thread has crashed, or if too few candidates match. */
+  async #near(
+    set: IndexedSet,
+    question: AskedQuestion,
+    count: number,
+  ): Promise<readonly number[] | null> {
+    const { thread } = this.#parts;
+    let explored = Math.max(question.explored, count);
+    for (;;) {
+      const { space } = set;
+      const search = { kind: "nearest", space, query: question.vector, count: explored } as const;
+      const numbers = await thread.find(search);
+      if (numbers === null) return null;
+      const wanted = await this.#wanted(set, question, { numbers, count });
+      if (wanted === null) return null;
+      if (wanted.length >= question.count || numbers.length < explored) return wanted;
+      explored *= MORE_CANDIDATES;
+      if (explored > CANDIDATES_MAX) return null;
+    }
+  }
+
+  /**
+   * Rescores existing, matching candidates until the best lead clearly, and returns the best `count`. Null if the key
+   * no longer holds the set.
+   */
+  async #wanted(
+    set: IndexedSet,
+    question: AskedQuestion,
+    { numbers, count }: { readonly numbers: Uint32Array; readonly count: number },
+  ): Promise<readonly number[] | null> {
+    const { loop, limits } = this.#parts;
+    const best = new BestElements(count);
+    const scores: number[] = [];
+    let enough = count;
+    let sets = this.#reopen(question);
+    let endsAtMs = loop.nowMs() + limits.sliceMs;
+    for (const number of numbers) {
+      if (loop.nowMs() >= endsAtMs) {
+        await this.#turns.next();
+        sets = this.#reopen(question);
+        endsAtMs = loop.nowMs() + limits.sliceMs;
+      }
+      if (sets === null) return null;
+      const id = set.idOf(number);
+      if (!sets.toId(id) || !question.matches()) continue;
+      const distance = question.distance();
+      best.offer(distance, id);
+      if (scores.push(1 - distance) < enough) continue;
+      if (leadsClearly(Float64Array.from(scores).sort().at(-question.count)!, scores)) break;
+      enough *= 2;
+    }
+    return [...best.ids.subarray(0, best.size)];
+  }
+
+  /** Reopens the set after other commands have run. Returns null if the key no longer holds it. */
+  #reopen(question: AskedQuestion): VectorSets | null {
+    const sets = openSet(this.#parts.state, question);
+    if (sets !== null) question.renew();
+    return sets;
+  }
+
+  /**
+   * Returns the IDs of the `count` nearest matching elements from `fromId` on, or null if the key no longer holds the
+   * set. It scans in time slices; elements added meanwhile have higher IDs, so they are scanned too.
+   */
+  async #scan(
+    question: AskedQuestion,
+    fromId: number,
+    count: number,
+  ): Promise<Iterable<number> | null> {
+    const { state, loop, limits } = this.#parts;
+    const best = new BestElements(count);
+    for (let from = fromId; ;) {
+      const sets = openSet(state, question);
+      if (sets === null) return null;
+      if (sets.newestId < from) return best.ids.subarray(0, best.size);
+      const endsAtMs = loop.nowMs() + limits.sliceMs;
+      question.renew();
+      sets.begin(from);
+      do {
+        for (let looked = 0; looked < ELEMENTS_AT_ONCE; looked++) {
+          if (!sets.next()) return best.ids.subarray(0, best.size);
+          if (question.matches()) best.offer(question.distance(), sets.id);
+        }
+      } while (loop.nowMs() < endsAtMs);
+      from = sets.id + 1;
+      await this.#turns.next();
+    }
   }
 }

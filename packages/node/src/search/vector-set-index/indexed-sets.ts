@@ -5,12 +5,11 @@
  */
 import type { VectorSets } from "@ferrite/storage";
 import { byteString } from "../../engine/resp/byte-strings.ts";
-import type { EventLoop, LoopTimer } from "../../platform/os/event-loop.ts";
+import type { LoopTimer } from "../../platform/os/event-loop.ts";
 import { KeyFollower, type KeyEvents } from "../follower/key-follower.ts";
-import type { VectorsThread } from "../worker/vectors-thread.ts";
 import type { ElementIndexLimits } from "./limits.ts";
-import { readDirection, type StoredSets } from "./stored-sets.ts";
-import { VectorFeed } from "../worker/vector-feed.ts";
+import { openSet, readDirection, type SetKey, type StoredState } from "./stored-sets.ts";
+import { VectorFeed, type FeedPorts } from "../worker/vector-feed.ts";
 
 /** The thread identifies vectors by 32-bit numbers. */
 const NUMBERS = 2 ** 32;
@@ -33,20 +32,15 @@ export class IndexedSet {
   /** Drops the index once the set has been missing or idle for too long. */
   expiry: LoopTimer | null = null;
 
-  constructor(uid: number, parts: { readonly space: number; readonly firstId: number }) {
+  constructor(uid: number, space: number, firstId: number) {
     this.uid = uid;
-    this.space = parts.space;
-    this.firstId = parts.firstId;
-    this.sentId = parts.firstId - 1;
+    this.space = space;
+    this.firstId = firstId;
+    this.sentId = firstId - 1;
   }
 
   get hasSent(): boolean {
     return this.sentId >= this.firstId;
-  }
-
-  /** Call when the thread has lost its vectors. */
-  startOver(): void {
-    this.sentId = this.firstId - 1;
   }
 
   /** Whether the ID fits the thread's numbers. Other elements are scanned in every search, like unsent ones. */
@@ -63,12 +57,10 @@ export class IndexedSet {
   }
 }
 
-export interface IndexedSetsPorts {
-  readonly stored: StoredSets;
+export interface IndexedSetsPorts extends FeedPorts {
+  readonly state: StoredState;
   readonly keyEvents: KeyEvents;
-  readonly loop: EventLoop;
   readonly limits: ElementIndexLimits;
-  readonly thread: VectorsThread;
 }
 
 /** Elements read between checks of the clock. */
@@ -102,10 +94,7 @@ export class IndexedSets {
    * Indexes the set that is open in `sets`, and sends its new elements for one time slice. Returns null if too many
    * sets are indexed.
    */
-  ask(
-    sets: VectorSets,
-    place: { readonly key: Buffer; readonly database: number },
-  ): IndexedSet | null {
+  ask(sets: VectorSets, place: SetKey): IndexedSet | null {
     if (sets !== this.#sets) this.#listenTo(sets);
     const known = this.#byUid.get(sets.uid);
     const set = known ?? this.#add(sets);
@@ -126,7 +115,7 @@ export class IndexedSets {
   /** Call when the thread has lost its vectors. */
   startOver(): void {
     for (const set of this.#byUid.values()) {
-      set.startOver();
+      set.sentId = set.firstId - 1;
       this.#behind.add(set);
     }
     this.plan();
@@ -169,7 +158,7 @@ export class IndexedSets {
     if (this.#byUid.size >= this.#ports.limits.setsMax) return null;
     sets.begin();
     if (!sets.next()) return null;
-    const set = new IndexedSet(sets.uid, { space: ++this.#lastSpace, firstId: sets.id });
+    const set = new IndexedSet(sets.uid, ++this.#lastSpace, sets.id);
     this.#byUid.set(set.uid, set);
     return set;
   }
@@ -194,8 +183,8 @@ export class IndexedSets {
 
   /** Returns true if it ran out of time or queue space before the end. */
   #sendNew(set: IndexedSet, mayContinue: () => boolean): boolean {
-    const { stored, thread } = this.#ports;
-    const sets = stored.open(set);
+    const { state, thread } = this.#ports;
+    const sets = openSet(state, set);
     if (sets === null || sets.newestId === set.sentId) return false;
     if (!thread.hasRoom) return true;
     const numbers = new Float32Array(sets.dimensions);
@@ -226,7 +215,7 @@ export class IndexedSets {
   }
 
   #newFollower(): KeyFollower {
-    const { keyEvents, loop, limits, stored } = this.#ports;
+    const { keyEvents, loop, limits, state } = this.#ports;
     return new KeyFollower({
       keyEvents,
       loop,
@@ -239,7 +228,7 @@ export class IndexedSets {
       },
       follows: () => true,
       walk: (_cursor, visit) => {
-        if (stored.all !== this.#sets) this.close();
+        if (state.keyspace.vectorSets !== this.#sets) this.close();
         for (const key of this.#byKey.keys()) visit(key);
         return 0n;
       },
@@ -254,8 +243,8 @@ export class IndexedSets {
   }
 
   #lookAt(set: IndexedSet): void {
-    const { stored, loop } = this.#ports;
-    const sets = stored.open(set);
+    const { state, loop } = this.#ports;
+    const sets = openSet(state, set);
     if (sets !== null) {
       set.missingSinceMs = Infinity;
       this.#behind.add(set);

@@ -3,6 +3,12 @@ import { ValueType, Quantization, type KeyspaceApi, type VectorSets } from "@fer
 import { withDatabase } from "../../engine/commands/arguments/database.ts";
 import { hasDirection } from "../vectors/cosine.ts";
 
+export interface SetKey {
+  readonly key: Buffer;
+  readonly database: number;
+  readonly uid: number;
+}
+
 export interface StoredState {
   /** The keyspace of the current state. */
   readonly keyspace: KeyspaceApi;
@@ -11,41 +17,18 @@ export interface StoredState {
 /** A lookup at this time also finds expired keys that have not been removed. */
 const NEVER_MS = 0;
 
-export class StoredSets {
-  readonly #state: StoredState;
-
-  constructor(state: StoredState) {
-    this.#state = state;
-  }
-
-  /** The database of the running command. */
-  get database(): number {
-    return this.#state.keyspace.database;
-  }
-
-  /** A different object after a snapshot has replaced the state. */
-  get all(): VectorSets {
-    return this.#state.keyspace.vectorSets;
-  }
-
-  /**
-   * Opens the set with this `uid`, or returns null if the key does not hold it. The result is valid for this event loop
-   * tick.
-   */
-  open(place: {
-    readonly key: Buffer;
-    readonly database: number;
-    readonly uid: number;
-  }): VectorSets | null {
-    const { keyspace } = this.#state;
-    const { key, database, uid } = place;
-    const ref = withDatabase(keyspace, database, () => {
-      return keyspace.find(key, 0, key.length, NEVER_MS);
-    });
-    if (ref === 0 || keyspace.type(ref) !== ValueType.VectorSet) return null;
-    keyspace.vectorSets.open(ref);
-    return keyspace.vectorSets.uid === uid ? keyspace.vectorSets : null;
-  }
+/**
+ * Opens the set with this `uid`, or returns null if the key does not hold it. The result is valid for this event loop
+ * tick.
+ */
+export function openSet(
+  { keyspace }: StoredState,
+  { key, database, uid }: SetKey,
+): VectorSets | null {
+  const ref = withDatabase(keyspace, database, () => keyspace.find(key, 0, key.length, NEVER_MS));
+  if (ref === 0 || keyspace.type(ref) !== ValueType.VectorSet) return null;
+  keyspace.vectorSets.open(ref);
+  return keyspace.vectorSets.uid === uid ? keyspace.vectorSets : null;
 }
 
 const FLOAT_BYTES = 4;

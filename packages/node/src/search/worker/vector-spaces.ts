@@ -22,11 +22,7 @@ export class VectorSpaces {
   readonly #unreviewed = new Set<VectorSpace>();
   /** The last space searched while it had indexing work; reset to -1 when any space finishes. */
   #searchedName = -1;
-  #usedBytes = 0;
-
-  get usedBytes(): number {
-    return this.#usedBytes;
-  }
+  usedBytes = 0;
 
   /** The size of the unindexed vectors in the space that `work` will process next. */
   get waitingBytes(): number {
@@ -49,14 +45,14 @@ export class VectorSpaces {
     else if (request.kind === "rows") bytes = this.#takeRows(request.rows);
     else if (request.kind === "drop") this.drop(request.space);
     else this.clear();
-    return { kind: "taken", bytes, usedBytes: this.#usedBytes };
+    return { kind: "taken", bytes, usedBytes: this.usedBytes };
   }
 
   clear(): void {
     this.#spaces.clear();
     this.#untidy.clear();
     this.#unreviewed.clear();
-    this.#usedBytes = 0;
+    this.usedBytes = 0;
   }
 
   /** Does a small step of indexing work. Returns true if there may be more. */
@@ -69,7 +65,7 @@ export class VectorSpaces {
       this.#unreviewed.add(space);
       this.#searchedName = -1;
     }
-    this.#usedBytes += space.usedBytes - before;
+    this.usedBytes += space.usedBytes - before;
     return true;
   }
 
@@ -80,7 +76,7 @@ export class VectorSpaces {
     this.#unreviewed.delete(space);
     const before = space.usedBytes;
     if (space.review()) this.#unreviewed.add(space);
-    this.#usedBytes += space.usedBytes - before;
+    this.usedBytes += space.usedBytes - before;
     return this.#unreviewed.size > 0;
   }
 
@@ -105,7 +101,7 @@ export class VectorSpaces {
     const space = this.#spaces.get(name) ?? this.#newSpace(name, dimensions);
     const before = space.usedBytes;
     space.addRows(words);
-    this.#usedBytes += space.usedBytes - before;
+    this.usedBytes += space.usedBytes - before;
     this.#untidy.add(space);
     return words.byteLength;
   }
@@ -119,7 +115,7 @@ export class VectorSpaces {
     const before = space.usedBytes;
     if (vector.length === 0) space.remove(number);
     else space.add(number, vector);
-    this.#usedBytes += space.usedBytes - before;
+    this.usedBytes += space.usedBytes - before;
     this.#untidy.add(space);
     if (space.size === 0) this.drop(name);
   }
@@ -127,7 +123,7 @@ export class VectorSpaces {
   drop(name: number): void {
     const space = this.#spaces.get(name);
     if (space === undefined) return;
-    this.#usedBytes -= space.usedBytes;
+    this.usedBytes -= space.usedBytes;
     this.#spaces.delete(name);
     this.#unreviewed.delete(space);
     this.#untidy.delete(space);
@@ -136,7 +132,7 @@ export class VectorSpaces {
   #newSpace(name: number, dimensions: number): VectorSpace {
     const space = new VectorSpace(dimensions, undefined, true);
     this.#spaces.set(name, space);
-    this.#usedBytes += space.usedBytes;
+    this.usedBytes += space.usedBytes;
     return space;
   }
 

@@ -11,21 +11,20 @@ import { NearVectors } from "./near-vectors.ts";
 import type {
   VectorReport,
   VectorRequest,
-  VectorRows,
   VectorSearch,
   VectorChanges,
 } from "./vector-messages.ts";
 import { DIMENSIONS_MAX } from "../vectors/memory-map.ts";
 import { startWorker } from "../../platform/os/worker-thread.ts";
 
-export interface VectorsThreadOptions {
-  /** What the vectors belong to, in the plural. Used in the log and in the thread's name. */
-  readonly owners: string;
+interface VectorsThreadOptions {
   readonly logger: ServerLogger;
-  readonly limits: ThreadLimits;
-  readonly loop: EventLoop;
   /** Tests replace the worker. */
   readonly startWorker?: (() => Worker) | undefined;
+  /** What the vectors belong to, in the plural. Used in the log and in the thread's name. */
+  readonly owners: string;
+  readonly limits: ThreadLimits;
+  readonly loop: EventLoop;
   /** Called when the thread was lost with all vectors. */
   lost(): void;
   /** Called when vectors may be sent again. */
@@ -46,7 +45,8 @@ export class VectorsThread {
   #startedAtMs = 0;
   /** Consecutive losses of short-lived threads. */
   #lossesInARow = 0;
-  #lossCount = 0;
+  /** Threads lost since the node started. */
+  lossCount = 0;
   /** The reason for the last loss. */
   #reason = "";
   #isClosed = false;
@@ -64,11 +64,6 @@ export class VectorsThread {
     const waitingBytes = this.#sentBytes + this.#batch.bytes;
     if (this.#isClosed || this.#restart !== null) return false;
     return waitingBytes < this.#options.limits.sentBytesMax;
-  }
-
-  /** Threads lost since the node started. */
-  get lossCount(): number {
-    return this.#lossCount;
   }
 
   /** Why searches should not wait: the thread keeps exiting and its restart is delayed. Otherwise null. */
@@ -89,8 +84,9 @@ export class VectorsThread {
   add(space: number, number: number, vector: Float32Array): void {
     if (this.#near.takes(space)) {
       const rows = this.#near.add(space, number, vector);
-      if (rows !== null) this.#sendRows(rows);
-      return;
+      if (rows === null) return;
+      this.#sentBytes += rows.words.byteLength;
+      return this.#post({ kind: "rows", rows });
     }
     if (!this.#batch.hasRoomFor(vector)) this.#sendNow();
     this.#batch.add(space, number, vector);
@@ -131,11 +127,6 @@ export class VectorsThread {
     this.#near.takeBack(space);
     this.#sendNow();
     if (this.#worker !== null) this.#post({ kind: "drop", space });
-  }
-
-  #sendRows(rows: VectorRows): void {
-    this.#sentBytes += rows.words.byteLength;
-    this.#post({ kind: "rows", rows });
   }
 
   clear(): void {
@@ -226,7 +217,7 @@ export class VectorsThread {
     if (loop.nowMs() - this.#startedAtMs >= RESTARTS.soundMs) this.#lossesInARow = 0;
     const wantedMs = limits.restartDelayMs * RESTARTS.growth ** this.#lossesInARow;
     const delayMs = Math.min(wantedMs, limits.restartDelayMsMax);
-    this.#lossCount++;
+    this.lossCount++;
     this.#lossesInARow++;
     const facts = { owners, reason: this.#reason, delayMs };
     if (this.#lossesInARow <= RESTARTS.waitedForMax) {
@@ -238,9 +229,8 @@ export class VectorsThread {
   }
 
   #endSearches(): void {
-    const searches = [...this.#searches.values()];
+    for (const found of this.#searches.values()) found(null);
     this.#searches.clear();
-    for (const found of searches) found(null);
   }
 }
 
@@ -260,7 +250,6 @@ class VectorBatch {
 
   /** The size of the message. */
   get bytes(): number {
-    if (this.isEmpty) return 0;
     return (this.#words.length + this.#floatCount) * WORD_BYTES;
   }
 

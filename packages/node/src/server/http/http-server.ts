@@ -30,10 +30,8 @@ export interface WaitingServerOptions extends ListenOptions {
  */
 export async function startWaitingServer(options: WaitingServerOptions): Promise<HttpServerHandle> {
   const server = createListener(options.tls ?? null);
-  for (const path of ["/health", "/livez"]) {
-    server.get(path, (_request, reply) => sendText(reply, 200, "ok\n"));
-  }
-  addStartupProbe(server, () => options.startupProblem());
+  for (const path of ["/health", "/livez"]) addProbe(server, path);
+  addProbe(server, "/startupz", () => options.startupProblem());
   server.get("/readyz", (_request, reply) => {
     const checks = [{ name: "cluster", failure: options.problem() }];
     return sendText(reply, 503, formatChecks("readyz", checks));
@@ -41,12 +39,7 @@ export async function startWaitingServer(options: WaitingServerOptions): Promise
   server.get("/metrics", (_request, reply) =>
     sendText(reply, 503, "Metrics are not available until the node has joined a cluster.\n"),
   );
-  server.all("/*", (_request, reply) =>
-    reply
-      .code(503)
-      .type("application/json")
-      .send(JSON.stringify({ error: options.problem() })),
-  );
+  server.all("/*", (_request, reply) => reply.code(503).send({ error: options.problem() }));
   return await listen(server, options);
 }
 
@@ -61,15 +54,12 @@ interface ProbesOptions {
 }
 
 function addProbes(server: FastifyInstance, options: ProbesOptions): void {
-  server.get("/health", (_request, reply) => sendText(reply, 200, "ok\n"));
+  addProbe(server, "/health");
 
-  addStartupProbe(server, () => options.startupProblem());
+  addProbe(server, "/startupz", () => options.startupProblem());
 
-  server.get("/livez", async (_request, reply) => {
-    const timeoutMs = options.livenessTimeoutMs ?? LOG_WORKER_REPLY_MS_MAX;
-    const failure = await checkLiveness(options.liveness, timeoutMs);
-    return failure === null ? sendText(reply, 200, "ok\n") : sendText(reply, 503, `${failure}\n`);
-  });
+  const timeoutMs = options.livenessTimeoutMs ?? LOG_WORKER_REPLY_MS_MAX;
+  addProbe(server, "/livez", () => checkLiveness(options.liveness, timeoutMs));
 
   server.get<{ Querystring: { verbose?: unknown } }>("/readyz", (request, reply) => {
     const checks = options.readiness.checks();
@@ -104,11 +94,15 @@ function formatChecks(endpoint: string, checks: readonly Check[]): string {
   return [...lines, `${endpoint} check ${passed ? "passed" : "failed"}`, ""].join("\n");
 }
 
-/** Adds `/startupz`. `problem` returns the current startup step and its progress, or null once startup is complete. */
-function addStartupProbe(server: FastifyInstance, problem: () => string | null): void {
-  server.get("/startupz", (_request, reply) => {
-    const text = problem();
-    return text === null ? sendText(reply, 200, "ok\n") : sendText(reply, 503, `${text}\n`);
+/** Adds a probe that fails while `problem` returns a text. */
+function addProbe(
+  server: FastifyInstance,
+  path: string,
+  problem: () => string | null | Promise<string | null> = () => null,
+): void {
+  server.get(path, async (_request, reply) => {
+    const text = await problem();
+    return sendText(reply, text === null ? 200 : 503, `${text ?? "ok"}\n`);
   });
 }
 

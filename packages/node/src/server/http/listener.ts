@@ -8,7 +8,7 @@ import type { HostPort } from "../../config/host-port.ts";
 import { ConnectionSlots, endsOf, type ConnectionSlotsOptions } from "./connection-slots.ts";
 import { HTTP_LIMITS } from "./limits.ts";
 import { LOG_WORKER_REPLY_MS_MAX } from "./liveness.ts";
-import { RequestThrottle } from "./request-throttle.ts";
+import { throttleRequests } from "./request-throttle.ts";
 import { HandshakeThrottle } from "../../security/authentication/handshake-throttle.ts";
 
 /** Sends plain text, with headers that prevent caching and content sniffing. */
@@ -114,14 +114,18 @@ export async function listen(
   limitRequests(server.server, new ConnectionSlots(options.places ?? MINIMUM_SLOTS));
   readBeforeTimeout(server.server);
   await server.listen({ host: options.host, port: options.port });
-  const endFollowing = followCertificate(server, options.tls ?? null);
+  // Certificate changes apply to new connections.
+  const { tls } = options;
+  const endFollowing = tls?.onChange(() =>
+    (server.server as HttpsServer).setSecureContext(tls.context()),
+  );
   const bound = server.server.address();
   if (bound === null || typeof bound === "string")
     throw new Error("the HTTP server has no TCP address");
   return {
     address: { host: bound.address, port: bound.port },
     async close() {
-      endFollowing();
+      endFollowing?.();
       const cut = setTimeout(() => server.server.closeAllConnections(), HTTP_LIMITS.closeTimeoutMs);
       try {
         await server.close();
@@ -133,24 +137,13 @@ export async function listen(
 }
 
 function limitRequests(server: Server, places: ConnectionSlots): void {
-  const throttle = new RequestThrottle();
   server.on("connection", (socket: Socket) => places.arrived(socket));
-  server.on(server instanceof HttpsServer ? "secureConnection" : "connection", (socket: Socket) =>
-    throttle.connected(socket),
-  );
   const [respond] = server.listeners("request") as RequestListener[];
   server.off("request", respond);
+  throttleRequests(server);
   server.on("request", (request, response) => {
-    throttle.begun(request, response);
     if (places.lets(request, response)) respond(request, response);
   });
-}
-
-/** Applies certificate changes to new connections. Returns a function that unsubscribes. */
-function followCertificate(server: FastifyInstance, tls: HttpTls | null): () => void {
-  const { server: listening } = server;
-  if (tls === null || !(listening instanceof HttpsServer)) return () => undefined;
-  return tls.onChange(() => listening.setSecureContext(tls.context()));
 }
 
 function addErrorHandling(server: FastifyInstance, onError?: (error: Error) => void): void {
@@ -189,9 +182,9 @@ function throttleHandshakes(server: HttpsServer, timeoutMs: number): void {
  * Keeps Fastify from loading its schema compilers, which would dominate the time from opening the log to leading.
  * Probes have no schemas, and the other routes use Zod.
  */
-export const NO_COMPILERS: {
-  readonly compilersFactory: Record<"buildValidator" | "buildSerializer", () => never>;
-} = { compilersFactory: { buildValidator: refuseSchema, buildSerializer: refuseSchema } };
+export const NO_COMPILERS = {
+  compilersFactory: { buildValidator: refuseSchema, buildSerializer: refuseSchema },
+};
 
 function refuseSchema(): never {
   throw new Error("schemas of this server are not Fastify's");

@@ -10,7 +10,6 @@ const STEPS = [
   () => import("./api/stats.ts"),
   () => import("./api/semantic-cache-stats.ts"),
   () => import("./api/threshold-report.ts"),
-  () => import("./api/threshold-report.ts"),
   () => import("./api/audit.ts"),
   () => import("./api/clients.ts"),
   () => import("./api/cluster-status.ts"),

@@ -3,7 +3,8 @@
  * all requests of a packet, up to two thousand, at once, and delay clients and heartbeats long enough to cause an
  * election. Input that must wait stays in its paused socket.
  */
-import type { IncomingMessage, ServerResponse } from "node:http";
+import { Server as HttpsServer } from "node:https";
+import type { Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { TurnQueue, type TurnWaiter } from "../../platform/os/turn-queue.ts";
 import { HTTP_LIMITS } from "./limits.ts";
@@ -17,21 +18,18 @@ interface Lanes {
   readonly others: TurnQueue;
 }
 
-export class RequestThrottle {
-  readonly #lanes: Lanes = {
-    gets: new TurnQueue(HTTP_LIMITS.requestsPerTickMax),
-    others: new TurnQueue(HTTP_LIMITS.requestsPerTickMax),
+/** Call after the server has attached its own listeners for connections, and before any others for requests. */
+export function throttleRequests(server: Server): void {
+  const { requestsPerTickMax } = HTTP_LIMITS;
+  const lanes = {
+    gets: new TurnQueue(requestsPerTickMax),
+    others: new TurnQueue(requestsPerTickMax),
   };
-  readonly #connections = new WeakMap<Socket, ThrottledConnection>();
-
-  /** Call right after the server has attached its own listeners to the socket. */
-  connected(socket: Socket): void {
-    this.#connections.set(socket, new ThrottledConnection(socket, this.#lanes));
-  }
-
-  begun(request: IncomingMessage, response: ServerResponse): void {
-    this.#connections.get(request.socket)?.begun(response);
-  }
+  const connections = new WeakMap<Socket, ThrottledConnection>();
+  server.on(server instanceof HttpsServer ? "secureConnection" : "connection", (socket: Socket) =>
+    connections.set(socket, new ThrottledConnection(socket, lanes)),
+  );
+  server.on("request", ({ socket }, response) => connections.get(socket)?.begun(response));
 }
 
 /**

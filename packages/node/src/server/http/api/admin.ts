@@ -9,20 +9,22 @@ import type { HttpNode } from "./http-node.ts";
 import { route, type HttpRoute } from "./route.ts";
 import type { LeadershipOutcome } from "../../../cluster/replica/members/transfer-requests.ts";
 
-/** A snapshot of several gigabytes takes minutes. */
-const SNAPSHOT_TIMEOUT_MS = 3_600_000;
-
-const SNAPSHOT_DESCRIPTION =
-  "Returns once the snapshot is durable. It includes every write made before the request, and " +
-  "the log up to that point is deleted from disk. If nothing was written since the last " +
-  "snapshot, that snapshot is returned. Affects only this node.";
+const SNAPSHOT = {
+  method: "POST",
+  description:
+    "Returns once the snapshot is durable. It includes every write made before the request, and " +
+    "the log up to that point is deleted from disk. If nothing was written since the last " +
+    "snapshot, that snapshot is returned. Affects only this node.",
+  scopes: ["admin"],
+  refusals: { 500: "The snapshot could not be written." },
+  // A snapshot of several gigabytes takes minutes.
+  responseTimeoutMs: 3_600_000,
+} as const;
 
 export const snapshotRoute: HttpRoute = route({
-  method: "POST",
+  ...SNAPSHOT,
   path: "/admin/snapshot",
   summary: "Write a snapshot of all data",
-  description: SNAPSHOT_DESCRIPTION,
-  scopes: ["admin"],
   command: "bgsave",
   answer: z.object({
     status: z.literal("ok"),
@@ -31,8 +33,6 @@ export const snapshotRoute: HttpRoute = route({
     size_bytes: z.int(),
     keys: z.int(),
   }),
-  refusals: { 500: "The snapshot could not be written." },
-  responseTimeoutMs: SNAPSHOT_TIMEOUT_MS,
   run: async ({ node }) => {
     const { meta, keys } = await takeSnapshot(node, (reason) => reason);
     const { index, term, sizeBytes } = meta;
@@ -41,19 +41,15 @@ export const snapshotRoute: HttpRoute = route({
 });
 
 export const compactRoute: HttpRoute = route({
-  method: "POST",
+  ...SNAPSHOT,
   path: "/admin/compact",
   summary: "Compact the log into a snapshot",
-  description: SNAPSHOT_DESCRIPTION,
-  scopes: ["admin"],
   command: "bgrewriteaof",
   answer: z.object({
     status: z.literal("ok"),
     entries_snapshotted: z.int().describe("Keys in the snapshot."),
     wal_sequence: z.int().describe("Log index up to which the log was compacted."),
   }),
-  refusals: { 500: "The snapshot could not be written." },
-  responseTimeoutMs: SNAPSHOT_TIMEOUT_MS,
   run: async ({ node }) => {
     const { meta, keys } = await takeSnapshot(node, () => "compaction failed");
     return { status: "ok", entries_snapshotted: keys, wal_sequence: meta.index } as const;
@@ -187,11 +183,8 @@ export const transferLeadershipRoute: HttpRoute = route({
     if (target?.isLeader !== true) {
       const operation = { kind: "transfer", target: target?.id ?? null } as const;
       const outcome = await new Promise<LeadershipOutcome>((resolve) => {
-        replica.leadership.ask(
-          operation,
-          { until: "moved", timeoutMs: TRANSFER_TIMEOUT_MS },
-          resolve,
-        );
+        const waiting = { until: "moved", timeoutMs: TRANSFER_TIMEOUT_MS } as const;
+        replica.leadership.ask(operation, waiting, resolve);
       });
       if (outcome !== "accepted") throw new HttpError(...REFUSALS[outcome]);
     }

@@ -111,9 +111,10 @@ export async function createApi(options: ApiOptions): Promise<HandleRequest> {
     await nextTurn();
     addRoute(server, route, node);
   }
-  for (const path of new Set([...PROBES, ...ROUTES].map((route) => route.path))) {
+  const probes = Object.keys(PROBES).map((path) => ({ method: "GET", path }) as const);
+  for (const [path, used] of Map.groupBy([...probes, ...ROUTES], (route) => route.path)) {
     await nextTurn();
-    refuseOtherMethods(server, path);
+    refuseOtherMethods(server, path, new Set(used.flatMap(({ method }) => WITH_HEAD[method])));
   }
   await addConsolePage(server);
   await server.ready();
@@ -184,9 +185,7 @@ async function run(
   }
 }
 
-function refuseOtherMethods(server: FastifyInstance, path: string): void {
-  const used = [...PROBES, ...ROUTES].filter((route) => route.path === path);
-  const methods = new Set<string>(used.flatMap(({ method }) => WITH_HEAD[method]));
+function refuseOtherMethods(server: FastifyInstance, path: string, methods: Set<string>): void {
   const others = server.supportedMethods.filter((method) => !methods.has(method));
   const config = { allowed: [...methods].join(", ") };
   // The `onRequest` hook refuses these requests before the handler is reached.

@@ -34,9 +34,16 @@ import type { ConsoleSessions } from "../console/sessions.ts";
 import type { Caller, RouteRights } from "./route.ts";
 import { HttpError } from "../http-error.ts";
 import { FixedWindowCounter } from "../../../platform/os/fixed-window-counter.ts";
-import { TokenGuesses, type GuessesOptions } from "./token-guesses.ts";
+import { LRUCache } from "lru-cache";
+import type { AuthThrottle } from "../../../security/authentication/auth-throttle.ts";
+import { HTTP_LIMITS } from "../limits.ts";
+import type { TokenRegistry } from "../tokens/token-registry.ts";
 
-export interface GateOptions extends GuessesOptions {
+export interface GateOptions {
+  readonly tokens: TokenRegistry;
+  readonly throttle: AuthThrottle;
+  readonly monotonicNowMs: () => number;
+  readonly sleep: (ms: number) => Promise<void>;
   readonly sessions: ConsoleSessions;
   readonly access: Pick<AccessView, "users" | "refusalOf">;
   readonly audit: Pick<AuditTrail, "record">;
@@ -58,13 +65,15 @@ const UNAUTHORIZED = "unauthorized";
 export class Gate {
   readonly #options: GateOptions;
   readonly #rate = new FixedWindowCounter();
-  readonly #guesses: TokenGuesses;
+  /** The digest of each connection's last valid token. */
+  readonly #loggedIn = new WeakMap<Socket, Buffer>();
+  /** Base64 digests of wrong tokens. */
+  readonly #wrong = new LRUCache<string, true>({ max: HTTP_LIMITS.wrongTokensMax });
   /** Caches the addresses of keep-alive connections. */
   readonly #ends = new WeakMap<Socket, ClientEndpoints & { readonly of: string | undefined }>();
 
   constructor(options: GateOptions) {
     this.#options = options;
-    this.#guesses = new TokenGuesses(options);
   }
 
   /** `route` is null for an unknown path. @throws HttpError */
@@ -96,7 +105,7 @@ export class Gate {
     const caller =
       !isLogin && this.#showsSession(headers)
         ? await this.#sessionOf(incoming, anonymous)
-        : await this.#proven(incoming, ends, { anonymous, isLogin });
+        : await this.#proven(incoming, anonymous, isLogin);
     if (caller.rights !== null) keepConnection(response);
     if (route !== null && caller.rights !== null) this.#checkRights(caller.rights, route, caller);
     if (route?.runsCommands === true) return caller;
@@ -128,11 +137,8 @@ export class Gate {
   /** Browsers send the cookie automatically, so the request must come from the console's own page. */
   async #sessionOf({ headers, method }: IncomingMessage, anonymous: Caller): Promise<Caller> {
     if (!isOfOwnPage(headers, method)) {
-      throw this.#denied(
-        "foreignPage",
-        anonymous,
-        "only the console's own page may use its session",
-      );
+      const text = "only the console's own page may use its session";
+      throw this.#denied("foreignPage", anonymous, text);
     }
     const { sessions, tokens } = this.#options;
     await tokens.refresh();
@@ -149,16 +155,12 @@ export class Gate {
     return { ...anonymous, client: session.auditClient(anonymous.client), session, rights };
   }
 
-  async #proven(
-    incoming: IncomingMessage,
-    ends: ClientEndpoints,
-    { anonymous, isLogin }: { readonly anonymous: Caller; readonly isLogin: boolean },
-  ): Promise<Caller> {
+  async #proven(incoming: IncomingMessage, anonymous: Caller, isLogin: boolean): Promise<Caller> {
     const password = isLogin ? passwordProof(incoming.headers.authorization) : null;
     if (password !== null) return { ...anonymous, proof: password };
     const isOpen = !this.#options.tokens.isConfigured;
-    const token = isOpen ? null : await this.#tokenOf(incoming, ends, anonymous);
-    if (isOpen) this.#checkLocal(incoming, ends, anonymous);
+    const token = isOpen ? null : await this.#tokenOf(incoming, anonymous);
+    if (isOpen) this.#checkLocal(incoming, anonymous);
     const rights = token?.rights ?? ({ kind: "user", user: DEFAULT_USER_NAME } as const);
     const user = rights.kind === "user" ? rights.user : null;
     const proof: Proof = token === null ? { kind: "here" } : { kind: "token", token };
@@ -166,11 +168,7 @@ export class Gate {
     return { ...anonymous, client, rights, proof };
   }
 
-  async #tokenOf(
-    incoming: IncomingMessage,
-    ends: ClientEndpoints,
-    anonymous: Caller,
-  ): Promise<Token> {
+  async #tokenOf(incoming: IncomingMessage, anonymous: Caller): Promise<Token> {
     const shown = BEARER.exec(incoming.headers.authorization ?? "")?.[1];
     if (isSessionProbe(incoming, anonymous)) throw challenge(UNAUTHORIZED);
     if (shown === undefined) throw this.#unauthorized(anonymous, "no token");
@@ -181,34 +179,57 @@ export class Gate {
     await tokens.refresh();
     const token = isLocalOrigin(anonymous.from.ends.origin)
       ? tokens.find(digest)
-      : (this.#guesses.ofLogin(digest, socket) ??
-        (await this.#guessed(digest, socket, { ends, anonymous })));
+      : await this.#throttled(digest, socket, anonymous);
     if (token === null) throw this.#unauthorized(anonymous, "no such token");
     return token;
   }
 
-  async #guessed(
-    digest: Buffer,
-    socket: Socket,
-    { ends, anonymous }: { readonly ends: ClientEndpoints; readonly anonymous: Caller },
-  ): Promise<Token | null> {
-    const judgement = await this.#guesses.evaluate(
-      digest,
-      socket,
-      addressGroup(hostOf(ends.address)),
-    );
-    if (judgement.kind === "judged") return judgement.token;
-    this.#options.refusals.throttled++;
-    const seconds = Math.max(Math.ceil(judgement.retryAfterMs / 1000), 1);
-    this.#recordRefusal(anonymous, "throttled");
-    const text = `too many wrong tokens, try again in ${seconds} s`;
-    throw new HttpError(429, text, { "retry-after": String(seconds) });
+  /**
+   * Throttles token guessing like password guessing, with each token counted as a separate user. Every HTTP request
+   * carries a token, and behind a load balancer all share one address. So two cases that are not guesses neither count
+   * as failures of that address nor are delayed by its failures:
+   *
+   *   the connection repeats its last valid token    it is logged in, like a RESP client
+   *   the token is already known to be wrong         an application with an old token, which is throttled separately
+   *
+   * Any other token ends the connection's login, so a guess through a shared proxy connection is always throttled.
+   */
+  async #throttled(digest: Buffer, socket: Socket, anonymous: Caller): Promise<Token | null> {
+    const { tokens, throttle, monotonicNowMs, sleep } = this.#options;
+    const known = this.#loggedIn.get(socket)?.equals(digest) === true ? tokens.find(digest) : null;
+    if (known !== null) return known;
+    this.#loggedIn.delete(socket);
+    const name = digest.toString("base64");
+    const address = addressGroup(hostOf(anonymous.from.ends.address));
+    const counted = this.#wrong.has(name) ? `${address} again` : address;
+    const admitted = throttle.admit(`token ${name}`, counted, monotonicNowMs());
+    if (admitted?.kind === "refused") {
+      this.#options.refusals.throttled++;
+      this.#recordRefusal(anonymous, "throttled");
+      const seconds = Math.max(Math.ceil(admitted.retryAfterMs / 1000), 1);
+      const text = `too many wrong tokens, try again in ${seconds} s`;
+      throw new HttpError(429, text, { "retry-after": String(seconds) });
+    }
+    if (admitted !== null && admitted.waitMs > 0) {
+      await sleep(admitted.waitMs);
+      await tokens.refresh();
+    }
+    const token = tokens.find(digest);
+    if (admitted !== null) {
+      throttle.settle(admitted.ticket, token === null ? "failure" : "success", monotonicNowMs());
+    }
+    this.#wrong.delete(name);
+    if (token === null) this.#wrong.set(name, true);
+    else this.#loggedIn.set(socket, digest);
+    return token;
   }
 
   /** With no token configured, admits only local clients that RESP would admit without a password. */
-  #checkLocal(incoming: IncomingMessage, { origin }: ClientEndpoints, anonymous: Caller): void {
+  #checkLocal(incoming: IncomingMessage, anonymous: Caller): void {
+    // A request that is proxied or names another host counts as remote.
+    const { origin } = anonymous.from.ends;
     const isProbe = isSessionProbe(incoming, anonymous);
-    if (!isLocalOrigin(origin) || !isMeantForThisMachine(incoming.headers)) {
+    if (!isLocalOrigin(origin)) {
       const text =
         "no token is set, so only local clients that use the host name localhost are served; " +
         "set auth-token or auth-token-file";
@@ -221,11 +242,8 @@ export class Gate {
     throw isProbe ? challenge(text) : this.#unauthorized(anonymous, reason, text);
   }
 
-  #checkRights(
-    who: TokenRights,
-    { scopes, command, runsCommands }: RouteRights,
-    caller: Caller,
-  ): void {
+  #checkRights(who: TokenRights, route: RouteRights, caller: Caller): void {
+    const { scopes, command, runsCommands } = route;
     if (command === null) return;
     if (who.kind === "scopes") {
       if (scopes.length === 0 || scopes.some((scope) => who.scopes.has(scope))) return;

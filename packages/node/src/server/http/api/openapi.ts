@@ -3,56 +3,38 @@ import { z, type ZodType } from "zod";
 import { HTTP_LIMITS } from "../limits.ts";
 import { route, type HttpRoute } from "./route.ts";
 
-/** The documentation of a probe, which the listener serves itself (http-server.ts). */
-interface ProbeDocument {
-  readonly method: "GET";
-  readonly path: string;
-  readonly summary: string;
-  /** Descriptions by status code. */
-  readonly answers: Readonly<Record<number, string>>;
-}
-
-export const PROBES: readonly ProbeDocument[] = [
-  {
-    method: "GET",
-    path: "/health",
+/** The documentation of the probes by path. The listener serves them itself (http-server.ts), for GET. */
+export const PROBES = {
+  "/health": {
     summary: "Check that the process serves HTTP",
     answers: { 200: "The process is running." },
   },
-  {
-    method: "GET",
-    path: "/startupz",
+  "/startupz": {
     summary: "Check that this node has finished its own part of startup",
     answers: {
       200: "Startup is complete.",
       503: "Startup is in progress; the body shows its stage.",
     },
   },
-  {
-    method: "GET",
-    path: "/livez",
+  "/livez": {
     summary: "Check that the node is alive",
     answers: {
       200: "The node is alive.",
       503: "The event loop or the log worker does not respond; restart the node.",
     },
   },
-  {
-    method: "GET",
-    path: "/readyz",
+  "/readyz": {
     summary: "Check that the node is ready for clients; ?verbose lists every check",
     answers: {
       200: "The node is ready.",
       503: "The node is not ready; the body gives the reason.",
     },
   },
-  {
-    method: "GET",
-    path: "/metrics",
+  "/metrics": {
     summary: "Get Prometheus metrics",
     answers: { 200: "Metrics in the Prometheus text format." },
   },
-];
+};
 
 type Json = Readonly<Record<string, unknown>>;
 
@@ -68,7 +50,13 @@ Requests authenticate with \`Authorization: Bearer ...\`. If no token is configu
 
 export function openApiDocument(routes: readonly HttpRoute[], version: string): Json {
   const paths: Record<string, Record<string, Json>> = {};
-  for (const probe of PROBES) (paths[probe.path] ??= {})["get"] = probeOperation(probe);
+  const content = { "text/plain": { schema: { type: "string" } } };
+  for (const [path, { summary, answers }] of Object.entries(PROBES)) {
+    const responses = Object.fromEntries(
+      Object.entries(answers).map(([status, description]) => [status, { description, content }]),
+    );
+    paths[path] = { get: { operationId: path.slice(1), summary, responses } };
+  }
   for (const route of routes) {
     const path = route.path.replaceAll(PATH_PARAMETER, "{$1}");
     (paths[path] ??= {})[route.method.toLowerCase()] = operation(route);
@@ -79,23 +67,9 @@ export function openApiDocument(routes: readonly HttpRoute[], version: string): 
     paths,
     components: {
       securitySchemes: { token: { type: "http", scheme: "bearer" } },
-      responses: {
-        Error: {
-          description: "The request failed.",
-          content: jsonContent(z.object({ error: z.string() })),
-        },
-      },
+      responses: { Error: failure("The request failed.") },
     },
   };
-}
-
-function probeOperation({ path, summary, answers }: ProbeDocument): Json {
-  const text = { "text/plain": { schema: { type: "string" } } };
-  const responses = Object.entries(answers).map(([status, description]) => [
-    status,
-    { description, content: text },
-  ]);
-  return { operationId: path.slice(1), summary, responses: Object.fromEntries(responses) };
 }
 
 function operation(route: HttpRoute): Json {
@@ -111,10 +85,7 @@ function operation(route: HttpRoute): Json {
   const codes = ["401", "403", "429", "503"];
   if (query !== undefined || body !== undefined) codes.push("400");
   if (body !== undefined) codes.push("413", "415");
-  const special = Object.entries(refusals).map(([status, text]) => [
-    status,
-    { description: text, content: jsonContent(z.object({ error: z.string() })) },
-  ]);
+  const special = Object.entries(refusals).map(([status, text]) => [status, failure(text)]);
   const parameters = [
     ...[...path.matchAll(PATH_PARAMETER)].map(([, name]) => pathParameter(name)),
     ...(query === undefined ? [] : parametersOf(query)),
@@ -135,6 +106,10 @@ function operation(route: HttpRoute): Json {
       ...Object.fromEntries(special),
     },
   };
+}
+
+function failure(description: string): Json {
+  return { description, content: jsonContent(z.object({ error: z.string() })) };
 }
 
 function pathParameter(name: string): Json {

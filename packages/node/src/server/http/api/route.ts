@@ -109,10 +109,7 @@ export function route<Query = undefined, Body = undefined, Answer = never>(
 }
 
 /** A schema for an integer in a query string. */
-export function wholeNumber(range: {
-  readonly min: number;
-  readonly max: number;
-}): z.ZodType<number> {
+export function wholeNumber(range: Readonly<Record<"min" | "max", number>>): z.ZodType<number> {
   const number = z.int().min(range.min).max(range.max);
   return z.preprocess((text) => (isDigits(text) ? Number(text) : text), number);
 }

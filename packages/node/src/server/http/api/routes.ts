@@ -1,29 +1,11 @@
 /** The list of all routes, from which the server, the OpenAPI document and the tests work. */
-import {
-  deleteCacheEntryRoute,
-  insertCacheEntryRoute,
-  invalidateRoute,
-  queryRoute,
-} from "./semantic-cache.ts";
+import * as cache from "./semantic-cache.ts";
 import { entryStatsRoute, cacheStatsRoute } from "./semantic-cache-stats.ts";
 import { auditRoute } from "./audit.ts";
 import { clusterStatusRoute } from "./cluster-status.ts";
 import { clientsRoute } from "./clients.ts";
-import {
-  editRoute,
-  inspectRoute,
-  commandRoute,
-  loginRoute,
-  logoutRoute,
-  sessionRoute,
-} from "./console.ts";
-import {
-  drainRoute,
-  compactRoute,
-  snapshotRoute,
-  reloadCertificatesRoute,
-  transferLeadershipRoute,
-} from "./admin.ts";
+import * as webConsole from "./console.ts";
+import * as admin from "./admin.ts";
 import { logLevelRoute, setLogLevelRoute } from "./log-level.ts";
 import { openApiRoute } from "./openapi.ts";
 import type { HttpRoute } from "./route.ts";
@@ -35,26 +17,26 @@ const API_ROUTES: readonly HttpRoute[] = [
   statsRoute,
   clientsRoute,
   auditRoute,
-  snapshotRoute,
-  compactRoute,
-  transferLeadershipRoute,
-  drainRoute,
-  reloadCertificatesRoute,
+  admin.snapshotRoute,
+  admin.compactRoute,
+  admin.transferLeadershipRoute,
+  admin.drainRoute,
+  admin.reloadCertificatesRoute,
   logLevelRoute,
   setLogLevelRoute,
-  queryRoute,
-  insertCacheEntryRoute,
-  deleteCacheEntryRoute,
-  invalidateRoute,
+  cache.queryRoute,
+  cache.insertCacheEntryRoute,
+  cache.deleteCacheEntryRoute,
+  cache.invalidateRoute,
   entryStatsRoute,
   thresholdReportRoute,
   cacheStatsRoute,
-  loginRoute,
-  sessionRoute,
-  commandRoute,
-  inspectRoute,
-  editRoute,
-  logoutRoute,
+  webConsole.loginRoute,
+  webConsole.sessionRoute,
+  webConsole.commandRoute,
+  webConsole.inspectRoute,
+  webConsole.editRoute,
+  webConsole.logoutRoute,
 ];
 
 export const ROUTES: readonly HttpRoute[] = [...API_ROUTES, openApiRoute(API_ROUTES)];

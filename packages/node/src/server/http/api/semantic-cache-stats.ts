@@ -81,20 +81,17 @@ async function stats(node: HttpNode, caller: Caller): Promise<z.infer<typeof STA
   const { count, places } = await answers.census(cacheCallerOf(caller), SHOWN_NAMESPACES_MAX);
   const dimensions = new Set(places.map((place) => place.dimensions));
   const [dimension = null] = dimensions.size === 1 ? dimensions : [];
-  const namespaces = byName(places, answers).map(
-    ({ name, facts, used }) =>
-      [
-        name,
-        {
-          entry_count: facts.reduce((sum, one) => sum + one.count, 0),
-          dimension: facts[0].dimensions,
-          oldest_entry_ts: null,
-          newest_entry_ts: null,
-          total_accesses: used.reduce((sum, one) => sum + one.count, 0),
-          evicted_ghost_count: 0,
-        },
-      ] as const,
-  );
+  const namespaces = byName(places, answers).map(({ name, facts, used }) => [
+    name,
+    {
+      entry_count: facts.reduce((sum, one) => sum + one.count, 0),
+      dimension: facts[0].dimensions,
+      oldest_entry_ts: null,
+      newest_entry_ts: null,
+      total_accesses: used.reduce((sum, one) => sum + one.count, 0),
+      evicted_ghost_count: 0,
+    },
+  ]);
   const queries = counts.hits + counts.misses;
   return {
     entry_count: count,

@@ -22,12 +22,11 @@ async function thresholdReport(
     place === null
       ? service.asked.all().filter((one) => service.mayRead(asker, one.place))
       : [service.asked.of(place)];
-  const stored =
+  const census =
     place === null
-      ? (await service.census(asker, HTTP_LIMITS.comparedNamespacesMax)).places.map(
-          (facts) => facts.place,
-        )
-      : [place];
+      ? await service.census(asker, HTTP_LIMITS.comparedNamespacesMax)
+      : { places: [{ place }] };
+  const stored = census.places.map((facts) => facts.place);
   const near = new SimilarityCounts();
   for (const similarity of await service.nearestOthers(stored)) near.add(similarity);
   const asked = place === null ? sumOf(places) : places[0];

@@ -4,6 +4,7 @@ import { DATABASES } from "@ferrite/storage";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import type { Visitor } from "./console-backend.ts";
 import { SENDER } from "./sender-schema.ts";
+import type { Validated } from "../../../platform/files/validated.ts";
 
 export const DATA_LIMITS = {
   commandsMax: 1000,
@@ -50,31 +51,11 @@ export type DataReply =
   | { readonly start: string | readonly DataReply[]; readonly cut: number };
 
 /** Without `node`, `shard` and `key`, this node runs the request. */
-interface Target {
-  readonly database: number;
-  readonly node?: string | undefined;
-  readonly shard?: number | undefined;
-  readonly key?: string | undefined;
-}
+type Target = Pick<Inspection, "database" | "node" | "shard" | "key">;
 
-export interface Reading {
-  readonly commands: readonly Command[];
-  readonly string_bytes: number;
-}
+export type Inspection = Validated<typeof INSPECTION>;
 
-export interface Inspection extends Target, Reading {
-  readonly skip_denied: boolean;
-  readonly dry_run: readonly Command[];
-  readonly watch?: boolean | undefined;
-}
-
-export interface Edit extends Target {
-  readonly key: string;
-  readonly commands: readonly Command[];
-  readonly unchanged?: { readonly command: Command; readonly reply: string | null } | undefined;
-  readonly seen?: readonly (Reading & { readonly digest: string })[] | undefined;
-  readonly watch_id?: string | undefined;
-}
+export type Edit = Validated<typeof EDIT>;
 
 export interface DataReplies {
   readonly replies: readonly DataReply[];
@@ -92,7 +73,7 @@ export interface DataMessage {
   readonly from: Pick<Visitor, "ends" | "isTls">;
   readonly request:
     | { readonly inspect: Inspection }
-    | { readonly edit: Edit }
+    | { readonly edit: Edit & Target }
     | { readonly prompt: Target & { readonly words: Command } };
 }
 
@@ -129,7 +110,7 @@ const READING = {
     .describe("Longer strings in a reply are truncated."),
 };
 
-export const INSPECTION: z.ZodType<Inspection> = z.strictObject({
+export const INSPECTION = z.strictObject({
   database: DATABASE,
   node: z.string().optional().describe("The name of the node that runs the commands."),
   shard: z.int().min(0).optional().describe("The shard that runs the commands."),
@@ -145,7 +126,7 @@ export const INSPECTION: z.ZodType<Inspection> = z.strictObject({
   watch: z.boolean().optional().describe("Starts to watch `key`, if the user may read it."),
 });
 
-export const EDIT: z.ZodType<Edit> = z
+export const EDIT = z
   .strictObject({
     database: DATABASE,
     key: BYTES,

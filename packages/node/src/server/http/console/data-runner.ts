@@ -2,11 +2,11 @@
  * Runs the requests of the data views on this node, whichever node has the session. They use an in-process client that is
  * logged in as the session's user, so ACLs, limits and the audit log apply as they do to any client.
  */
-import { hash } from "node:crypto";
+import { hash, randomUUID } from "node:crypto";
 import type { ReplyValue } from "../../../engine/resp/reply-reader.ts";
 import { HttpError } from "../http-error.ts";
 import { CommandClients, type CommandClient } from "./command-clients.ts";
-import type { DataBackend, PoolCaller } from "./console-backend.ts";
+import type { DataBackend, PoolCaller, KeyWatch } from "./console-backend.ts";
 import {
   DATA_LIMITS,
   dataReply,
@@ -18,7 +18,7 @@ import {
 } from "./data-messages.ts";
 import { ConsoleClient } from "./inner-client.ts";
 import { replyText } from "./reply-text.ts";
-import { ShownKeys } from "./shown-keys.ts";
+import { LRUCache } from "lru-cache";
 
 const CHANGED = "the key has changed or expired since it was loaded; nothing was saved";
 const UNWATCHED = "the key may have changed since it was loaded; nothing was saved";
@@ -33,13 +33,22 @@ interface ClientState {
 export class DataRunner {
   readonly #backend: DataBackend;
   readonly #clients: CommandClients;
-  readonly #shownKeys: ShownKeys;
+  /**
+   * Watches the keys that pages show, as WATCH does for a client, so that an edit can depend on a whole value of any size.
+   * The change stamps of apply would not do: on a busy shard, they report nearly every key as changed within seconds.
+   */
+  readonly #watches = new LRUCache<string, KeyWatch>({
+    max: DATA_LIMITS.watchesMax,
+    maxSize: DATA_LIMITS.watchedBytesMax,
+    ttl: DATA_LIMITS.watchMs,
+    ttlAutopurge: true,
+    dispose: (watch) => watch.end(),
+  });
   readonly #states = new WeakMap<CommandClient, ClientState>();
 
   constructor(backend: DataBackend) {
     this.#backend = backend;
     this.#clients = new CommandClients(backend);
-    this.#shownKeys = new ShownKeys(backend);
   }
 
   /** @throws HttpError */
@@ -48,12 +57,11 @@ export class DataRunner {
     const caller = { name: "console-data", rights: { kind: "user", user }, from } as const;
     if ("prompt" in request) return await this.#prompt(caller, request.prompt);
     const client = this.#clients.of(caller, "writes");
-    const state = this.#states.get(client) ?? {
+    const state = this.#states.getOrInsertComputed(client, () => ({
       last: Promise.resolve(),
       waitingCount: 0,
       database: 0,
-    };
-    this.#states.set(client, state);
+    }));
     if (state.waitingCount >= DATA_LIMITS.waitingRequestsMax) {
       const text = `this user has ${DATA_LIMITS.waitingRequestsMax} requests in progress`;
       throw new HttpError(429, text, { "retry-after": "1" });
@@ -109,7 +117,11 @@ export class DataRunner {
     const result = { replies, denials: request.dry_run.map(denialOf), digest };
     // The reads have brought this node up to date, so no earlier change counts as a conflict.
     const watches = request.watch === true && key !== undefined && denialOf(["TYPE", key]) === null;
-    return watches ? { ...result, watch_id: this.#shownKeys.watch(key, database) } : result;
+    if (!watches) return result;
+    const id = randomUUID();
+    const watch = this.#backend.watchKey(Buffer.from(key, "latin1"), database);
+    this.#watches.set(id, watch, { size: key.length || 1 });
+    return { ...result, watch_id: id };
   }
 
   /** Unlike ordinary writes, edits are always recorded. */
@@ -145,7 +157,8 @@ export class DataRunner {
           throw new HttpError(409, CHANGED);
       }
       // This comes last, because the reads make this node apply all acknowledged changes.
-      const hasChanged = watchId !== undefined && this.#shownKeys.hasChanged(watchId);
+      const hasChanged = watchId !== undefined && this.#watches.peek(watchId)?.hasChanged();
+      // Undefined means that the watch has ended or belongs to another node.
       if (hasChanged !== false) throw new HttpError(409, hasChanged ? CHANGED : UNWATCHED);
     };
     // A user without transactions may still delete and add. The conditions are then checked just before the write.

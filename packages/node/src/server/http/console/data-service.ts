@@ -70,10 +70,8 @@ export class DataService {
       const { errorText, isSent } = outcome;
       const callee = node ?? `shard ${id}`;
       if (isSent && !("inspect" in request)) {
-        throw new HttpError(
-          504,
-          `${callee} did not confirm the request, which may have been applied: ${errorText}`,
-        );
+        const text = `${callee} did not confirm the request, which may have been applied`;
+        throw new HttpError(504, `${text}: ${errorText}`);
       }
       if (!TEMPORARY.test(errorText) || performance.now() >= deadlineMs) {
         throw new HttpError(503, `${callee} is unavailable: ${errorText}`);

@@ -8,7 +8,7 @@ export class InProcessStream extends EventEmitter {
   /** Input buffered while the server has paused the stream. */
   readonly #unheard: Buffer[] = [];
   #isPaused = false;
-  #isClosed = false;
+  isClosed = false;
 
   /** `onBytes` receives the server's output, which is valid only during the call. */
   constructor(onBytes: (bytes: Buffer) => void) {
@@ -31,13 +31,9 @@ export class InProcessStream extends EventEmitter {
     this.destroy();
   }
 
-  get isClosed(): boolean {
-    return this.#isClosed;
-  }
-
   destroy(): void {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
+    if (this.isClosed) return;
+    this.isClosed = true;
     process.nextTick(() => this.emit("close"));
   }
 
@@ -53,7 +49,7 @@ export class InProcessStream extends EventEmitter {
   }
 
   #sayUnheard(): void {
-    while (!this.#isPaused && !this.#isClosed && this.#unheard.length > 0) {
+    while (!this.#isPaused && !this.isClosed && this.#unheard.length > 0) {
       this.emit("data", this.#unheard.shift());
     }
   }

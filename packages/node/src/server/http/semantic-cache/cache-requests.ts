@@ -24,14 +24,14 @@ function fieldsOf(body: unknown): Fields {
   throw new HttpError(422, "the body has to be a JSON object");
 }
 
-function textField(fields: Fields, name: string): string {
-  return textOf(required(fields, name), name);
-}
-
 function required(fields: Fields, name: string): unknown {
   const value = fields[name];
   if (value === undefined) throw wrong(name, "is required");
   return value;
+}
+
+function textField(fields: Fields, name: string): string {
+  return textOf(required(fields, name), name);
 }
 
 function textOf(value: unknown, name: string): string {
@@ -164,7 +164,7 @@ export function readNeighbourhood(body: unknown): Neighbourhood {
 export function placeOf(fields: Fields): CacheNamespace {
   return {
     // A missing model is reported like an empty one, after any error in the embedding.
-    model: fields["model_id"] === undefined ? "" : nameField(fields, "model_id"),
+    model: nameField(fields, "model_id"),
     scope: nameField(fields, "cache_scope"),
     conversation: nameField(fields, "conversation_id"),
   };

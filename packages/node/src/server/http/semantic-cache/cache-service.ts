@@ -24,9 +24,9 @@ import {
 } from "../../../search/semantic-cache/entry-record.ts";
 import {
   SCANNED_NAMESPACES_MAX,
-  type SemanticCacheView,
   type NamespaceFacts,
 } from "../../../search/semantic-cache/cache-view.ts";
+import type { SemanticCacheView } from "../../../search/semantic-cache/cache-index.ts";
 import { SemanticCacheError } from "../../../search/semantic-cache/errors.ts";
 import { cosine, rounded, SIMILARITY_STEPS } from "../../../search/vectors/cosine.ts";
 import { eventLoop, type EventLoop } from "../../../platform/os/event-loop.ts";
@@ -178,11 +178,8 @@ export class SemanticCacheService {
       if (ids.length === 0) problem = dimensionProblem(near.dimensions, embedding.length);
       for (const part of "parts" in near ? near.parts : partsOf(near.ids)) {
         if (part.length === 0) continue;
-        await this.#invalidatePart(
-          asker,
-          part.map((id) => cacheEntryKey(place, id)),
-          ids.length,
-        );
+        const keys = part.map((id) => cacheEntryKey(place, id));
+        await this.#invalidatePart(asker, keys, ids.length);
         ids.push(...part);
       }
       hasMore = near.hasMore;
@@ -272,7 +269,7 @@ export class SemanticCacheService {
     await this.read(asker, cacheEntryKey(place, NIL_ENTRY_ID));
   }
 
-  /** See `SemanticCacheView.nearestOthers`. */
+  /** See `SemanticCacheIndex.nearestOthers`. */
   nearestOthers(places: readonly CacheNamespace[]): Promise<readonly number[]> {
     return (
       this.#sharded?.then((shards) => shards.nearestOthers(places)) ??
@@ -416,15 +413,11 @@ export class SemanticCacheService {
   async #delete(asker: CacheCaller, keys: readonly string[]): Promise<number> {
     const [first, ...others] = keys;
     // One DEL cannot name keys of several slots.
+    const each = (key: string): Words => ["DEL", key];
     const replies =
       this.#sharded === null
         ? [await this.#write(asker, ["DEL", first, ...others])]
-        : await (
-            await this.#sharded
-          ).run(
-            asker,
-            keys.map((key) => ["DEL", key]),
-          );
+        : await (await this.#sharded).run(asker, keys.map(each));
     for (const key of keys) this.uses.forget(key);
     return replies
       .map(withoutError)

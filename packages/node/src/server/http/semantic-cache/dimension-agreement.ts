@@ -15,7 +15,7 @@ import {
   NIL_ENTRY_ID,
   type CacheNamespace,
 } from "../../../search/semantic-cache/cache-namespace.ts";
-import type { SemanticCacheView } from "../../../search/semantic-cache/cache-view.ts";
+import type { SemanticCacheView } from "../../../search/semantic-cache/cache-index.ts";
 import { encodeRequest } from "../../../engine/resp/multibulk.ts";
 import type { WriteCondition } from "../../../engine/state-machine/transaction-record.ts";
 import { HttpError } from "../http-error.ts";

@@ -13,12 +13,6 @@ const STEPS = 100;
 /** Compensates for rounding: 0.29 * 100 is 28.999999999999996. */
 const ROUNDING = 1e-6;
 
-export interface SimilarityCount {
-  /** The lower bound of a bucket of width 0.01. */
-  readonly from: number;
-  readonly count: number;
-}
-
 /** A histogram of similarities in steps of 0.01. */
 export class SimilarityCounts {
   /** Includes unknown similarities. */
@@ -41,8 +35,8 @@ export class SimilarityCounts {
     return this.#counts.subarray(stepOf(similarity)).reduce((sum, count) => sum + count, 0);
   }
 
-  /** The non-empty buckets. */
-  list(): readonly SimilarityCount[] {
+  /** The non-empty buckets, each with its lower bound. */
+  list(): readonly { from: number; count: number }[] {
     const all = Array.from(this.#counts, (count, step) => ({ from: step / STEPS, count }));
     return all.filter(({ count }) => count > 0);
   }

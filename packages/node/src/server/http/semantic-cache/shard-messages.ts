@@ -9,7 +9,6 @@ export type ShardMessage = Validated<typeof SHARD_MESSAGE>;
 export type Commands = Extract<ShardMessage["request"], { op: "commands" }>;
 export type IndexQuery = Exclude<ShardMessage["request"], Commands>;
 export type Words = readonly [command: string, key: string, ...(string | Uint8Array)[]];
-export type SentSample = Validated<typeof SAMPLE>;
 export type Replies = { [Op in keyof typeof SCHEMAS]: Validated<(typeof SCHEMAS)[Op]> };
 
 const BYTES: z.ZodType<Uint8Array> = z.instanceof(Uint8Array);

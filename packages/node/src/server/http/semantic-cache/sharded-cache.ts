@@ -88,7 +88,7 @@ export class ShardedCache {
     return { count: sumOf(parts), places: places.sort((one, other) => other.count - one.count) };
   }
 
-  /** See SemanticCacheView. Every shard supplies samples, and every shard is searched for each of them. */
+  /** See `SemanticCacheIndex`. Every shard supplies samples, and every shard is searched for each of them. */
   async nearestOthers(places: readonly CacheNamespace[]): Promise<readonly number[]> {
     const { shards } = this.#shards.slots.record!.map;
     const shardCount = shards.filter(({ slots }) => slots.length > 0).length;
@@ -165,12 +165,9 @@ export class ShardedCache {
   ): Promise<Replies[Op][]> {
     const body: ShardMessage = { request, isLocal };
     const timeoutMs = request.op === "within" ? WITHIN_TIMEOUT_MS : CALL_TIMEOUT_MS;
+    const call = { kind: SEMANTIC_CACHE_CALL, body, timeoutMs };
     const outcome = await new Promise<QueryOutcome>((resolve) => {
-      queryAllShards(
-        queryPorts(this.#shards),
-        { kind: SEMANTIC_CACHE_CALL, body, timeoutMs },
-        resolve,
-      );
+      queryAllShards(queryPorts(this.#shards), call, resolve);
     });
     if (!outcome.ok) throw new HttpError(503, outcome.errorText);
     return outcome.parts.map((part) => checked<Op>(request.op, part.body));

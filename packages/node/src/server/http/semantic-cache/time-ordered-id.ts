@@ -21,21 +21,14 @@ export class TimeOrderedIds {
   }
 
   next(): string {
-    this.#advance();
+    // Stays monotonic even if the clock goes back.
+    const nowMs = Math.floor(this.#nowMs());
+    if (nowMs > this.#lastMs || ++this.#number === NUMBERS_PER_MS) {
+      this.#lastMs = Math.max(nowMs, this.#lastMs + 1);
+      this.#number = 0;
+    }
     const time = this.#lastMs.toString(16).padStart(TIME_DIGITS, "0");
     const number = this.#number.toString(16).padStart(3, "0");
     return `${time.slice(0, 8)}-${time.slice(8)}-${VERSION}${number}${this.#newUuid().slice(CHANCE_AT)}`;
-  }
-
-  /** Stays monotonic even if the clock goes back. */
-  #advance(): void {
-    const nowMs = Math.floor(this.#nowMs());
-    if (nowMs > this.#lastMs) {
-      this.#lastMs = nowMs;
-      this.#number = 0;
-    } else if (++this.#number === NUMBERS_PER_MS) {
-      this.#lastMs++;
-      this.#number = 0;
-    }
   }
 }

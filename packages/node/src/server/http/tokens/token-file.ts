@@ -14,6 +14,7 @@ import type { Stats } from "node:fs";
 import { bearerToken } from "../../../config/kinds/value-kinds.ts";
 import { decodeText, readFileBytes, secretOf } from "../../../platform/files/index.ts";
 import { digestOf, TOKEN_SCOPES, type Token, type TokenRights, type TokenScope } from "./token.ts";
+import type { NodeConfig } from "../../../config/node-config.ts";
 
 export const TOKEN_FILE_LIMITS = { bytesMax: 262_144, tokensMax: 1000 } as const;
 
@@ -66,9 +67,7 @@ export async function readTokenFile(
 /** For CONFIG SET: why the file would be rejected, or null. */
 export async function tokenFileProblem({
   authTokenFile,
-}: {
-  readonly authTokenFile: string | null;
-}): Promise<string | null> {
+}: Pick<NodeConfig, "authTokenFile">): Promise<string | null> {
   try {
     if (authTokenFile !== null) await readTokenFile(authTokenFile);
     return null;
@@ -83,23 +82,17 @@ export function parseTokens(text: string, name: string): readonly Token[] {
   for (const [index, line] of text.split("\n").entries()) {
     const words = line.split(/\s+/).filter((word) => word !== "");
     if (words.length === 0 || words[0].startsWith("#")) continue;
+    const invalid = (problem: string): Error =>
+      new TokenFileError(`${name}, line ${index + 1}: ${problem}`);
     const token = parseLine(words);
-    const problem =
-      typeof token === "string"
-        ? token
-        : tokens.has(hexOf(token))
-          ? "the same token appears on an earlier line"
-          : tokens.size >= TOKEN_FILE_LIMITS.tokensMax
-            ? `there are more than ${TOKEN_FILE_LIMITS.tokensMax} tokens`
-            : null;
-    if (problem !== null) throw new TokenFileError(`${name}, line ${index + 1}: ${problem}`);
-    if (typeof token !== "string") tokens.set(hexOf(token), token);
+    if (typeof token === "string") throw invalid(token);
+    const hex = token.digest.toHex();
+    if (tokens.has(hex)) throw invalid("the same token appears on an earlier line");
+    const { tokensMax } = TOKEN_FILE_LIMITS;
+    if (tokens.size >= tokensMax) throw invalid(`there are more than ${tokensMax} tokens`);
+    tokens.set(hex, token);
   }
   return [...tokens.values()];
-}
-
-function hexOf({ digest }: Token): string {
-  return Buffer.from(digest).toString("hex");
 }
 
 /** Returns the token, or an error message. */

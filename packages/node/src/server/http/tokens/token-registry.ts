@@ -28,11 +28,14 @@ export interface TokenRegistryOptions {
 export class TokenRegistry {
   readonly #options: TokenRegistryOptions;
   #ofFile: readonly Token[] = [];
-  #filed = new TokenSet([]);
+  /** The file's tokens by `#keyOf`. */
+  #filed = new Map<string, Token>();
+  readonly #secret = randomBytes(16);
   #ofSetting: { readonly text: string; readonly token: Token } | null = null;
   #lookedAtMs = -Infinity;
   #looking: Promise<void> | null = null;
-  #refusal: string | null = null;
+  /** Why the file was rejected, or null. */
+  refusal: string | null = null;
   /** The last valid file. */
   #file: TokenFile | null = null;
 
@@ -54,11 +57,6 @@ export class TokenRegistry {
     return authToken !== "" || authTokenFile !== null;
   }
 
-  /** Why the file was rejected, or null. */
-  get refusal(): string | null {
-    return this.#refusal;
-  }
-
   /** Await this before `find`, to reread the file if needed. Never rejects. */
   async refresh(): Promise<void> {
     const ageMs = this.#options.monotonicNowMs() - this.#lookedAtMs;
@@ -67,7 +65,8 @@ export class TokenRegistry {
 
   find(digest: Uint8Array): Token | null {
     const { authTokenFile } = this.#options.settings();
-    const ofFile = authTokenFile === null ? null : this.#filed.find(digest);
+    const hasFile = authTokenFile !== null && this.#filed.size > 0;
+    const ofFile = hasFile ? this.#filed.get(this.#keyOf(digest)) : null;
     const ofSetting = this.#settingToken();
     const isOfSetting = ofSetting !== null && timingSafeEqual(ofSetting.digest, digest);
     return ofFile ?? (isOfSetting ? ofSetting : null);
@@ -81,15 +80,18 @@ export class TokenRegistry {
     return this.#looking;
   }
 
+  /** Keys are hashed with a random secret, so the time of a lookup does not reveal how near a guess was. */
+  #keyOf(digest: Uint8Array): string {
+    return hash("sha256", Buffer.concat([this.#secret, digest]), "base64");
+  }
+
   #settingToken(): Token | null {
     const { authToken: text } = this.#options.settings();
     if (text === "") return null;
     if (this.#ofSetting?.text !== text) {
       const rights = { kind: "scopes", scopes: new Set(TOKEN_SCOPES) } as const;
-      this.#ofSetting = {
-        text,
-        token: { name: SETTING_TOKEN_NAME, digest: digestOf(text), rights },
-      };
+      const token = { name: SETTING_TOKEN_NAME, digest: digestOf(text), rights };
+      this.#ofSetting = { text, token };
     }
     return this.#ofSetting.token;
   }
@@ -103,14 +105,11 @@ export class TokenRegistry {
 
   async #look(): Promise<void> {
     const { authTokenFile } = this.#options.settings();
-    if (authTokenFile === null) {
-      this.#adopt([]);
-    } else {
-      try {
-        this.#take(await this.#read(authTokenFile));
-      } catch (error) {
-        this.#refuse((error as Error).message);
-      }
+    try {
+      if (authTokenFile === null) this.#adopt([]);
+      else this.#take(await this.#read(authTokenFile));
+    } catch (error) {
+      this.#refuse((error as Error).message);
     }
     this.#lookedAtMs = this.#options.monotonicNowMs();
   }
@@ -128,7 +127,7 @@ export class TokenRegistry {
   }
 
   #take(tokens: readonly Token[]): void {
-    const wasRefused = this.#refusal !== null;
+    const wasRefused = this.refusal !== null;
     const before = this.#ofFile;
     this.#adopt(tokens);
     if (!wasRefused && isSame(before, tokens)) return;
@@ -138,15 +137,16 @@ export class TokenRegistry {
   }
 
   #adopt(tokens: readonly Token[]): void {
-    this.#refusal = null;
-    if (tokens !== this.#ofFile) this.#filed = new TokenSet(tokens);
+    this.refusal = null;
+    if (tokens !== this.#ofFile)
+      this.#filed = new Map(tokens.map((token) => [this.#keyOf(token.digest), token]));
     this.#ofFile = tokens;
     this.#lookedAtMs = this.#options.monotonicNowMs();
   }
 
   #refuse(reason: string): void {
-    if (this.#refusal === reason) return;
-    this.#refusal = reason;
+    if (this.refusal === reason) return;
+    this.refusal = reason;
     this.#options.logger.error(
       { reason },
       "could not reload the HTTP tokens; the previous ones remain in use",
@@ -160,25 +160,4 @@ function isSame(before: readonly Token[], after: readonly Token[]): boolean {
   const print = (tokens: readonly Token[]): string =>
     JSON.stringify([describeTokens(tokens), tokens.map(({ digest }) => Buffer.from(digest))]);
   return before === after || print(before) === print(after);
-}
-
-/**
- * Finds a token by its digest in constant time. Keys are hashed with a random secret, so timing does not reveal how
- * near a guess was.
- */
-class TokenSet {
-  readonly #secret = randomBytes(16);
-  readonly #tokens: ReadonlyMap<string, Token>;
-
-  constructor(tokens: readonly Token[]) {
-    this.#tokens = new Map(tokens.map((token) => [this.#keyOf(token.digest), token]));
-  }
-
-  find(digest: Uint8Array): Token | null {
-    return this.#tokens.size === 0 ? null : (this.#tokens.get(this.#keyOf(digest)) ?? null);
-  }
-
-  #keyOf(digest: Uint8Array): string {
-    return hash("sha256", Buffer.concat([this.#secret, digest]), "base64");
-  }
 }

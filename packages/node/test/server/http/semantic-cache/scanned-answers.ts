@@ -7,11 +7,11 @@ import {
 } from "../../../../src/search/semantic-cache/cache-namespace.ts";
 import { readAnswer, type CacheEntry } from "../../../../src/search/semantic-cache/entry-record.ts";
 import type {
-  SemanticCacheView,
   FoundCacheEntry,
   NamespaceFacts,
   NamespaceMember,
 } from "../../../../src/search/semantic-cache/cache-view.ts";
+import type { SemanticCacheView } from "../../../../src/search/semantic-cache/cache-index.ts";
 import { plainQuestion } from "../../../../src/search/semantic-cache/question.ts";
 
 interface Stored {
