@@ -77,7 +77,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/{e2e/lease-reads,security/user-recovery}",
     "packages/cli/test/backup/{archive,safe-defaults,verified-backups}",
     "test/e2e/clients/cluster-wide",
-    "test/e2e/{broken-output,liveness,log-output,resting-memory,slow-writes}",
+    "test/e2e/{broken-output,liveness,log-output,idle-memory,slow-writes}",
     "test/security/three-nodes/revocation-partition",
     "test/e2e/shards/{joining,independence,announcing}",
     // These go through every data view in a browser, also with collections of a million elements.
@@ -95,7 +95,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/{e2e/safe-mode,promises/releases/crash-loop}",
     "packages/cli/test/dev/{run-cluster,drill-control}",
     "packages/node/test/cluster/gossip/gossip-service",
-    "test/e2e/{archive-cut-off,backup,cold-backups,damage,disk-full,disk-stall,drills,membership}",
+    "test/e2e/{archive-partition,backup,cold-backups,disk-corruption,disk-full,disk-stall,drills,membership}",
     "test/e2e/edited-configuration",
     "test/e2e/{bench-leader,planned-stop,refusals,restarts,state-check,embedding/cluster}",
     "test/e2e/shards/{large-values,operating,local-clusters,backup,semantic-cache}",

@@ -121,8 +121,8 @@ it.skipIf(!canMount)(
     const alive = await fetch(`http://127.0.0.1:${httpPort}/livez`);
     expect(`${alive.status} ${await alive.text()}`).toBe("200 ok\n");
     await expectNoErrorsOnOthers();
-    data.relieve();
-    logs.relieve();
+    data.freeSpace();
+    logs.freeSpace();
     await waitUntilCaughtUp();
   },
   TIMEOUT_MS,

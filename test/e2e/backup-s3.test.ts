@@ -52,7 +52,7 @@ async function startSeaweed(): Promise<string> {
     server.kill("SIGKILL");
     await exited;
     rmSync(folder, { recursive: true });
-    // No flag moves these sockets.
+    // SeaweedFS always creates these sockets in the system's temporary directory, so they are removed separately.
     for (const [at, name] of SERVICES.entries()) {
       rmSync(join(tmpdir(), `seaweedfs-${name}-grpc-${ports[2 * at + 1]}.sock`), { force: true });
     }

@@ -101,7 +101,8 @@ it(
       for (const value of ["before", "after"]) {
         await cluster.call(1, "SET", "archived", value);
         const count = stored(".part")();
-        // Waits for two parts, because the first may predate the write. No part is stored without writes.
+        // Waits for two more parts of the log archive, because the first may predate the write. Parts are stored only while writes
+        // arrive.
         await until("the log is stored", async () => {
           await cluster.call(1, "SET", "tick", "1");
           return stored(".part")() >= count + 2;
@@ -219,7 +220,7 @@ it(
     await wipeAndJoin(0, 2);
     expect(await cluster.call(2, "GET", "after")).toBe("1");
 
-    // After a restart, the node that joined later is still recognized, although it is not a founder.
+    // After node1 restarts, it still recognizes the node that joined later, although that node is not a founding member.
     await cluster.end(0, "SIGKILL");
     const logged = cluster.log(0).length;
     cluster.spawn(0);
@@ -238,7 +239,7 @@ it(
 it(
   "recovery finds a command that never finishes, and keeps all writes before it",
   async () => {
-    // Uses the leader, because a follower may never learn that the command was committed.
+    // Uses the leader, because a follower may never learn that the endless command was committed.
     const leader = await cluster.leader();
     const old = String((await cluster.status(leader)).get("cluster_id"));
     // The default work limit would refuse the command.

@@ -7,7 +7,7 @@ import { RespError, encodeCommand } from "./harness/resp-client.ts";
 import { eventually } from "./harness/eventually.ts";
 
 const MEBIBYTE = 1024 ** 2;
-/** The most that any client here may add to the node's memory use at startup. */
+/** The most that a misbehaving client may add to the memory that the node used at startup. */
 const RSS_GROWTH_BYTES_MAX = 200 * MEBIBYTE;
 const OUTPUT_LIMIT_BYTES = 4 * MEBIBYTE;
 
@@ -65,7 +65,7 @@ async function raw(): Promise<RawClient> {
 describe("malformed requests", () => {
   it.each([
     [
-      "a multibulk length that is no number",
+      "a multibulk length that is not a number",
       "*x\r\n",
       "-ERR Protocol error: invalid multibulk length",
     ],
@@ -76,13 +76,13 @@ describe("malformed requests", () => {
     ],
     ["a bulk without its $", "*1\r\n:5\r\n", "-ERR Protocol error: expected '$', got ':'"],
     [
-      "a bulk length that is no number",
+      "a bulk length that is not a number",
       "*1\r\n$abc\r\n",
       "-ERR Protocol error: invalid bulk length",
     ],
     ["a negative bulk length", "*1\r\n$-1\r\n", "-ERR Protocol error: invalid bulk length"],
     [
-      "a bulk longer than proto-max-bulk-len",
+      "a bulk string longer than proto-max-bulk-len",
       "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1048577\r\n",
       "-ERR Protocol error: invalid bulk length",
     ],

@@ -36,7 +36,7 @@ describe.skipIf(!existsSync(FULL_DISK))("With standard output on a full disk", (
     },
   );
 
-  it("failed backups release their backup slots on the node", () => {
+  it("a backup that fails to write its output does not count towards the node's limit of concurrent backups", () => {
     for (let count = 0; count <= BACKUPS_MAX; count++) {
       expect(ferrite("backup", "-")).toMatch(/^1 .*standard output cannot be written: ENOSPC/s);
     }

@@ -133,7 +133,7 @@ describe.each(NODES)("node-redis on node %i", (node) => {
   });
 });
 
-/** From Debian's redis-tools. They are required in CI, so that their tests cannot be skipped everywhere. */
+/** The tools come from Debian's redis-tools package. They are required in CI, so that these tests always run somewhere. */
 const REDIS_CLI = findProgram("redis-cli");
 const REDIS_BENCHMARK = findProgram("redis-benchmark");
 const skipTools = (REDIS_CLI === null || REDIS_BENCHMARK === null) && process.env["CI"] !== "true";
@@ -151,7 +151,7 @@ describe.skipIf(skipTools)("redis-tools", () => {
     return output.trimEnd();
   }
 
-  it("redis-cli reads on any node what it wrote on another", async () => {
+  it("redis-cli reads a key on every node after writing it on any one node", async () => {
     for (const node of NODES) {
       expect(await cli(node, "set", `cli:${node}`, `from ${node}`)).toBe("OK");
       for (const other of NODES) {

@@ -19,7 +19,7 @@ import { FERRITE, TestCluster, until } from "./harness/cluster.ts";
 import { runProgram } from "./harness/program.ts";
 import { ShardedCluster } from "./harness/sharded-cluster.ts";
 
-/** 64 MiB of values, four times `maxmemory`. */
+/** The values total 64 MiB, which is four times `maxmemory`. */
 const KEYS = 16_384;
 const VALUE_BYTES = 4096;
 const settings = { maxmemory: "16mb", maxdisk: "1gb" };
@@ -72,20 +72,23 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-it("exports every value", async () => {
+it("an export contains every value, including those on disk", async () => {
   await ferrite("export", "exported.rdb", ...to(cluster));
   await expectSameValues("exported.rdb", plain);
 });
 
-it.skipIf(missingRedis() !== null)("sends every value to redis-cli --rdb", async () => {
-  const words = ["-p", String(cluster.nodes[1].port), "--rdb", "downloaded.rdb"];
-  expect(await runProgram("redis-cli", words, { directory: folder })).toMatchObject({
-    exitCode: 0,
-  });
-  await expectSameValues("downloaded.rdb", plain);
-});
+it.skipIf(missingRedis() !== null)(
+  "redis-cli --rdb receives every value, including those on disk",
+  async () => {
+    const words = ["-p", String(cluster.nodes[1].port), "--rdb", "downloaded.rdb"];
+    expect(await runProgram("redis-cli", words, { directory: folder })).toMatchObject({
+      exitCode: 0,
+    });
+    await expectSameValues("downloaded.rdb", plain);
+  },
+);
 
-it("backs up from a node whose segment file is truncated", async () => {
+it("a backup is complete even if a cold segment file of its source node was truncated", async () => {
   const leader = await cluster.leader();
   const { dataDir, port } = cluster.nodes[(leader + 1) % 3];
   await cluster.caughtUp();
@@ -97,7 +100,7 @@ it("backs up from a node whose segment file is truncated", async () => {
   await expectSameValues("of-backup.rdb", plain);
 });
 
-it("recovers from one survivor of three killed nodes", async () => {
+it("recovery from a single node's disk keeps every value after all three nodes were killed", async () => {
   await cluster.caughtUp();
   for (const { index } of cluster.nodes) await cluster.end(index, "SIGKILL");
   const genesis = readFileSync(join(cluster.nodes[0].dataDir, "genesis.json"), "utf8");
@@ -110,7 +113,7 @@ it("recovers from one survivor of three killed nodes", async () => {
   await expectSameValues("all.rdb", cluster);
 });
 
-it("stores each segment of a sharded cluster once, and restores every shard", async () => {
+it("repeated backups of a sharded cluster store each cold segment once, and every shard can be restored from them", async () => {
   const sharded = await ShardedCluster.start({ settings });
   const copy = new ShardedCluster({ settings }, sharded.certificateDirectory);
   onTestFinished(async () => {

@@ -6,7 +6,10 @@ import { eventually } from "./harness/eventually.ts";
 
 const NODES = [0, 1, 2];
 const ROUNDS = 200;
-/** For the node that loses its quorum. The others keep the default, which is long enough for a busy machine. */
+/**
+ * The proposal timeout of the node that loses its quorum. The other nodes keep the default, which is long enough for a busy
+ * machine.
+ */
 const PROPOSAL_TIMEOUT_MS = 1500;
 const ALONE = {
   "proposal-timeout-ms": String(PROPOSAL_TIMEOUT_MS),
@@ -52,7 +55,7 @@ describe("reads", () => {
     const writer = clients[await cluster.leader()];
     let renewed = 0;
     for (let round = 0; round < ROUNDS / 2; round++) {
-      // On a busy machine, the renewal starts earlier until one succeeds.
+      // PERSIST is sent this long before the expiry. The margin grows until one PERSIST succeeds, which a busy machine may need.
       const leadMs = (round % 4) + (renewed === 0 ? round : 0);
       const endsAtMs = Date.now() + lifeMs + leadMs;
       await writer.call("SET", "lock", "owner", "PXAT", String(endsAtMs));
@@ -120,7 +123,7 @@ describe("WAIT", () => {
     expect(await client.call("WAIT", "0", "0")).toBeGreaterThanOrEqual(1);
   });
 
-  it("for all other nodes makes the write visible to reads on each of them", async () => {
+  it("for all other nodes makes the preceding write visible to reads on every node", async () => {
     const missed: number[] = [];
     let slow = 0;
     for (let round = 0; round < ROUNDS; round++) {
@@ -128,7 +131,8 @@ describe("WAIT", () => {
       await clients[round % 3].call("SET", "waited", String(round));
       expect(await clients[round % 3].call("WAIT", "2", "0")).toBe(2);
       const read = await Promise.all(clients.map((client) => client.call("GET", "waited")));
-      // Nodes wait at most a second for each other, and skip a node that has just exceeded that.
+      // WAIT waits at most a second for a node to apply the write, and skips a node that was recently that slow. So slow rounds are
+      // not checked.
       if (performance.now() - sinceMs >= 1000) {
         slow++;
         await cluster.caughtUp();
@@ -154,7 +158,7 @@ describe("WAIT", () => {
     const client = clients[0];
     await client.call("SET", "waited", "2");
     expect(await client.call("WAIT", "2", "60000")).toBe(2);
-    // A follower asks the leader. If that takes longer than the timeout, it counts only a quorum.
+    // Retries, because a follower asks the leader for the count, and reports only a quorum if the reply comes after the timeout.
     await eventually(async () => {
       const startedAtMs = performance.now();
       const count = await client.call("WAIT", "5", "200");
@@ -227,7 +231,7 @@ describe("a follower whose two peers were killed", () => {
     await client.call("FERRITE.CONSISTENCY", "local");
     expect(await client.call("GET", "kept")).toBe("value");
     expect(await client.call("EXISTS", "alone")).toBe(0);
-    // If it became leader before the others were killed, it needs a moment to step down.
+    // If this node became leader before its peers were killed, it needs a moment to step down.
     await eventually(async () => {
       const info = await cluster.info(left, "raft");
       expect(info.get("raft_role")).not.toBe("leader");

@@ -1,4 +1,4 @@
-/** The console's sessions in a browser, and the ways to reach it: through a proxy, with HTTPS and from a remote address. */
+/** Tests the console's login sessions in a browser, and access through a proxy, with HTTPS and from a remote address. */
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -91,13 +91,13 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     expect(tabs.splice(0).flatMap(({ problems }) => problems)).toEqual([]);
   });
 
-  it("ends for a deleted user, whose values disappear without a click", async () => {
+  it("ends when the user is deleted, and the displayed values disappear without a click", async () => {
     const tab = await showSecret("leaver");
     await call("acl deluser leaver");
     await expectLoggedOut(tab);
   });
 
-  it("discards values, replies and the dialog when the user's rules are narrowed", async () => {
+  it("discards the displayed values, command replies and open dialog when the user loses permissions", async () => {
     const tab = await showSecret("demoted");
     await tab.click("Overview");
     expect(await tab.run("GET payroll")).toBe('"secret"');
@@ -112,7 +112,7 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     expect(await tab.page.content()).not.toContain("secret");
   });
 
-  it("records a login as a success only, and a wrong token as a failure", async () => {
+  it("is audited without a failure record for a valid login, and with one for a wrong token", async () => {
     const sinceMs = Date.now();
     const tab = await openTab();
     await tab.logIn("other");
@@ -139,9 +139,9 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     await expectLoggedOut(first);
   });
 
-  it("follows another login in the same browser, and runs nothing under the old name", async () => {
+  it("switches to the user who has since logged in from the same browser, and does not run the previous user's pending action", async () => {
     const tab = await showSecret("ops");
-    // Without its polls, the page learns of the other login only when it acts.
+    // Blocks the page's polling, so that it learns of the other login only when the user acts.
     await tab.page.route(/session|api\//, (route) =>
       "console-identity" in route.request().headers() ? route.abort() : route.continue(),
     );
@@ -158,7 +158,7 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     expect(await call("exists payroll")).toBe(1);
   });
 
-  it("follows AUTH in another tab, which keeps its replies", async () => {
+  it("switches user when another tab runs AUTH, and that tab keeps its command history", async () => {
     const first = await showSecret("ops");
     const second = await openTab();
     await second.run("PING");
@@ -170,7 +170,7 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
 
   it("survives any number of logins by another user", async () => {
     const tab = await showSecret("ops");
-    // Polls would keep the session from being the least recently used one.
+    // Leaves the page, because its polling would keep its session from becoming the least recently used one.
     await tab.page.goto("about:blank");
     const headers = { authorization: `Basic ${btoa(`guest:${PASSWORD}`)}` };
     for (let count = 0; count <= SESSION_LIMITS.sessionsMax; count++) {
@@ -258,7 +258,7 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
       members.push(page.getByRole("table", { name: "Members" }));
     }
     await members[1].getByRole("link", { name: "node1" }).waitFor();
-    // The load arrives in the same gossip message as the address.
+    // Waits for node2's load figures, because they arrive in the same gossip message as its address.
     const row = members[0].getByRole("row", { name: "node2" });
     await expect
       .poll(() => row.locator("td.number").last().textContent(), { timeout: 30_000 })

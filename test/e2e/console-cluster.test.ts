@@ -58,7 +58,7 @@ describe.skipIf(mayBeSkipped)("The console of three nodes", () => {
     expect(await user.run("MULTI")).toContain("run only on this node");
   });
 
-  it("updates the members while a link has the focus, and drops the load of a dead member", async () => {
+  it("updates the member table without losing the keyboard focus, and clears the load figures of a killed member", async () => {
     await open("Overview");
     const members = user.page.getByRole("table", { name: "Members" });
     const row = members.getByRole("row", { name: "node3" });
@@ -80,7 +80,7 @@ describe.skipIf(mayBeSkipped)("The console of three nodes", () => {
     await user.page.getByRole("row", { name: /node2.*get wanted/ }).waitFor();
   });
 
-  it("marks its data as out of date while its own node hangs", async () => {
+  it("marks its data as out of date while the node that serves the console is unresponsive", async () => {
     await open("Overview");
     const members = user.page.getByRole("region", { name: "Members" });
     await members.getByRole("table").waitFor();

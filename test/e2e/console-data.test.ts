@@ -63,7 +63,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     expect(await client.call("exists", "a\u202eb\n")).toBe(1);
   });
 
-  it("show every type", async () => {
+  it("show keys of every data type", async () => {
     const types = [
       ['set k {"a":[1]}', /"a": \[\s+1\s+\]/],
       ["hset k field worth", "worth"],
@@ -162,7 +162,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     expect(await call("ttl j")).toBeGreaterThan(900);
   });
 
-  it("do not overwrite a concurrent change, and keep the input", async () => {
+  it("do not overwrite a concurrent change, and keep the user's input", async () => {
     await open("ops");
     const cases = [
       ["set k old", "set k theirs", "get k"],
@@ -185,7 +185,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     }
   });
 
-  it("show all of a long element on request", async () => {
+  it("show the full text of a long element on request", async () => {
     const long = `${"x".repeat(10_000)}end`;
     await open("reader");
     for (const line of [
@@ -237,7 +237,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     expect(await call("ttl k")).toBeGreaterThan(8000);
   });
 
-  it("notice a change of equal length on another page, but no change of other keys", async () => {
+  it("detect a same-length change to an element that is not on screen, and ignore changes to other keys", async () => {
     await call(`rpush k ${"old ".repeat(150).trim()}`);
     await open("ops");
     for (const [button, label, value] of [
@@ -255,7 +255,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     }
     await user.show("k", "old");
     await user.click("Delete key");
-    // These changes would fill the table of change stamps.
+    // These writes to other keys would fill the server's table of change stamps, which is used to detect modified keys.
     for (let round = 0; round < 10; round++) {
       const pairs = Array.from({ length: 10_000 }, (_, at) => [`other:${round}:${at}`, "x"]);
       await client.call("mset", ...pairs.flat());
@@ -264,7 +264,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     expect(await call("exists k")).toBe(0);
   });
 
-  it("keep an expiry that is saved unchanged, and do not add to a key that has expired", async () => {
+  it("keep the exact expiry time if it is saved unedited, and do not add an element to a key that has expired", async () => {
     await call("rpush k old");
     await call("expire k 1000");
     const expiry = await call("pexpiretime k");
@@ -300,7 +300,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     expect(await call("lrange k 0 -1")).toEqual(["old", "new"]);
   });
 
-  it("find a name that looks like a pattern, and return to it after a reload and with Back", async () => {
+  it("find a key whose name looks like a glob pattern, and return to that key after a reload and with the Back button", async () => {
     await call("mset cart[42] tea cart4 coffee");
     await open("ops");
     await user.show("cart[42]", "tea");
@@ -319,10 +319,10 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     expect(await user.run(String.raw`GET "bin\xff"`)).toBe('"found"');
   });
 
-  it("find the one key that holds most of the memory, and show what remains unexplained", async () => {
+  it("find the one key that uses most of the memory, and show the share of memory that the measured keys do not explain", async () => {
     const pairs = Array.from({ length: 12_000 }, (_, at) => [`small:${at}`, "x".repeat(100)]);
     await client.call("mset", ...pairs.flat());
-    // The key that SCAN returns last is in no sample.
+    // The large value goes into the key that SCAN returns last, because sampling would miss that key.
     let last = "";
     for (let cursor = "0", isFirst = true; isFirst || cursor !== "0"; isFirst = false) {
       const [next, names] = (await call(`scan ${cursor} count 5000`)) as [string, string[]];
@@ -368,7 +368,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     expect(await user.page.content()).not.toContain("payroll");
   });
 
-  it("list cold values without reading them", async () => {
+  it("list keys whose values are on disk without reading those values", async () => {
     await call("config set maxdisk 1gb debug-spill-bytes 4096");
     await client.call("set", "large", "x".repeat(8192));
     const tiering = (): Promise<ReadonlyMap<string, string>> => cluster.info(0, "tiering");

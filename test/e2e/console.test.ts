@@ -110,7 +110,7 @@ describe.skipIf(mayBeSkipped)("In a browser", () => {
     expect(await run("GET shut")).toMatch(/^\(error\) NOPERM/);
   });
 
-  it("the tiering plots appear once maxdisk is set", async () => {
+  it("the charts for tiered storage appear once maxdisk is set", async () => {
     await open();
     await logIn("ops");
     const plot = page.getByRole("figure", { name: "Hot and cold data" });

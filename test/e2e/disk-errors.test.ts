@@ -34,7 +34,7 @@ function pathsOn({ directory }: ThinDisk): RepairPaths {
 }
 
 /** Flips a bit in the inode of the only file whose modification time is `changedAtSeconds`. */
-function damageInode(image: string, changedAtSeconds: number): void {
+function corruptInode(image: string, changedAtSeconds: number): void {
   const time = Buffer.alloc(4);
   time.writeUInt32LE(changedAtSeconds);
   const at = readFileSync(image).indexOf(time);
@@ -45,14 +45,14 @@ function damageInode(image: string, changedAtSeconds: number): void {
 }
 
 describe.skipIf(!canMount)("a file on a bad block", () => {
-  it("is not treated as absent: an unreadable repair marker means that a repair is pending", () => {
+  it("is not treated as absent: if the repair marker file is unreadable, a repair counts as pending", () => {
     const thin = mounted(16 * MEBIBYTE);
     const paths = pathsOn(thin);
     expect(openRepair(new NodeFileSystem(), paths)).toBeNull();
     const changedAtSeconds = 1_234_567_890;
     writeFileSync(paths.notePath, "a note");
     utimesSync(paths.notePath, changedAtSeconds, changedAtSeconds);
-    thin.change((image) => damageInode(image, changedAtSeconds));
+    thin.change((image) => corruptInode(image, changedAtSeconds));
     expect(() => readFileSync(paths.notePath)).toThrow();
     expect(openRepair(new NodeFileSystem(), paths)).toEqual({ floor: "lost", damages: [] });
   });
@@ -91,7 +91,7 @@ describe.skipIf(!canMount)("a disk that reports being full only at fsync", () =>
     }
     expect(shortages).toEqual(["room"]);
     for (let more = 0; more < 60; more++) write();
-    thin.relieve();
+    thin.freeSpace();
     await until("all writes are durable", () => durable === submitted);
     await until("there is free space again", () => shortages.at(-1) === null);
     await new Promise<void>((resolve) => writer.close(resolve));

@@ -12,7 +12,7 @@ const SETTINGS = {
   "snapshot-log-bytes": "100mb",
   "disk-stall-timeout-ms": "0",
 };
-/** For a single node, where writes time out waiting for space. With three nodes, no write may time out. */
+/** The proposal timeout for a single node, whose writes time out while they wait for space. With three nodes, no write may time out. */
 const ALONE = { "proposal-timeout-ms": "2000" };
 const VALUE = "x".repeat(10_000);
 /** More data than the log preallocates, and less than the empty disk holds. */
@@ -33,7 +33,7 @@ afterEach(async () => {
   disk = null;
 });
 
-/** A cluster whose node1 has its data on the small disk. */
+/** Starts a cluster whose node1 keeps its data on the small disk. */
 async function start(
   nodes: number,
   settings: Readonly<Record<string, string>> = {},
@@ -67,7 +67,10 @@ async function writeUntilRefused(
   throw new Error(`${WRITES} writes were taken`);
 }
 
-/** Waits for NOSPACE, then expects a write of `refused` to fail. Earlier writes may have been applied or may wait for space. */
+/**
+ * Waits until writes fail with NOSPACE, then expects the same for the key "refused". Earlier writes may be applied or still wait
+ * for space.
+ */
 async function expectWritesRefused(client: RespClient): Promise<void> {
   await until("writes are refused because of the disk", async () => {
     return textOf(await client.call("SET", "early", "1")).startsWith("NOSPACE ");
@@ -101,8 +104,8 @@ describe.skipIf(!canMount)("a full disk", () => {
     await cluster.says(0, "the disk is full");
     await staysAlive(cluster, disk);
 
-    disk.relieve();
-    // The large write is refused if it arrived after a write that found the disk full.
+    disk.freeSpace();
+    // The large write may have been refused too, if it arrived after another write had found the disk full.
     const late = textOf(await waiting);
     expect(late).toMatch(/^(NOSPACE |UNKNOWNOUTCOME |no error: "OK")/);
     other.close();
@@ -151,7 +154,7 @@ describe.skipIf(!canMount)("a full disk", () => {
     });
     const last = await cluster.client(0);
     await expectWritesRefused(last);
-    disk.relieve();
+    disk.freeSpace();
     await cluster.ready(0);
     await writeWithRetry(last, "again", "1");
     expect(await last.call("EXISTS", "refused")).toBe(0);
@@ -175,13 +178,13 @@ describe.skipIf(!canMount)("a full disk", () => {
     );
     const full = await cluster.client(0);
     expect(textOf(await full.call("SET", "through-the-full", "1"))).toMatch(/^NOSPACE /);
-    // It cannot store the latest writes, so it must not serve a linearizable read.
+    // The follower cannot store the latest writes, so it must not serve a linearizable read.
     expect(textOf(await full.call("STRLEN", "w:0"))).toMatch(/^CLUSTERDOWN /);
     await full.call("FERRITE.CONSISTENCY", "local");
     expect(await full.call("STRLEN", "w:0")).toBe(VALUE.length);
     await until("another node leads", async () => (await cluster.leader()) !== 0);
 
-    disk.relieve();
+    disk.freeSpace();
     await client.call("SET", "last", "1");
     expect(await client.call("WAIT", "2", "100000")).toBe(2);
     await until(
@@ -216,7 +219,7 @@ describe.skipIf(!canMount)("a full disk", () => {
     );
     await until("another node leads", async () => (await cluster.leader()) !== 0);
     expect(load.count("refused") + load.count("unknown")).toBe(0);
-    disk.relieve();
+    disk.freeSpace();
     await cluster.ready(0);
     expect(await load.violations(0)).toEqual([]);
   });

@@ -9,7 +9,7 @@ import { HungDisk } from "./harness/hung-disk.ts";
 import { Load } from "./load/load.ts";
 
 const ELECTION_TIMEOUT_MS = 1000;
-/** Detects a stall after one election timeout, which is the default. */
+/** These settings detect a disk stall after one election timeout, which is the default. */
 const STALLS = { "disk-stall-timeout-ms": "0" };
 const ROUNDS = 3;
 /** The number of acknowledged writes that each connection must see before, during and after the stall. */
@@ -142,7 +142,7 @@ describe("a leader whose log worker hangs", () => {
         const metrics = await fetch(`http://127.0.0.1:${cluster.nodes[old].httpPort}/metrics`);
         expect(await metrics.text()).toMatch(/^ferrite_disk_stalled_seconds [1-9]/m);
       } finally {
-        diskOf(cluster.nodes[old].name).mend();
+        diskOf(cluster.nodes[old].name).recover();
       }
       await cluster.ready(old);
       await loggedAtMs(old, hungAtMs, ({ msg }) => msg === "the disk responds again");

@@ -80,7 +80,7 @@ it("protects every node with FERRITE_AUTH_TOKEN, which is written to no configur
   }
 });
 
-it("runs as the doctor suggests it, with the doctor's login", async () => {
+it("runs with the command line that `ferrite doctor` suggests, which includes the login options given to the doctor", async () => {
   const run = (words: string): Promise<string> =>
     new Promise((resolve) => {
       const all = [FERRITE, ...words.split(" "), "--json"];
@@ -97,7 +97,7 @@ it("runs as the doctor suggests it, with the doctor's login", async () => {
 });
 
 it.each(["partition", "wipe-node"])(
-  "%s: affects the clients of one node, only delays the others, and loses no acknowledged write",
+  "the drill %s affects the clients of one node, only delays other clients, and loses no acknowledged write",
   async (name) => {
     const report = await drill(name);
     expect(report).toMatchObject({ passed: true, lost: [] });

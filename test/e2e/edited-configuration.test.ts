@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from "vitest";
 import { TestCluster } from "./harness/cluster.ts";
 
-it("does not undo later commands when the last node restarts with the same edit", async () => {
+it("restarting another node with the same configuration edit does not undo a later CONFIG SET", async () => {
   const cluster = await TestCluster.start({ settings: { "password-hash-iterations": "1000" } });
   onTestFinished(() => cluster.close());
   await cluster.newestLevel();

@@ -9,7 +9,7 @@ import { eventually } from "./harness/eventually.ts";
 const PRELOAD = new URL("./harness/held-memory-preload.ts", import.meta.url).href;
 const MEBIBYTE = 1024 * 1024;
 const VALUE = "v".repeat(MEBIBYTE / 4);
-/** 32 MiB. */
+/** The values total 32 MiB. */
 const WRITES = 128;
 /** Allows for the log cache, and for link and snapshot buffers that are allocated later. */
 const GROWTH_BYTES_MAX = 16 * MEBIBYTE;
@@ -52,7 +52,7 @@ async function start(node: number): Promise<void> {
   await cluster.caughtUp();
 }
 
-it("frees the log that it replayed at startup, and the keys that a snapshot has replaced", async () => {
+it("a restarted node frees the memory of its replayed log, and of the keys that a received snapshot has replaced", async () => {
   const leader = await cluster.leader();
   const node = (leader + 1) % 3;
   const bytesMax = (await heldBytes(node)) + GROWTH_BYTES_MAX;

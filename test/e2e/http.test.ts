@@ -80,7 +80,7 @@ it("rejects a request with a missing or wrong token, or without the required sco
   expect(await readiness(0)).toBe(200);
 });
 
-it("every node reports the status of the whole cluster", async () => {
+it("every node reports the status of the entire cluster", async () => {
   const ids = new Set<unknown>();
   for (const node of NODES) {
     await eventually(async () => {

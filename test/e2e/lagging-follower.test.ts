@@ -117,7 +117,8 @@ it(
       const behind = [follower, witness].map((node) => number(node, "applied_index"));
       return (await Promise.all(behind)).every((index) => index >= applied);
     });
-    // The other follower sends the snapshot instead of the leader if its latest one reaches the start of the log.
+    // The other follower sends the snapshot in place of the leader, provided that the leader's log continues where that snapshot
+    // ends.
     const sentBytes = await snapshotBytesSent(witness);
     const leaderSentBytes = await snapshotBytesSent(leader);
     expect(sentBytes + leaderSentBytes).toBeGreaterThan(0);

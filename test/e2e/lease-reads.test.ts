@@ -17,7 +17,7 @@ type Commands = (round: Round) => string[][];
 
 const set: Commands = ({ key, value }) => [["SET", key, value]];
 
-/** The value must appear in the last reply of the read. */
+/** Builds a probe that succeeds if the written value appears in the last reply to the read commands. */
 function probeOf(write: Commands, read: Commands): Probe {
   return async (round) => {
     await round.writer.send(...write(round));
@@ -25,7 +25,7 @@ function probeOf(write: Commands, read: Commands): Probe {
   };
 }
 
-/** The value is the name of the only key in the client's own database. */
+/** Builds a probe for a command that lists keys. It writes the value as the name of the only key in the client's own database. */
 function listing(...words: string[]): Probe {
   return probeOf(
     ({ client, value }) => [["SELECT", String(client + 1)], ["FLUSHDB"], ["SET", value, ""]],
@@ -41,7 +41,7 @@ async function post(node: TestNode, path: string, body: object, cookie = ""): Pr
   return reply;
 }
 
-/** From the second round on, the reader has an older entry that matches too. */
+/** Builds a probe for the semantic cache. From the second round on, a stale reader would return an older entry that also matches. */
 function cached(question: (round: Round) => object): Probe {
   return async (round) => {
     const entry = { model_id: round.key, query_text: "?", ...question(round) };
@@ -84,7 +84,7 @@ const PROBES: Readonly<Record<string, Probe>> = {
     await writer.send(select, ["SET", value, ""]);
     return (await reader.send(select, ["DBSIZE"])) === count;
   },
-  // A stale node would not block, because it has the previous entry.
+  // A stale node would return the previous entry at once instead of blocking.
   "XREAD BLOCK": probeOf(
     ({ key, value }) => [["XADD", key, "MAXLEN", "1", "*", "field", value]],
     ({ key }) => [["XREAD", "BLOCK", "0", "STREAMS", key, "0"]],
@@ -119,7 +119,7 @@ const PROBES: Readonly<Record<string, Probe>> = {
   },
 };
 
-/** Waits until a new connection to each running node has this level. */
+/** Waits until a new connection to each running node has this read consistency level. */
 async function expectLevel(cluster: TestCluster, level: string): Promise<void> {
   for (const { index } of cluster.nodes.filter((node) => cluster.isRunning(node.index))) {
     await eventually(async () => {
@@ -152,7 +152,7 @@ describe("a new cluster", () => {
     expect(await countStaleReads(cluster, 180, options)).toBe(0);
   });
 
-  it("switches to session and back while it serves, and a joining node follows", async () => {
+  it("switches from lease to session consistency and back under load, and a joining node adopts the current level", async () => {
     const load = new Load(cluster, { name: "switch", nodes: [0, 1, 2] });
     await load.start();
     await switchTo(cluster, 1, "session");
@@ -168,7 +168,7 @@ describe("a new cluster", () => {
     expect(await load.violations(3)).toEqual([]);
   });
 
-  it("lets a node's setting and a connection's choice override the default", async () => {
+  it("lets a node's setting and a connection's choice override the default consistency level", async () => {
     await cluster.end(3, "SIGTERM");
     cluster.spawn(3, { "read-consistency": "local" });
     await cluster.ready(3);
@@ -229,7 +229,7 @@ describe("a new sharded cluster", () => {
     for (const { client } of [from, to]) client.close();
   });
 
-  it("switches every shard to session and back through any node", async () => {
+  it("switches every shard from lease to session consistency and back through any node", async () => {
     for (const [id, level] of [[1, "session"] as const, [0, "lease"] as const]) {
       await switchTo(cluster.shards[id], 2, level);
       for (const shard of cluster.shards) await expectLevel(shard, level);

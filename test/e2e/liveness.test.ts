@@ -1,4 +1,7 @@
-/** The UDP failure detector: it soon suspects a member that is down, clears the suspicion on its return, and ignores outsiders. */
+/**
+ * Tests the UDP failure detector: it quickly suspects a member that is down, clears the suspicion on its return, and ignores
+ * non-members.
+ */
 import { randomBytes } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

@@ -87,7 +87,7 @@ it.skipIf(!SmallDisk.isPossible())(
       return (await node.lostLines()) > 0;
     });
     expect(await call(node.port, "SET", "k", "v")).toBe("OK");
-    volume.relieve();
+    volume.freeSpace();
     await until("the log reports the lost lines", () =>
       /"lines":[1-9]\d*,"reason":"ENOSPC[^\n]*log lines are missing/.test(
         readFileSync(logFile, "utf8"),

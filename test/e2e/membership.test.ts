@@ -118,7 +118,7 @@ describe("a cluster under load", () => {
       await eventually(async () => {
         expect(await voters(3)).toEqual(["node1", "node2", "node3", "node4", "node5"]);
       });
-      // Removes two founders, one of which may be the leader.
+      // Removes two founding members, one of which may be the leader.
       await underLoad("shrink", [2, 3, 4], async (load) => {
         await remove(3, 0);
         await load.acknowledged(WRITES);

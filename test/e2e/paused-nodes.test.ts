@@ -15,11 +15,14 @@ const QUEUE_BYTES = 1024 ** 2;
 const VALUE = "x".repeat(1000);
 /** These are more writes than the proposal queue holds. */
 const FLOOD_WRITES = 3000;
-/** A single client would be throttled. This many fill the queue with the in-flight writes that each is always allowed. */
+/**
+ * A single client would be throttled. Each client may always have some writes in flight, and with this many clients those fill the
+ * queue.
+ */
 const FLOOD_CLIENTS = 30;
 
 /** The node whose machine can be suspended. */
-const SLEEPER = 2;
+const SUSPENDED_NODE = 2;
 const HOUR_SECONDS = 3600;
 const STALENESS_MS = 100_000;
 /** Well below STALENESS_MS, and longer than libfaketime needs to notice a change. */
@@ -40,8 +43,9 @@ beforeAll(async () => {
       "proposal-queue-bytes": String(QUEUE_BYTES),
       "acl-max-staleness-ms": String(STALENESS_MS),
     },
-    launcherOf: (node) => (node === SLEEPER ? (machine?.launcher ?? []) : []),
-    environmentOf: (name) => (name === `node${SLEEPER + 1}` ? (machine?.environment ?? {}) : {}),
+    launcherOf: (node) => (node === SUSPENDED_NODE ? (machine?.launcher ?? []) : []),
+    environmentOf: (name) =>
+      name === `node${SUSPENDED_NODE + 1}` ? (machine?.environment ?? {}) : {},
   });
 });
 afterEach(() => {
@@ -140,7 +144,7 @@ it("while the followers are paused, writes beyond proposal-queue-bytes are refus
 describe.skipIf(machine === null)("a machine", () => {
   /** Steps the wall clock, and sends requests until the ACL state must have been reconfirmed. Returns false if any was refused. */
   async function isServedAllTheTime(client: RespClient): Promise<boolean> {
-    const logged = cluster.log(SLEEPER).length;
+    const logged = cluster.log(SUSPENDED_NODE).length;
     machine!.setWallClock(HOUR_SECONDS);
     let isServed = true;
     const probe = async (): Promise<void> => {
@@ -151,7 +155,7 @@ describe.skipIf(machine === null)("a machine", () => {
     };
     await until("the clock has jumped", async () => {
       await probe();
-      return cluster.log(SLEEPER).slice(logged).includes("the wall clock jumped");
+      return cluster.log(SUSPENDED_NODE).slice(logged).includes("the wall clock jumped");
     });
     const endMs = Date.now() + RENEWAL_MS_MAX + 200;
     while (Date.now() < endMs) {
@@ -161,7 +165,7 @@ describe.skipIf(machine === null)("a machine", () => {
     return isServed;
   }
   it("whose wall clock is stepped keeps serving its clients without errors", async () => {
-    const client = await cluster.client(SLEEPER);
+    const client = await cluster.client(SUSPENDED_NODE);
     for (let attempt = 1; !(await isServedAllTheTime(client)); attempt++) {
       expect(attempt, "clock steps that each caused a refusal").toBeLessThan(ATTEMPTS_MAX);
     }
@@ -169,9 +173,9 @@ describe.skipIf(machine === null)("a machine", () => {
   });
 
   it("that was suspended rejects all requests until it has refreshed its ACL state", async () => {
-    const client = await cluster.client(SLEEPER);
+    const client = await cluster.client(SUSPENDED_NODE);
     expect(await client.call("SET", "before", "sleep")).toBe("OK");
-    const others = NODES.filter((node) => node !== SLEEPER);
+    const others = NODES.filter((node) => node !== SUSPENDED_NODE);
     // With the other nodes paused, the node cannot learn what changed during the suspension.
     for (const node of others) pauseNode(node);
     machine!.suspend(HOUR_SECONDS);
@@ -187,7 +191,7 @@ describe.skipIf(machine === null)("a machine", () => {
       /^CLUSTERDOWN .* for 3[56]\d{5} ms, .*\(acl-max-staleness-ms\)$/,
     );
     await until("the suspension is logged", () =>
-      /"suspendedMs":3[56]\d{5},/.test(cluster.log(SLEEPER)),
+      /"suspendedMs":3[56]\d{5},/.test(cluster.log(SUSPENDED_NODE)),
     );
     for (const node of others) resume(node);
     await until("the node serves", async () => (await client.call("GET", "before")) === "sleep");

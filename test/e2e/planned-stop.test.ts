@@ -11,7 +11,7 @@ const SHUTDOWN_DELAY_MS = 6000;
 /** Timers have a coarse resolution of whole milliseconds. */
 const TIMER_SLACK_MS = 10;
 /** A client's think time between two requests. */
-const THINKING_MS = 5;
+const THINK_TIME_MS = 5;
 /** Event loop ticks until a close is seen: one reads the last bytes, one the end of the stream, and one emits the event. */
 const TICKS_TO_SEE_A_CLOSE = 3;
 
@@ -54,7 +54,7 @@ async function countUntilClosed(client: RespClient, key: string) {
     for (let turn = 0; turn < TICKS_TO_SEE_A_CLOSE; turn++) await nextTurn();
     if (!client.isOpen) return { count, closedAtMs: performance.now() };
     expect(await client.call("INCR", key)).toBe(count + 1);
-    await pause(THINKING_MS);
+    await pause(THINK_TIME_MS);
   }
 }
 

@@ -128,7 +128,7 @@ describe("a node with wrong certificates", () => {
     expectRefusal(result, /node2\.crt/, /is not this node's, it covers: node2/, /"node1"/);
   });
 
-  it("refuses a missing key file, and names it", async () => {
+  it("refuses a missing key file, and names the file", async () => {
     const cluster = await TestCluster.prepare();
     clusters.push(cluster);
     const result = await start(cluster, 0, { "peer-tls-key-file": join(directory, "nowhere.key") });
@@ -137,7 +137,7 @@ describe("a node with wrong certificates", () => {
 });
 
 describe("a node whose ports are in use", () => {
-  it.each(["port", "http-port", "peer-port"])("names the %s", async (setting) => {
+  it.each(["port", "http-port", "peer-port"])("reports that its %s is in use", async (setting) => {
     const blocker = createServer();
     await new Promise<void>((resolve) => blocker.listen(0, "127.0.0.1", resolve));
     try {
@@ -150,7 +150,7 @@ describe("a node whose ports are in use", () => {
       expect(sentence).toMatch(
         new RegExp(`^ferrite: ${setting} ${taken} is in use by another program\\b`),
       );
-      // The other nodes know the peer port, so no other one is offered.
+      // The message suggests no alternative for the peer port, because the other nodes are configured with that port.
       if (setting !== "peer-port") expect(line).toMatch(new RegExp(`--${setting} \\d+$`));
     } finally {
       await new Promise((resolve) => blocker.close(resolve));
@@ -167,7 +167,7 @@ describe("a node's data directory", () => {
     expect(await cluster.call(0, "SET", "still", "here")).toBe("OK");
   });
 
-  it("is taken over from a node that was killed", async () => {
+  it("can be reused after the node that held it was killed", async () => {
     const cluster = await startedNode();
     await cluster.call(0, "SET", "a", "1");
     await ended(cluster);
@@ -246,7 +246,7 @@ describe("a node with a corrupt log", () => {
     expectRefusal(result, /byte offset \d+/, /Nothing was changed/);
     expect(result.errorOutput).toContain(path);
     const named = Number(/byte offset (\d+)/.exec(result.errorOutput)![1]);
-    // The record that holds the byte begins at the offset.
+    // The reported offset is the start of the record that contains the corrupt byte.
     expect(named).toBeLessThanOrEqual(offset);
     expect(named).toBeGreaterThan(offset - 512);
     expect(contents(log)).toEqual(before);

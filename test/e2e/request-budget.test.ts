@@ -67,7 +67,7 @@ it("applies one work limit to the reads and writes of all nodes", async () => {
   );
 });
 
-it("does not let a low lua-time-limit in the configuration file lower the limit", async () => {
+it("a low lua-time-limit in the configuration file does not lower the work limit", async () => {
   expect(await call("CONFIG", "GET", "lua-time-limit")).toEqual(["lua-time-limit", "20"]);
   const script = "for i = 1, 20000 do redis.call('INCR', 'n') end return redis.call('GET', 'n')";
   expect(await call("EVAL", script, "0")).toBe("20000");
@@ -76,14 +76,18 @@ it("does not let a low lua-time-limit in the configuration file lower the limit"
 });
 
 it.each([
-  ["writes", ["INCR n", ...times(2000, "SUNIONSTORE t s")]],
-  ["a key that it creates itself", ["INCR n", "COPY s t", ...times(2000, "SUNIONSTORE u t")]],
-  ["another database", ["INCR n", "SELECT 1", "SELECT 0", ...times(2000, "SUNIONSTORE t s")]],
+  ["many writes", ["INCR n", ...times(2000, "SUNIONSTORE t s")]],
+  [
+    "writes that read a key which it has just created",
+    ["INCR n", "COPY s t", ...times(2000, "SUNIONSTORE u t")],
+  ],
+  ["writes after SELECT", ["INCR n", "SELECT 1", "SELECT 0", ...times(2000, "SUNIONSTORE t s")]],
   ["reads between writes", ["INCR n", ...times(2000, "SUNION s s")]],
   ["reads alone", times(2000, "SUNION s s")],
   ["memory", ["INCR n", "SETRANGE t 150000000 x", "SETRANGE u 150000000 x"]],
-])("refuses a transaction as a whole for %s", async (_, lines) => {
-  // A transaction runs until it reaches the limit. With the default, nodes on a busy machine would stall for too long.
+])("refuses an entire transaction that exceeds the work limit with %s", async (_, lines) => {
+  // Lowers the limit, because a transaction runs until it reaches the limit, and the default would stall nodes on a busy machine
+  // for too long.
   await call("CONFIG", "SET", "request-work-limit", "300");
   expect(await transaction(...lines)).toMatchObject(
     error(/^EXECABORT .* its estimate is at least/),
@@ -91,7 +95,7 @@ it.each([
   expect(await call("EXISTS", "n", "t", "u")).toBe(0);
 });
 
-it("rolls back a transaction that exceeds the limit only at run time", async () => {
+it("rolls back a transaction that exceeds the work limit only at run time", async () => {
   await call("COPY", "s", "t");
   await call("CONFIG", "SET", "request-work-limit", "20");
   expect(await transaction("RENAME t u", ...times(100, "SUNIONSTORE t u"), "INCR n")).toMatchObject(

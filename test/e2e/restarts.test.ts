@@ -29,7 +29,7 @@ afterAll(async () => {
 });
 
 it(
-  "keeps every acknowledged write through 20 kills of all three nodes, and none that was refused (R40, R43)",
+  "keeps every acknowledged write, and applies no refused write, through 20 kills of all three nodes (R40, R43)",
   async () => {
     const load = new Load(cluster, { name: "restarts", nodes: NODES });
     for (let round = 0; round < ROUNDS; round++) {

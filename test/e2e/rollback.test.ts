@@ -33,7 +33,7 @@ async function transact(client: RespClient, ...lines: string[]): Promise<RespVal
   return (await Promise.all(client.pipeline(commands))).at(-1);
 }
 
-/** An EVAL command without spaces in its script, which runs the lines and then `end`. */
+/** Builds an EVAL command whose script runs `lines` and then `end`. The script has no spaces, so the command can be split on them. */
 function script(lines: readonly string[], end = ""): string {
   const calls = lines.map((line) => `redis.call('${line.replaceAll(" ", "','")}')`);
   return `EVAL ${calls.join("")}${end} 0`;
@@ -50,7 +50,7 @@ const KINDS = {
     ask(client, script(lines, aborts ? "redis.abort('no')" : "")),
   transaction: (client: RespClient, lines: string[], aborts = false) =>
     transact(client, ...lines, ...(aborts ? [ABORT] : [])),
-  // With SELECT, the client's node first does a dry run (a rehearsal) of the transaction.
+  // If a transaction contains SELECT, the client's node first does a dry run of it.
   "rehearsed transaction": (client: RespClient, lines: string[], aborts = false) =>
     transact(client, "SELECT 0", ...lines, ...(aborts ? [ABORT] : [])),
 };
@@ -92,7 +92,7 @@ eachKind("sends no invalidation for an aborted %s", async (_, run) => {
 it.each([
   ["script", (reader: RespClient, line: string) => ask(reader, line)],
   ["script in a transaction", transact],
-])("tracks a key that a %s reads after its own write, with NOLOOP", async (_, run) => {
+])("client tracking with NOLOOP tracks a key that a %s writes and then reads", async (_, run) => {
   const [reader, receiver] = await tracked(0, " NOLOOP");
   const invalidated = messages(receiver, 1);
   await run(reader, "EVAL redis.call('SET','a',1)redis.call('MGET','a','b') 2 a b");
@@ -121,7 +121,7 @@ eachKind("serves no blocked client from an aborted %s", async (_, run) => {
   expect(await served).toEqual([["l", "a"], [["s", [["1-1", ["f", "a"]]]]]]);
 });
 
-it("changes the connection only if its transaction commits", async () => {
+it("SELECT and CLIENT SETNAME in a transaction take effect only if the transaction commits", async () => {
   const client = await connect(1);
   const lines = ["SELECT 3", "CLIENT SETNAME changed", "INCR n"];
   expect(await transact(client, ...lines, ABORT)).toMatchObject(UNDONE);
@@ -149,7 +149,7 @@ it.each([
     changes: ["VADD v VALUES 2 1 1 new", "VREM v old"],
     found: (name: string) => [name],
   },
-])("$search sees only the changes of a transaction that commits", async (given) => {
+])("$search sees a transaction's changes only if the transaction commits", async (given) => {
   const { search, before, changes, found } = given;
   const clients = await Promise.all([0, 1, 2].map(connect));
   const everywhere = () => Promise.all(clients.map((client) => ask(client, search)));

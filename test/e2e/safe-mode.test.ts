@@ -1,4 +1,4 @@
-/** A command that kills a real node at once. `test/promises/releases/crash-loop.test.ts` covers one that hangs. */
+/** Tests safe mode with a command that crashes a real node. `test/promises/releases/crash-loop.test.ts` covers a command that hangs. */
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -20,7 +20,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.close());
 
-/** Returns the position of the fatal command. */
+/** Crashes the node until it enters safe mode, and returns the log position of the fatal command. */
 async function crashUntilSafeMode(settings: Record<string, string> = {}): Promise<string> {
   await expect(
     cluster.call(0, "EVAL", "return redis.sha1hex('fatal')", "0"),
@@ -32,7 +32,7 @@ async function crashUntilSafeMode(settings: Record<string, string> = {}): Promis
   return /"position":"([\d.]+)"/.exec(cluster.log(0))![1];
 }
 
-it("names the command on the TLS port, limits connections, and skips the command", async () => {
+it("a node in safe mode names the fatal command on its TLS port, limits its connections, and lets the operator skip the command", async () => {
   const [tlsPort] = await freePorts(1);
   const certs = join(cluster.directory, "certs");
   const position = await crashUntilSafeMode({
@@ -70,7 +70,7 @@ it("names the command on the TLS port, limits connections, and skips the command
   expect(await cluster.call(0, "GET", "kept")).toBe("1");
 });
 
-it("stays in safe mode across a restart, and leaves it permanently after a successful retry", async () => {
+it("a node stays in safe mode across a restart, and leaves it permanently after a successful retry of the fatal command", async () => {
   const position = await crashUntilSafeMode();
   await cluster.end(0, "SIGTERM");
   environment = {};
@@ -85,7 +85,7 @@ it("stays in safe mode across a restart, and leaves it permanently after a succe
   expect(cluster.log(0).split("safe mode: ")).toHaveLength(3);
 });
 
-it("suspects no command after kills under load, and replaces an unreadable progress file", async () => {
+it("kills under load do not trigger safe mode, and an unreadable apply-progress.json is replaced", async () => {
   const file = join(cluster.nodes[0].dataDir, "apply-progress.json");
   for (let kills = 0; kills < 4; kills++) {
     const client = await cluster.client(0);

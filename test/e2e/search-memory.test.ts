@@ -4,7 +4,7 @@ import { TestCluster, until } from "./harness/cluster.ts";
 
 const DOCUMENTS = 4000;
 
-it("reports index memory, refuses writes because of it, and evicts only what is needed", async () => {
+it("index memory is reported, can make writes exceed maxmemory and be refused, and causes no more eviction than needed", async () => {
   const cluster = await TestCluster.start({ nodes: 1 });
   onTestFinished(() => cluster.close());
   await cluster.newestLevel();
@@ -35,7 +35,7 @@ it("reports index memory, refuses writes because of it, and evicts only what is 
     ]),
   );
 
-  // The keys alone would fit.
+  // Without the index, the keys would fit in maxmemory.
   const limit = Math.floor(counted - indexes / 4);
   expect(await client.call("CONFIG", "SET", "maxmemory", String(limit))).toBe("OK");
   expect(await client.call("SET", "other", "1")).toMatchObject({

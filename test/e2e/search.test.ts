@@ -165,7 +165,7 @@ it("Every node rebuilds an index after a received snapshot and after a crash", a
   const client = await cluster.client((away + 1) % NODES.length);
   const create = `FT.CREATE items ON JSON PREFIX 1 item: SCHEMA $.n AS n NUMERIC $.v AS v VECTOR HNSW 6 TYPE FLOAT32 DIM ${DIMENSIONS} DISTANCE_METRIC COSINE`;
   expect(await client.call(...create.split(" "))).toBe("OK");
-  // The leader keeps as much log as a snapshot holds for an absent follower, so the documents are written three times.
+  // For an absent follower, the leader retains a log as large as a snapshot. The documents are written three times to exceed that.
   for (let written = 0; written < 3 * DOCUMENTS; written += 50) {
     const n = written % DOCUMENTS;
     const writes = Array.from({ length: 50 }, (_, at) => [

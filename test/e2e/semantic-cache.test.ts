@@ -1,4 +1,4 @@
-/** The semantic cache in a real cluster: a change that is committed through one node holds on all nodes. */
+/** Tests the semantic cache in a real cluster: a change that is committed through one node is visible on all nodes. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -78,7 +78,7 @@ it("the next query on another node finds an inserted entry, and misses a removed
     const before = await isFound(reader);
     await ask(writer, round < 30 ? `DELETE /entry/${id}` : "POST /admin/invalidate", namespace);
     const after = await isFound(reader);
-    // Nodes wait at most this long for each other, so slower rounds are not checked.
+    // A node waits at most this long for the other nodes to apply a change, so slower rounds are not checked.
     if (performance.now() - sinceMs >= CATCH_UP_MS_MAX) continue;
     checked++;
     if (before !== true) wrong.push(`missed in round ${round}`);
@@ -100,7 +100,7 @@ it("an entry is found on every node, and a delete through any node removes it fr
   expect(await ask(0, `DELETE /entry/${id}`)).toEqual([404, { error: "entry not found" }]);
 });
 
-it("answers-port serves ferrocache clients with ferrocache's response formats", async () => {
+it("the port set by answers-port serves ferrocache clients in ferrocache's response formats", async () => {
   const get = async (path: string): Promise<unknown> => {
     const headers = { authorization: `Bearer ${ROOT}` };
     const answer = await fetch(`http://127.0.0.1:${ferrocachePort}${path}`, { headers });

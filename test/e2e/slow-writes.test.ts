@@ -21,7 +21,7 @@ async function startCluster(settings: Record<string, string> = {}): Promise<void
   cluster = await TestCluster.start({ settings: { "gossip-port": "0", ...settings } });
   await cluster.newestLevel();
   expect(await cluster.call(0, "CONFIG", "SET", "busy-reply-threshold", "60000")).toBe("OK");
-  // A read-only script goes through the log until the node has cached it.
+  // Loads the script in advance, because a read-only script runs through the Raft log until the node has cached it.
   expect(await cluster.call(0, "SCRIPT", "LOAD", READ)).toHaveLength(40);
   expect(await cluster.call(0, "ACL", "SETUSER", "app", "on", ">secret", "+@all", "~*")).toBe("OK");
   for (const node of NODES) {

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster } from "./harness/cluster.ts";
 
-/** One Buffer per element would need twice this much. */
+/** With one Buffer per element, the commands would need twice this much heap. */
 const HEAP_MEBIBYTES = 100;
 const ELEMENTS = 1_000_000;
 const AT_ONCE = 10_000;

@@ -1,4 +1,4 @@
-/** State checks between real nodes, one of which has a flipped bit in memory (R32). */
+/** Tests FERRITE.STATE CHECK, which compares the data of real nodes, when one node has a flipped bit in memory (R32). */
 import { writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -4,7 +4,7 @@ import { TestCluster, pause, until } from "./harness/cluster.ts";
 import { ConnectionLost } from "./harness/resp-client.ts";
 import { settled } from "./load/outcome.ts";
 
-/** Longer than the rest of a shutdown that does not wait for replies (`partingMs`). */
+/** How long the commit is delayed. A shutdown that did not wait for replies would finish sooner (see `partingMs`). */
 const SLOW_COMMIT_MS = 600;
 
 let cluster: TestCluster;
@@ -76,7 +76,7 @@ it("a stopping node pushes back the elements that were popped for clients that h
   expect(await cluster.call(0, "ZPOPMIN", "set")).toEqual(["job", "1"]);
 });
 
-it("a removed member has acknowledged every write of its clients that was applied (O08)", async () => {
+it("a member that is removed first acknowledges every write of its clients that was applied (O08)", async () => {
   const leader = await cluster.leader();
   const going = cluster.nodes[(leader + 1) % cluster.nodes.length];
   const clients = await Promise.all(Array.from({ length: 8 }, () => cluster.client(going.index)));

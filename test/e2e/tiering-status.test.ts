@@ -75,7 +75,7 @@ it("INFO and the metrics agree on hot, cold and reclaimable bytes", async () => 
   expect(await fact("reclaimable_bytes")).toBeGreaterThanOrEqual(VALUE.length);
 });
 
-it("the doctor shows the figures, and warns when the quota is nearly reached", async () => {
+it("`ferrite doctor` shows the tiering figures, and warns when the disk quota is nearly reached", async () => {
   const before = await doctor();
   expect(before).toMatch(/are hot, .* cold and .* reclaimable; the hit rate is \d+/);
   expect(before).not.toContain("config set max");

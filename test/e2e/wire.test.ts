@@ -48,7 +48,7 @@ async function connect(port: number): Promise<RespClient> {
   return client;
 }
 
-/** Writes every third pair. */
+/** Writes every third key-value pair. */
 async function writeThrough(port: number, offset: number): Promise<void> {
   const client = await connect(port);
   const commands = keys.flatMap((key, at) => (at % 3 === offset ? [["SET", key, values[at]]] : []));
@@ -81,7 +81,7 @@ describe("the traffic between nodes", () => {
     expect(found(recorded, [...keys, ...values, PASSWORD, CLUSTER_TOKEN])).toEqual([]);
   });
 
-  it("canary: the same search finds keys and the password in a client's plaintext traffic", () => {
+  it("self-check: the same search finds keys and the password in a client's plaintext traffic", () => {
     const { recorded } = clientProxy;
     const written = keys.filter((_, at) => at % 3 === 0);
     expect(found(recorded, written)).toEqual(written);

@@ -8,7 +8,7 @@ import { until } from "../e2e/harness/cluster.ts";
 import { RespClient } from "../e2e/harness/resp-client.ts";
 import { repository } from "../repository/planted-tree.ts";
 import { expectEndsWithLauncher } from "./killed-launcher.ts";
-import { lendTools, writeExample } from "./manual-examples.ts";
+import { linkDependencies, writeExample } from "./manual-examples.ts";
 import { Outside } from "./outside.ts";
 
 const VITEST = join(repository, "node_modules/vitest/vitest.mjs");
@@ -23,7 +23,8 @@ beforeAll(async () => {
   const { address, commit } = await outside.publish();
   const allowed = `ferrite-server@${address}#${commit}`;
   const denied = "--allow-build=!msgpackr-extract";
-  // Runs alone, so that pnpm's first message is the refusal and not a wait for another process's lock.
+  // This installation runs alone, so that pnpm's first message is its refusal to build, and not a notice about another process's
+  // lock.
   const refused = await outside.refusal(outside.folder("pnpm-refused"), "pnpm", "add", address);
   installed.npmFile.begin(() => install("npm-file", ["npm", "install", file]));
   installed.pnpmFile.begin(() => install("pnpm-file", ["pnpm", "add", denied, file]));
@@ -167,7 +168,7 @@ describe("the package", () => {
 
   test("runs the manual's examples as TypeScript and JavaScript, and they type-check", async () => {
     const folder = await installed.npmFile.folder;
-    lendTools(folder);
+    linkDependencies(folder);
     const tested = writeExample(folder, "Tests with Vitest", "vitest.test");
     const run = await outside.run(folder, process.execPath, VITEST, "run", ...tested);
     expect(run.stdout).toMatch(/Tests +4 passed/);

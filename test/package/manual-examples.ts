@@ -28,7 +28,7 @@ export function writeExample(folder: string, heading: string, name: string): [st
 }
 
 /** Symlinks those dependencies into the folder's node_modules. */
-export function lendTools(folder: string): void {
+export function linkDependencies(folder: string): void {
   for (const [name, path] of Object.entries(TOOLS)) {
     const link = join(folder, "node_modules", name);
     mkdirSync(dirname(link), { recursive: true });

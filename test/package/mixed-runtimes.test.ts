@@ -1,4 +1,4 @@
-/** Node.js releases differ, for example in the last bit of Math.pow. Replicas must not. */
+/** Node.js releases compute some results differently, such as the last bit of Math.pow. Replicas must still reach the same state. */
 import { Redis } from "ioredis";
 import { expect, onTestFinished, test } from "vitest";
 import { TestCluster } from "../e2e/harness/cluster.ts";
@@ -31,7 +31,7 @@ test("nodes on three releases of Node.js reach the same state hash", async () =>
   onTestFinished(() => outside.remove());
   const binaries = await Promise.all(VERSIONS.map((version) => outside.node(version)));
   const cluster = await TestCluster.start({
-    // This replaces the binary that the harness names first.
+    // `shift` drops the Node.js binary that the harness passes, so that the node runs on this release instead.
     launcherOf: (index) => ["sh", "-c", 'shift; exec "$0" "$@"', binaries[index]],
   });
   onTestFinished(() => cluster.close());

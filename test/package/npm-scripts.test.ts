@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => outside.remove());
 
-test("killing the script of `npm run ferrite` ends the node", async () => {
+test("killing the launcher script of `npm run ferrite` stops the node", async () => {
   const { base, http } = await freeClusterPorts(1);
   const launcher = await LaunchedFerrite.start({
     program: join(repository, "scripts/ferrite.mjs"),
@@ -31,7 +31,7 @@ test("killing the script of `npm run ferrite` ends the node", async () => {
   await expectEndsWithLauncher(launcher, base);
 });
 
-test("killing npm ends the nodes of `npm start`", async () => {
+test("killing npm stops the nodes that `npm start` has started", async () => {
   const ports = await freeClusterPorts(3);
   const npm = ["--prefix", repository, "--no-update-notifier", "start", "--"];
   const launcher = await LaunchedFerrite.start({

@@ -108,7 +108,7 @@ describe("Logging in", () => {
     }
   });
 
-  test("is not required of local clients just because another user has a password (D7)", async () => {
+  test("is not required of local clients merely because another user has a password (D7)", async () => {
     expect(await ask(admin, "ACL", "SETUSER", "other", "on", `>${PASSWORD}`, "+@all")).toBe('"OK"');
     expect(await ask(await connect(), "ACL", "WHOAMI")).toBe('"default"');
     expect(await ask(admin, "ACL", "DELUSER", "other")).toBe("1");
@@ -224,7 +224,7 @@ describe("An error reply", () => {
     expect(await ask(client, "ACL", "WHOAMI")).toBe('"user"');
   });
 
-  test("closes only the connection that sent a null argument, and empty or negative-length requests are ignored (S21)", async () => {
+  test("to a null argument closes only that connection, and empty or negative-length requests are ignored (S21)", async () => {
     const raw = await RawClient.connect(cluster.nodes[0].port);
     await raw.send("*0\r\n\r\n   \r\n*-1\r\n");
     for (const byte of encode(["PING"])) await raw.send(byte);

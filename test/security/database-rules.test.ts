@@ -1,4 +1,4 @@
-/** ACL rules for databases. The verdicts are those of Valkey 9.1, except that MONITOR and backups need all databases. */
+/** Tests ACL rules for databases. The results match Valkey 9.1, except that MONITOR and backups need access to all databases. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster, until } from "../e2e/harness/cluster.ts";
 
@@ -34,9 +34,12 @@ it.each([
   "WATCH a",
   "EVAL return 0",
   "MOVE a 1",
-])("denies %s in the database in which a connection starts", async (line) => {
-  expect(await as("db=1,2", "PING", "PUBLISH a b", line)).toMatchObject(["PONG", 0, DENIED]);
-});
+])(
+  "denies %s in database 0, where a connection starts, if the user may not access that database",
+  async (line) => {
+    expect(await as("db=1,2", "PING", "PUBLISH a b", line)).toMatchObject(["PONG", 0, DENIED]);
+  },
+);
 
 it.each([
   "SELECT 0",
@@ -47,16 +50,19 @@ it.each([
   "COPY a b DB 2 DB 3",
   "MONITOR",
   "FERRITE.BACKUP BEGIN",
-])("denies %s from an allowed database", async (line) => {
-  expect(await as("db=1,2", "SELECT 1", "SET a 1", "SWAPDB 1 2", line)).toMatchObject([
-    "OK",
-    "OK",
-    "OK",
-    DENIED,
-  ]);
-});
+])(
+  "denies %s, which involves a forbidden database, even when an allowed database is selected",
+  async (line) => {
+    expect(await as("db=1,2", "SELECT 1", "SET a 1", "SWAPDB 1 2", line)).toMatchObject([
+      "OK",
+      "OK",
+      "OK",
+      DENIED,
+    ]);
+  },
+);
 
-it("follows SELECT in pipelines, transactions and scripts", async () => {
+it("checks permissions against the database chosen by SELECT in pipelines, transactions and scripts", async () => {
   const rules = "db=0 (db=1 +select +get ~*)";
   expect(await as(rules, "SET b 1", "SELECT 1", "GET b", "SET b 1")).toMatchObject([
     "OK",
@@ -83,16 +89,19 @@ it("follows SELECT in pipelines, transactions and scripts", async () => {
 it.each([
   ["db=1", ["q", "e"]],
   ["db=0", DENIED],
-])("checks a blocked client again under %s", async (rule, expected) => {
-  const replies = as("db=1,2", "SELECT 1", "BLPOP q 0");
-  await until(
-    "the client waits",
-    async () => (await cluster.info(0, "clients")).get("blocked_clients") === "1",
-  );
-  await admin(`ACL SETUSER u ${rule}`);
-  await admin("EVAL redis.call('SELECT',1);redis.call('RPUSH','q','e') 0");
-  expect(await replies).toMatchObject(["OK", expected]);
-});
+])(
+  "rechecks the permissions of a blocked client after its rule changes to %s",
+  async (rule, expected) => {
+    const replies = as("db=1,2", "SELECT 1", "BLPOP q 0");
+    await until(
+      "the client waits",
+      async () => (await cluster.info(0, "clients")).get("blocked_clients") === "1",
+    );
+    await admin(`ACL SETUSER u ${rule}`);
+    await admin("EVAL redis.call('SELECT',1);redis.call('RPUSH','q','e') 0");
+    expect(await replies).toMatchObject(["OK", expected]);
+  },
+);
 
 it("lists database rules only where they restrict access, and keeps them across a restart", async () => {
   await as("db=5 db=2,1 (resetdbs) (db=3 alldbs)");

@@ -39,10 +39,10 @@ const ARGUMENTS = [
   "\xe9",
 ];
 /** Commands that close the connection, change its user or reply mode, or stream replies. Each gets its own connection. */
-const ON_ITS_OWN =
+const NEEDS_OWN_CONNECTION =
   /^(auth|hello|quit|reset|multi|monitor|[ps]?(un)?subscribe|fetch_or_compute|client\|kill|client\|reply|ferrite\.audit\|follow)$/;
 /** Commands that may stop the node, or change users, files or settings. They are sent only if they will be denied. */
-const NOT_WHEN_ALLOWED =
+const UNSAFE_IF_ALLOWED =
   /^(shutdown|failover|client\|pause|acl\|(load|save|setuser|deluser)|config\|(set|rewrite))$/;
 /** With other arguments, these commands would block. */
 const FIXED_ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
@@ -83,8 +83,8 @@ function requestsOf(random: Prng): string[][] {
     if (TIMEOUT_IS_LAST.test(name)) some.push(MOMENT);
     return [...name.split("|"), ...(FIXED_ARGUMENTS[name] ?? some)];
   });
-  const sensible = Array.from({ length: 60 }, () => new CommandGenerator(random).next());
-  return [...all, ...sensible].filter(([name]) => /^[\w.]+$/.test(name));
+  const wellFormed = Array.from({ length: 60 }, () => new CommandGenerator(random).next());
+  return [...all, ...wellFormed].filter(([name]) => /^[\w.]+$/.test(name));
 }
 
 function nameOf([name, second = ""]: readonly string[]): string {
@@ -99,11 +99,11 @@ async function firstReply(request: readonly string[], mayRun: boolean): Promise<
   const silence = new Promise<null>((resolve) => {
     if (mayRun) setTimeout(() => resolve(null), SILENCE_MS);
   });
-  const answer = session.exchange([encodeWords(request)]).then(
+  const realReply = session.exchange([encodeWords(request)]).then(
     ([reply]) => reply.toString("latin1"),
     () => null,
   );
-  const reply = await Promise.race([answer, silence]);
+  const reply = await Promise.race([realReply, silence]);
   await session.close();
   return reply;
 }
@@ -124,9 +124,9 @@ function expectedOf(dryRun: string): "runs" | "command" | "key" | "channel" | "n
 }
 
 /** Whether the real reply contradicts DRYRUN. EXEC wraps its errors in EXECABORT, which is removed first. */
-function contradicts(dryRun: string, answer: string | null): boolean {
+function contradicts(dryRun: string, realReply: string | null): boolean {
   const real =
-    answer?.replace(
+    realReply?.replace(
       /^-EXECABORT Transaction discarded because of: (NOPERM )?/,
       (_, code: string | undefined) => (code === undefined ? "-ERR " : "-NOPERM "),
     ) ?? null;
@@ -158,7 +158,8 @@ async function runScenario({ rules, seed }: Scenario): Promise<{ denied: number;
   const isPlain = (at: number): boolean => {
     const name = nameOf(requests[at]);
     return (
-      !ON_ITS_OWN.test(name) && !(NOT_WHEN_ALLOWED.test(name) && expectedOf(dryRuns[at]) === "runs")
+      !NEEDS_OWN_CONNECTION.test(name) &&
+      !(UNSAFE_IF_ALLOWED.test(name) && expectedOf(dryRuns[at]) === "runs")
     );
   };
   const plain = [...requests.keys()].filter(isPlain);
@@ -170,7 +171,7 @@ async function runScenario({ rules, seed }: Scenario): Promise<{ denied: number;
   await session.close();
   const real = new Map<number, string | null>(plain.map((at, position) => [at, answers[position]]));
   for (const [at, request] of requests.entries()) {
-    if (!ON_ITS_OWN.test(nameOf(request))) continue;
+    if (!NEEDS_OWN_CONNECTION.test(nameOf(request))) continue;
     real.set(at, await firstReply(request, expectedOf(dryRuns[at]) === "runs"));
   }
   for (const [at, reply] of real) {
@@ -207,7 +208,7 @@ test(
   },
 );
 
-test("canary: a reply that contradicts DRYRUN is detected", () => {
+test("self-check: a reply that contradicts DRYRUN is detected", () => {
   const command = "$57\r\nUser ada has no permissions to run the 'del' command\r\n";
   const real = "-NOPERM User ada has no permissions to run the 'del' command\r\n";
   expect(contradicts(command, real)).toBe(false);

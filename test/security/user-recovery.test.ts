@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { FERRITE, TestCluster, until } from "../e2e/harness/cluster.ts";
 import { runProgram, type ProgramResult } from "../e2e/harness/program.ts";
 import type { RespValue } from "../e2e/harness/resp-client.ts";
-import { encrypted, filesWith, newKeyText, prepareCluster } from "./at-rest/disk-world.ts";
+import { encrypted, filesWith, newKeyText, prepareCluster } from "./at-rest/at-rest-cluster.ts";
 import { auditRecords } from "./tls/support/node-facts.ts";
 import { TlsCluster } from "./tls/tls-cluster.ts";
 
@@ -50,13 +50,13 @@ async function callAs(
 
 describe("ferrite user recover", () => {
   it.each(["plain", "encrypted"])(
-    "unlocks three %s nodes through a follower and the leader",
+    "restores access to three %s nodes, whether it is run against a follower or the leader",
     async (disk) => {
-      const world = await prepareCluster(3);
-      const { cluster } = world;
+      const fixture = await prepareCluster(3);
+      const { cluster } = fixture;
       onTestFinished(() => cluster.close());
-      const settings = disk === "plain" ? {} : encrypted(world.keyFile);
-      await world.start(settings);
+      const settings = disk === "plain" ? {} : encrypted(fixture.keyFile);
+      await fixture.start(settings);
       const leader = await cluster.leader();
       const follower = (leader + 1) % 3;
       expect(await cluster.call(leader, "SET", "key", "kept")).toBe("OK");
@@ -99,10 +99,10 @@ describe("ferrite user recover", () => {
   );
 
   it("replaces a lost password on an encrypted single node, but only with its key", async () => {
-    const world = await prepareCluster(1, { settings: { requirepass: "lost" } });
-    const { cluster } = world;
+    const fixture = await prepareCluster(1, { settings: { requirepass: "lost" } });
+    const { cluster } = fixture;
     onTestFinished(() => cluster.close());
-    await world.start();
+    await fixture.start();
     const otherKey = join(cluster.directory, "other-key");
     writeFileSync(otherKey, newKeyText(), { mode: 0o600 });
     expect(await recover("default", ...cluster.flags(0))).toEqual(
@@ -111,14 +111,14 @@ describe("ferrite user recover", () => {
     expect(await recover("default", ...cluster.flags(0, encrypted(otherKey)))).toEqual(
       failure(/at-rest.json cannot be opened/),
     );
-    const flags = cluster.flags(0, encrypted(world.keyFile));
+    const flags = cluster.flags(0, encrypted(fixture.keyFile));
     expect(await recover("a b", ...flags)).toEqual(failure(/nothing was changed.*spaces/));
     expect(await recover("", ...flags)).toEqual(failure(/the user name is empty/));
     expect(await callAs(cluster, 0, ["lost"], ["DBSIZE"])).toBe(0);
 
     const password = passwordOf(await recover("default", ...flags));
     await cluster.endAll();
-    await world.start();
+    await fixture.start();
     expect(await callAs(cluster, 0, ["lost"], ["DBSIZE"])).toMatchObject(NOAUTH);
     expect(await callAs(cluster, 0, [password], ["DBSIZE"])).toBe(0);
     expect(cluster.log(0)).not.toContain(WARNING);
@@ -138,13 +138,13 @@ describe("ferrite user recover", () => {
     const client = await cluster.connect(0, options);
     onTestFinished(() => client.close());
     expect(await client.call("ACL", "SETUSER", "default", "off")).toBe("OK");
-    // The certificate is enough to remain an administrator.
+    // The user stays an administrator without a password, because its certificate authenticates it.
     expect(await client.call("ACL", "SETUSER", "jürgen", "resetpass")).toBe("OK");
     await cluster.base.end(0, "SIGTERM");
     expect(cluster.base.log(0)).not.toContain(WARNING);
   });
 
-  it("is named in a warning when the last administrator is deleted, and at the next start", async () => {
+  it("is suggested in a warning when the last administrator is deleted, and again at the next start", async () => {
     const cluster = await TestCluster.start({ nodes: 1 });
     onTestFinished(() => cluster.close());
     for (const rules of [

@@ -35,7 +35,7 @@ export const badDisks: readonly FaultKind[] = [
         keepsMajority: true,
         durationMs: drawMs(random, MIN_MS, MAX_MS),
         begin: () => Promise.resolve(machines.disks[node].hang()),
-        end: () => Promise.resolve(machines.disks[node].mend()),
+        end: () => Promise.resolve(machines.disks[node].recover()),
       };
     },
   },
@@ -57,7 +57,7 @@ export const badDisks: readonly FaultKind[] = [
           return Promise.resolve();
         },
         end: () => {
-          for (const node of nodes) machines.disks[node].mend();
+          for (const node of nodes) machines.disks[node].recover();
           return Promise.resolve();
         },
       };
@@ -80,7 +80,7 @@ function fullDisk(machines: Machines, node: number, durationMs: number): AimedFa
     },
     end: () => {
       clearInterval(timer);
-      disk.relieve();
+      disk.freeSpace();
       return Promise.resolve();
     },
   };

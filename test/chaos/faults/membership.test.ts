@@ -40,7 +40,7 @@ it("waits for a removal that a hung disk delays, and then adds the node back", a
   const fault = aimed("member-removed", removed);
   machines.disks[hung].hang();
   await fault.begin();
-  const diskRecovered = pause(OTHER_FAULT_MS).then(() => machines.disks[hung].mend());
+  const diskRecovered = pause(OTHER_FAULT_MS).then(() => machines.disks[hung].recover());
   await Promise.all([fault.end(), diskRecovered]);
   expect(machines.cluster.pid(removed)).not.toBe(pidBefore);
   await machines.cluster.ready(removed);

@@ -1,4 +1,4 @@
-/** Subscriber counts, gaps in subscriptions, CLIENT KILL and CLIENT PAUSE across real nodes and shards. */
+/** Tests subscriber counts, detection of lost Pub/Sub messages, CLIENT KILL and CLIENT PAUSE across real nodes and shards. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { pause, TestCluster, until } from "../harness/cluster.ts";
 import type { RespClient, RespValue } from "../harness/resp-client.ts";
@@ -118,7 +118,7 @@ describe("In a cluster of three nodes", () => {
     await until("it is closed", () => !other.isOpen);
   });
 
-  it("CLIENT PAUSE holds writes on all nodes until CLIENT UNPAUSE on any", async () => {
+  it("CLIENT PAUSE delays writes on all nodes until any node receives CLIENT UNPAUSE", async () => {
     expect(await cluster.call(0, "CLIENT", "PAUSE", "60000", "WRITE")).toBe("OK");
     const writes = [0, 1, 2].map((node) => cluster.call(node, "INCR", "paused"));
     for (const node of [0, 1, 2]) {
@@ -146,7 +146,7 @@ describe("In a cluster of three nodes", () => {
     const late = await clientAfter(cluster, dying, "SUBSCRIBE", "room:x");
     listen(late);
     expect(await publish(cluster, staying, "x")).toBe(2);
-    // A gap would be reported within four seconds.
+    // If messages had been lost, the node would close the subscribers within four seconds.
     await pause(6000);
     expect([subscriber.isOpen, late.isOpen]).toEqual([true, true]);
   });
@@ -173,7 +173,7 @@ describe("In a sharded cluster", () => {
     expect(await write).toBe("OK");
   });
 
-  it("a script counts the subscribers of other shards until their node dies", async () => {
+  it("PUBLISH in a script counts the subscribers of another shard until their node is killed", async () => {
     const [first, second] = cluster.shards;
     const here = await clientAfter(first, 0, "SUBSCRIBE", "room:1");
     listen(here);
@@ -183,7 +183,7 @@ describe("In a sharded cluster", () => {
     await until("both messages", () => received.count === 2);
     expect(await first.call(0, "EVAL", PUBSUB, "0", "NUMPAT")).toBe(0);
     await second.end(0, "SIGKILL");
-    // No node is left that could report what the second shard has published.
+    // The subscriber is closed, because no node of the second shard is left to confirm that no message was missed.
     await until("the subscriber is closed", () => !here.isOpen);
     await cluster.startShard(1);
     await until("no subscribers", async () => (await publish(first, 0, "1")) === 0);

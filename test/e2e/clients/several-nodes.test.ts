@@ -4,12 +4,12 @@ import { TestCluster } from "../harness/cluster.ts";
 import type { RespClient } from "../harness/resp-client.ts";
 
 const NODES = [0, 1, 2];
-/** More connections than any node has accepted before the test. */
+/** This is more connections than any node has accepted before the test. */
 const CONNECTIONS = 20;
 const ELEMENTS = Array.from({ length: 2000 }, (_, index) => `element:${index}`);
 
 let cluster: TestCluster;
-/** Indexed by node. */
+/** The connections to each node, indexed by node. */
 let clients: RespClient[][];
 beforeAll(async () => {
   cluster = await TestCluster.start();
@@ -40,20 +40,23 @@ it.each([
   { fill: ["HSET", "h", ...ELEMENTS.flatMap((field) => [field, "1"])], scan: ["HSCAN", "h"] },
   { fill: ["SADD", "s", ...ELEMENTS], scan: ["SSCAN", "s"] },
   { fill: ["ZADD", "z", ...ELEMENTS.flatMap((member) => ["1", member])], scan: ["ZSCAN", "z"] },
-])("continues a cursor of $scan.0 on any node", async ({ fill, scan }) => {
-  const inTurn = clients.map(([client]) => client);
-  await inTurn[0].call(...fill);
-  for (const client of inTurn) await client.call("FERRITE.CONSISTENCY", "linearizable");
-  const seen: string[] = [];
-  let cursor = "0";
-  for (const turn of ELEMENTS.keys()) {
-    const reply = await inTurn[turn % inTurn.length].call(...scan, cursor, "COUNT", "50");
-    const [next, found] = reply as [string, string[]];
-    seen.push(...found);
-    cursor = next;
-    if (cursor === "0") break;
-  }
-  expect(seen.filter((name) => name.startsWith("element:")).toSorted()).toEqual(
-    ELEMENTS.toSorted(),
-  );
-});
+])(
+  "a cursor of $scan.0 from one node can be continued on any other node",
+  async ({ fill, scan }) => {
+    const inTurn = clients.map(([client]) => client);
+    await inTurn[0].call(...fill);
+    for (const client of inTurn) await client.call("FERRITE.CONSISTENCY", "linearizable");
+    const seen: string[] = [];
+    let cursor = "0";
+    for (const turn of ELEMENTS.keys()) {
+      const reply = await inTurn[turn % inTurn.length].call(...scan, cursor, "COUNT", "50");
+      const [next, found] = reply as [string, string[]];
+      seen.push(...found);
+      cursor = next;
+      if (cursor === "0") break;
+    }
+    expect(seen.filter((name) => name.startsWith("element:")).toSorted()).toEqual(
+      ELEMENTS.toSorted(),
+    );
+  },
+);

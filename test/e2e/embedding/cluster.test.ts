@@ -58,7 +58,7 @@ function traces(): unknown {
 }
 
 describe("an embedded cluster", () => {
-  it("takes reads and writes on every node at once, and leaves no trace", async () => {
+  it("serves reads and writes on every node right after its start, and leaves the host process unchanged after it stops", async () => {
     const before = traces();
     const warnings: Error[] = [];
     const onWarning = (warning: Error): number => warnings.push(warning);
@@ -95,7 +95,7 @@ describe("an embedded cluster", () => {
     expect(await call(leader, "GET", "a")).toBe("2");
   });
 
-  it("can be stopped node by node, past the loss of quorum, and started again", async () => {
+  it("can be stopped one node at a time, even after losing its quorum, and started again", async () => {
     const cluster = await start({ settings: { "proposal-timeout-ms": 500 } });
     const [first, second, third] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
     await Promise.all([first.stop(), second.stop()]);

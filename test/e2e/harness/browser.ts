@@ -1,9 +1,9 @@
-/** Headless Chromium, and a user of the console's data views in it. */
+/** Launches headless Chromium, and drives the console's data views in it as a user would. */
 import { existsSync } from "node:fs";
 import { chromium, type Browser, type Locator, type Page } from "playwright-core";
 import type { TestNode } from "./cluster.ts";
 
-/** From Debian's package. It is required in CI, so that its tests cannot be skipped everywhere. */
+/** Chromium comes from Debian's package. It is required in CI, so that the browser tests always run somewhere. */
 export const CHROMIUM = "/usr/bin/chromium";
 export const mayBeSkipped: boolean = !existsSync(CHROMIUM) && process.env["CI"] !== "true";
 export const PASSWORD = "a-password-of-the-browser-test";

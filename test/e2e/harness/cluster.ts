@@ -13,10 +13,10 @@ import { ferriteProgram } from "./ferrite-program.ts";
 import { freePorts } from "./free-ports.ts";
 import { RespClient, RespError, type RespValue } from "./resp-client.ts";
 
-/** Makes every cluster move its values to disk after each write. */
+/** Whether every test cluster moves its values to disk after each write. */
 const SPILLS_ALL = process.env["SPILL_ALL"] === "1";
 
-/** The program, as `npm start` runs it. */
+/** The path of the `ferrite` program that `npm start` runs. */
 export const FERRITE: string = await ferriteProgram();
 /** Makes a node exit when the test process dies. Otherwise it would outlive a killed test run. */
 export const ENDS_WITH_PARENT: readonly string[] = [
@@ -33,7 +33,7 @@ const POLL_SHARE = 0.1;
 export interface TestNode {
   readonly index: number;
   readonly name: string;
-  /** The address that all of its ports bind to. */
+  /** The address that all ports of the node bind to. */
   readonly host: string;
   readonly port: number;
   readonly peerPort: number;
@@ -43,7 +43,7 @@ export interface TestNode {
 }
 
 export interface TestClusterOptions {
-  /** Default 3. */
+  /** The number of nodes. The default is 3. */
   readonly nodes?: number;
   /** Number of founding members, which `start` starts. The other nodes may join later. Default: all. */
   readonly founders?: number;
@@ -65,7 +65,10 @@ export interface TestClusterOptions {
   readonly peerAddress?: (node: TestNode) => Promise<string>;
   /** Where a node keeps its data; default: a directory of its own below the cluster's. */
   readonly dataDir?: (name: string) => string | null;
-  /** For a shard of a `ShardedCluster`: its nodes have their own names and the common CA, and a single node has a peer port too. */
+  /**
+   * Set for a shard of a `ShardedCluster`. Its nodes then use shard-specific names and the shared CA, and even a single node has a
+   * peer port.
+   */
   readonly shard?: { readonly namePrefix: string; readonly certificateDirectory: string };
 }
 
@@ -101,7 +104,7 @@ export class TestCluster {
     }
   }
 
-  /** Makes directories, certificates and ports; starts nothing. */
+  /** Creates the directories and certificates and reserves the ports, without starting any node. */
   static async prepare(options: TestClusterOptions = {}): Promise<TestCluster> {
     const directory = mkdtempSync(join(tmpdir(), "ferrite-e2e-"));
     const count = options.nodes ?? 3;
@@ -160,7 +163,7 @@ export class TestCluster {
     const [program, ...rest] = [...launcher, ...command, ...words];
     const child = spawn(program, rest, {
       cwd: workingDirectory,
-      // The channel is for `ENDS_WITH_PARENT`.
+      // `ENDS_WITH_PARENT` uses the IPC channel to detect that the test process has died.
       stdio: ["ignore", "pipe", "pipe", "ipc"],
       env: {
         ...CHILD_ENVIRONMENT,
@@ -200,7 +203,7 @@ export class TestCluster {
       .flatMap(([name, value]) => ["--set", `${name}=${value}`]);
   }
 
-  /** The founders as a value of `peers` or `first-shard`. */
+  /** Returns the founding members in the format of the `peers` and `first-shard` settings. */
   peers(): string {
     const founders = this.nodes.slice(0, this.#options.founders);
     return founders.map(({ name }) => `${name}=${this.#peerAddresses.get(name)}`).join(",");
@@ -210,16 +213,16 @@ export class TestCluster {
   async ready(index: number): Promise<void> {
     const node = this.nodes[index];
     const startedMs = Date.now();
-    let said = "nothing";
+    let lastResponse = "nothing";
     while (Date.now() < startedMs + READY_TIMEOUT_MS) {
       if (this.#children[index] === null)
         throw new Error(`${node.name} ended:\n${this.#endOfLog(index)}`);
-      const answer = await fetch(`http://${node.host}:${node.httpPort}/readyz`).catch(() => null);
-      if (answer !== null && answer.status === 200) return;
-      said = (await answer?.text().catch(() => null)) ?? said;
+      const response = await fetch(`http://${node.host}:${node.httpPort}/readyz`).catch(() => null);
+      if (response !== null && response.status === 200) return;
+      lastResponse = (await response?.text().catch(() => null)) ?? lastResponse;
       await backOff(startedMs);
     }
-    const failed = said.split("\n").filter((line) => !line.startsWith("[+]"));
+    const failed = lastResponse.split("\n").filter((line) => !line.startsWith("[+]"));
     throw new Error(
       `${node.name} was not ready within ${READY_TIMEOUT_MS} ms, /readyz said ${failed.join("; ")}\n${this.#endOfLog(index)}`,
     );
@@ -292,7 +295,7 @@ export class TestCluster {
   }
 
   /**
-   * Waits until all founders have the newest feature level. A new cluster can be ready without it if a founder starts
+   * Waits until all founding members have the newest feature level. A new cluster can become ready earlier if one of them starts
    * late.
    */
   async newestLevel(): Promise<void> {
@@ -357,7 +360,7 @@ export class TestCluster {
     return existsSync(logFile) ? readFileSync(logFile, "utf8") : "";
   }
 
-  /** Only the last lines, because error messages may be truncated. */
+  /** Returns only the last lines of the log, because error messages may be truncated. */
   #endOfLog(index: number): string {
     return this.log(index).trimEnd().split("\n").slice(-SHOWN_LOG_LINES).join("\n");
   }
@@ -432,7 +435,7 @@ function backOff(startedMs: number): Promise<void> {
   return pause(Math.min(POLL_MS.max, Math.max(POLL_MS.min, shareMs)));
 }
 
-/** Prints a measurement of a test. */
+/** Prints a figure that a test has measured. */
 export function report(line: string): void {
   process.stdout.write(`    ${line}\n`);
 }

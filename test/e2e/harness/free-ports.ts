@@ -27,7 +27,7 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** A candidate for `takePort`. */
+/** Returns a candidate port for `takePort`. */
 export function randomPort(): number {
   return FIRST + Math.floor(Math.random() * (LAST - FIRST));
 }

@@ -43,7 +43,7 @@ export class FreezableDisk {
     if (!succeeds("fsfreeze", "--freeze", this.directory)) throw new Error("it does not freeze");
   }
 
-  /** Safe to call when not frozen. */
+  /** Unfreezes the file system. It is safe to call when the file system is not frozen. */
   thaw(): void {
     spawnSync("fsfreeze", ["--unfreeze", this.directory]);
   }

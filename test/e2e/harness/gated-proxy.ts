@@ -1,4 +1,4 @@
-/** A TCP proxy that can silently drop traffic in one direction or both. */
+/** A TCP proxy that can silently drop traffic in one or both directions. */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 
 export class GatedProxy {
@@ -7,7 +7,7 @@ export class GatedProxy {
   readonly #sockets: Set<Socket> = new Set();
   #losing: "nothing" | "inbound" | "both" = "nothing";
 
-  /** `targetPort` need not be listened on yet. */
+  /** Starts the proxy. The server at `targetPort` does not have to be listening yet. */
   static async before(targetPort: number): Promise<GatedProxy> {
     const server = createServer();
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));

@@ -16,7 +16,7 @@ const slowFile = process.env["TEST_DISK_SLOW_WHILE"] ?? "";
 const RECHECK_MS = 5;
 const cell = new Int32Array(new SharedArrayBuffer(4));
 
-/** The delay from the flag file, or 0 without one. */
+/** Returns the sync delay from the flag file, or 0 if there is no such file. */
 function slownessMs(): number {
   if (!existsSync(slowFile)) return 0;
   const text = readFileSync(slowFile, "utf8");

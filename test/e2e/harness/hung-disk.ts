@@ -1,4 +1,4 @@
-/** Makes one node's disk syncs hang or slow down until `mend` is called. */
+/** Makes one node's disk syncs hang or slow down until `recover` is called. */
 import { spawnSync } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";
 
@@ -38,7 +38,7 @@ export class HungDisk {
   }
 
   /** Releases the blocked syncs and removes the delay. */
-  mend(): void {
+  recover(): void {
     rmSync(this.#hangFile, { force: true });
     rmSync(this.#slowFile, { force: true });
   }

@@ -7,7 +7,7 @@ import { CHILD_ENVIRONMENT } from "../../child-environment.ts";
 const TIMEOUT_DEFAULT_MS = 180_000;
 
 export interface ProgramResult {
-  /** Null if a signal killed it. */
+  /** The exit code, or null if a signal killed the program. */
   readonly exitCode: number | null;
   readonly output: string;
   readonly errorOutput: string;
@@ -17,7 +17,7 @@ export interface ProgramOptions {
   readonly environment?: Readonly<Record<string, string>>;
   readonly directory?: string;
   readonly input?: string;
-  /** Default: three minutes. */
+  /** The timeout. The default is three minutes. */
   readonly timeoutMs?: number;
 }
 

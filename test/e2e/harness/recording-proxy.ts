@@ -7,7 +7,7 @@ export class RecordingProxy {
   readonly #sockets: Set<Socket> = new Set();
   readonly #recorded: Buffer[] = [];
 
-  /** `targetPort` need not be listened on yet. */
+  /** Starts the proxy. The server at `targetPort` does not have to be listening yet. */
   static async before(targetPort: number): Promise<RecordingProxy> {
     const server = createServer();
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));

@@ -87,7 +87,7 @@ export class RespClient {
     return replies;
   }
 
-  /** The next message that the server sends without a request. Call it before that message can arrive. */
+  /** Resolves to the next message that the server sends without a request. Call this before that message can arrive. */
   next(): Promise<RespValue> {
     return new Promise((resolve, reject) => void this.#waiting.push({ resolve, reject }));
   }
@@ -120,7 +120,7 @@ export class RespClient {
   }
 }
 
-/** One command as an array of bulk strings. */
+/** Encodes one command as an array of bulk strings. */
 export function encodeCommand(words: readonly (string | Buffer)[]): Buffer {
   const parts: Buffer[] = [Buffer.from(`*${words.length}\r\n`)];
   for (const word of words) {

@@ -15,9 +15,9 @@ export const JOIN_TOKEN = "the-join-token-of-the-first-shards-0123456789";
 const LIST_TIMEOUT_MS = 30_000;
 const REDIRECTS_MAX = 5;
 
-/** `nodes` is the number in each shard and defaults to 1. The other options hold for every shard. */
+/** `nodes` is the number of nodes in each shard and defaults to 1. The other options apply to every shard. */
 export interface ShardedClusterOptions extends TestClusterOptions {
-  /** Default 2. With 1 the cluster is unsharded until `addShard`. */
+  /** The number of shards. The default is 2. With 1, the cluster is unsharded until `addShard` is called. */
   readonly shards?: number;
 }
 
@@ -27,7 +27,7 @@ export class ShardedCluster {
    * kills one.
    */
   readonly shards: TestCluster[] = [];
-  /** Holds the CA and all certificates. */
+  /** The directory with the CA and all certificates. */
   readonly certificateDirectory: string;
   readonly #options: ShardedClusterOptions;
 
@@ -74,7 +74,7 @@ export class ShardedCluster {
     return shard;
   }
 
-  /** Starts a shard's stopped founders and waits until they are ready. An additional shard is ready once it has joined. */
+  /** Starts a shard's stopped founding members and waits until they are ready. An additional shard is ready once it has joined. */
   async startShard(id: number): Promise<void> {
     const shard = this.shards[id];
     const founders = shard.nodes.slice(0, this.#options.founders);
@@ -91,16 +91,16 @@ export class ShardedCluster {
     return shard;
   }
 
-  /** Divides the slots evenly and waits for the end. */
+  /** Divides the slots evenly among the shards, and waits until all slot moves have finished. */
   async rebalance(): Promise<void> {
     await this.#change("REBALANCE");
     await this.settled();
   }
 
   /**
-   * Waits until no move is planned, and every running node has the same map and has deleted the keys that it gave away.
-   * Rejects if the plan failed. With `declaredCount`, it also waits for the slots to be divided for that value of the
-   * `shards` setting.
+   * Waits until no slot move is planned, and every running node has the same slot map and has deleted the keys of slots that moved
+   * away. Rejects if a move failed. With `declaredCount`, it also waits until the slots are divided for that value of the `shards`
+   * setting.
    */
   async settled(declaredCount = 0): Promise<void> {
     await until("the slots are divided", async () => {
@@ -120,7 +120,7 @@ export class ShardedCluster {
     });
   }
 
-  /** FERRITE.SHARD LIST of one node, by default the first that runs in that shard. */
+  /** Returns FERRITE.SHARD LIST from one node, by default the first running node of the given shard. */
   async list(shardId = 0, index: number = this.#any(shardId)): Promise<ShardList | null> {
     const { host, port } = this.shards[shardId].nodes[index];
     const session = new NodeSession({ host, port }, { tls: null, timeoutMs: LIST_TIMEOUT_MS });

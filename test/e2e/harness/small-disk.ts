@@ -38,8 +38,8 @@ export class SmallDisk {
     if (free > 0) writeFileSync(this.#ballast(), Buffer.alloc(free), { flag: "a" });
   }
 
-  /** Removes what `fill` has written. */
-  relieve(): void {
+  /** Frees the space that `fill` has taken. */
+  freeSpace(): void {
     unlinkSync(this.#ballast());
   }
 

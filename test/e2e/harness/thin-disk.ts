@@ -10,7 +10,7 @@ import { SmallDisk } from "./small-disk.ts";
 const MEBIBYTE = 1024 ** 2;
 /** More files than any test creates. */
 const FILES = 64;
-/** The nominal size. */
+/** The size that the file system claims to have. */
 const SIZE_BYTES = 64 * MEBIBYTE;
 
 export class ThinDisk {
@@ -18,9 +18,9 @@ export class ThinDisk {
   readonly #below: SmallDisk;
   readonly #image: string;
 
-  /** `roomBytes` is the size of the backing store. Returns null if mounting is not permitted. */
-  static mount(roomBytes: number): ThinDisk | null {
-    const below = SmallDisk.mount(roomBytes);
+  /** `backingBytes` is the size of the backing store. Returns null if mounting is not permitted. */
+  static mount(backingBytes: number): ThinDisk | null {
+    const below = SmallDisk.mount(backingBytes);
     if (below === null) return null;
     const disk = new ThinDisk(below);
     if (disk.#make() && disk.#attach()) {
@@ -42,8 +42,8 @@ export class ThinDisk {
     this.#below.fill();
   }
 
-  relieve(): void {
-    this.#below.relieve();
+  freeSpace(): void {
+    this.#below.freeSpace();
   }
 
   /** Lets `work` modify the image while it is unmounted, so that no block is cached. */

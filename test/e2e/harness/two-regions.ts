@@ -20,7 +20,7 @@ export class TwoRegions {
   readonly cluster: ShardedCluster;
   readonly #perRegion: number;
 
-  /** `nodes` is the number in each shard and region, and defaults to 3. `shards` defaults to 1. */
+  /** `nodes` is the number of nodes in each shard and region, and defaults to 3. `shards` defaults to 1. */
   static async start(options: ShardedClusterOptions = {}): Promise<TwoRegions> {
     const { nodes = 3, shards = 1, settings } = options;
     const cluster = await ShardedCluster.start({

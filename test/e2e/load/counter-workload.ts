@@ -7,9 +7,9 @@ export class CounterWorkload implements Workload {
   readonly #key: string;
   readonly #counts = new OutcomeCounts();
   readonly #violations: string[] = [];
-  /** The value in the latest reply. */
+  /** The counter's value in the latest reply. */
   #known = 0;
-  /** Writes with an unknown outcome since that reply. */
+  /** The number of writes with an unknown outcome since the latest reply. */
   #unknownSince = 0;
 
   constructor(key: string) {

@@ -55,7 +55,7 @@ export class Load {
   async acknowledged(count: number): Promise<void> {
     await until(`${count} acknowledged writes on every connection`, () => {
       const ended = this.#clients.filter((client) => client.hasEnded);
-      // `stop` reports the cause.
+      // If a client has failed, `stop` reports the cause.
       if (ended.length > 0) throw new Error(`${ended.length} connections ended under load`);
       return this.#clients.every((client) => client.acknowledged >= count);
     });
@@ -75,7 +75,7 @@ export class Load {
     const client = await this.cluster.client(node);
     try {
       await client.call("FERRITE.CONSISTENCY", "linearizable");
-      // Wait out LOADING, so that an error is not mistaken for a lost write.
+      // Waits until the node no longer replies LOADING, so that the error is not mistaken for a lost write.
       await until(`node ${node} answers reads`, async () => {
         return !((await client.call("GET", `${this.#name}:probe`)) instanceof RespError);
       });

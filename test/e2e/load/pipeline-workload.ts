@@ -9,7 +9,7 @@ const KEYS_PER_READ = 500;
 export class PipelineWorkload implements Workload {
   readonly #prefix: string;
   readonly #counts = new OutcomeCounts();
-  /** Indexed by the key's number, which is also its value. */
+  /** The outcome of each write, indexed by the key's number, which is also the key's value. */
   readonly #outcomes: Outcome[] = [];
 
   constructor(prefix: string) {

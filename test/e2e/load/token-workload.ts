@@ -6,7 +6,7 @@ import { OutcomeCounts, type Workload } from "./workload.ts";
 export class TokenWorkload implements Workload {
   readonly #key: string;
   readonly #counts = new OutcomeCounts();
-  /** Indexed by token. Tokens count from 0. */
+  /** The outcome of each write, indexed by its token. Tokens count from 0. */
   readonly #outcomes: Outcome[] = [];
 
   constructor(key: string) {

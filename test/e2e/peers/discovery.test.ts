@@ -2,11 +2,11 @@
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { PATIENCE, SeededCluster, type SeededNode } from "./seeded-cluster.ts";
+import { POLL_OPTIONS, SeededCluster, type SeededNode } from "./seeded-cluster.ts";
 
 const WITH_TOKEN = { "join-token": "a token of the test, long enough" };
 const SERVICE = "_peer._tcp.ferrite.test";
-/** How often all nodes restart at new addresses, each time in a different order. */
+/** The number of times that all nodes restart at new addresses, each time in a different order. */
 const MOVES = Number(process.env["FERRITE_MOVES"] ?? "3");
 
 let cluster: SeededCluster;
@@ -33,7 +33,7 @@ function publish(addresses: ReadonlyMap<number, string>): void {
 describe("Three nodes form one cluster", () => {
   it("from SRV records that appear one by one, and a fourth node joins with the join token", async () => {
     const settings = { seeds: SERVICE, ...WITH_TOKEN };
-    // The node that must not be a founder starts first.
+    // The node that must not become a founding member starts first.
     const nodes = [await cluster.start(3, settings)];
     const known = new Map<number, string>();
     for (const index of [2, 0, 1, 3]) {
@@ -60,7 +60,7 @@ describe("Three nodes form one cluster", () => {
     await cluster.expectOne(nodes);
   });
 
-  it("from a seeds file that is written while they wait, and the cluster survives a change of all addresses", async () => {
+  it("from a seeds file that is written after they have started, and the cluster survives a change of all addresses", async () => {
     const seedsFile = join(cluster.directory, "seeds");
     const write = (addresses: readonly string[]): void => {
       const lines = addresses.map((address) => `${address}:${cluster.peerPort}\n`);
@@ -124,13 +124,13 @@ it(
       expect(one.clusterId).toBe(clusterId);
     }
     expect(readyAfterMs).toHaveLength(MOVES);
-    // `--reporter verbose` shows it.
+    // Run with `--reporter verbose` to see this measurement.
     await annotate(`ready after ${readyAfterMs.join(", ")} ms`);
   },
 );
 
 describe("A node whose disk is empty", () => {
-  it("waits, logs which members it needs and forms no new cluster, if no quorum is left to admit it", async () => {
+  it("waits, logs which members it needs, and forms no new cluster if no quorum is left to admit it", async () => {
     const settings = { seeds: SERVICE };
     publish(new Map([0, 1, 2].map((index) => [index, cluster.addressOf(index)])));
     const nodes = [];
@@ -139,11 +139,11 @@ describe("A node whose disk is empty", () => {
     await Promise.all(nodes.map((node) => node.stop()));
     for (const index of [0, 1]) cluster.loseDisk(index);
     const empty = [await cluster.start(0, settings), await cluster.start(1, settings)];
-    await expect.poll(() => empty[1].log(), PATIENCE).toMatch(/Waiting for .*ferrite-2/);
+    await expect.poll(() => empty[1].log(), POLL_OPTIONS).toMatch(/Waiting for .*ferrite-2/);
     await cluster.start(2, settings);
     for (const node of empty) {
       await expect
-        .poll(() => node.log(), PATIENCE)
+        .poll(() => node.log(), POLL_OPTIONS)
         .toMatch(/Only ferrite-2 of its members ferrite-0, ferrite-1, ferrite-2 have responded/);
       expect(node.log()).not.toContain("The cluster is formed");
     }
@@ -158,7 +158,7 @@ describe("A node whose disk is empty", () => {
     const elsewhere = { ...settings, "peer-bind": cluster.addressOf(3) };
     const second = await cluster.start(1, elsewhere, "another-disk");
     await expect
-      .poll(() => second.log(), PATIENCE)
+      .poll(() => second.log(), POLL_OPTIONS)
       .toMatch(/is connected with another node ID .* Stop one of them/);
     await nodes[1].stop();
     const after = await cluster.expectOne([nodes[0], nodes[2], second]);

@@ -1,4 +1,4 @@
-/** Complete nodes that join a cluster, rejoin it with an empty disk, or all change their addresses at once (O05, O07, R53). */
+/** Tests full nodes that join a cluster, rejoin it with an empty disk, or all change their addresses at once (O05, O07, R53). */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseConfig, startNode, type NodeConfig, type NodeHandle } from "@ferrite/node";
@@ -8,7 +8,7 @@ import { RespClient, type RespValue } from "../harness/resp-client.ts";
 import { PeerFixture, freeAddresses } from "./peer-fixture.ts";
 
 const NAMES = ["node-1", "node-2", "node-3"];
-const PATIENCE = { timeout: 60_000, interval: 50 };
+const POLL_OPTIONS = { timeout: 60_000, interval: 50 };
 
 let fixture: PeerFixture;
 const started = new Set<NodeHandle>();
@@ -75,7 +75,7 @@ async function call(node: NodeHandle, ...words: string[]): Promise<RespValue> {
 
 /** Retries a command until it has the expected reply, since there may be no leader yet. */
 async function eventually(node: NodeHandle, words: string[], expected: RespValue): Promise<void> {
-  await expect.poll(() => call(node, ...words), PATIENCE).toEqual(expected);
+  await expect.poll(() => call(node, ...words), POLL_OPTIONS).toEqual(expected);
 }
 
 async function trio(): Promise<{ nodes: NodeHandle[]; addresses: Record<string, string> }> {
@@ -104,18 +104,19 @@ it("a new node reports why it is not ready, and after MEMBER ADD gets the data a
     return response === null ? "" : `${response.status} ${await response.text()}`;
   };
   await expect
-    .poll(readiness, PATIENCE)
+    .poll(readiness, POLL_OPTIONS)
     .toMatch(/^503 \[-\]cluster failed: .*ferrite member add node-4/);
   expect(await (await fetch(`http://127.0.0.1:${httpPort}/livez`)).text()).toBe("ok\n");
   await expect
-    .poll(() => call(nodes[1], "FERRITE.MEMBER", "ADD", "node-4"), PATIENCE)
+    .poll(() => call(nodes[1], "FERRITE.MEMBER", "ADD", "node-4"), POLL_OPTIONS)
     .not.toHaveProperty("text");
   const joined = await starting;
   expect(joined.clusterId).toBe(nodes[0].clusterId);
-  await expect.poll(() => votersOf(joined).length, PATIENCE).toBe(4);
+  await expect.poll(() => votersOf(joined).length, POLL_OPTIONS).toBe(4);
   await eventually(joined, ["GET", "k"], "1");
-  await expect.poll(readiness, PATIENCE).toMatch(/^200/);
-  // The node's genesis file does not list it as a founder but names it as the owner, so it can restart with that file.
+  await expect.poll(readiness, POLL_OPTIONS).toMatch(/^200/);
+  // genesis.json records how the cluster was formed. It names this node as the file's owner, so the node can restart although it is
+  // no founding member.
   const genesis: unknown = JSON.parse(readFileSync(join(dataOf("node-4"), "genesis.json"), "utf8"));
   expect(genesis).toMatchObject({ owner: joined.nodeId, clusterId: joined.clusterId });
   await stop(joined);
@@ -131,15 +132,15 @@ it("a member that lost its disk rejoins under its name with a new ID, and its ol
   const kept = readFileSync(join(dataOf("node-3"), "identity.json"));
   rmSync(dataOf("node-3"), { recursive: true });
   const config = await configuration("node-3", addresses);
-  const renewed = await start(config);
-  expect(renewed.nodeId).not.toBe(old.nodeId);
-  expect(renewed.clusterId).toBe(old.clusterId);
-  await expect.poll(() => votersOf(nodes[0]).includes(renewed.nodeId), PATIENCE).toBe(true);
-  await expect.poll(() => votersOf(nodes[0]).includes(old.nodeId), PATIENCE).toBe(false);
-  await eventually(renewed, ["GET", "k"], "1");
-  // Restores the relevant parts of the old disk: its identity, and the genesis that lists it.
-  const { clusterId } = renewed;
-  await stop(renewed);
+  const replacement = await start(config);
+  expect(replacement.nodeId).not.toBe(old.nodeId);
+  expect(replacement.clusterId).toBe(old.clusterId);
+  await expect.poll(() => votersOf(nodes[0]).includes(replacement.nodeId), POLL_OPTIONS).toBe(true);
+  await expect.poll(() => votersOf(nodes[0]).includes(old.nodeId), POLL_OPTIONS).toBe(false);
+  await eventually(replacement, ["GET", "k"], "1");
+  // Restores the relevant parts of the old disk: the old node's identity, and the genesis file that lists it as a founding member.
+  const { clusterId } = replacement;
+  await stop(replacement);
   const founders: unknown = JSON.parse(
     readFileSync(join(dataOf("node-1"), "genesis.json"), "utf8"),
   );
@@ -155,7 +156,7 @@ it("a member that lost its disk rejoins under its name with a new ID, and its ol
   expect(String(ended)).toMatch(/was removed from cluster .* empty data directory/);
 });
 
-it("a single-node cluster grows to three nodes, and its founder then restarts with peers configured", async () => {
+it("a single-node cluster grows to three nodes, and its original node then restarts with peers configured", async () => {
   const addresses = await freeAddresses(NAMES);
   const alone = await configuration("node-1", addresses, { peers: "" });
   const first = await start(alone);
@@ -167,7 +168,7 @@ it("a single-node cluster grows to three nodes, and its founder then restarts wi
     const known = { [name]: addresses[name], "node-1": addresses["node-1"] };
     nodes.push(await start(await configuration(name, known)));
     await added;
-    await expect.poll(() => votersOf(first).length, PATIENCE).toBe(nodes.length);
+    await expect.poll(() => votersOf(first).length, POLL_OPTIONS).toBe(nodes.length);
   }
   await eventually(nodes[2], ["GET", "k"], "1");
   await stop(first);
@@ -176,11 +177,11 @@ it("a single-node cluster grows to three nodes, and its founder then restarts wi
   await eventually(nodes[1], ["GET", "k"], "2");
 });
 
-it("after two of three nodes are removed, the last restarts with or without peers, and a node can join it again", async () => {
+it("after two of three nodes are removed, the remaining node restarts with or without peers, and a new node can join it", async () => {
   const { nodes, addresses } = await trio();
   for (const name of ["node-3", "node-2"]) {
     await expect
-      .poll(() => call(nodes[0], "FERRITE.MEMBER", "REMOVE", name, "WAIT", "30000"), PATIENCE)
+      .poll(() => call(nodes[0], "FERRITE.MEMBER", "REMOVE", name, "WAIT", "30000"), POLL_OPTIONS)
       .toContain("done");
   }
   for (const node of nodes) await stop(node);
@@ -217,13 +218,13 @@ it("one correct address is enough when all nodes change their addresses at once 
   );
   for (const node of again) {
     await expect
-      .poll(() => node.replica.members().every(({ connected }) => connected), PATIENCE)
+      .poll(() => node.replica.members().every(({ connected }) => connected), POLL_OPTIONS)
       .toBe(true);
   }
   await eventually(again[2], ["SET", "k", "2"], "OK");
   // The member table on every node has the new addresses too.
   for (const node of again) {
     const known = (): string[] => node.replica.members().map(({ peerAddress }) => peerAddress);
-    await expect.poll(known, PATIENCE).toEqual(NAMES.map((name) => moved[name]));
+    await expect.poll(known, POLL_OPTIONS).toEqual(NAMES.map((name) => moved[name]));
   }
 });

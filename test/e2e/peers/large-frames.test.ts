@@ -107,7 +107,7 @@ describe("while a large value is being sent", () => {
     expect(second.network.counters.fragmentsReceived).toBe(pieces);
   });
 
-  it("a graceful stop still delivers all of it", async () => {
+  it("a graceful stop still delivers the entire value", async () => {
     const [first, second] = await slowPair(64 * 1024);
     const large = randomBytes(8 * MEBIBYTE);
     first.network.send(second.identity.id, { kind: "forward", batch: large });
@@ -164,7 +164,7 @@ describe("a peer that sends fragments", () => {
     expect(node.network.counters.protocolErrors).toBe(1);
   }
 
-  it("is refused if it sends one before its hello", async () => {
+  it("is refused if it sends a fragment before its hello message", async () => {
     const peer = await rawPeer();
     // Shortens the fragment to stay within the size limit of handshake frames.
     const [head, data] = pieces()[0];
@@ -174,7 +174,7 @@ describe("a peer that sends fragments", () => {
     await isRefused(peer, /fragment arrived unexpectedly/);
   });
 
-  it("is refused if it skips one", async () => {
+  it("is refused if it skips a fragment", async () => {
     const peer = await member();
     const all = pieces();
     peer.write(...all[0], ...all[2]);

@@ -15,7 +15,11 @@ import { FEATURE_LEVEL_MAX } from "../../../packages/node/src/engine/feature-lev
 
 const NAMES = ["node-1", "node-2", "node-3"];
 const limits = { joinAskIntervalMs: 50, reconnectDelayMaxMs: 100, unknownPeerDelayFactor: 1 };
-const answer = (requestId: number): PeerPayload => ({ kind: "copiesAnswer", requestId, count: 1 });
+const samplePayload = (requestId: number): PeerPayload => ({
+  kind: "copiesAnswer",
+  requestId,
+  count: 1,
+});
 
 let fixture: PeerFixture;
 beforeEach(() => {
@@ -72,7 +76,7 @@ async function expectDelivery(a: TestNode, b: TestNode): Promise<void> {
     [b, a],
   ] as const) {
     const before = to.received.length;
-    expect(from.network.send(to.identity.id, answer(1))).toBe(true);
+    expect(from.network.send(to.identity.id, samplePayload(1))).toBe(true);
     await seen(() => to.received.slice(before).some((each) => each.from === from.identity.id));
   }
 }
@@ -96,7 +100,7 @@ describe("a new node", () => {
     await expect(forming).rejects.toThrow(/stopped/);
   });
 
-  it("sends only join requests until it is a member, then adopts the genesis and connects to all members (O07)", async () => {
+  it("sends only join requests until it is a member, then adopts the cluster's genesis record and connects to all members (O07)", async () => {
     const { nodes, addresses } = await trio();
     const [a] = nodes;
     const requests = requestsAt(a);
@@ -135,7 +139,7 @@ describe("a new node", () => {
     for (const node of nodes) node.network.setMembers(linked(all));
     expect(await forming).toEqual(a.network.genesis);
     joiner.network.activate();
-    // It has learned of two of the members only through the one that it was configured with.
+    // The new node was configured with only one member, and has learned of the other two from that member.
     for (const node of nodes) await expectDelivery(joiner, node);
   });
 
@@ -149,7 +153,7 @@ describe("a new node", () => {
     await seen(() => requests.some(({ name }) => name === "node-9"));
   });
 
-  it("that claims to be active has its messages dropped until it is a member", async () => {
+  it("that claims to be an active member has its messages dropped until it is a member", async () => {
     const { nodes, addresses } = await trio();
     const [a] = nodes;
     a.network.setMembers(linked(nodes, { welcome: ["node-4"] }));
@@ -163,7 +167,7 @@ describe("a new node", () => {
     const members = nodes.map(memberOf).map(({ clientAddress: _client, ...hint }) => hint);
     peer.sayHello(helloOf("node-4", id, { genesis, active: true, members }));
     await seen(() => a.logText.includes("A node asks to join"));
-    peer.send(answer(5));
+    peer.send(samplePayload(5));
     await seen(() => {
       a.network.flush();
       return a.network.counters.framesReceived > 0;
@@ -174,7 +178,7 @@ describe("a new node", () => {
     peer.socket.destroy();
   });
 
-  it("is refused when the limit of nodes that ask to join is reached", async () => {
+  it("is refused when too many nodes are already asking to join", async () => {
     const { nodes, addresses } = await trio({ limits: { ...limits, askingNodesMax: 1 } });
     const [a] = nodes;
     a.network.setMembers(linked(nodes, { welcome: "anybody" }));
@@ -194,7 +198,7 @@ describe("a new node", () => {
     peers[0].socket.destroy();
   });
 
-  it("releases its join slot when it disconnects, even if its last hello was only an inquiry", async () => {
+  it("stops counting towards the limit of joining nodes when it disconnects, even if its last hello was only a discovery inquiry", async () => {
     const { nodes, addresses } = await trio({ limits: { ...limits, askingNodesMax: 1 } });
     const [a] = nodes;
     a.network.setMembers(linked(nodes, { welcome: "anybody" }));
@@ -236,29 +240,29 @@ describe("a new node", () => {
 });
 
 describe("a node with a member's name and a different disk", () => {
-  it("waits while the old node is connected, and asks to join and replaces it once it stops (O07)", async () => {
+  it("waits while the old node is connected, and replaces the old node once that has stopped (O07)", async () => {
     const { nodes, addresses } = await trio();
     const [a, b, c] = nodes;
     const requests = requestsAt(a);
-    const renewed = await newcomer("node-3", { "node-1": addresses["node-1"] });
-    await renewed.network.start();
-    const forming = renewed.network.form();
-    await renewed.logged(/two nodes have one name/);
+    const replacement = await newcomer("node-3", { "node-1": addresses["node-1"] });
+    await replacement.network.start();
+    const forming = replacement.network.form();
+    await replacement.logged(/two nodes have one name/);
     expect(requests).toEqual([]);
     expect(a.network.connected(c.identity.id)).toBe(true);
     await c.network.stop();
     await seen(() => requests.length > 0);
-    expect(requests[0]).toMatchObject({ id: renewed.identity.id, name: "node-3" });
-    const now = linked([a, b, renewed], { removed: [c.identity.id] });
+    expect(requests[0]).toMatchObject({ id: replacement.identity.id, name: "node-3" });
+    const now = linked([a, b, replacement], { removed: [c.identity.id] });
     a.network.setMembers(now);
     b.network.setMembers(now);
     expect(await forming).toEqual(a.network.genesis);
-    renewed.network.activate();
-    await expectDelivery(renewed, a);
-    await expectDelivery(renewed, b);
+    replacement.network.activate();
+    await expectDelivery(replacement, a);
+    await expectDelivery(replacement, b);
   });
 
-  it("is notified of its removal by its cluster's members, also after a restart, if it has the old disk", async () => {
+  it("is notified that it was removed if it has the replaced member's old disk, also after a restart", async () => {
     const { nodes, addresses } = await trio();
     const [a, b, c] = nodes;
     const notices: string[] = [];
@@ -321,12 +325,12 @@ describe("a member", () => {
     b.network.setMembers(now);
     await a.changed(`disconnected ${c.identity.id}`);
     await b.changed(`disconnected ${c.identity.id}`);
-    expect(a.network.send(c.identity.id, answer(1))).toBe(false);
+    expect(a.network.send(c.identity.id, samplePayload(1))).toBe(false);
     await expectDelivery(a, b);
     expect(a.network.counters.linksOpened).toBe(2);
   });
 
-  it("that is removed but still configured is logged once, and reported as unreachable only while a real member is too", async () => {
+  it("that is removed but still configured as a peer is logged once, and reported as unreachable only while a current member is unreachable too", async () => {
     const { nodes } = await trio();
     const [a, b, c] = nodes;
     await expectDelivery(a, b);
@@ -348,7 +352,7 @@ describe("a member", () => {
     await seen(isMissed);
   });
 
-  it("below the cluster's feature level is refused with the version to run (O13)", async () => {
+  it("that is too old for the cluster's feature level is refused, with a message that names the required version (O13)", async () => {
     const { nodes } = await trio();
     const [a, b, c] = nodes;
     a.network.setMembers(linked(nodes, { featureLevel: 22 }));
@@ -358,24 +362,26 @@ describe("a member", () => {
     expect(b.network.featureLevelOf(c.identity.id)).toBe(FEATURE_LEVEL_MAX);
   });
 
-  it("that was down while all others were replaced accepts the configured peers under their new IDs", async () => {
+  it("that was down while all other members were replaced accepts its configured peers under their new node IDs", async () => {
     const { nodes } = await trio();
     const [a, b, c] = nodes;
     // The first node's member table is stale: it still lists the old node IDs.
     await b.network.stop();
     await c.network.stop();
     const own = await freeAddresses(["node-2"]);
-    const renewed = await fixture.node(
+    const replacement = await fixture.node(
       "node-2",
       await fixture.nodeFiles("node-2"),
       { ...own, "node-1": a.network.address },
       { limits, genesis: a.network.genesis },
     );
-    await renewed.network.start();
-    await renewed.network.form();
-    renewed.network.setMembers(linked([a, renewed], { removed: [b.identity.id, c.identity.id] }));
-    renewed.network.activate();
-    await expectDelivery(a, renewed);
+    await replacement.network.start();
+    await replacement.network.form();
+    replacement.network.setMembers(
+      linked([a, replacement], { removed: [b.identity.id, c.identity.id] }),
+    );
+    replacement.network.activate();
+    await expectDelivery(a, replacement);
     expect(a.network.connected(b.identity.id)).toBe(false);
   });
 });
@@ -385,7 +391,7 @@ describe("addresses", () => {
     const { nodes, addresses } = await trio();
     const genesis = nodes[0].network.genesis;
     await Promise.all(nodes.map((node) => node.network.stop()));
-    // All nodes move. Each configuration has the right address of the first node only, and the genesis has none.
+    // All nodes move. Each configuration has the right address of the first node only, and the genesis record has no right address.
     const moved = await freeAddresses(NAMES);
     const known = { ...addresses, "node-1": moved["node-1"] };
     const again: TestNode[] = [];
@@ -414,7 +420,7 @@ describe("addresses", () => {
       identity: c.identity,
       genesis: c.network.genesis,
     });
-    // It has no configured peers, only the addresses in its genesis, which are still valid.
+    // The node has no configured peers, only the addresses in its genesis record, which are still valid.
     await back.network.start();
     await back.network.form();
     back.network.activate();

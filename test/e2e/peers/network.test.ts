@@ -19,7 +19,11 @@ afterEach(async () => {
 });
 
 const NAMES = ["node-1", "node-2", "node-3"];
-const answer = (requestId: number): PeerPayload => ({ kind: "copiesAnswer", requestId, count: 1 });
+const samplePayload = (requestId: number): PeerPayload => ({
+  kind: "copiesAnswer",
+  requestId,
+  count: 1,
+});
 
 async function trio(): Promise<[TestNode, TestNode, TestNode]> {
   return (await fixture.cluster(NAMES)).nodes as [TestNode, TestNode, TestNode];
@@ -93,7 +97,7 @@ describe("a peer network", () => {
     for (let i = 0; i < 500; i++) {
       timeMs = 5000 + i;
       const payload: PeerPayload =
-        i % 5 === 0 ? { kind: "forward", batch: randomBytes((i * 97) % 50_000) } : answer(i);
+        i % 5 === 0 ? { kind: "forward", batch: randomBytes((i * 97) % 50_000) } : samplePayload(i);
       sent.push(payload);
       expect(first.network.send(second.identity.id, payload)).toBe(true);
       if (i % 7 === 0) {
@@ -105,14 +109,14 @@ describe("a peer network", () => {
     expect(second.received.map((each) => each.senderTimeMs)).toEqual(sent.map((_, i) => 5000 + i));
   });
 
-  it("flushes the messages that were queued in one event loop tick automatically, and together", async () => {
+  it("automatically flushes all messages that were queued in one event loop tick together", async () => {
     const [a, b] = await trio();
     // Retries, because a new link may send its own initial frames in between.
     await eventually(async () => {
       const before = a.network.counters.bytesSent;
       const received = b.received.length;
       for (let i = 0; i < 10; i++) {
-        a.network.send(b.identity.id, answer(i));
+        a.network.send(b.identity.id, samplePayload(i));
       }
       expect(a.network.counters.bytesSent).toBe(before);
       await b.receivedCount(received + 10);
@@ -122,8 +126,8 @@ describe("a peer network", () => {
 
   it("does not send to unknown nodes or to itself", async () => {
     const [a] = await trio();
-    expect(a.network.send(randomUUID(), answer(1))).toBe(false);
-    expect(a.network.send(a.identity.id, answer(1))).toBe(false);
+    expect(a.network.send(randomUUID(), samplePayload(1))).toBe(false);
+    expect(a.network.send(a.identity.id, samplePayload(1))).toBe(false);
     expect(a.network.connected(a.identity.id)).toBe(false);
     expect(a.network.counters.droppedNoLink).toBe(2);
   });
@@ -157,7 +161,7 @@ describe("a peer network", () => {
 });
 
 describe("when a peer stops or its link breaks", () => {
-  it("the others are notified of the refused connection, and of the reconnect", async () => {
+  it("the other nodes are notified that it refuses connections, and again when it reconnects", async () => {
     const { nodes, addresses } = await fixture.cluster(NAMES);
     const [a, b, c] = nodes as [TestNode, TestNode, TestNode];
     await c.network.stop();
@@ -167,7 +171,7 @@ describe("when a peer stops or its link breaks", () => {
       1,
     );
     expect(a.network.connected(c.identity.id)).toBe(false);
-    expect(a.network.send(c.identity.id, answer(1))).toBe(false);
+    expect(a.network.send(c.identity.id, samplePayload(1))).toBe(false);
     expect(a.network.connected(b.identity.id)).toBe(true);
     a.changes.length = 0;
     const again = await fixture.node("node-3", await fixture.nodeFiles("node-3"), addresses, {
@@ -180,7 +184,7 @@ describe("when a peer stops or its link breaks", () => {
     await again.connectedTo(a, b);
     await a.connectedTo(again);
     expect(a.changes.at(-1)).toBe(`connected ${c.identity.id}`);
-    a.network.send(c.identity.id, answer(7));
+    a.network.send(c.identity.id, samplePayload(7));
     await again.receivedCount(1);
   });
 
@@ -192,7 +196,7 @@ describe("when a peer stops or its link breaks", () => {
       await first.changed(`disconnected ${second.identity.id}`);
       await first.changed(`connected ${second.identity.id}`);
       expect(first.changes).not.toContain(`refused ${second.identity.id}`);
-      first.network.send(second.identity.id, answer(round));
+      first.network.send(second.identity.id, samplePayload(round));
       await second.receivedCount(round);
     }
     expect(first.network.counters.linksLost).toBe(3);
@@ -202,11 +206,11 @@ describe("when a peer stops or its link breaks", () => {
   it("queued frames are sent before a graceful stop", async () => {
     const [a, b] = await trio();
     for (let i = 0; i < 100; i++) {
-      a.network.send(b.identity.id, answer(i));
+      a.network.send(b.identity.id, samplePayload(i));
     }
     await a.network.stop();
     await b.receivedCount(100);
-    expect(b.received.at(-1)?.payload).toEqual(answer(99));
+    expect(b.received.at(-1)?.payload).toEqual(samplePayload(99));
   });
 
   it("a node can stop while it still waits for its cluster to form", async () => {
@@ -220,7 +224,7 @@ describe("when a peer stops or its link breaks", () => {
 });
 
 describe("a peer that does not read", () => {
-  it("fills a bounded queue, after which frames are refused until it reads again", async () => {
+  it("fills a bounded send queue, after which further frames are refused until the peer reads again", async () => {
     const { first, second, proxy } = await proxiedPair({ limits: { queueBytesMax: 1_000_000 } });
     proxy.hold();
     const batch = randomBytes(100_000);
@@ -235,7 +239,7 @@ describe("a peer that does not read", () => {
     expect(first.network.connected(second.identity.id)).toBe(true);
     proxy.release();
     await second.receivedCount(taken);
-    while (!first.network.send(second.identity.id, answer(1))) {
+    while (!first.network.send(second.identity.id, samplePayload(1))) {
       await new Promise((resolve) => setImmediate(resolve));
     }
     await second.receivedCount(taken + 1);
@@ -247,7 +251,7 @@ describe("a peer that does not read", () => {
     expect(
       first.network.send(second.identity.id, { kind: "forward", batch: Buffer.alloc(200_000) }),
     ).toBe(true);
-    expect(first.network.send(second.identity.id, answer(1))).toBe(false);
+    expect(first.network.send(second.identity.id, samplePayload(1))).toBe(false);
     await second.receivedCount(1);
     expect(
       first.network.send(second.identity.id, { kind: "forward", batch: Buffer.alloc(300_000) }),
@@ -289,11 +293,11 @@ describe("O06: cluster formation", () => {
     expect(a.network.formationProblem).toBeNull();
   });
 
-  it("gives a late node the genesis that lists it", async () => {
+  it("sends the genesis record (the list of founding members) to a founding member that has not persisted it", async () => {
     const { nodes, addresses } = await fixture.cluster(NAMES);
     const [a, , c] = nodes as [TestNode, TestNode, TestNode];
     await c.network.stop();
-    // Simulates a node that crashed before it persisted the genesis.
+    // Simulates a node that crashed before it persisted the genesis record.
     const late = await fixture.node("node-3", await fixture.nodeFiles("node-3"), addresses, {
       identity: c.identity,
     });
@@ -302,7 +306,7 @@ describe("O06: cluster formation", () => {
     expect(late.persisted).toEqual([a.network.genesis]);
   });
 
-  it("joins no cluster if the peers belong to two different ones", async () => {
+  it("joins no cluster if its peers belong to two different clusters", async () => {
     const addresses = await freeAddresses(NAMES);
     const ids = NAMES.map(() => randomUUID());
     const members = NAMES.map((name, i) => ({
@@ -325,7 +329,7 @@ describe("O06: cluster formation", () => {
       );
     }
     const [a, b, c] = nodes as [TestNode, TestNode, TestNode];
-    // The unformed node hears from both peers before it decides.
+    // The node that has no cluster yet hears from both peers before it decides.
     await Promise.all(nodes.map((node) => node.network.start()));
     await fixture.eventWaiter.until(() => a.network.counters.linksAccepted === 2);
     const forming = a.network.form();
@@ -337,7 +341,7 @@ describe("O06: cluster formation", () => {
     await expect(forming).rejects.toThrow(/stopped/);
   });
 
-  it("fails if the genesis cannot be persisted, and does not expose that genesis", async () => {
+  it("fails if the genesis record cannot be persisted, and does not expose that record", async () => {
     const addresses = await freeAddresses(NAMES.slice(0, 2));
     const broken = await fixture.node("node-1", await fixture.nodeFiles("node-1"), addresses, {
       persistGenesis: async () => {
@@ -348,7 +352,8 @@ describe("O06: cluster formation", () => {
     await Promise.all([broken.network.start(), good.network.start()]);
     const others = good.network.form();
     await expect(broken.network.form()).rejects.toThrow("the disk is gone");
-    // The other node may still form the cluster: the broken node has agreed to it, and is listed when its disk works again.
+    // The other node may still form the cluster: the broken node has agreed to it, and stays listed as a member for when its disk
+    // works again.
     expect((await others).members).toHaveLength(2);
     expect(broken.network.genesis).toBeNull();
     expect(() => {

@@ -33,7 +33,7 @@ describe("a node does not start", () => {
     await expect(startWith(null)).rejects.toThrow(/needs certificates: set peer-tls-cert-file/);
   });
 
-  it("with a missing file, and names it", async () => {
+  it("with a missing certificate, key or CA file, and names the file", async () => {
     const files = await fixture.nodeFiles("node-1");
     for (const [key, setting] of [
       ["certFile", "peer-tls-cert-file"],
@@ -110,7 +110,7 @@ describe("a node does not start", () => {
     );
   });
 
-  it("on a port that is in use, and names it", async () => {
+  it("on a port that is in use, and names the port", async () => {
     const addresses = await freeAddresses(NAMES);
     const first = await fixture.node("node-2", await fixture.nodeFiles("node-2"), addresses);
     await first.network.start();

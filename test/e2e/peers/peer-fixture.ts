@@ -56,14 +56,14 @@ export class EventWaiter {
 
   until(condition: () => boolean): Promise<void> {
     return new Promise((resolve) => {
-      const look = (): void => {
+      const recheck = (): void => {
         if (condition()) {
-          this.#waiters.delete(look);
+          this.#waiters.delete(recheck);
           resolve();
         }
       };
-      this.#waiters.add(look);
-      look();
+      this.#waiters.add(recheck);
+      recheck();
     });
   }
 }
@@ -192,7 +192,7 @@ export class PeerFixture {
     return this.#authority;
   }
 
-  /** Writes a key pair and its CA certificate, and returns the paths. */
+  /** Writes a key pair and its CA certificate, and returns their paths. */
   async files(stem: string, pair: CertificatePair, authority?: CertificatePair): Promise<TlsFiles> {
     const directory = join(this.directory, stem);
     mkdirSync(directory, { recursive: true });

@@ -48,7 +48,7 @@ describe("S31: peer-allowed-san", () => {
     for (const node of nodes) await node.connectedTo(...nodes.filter((other) => other !== node));
   }
 
-  it("admits nodes whose certificates have distinct names that match it", async () => {
+  it("admits nodes whose certificates have distinct names that match the setting", async () => {
     allowedSan = [ANY];
     await connect(await pair(await files("a", id("a")), await files("b", id("b"))));
   });
@@ -80,7 +80,7 @@ describe("S31: peer-allowed-san", () => {
     ).rejects.toThrow(/2 names that peer-allowed-san allows/);
   });
 
-  it("closes the links that it no longer allows when it is narrowed", async () => {
+  it("closes the links that are no longer allowed after the setting is narrowed", async () => {
     allowedSan = [ANY];
     const nodes = await pair(await files("a", id("a")), await files("b", id("b")));
     await connect(nodes);

@@ -59,23 +59,28 @@ const timeoutNow = (from: string): PeerPayload => ({
 
 describe("S31, S32: a peer with a valid certificate is refused with a reason, logged and counted", () => {
   it.each<[string, Genesis | null, Hello, RefusalReason]>([
-    ["as another node", null, helloOf("node-3", PEER), "wrongCertificate"],
-    ["under this node's own id", null, helloOf("node-2", SELF), "sameNode"],
+    ["if it claims the name of another node", null, helloOf("node-3", PEER), "wrongCertificate"],
+    ["if it claims the ID of this node", null, helloOf("node-2", SELF), "sameNode"],
     [
-      "with another token",
+      "with another cluster token",
       null,
       helloOf("node-2", PEER, { tokenHash: clusterTokenHash("x") }),
       "wrongToken",
     ],
-    ["for another group", null, helloOf("node-2", PEER, { groupId: 7 }), "wrongGroup"],
     [
-      "expecting other members",
+      "if it belongs to another Raft group",
+      null,
+      helloOf("node-2", PEER, { groupId: 7 }),
+      "wrongGroup",
+    ],
+    [
+      "if it expects other members",
       null,
       helloOf("node-2", PEER, { expected: ["node-2"] }),
       "expectedMembers",
     ],
     [
-      "of another cluster",
+      "if it belongs to another cluster",
       GENESIS,
       formed({ genesis: { ...GENESIS, clusterId: randomUUID() } }),
       "wrongCluster",
@@ -218,7 +223,7 @@ describe("only the offending link is closed after", () => {
       if (round % 2 === 0) {
         peer.sayHello(formed());
       }
-      // A valid frame length, so that the random bytes after it are parsed.
+      // Writes a valid frame length, so that the random bytes after it are parsed.
       const garbage = randomBytes(2000);
       garbage.writeUInt32LE(500, 0);
       peer.write(garbage);
@@ -279,7 +284,7 @@ describe("unauthenticated connections", () => {
 
   // Other systems have only one loopback address.
   it.runIf(process.platform === "linux")(
-    "neither lock a member out nor close its link",
+    "neither keep a member from connecting nor close its link",
     async () => {
       const limits = { pendingHandshakesMax: 3, handshakeTimeoutMs: 600_000 };
       const node = await startNode(GENESIS, { limits });
@@ -300,7 +305,7 @@ describe("unauthenticated connections", () => {
     },
   );
 
-  it("beyond the limit of pending handshakes are closed unread, and the slots are released afterwards", async () => {
+  it("beyond the limit of pending handshakes are closed unread, and new connections are accepted again afterwards", async () => {
     const node = await startNode(GENESIS, { limits: { pendingHandshakesMax: 3 } });
     node.network.activate();
     const pending = [await dialTcp(), await dialTcp(), await dialTcp()];

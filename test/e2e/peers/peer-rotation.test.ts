@@ -26,7 +26,7 @@ interface Cluster {
   readonly files: readonly TlsFiles[];
 }
 
-/** Connected nodes with the given files; links are renewed at once. */
+/** Starts connected nodes with the given certificate files. After a reload, they renew their links without delay. */
 async function clusterOf(files: readonly TlsFiles[], changes: NodeChanges = {}): Promise<Cluster> {
   const addresses = await freeAddresses(NAMES);
   const nodes: TestNode[] = [];
@@ -98,7 +98,7 @@ describe("S33: certificate rotation while links are open", () => {
     }
   });
 
-  it("to a certificate that the peers do not trust is refused by them, and the old links stay open", async () => {
+  it("to a certificate that the peers do not trust makes them refuse new links, and the old links stay open", async () => {
     const { nodes, files } = await plainCluster();
     const [a, b] = nodes as [TestNode, TestNode, TestNode];
     const flow = new MessageFlow(nodes, fixture.eventWaiter);
@@ -125,7 +125,7 @@ describe("S33: certificate rotation while links are open", () => {
 });
 
 describe("S34: CA rotation", () => {
-  it("loses no message when done node by node, in mixed order, with both CAs trusted in between", async () => {
+  it("loses no message when the nodes rotate one at a time, in mixed order, and trust both CAs in between", async () => {
     const { nodes, files } = await plainCluster();
     const old = await fixture.authority();
     const fresh = await createAuthority();

@@ -11,7 +11,7 @@ import { DnsServer } from "../../../packages/node/test/cluster/discovery/dns-ser
 import { freePorts } from "../harness/free-ports.ts";
 import { PeerFixture } from "./peer-fixture.ts";
 
-export const PATIENCE = { timeout: 60_000, interval: 20 };
+export const POLL_OPTIONS = { timeout: 60_000, interval: 20 };
 
 /** A starting or running node. */
 export interface SeededNode {
@@ -93,8 +93,8 @@ export class SeededCluster {
     expect(new Set(handles.map(({ clusterId }) => clusterId)).size).toBe(1);
     for (const node of handles) {
       const seen = (): number => node.replica.members().filter(({ learner }) => !learner).length;
-      await expect.poll(seen, PATIENCE).toBe(voters);
-      await expect.poll(() => node.notReady(), PATIENCE).toBeNull();
+      await expect.poll(seen, POLL_OPTIONS).toBe(voters);
+      await expect.poll(() => node.notReady(), POLL_OPTIONS).toBeNull();
     }
     return handles;
   }

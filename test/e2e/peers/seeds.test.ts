@@ -19,17 +19,17 @@ afterEach(async () => {
   await fixture.close();
 });
 
-/** A seed source that calls `look` for every lookup. */
-function seedsAt(look: () => readonly string[]): SeedSource {
-  return { look: async () => look(), problem: null, onChange: () => () => undefined };
+/** Returns a seed source that calls `lookUp` for every lookup. */
+function seedsAt(lookUp: () => readonly string[]): SeedSource {
+  return { look: async () => lookUp(), problem: null, onChange: () => () => undefined };
 }
 
 async function start(
   name: string,
-  look: () => readonly string[],
+  lookUp: () => readonly string[],
   { joinToken = "", ...changes }: NodeChanges & { readonly joinToken?: string } = {},
 ): Promise<TestNode> {
-  const discovery = { founders: FOUNDERS, seeds: seedsAt(look), joinToken: () => joinToken };
+  const discovery = { founders: FOUNDERS, seeds: seedsAt(lookUp), joinToken: () => joinToken };
   const own = { [name]: addresses[name] };
   const files = await fixture.nodeFiles(name);
   const node = await fixture.node(name, files, own, { discovery, limits, ...changes });
@@ -44,7 +44,7 @@ async function form(nodes: readonly TestNode[]): Promise<readonly string[]> {
   return formed.map(({ clusterId }) => clusterId);
 }
 
-it("Nodes that find only one of the others form one cluster through it", async () => {
+it("Nodes that each discover only one other node form one cluster through that node", async () => {
   const nodes = [
     await start("node-1", () => [addresses["node-0"]]),
     await start("node-2", () => [addresses["node-0"]]),
@@ -57,16 +57,16 @@ it("Nodes behind a round-robin load balancer find each other", async () => {
   let turn = 0;
   const nodes: TestNode[] = [];
   // Simulates the load balancer: each lookup leads to another node.
-  const look = (): readonly string[] => [addresses[FOUNDERS[turn++ % FOUNDERS.length]]];
-  for (const name of FOUNDERS) nodes.push(await start(name, look));
+  const lookUp = (): readonly string[] => [addresses[FOUNDERS[turn++ % FOUNDERS.length]]];
+  for (const name of FOUNDERS) nodes.push(await start(name, lookUp));
   expect(new Set(await form(nodes)).size).toBe(1);
 });
 
 it("Nodes that announce an unreachable address, as pods that know only their hostname do, are found through the seeds", async () => {
-  const look = (): readonly string[] => FOUNDERS.map((name) => addresses[name]);
+  const lookUp = (): readonly string[] => FOUNDERS.map((name) => addresses[name]);
   const nodes: TestNode[] = [];
   for (const name of FOUNDERS)
-    nodes.push(await start(name, look, { announce: addresses["node-4"] }));
+    nodes.push(await start(name, lookUp, { announce: addresses["node-4"] }));
   expect(new Set(await form(nodes)).size).toBe(1);
   const [left, ...others] = nodes;
   const { id } = left.identity;
@@ -74,7 +74,7 @@ it("Nodes that announce an unreachable address, as pods that know only their hos
   await left.network.stop();
   // The node restarts at another address, and still announces the unreachable one.
   addresses["node-0"] = addresses["node-3"];
-  const back = await start("node-0", look, {
+  const back = await start("node-0", lookUp, {
     identity: { id, name: "node-0" },
     genesis,
     announce: addresses["node-4"],
@@ -82,21 +82,21 @@ it("Nodes that announce an unreachable address, as pods that know only their hos
   await form([back, ...others]);
 });
 
-it("Seeds that are the node itself, unreachable, or a node with another cluster token do no harm, and that node logs the mismatch", async () => {
-  const look = (): readonly string[] => Object.values(addresses);
-  const nodes = [await start("node-4", look, { clusterToken: "another" })];
-  for (const name of FOUNDERS) nodes.push(await start(name, look));
+it("Nodes tolerate seeds that point to themselves, are unreachable, or have another cluster token, and the node with that token logs the mismatch", async () => {
+  const lookUp = (): readonly string[] => Object.values(addresses);
+  const nodes = [await start("node-4", lookUp, { clusterToken: "another" })];
+  for (const name of FOUNDERS) nodes.push(await start(name, lookUp));
   const [outsider, ...founders] = nodes;
   expect(new Set(await form(founders)).size).toBe(1);
   await outsider.logged(/cluster tokens of .* differ: set the same cluster-token on both/);
   expect(outsider.network.genesis).toBeNull();
 });
 
-it("A new node with the join-token may ask to join without an invitation, and one with a wrong token logs why it is refused", async () => {
+it("A new node with the join-token may ask to join without an invitation, and a node with a wrong token logs why it is refused", async () => {
   const joinToken = "the token of the cluster";
-  const look = (): readonly string[] => [addresses["node-0"]];
+  const lookUp = (): readonly string[] => [addresses["node-0"]];
   const nodes: TestNode[] = [];
-  for (const name of FOUNDERS) nodes.push(await start(name, look, { joinToken }));
+  for (const name of FOUNDERS) nodes.push(await start(name, lookUp, { joinToken }));
   await form(nodes);
   const requests: JoinRequest[] = [];
   for (const { network } of nodes) {
@@ -105,10 +105,10 @@ it("A new node with the join-token may ask to join without an invitation, and on
       fixture.eventWaiter.happened();
     });
   }
-  const outsider = await start("node-4", look, { joinToken: "the token of another" });
+  const outsider = await start("node-4", lookUp, { joinToken: "the token of another" });
   const forming = outsider.network.form();
   await outsider.logged(/its join-token is not that of this node/);
-  const joiner = await start("node-3", look, { joinToken });
+  const joiner = await start("node-3", lookUp, { joinToken });
   const joining = joiner.network.form();
   await fixture.eventWaiter.until(() => requests.length > 0);
   expect(new Set(requests.map(({ name }) => name))).toEqual(new Set(["node-3"]));
@@ -149,7 +149,7 @@ it("Continuous change notifications from the seed source neither starve lookups 
   expect(notifications).toBeGreaterThan(lookups);
 });
 
-it("Limits the number of concurrent seed inquiries, and times out a silent one", async () => {
+it("A node limits its concurrent inquiries to seed addresses, and times out an inquiry that gets no reply", async () => {
   const inquiriesMax = 3;
   const open = new Set<Socket>();
   let most = 0;
@@ -165,10 +165,10 @@ it("Limits the number of concurrent seed inquiries, and times out a silent one",
   });
   const port = Number(addresses["node-4"].split(":")[1]);
   await new Promise<void>((resolve) => silent.listen(port, "127.0.0.1", resolve));
-  const look = (): readonly string[] => Array.from({ length: 10 }, () => addresses["node-4"]);
+  const lookUp = (): readonly string[] => Array.from({ length: 10 }, () => addresses["node-4"]);
   // The timeout is long, because a stall beyond it could make an inquiry time out, restart and time out again in one tick.
   const few = { ...limits, inquiriesMax, handshakeTimeoutMs: 1000 };
-  const node = await start("node-0", look, { limits: few });
+  const node = await start("node-0", lookUp, { limits: few });
   await fixture.eventWaiter.until(() => all >= 10);
   await node.network.stop();
   for (const socket of open) socket.destroy();

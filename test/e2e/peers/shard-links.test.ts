@@ -100,7 +100,7 @@ describe("requests between shards", () => {
     expect(a.network.counters.dials).toBe(1);
   });
 
-  it("count as having the join token only while both nodes have the same one", async () => {
+  it("are marked as carrying the join token only while sender and receiver have the same token", async () => {
     let token = "secret";
     const b = await start(
       "b",
@@ -156,7 +156,7 @@ describe("requests between shards", () => {
     await proxy.close();
   });
 
-  it("are refused above the frame limit or when the queue is full, as are replies", async () => {
+  it("fail if the request or its reply exceeds the frame limit, or if the send queue is full", async () => {
     const limits = { frameBytesMax: FRAME_BYTES, queueBytesMax: 1000 };
     const [a, b] = [await start("a", { limits }), await start("b", { limits })];
     const tooLarge = /exceeds peer-frame-bytes-max/;
@@ -171,7 +171,7 @@ describe("requests between shards", () => {
     expect((await b.refused("badFrame")).text).toMatch(/exceeds the limit of 131072/);
   });
 
-  it("use a new link after an idle time or a certificate renewal", async () => {
+  it("use a new link after an idle period or a certificate renewal", async () => {
     const files = await fixture.nodeFiles("b");
     const b = await start("b", {}, files);
     const [a, c] = [await start("a", { limits: { shardIdleMs: 1 } }), await start("c")];
@@ -272,7 +272,7 @@ describe("a link between shards is refused", () => {
     expect(a.network.refusals.expired + b.network.refusals.expired).toBeGreaterThan(0);
   });
 
-  it("beyond the limit of links, which do not count as pending handshakes", async () => {
+  it("beyond the limit of shard links, and open links do not count as pending handshakes", async () => {
     const b = await start("b", { limits: { shardLinksMax: 2, pendingHandshakesMax: 1 } });
     expect(await ask(await start("a"), b, "x")).toMatchObject({ ok: true });
     expect(await ask(await start("c"), b, "x")).toMatchObject({ ok: true });

@@ -12,7 +12,7 @@ function peerFile(shard: TestCluster, name: string): string {
   return flag.slice(flag.indexOf("=") + 1);
 }
 
-test("MOVED keeps a mapped TLS port, and writes an IPv6 address without brackets", async () => {
+test("MOVED uses the announced TLS port, and writes an IPv6 address without brackets", async () => {
   const cluster = new ShardedCluster({ settings: { shards: "2", "member-join": "auto" } });
   onTestFinished(() => cluster.close());
   const [mappedPort, ...tlsPorts] = await freePorts(3);
@@ -37,7 +37,7 @@ test("MOVED keeps a mapped TLS port, and writes an IPv6 address without brackets
   expect(nodes).toContain(` 127.0.0.1:${tlsPorts[0]}@`);
 });
 
-test("sharding ends service for Sentinel clients only after the operator confirms", async () => {
+test("adding a shard stops service for Sentinel clients only after the operator confirms it", async () => {
   const cluster = new ShardedCluster();
   onTestFinished(() => cluster.close());
   const first = await cluster.prepareShard({ nodes: 3 });

@@ -68,7 +68,7 @@ async function expectSameAsPlain(file: string): Promise<void> {
   expect(report).toMatchObject({ written: 0, unchanged: KEYS, leftOut: [] });
 }
 
-it("An import refuses other databases before it writes anything", async () => {
+it("An import that contains a database other than 0 is refused before it writes anything", async () => {
   const keys = async function* () {
     for (const database of [0, 3]) {
       yield { database, name: Buffer.from("a"), value: Buffer.from("b"), expireAtMs: null };
@@ -83,7 +83,7 @@ it("An import refuses other databases before it writes anything", async () => {
   expect(await keysOf(cluster)).toEqual([]);
 });
 
-it("An import follows slots that move, and an export during a move has every key once", async () => {
+it("An import succeeds while slots move, and an export during a slot move contains every key once", async () => {
   const third = await cluster.addShard();
   const imported = ferrite("import", "plain.rdb", "--json", ...to(cluster.shards[1]));
   await until("the import has begun", async () => (await cluster.call("DBSIZE")) !== 0);
@@ -131,7 +131,7 @@ it("A backup is a set of files that are kept, verified and exported together", a
   const older = readdirSync(folder).toSorted();
   mkdirSync(join(plain.directory, "older"));
   copyFileSync(join(folder, older[1]), join(plain.directory, "older", older[1]));
-  // A backup that was interrupted has left one file.
+  // Simulates an interrupted backup that has left one file behind.
   writeFileSync(join(folder, older[2].replace(/-20\d\d/, "-2020")), "");
   await cluster.call("ACL", "SETUSER", "later", "on");
   const taken: unknown = JSON.parse(
@@ -179,13 +179,14 @@ it("Unsupported operations on a sharded backup are refused with a specific messa
   );
 });
 
-it("A restored cluster has all keys and users, and leaves the original alone", async () => {
+it("A restored cluster has all keys and users, and does not affect the original cluster", async () => {
   const before = await cluster.list();
   const copy = new ShardedCluster({}, cluster.certificateDirectory);
   try {
     for (let id = 0; id < 3; id++)
       await ferrite("restore", folder, ...(await copy.prepareShard()).flags(0));
-    // It has the certificates, names and join token of the original, whose first shard it asks first.
+    // The restored shard has the original's certificates, names and join token, and contacts the original's first shard before its
+    // own.
     copy.shards[1].spawn(0, { "first-shard": cluster.shards[0].peers(), "join-token": JOIN_TOKEN });
     await copy.shards[1].says(0, "another group is shard 1");
     await copy.shards[1].end(0, "SIGTERM");
@@ -222,7 +223,7 @@ it("One lost shard is restored into the running cluster", async () => {
   expect(await keysOf(cluster)).toEqual(keys);
 });
 
-it("The first shard is restored, and the others join it again", async () => {
+it("After the first shard is restored, the other shards rejoin it", async () => {
   const keys = await keysOf(cluster);
   const [first, second] = cluster.shards;
   await cluster.call("ACL", "SETUSER", "after-the-backup", "on");
@@ -239,7 +240,7 @@ it("The first shard is restored, and the others join it again", async () => {
   expect(await second.call(0, "ACL", "USERS")).not.toContain("after-the-backup");
 });
 
-it("A backup from before a move loses only the slots that the shard has gained, after a confirmation", async () => {
+it("Restoring a shard from before a slot move needs confirmation, and loses only the slots that the shard has gained since", async () => {
   const [first, second] = cluster.shards;
   const keys = await keysOf(cluster);
   const [[gained], [given]] = (await Promise.all(

@@ -34,7 +34,7 @@ describe.skipIf(mayBeSkipped)("The console of a sharded cluster", () => {
     expect(user.problems).toEqual([]);
   });
 
-  it("lists and measures the keys of all shards, and edits one on another shard as the user", async () => {
+  it("lists and measures the keys of all shards, and edits a key on another shard as the logged-in user", async () => {
     await open("ops");
     await user.page.getByText("20 keys", { exact: true }).waitFor();
     await user.list.getByText("item:1", { exact: true }).click();
@@ -49,7 +49,7 @@ describe.skipIf(mayBeSkipped)("The console of a sharded cluster", () => {
     await user.page.getByText("All 20 keys were measured").waitFor();
   });
 
-  it("runs a prompt's command on the shard of its key, but not from within a transaction", async () => {
+  it("routes a command at the prompt to its key's shard, except within a transaction", async () => {
     await open("ops");
     await user.click("Overview");
     await user.page.getByText("Every shard has a leader; all 2 members respond.").waitFor();
@@ -94,7 +94,7 @@ describe.skipIf(mayBeSkipped)("The console of a sharded cluster", () => {
   });
 
   it(
-    "opens a million elements with as many commands as a hundred, and with bounded replies",
+    "needs no more commands to open a collection of a million elements than one of a hundred, and gets replies of bounded size",
     { timeout: 600_000 },
     async () => {
       const client = await cluster.shards[1].client(0);
@@ -112,7 +112,7 @@ describe.skipIf(mayBeSkipped)("The console of a sharded cluster", () => {
       };
       await open("ops");
       await user.search("nothing");
-      /** The commands that the shard runs, and the bytes that it sends, while a key is opened. */
+      /** Returns the number of commands that the shard runs, and of bytes that it sends, while the console opens a key. */
       const cost = async (key: string, text: string): Promise<readonly number[]> => {
         const counts = async (): Promise<number[]> => {
           const line = ((await client.call("client", "list")) as string)
@@ -122,7 +122,7 @@ describe.skipIf(mayBeSkipped)("The console of a sharded cluster", () => {
             Number(new RegExp(`${name}=(\\d+)`).exec(line!)![1]),
           );
         };
-        // The pooled client may have closed while the collection was filled.
+        // Runs a search first, because the console's pooled connection may have closed while the collection was filled.
         await user.search("{a}none");
         const before = await counts();
         await user.show(key, text);
@@ -155,10 +155,10 @@ describe.skipIf(mayBeSkipped)("The console of a sharded cluster", () => {
   );
 
   it(
-    "estimates memory from a sample, and limits the length of the list",
+    "estimates memory use from a sample of keys, and limits the length of the key list",
     { timeout: 300_000 },
     async () => {
-      // These large values would make the sample grow.
+      // Deletes the large values, because they would make the console take a larger sample.
       await call("del {a}string {a}json");
       // The shards get different numbers of keys, so each sample has its own weight.
       for (const [tag, count] of [

@@ -33,7 +33,7 @@ test("all shards share the search dialect, and ACL rules with newer categories s
   }
 });
 
-test("CONFIG SET changes every shard, also one that joins later with another value", async () => {
+test("CONFIG SET changes every shard, including a shard that joins later with a different configured value", async () => {
   cluster = await ShardedCluster.start({ settings });
   const values = [
     "maxmemory-policy",
@@ -67,7 +67,7 @@ test("flushing a shard keeps the search indexes", async () => {
   }
 });
 
-test("a shard serves its keys only while it is in contact with a majority of three shards", async () => {
+test("a shard serves its keys only while it is in contact with a majority of the three shards", async () => {
   cluster = await ShardedCluster.start({ shards: 3, settings });
   const [first, second, third] = cluster.shards;
   const keys = ["{b}", "{c}", "{a}"];
@@ -95,7 +95,7 @@ test("a shard serves its keys only while it is in contact with a majority of thr
   await until("shard 0 serves", async () => (await get(0)) === null);
 });
 
-test("with acl-isolated-shards serve, a shard serves without the first one, also after a restart, and its users still expire", async () => {
+test("with acl-isolated-shards set to serve, a shard serves while the first shard is down, also after a restart, and its users still expire", async () => {
   cluster = await ShardedCluster.start({ settings: serving });
   const [first, second] = cluster.shards;
   expect(await second.call(0, "CONFIG", "GET", "acl-isolated-shards")).toContain("serve");
@@ -115,7 +115,7 @@ test("with acl-isolated-shards serve, a shard serves without the first one, also
   await second.says(0, "keeps serving with the users that it last knew");
 });
 
-test("with acl-isolated-shards serve, a change that a shard misses is committed, reported, and applied when the shard returns", async () => {
+test("with acl-isolated-shards set to serve, a change that a shard misses is committed, reported, and applied when the shard returns", async () => {
   cluster = await ShardedCluster.start({ settings: serving });
   const [first, second] = cluster.shards;
   await second.end(0, "SIGKILL");

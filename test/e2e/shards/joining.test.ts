@@ -1,4 +1,4 @@
-/** A cluster with data becomes the first shard, and only groups that it admits get its users. */
+/** A cluster with data becomes the first shard, and shares its users only with the Raft groups that it admits as shards. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
@@ -10,7 +10,7 @@ let cluster: ShardedCluster;
 
 afterEach(() => cluster.close());
 
-test("an existing cluster admits an invited, empty group, restarts with it and removes it again", async () => {
+test("an existing cluster admits an invited, empty Raft group as a shard, restarts with that shard, and removes it again", async () => {
   cluster = await ShardedCluster.start({ shards: 1 });
   const [first] = cluster.shards;
   const keys = Array.from({ length: 100 }, (_, index) => `key${index}`);
@@ -57,7 +57,8 @@ test("an existing cluster admits an invited, empty group, restarts with it and r
 
   expect(await second.call(0, "SAVE")).toBe("OK");
   await Promise.all([first.end(0, "SIGKILL"), second.end(0, "SIGKILL")]);
-  // The log, not the setting, says that this group is a further shard, so it does not serve alone.
+  // The group's log records that it is an additional shard. That overrides the setting, so it does not serve without the first
+  // shard.
   const logged = second.log(0).length;
   second.spawn(0, { "shard-id": "0" });
   await until("the node reports the missing first shard", () =>
@@ -77,7 +78,7 @@ test("an existing cluster admits an invited, empty group, restarts with it and r
   expect(await values()).toEqual(keys);
 });
 
-test("a running shard finds the first one when first-shard-file gets its address", async () => {
+test("a running shard finds the first shard once its address is written to first-shard-file", async () => {
   cluster = await ShardedCluster.start({ shards: 1 });
   const [first] = cluster.shards;
   const file = join(first.directory, "first-shard");

@@ -13,7 +13,7 @@ import { clusterOffsets } from "../harness/dev-ports.ts";
 import { runProgram } from "../harness/program.ts";
 import { RespClient, RespError, type RespValue } from "../harness/resp-client.ts";
 
-/** Their slots are 3300 and 15495. */
+/** These keys hash to slots 3300 and 15495. */
 const LOW_KEY = "b";
 const HIGH_KEY = "a";
 
@@ -28,7 +28,7 @@ async function call(port: number, ...words: string[]): Promise<RespValue> {
   return await client.call(...words).finally(() => client.close());
 }
 
-/** Runs `work` once the cluster is announced, and then stops it. */
+/** Runs `work` once `ferrite dev` has announced that the cluster is up, and then stops the cluster. */
 async function withDev(words: string, work: (printed: string) => Promise<void>): Promise<void> {
   const dev = spawn(process.execPath, [FERRITE, "dev", ...words.split(" ")], { cwd: folder });
   const exited = once(dev, "exit");
@@ -46,7 +46,7 @@ async function withDev(words: string, work: (printed: string) => Promise<void>):
   }
 }
 
-it("`ferrite dev` grows from one shard to two with its data, drills a shard, and refuses to shrink", async () => {
+it("`ferrite dev` grows from one shard to two and keeps its data, supports a drill on one shard, and refuses to shrink", async () => {
   const port = await freePortBase(clusterOffsets(2));
   const common = `--nodes 1 --base-port ${port} --set log-segment-bytes=1mb`;
   const ferrite = (words: string): ReturnType<typeof runProgram> =>
@@ -70,7 +70,7 @@ it("`ferrite dev` grows from one shard to two with its data, drills a shard, and
   });
 });
 
-it("startCluster serves a cluster client at once, and again with more shards on other ports", async () => {
+it("startCluster serves a Redis Cluster client right away, and keeps the data when restarted with more shards on other ports", async () => {
   const settings = { dir: folder, "log-segment-bytes": "1mb" };
   const start = async (shards: number): Promise<Cluster> => {
     const cluster = await startCluster({ nodes: 1, shards, settings });

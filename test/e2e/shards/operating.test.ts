@@ -31,7 +31,7 @@ it("adds, rebalances, diagnoses and removes a shard", async () => {
   expect(added).toMatchObject({ exitCode: 0, output: expect.stringContaining("CROSSSLOT") });
   expect(added.output).toContain("shard 1 has joined");
   await second.ready(0);
-  // Repeating it leaves no invitation with which another group could replace the shard.
+  // Repeating the command leaves no open invitation, with which another group could replace the shard.
   expect(await ferrite(first, "shard add 1 s1n1")).toMatchObject({ exitCode: 0 });
   expect((await cluster.list())?.shards[1].invited).toEqual([]);
 
@@ -61,7 +61,7 @@ it("adds, rebalances, diagnoses and removes a shard", async () => {
       ),
     });
   }
-  // The plan waits for the shard, and a second command finds it running.
+  // The removal waits for the unreachable shard, and a second `shard remove` finds it already in progress.
   expect((await ferrite(first, "shard remove 1 --no-wait")).output).toContain("accepted");
   expect((await ferrite(first, "status")).output).toContain("is stuck: shard 1 cannot be reached");
   const removal = ferrite(first, "shard remove 1");
@@ -72,7 +72,7 @@ it("adds, rebalances, diagnoses and removes a shard", async () => {
   expect((await ferrite(first, "shard list")).output).toMatch(/^0 +joined +16384 +0-16383 +s0n1/m);
 });
 
-it("raises `shards` by a rolling restart, as Helm and Nomad do, without a node that stays unready", async () => {
+it("raising `shards` in a rolling restart, as Helm and Nomad do, adds a shard and leaves no node unready", async () => {
   const settings = { "member-join": "auto" };
   const cluster = await ShardedCluster.start({ shards: 1, nodes: 3, settings });
   onTestFinished(() => cluster.close());

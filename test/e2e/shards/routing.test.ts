@@ -1,4 +1,4 @@
-/** Two shards of one node each: what clients see of slots, shared users and functions, and moves. */
+/** Tests slots, shared users and functions, and slot moves as clients see them, on two shards of one node each. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { slotOf } from "../../../packages/node/src/engine/shards/slots.ts";
 import { until } from "../harness/cluster.ts";
@@ -38,7 +38,7 @@ beforeAll(async () => {
 afterAll(() => cluster.close());
 
 describe("requests", () => {
-  test("a shard serves its keys and redirects the others without running them", async () => {
+  test("a shard serves its own keys, and redirects commands for other keys without running them", async () => {
     expect(await first.call("SET", LOW, "1")).toBe("OK");
     expect(await first.call("SET", HIGH, "1")).toEqual(moved(HIGH, 1));
     expect(await second.call("GET", HIGH)).toBe(null);
@@ -68,14 +68,17 @@ describe("requests", () => {
     ["COPY", LOW, `${LOW}2`, "DB", "1"],
     ["SORT", LOW, "BY", "weight:*"],
     ["FT.DROPINDEX", "index", "DD"],
-  ])("%s cannot reach other databases or unnamed keys", async (...words) => {
-    expect(await first.call(...words)).toMatchObject(error(/cluster mode/i));
-  });
+  ])(
+    "%s cannot access other databases, or keys that the command does not name",
+    async (...words) => {
+      expect(await first.call(...words)).toMatchObject(error(/cluster mode/i));
+    },
+  );
 });
 
 describe("state that all shards share", () => {
   test.each([0, 1])(
-    "a user changed at shard %i is changed at the other one when OK is returned",
+    "a user change made at shard %i is in effect at the other shard by the time OK is returned",
     async (at) => {
       const [here, there] = [cluster.shards[at], cluster.shards[1 - at]];
       for (let round = 0; round < 5; round++) {
@@ -93,7 +96,7 @@ describe("state that all shards share", () => {
     },
   );
 
-  test("a function library is loaded for all shards, and clients may send it to each", async () => {
+  test("a function library is loaded on all shards, and loading the same code again on another shard succeeds", async () => {
     const code = "#!lua name=lib\nredis.register_function('one', function() return 1 end)";
     expect(await second.call("FUNCTION", "LOAD", code)).toBe("lib");
     expect([await first.call("FCALL", "one", "0"), await second.call("FCALL", "one", "0")]).toEqual(
@@ -153,7 +156,7 @@ describe("a slot move", () => {
       ["JSON.GET", key("json")],
     ];
     const before = await Promise.all(source.pipeline(reads));
-    // The source has seen more changes than the move causes at the target.
+    // Makes more changes at the source than the move will cause at the target, so that the source's fencing tokens are higher.
     await Promise.all(
       source.pipeline(Array.from({ length: 20_000 }, () => ["INCR", key("counter")])),
     );
@@ -188,7 +191,7 @@ describe("a slot move", () => {
     expect(await sizes()).toBe(size);
   });
 
-  test("redirects all requests of a pipeline after the cutover, and a transaction as a whole", async () => {
+  test("redirects all requests of a pipeline after the cutover, and redirects a transaction as a unit", async () => {
     const counter = "{pipelined}n";
     const from = await cluster.ownerOf(counter);
     const [writer, queuing] = [
@@ -218,7 +221,7 @@ describe("a slot move", () => {
   });
 });
 
-test("without the first of two shards, the other refuses ACL changes at once, and all requests after the staleness limit", async () => {
+test("while the first shard is down, the second refuses ACL changes at once, and all requests after acl-max-staleness-ms", async () => {
   await cluster.shards[0].end(0, "SIGKILL");
   expect(await second.call("ACL", "SETUSER", "late")).toMatchObject(
     error(/^(CLUSTERDOWN|UNKNOWNOUTCOME) /),

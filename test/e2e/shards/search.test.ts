@@ -94,7 +94,7 @@ async function ask(group: TestCluster, commands: readonly Words[]): Promise<Resp
   }
 }
 
-/** The bytes that follow the reply to HELLO, which differs between nodes. */
+/** Returns the raw RESP3 replies to the searches. The reply to HELLO is left out, because it differs between nodes. */
 async function resp3(group: TestCluster): Promise<string> {
   const socket = connect(group.nodes[0].port, "127.0.0.1");
   socket.write(Buffer.concat([["HELLO", "3"], ["PING"], ...SEARCHES, ["QUIT"]].map(encodeRequest)));
@@ -159,7 +159,7 @@ it("Searches neither miss nor repeat a document while slots move", async () => {
   expect(await searchAll(cluster.shards[2])).toEqual(expected);
 });
 
-it("A search fails with the name of a shard that is down, and works when it is back", async () => {
+it("A search fails with an error that names a shard that is down, and works again when the shard is back", async () => {
   const count = search("*", "LIMIT 0 0");
   await cluster.shards[1].end(0, "SIGKILL");
   expect(await ask(cluster.shards[0], [count])).toMatchObject([

@@ -26,7 +26,7 @@ beforeAll(async () => {
   writeFileSync(join(first.directory, "tokens"), `shop user=shop ${SHOP}`, { mode: 0o600 });
   await cluster.startShard(0);
   await first.newestLevel();
-  // Half of the entries are older than the second shard.
+  // Half of the entries are inserted before the second shard is added.
   for (let at = 0; at < ENTRIES / 2; at++) ids.push(await insert(0, entry(at)));
   await cluster.addShard();
   await cluster.rebalance();
@@ -34,7 +34,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.close());
 
-/** Neighbours are 0.05 radians apart. */
+/** The embeddings of neighboring entries are 0.05 radians apart. */
 function direction(at: number): number[] {
   return [Math.cos(at / 20), Math.sin(at / 20), 0];
 }
@@ -82,7 +82,7 @@ async function expectAllFound(shard: number): Promise<void> {
   }
 }
 
-it("Any node finds the nearest entry of all shards, and counts all of them", async () => {
+it("Any node finds the nearest entry across all shards, and counts the entries of all shards", async () => {
   for (const [shard, group] of cluster.shards.entries()) {
     expect(await group.call(0, "DBSIZE")).toBeLessThan(ENTRIES);
     await expectAllFound(shard);
@@ -93,7 +93,7 @@ it("Any node finds the nearest entry of all shards, and counts all of them", asy
     });
     const [, used] = await ask(shard, "GET /admin/entry-stats");
     expect(used).toHaveProperty("namespaces.m.top_entries.length", 10);
-    // Within one shard, the nearest other entry is often further away.
+    // The report must compare entries across shards, because an entry's nearest neighbor is often on the other shard.
     const [, report] = await ask(shard, "GET /admin/threshold-report");
     expect(report["stored_answers"]).toMatchObject({
       count: ENTRIES,
@@ -102,7 +102,7 @@ it("Any node finds the nearest entry of all shards, and counts all of them", asy
   }
 });
 
-it("The newest entry with the same text wins, and a namespace keeps its dimension", async () => {
+it("A query returns the newest entry with the same text, and every shard enforces a namespace's embedding dimension", async () => {
   for (let round = 0; round < 8; round++) {
     const namespace = { model_id: `model-${round}` };
     await insert(0, namespace);
@@ -140,7 +140,7 @@ it("Deletes and invalidations reach every shard", async () => {
   expect(await query(0, namespace)).toEqual({ hit: false });
 });
 
-it("An invalidation deletes more entries than a shard names in one reply", async () => {
+it("An invalidation deletes all matching entries, even if a shard has more than it can list in one reply", async () => {
   const namespace = { model: "many", scope: "", conversation: "" };
   const count = NAMED_IDS_MAX + 1;
   const embedding = Float32Array.from(direction(0));
@@ -159,7 +159,7 @@ it("An invalidation deletes more entries than a shard names in one reply", async
   expect(await query(0, wanted)).toEqual({ hit: false });
 });
 
-it("A user's permissions hold on every shard", async () => {
+it("A user's permissions are enforced on every shard", async () => {
   await cluster.call("ACL", "SETUSER", "shop", "on", "+get", "+set", "+del", "~answer:m:shop:*");
   const own = { cache_scope: "shop" };
   for (const [at, id] of ids.slice(0, 12).entries()) {

@@ -67,7 +67,7 @@ async function expectRedirectsToLeader(): Promise<number> {
   return leader;
 }
 
-test("messages of commands, transactions and scripts reach every node of another shard in order", async () => {
+test("messages published by commands, transactions and scripts reach every node of another shard in order", async () => {
   const subscribers = await Promise.all(second.nodes.map(({ index }) => second.client(index)));
   for (const subscriber of subscribers) await subscriber.call("SUBSCRIBE", "news");
   const received = subscribers.map((subscriber) =>
@@ -111,7 +111,7 @@ test("redirects follow the leader, and a shard without a quorum is reported", as
     (await metrics()).includes('in_contact{shard_id="1"} 0'),
   );
   expect(await metrics()).toContain('ferrite_shard_behind{shard_id="1"} 0');
-  // The first shard breaks the tie, and replies once the other one must have stopped serving.
+  // With two shards, the first one keeps serving. It replies once the unreachable shard must have stopped serving.
   expect(await plain.call("ACL", "SETUSER", "late")).toBe("OK");
   expect(await metrics()).toContain('ferrite_shard_behind{shard_id="1"} 1');
   expect(await plain.call("CLUSTER", "INFO")).toMatch(/state:ok[^]*slots_pfail:8192/);

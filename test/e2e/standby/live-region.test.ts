@@ -1,4 +1,4 @@
-/** A sharded cluster without regions gets a standby while it runs. Each shard has two voters and two further nodes. */
+/** A running sharded cluster without regions gets a standby region. Each shard has two voters and two additional nodes. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -57,7 +57,7 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-it("a cluster without regions gets a standby without a restart", async () => {
+it("a cluster without regions gets a standby region without a restart", async () => {
   writers = new Writers(east[0], 1);
   await writers.advance(20);
   await setRegion(east, "east");
@@ -75,13 +75,13 @@ it("a cluster without regions gets a standby without a restart", async () => {
   expect(metrics.match(/^ferrite_raft_standby_lag_seconds\{/gm)).toHaveLength(2);
 });
 
-it("CONFIG REWRITE keeps the region, and an invalid one changes nothing", async () => {
+it("CONFIG REWRITE saves the region, and setting an invalid region changes nothing", async () => {
   expect(await call(east[3], "CONFIG", "SET", "region", "a\r\nb")).toBeInstanceOf(RespError);
   expect(await call(east[3], "CONFIG", "REWRITE")).toBe("OK");
   expect(readFileSync(fileOf(east[3]), "utf8")).toMatch(/^region east$/m);
 });
 
-it("the announcements of all shards follow a learner's new region", async () => {
+it("when a learner changes its region, the list of nodes that is announced to clients changes accordingly", async () => {
   await setRegion([west[3]], "east");
   await expect.poll(() => announcedPorts(east[0]), WAIT).toEqual(portsOf([...east, west[3]]));
   await expect.poll(() => announcedPorts(west[3]), WAIT).toEqual(portsOf([...east, west[3]]));
@@ -89,7 +89,7 @@ it("the announcements of all shards follow a learner's new region", async () => 
   await expect.poll(() => announcedPorts(east[0]), WAIT).toEqual(portsOf(east));
 });
 
-it("a planned switch uses the new regions, and no write has failed or been lost", async () => {
+it("a planned region switch uses the new regions, and no write fails or is lost", async () => {
   const result = await ferrite("standby", "switch", "west", "--port", String(east[0].port));
   expect(result.output, result.errorOutput).toContain("with the voters s0n3, s0n4, s1n3, s1n4");
   await writers.advance(20);
@@ -97,7 +97,7 @@ it("a planned switch uses the new regions, and no write has failed or been lost"
   expect([writers.errors, await writers.missingAt(east[0])]).toEqual([[], []]);
 });
 
-it("nodes whose configuration has no region are promoted, and keep their region", async () => {
+it("nodes whose region was set only by CONFIG SET can be promoted, and keep their region", async () => {
   const [{ shard, index }, , , absent] = east;
   const clusterId = String((await shard.status(index)).get("cluster_id"));
   const gone = [...west, absent];

@@ -41,7 +41,7 @@ function namedIn(reply: unknown) {
   return namesOf([...east, ...west].filter(({ port }) => new RegExp(`\\b${port}\\b`).test(text)));
 }
 
-describe("a standby", () => {
+describe("a standby node", () => {
   it("is announced to cluster clients only in its own region", async () => {
     for (const topic of ["NODES", "SLOTS", "SHARDS"]) {
       expect(namedIn(await call(east[1], "CLUSTER", topic)), topic).toEqual(namesOf(east));
@@ -106,7 +106,7 @@ describe("a standby", () => {
     }
   });
 
-  it("has its lag in the status and the metrics, and does not hold up writes while it is down", async () => {
+  it("reports its lag in the status and the metrics, and does not delay writes while it is down", async () => {
     const [{ shard, index, name }] = west;
     await shard.end(index, "SIGKILL");
     for (let count = 0; count < 20; count++)
@@ -131,7 +131,7 @@ describe("a standby", () => {
     );
   });
 
-  it("takes over in a planned switch and hands back, without a lost or failed write", async () => {
+  it("takes over in a planned region switch and switches back, without a lost or failed write", async () => {
     const writers = new Writers(east[0], 4);
     for (const [region, nodes] of [
       ["west", west],
@@ -146,7 +146,7 @@ describe("a standby", () => {
     expect([writers.errors, await writers.missingAt(west[0])]).toEqual([[], []]);
   });
 
-  it("is promoted only after the primary region is lost, and then excludes it", async () => {
+  it("can be promoted only after the primary region is lost, and the new cluster then excludes the old region", async () => {
     const [{ shard }] = east;
     const yes = await regions.confirmation();
     expect((await regions.promote(west[0], ...yes)).errorOutput).toContain("standby switch west");
@@ -188,7 +188,7 @@ describe("a standby", () => {
     );
     expect(await call(west[0], "SET", "last", "new")).toBe("OK");
 
-    // The old region returns and stops. The remaining standby node joins the new cluster.
+    // The nodes of the old region restart and then stop themselves. The remaining standby node joins the new cluster.
     for (const node of [...east, west[2]]) regions.spawn(node);
     await until("the old members have stopped", () =>
       east.every(({ index }) => shard.log(index).includes("has been promoted in place of")),
@@ -212,7 +212,7 @@ describe("a standby", () => {
     await until("the node asks to join", () =>
       shard.log(west[0].index).slice(loggedBefore).includes("A node asks to join"),
     );
-    // A request that needs no invitation would be proposed within a second.
+    // If no invitation were needed, the join request would be proposed within a second.
     await pause(2500);
     expect((await status(west[0])).members).toHaveLength(3);
     expect((await regions.ferrite(west[0], "member", "add", name, "--learner")).exitCode).toBe(0);

@@ -1,4 +1,4 @@
-/** Promotions with other settings, and promotions that fail partway. */
+/** Tests the promotion of a standby region with non-default settings, and promotions that fail partway. */
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -16,7 +16,7 @@ const isSuperseded = ({ dataDir }: RegionNode) => existsSync(join(dataDir, "supe
 const ready = (nodes: readonly RegionNode[]) =>
   Promise.all(nodes.map(({ shard, index }) => shard.ready(index)));
 
-it("keeps encrypted cold values and users, survives a restart with the old seeds, and can be repeated", async () => {
+it("a promotion keeps encrypted cold values and users, survives a restart with the old seeds, and can be repeated", async () => {
   const directory = mkdtempSync(join(tmpdir(), "ferrite-key-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const keyFile = join(directory, "kek");
@@ -85,8 +85,8 @@ it("keeps encrypted cold values and users, survives a restart with the old seeds
 }, 240_000);
 
 it.each([
-  { title: "keeps every cold value that some standby node has intact", lost: [] },
-  { title: "names a cold value that no standby node has, and fails", lost: ["k3"] },
+  { title: "a promotion keeps every cold value that is intact on some standby node", lost: [] },
+  { title: "a promotion fails and names a cold value that no standby node has", lost: ["k3"] },
 ])(
   "$title",
   async ({ lost }) => {
@@ -127,7 +127,7 @@ it.each([
   120_000,
 );
 
-it("waits for a shard whose standby is down", async () => {
+it("a promotion waits for a shard whose standby node is down", async () => {
   regions = await TwoRegions.start({ shards: 2, nodes: 1 });
   const [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
   const writers = new Writers(east[0], 2);
@@ -146,7 +146,7 @@ it("waits for a shard whose standby is down", async () => {
   expect(await writers.missingAt(west[0])).toEqual([]);
 }, 150_000);
 
-it("stops the nodes of a shard that was given up, also at their next start", async () => {
+it("the nodes of a shard that was left out of a promotion stop when they return, and refuse to start again", async () => {
   regions = await TwoRegions.start({ shards: 2, nodes: 1 });
   const [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
   const yes = await regions.confirmation();
@@ -168,7 +168,7 @@ it("stops the nodes of a shard that was given up, also at their next start", asy
   );
 }, 150_000);
 
-it("continues after the source and then the other node were killed partway", async () => {
+it("a promotion completes even if each standby node is killed and restarted partway through", async () => {
   regions = await TwoRegions.start({ nodes: 2 });
   const [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
   await call(east[0], "SET", "kept", "value");
@@ -178,7 +178,7 @@ it("continues after the source and then the other node were killed partway", asy
   const promoting = regions.promote(west[0], ...yes);
   const isLeaving = ({ dataDir }: RegionNode) =>
     ["recovered", "before-recovery-1"].some((name) => existsSync(join(dataDir, name)));
-  // The source leaves first.
+  // The node that is the source of the data leaves the old cluster first.
   for (const waiting = new Set(west); waiting.size > 0;) {
     await until("a node leaves the old cluster", () => [...waiting].some(isLeaving));
     const node = [...waiting].find(isLeaving)!;

@@ -17,7 +17,7 @@ async function announcedPorts({ shard, index }: RegionNode): Promise<number[]> {
   return Array.from(lines.matchAll(/:(\d+)@/g), ([, port]) => Number(port));
 }
 
-it("no shard's standby is announced in the primary region", async () => {
+it("the primary region announces no standby node of any shard to clients", async () => {
   const east = regions.nodesOf("east").map(({ port }) => port);
   await until("all voters are listed", async () => {
     const ports = await announcedPorts(regions.nodesOf("east")[0]);
@@ -26,7 +26,7 @@ it("no shard's standby is announced in the primary region", async () => {
   });
 });
 
-it("all shards switch to the standby and back without a lost write", async () => {
+it("all shards switch to the standby region and back without a lost write", async () => {
   const [node] = regions.nodesOf("east");
   const writers = new Writers(node, 4);
   for (const region of ["west", "east"] as const) {
@@ -47,7 +47,7 @@ it("a node without contact to another shard sends clients to one of that shard's
     expect(result.exitCode, result.errorOutput).toBe(0);
   };
   await switchTo("west");
-  // The slot map follows a change of the members within a few seconds.
+  // The slot map reflects a membership change within a few seconds.
   await until("the slot map lists a new voter first", async () => {
     const { shards } = (await regions.cluster.list(0, west[0].index))!;
     return shards[1].members[0].name === west[2].name;
@@ -83,7 +83,7 @@ it("promoting the standby during a slot move keeps the keys, and the former regi
   expect(promoted.output, promoted.errorOutput).toContain("with the voters s0n3, s0n4, s1n3, s1n4");
   expect(await writers.missingAt(west[0])).toEqual([]);
 
-  // The old first shard returns while the new one is down, so the new second shard contacts the old one.
+  // The old first shard returns while the new first shard is down, so the new second shard contacts the old first shard.
   await Promise.all(west.slice(0, 2).map(({ shard, index }) => shard.end(index, "SIGKILL")));
   for (const node of east.slice(0, 2)) regions.spawn(node);
   const [, , { shard, index }] = west;

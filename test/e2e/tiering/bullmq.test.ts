@@ -1,4 +1,4 @@
-/** BullMQ, whose scripts do not declare the keys of jobs, over jobs that are on disk. */
+/** Runs BullMQ on jobs that tiering has moved to disk. Its scripts do not declare the keys of the jobs that they access. */
 import { Queue, Worker } from "bullmq";
 import { expect, it, onTestFinished } from "vitest";
 import { until } from "../harness/cluster.ts";
@@ -14,7 +14,7 @@ import {
 
 const JOBS = 60;
 
-it("drains cold jobs without a blocking read, and counts each command once", async () => {
+it("processes all jobs on disk without blocking the event loop on a disk read, and counts each command once", async () => {
   const cluster = await startTiered({ maxmemory: "256mb", "debug-spill-bytes": "256" });
   const node = ((await cluster.leader()) + 1) % 3;
   const connection = {
@@ -44,7 +44,7 @@ it("drains cold jobs without a blocking read, and counts each command once", asy
   expect(await blockingReads(cluster)).toBe(0);
   expect(await tieringInfo(cluster, node, "cache_misses")).toBeGreaterThanOrEqual(JOBS);
   expect(await tieringInfo(cluster, node, "hit_rate")).toBeLessThan(1);
-  // Activating a job and completing it each increment one of its counters.
+  // Activating a job and completing it each increment one of the job's counters.
   expect((await cluster.info(node, "commandstats")).get("cmdstat_hincrby")).toMatch(
     `calls=${2 * JOBS},`,
   );

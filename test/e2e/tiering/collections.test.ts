@@ -37,7 +37,7 @@ async function fits(): Promise<void> {
   await cluster.caughtUp();
 }
 
-it("moves collections that were written before tiering, compacts their pages and reopens them", async () => {
+it("moves collections that were written before tiering was enabled to disk, compacts their segments, and reads them after a restart", async () => {
   cluster = await startTiered({ maxmemory: "64mb", maxdisk: "0" });
   const keys = range(1, 1001);
   await write(0, keys, (key) => [
@@ -83,7 +83,7 @@ it("moves collections that were written before tiering, compacts their pages and
   await expectEqualStates(cluster);
 });
 
-it("takes a snapshot after short writes have read much cold data, so that a restart need not read it again", async () => {
+it("takes a snapshot after small writes have read much data from disk, so that a restart need not read that data again", async () => {
   cluster = await startTiered({ "snapshot-log-bytes": "4mb" });
   await write(0, range(1, 4001), (key) => ["XADD", "events", `${key}`, "body", valueOf(key)]);
   await cluster.call(0, "XGROUP", "CREATE", "events", "group", "0");
@@ -97,7 +97,7 @@ it("takes a snapshot after short writes have read much cold data, so that a rest
   await until("a snapshot is taken", async () => (await saves()) > before);
 });
 
-it("repairs a page from another member, and names the key of pages that are lost everywhere", async () => {
+it("repairs a corrupt page of a list from another member, and reports the key if a page is corrupt on all members", async () => {
   cluster = await startTiered({ maxmemory: "256mb", "debug-spill-bytes": "256" });
   await cluster.call(0, "RPUSH", "queue", ...range(0, 12).map((at) => valueOf(at)));
   await onDisk(cluster);
@@ -105,7 +105,7 @@ it("repairs a page from another member, and names the key of pages that are lost
     await cluster.call(node, "SAVE");
     const [path] = segmentFiles(cluster, node);
     const bytes = readFileSync(path);
-    // Three elements share a page. Each node loses another one of the first two pages, and all lose the last two.
+    // A page holds three elements. Each node loses either the first or the second page, and all nodes lose the last two.
     for (const at of [3 * (node % 2), 6, 9]) bytes[bytes.indexOf(valueOf(at))] ^= 1;
     writeFileSync(path, bytes);
   }

@@ -1,4 +1,4 @@
-/** Requests of every kind on values that are on disk, and whether they block the node to read them. */
+/** Tests requests of every kind on values that are on disk, and checks that no disk read blocks the event loop. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { until, type TestCluster } from "../harness/cluster.ts";
 import type { RespClient } from "../harness/resp-client.ts";
@@ -24,7 +24,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-it("loads the keys of reads, writes, transactions and scripts in advance", async () => {
+it("prefetches the values of reads, writes, transactions and scripts from disk", async () => {
   for (const key of ["a", "b", "c", "d", "e", "f"]) await client.call("SET", key, LONG);
   await client.call("RPUSH", "list", ...range(0, 200).map(String));
   await client.call("HSET", "hash", ...range(0, 50).flatMap((at) => [`f${at}`, "value"]));
@@ -48,7 +48,7 @@ it("loads the keys of reads, writes, transactions and scripts in advance", async
   expect(await blockingReads(cluster)).toBe(0);
 });
 
-it("loads the keys that SORT names", async () => {
+it("prefetches the values that SORT refers to from disk", async () => {
   const ids = range(0, 100).map((id) => `id${id}`);
   await client.call("RPUSH", "ids", ...ids);
   for (const id of ids) await client.call("SET", `text:${id}`, LONG + id);
@@ -104,7 +104,7 @@ it("indexes, searches and aggregates documents on disk", async () => {
   expect(await blockingReads(cluster)).toBe(0);
 });
 
-it("does not count a move to disk as a change of the key", async () => {
+it("does not treat moving a value to disk as a change to its key", async () => {
   await client.call("CONFIG", "SET", "debug-spill-bytes", "0");
   await client.call("SET", "watched", LONG, "EX", "1000");
   const usage = await client.call("MEMORY", "USAGE", "watched");
@@ -128,18 +128,18 @@ it("does not count a move to disk as a change of the key", async () => {
   await other.call("CONFIG", "SET", "maxmemory", "256mb", "debug-spill-bytes", "256");
 });
 
-it("waits for the cold keys that a script has not declared", async () => {
+it("loads a script's undeclared keys from disk without blocking the event loop", async () => {
   await Promise.all(range(0, 300).map((id) => client.call("SET", `s:${id}`, LONG)));
   await onDisk(cluster);
   const script = "local n = 0 for i = 0, 299 do n = n + #redis.call('GET', 's:' .. i) end return n";
   await client.call("CONFIG", "RESETSTAT");
-  // The last call runs as a read, because the node has the script by then.
+  // EVAL_RO runs as a read instead of through the log, because the node has cached the script by then.
   for (const name of ["EVAL", "EVAL_RO"]) expect(await client.call(name, script, "0")).toBe(90_000);
   expect(await client.call("INFO", "commandstats")).toContain("cmdstat_get:calls=600,");
   expect(await blockingReads(cluster)).toBe(0);
 });
 
-it("waits for the pages of large collections, in reads of every kind", async () => {
+it("loads the pages of large collections from disk without blocking the event loop, for every kind of read", async () => {
   const ids = range(1, 2001).map(String);
   await client.call("RPUSH", "long", ...ids.map((id) => id + LONG));
   await client.call("HSET", "wide", ...ids.flatMap((id) => [id, id + LONG]));
@@ -167,7 +167,7 @@ it("waits for the pages of large collections, in reads of every kind", async () 
   expect(await blockingReads(cluster)).toBe(0);
 });
 
-it("waits for the pages of many fields together", async () => {
+it("loads the pages for an HMGET of many fields without blocking the event loop", async () => {
   const fields = range(0, 400).map(String);
   const value = LONG.repeat(40);
   await client.call("HSET", "long-fields", ...fields.flatMap((field) => [field, field + value]));

@@ -1,4 +1,4 @@
-/** Corrupt, missing and unwritable segments on real nodes. */
+/** Tests corrupt, missing and unwritable segments (the files that hold values on disk) on real nodes. */
 import { readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { afterEach, expect, it } from "vitest";
 import { until, type TestCluster } from "../harness/cluster.ts";
@@ -41,7 +41,7 @@ function corrupt(node: number, key: number): void {
   throw new Error(`no file holds key ${key}`);
 }
 
-it("repairs corrupt, truncated and deleted files for reads and for apply", async () => {
+it("repairs corrupt, truncated and deleted segment files when a read or a write needs them", async () => {
   cluster = await startTiered(AT_ONCE);
   await fill(cluster, 0, KEYS);
   await onDisk(cluster);
@@ -74,7 +74,7 @@ it("replaces a file that was deleted while the node had it open", async () => {
   await until("the file is back", async () => segmentFiles(cluster, 1).includes(path));
 });
 
-/** Copies an undeclared value to the key "copy", after writes that must take effect only once. */
+/** This script copies the value of a key that it does not declare to the key "copy", after writes that must take effect only once. */
 const COPYING = `redis.call('INCR', 'runs') redis.call('PUBLISH', 'copies', ARGV[1])
   return select(2, pcall(function() return redis.call('SET', 'copy', redis.call('GET', ARGV[1])) end))`;
 
@@ -114,14 +114,14 @@ it("reruns a script, a transaction and SORT after repairing a corrupt value that
   await expectEqualStates(cluster);
 });
 
-it("repairs an undeclared value of a script that it replays at startup", async () => {
+it("repairs a corrupt value of an undeclared key when a script that reads it is replayed at startup", async () => {
   cluster = await startTiered({ ...AT_ONCE, "log-cache-bytes": "1mb" });
   await fill(cluster, 0, KEYS);
   await onDisk(cluster);
   const leader = await cluster.leader();
   const victim = (leader + 1) % 3;
   await cluster.call(victim, "SAVE");
-  // The writes in between push the first script out of the part of the log that is replayed after Raft has started.
+  // The writes between the two scripts make the first script replay before Raft has started, and the second one after.
   await cluster.call(leader, "EVAL", COPYING, "0", "k10");
   await fill(cluster, leader, range(200, 1000));
   await cluster.call(leader, "EVAL", COPYING, "0", "k100");
@@ -135,7 +135,7 @@ it("repairs an undeclared value of a script that it replays at startup", async (
   await expectEqualStates(cluster);
 });
 
-it("skips a script whose undeclared value no node has, and keeps all nodes running", async () => {
+it("fails a script that reads an undeclared key whose value is corrupt on all nodes, and keeps all nodes running", async () => {
   cluster = await startTiered(AT_ONCE);
   await fill(cluster, 0, KEYS);
   await onDisk(cluster);
@@ -150,7 +150,7 @@ it("skips a script whose undeclared value no node has, and keeps all nodes runni
     expect(await Promise.all(replies)).toEqual([2 * node + 1, expect.any(RespError), 2 * node + 2]);
   }
   await expectEqualStates(cluster);
-  // This node now replays the log without running the scripts.
+  // After its restart, this node replays the log and skips the failed scripts.
   await cluster.end(1, "SIGKILL");
   cluster.spawn(1);
   await cluster.ready(1);
@@ -158,7 +158,7 @@ it("skips a script whose undeclared value no node has, and keeps all nodes runni
   await expectEqualStates(cluster);
 });
 
-it("refuses only the requests for a value that no node has, and lets clients replace it", async () => {
+it("refuses only the requests for a value that is lost on all nodes, and lets clients overwrite that value", async () => {
   cluster = await startTiered(AT_ONCE, { nodes: 1 });
   await fill(cluster, 0, KEYS);
   await onDisk(cluster);
@@ -177,7 +177,7 @@ it("refuses only the requests for a value that no node has, and lets clients rep
   await expectValues(cluster, 0, KEYS);
 });
 
-it("fetches the whole state if the peers have dropped a segment that a restarted node needs", async () => {
+it("fetches a full snapshot if the peers have deleted a segment that a restarted node needs", async () => {
   cluster = await startTiered(AT_ONCE);
   await fill(cluster, 0, KEYS);
   await onDisk(cluster);

@@ -12,7 +12,7 @@ function embeddingOf(at: number): number[] {
   return Array.from(Buffer.from(valueOf(at, 1), "hex").subarray(0, DIMENSIONS), (n) => n - 127.5);
 }
 
-it("finds cold entries by embedding, question and ID, also after a restart", async () => {
+it("finds entries on disk by embedding, question and ID, also after a restart", async () => {
   const cluster = await startTiered({}, { nodes: 1, environment: { FERRITE_AUTH_TOKEN: TOKEN } });
   onTestFinished(() => cluster.close());
   const post = async (path: string, body: Fields): Promise<Fields> => {

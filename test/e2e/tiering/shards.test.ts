@@ -9,8 +9,8 @@ import { blockingReads, forKeys, MEBIBYTE, range, tieringInfo, valueOf } from ".
 const MEMORY_BYTES = 8 * MEBIBYTE;
 const STRINGS = range(0, 10_000);
 /**
- * Each of these values is larger than a chunk. Half of them share a slot that moves, and together they exceed the
- * target's memory.
+ * Each of these values is larger than one chunk of a slot move. Half of them share a slot that moves, and together they exceed the
+ * target shard's memory.
  */
 const LARGE = range(0, 80);
 const DOCUMENTS = range(0, 2000);
@@ -73,7 +73,7 @@ it("moves slots without running out of memory or blocking on the disk", async ()
   await expectNoBlockingRead();
 });
 
-it("moves collections whose pages are cold", async () => {
+it("moves collections whose pages are on disk to another shard", async () => {
   expect(await cluster.shards[1].call(0, "LLEN", "{a}list")).toBe(ELEMENTS.length);
   const listed = await forOwners(ELEMENTS, (at) => ["LINDEX", "{a}list", `${at}`]);
   expect(ELEMENTS.filter((at) => listed[at] !== valueOf(at, 1))).toEqual([]);
@@ -82,7 +82,7 @@ it("moves collections whose pages are cold", async () => {
   await expectNoBlockingRead();
 });
 
-it("searches and aggregates the cold documents of both shards", async () => {
+it("searches and aggregates the on-disk documents of both shards", async () => {
   const page = range(100, 150);
   expect(
     await cluster.call("FT.SEARCH", "docs", "@id:[100 149]", "SORTBY", "id", "LIMIT", "0", "50"),

@@ -1,4 +1,4 @@
-/** Three nodes hold several times their `maxmemory`. */
+/** Tests three nodes that store several times their `maxmemory` by moving values to disk. */
 import { rmSync } from "node:fs";
 import { afterEach, expect, it } from "vitest";
 import { until, type TestCluster } from "../harness/cluster.ts";
@@ -82,7 +82,7 @@ it("reclaims the space of overwritten, modified and deleted values", async () =>
     await until("no file is left", async () => segmentFiles(cluster, node).length === 0);
 });
 
-it("replies OOM only at the quota, and accepts writes again when it is raised", async () => {
+it("replies OOM only at the maxdisk quota, and accepts writes again when the quota is raised", async () => {
   cluster = await startTiered({ maxdisk: "0" });
   const fillUp = async (from: number): Promise<number> => {
     for (let key = from; key < 10_000; key += 50) {
@@ -109,7 +109,7 @@ it("replies OOM only at the quota, and accepts writes again when it is raised", 
   await expectValues(cluster, 2, range(0, withDisk + 1000));
 });
 
-it("evicts only at the quota, and then no more than it must", async () => {
+it("evicts keys only at the maxdisk quota, and no more than necessary", async () => {
   cluster = await startTiered({ maxdisk: "8mb", "maxmemory-policy": "allkeys-lru" });
   await fill(cluster, 0, range(0, 2500));
   expect(await cluster.call(0, "DBSIZE")).toBe(2500);

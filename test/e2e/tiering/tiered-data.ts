@@ -103,7 +103,7 @@ export async function tieringInfo(
   return Number((await cluster.info(node, "tiering")).get(`tiering_${name}`));
 }
 
-/** The total number of blocking reads on all nodes. */
+/** Returns the total number of disk reads that blocked the event loop, over all nodes. */
 export async function blockingReads(cluster: TestCluster): Promise<number> {
   const counts = await Promise.all(
     cluster.nodes.map(({ index }) => tieringInfo(cluster, index, "blocking_reads")),

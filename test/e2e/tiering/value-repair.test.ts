@@ -25,7 +25,7 @@ const HEADER_BYTES = 512;
 let cluster: TestCluster;
 afterEach(() => cluster.close());
 
-/** Every node has one segment with the values of `KEYS` in order, and a snapshot that names it. */
+/** Starts nodes that each have one segment with the values of `KEYS` in order, and a snapshot that refers to that segment. */
 async function start(settings: Record<string, string> = {}, nodes = 3): Promise<void> {
   const atOnce = { maxmemory: "256mb", "debug-spill-bytes": "256" };
   cluster = await startTiered({ ...atOnce, ...settings }, { nodes });
@@ -72,7 +72,7 @@ it("applies writes when each node has a different flipped bit in one segment, an
   await expectEqualStates(cluster);
 });
 
-it("merges encrypted copies that each have a different corrupt block", async () => {
+it("rebuilds an encrypted segment from copies that each have a different corrupt block", async () => {
   const directory = mkdtempSync(join(tmpdir(), "ferrite-key-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const keyFile = join(directory, "kek");
@@ -90,7 +90,7 @@ it("merges encrypted copies that each have a different corrupt block", async () 
   expect(await tieringInfo(cluster, 0, "written_bytes")).toBe(before);
 });
 
-it("names a value that is lost everywhere, and gives a node without files all other values", async () => {
+it("reports the key of a value that is lost on all nodes, and restores all other values to a node whose segment file was deleted", async () => {
   await start();
   for (const node of [0, 1]) for (const key of [node, 7]) flip(node, key);
   await cluster.end(2, "SIGTERM");
@@ -114,7 +114,7 @@ it("names a value that is lost everywhere, and gives a node without files all ot
   expect(await doctor(2)).not.toContain("k7");
 });
 
-it("loses no value of a single node to a corrupt header", async () => {
+it("a single node loses no value when a segment's header is corrupt", async () => {
   await start({}, 1);
   const intact = readFileSync(segmentFiles(cluster, 0)[0]);
   flipAt(0, 17);

@@ -13,7 +13,7 @@ import {
   prepareCluster,
   type AtRestCluster,
   textOf,
-} from "./disk-world.ts";
+} from "./at-rest-cluster.ts";
 
 const NODES = [0, 1, 2];
 const KEY = "canary-key-5e1f";
@@ -21,20 +21,20 @@ const VALUE = "canary-value-77ab";
 const USER = "canary-user-91cd";
 const PATTERN = "canary-pattern-08aa";
 
-let world: AtRestCluster;
+let fixture: AtRestCluster;
 
 beforeAll(async () => {
-  world = await prepareCluster(3, {
+  fixture = await prepareCluster(3, {
     settings: { "acl-auto-save": "yes", "audit-keys": "hash", "log-cache-bytes": "1mb" },
   });
-  await world.start();
+  await fixture.start();
 });
 
-afterAll(() => world.cluster.close());
+afterAll(() => fixture.cluster.close());
 
 describe("three nodes with encryption at rest", () => {
   it("store no key or value in plaintext while they write and take snapshots, and users and patterns only in logs (S40)", async () => {
-    const { cluster } = world;
+    const { cluster } = fixture;
     await cluster.call(0, "ACL", "SETUSER", USER, "on", ">pw-of-nobody", `~${PATTERN}:*`, "+get");
     const found: string[] = [];
     const load = { isWriting: true };
@@ -69,8 +69,8 @@ describe("three nodes with encryption at rest", () => {
     }
   });
 
-  it("report it in FERRITE.ATREST STATUS, FERRITE.STATUS, INFO and the metrics", async () => {
-    const { cluster } = world;
+  it("report their encryption status in FERRITE.ATREST STATUS, FERRITE.STATUS, INFO and the metrics", async () => {
+    const { cluster } = fixture;
     for (const node of NODES) {
       const facts = await atRestStatus(cluster, node);
       expect(facts.get("enabled")).toBe(1);
@@ -92,13 +92,13 @@ describe("three nodes with encryption at rest", () => {
   });
 
   it("send a snapshot to a lagging node, which encrypts it with its own keys (S40)", async () => {
-    const { cluster } = world;
+    const { cluster } = fixture;
     await cluster.end(2, "SIGKILL");
-    // More than the log retains for lagging nodes, which is about the size of the state.
+    // Writes more than the log retains for lagging nodes, which is about the size of the state.
     for (let round = 0; round < 5; round++) {
       await fill(cluster, 0, { prefix: `${KEY}:more`, text: VALUE, count: 3000 });
     }
-    cluster.spawn(2, encrypted(world.keyFile));
+    cluster.spawn(2, encrypted(fixture.keyFile));
     await cluster.ready(2);
     await until("the node has caught up", async () => (await cluster.call(2, "DBSIZE")) === 6000);
     await cluster.says(2, "installed a snapshot");
@@ -107,9 +107,9 @@ describe("three nodes with encryption at rest", () => {
   });
 
   it("keep their data and users after being killed", async () => {
-    const { cluster } = world;
+    const { cluster } = fixture;
     await Promise.all(NODES.map((node) => cluster.end(node, "SIGKILL")));
-    await world.start();
+    await fixture.start();
     for (const node of NODES) {
       expect(textOf(await cluster.call(node, "GET", `${KEY}:2999`))).toContain(VALUE);
       expect(textOf(await cluster.call(node, "ACL", "LIST"))).toContain(PATTERN);
@@ -117,8 +117,8 @@ describe("three nodes with encryption at rest", () => {
   });
 
   it("cannot read each other's files, although they share the key-encryption key (S40)", async () => {
-    const { cluster, keyFile } = world;
-    await world.stop();
+    const { cluster, keyFile } = fixture;
+    await fixture.stop();
     const theirs = namesIn(cluster, 0, "log").at(-1)!;
     const ours = namesIn(cluster, 1, "log").at(-1)!;
     const path = join(cluster.nodes[1].dataDir, "log", ours);
@@ -128,12 +128,12 @@ describe("three nodes with encryption at rest", () => {
       join(cluster.nodes[0].dataDir, "log", theirs),
       join(cluster.nodes[1].dataDir, "log", theirs),
     );
-    const { code, said } = await failedStart(world, 1, encrypted(keyFile));
+    const { code, output } = await failedStart(fixture, 1, encrypted(keyFile));
     expect(code).not.toBe(0);
-    expect(said).toMatch(/made for another node|is another one/);
+    expect(output).toMatch(/made for another node|is another one/);
     if (theirs !== ours) rmSync(join(cluster.nodes[1].dataDir, "log", theirs));
     writeFileSync(path, kept);
-    await world.start();
+    await fixture.start();
     expect(await cluster.call(1, "DBSIZE")).toBe(6000);
   });
 });

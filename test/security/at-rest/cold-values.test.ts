@@ -12,7 +12,7 @@ import {
   filesWith,
   prepareCluster,
   rewritten,
-} from "./disk-world.ts";
+} from "./at-rest-cluster.ts";
 
 const CANARY = "canary-of-cold-values-71e0";
 const NODES = [0, 1, 2];
@@ -20,8 +20,8 @@ const COUNT = 600;
 const TIERING = ["maxmemory", "16mb", "maxdisk", "1gb", "debug-spill-bytes", "256"];
 
 it("encrypts existing and new segments, drops the old key, and reads every value after a restart (S40)", async () => {
-  const world = await prepareCluster(NODES.length);
-  const { cluster } = world;
+  const fixture = await prepareCluster(NODES.length);
+  const { cluster } = fixture;
   onTestFinished(() => cluster.close());
   const dataOf = (node: number): string => cluster.nodes[node].dataDir;
   const segmentsOf = (node: number): string[] =>
@@ -36,13 +36,13 @@ it("encrypts existing and new segments, drops the old key, and reads every value
     );
   };
 
-  await world.start({});
+  await fixture.start({});
   expect(await cluster.call(0, "CONFIG", "SET", ...TIERING)).toBe("OK");
   await spill("plain");
-  await world.stop();
+  await fixture.stop();
   for (const node of NODES) expect(filesWith(join(dataOf(node), "cold"), CANARY)).not.toEqual([]);
 
-  await world.start();
+  await fixture.start();
   await spill("encrypted");
   for (const node of NODES) {
     await rewritten(cluster, node);
@@ -62,7 +62,7 @@ it("encrypts existing and new segments, drops the old key, and reads every value
   }
 
   await Promise.all(NODES.map((node) => cluster.end(node, "SIGKILL")));
-  await world.start();
+  await fixture.start();
   for (const node of NODES) {
     for (const prefix of ["plain", "encrypted", "rotating"]) {
       const keys = Array.from({ length: COUNT }, (_, at) => `${prefix}:${at}`);
@@ -74,23 +74,23 @@ it("encrypts existing and new segments, drops the old key, and reads every value
     expect(cluster.log(node)).not.toContain("cold/values-");
   }
 
-  await world.stop();
+  await fixture.stop();
   for (const name of readdirSync(dataOf(0)).filter((each) => each !== "cold")) {
     rmSync(join(dataOf(0), name), { recursive: true });
   }
-  const { said } = await failedStart(world, 0, encrypted(world.keyFile));
-  expect(said).toMatch(/at-rest\.json is missing, but \S+cold\/values-\S+ is encrypted/);
+  const { output } = await failedStart(fixture, 0, encrypted(fixture.keyFile));
+  expect(output).toMatch(/at-rest\.json is missing, but \S+cold\/values-\S+ is encrypted/);
 });
 
-it("fetches a corrupt segment that would keep encryption or a key rotation from finishing (S40)", async () => {
-  const world = await prepareCluster(NODES.length);
-  const { cluster } = world;
+it("refetches a corrupt segment from a peer, so that encryption or a key rotation can finish (S40)", async () => {
+  const fixture = await prepareCluster(NODES.length);
+  const { cluster } = fixture;
   onTestFinished(() => cluster.close());
-  // It is not the oldest file, which the background verification reads first.
+  // Corrupts the newest segment file, because the background verification would find a corrupt oldest file first.
   const corruptSegment = async (node: number, position: number): Promise<void> => {
-    // The snapshot keeps the replay of the log from reading the segment.
+    // Takes a snapshot, so that replaying the log does not read the segment.
     for (const each of NODES) expect(await cluster.call(each, "SAVE")).toBe("OK");
-    await world.stop();
+    await fixture.stop();
     const path = segmentFiles(cluster, node).at(-1)!;
     const bytes = readFileSync(path);
     bytes[position] ^= 1;
@@ -102,20 +102,20 @@ it("fetches a corrupt segment that would keep encryption or a key rotation from 
     expect((await cluster.info(node, "tiering")).get("tiering_fetched_segments")).toBe("1");
     expect(filesWith(cluster.nodes[node].dataDir, CANARY)).toEqual([]);
   };
-  await world.start({});
+  await fixture.start({});
   expect(await cluster.call(0, "CONFIG", "SET", ...TIERING)).toBe("OK");
   await fill(cluster, 0, { prefix: "plain", text: CANARY, count: 4 * COUNT });
   await onDisk(cluster);
 
   const inValue = 600;
   await corruptSegment(0, inValue);
-  await world.start();
+  await fixture.start();
   await expectRepair(0, 1);
   await rewritten(cluster, 1);
 
   const inKeySlot = 300;
   await corruptSegment(1, inKeySlot);
-  await world.start();
+  await fixture.start();
   expect(await cluster.call(1, "FERRITE.ATREST", "ROTATE")).toBe("OK");
   await expectRepair(1, 2);
 });

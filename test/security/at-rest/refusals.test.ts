@@ -13,41 +13,41 @@ import {
   prepareCluster,
   rewritten,
   type AtRestCluster,
-} from "./disk-world.ts";
+} from "./at-rest-cluster.ts";
 
 const COUNTED = ["identity.json"];
 
-let world: AtRestCluster;
+let fixture: AtRestCluster;
 let dataDir: string;
 
 beforeAll(async () => {
-  world = await prepareCluster(1);
-  await world.start();
-  await fill(world.cluster, 0, { prefix: "key", text: "value", count: 1500 });
-  dataDir = world.cluster.nodes[0].dataDir;
-  await world.stop();
+  fixture = await prepareCluster(1);
+  await fixture.start();
+  await fill(fixture.cluster, 0, { prefix: "key", text: "value", count: 1500 });
+  dataDir = fixture.cluster.nodes[0].dataDir;
+  await fixture.stop();
 });
 
-afterAll(() => world.cluster.close());
+afterAll(() => fixture.cluster.close());
 
 /**
- * Expects a start to fail, and returns its output. Only the files in `counted` may change: a problem in the log is found only after the
- * start has been counted in identity.json.
+ * Expects a start to fail, and returns its output. Only the files in `counted` may change: a problem in the log is found only after
+ * the node has incremented its start counter in identity.json.
  */
 async function refusal(
   more: Readonly<Record<string, string>>,
   counted: readonly string[] = [],
 ): Promise<string> {
   const before = filesBelow(dataDir);
-  const { code, said } = await failedStart(world, 0, more);
-  expect(code, said).not.toBe(0);
+  const { code, output } = await failedStart(fixture, 0, more);
+  expect(code, output).not.toBe(0);
   expect(changesOf(before, filesBelow(dataDir))).toEqual(counted);
-  return said;
+  return output;
 }
 
 describe("an encrypted data directory", () => {
   it("does not open with another key-encryption key (S40)", async () => {
-    const other = join(world.cluster.directory, "other-kek");
+    const other = join(fixture.cluster.directory, "other-kek");
     writeFileSync(other, newKeyText(), { mode: 0o600 });
     expect(await refusal(encrypted(other))).toMatch(
       /at-rest\.json cannot be opened: the keyring was wrapped with key [0-9a-f]{16}, and at-rest-key-file .*other-kek holds [0-9a-f]{16}/,
@@ -55,7 +55,7 @@ describe("an encrypted data directory", () => {
   });
 
   it("does not open without a key-encryption key (S40)", async () => {
-    const missing = join(world.cluster.directory, "no-kek");
+    const missing = join(fixture.cluster.directory, "no-kek");
     expect(await refusal(encrypted(missing))).toMatch(
       /at-rest-key-file .*no-kek cannot be read: it does not exist/,
     );
@@ -70,7 +70,7 @@ describe("an encrypted data directory", () => {
     const keyring = join(dataDir, "at-rest.json");
     renameSync(keyring, `${keyring}.away`);
     try {
-      expect(await refusal(encrypted(world.keyFile))).toMatch(
+      expect(await refusal(encrypted(fixture.keyFile))).toMatch(
         /at-rest\.json is missing, but .*\.log is encrypted/,
       );
       expect(await refusal({})).toMatch(/is encrypted, but at-rest-encryption is no/);
@@ -87,9 +87,9 @@ describe("an encrypted data directory", () => {
         keyring,
         original.replace(/"sealed": "(.)/, (text) => `${text.slice(0, -1)}~`),
       );
-      expect(await refusal(encrypted(world.keyFile))).toMatch(/at-rest\.json cannot be used/);
+      expect(await refusal(encrypted(fixture.keyFile))).toMatch(/at-rest\.json cannot be used/);
       writeFileSync(keyring, original.replace(/("clusterId": ")./, "$1-"));
-      expect(await refusal(encrypted(world.keyFile))).toMatch(/at-rest\.json/);
+      expect(await refusal(encrypted(fixture.keyFile))).toMatch(/at-rest\.json/);
     } finally {
       writeFileSync(keyring, original);
     }
@@ -97,19 +97,19 @@ describe("an encrypted data directory", () => {
 
   it("does not open if an older log segment has replaced a newer one (S40)", async () => {
     const log = join(dataDir, "log");
-    const [first, second] = namesIn(world.cluster, 0, "log");
+    const [first, second] = namesIn(fixture.cluster, 0, "log");
     expect(second).toBeDefined();
-    const kept = join(world.cluster.directory, "kept");
+    const kept = join(fixture.cluster.directory, "kept");
     copyFileSync(join(log, second), kept);
     try {
       copyFileSync(join(log, first), join(log, second));
-      expect(await refusal(encrypted(world.keyFile), COUNTED)).toMatch(new RegExp(second));
+      expect(await refusal(encrypted(fixture.keyFile), COUNTED)).toMatch(new RegExp(second));
     } finally {
       copyFileSync(kept, join(log, second));
     }
-    await world.start();
-    expect(await world.cluster.call(0, "DBSIZE")).toBe(1500);
-    await world.stop();
+    await fixture.start();
+    expect(await fixture.cluster.call(0, "DBSIZE")).toBe(1500);
+    await fixture.stop();
   });
 
   it("refuses a plaintext file once all files are encrypted, even its own former segment (S40)", async () => {
@@ -126,9 +126,9 @@ describe("an encrypted data directory", () => {
       await once.stop();
       expect(namesIn(once.cluster, 0, "log")).not.toContain(name);
       writeFileSync(path, plain);
-      const { code, said } = await failedStart(once, 0, encrypted(once.keyFile));
+      const { code, output } = await failedStart(once, 0, encrypted(once.keyFile));
       expect(code).not.toBe(0);
-      expect(said).toMatch(/not encrypted, and this node takes encrypted files only/);
+      expect(output).toMatch(/not encrypted, and this node takes encrypted files only/);
       rmSync(path);
       await once.start();
       expect(await once.cluster.call(0, "DBSIZE")).toBe(100);
@@ -154,12 +154,12 @@ describe("a new node", () => {
   it("refuses the keyring of another node", async () => {
     const fresh = await prepareCluster(1);
     try {
-      await fresh.start(encrypted(world.keyFile));
+      await fresh.start(encrypted(fixture.keyFile));
       await fresh.stop();
       const theirs = fresh.cluster.nodes[0].dataDir;
       copyFileSync(join(dataDir, "at-rest.json"), join(theirs, "at-rest.json"));
-      const { said } = await failedStart(fresh, 0, encrypted(world.keyFile));
-      expect(said).toMatch(/at-rest\.json belongs to node .*: it was copied here/);
+      const { output } = await failedStart(fresh, 0, encrypted(fixture.keyFile));
+      expect(output).toMatch(/at-rest\.json belongs to node .*: it was copied here/);
       rmSync(theirs, { recursive: true });
     } finally {
       await fresh.cluster.close();

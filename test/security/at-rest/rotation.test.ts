@@ -17,26 +17,26 @@ import {
   rewritten,
   type AtRestCluster,
   textOf,
-} from "./disk-world.ts";
+} from "./at-rest-cluster.ts";
 
 const NODES = [0, 1, 2];
 const CANARY = "canary-of-rotation-3c5d";
 
-let world: AtRestCluster | null = null;
+let fixture: AtRestCluster | null = null;
 let vault: FakeVault | null = null;
 
 afterEach(async () => {
-  await world?.cluster.close();
+  await fixture?.cluster.close();
   await vault?.close();
-  world = null;
+  fixture = null;
   vault = null;
 });
 
 describe("enabling encryption", () => {
   it("encrypts the existing data of three nodes in a rolling restart, without any new write (S40)", async () => {
-    world = await prepareCluster(3);
-    const { cluster, keyFile } = world;
-    await world.start({});
+    fixture = await prepareCluster(3);
+    const { cluster, keyFile } = fixture;
+    await fixture.start({});
     await fill(cluster, 0, { prefix: CANARY, text: CANARY, count: 1000 });
     for (const node of NODES) {
       expect(filesWith(cluster.nodes[node].dataDir, CANARY).length).toBeGreaterThan(0);
@@ -47,17 +47,17 @@ describe("enabling encryption", () => {
       expect(filesWith(cluster.nodes[node].dataDir, CANARY)).toEqual([]);
       expect(textOf(await cluster.call(node, "GET", `${CANARY}:999`))).toContain(CANARY);
     }
-    await world.stop();
-    await world.start();
+    await fixture.stop();
+    await fixture.start();
     for (const node of NODES) expect(await cluster.call(node, "DBSIZE")).toBe(1000);
   });
 
-  it("resumes after a kill has interrupted it (S40)", async () => {
-    world = await prepareCluster(1);
-    const { cluster, keyFile } = world;
-    await world.start({});
+  it("resumes after the node was killed partway through (S40)", async () => {
+    fixture = await prepareCluster(1);
+    const { cluster, keyFile } = fixture;
+    await fixture.start({});
     await fill(cluster, 0, { prefix: CANARY, text: CANARY, count: 2000 });
-    await world.stop();
+    await fixture.stop();
     for (const pauseMs of [0, 60, 150, 300]) {
       cluster.spawn(0, encrypted(keyFile));
       const keyring = join(cluster.nodes[0].dataDir, "at-rest.json");
@@ -66,7 +66,7 @@ describe("enabling encryption", () => {
       await cluster.end(0, "SIGKILL");
       expect(readFileSync(keyring, "utf8")).toContain('"format": 1');
     }
-    await world.start();
+    await fixture.start();
     await rewritten(cluster, 0);
     expect(filesWith(cluster.nodes[0].dataDir, CANARY)).toEqual([]);
     expect(await cluster.call(0, "DBSIZE")).toBe(2000);
@@ -75,9 +75,9 @@ describe("enabling encryption", () => {
 
 describe("rotation under load", () => {
   it("rotates node keys and key-encryption keys on all nodes, and no write fails (S40)", async () => {
-    world = await prepareCluster(3);
-    const { cluster, keyFile } = world;
-    await world.start();
+    fixture = await prepareCluster(3);
+    const { cluster, keyFile } = fixture;
+    await fixture.start();
     const rounds = { areOver: false };
     let writes = 0;
     const load = (async () => {
@@ -109,7 +109,7 @@ describe("rotation under load", () => {
     }
     expect(writes).toBeGreaterThan(0);
     await Promise.all(NODES.map((node) => cluster.end(node, "SIGKILL")));
-    await world.start();
+    await fixture.start();
     for (const node of NODES) {
       expect(await cluster.call(node, "DBSIZE")).toBe(writes);
       expect(filesWith(cluster.nodes[node].dataDir, CANARY)).toEqual([]);
@@ -123,9 +123,9 @@ describe("rotation under load", () => {
   });
 
   it("retires the old key: restoring the old keyring or an old segment makes the start fail (S40)", async () => {
-    world = await prepareCluster(1);
-    const { cluster, keyFile } = world;
-    await world.start();
+    fixture = await prepareCluster(1);
+    const { cluster, keyFile } = fixture;
+    await fixture.start();
     await fill(cluster, 0, { prefix: "key", text: "value", count: 1000 });
     const keyring = join(cluster.nodes[0].dataDir, "at-rest.json");
     const replayed = join(cluster.nodes[0].dataDir, "log", namesIn(cluster, 0, "log").at(-1)!);
@@ -133,38 +133,38 @@ describe("rotation under load", () => {
     copyFileSync(replayed, join(cluster.directory, "old-segment"));
     expect(await cluster.call(0, "FERRITE.ATREST", "ROTATE")).toBe("OK");
     await rewritten(cluster, 0);
-    await world.stop();
+    await fixture.stop();
 
     const current = readFileSync(keyring);
     copyFileSync(join(cluster.directory, "old-keyring"), keyring);
-    expect((await failedStart(world, 0, encrypted(keyFile))).said).toMatch(
+    expect((await failedStart(fixture, 0, encrypted(keyFile))).output).toMatch(
       /encrypted with node key 2, which this node does not have/,
     );
     writeFileSync(keyring, current);
     // A file from before the rotation cannot be opened with the current keys.
     const kept = readFileSync(replayed);
     copyFileSync(join(cluster.directory, "old-segment"), replayed);
-    expect((await failedStart(world, 0, encrypted(keyFile))).said).toMatch(
+    expect((await failedStart(fixture, 0, encrypted(keyFile))).output).toMatch(
       /encrypted with node key 1, which this node does not have/,
     );
     writeFileSync(replayed, kept);
-    await world.start();
+    await fixture.start();
     expect(await cluster.call(0, "DBSIZE")).toBe(1000);
   });
 });
 
 describe("a key-encryption key in the environment", () => {
-  it("starts the node, and appears neither in CONFIG GET nor in any file", async () => {
+  it("lets the node start, and appears neither in CONFIG GET nor in any file", async () => {
     const key = newKeyText();
-    world = await prepareCluster(1, { environment: { FERRITE_AT_REST_KEY: key } });
-    const { cluster } = world;
-    await world.start({ "at-rest-encryption": "yes" });
+    fixture = await prepareCluster(1, { environment: { FERRITE_AT_REST_KEY: key } });
+    const { cluster } = fixture;
+    await fixture.start({ "at-rest-encryption": "yes" });
     expect((await atRestStatus(cluster, 0)).get("source")).toBe("environment");
     expect(await cluster.call(0, "CONFIG", "GET", "at-rest-key")).toEqual([
       "at-rest-key",
       "(redacted)",
     ]);
-    await world.stop();
+    await fixture.stop();
     expect(filesWith(cluster.directory, key)).toEqual([]);
     expect(filesWith(cluster.directory, Buffer.from(key, "base64").toString("hex"))).toEqual([]);
   });
@@ -173,8 +173,8 @@ describe("a key-encryption key in the environment", () => {
 describe("a key-encryption key in Vault", () => {
   it("delays the start while Vault is sealed, and can be rotated and moved to a file while the node runs (S40)", async () => {
     vault = await FakeVault.start();
-    world = await prepareCluster(1);
-    const { cluster, keyFile } = world;
+    fixture = await prepareCluster(1);
+    const { cluster, keyFile } = fixture;
     const tokenFile = join(cluster.directory, "token");
     writeFileSync(tokenFile, vault.token, { mode: 0o600 });
     const inVault = {
@@ -210,16 +210,16 @@ describe("a key-encryption key in Vault", () => {
       return (await atRestStatus(cluster, 0)).get("key_encryption_key") === "transit/ferrite:v2";
     });
     vault.minDecryptionVersion = 2;
-    await world.stop();
-    await world.start(settings);
+    await fixture.stop();
+    await fixture.start(settings);
 
     vault.isSealed = true;
-    await world.stop();
+    await fixture.stop();
     const late = { ...settings, "at-rest-vault-wait-ms": "300" };
-    const { said } = await failedStart(world, 0, late);
-    expect(said).toMatch(/Vault is sealed.*start it again when Vault responds/);
+    const { output } = await failedStart(fixture, 0, late);
+    expect(output).toMatch(/Vault is sealed.*start it again when Vault responds/);
     vault.isSealed = false;
-    await world.start(settings);
+    await fixture.start(settings);
 
     const move = Object.entries({ ...inVault, "at-rest-key-file": keyFile });
     const words = move.flatMap(([name, value]) => [name, name === "at-rest-key-file" ? value : ""]);
@@ -227,10 +227,10 @@ describe("a key-encryption key in Vault", () => {
     await until("the key was moved", async () => {
       return (await atRestStatus(cluster, 0)).get("source") === "file";
     });
-    await world.stop();
+    await fixture.stop();
     await vault.close();
     vault = null;
-    await world.start();
+    await fixture.start();
     expect(await cluster.call(0, "DBSIZE")).toBe(200);
     expect(filesWith(cluster.nodes[0].dataDir, readFileSync(tokenFile, "utf8"))).toEqual([]);
     expect(cluster.log(0)).not.toContain(readFileSync(tokenFile, "utf8"));

@@ -187,10 +187,10 @@ describe("ACL SAVE and ACL LOAD on one of three nodes", () => {
     ],
   ])(
     "a node with an invalid file does not start, and names the problem: %s (D6, F54, F59, F64)",
-    async (_what, spoil, text) => {
+    async (_what, invalidate, text) => {
       await cluster.end(1, "SIGTERM");
       writeFile(cluster, 1, [DEFAULT_LINE]);
-      spoil(fileOf(cluster, 1));
+      invalidate(fileOf(cluster, 1));
       const logged = cluster.log(1).length;
       cluster.spawn(1);
       expect(await cluster.ended(1)).not.toBe(0);
@@ -257,7 +257,7 @@ describe("a new cluster", () => {
     expect(seeded.log(winner)).not.toContain("the ACL file differs");
   });
 
-  it("takes requirepass from just one node, and the others log that theirs differs without revealing it", async () => {
+  it("takes requirepass from just one node, and the other nodes log that their value differs without revealing it", async () => {
     const seeded = await prepared({
       environmentOf: (name) => ({ FERRITE_REQUIREPASS: `password-of-${name}` }),
     });
@@ -291,7 +291,7 @@ describe("a new cluster", () => {
     client.close();
   });
 
-  it("does not form while a founder has an invalid file, and forms once that is fixed (D6, F64)", async () => {
+  it("does not form while a founding member has an invalid ACL file, and forms once the file is fixed (D6, F64)", async () => {
     const seeded = await prepared();
     writeFile(seeded, 0, [DEFAULT_LINE, "user broken on +nosuchcommand"]);
     for (const node of [1, 2]) seeded.spawn(node);

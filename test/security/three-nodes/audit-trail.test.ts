@@ -1,6 +1,6 @@
 /**
- * The audit log of three nodes. Any node can search the records of all, and the cluster stores anchors of each node's hash chain. A
- * stopped node's files can be verified offline, which locates a changed byte (S50, S51, F94).
+ * Tests the audit log of three nodes. Any node can search the records of all nodes, and the cluster stores anchors (checkpoints) of
+ * each node's hash chain. A stopped node's files can be verified offline, which locates a changed byte (S50, S51, F94).
  */
 import { createHmac } from "node:crypto";
 import { cpSync, readdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
@@ -241,7 +241,7 @@ describe("the audit log of a cluster", () => {
     }
   });
 
-  it("is anchored: every node has an anchor of each node's hash chain (S51)", async () => {
+  it("stores an anchor (a checkpoint) of each node's hash chain on every node (S51)", async () => {
     await until("all nodes have an anchor of every chain", async () => {
       const statuses = await Promise.all(NODES.map(auditStatus));
       const ids = statuses.map(({ nodeId }) => nodeId);
@@ -249,7 +249,7 @@ describe("the audit log of a cluster", () => {
     });
   });
 
-  it("search fails and names a node that is down, but returns the other records", async () => {
+  it("reports a failed search that names the node that is down, but still returns the other nodes' records", async () => {
     await cluster.end(2, "SIGKILL");
     const result = await ferrite(
       "audit",
@@ -310,7 +310,7 @@ describe("the audit files of a stopped node", () => {
     expect(result.output).toMatch(/^BROKEN .*missing/);
   });
 
-  it("fail verification after a truncation, but only against the cluster's anchor (S51)", async () => {
+  it("fail verification after a truncation, which only the cluster's anchor can reveal (S51)", async () => {
     const { directory, file } = copyOfAuditLog(2, "cut");
     const bytes = readFileSync(file);
     const half = bytes.indexOf("\n", Math.floor(bytes.length / 2)) + 1;

@@ -79,7 +79,7 @@ function threadsOfLowestPriority(node: number): number {
     try {
       return getPriority(thread) === constants.priority.PRIORITY_LOW;
     } catch {
-      // The thread has just exited.
+      // Ignores a thread that has just exited.
       return false;
     }
   }).length;

@@ -29,7 +29,10 @@ const WRITES = 1500;
 const TOKEN_FILE = "http-tokens";
 /** A harmless text that must be found, to prove that the search works. */
 const BAIT = "bait-that-may-be-found-everywhere";
-/** This user logs in on every node, so its password is no canary: client input stays in a node's freed memory until reused. */
+/**
+ * This user logs in on every node, so the test does not search for its password: client input stays in freed memory until that is
+ * reused.
+ */
 const INSPECTOR = ["asker", "told-to-every-node"] as const;
 /** The main thread keeps the current configuration: the node's startup settings, and its CONFIG SET values. */
 const OWN_CONFIGURATION =
@@ -186,7 +189,7 @@ describe("valid passwords are accepted", () => {
   });
 });
 
-describe("wrong or misplaced passwords are sent", () => {
+describe("the test sends wrong or misplaced passwords", () => {
   it("in AUTH and HELLO", async () => {
     const wrong = canaries.password("wrong");
     const replies = await onNewConnection(
@@ -229,11 +232,11 @@ describe("wrong or misplaced passwords are sent", () => {
 
   it("by unauthenticated and unauthorized clients", async () => {
     const denied = canaries.password("denied");
-    const asStranger = await onNewConnection(
+    const unauthenticatedReplies = await onNewConnection(
       ["ACL", "SETUSER", "x", `>${denied}`],
       ["CONFIG", "SET", "requirepass", denied],
     );
-    for (const text of asStranger) expect(text).toMatch(/^NOAUTH /);
+    for (const text of unauthenticatedReplies) expect(text).toMatch(/^NOAUTH /);
     const secret = canaries.password("limited");
     await ok("ACL", "SETUSER", "limited", "on", `>${secret}`, "+get", "~*");
     const asLimited = await onNewConnection(
@@ -277,16 +280,16 @@ describe("HTTP tokens are never echoed", () => {
   });
 
   it("if they are in an invalid token file, or in a URL", async () => {
-    const spoiled = canaries.secret("token-spoiled");
+    const malformed = canaries.secret("token-spoiled");
     const file = join(cluster.directory, TOKEN_FILE);
-    writeFileSync(file, `ops read,admin "${spoiled}"\n`);
+    writeFileSync(file, `ops read,admin "${malformed}"\n`);
     expect(await statusWith("POST /admin/reload-certificates", httpToken)).toBe(409);
-    expect(await statusWith("GET /stats", spoiled)).toBe(401);
-    expect(await statusWith(`GET /stats/${spoiled}?token=${spoiled}`, httpToken)).toBe(404);
+    expect(await statusWith("GET /stats", malformed)).toBe(401);
+    expect(await statusWith(`GET /stats/${malformed}?token=${malformed}`, httpToken)).toBe(404);
   });
 });
 
-describe("afterwards", () => {
+describe("after all these secrets were sent", () => {
   beforeAll(async () => {
     await ok("ACL", "SETUSER", INSPECTOR[0], "on", `>${INSPECTOR[1]}`, "~*", "+@all");
     await ok("SET", "bait", BAIT);

@@ -14,7 +14,7 @@ const NODES = [0, 1, 2];
 /** The node that the remote clients connect to. */
 const NODE = 1;
 const WRONGPASS = "WRONGPASS invalid username-password pair or user is disabled.";
-/** Failures that are not delayed: three free ones, and the one that starts the throttling. */
+/** The number of failed logins that are not delayed: three that are always allowed, and the one that starts the throttling. */
 const FREE_FAILURES = 4;
 /** The delays of the following attempts (auth-throttle). */
 const DELAYS_MS = [100, 200, 400, 800];
@@ -116,7 +116,7 @@ describe.skipIf(address === null)("protected mode", () => {
     await ok(unix.call("SET", "over", "unix"));
   });
 
-  it("ends once a user gets a password on any node, but remote clients cannot use the passwordless default user (S24, D7, F69, F73)", async () => {
+  it("is lifted once a user gets a password on any node, but remote clients cannot use the passwordless default user (S24, D7, F69, F73)", async () => {
     await ok(cluster.call(0, "ACL", "SETUSER", "alice", "on", ">alice-password", "~*", "+@all"));
     const client = await fromNetwork();
     expect(errorText(await client.call("GET", "over"))).toMatch(/^NOAUTH /);
@@ -152,17 +152,17 @@ describe.skipIf(address === null)("remote password guessing", () => {
       guesses = new Guesses();
       expect(errorText(await guesser.call("AUTH", "alice", `guess ${failure}`))).toBe(WRONGPASS);
     }
-    const answers: number[] = [];
+    const replyTimes: number[] = [];
     for (const [at, delayMs] of DELAYS_MS.entries()) {
       const words =
         at % 2 === 0
           ? ["AUTH", "alice", `guess ${delayMs}`]
           : ["HELLO", "2", "AUTH", "alice", `guess ${delayMs}`];
       expect(errorText(await guesser.call(...words))).toBe(WRONGPASS);
-      answers.push(guesses.answeredAfter(delayMs));
+      replyTimes.push(guesses.answeredAfter(delayMs));
     }
     report(
-      `guesses after the free ones were answered after ${answers.map(Math.round).join(", ")} ms`,
+      `guesses after the free ones were answered after ${replyTimes.map(Math.round).join(", ")} ms`,
     );
 
     // While the next guess is delayed, existing connections, local logins and other users are served at once.

@@ -8,7 +8,7 @@ import { REVOCATIONS, Revocations, type Revocation } from "./support/revocations
 /** FERRITE_LEADER_KILLS=20 selects the full run. */
 const KILLS = Number(process.env["FERRITE_LEADER_KILLS"] ?? scaled(5));
 const NODES = [0, 1, 2];
-/** Delays between the request and the kill. They span about the duration of a revocation. */
+/** The delays between the revocation request and the kill. They cover about the time that a revocation takes. */
 const MOMENTS_MS = [0, 1, 2, 4, 8, 16];
 const RETRY_MS = 5;
 const TIMEOUT_MS = 600_000;
@@ -28,7 +28,7 @@ async function revokeWhileKilled(
   { asked, leader, momentMs }: { asked: number; leader: number; momentMs: number },
 ): Promise<number> {
   const administrator = await cluster.client(asked);
-  const answer = administrator.call(...revocation.words).then(
+  const acknowledgement = administrator.call(...revocation.words).then(
     (reply) => {
       if (reply instanceof RespError) return false;
       revocations.revoked(revocation);
@@ -38,9 +38,9 @@ async function revokeWhileKilled(
   );
   await pause(momentMs);
   await cluster.end(leader, "SIGKILL");
-  const isAnswered = await answer;
+  const isAcknowledged = await acknowledgement;
   administrator.close();
-  if (isAnswered) return 0;
+  if (isAcknowledged) return 0;
   const others = NODES.filter((node) => node !== leader);
   for (let attempts = 1; ; attempts++) {
     const reply = await cluster.call(others[attempts % 2], ...revocation.words);

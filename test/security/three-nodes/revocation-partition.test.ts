@@ -83,7 +83,7 @@ async function errorsOnNewConnection(node: number): Promise<string[]> {
 
 interface Round {
   readonly answerMs: number;
-  /** When the node's last successful command was sent, relative to the partition and to the revocation's OK. */
+  /** Returns when the node's last successful command was sent, relative to the partition and to the revocation's OK. */
   readonly servedAfterCutMs: number;
   readonly servedAfterOkMs: number;
 }

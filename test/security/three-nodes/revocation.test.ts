@@ -25,12 +25,12 @@ afterAll(async () => {
 });
 
 it(
-  "after the OK, no request of a user succeeds on any node, if it was created on one and revoked on another (S03, S09, F42, F44, F96, F97)",
+  "once a revocation is acknowledged, no request of that user succeeds on any node, even if another node created the user (S03, S09, F42, F44, F96, F97)",
   async () => {
     const revocations = new Revocations(cluster);
     const startedAtMs = performance.now();
-    let answerMs = 0;
-    let longestAnswerMs = 0;
+    let totalReplyMs = 0;
+    let longestReplyMs = 0;
     for (let round = 0; round < COUNT; round++) {
       await revocations.grant(administrators[round % 3]);
       const askedAtMs = performance.now();
@@ -39,8 +39,8 @@ it(
         REVOCATIONS[round % REVOCATIONS.length],
       );
       const tookMs = performance.now() - askedAtMs;
-      answerMs += tookMs;
-      longestAnswerMs = Math.max(longestAnswerMs, tookMs);
+      totalReplyMs += tookMs;
+      longestReplyMs = Math.max(longestReplyMs, tookMs);
       await revocations.refusedOn(NODES);
       await revocations.checkState(administrators[(round + 2) % 3]);
       expect(revocations.ledger.violations, `in round ${round + 1}`).toEqual([]);
@@ -48,7 +48,7 @@ it(
     await revocations.end();
     report(
       `${COUNT} revocations in ${Math.round((performance.now() - startedAtMs) / 1000)} s, each answered after ` +
-        `${(answerMs / COUNT).toFixed(1)} ms, at most ${longestAnswerMs.toFixed(0)} ms: ${revocations.summary()}`,
+        `${(totalReplyMs / COUNT).toFixed(1)} ms, at most ${longestReplyMs.toFixed(0)} ms: ${revocations.summary()}`,
     );
     expect(revocations.ledger.forbidden.size).toBeGreaterThanOrEqual(COUNT / 2);
     for (const administrator of administrators) {
@@ -58,7 +58,7 @@ it(
   TIMEOUT_MS,
 );
 
-it("canary: the checker reports the reads and writes of a user whose revocation was never sent", async () => {
+it("self-check: the checker reports the reads and writes of a user whose revocation was never sent", async () => {
   const revocations = new Revocations(cluster);
   await revocations.grant(administrators[0]);
   revocations.revoked(REVOCATIONS[0]);

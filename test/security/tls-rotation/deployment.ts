@@ -32,7 +32,7 @@ export class Deployment {
       "tls-key-file": join(live, "tls.key"),
       "tls-ca-cert-file": join(live, "ca.crt"),
       "tls-crl-file": join(live, "ca.crl"),
-      // With their own settings empty, peer links use the same files.
+      // The peer certificate settings are left empty, so peer links use the same files.
       "peer-tls-cert-file": "",
       "peer-tls-key-file": "",
       "peer-tls-ca-cert-file": "",
@@ -53,7 +53,7 @@ export class Deployment {
   }
 
   /** Creates a CA that issues all further certificates. It is not trusted yet. */
-  async newAuthority(name: string): Promise<void> {
+  async createCa(name: string): Promise<void> {
     this.#authority = join(this.directory, name);
     await this.certs("init", "--out", this.#authority, "--name", name);
     await this.certs("crl", "--out", this.#authority);

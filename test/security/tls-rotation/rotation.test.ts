@@ -33,7 +33,7 @@ beforeAll(async () => {
   cluster = await TestCluster.prepare({ settings: { "tls-reload-interval": "2" } });
   deployment = new Deployment(cluster.directory);
   const names = cluster.nodes.map((node) => node.name);
-  await deployment.newAuthority("first");
+  await deployment.createCa("first");
   deployment.trust(["first"], names);
   for (const name of names) await deployment.deployNode(name);
   for (const user of ["worker", "victim"]) await deployment.issueClient(user);
@@ -66,9 +66,9 @@ function clientOf(user: string, node: number, number: number): SteadyClient {
 async function pingOver(port: number, options: ConnectionOptions): Promise<string> {
   try {
     const client = await RespClient.connectTls(port, options);
-    const answer = await client.call("PING");
+    const reply = await client.call("PING");
     client.close();
-    return answer instanceof RespError ? answer.text : JSON.stringify(answer);
+    return reply instanceof RespError ? reply.text : JSON.stringify(reply);
   } catch (error) {
     return String(error);
   }
@@ -114,7 +114,7 @@ describe("under load over mutual TLS on all nodes", () => {
     await rotateLeaves([2, 0, 1]);
 
     // CA rotation: trust both CAs, switch all nodes and clients to the new one, then drop the old one.
-    await deployment.newAuthority("second");
+    await deployment.createCa("second");
     for (const name of names.toReversed()) deployment.trust(["first", "second"], [name]);
     await pause(Math.max(3_000, leftMs() * 0.2));
     await rotateLeaves([1, 2, 0]);

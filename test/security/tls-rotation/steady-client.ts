@@ -123,11 +123,11 @@ export class SteadyClient {
       words.push(at % 2 === 1 ? ["SET", key, value] : ["GET", `key:${name}:${(at - 1) >> 1}`]);
     }
     const sentAtMs = performance.now();
-    const answers = await Promise.all(this.#client!.pipeline(words));
-    answers.forEach((answer, at) => {
+    const replies = await Promise.all(this.#client!.pipeline(words));
+    replies.forEach((reply, at) => {
       const expected = at === 0 ? ++this.#increments : at % 2 === 1 ? "OK" : value;
-      if (answer !== expected) {
-        const text = answer instanceof RespError ? answer.text : JSON.stringify(answer);
+      if (reply !== expected) {
+        const text = reply instanceof RespError ? reply.text : JSON.stringify(reply);
         throw new Error(`${words[at].join(" ")} was answered ${text}, not ${expected}`);
       }
       this.#answered++;

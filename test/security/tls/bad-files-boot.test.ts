@@ -13,7 +13,7 @@ import { TlsCluster, type Use } from "./tls-cluster.ts";
 const NODES = [0, 1, 2];
 const SETTINGS: Readonly<Record<Use, string>> = { tls: "tls", peer: "peer-tls" };
 
-/** Allows one start at a time on each node. */
+/** Ensures that only one test at a time starts each node. */
 const lanes = new Lanes(NODES);
 
 let cluster: TlsCluster;
@@ -72,23 +72,23 @@ async function failedStart(
 }
 
 async function refusesToStart(node: number, use: Use, bad: BadFiles): Promise<void> {
-  const place = cluster.place(node, use);
+  const pairPaths = cluster.pairPaths(node, use);
   try {
-    bad.spoil(place);
+    bad.invalidate(pairPaths);
     const setting = bad.file === "certFile" ? "cert-file" : "key-file";
     const output = await failedStart(
       node,
       bad.hasPassphrase === true
-        ? { [`${SETTINGS[use]}-key-passphrase-file`]: place.passphraseFile }
+        ? { [`${SETTINGS[use]}-key-passphrase-file`]: pairPaths.passphraseFile }
         : {},
     );
-    expect(output).toMatch(bad.says);
-    expect(output).toContain(place[bad.file]);
+    expect(output).toMatch(bad.expectedError);
+    expect(output).toContain(pairPaths[bad.file]);
     expect(output).toContain(`${SETTINGS[use]}-${setting}`);
     expect(output).not.toContain("    at ");
     expect(digestOf(cluster.base.nodes[node].dataDir)).toBe(digests[node]);
   } finally {
-    putGoodPair(place);
+    putGoodPair(pairPaths);
   }
 }
 

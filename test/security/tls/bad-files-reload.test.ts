@@ -11,22 +11,22 @@ import {
   putEncryptedPair,
   putGoodPair,
   type BadFiles,
-  type Place,
+  type KeyPairPaths,
 } from "./support/bad-files.ts";
 import { Lanes } from "./support/lanes.ts";
 import { fingerprintOf, shownBy } from "./support/shown-certificate.ts";
 import { TlsCluster, type Use } from "./tls-cluster.ts";
 
 const NODES = [0, 1, 2];
-/** The name of each use in metrics, INFO, the log and the audit log. */
+/** The name of each certificate use (client or peer) in metrics, INFO, the log and the audit log. */
 const NAMES: Readonly<Record<Use, "clients" | "peers">> = { tls: "clients", peer: "peers" };
 const PREFIXES: Readonly<Record<Use, string>> = { tls: "tls", peer: "peer-tls" };
 
-/** One test runs per lane. These tests wait for seconds and use little CPU. */
+/** The tests run concurrently, one per lane (see support/lanes.ts), because they wait for seconds and use little CPU. */
 vi.setConfig({ maxConcurrency: 6 });
 
 let cluster: TlsCluster;
-/** For each use, the nodes whose key pair no test is currently changing. */
+/** For each certificate use (client or peer), the nodes whose key pair no test is currently changing. */
 const lanes: Readonly<Record<Use, Lanes<number>>> = {
   tls: new Lanes(NODES),
   peer: new Lanes(NODES),
@@ -62,10 +62,15 @@ async function info(node: number, use: Use, field: string): Promise<string | und
 }
 
 /** Expects that the metric, INFO, /readyz, the log and the audit log all report the invalid files. */
-async function isReported(node: number, use: Use, file: string, says: RegExp): Promise<void> {
+async function isReported(
+  node: number,
+  use: Use,
+  file: string,
+  expectedError: RegExp,
+): Promise<void> {
   const name = NAMES[use];
   expect(await cluster.metric(node, "ferrite_certificate_refused", { use: name })).toBe(1);
-  expect(await info(node, use, "last_reload_error")).toMatch(says);
+  expect(await info(node, use, "last_reload_error")).toMatch(expectedError);
   expect(await info(node, use, "last_reload_error")).toContain(file);
   expect(Number(await info(node, use, "refused_since"))).toBeGreaterThan(1_700_000_000);
   const ready = await cluster.http(node, "/readyz?verbose");
@@ -73,14 +78,16 @@ async function isReported(node: number, use: Use, file: string, says: RegExp): P
   expect(ready.text).toContain(`the certificate files for ${name} are invalid`);
   expect(ready.text).not.toContain(file);
   await until("the log reports the files", () =>
-    cluster.log(node).some(({ level, use: told, reason }) => {
-      return level === "error" && told === name && says.test(String(reason));
+    cluster.log(node).some(({ level, use: logged, reason }) => {
+      return level === "error" && logged === name && expectedError.test(String(reason));
     }),
   );
   await until("the audit log reports the files", () =>
     cluster.audit(node).some(({ action, reason }) => {
       return (
-        action === "certificate.refused" && reason?.startsWith(`${name}: `) && says.test(reason)
+        action === "certificate.refused" &&
+        reason?.startsWith(`${name}: `) &&
+        expectedError.test(reason)
       );
     }),
   );
@@ -93,41 +100,47 @@ async function isRefusedByConfigSet(
   bad: BadFiles,
   extra: readonly string[] = [],
 ): Promise<void> {
-  const place = elsewhere(node, use);
-  bad.spoil(place);
+  const pairPaths = elsewhere(node, use);
+  bad.invalidate(pairPaths);
   const prefix = PREFIXES[use];
   const certSetting = `${prefix}-cert-file`;
   const before = await cluster.admin(node, "CONFIG", "GET", certSetting);
-  const words = [certSetting, place.certFile, `${prefix}-key-file`, place.keyFile, ...extra];
+  const words = [
+    certSetting,
+    pairPaths.certFile,
+    `${prefix}-key-file`,
+    pairPaths.keyFile,
+    ...extra,
+  ];
   const reply = await cluster.base.call(node, "CONFIG", "SET", ...words);
   expect(reply).toBeInstanceOf(RespError);
-  expect((reply as RespError).text).toMatch(bad.says);
-  expect((reply as RespError).text).toContain(place[bad.file]);
+  expect((reply as RespError).text).toMatch(bad.expectedError);
+  expect((reply as RespError).text).toContain(pairPaths[bad.file]);
   expect(await cluster.admin(node, "CONFIG", "GET", certSetting)).toEqual(before);
 }
 
 /** Alternative file paths for the same node, which no setting refers to yet. */
-function elsewhere(node: number, use: Use): Place {
-  const place = cluster.place(node, use);
+function elsewhere(node: number, use: Use): KeyPairPaths {
+  const pairPaths = cluster.pairPaths(node, use);
   return {
-    ...place,
-    certFile: `${place.certFile}.next`,
-    keyFile: `${place.keyFile}.next`,
-    passphraseFile: `${place.passphraseFile}.next`,
+    ...pairPaths,
+    certFile: `${pairPaths.certFile}.next`,
+    keyFile: `${pairPaths.keyFile}.next`,
+    passphraseFile: `${pairPaths.passphraseFile}.next`,
   };
 }
 
 async function keepsTheOldPair(node: number, use: Use, bad: BadFiles): Promise<void> {
-  const place = cluster.place(node, use);
+  const pairPaths = cluster.pairPaths(node, use);
   const before = await serves(node, use);
   const refused = await reloads(node, use, "refused");
 
   await isRefusedByConfigSet(node, use, bad);
   expect(await serves(node, use)).toBe(before);
 
-  bad.spoil(place);
+  bad.invalidate(pairPaths);
   await until("the file is noticed", async () => (await reloads(node, use, "refused")) > refused);
-  await isReported(node, use, place[bad.file], bad.says);
+  await isReported(node, use, pairPaths[bad.file], bad.expectedError);
   expect(await serves(node, use)).toBe(before);
 
   const afterFile = await reloads(node, use, "refused");
@@ -138,7 +151,7 @@ async function keepsTheOldPair(node: number, use: Use, bad: BadFiles): Promise<v
   );
   expect(await serves(node, use)).toBe(before);
 
-  const valid = putGoodPair(place);
+  const valid = putGoodPair(pairPaths);
   await until(
     "the valid pair is in use",
     async () => (await serves(node, use)) === fingerprintOf(valid.pem),
@@ -162,28 +175,35 @@ describe("a key with a passphrase (S33)", () => {
   const wrong = BAD_FILES.find(({ hasPassphrase }) => hasPassphrase === true)!;
 
   it.each(["tls", "peer"] as const)(
-    "is accepted by CONFIG SET for %s only with the right passphrase, and stays in use if the passphrase file turns wrong (S33, F81)",
+    "is accepted by CONFIG SET for %s only with the right passphrase, and stays in use if the passphrase file later becomes wrong (S33, F81)",
     async (use) => {
       const prefix = PREFIXES[use];
-      const place = elsewhere(1, use);
-      const passphrase = [`${prefix}-key-passphrase-file`, place.passphraseFile];
+      const pairPaths = elsewhere(1, use);
+      const passphrase = [`${prefix}-key-passphrase-file`, pairPaths.passphraseFile];
       await isRefusedByConfigSet(1, use, wrong, passphrase);
 
-      const made = putEncryptedPair(place);
-      const files = [`${prefix}-cert-file`, place.certFile, `${prefix}-key-file`, place.keyFile];
+      const made = putEncryptedPair(pairPaths);
+      const files = [
+        `${prefix}-cert-file`,
+        pairPaths.certFile,
+        `${prefix}-key-file`,
+        pairPaths.keyFile,
+      ];
       await cluster.admin(1, "CONFIG", "SET", ...files, ...passphrase);
       expect(await serves(1, use)).toBe(fingerprintOf(made.pem));
 
-      writeSecret(place.passphraseFile, "wrong\n");
+      writeSecret(pairPaths.passphraseFile, "wrong\n");
       await until("the wrong passphrase is detected", async () => {
-        return (await info(1, use, "last_reload_error"))?.includes(place.passphraseFile) === true;
+        return (
+          (await info(1, use, "last_reload_error"))?.includes(pairPaths.passphraseFile) === true
+        );
       });
-      await isReported(1, use, place.keyFile, wrong.says);
+      await isReported(1, use, pairPaths.keyFile, wrong.expectedError);
       expect(await serves(1, use)).toBe(fingerprintOf(made.pem));
-      const told = JSON.stringify([cluster.log(1), cluster.audit(1)]);
-      expect(told).not.toContain("correct horse");
+      const logged = JSON.stringify([cluster.log(1), cluster.audit(1)]);
+      expect(logged).not.toContain("correct horse");
 
-      const next = putEncryptedPair(place);
+      const next = putEncryptedPair(pairPaths);
       await until("the next pair is in use", async () => {
         return (await serves(1, use)) === fingerprintOf(next.pem);
       });

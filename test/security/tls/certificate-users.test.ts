@@ -125,7 +125,7 @@ describe("the common name (S30, F86)", () => {
     }
   });
 
-  it("names the same user as a UTF8String and as a BMPString", async () => {
+  it("identifies the same user whether it is encoded as UTF8String or as BMPString", async () => {
     const wide = Buffer.from("jürgen", "utf16le").swap16();
     for (const value of [utf8("jürgen"), der(BMP, wide)]) {
       const client = cluster.pki.client("", { subject: sequence(commonName(value)) });

@@ -180,7 +180,7 @@ describe("a revocation list that is past its next update (S35)", () => {
   const revoked = (): ConnectionOptions =>
     cluster.pki.client("alice", { serial: REVOKED_SERIAL }).options;
 
-  it("stays in force with tls-crl-stale accept, and /readyz shows a warning (S35)", async () => {
+  it("stays in force when tls-crl-stale is accept, and /readyz shows a warning (S35)", async () => {
     publish({
       thisUpdateMs: Date.now() - 2 * DAY_MS,
       nextUpdateMs: Date.now() - DAY_MS,
@@ -196,7 +196,7 @@ describe("a revocation list that is past its next update (S35)", () => {
     }
   });
 
-  it("closes and refuses all clients of its CA with tls-crl-stale refuse, until there is a fresh list (S35)", async () => {
+  it("disconnects and refuses all clients of its CA when tls-crl-stale is refuse, until there is a fresh list (S35)", async () => {
     const open = await Promise.all(NODES.map((node) => cluster.connect(node, alice.options)));
     await cluster.configureAll("tls-crl-stale", "refuse");
     await until("they are closed", () => open.every((client) => !client.isOpen));
@@ -216,7 +216,7 @@ describe("a revocation list that is past its next update (S35)", () => {
 });
 
 describe("tls-auth-clients, changed with CONFIG SET", () => {
-  it("optional: accepts a client without a certificate, but refuses an invalid one (F80, F81)", async () => {
+  it("set to optional accepts a client without a certificate, but refuses an invalid certificate (F80, F81)", async () => {
     await cluster.configureAll("tls-auth-clients", "optional");
     for (const node of NODES) {
       expect(await cluster.attempt(node, cluster.pki.anonymous)).toBe("+PONG");
@@ -228,7 +228,7 @@ describe("tls-auth-clients, changed with CONFIG SET", () => {
     }
   });
 
-  it("no: accepts clients whatever certificate they have (F81)", async () => {
+  it("set to no accepts clients whatever certificate they have (F81)", async () => {
     await cluster.configureAll("tls-auth-clients", "no");
     for (const node of NODES) {
       for (const { make, what } of BAD_CLIENTS) {
@@ -237,7 +237,7 @@ describe("tls-auth-clients, changed with CONFIG SET", () => {
     }
   });
 
-  it("yes again: closes the existing connections without a certificate on every node (F81, F82)", async () => {
+  it("set back to yes closes the existing connections without a certificate on every node (F81, F82)", async () => {
     const without = await Promise.all(
       NODES.map((node) => cluster.connect(node, cluster.pki.anonymous)),
     );
@@ -263,11 +263,11 @@ describe("require-tls (F75, S38)", () => {
     return client.received;
   }
 
-  it("no: the plaintext port serves commands (F75)", async () => {
+  it("when off, the plaintext port serves commands (F75)", async () => {
     for (const node of NODES) expect(await cluster.admin(node, "SET", "plain", "1")).toBe("OK");
   });
 
-  it("yes: existing plaintext connections get an error for their next command, and are closed (F75, F81)", async () => {
+  it("when turned on, existing plaintext connections get an error for their next command, and are closed (F75, F81)", async () => {
     const before = await Promise.all(NODES.map((node) => cluster.base.client(node)));
     for (const client of before) expect(await client.call("GET", "plain")).toBe("1");
     for (const node of NODES) {
@@ -291,7 +291,7 @@ describe("require-tls (F75, S38)", () => {
     ["an unknown command", "NOSUCH\r\n"],
     ["FERRITE.STATUS", "FERRITE.STATUS\r\n"],
   ])(
-    "yes: %s in plaintext is refused on every node, and the connection is closed (F75)",
+    "when on, %s in plaintext is refused on every node, and the connection is closed (F75)",
     async (_what, request) => {
       for (const node of NODES) {
         expect(await inTheClear(node, `${request}PING\r\n`)).toBe(TLS_REQUIRED);
@@ -299,7 +299,7 @@ describe("require-tls (F75, S38)", () => {
     },
   );
 
-  it("yes: PING, HELLO and QUIT still work in plaintext, as do HTTP health checks (F75)", async () => {
+  it("when on, PING, HELLO and QUIT still work in plaintext, as do HTTP health checks (F75)", async () => {
     for (const node of NODES) {
       expect(await inTheClear(node, "PING\r\nQUIT\r\n")).toBe("+PONG\r\n+OK\r\n");
       expect(await inTheClear(node, "HELLO 2\r\nQUIT\r\n")).toMatch(/^\*14\r\n[^]*\+OK\r\n$/);
@@ -309,7 +309,7 @@ describe("require-tls (F75, S38)", () => {
     }
   });
 
-  it("yes: TLS and the Unix socket still work, and refusals are counted and audited (F75, F95)", async () => {
+  it("when on, TLS and the Unix socket still work, and refusals are counted and audited (F75, F95)", async () => {
     for (const node of NODES) {
       expect(await cluster.attempt(node, alice.options, "GET plain\r\n")).toBe("$1");
       const local = await RespClient.connectUnix(socketOf(cluster, node));
@@ -324,7 +324,7 @@ describe("require-tls (F75, S38)", () => {
     }
   });
 
-  it("no again, set over TLS: the plaintext port serves as before (F75, F81)", async () => {
+  it("when turned off again over TLS, the plaintext port serves commands again (F75, F81)", async () => {
     for (const node of NODES) {
       const secure = await cluster.connect(node, alice.options);
       expect(await secure.call("CONFIG", "GET", "require-tls")).toEqual(["require-tls", "yes"]);

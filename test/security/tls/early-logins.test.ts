@@ -41,7 +41,7 @@ it("clients that log in during startup keep their queued commands, and are check
     for (const client of ofNodeRedis) client.destroy();
   });
   const clients = [...ofIoredis, ...ofNodeRedis];
-  // Errors that the next two lines ignore still show in the replies.
+  // The next two lines can ignore errors, because any error also shows in the replies.
   for (const client of clients) client.on("error", () => undefined);
   for (const client of ofNodeRedis) client.connect().catch(() => undefined);
   const replies = clients.map(async (client) => ({
@@ -53,7 +53,7 @@ it("clients that log in during startup keep their queued commands, and are check
 
   for (const [at, expected] of ["^OK$", "WRONGPASS", "^OK$", "^OK$"].entries()) {
     const { text, afterMs } = await replies[at];
-    // On a busy machine, the election may take longer than the node holds early logins.
+    // On a busy machine, the election may take longer than the node keeps early logins waiting.
     const late = afterMs >= EARLY_LOGINS_MS ? "|LOADING" : "";
     expect.soft(text, `client ${at}`).toMatch(new RegExp(expected + late));
   }

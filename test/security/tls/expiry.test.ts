@@ -7,7 +7,10 @@ import { eventually } from "../../e2e/harness/eventually.ts";
 import type { RespClient } from "../../e2e/harness/resp-client.ts";
 
 const NODES = [0, 1, 2];
-/** Long enough to load a certificate and open links, and short enough to wait for. If it is too short, the test doubles it. */
+/**
+ * The certificate's lifetime: long enough to load it and open links, and short enough to wait for. If it is too short, the test
+ * doubles it.
+ */
 const LIFE_MS = 6000;
 /** Extra lifetime for a node that starts with the certificate. */
 const START_MS = 9000;
@@ -136,8 +139,8 @@ describe("a node's peer certificate that expires (S31, S33)", () => {
   const BRIEF = 2;
 
   async function isReady(): Promise<boolean> {
-    const answer = await cluster.http(BRIEF, "/readyz").catch(() => null);
-    return answer?.status === 200;
+    const response = await cluster.http(BRIEF, "/readyz").catch(() => null);
+    return response?.status === 200;
   }
 
   /** Restarts node3 with a certificate that expires soon, so that all its links use it. Returns the expiry time. */
@@ -187,8 +190,8 @@ describe("a node's peer certificate that expires (S31, S33)", () => {
       cluster.log(BRIEF).some(({ reason }) => reason === "ownExpired"),
     );
     await until("the others serve", async () => {
-      const answer = await cluster.base.call(0, "SET", "meanwhile", "2").catch(() => null);
-      return answer === "OK";
+      const response = await cluster.base.call(0, "SET", "meanwhile", "2").catch(() => null);
+      return response === "OK";
     });
     cluster.writeCertificate(BRIEF, "peer");
     await until("it is a member again", isReady);

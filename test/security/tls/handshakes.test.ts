@@ -164,7 +164,7 @@ describe.skipIf(skipRedisCli)("redis-cli --tls", () => {
     return result.output.trimEnd();
   }
 
-  it("is authenticated by its certificate on every node, and reads on all what it wrote on one (F74, F86, S30)", async () => {
+  it("is authenticated by its certificate on every node, and reads on every node what it wrote on one (F74, F86, S30)", async () => {
     expect(await cli(0, ["SET", "cli:key", "välue"])).toBe("OK");
     for (const node of NODES) {
       expect(await cli(node, ["PING"])).toBe("PONG");

@@ -158,7 +158,7 @@ describe("an unauthorized connection to the peer port (S31)", () => {
   });
 });
 
-describe("no certificate crashes a node (S30)", () => {
+describe("a malformed or unusual certificate crashes no node (S30)", () => {
   const hostile: readonly (readonly [string, () => ConnectionOptions])[] = [
     [
       "no subject and no issuer",
@@ -223,7 +223,7 @@ describe("no certificate crashes a node (S30)", () => {
       shown++;
       await connectToEachPort(at % NODES.length, options);
     }
-    // OpenSSL refuses to send the other mutations.
+    // Not every mutation is tested, because OpenSSL refuses to send a certificate that it cannot parse.
     expect(shown).toBeGreaterThan(MUTATIONS / 4);
     for (const node of NODES) {
       expect(cluster.base.isRunning(node)).toBe(true);

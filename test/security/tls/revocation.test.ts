@@ -33,7 +33,7 @@ beforeAll(async () => {
       "tls-key-file": join(directory, made.name(node), "key.pem"),
       "tls-ca-cert-file": join(directory, "ca.pem"),
       "tls-crl-file": made.path(node, "ca.crl"),
-      // With their own settings empty, peer links use the same files.
+      // The peer certificate settings are left empty, so peer links use the same files.
       "peer-tls-cert-file": "",
       "peer-tls-key-file": "",
       "peer-tls-ca-cert-file": "",
@@ -179,8 +179,8 @@ describe("a revoked node (S35, S31)", () => {
       );
     }
     await until("the others serve", async () => {
-      const answer = await cluster.base.call(OTHERS[0], "SET", "while", "2").catch(() => null);
-      return answer === "OK";
+      const response = await cluster.base.call(OTHERS[0], "SET", "while", "2").catch(() => null);
+      return response === "OK";
     });
     expect(await cluster.base.end(REVOKED, "SIGTERM")).toBe(0);
     cluster.spawn(REVOKED);
@@ -198,8 +198,8 @@ describe("a revoked node (S35, S31)", () => {
   });
 
   async function isReady(node: number): Promise<boolean> {
-    const answer = await cluster.http(node, "/readyz").catch(() => null);
-    return answer?.status === 200;
+    const response = await cluster.http(node, "/readyz").catch(() => null);
+    return response?.status === 200;
   }
 
   function refusalsOf(node: number): Promise<number> {

@@ -13,7 +13,7 @@ import { freePorts } from "../../e2e/harness/free-ports.ts";
 import { RespClient, RespError, type RespValue } from "../../e2e/harness/resp-client.ts";
 import { attempt } from "./support/attempt.ts";
 import { TestAuthority, writeSecret } from "./support/test-authority.ts";
-import type { Place } from "./support/bad-files.ts";
+import type { KeyPairPaths } from "./support/bad-files.ts";
 import {
   auditRecords,
   logLines,
@@ -99,8 +99,8 @@ export class TlsCluster {
     return made;
   }
 
-  /** The paths of a node's pair for one use, for support/bad-files.ts. */
-  place(node: number, use: Use): Place {
+  /** The paths of a node's key pair for client or peer connections, as support/bad-files.ts needs them. */
+  pairPaths(node: number, use: Use): KeyPairPaths {
     return {
       pki: this.pki,
       name: this.name(node),
@@ -166,12 +166,12 @@ export class TlsCluster {
 
   /** Runs a command over the plaintext loopback port. Throws on an error reply. */
   async admin(node: number, ...words: readonly string[]): Promise<RespValue> {
-    const answer = await this.base.call(node, ...words);
-    if (answer instanceof RespError) throw new Error(`${words.join(" ")}: ${answer.text}`);
-    return answer;
+    const response = await this.base.call(node, ...words);
+    if (response instanceof RespError) throw new Error(`${words.join(" ")}: ${response.text}`);
+    return response;
   }
 
-  /** CONFIG SET on every node. */
+  /** Runs CONFIG SET on every node. */
   async configureAll(name: string, value: string): Promise<void> {
     await Promise.all(this.nodes.map((node) => this.admin(node, "CONFIG", "SET", name, value)));
   }
@@ -195,8 +195,8 @@ export class TlsCluster {
   ): Promise<{ readonly status: number; readonly text: string }> {
     const { httpPort } = this.base.nodes[node];
     if (this.#isHttps) return await getOverTls(httpPort, path, this.pki.anonymous);
-    const answer = await fetch(`http://127.0.0.1:${httpPort}${path}`);
-    return { status: answer.status, text: await answer.text() };
+    const response = await fetch(`http://127.0.0.1:${httpPort}${path}`);
+    return { status: response.status, text: await response.text() };
   }
 
   close(): Promise<void> {
@@ -214,11 +214,11 @@ export function getOverTls(
     const { ca, servername, cert, key } = options;
     const asked = requestHttps(
       { host: "127.0.0.1", port, path, agent: false, ca, servername, cert, key },
-      (answer) => {
+      (response) => {
         let text = "";
-        answer.setEncoding("utf8");
-        answer.on("data", (part: string) => (text += part));
-        answer.on("end", () => resolve({ status: answer.statusCode ?? 0, text }));
+        response.setEncoding("utf8");
+        response.on("data", (part: string) => (text += part));
+        response.on("end", () => resolve({ status: response.statusCode ?? 0, text }));
       },
     );
     asked.on("error", reject);

@@ -1,4 +1,4 @@
-/** Unique secrets, and a search for leaks of them in several encodings. */
+/** Creates canaries (unique secrets), and searches for leaks of them in several encodings. */
 import { createHash, randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { filesBelow } from "../../../e2e/harness/files-below.ts";

@@ -1,6 +1,6 @@
 /**
- * Records the requests and replies of one user's clients. The test process's clock dates both the requests and the
- * reply to a revocation. No request sent after that reply may succeed.
+ * Records the requests and replies of one user's clients. The test process's clock timestamps both the requests and the reply to a
+ * revocation. No request sent after that reply may succeed.
  */
 
 export type Sent = "login" | "read" | "write";
@@ -20,7 +20,7 @@ export interface Command {
   readonly key: string | null;
 }
 
-const TOLD_MAX = 20;
+const VIOLATIONS_MAX = 20;
 
 export class Ledger {
   /** Descriptions of forbidden requests that succeeded, over all rounds. */
@@ -70,7 +70,7 @@ export class Ledger {
     if (key !== null) this.acknowledgedKeys.push(key);
     const ban = this.#ban;
     if (ban === null || !this.#isForbidden(client, sent, sentAtMs)) return;
-    if (this.violations.length >= TOLD_MAX) return;
+    if (this.violations.length >= VIOLATIONS_MAX) return;
     const when = this.#when(sentAtMs, ban);
     this.violations.push(`a ${sent} of ${client} succeeded that was sent ${when}`);
   }

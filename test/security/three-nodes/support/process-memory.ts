@@ -14,8 +14,8 @@ export function isMemoryReadable(pid: number): boolean {
   }
 }
 
-/** Passes all writable memory to `look` in chunks. Each chunk overwrites the previous one. */
-export function forEachPiece(pid: number, look: (piece: Buffer) => void): number {
+/** Passes all writable memory to `visit` in chunks. Each chunk overwrites the previous one. */
+export function forEachPiece(pid: number, visit: (piece: Buffer) => void): number {
   const memory = openSync(`/proc/${pid}/mem`, "r");
   const buffer = Buffer.allocUnsafeSlow(PIECE_BYTES);
   let readBytes = 0;
@@ -31,7 +31,7 @@ export function forEachPiece(pid: number, look: (piece: Buffer) => void): number
       ) {
         const count = readOrNothing(memory, buffer, Math.min(PIECE_BYTES, to - at), at);
         readBytes += count;
-        if (count > 0) look(buffer.subarray(0, count));
+        if (count > 0) visit(buffer.subarray(0, count));
       }
     }
   } finally {

@@ -9,7 +9,7 @@ export class Progress {
     for (const waiter of this.#waiters) waiter();
   }
 
-  /** Waits until the condition holds for all clients. On a timeout, it rejects with the names of the rest. */
+  /** Waits until the condition holds for all clients. On a timeout, it rejects with the names of the clients that do not meet it. */
   until<Client extends { readonly name: string }>(
     what: string,
     clients: readonly Client[],

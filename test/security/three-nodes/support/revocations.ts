@@ -35,12 +35,12 @@ export const REVOCATIONS: readonly Revocation[] = [
 
 /** A pipeline that alternates reads and writes. */
 const MIXED_BATCH = Array.from({ length: 16 }, (_, at) => (at % 2 === 0 ? "read" : "write"));
-/** The successful batches and the refusals that each client must have in a round. */
+/** The number of successful batches, and of refusals, that each client must see in a round. */
 const BATCHES_BEFORE = 1;
 const REFUSALS_AFTER = 2;
 const KEYS_PER_CALL = 1000;
-const NOT_NOW = /^(CLUSTERDOWN|UNKNOWNOUTCOME|TRYAGAIN|LOADING) /;
-const ASK_AGAIN_MS = 20;
+const RETRYABLE_ERROR = /^(CLUSTERDOWN|UNKNOWNOUTCOME|TRYAGAIN|LOADING) /;
+const RETRY_MS = 20;
 
 export interface LoadShape {
   readonly name: string;
@@ -59,7 +59,7 @@ export class Revocations {
   readonly #progress = new Progress();
   #rounds = 0;
 
-  /** Starts one client of each shape on every node, before the user exists. */
+  /** Starts one client for each kind of batch on every node, before the user exists. */
   constructor(cluster: TestCluster, shapes: readonly LoadShape[] = MIXED_LOAD) {
     this.#cluster = cluster;
     // Unique key names, because several tests share a cluster.
@@ -93,7 +93,7 @@ export class Revocations {
     await Promise.all(this.clients.map((client) => client.pause()));
     this.ledger.restored();
     const rules = GRANTS[this.#rounds++ % GRANTS.length];
-    expectOk(await answered(administrator, ["ACL", "SETUSER", CREDENTIALS.user, ...rules]));
+    expectOk(await callWithRetry(administrator, ["ACL", "SETUSER", CREDENTIALS.user, ...rules]));
     for (const client of this.clients) client.mark();
     for (const client of this.clients) client.resume();
     await this.workOn(this.#cluster.nodes.map(({ index }) => index));
@@ -116,14 +116,14 @@ export class Revocations {
     revocation: Revocation,
     cut: { readonly node: number; readonly graceMs: number } | null = null,
   ): void {
-    const clientsOfCut = cut === null ? null : `${this.#cluster.nodes[cut.node].name}:`;
+    const partitionedClientPrefix = cut === null ? null : `${this.#cluster.nodes[cut.node].name}:`;
     this.ledger.revoked(revocation, (client) => {
-      return cut !== null && client.startsWith(clientsOfCut!) ? cut.graceMs : 0;
+      return cut !== null && client.startsWith(partitionedClientPrefix!) ? cut.graceMs : 0;
     });
     for (const client of this.clients) client.mark();
   }
 
-  /** Waits until every client on these nodes has had later requests refused. */
+  /** Waits until every client on these nodes has been refused for requests that it sent after the revocation. */
   async refusedOn(nodes: readonly number[]): Promise<void> {
     await this.#progress.until(
       "refusals after the revocation",
@@ -134,7 +134,7 @@ export class Revocations {
 
   /** Revokes the permissions, retrying until a node acknowledges it. */
   async revoke(administrator: RespClient, revocation: Revocation): Promise<void> {
-    const reply = await answered(administrator, revocation.words);
+    const reply = await callWithRetry(administrator, revocation.words);
     this.revoked(revocation);
     expectOk(reply);
   }
@@ -181,11 +181,11 @@ export class Revocations {
 }
 
 /** Retries an idempotent command while there is no leader or quorum, which can happen on a busy machine. */
-async function answered(client: RespClient, words: readonly string[]): Promise<RespValue> {
+async function callWithRetry(client: RespClient, words: readonly string[]): Promise<RespValue> {
   for (;;) {
     const reply = await client.call(...words);
-    if (!(reply instanceof RespError) || !NOT_NOW.test(reply.text)) return reply;
-    await pause(ASK_AGAIN_MS);
+    if (!(reply instanceof RespError) || !RETRYABLE_ERROR.test(reply.text)) return reply;
+    await pause(RETRY_MS);
   }
 }
 /** @throws Error when the reply is neither OK nor a number of users */
@@ -194,7 +194,7 @@ export function expectOk(reply: unknown): void {
   throw new Error(`not OK: ${reply instanceof RespError ? reply.text : JSON.stringify(reply)}`);
 }
 
-/** Returns the keys whose existence equals `isThere`. */
+/** Returns the keys that exist if `isThere` is true, or the keys that are missing if it is false. */
 async function presenceOf(
   client: RespClient,
   keys: readonly string[],
@@ -203,7 +203,7 @@ async function presenceOf(
   const found: string[] = [];
   for (let first = 0; first < keys.length; first += KEYS_PER_CALL) {
     const asked = keys.slice(first, first + KEYS_PER_CALL);
-    const values = await answered(client, ["MGET", ...asked]);
+    const values = await callWithRetry(client, ["MGET", ...asked]);
     if (!Array.isArray(values)) throw new Error(`MGET: ${JSON.stringify(values)}`);
     found.push(...asked.filter((_, at) => (values[at] !== null) === isThere));
   }

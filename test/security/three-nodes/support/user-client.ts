@@ -114,8 +114,8 @@ export class UserClient {
 
   async #logIn(connection: RespClient): Promise<void> {
     const { user, password } = this.#options.credentials;
-    const answer = connection.call("AUTH", user, password);
-    this.#isLoggedIn = await this.#settle(this.#command("login", null), answer);
+    const pendingReply = connection.call("AUTH", user, password);
+    this.#isLoggedIn = await this.#settle(this.#command("login", null), pendingReply);
     if (!this.#isLoggedIn) await pause(RETRY_MS);
   }
 
@@ -126,10 +126,10 @@ export class UserClient {
       const key = `${keyPrefix}:${this.#writes++}`;
       return { sent, key, words: ["SET", key, "1"] };
     });
-    const answers = connection.pipeline(requests.map(({ words }) => words));
+    const replies = connection.pipeline(requests.map(({ words }) => words));
     const commands = requests.map(({ sent, key }) => this.#command(sent, key));
     const successes = await Promise.all(
-      commands.map((command, at) => this.#settle(command, answers[at])),
+      commands.map((command, at) => this.#settle(command, replies[at])),
     );
     if (successes.every(Boolean)) {
       this.#succeeded++;
@@ -144,12 +144,12 @@ export class UserClient {
   }
 
   /** Records the outcome in the ledger, and returns whether the command succeeded. */
-  async #settle(command: Command, answer: Promise<RespValue>): Promise<boolean> {
+  async #settle(command: Command, pendingReply: Promise<RespValue>): Promise<boolean> {
     const { ledger, onProgress } = this.#options;
     ledger.wasSent(command);
     let reply: RespValue;
     try {
-      reply = await answer;
+      reply = await pendingReply;
     } catch {
       ledger.wasLost(command);
       return false;

@@ -13,14 +13,14 @@ import { sequence } from "../../../../packages/node/test/platform/tls/der-maker.
 import type { Use } from "../tls-cluster.ts";
 import { writeSecret, type TestAuthority } from "./test-authority.ts";
 
-/** The certificate and key files of one node for one use. */
-export interface Place {
+/** The certificate and key files of one node, for either client or peer connections. */
+export interface KeyPairPaths {
   readonly pki: TestAuthority;
   /** The node's name. */
   readonly name: string;
   readonly certFile: string;
   readonly keyFile: string;
-  /** Configured only for cases with a passphrase. */
+  /** The passphrase file, which is configured only for cases with a passphrase. */
   readonly passphraseFile: string;
 }
 
@@ -29,7 +29,7 @@ export interface BadFiles {
   /** The file that the error message must name. */
   readonly file: "certFile" | "keyFile";
   /** The expected error message. */
-  readonly says: RegExp;
+  readonly expectedError: RegExp;
   /** The certificate uses to which the case applies. The default is both. */
   readonly uses?: readonly Use[];
   /** Whether a passphrase file is set. */
@@ -38,49 +38,52 @@ export interface BadFiles {
    * Writes the invalid files. It must never pass through a valid pair, which a running node could load if the test
    * stalls.
    */
-  readonly spoil: (place: Place) => void;
+  readonly invalidate: (pairPaths: KeyPairPaths) => void;
 }
 
 const PASSPHRASE = "correct horse battery staple";
 
 /** Removes both paths, whether files or directories. */
-function removePair(place: Place): void {
-  for (const file of [place.certFile, place.keyFile])
+function removePair(pairPaths: KeyPairPaths): void {
+  for (const file of [pairPaths.certFile, pairPaths.keyFile])
     rmSync(file, { recursive: true, force: true });
 }
 
-export function putPair(place: Place, made: Made): Made {
-  removePair(place);
-  writeSecret(place.keyFile, made.keyPem);
-  writeSecret(place.certFile, made.pem);
+export function putPair(pairPaths: KeyPairPaths, made: Made): Made {
+  removePair(pairPaths);
+  writeSecret(pairPaths.keyFile, made.keyPem);
+  writeSecret(pairPaths.certFile, made.pem);
   return made;
 }
 
-export function putGoodPair(place: Place): Made {
-  return putPair(place, place.pki.node(place.name));
+export function putGoodPair(pairPaths: KeyPairPaths): Made {
+  return putPair(pairPaths, pairPaths.pki.node(pairPaths.name));
 }
 
 /** Writes a pair with an encrypted key, and the passphrase file. */
-export function putEncryptedPair(place: Place, passphrase: string = PASSPHRASE): Made {
-  const made = place.pki.node(place.name);
+export function putEncryptedPair(pairPaths: KeyPairPaths, passphrase: string = PASSPHRASE): Made {
+  const made = pairPaths.pki.node(pairPaths.name);
   const keyPem = made.keys.privateKey.export({
     type: "pkcs8",
     format: "pem",
     cipher: "aes-256-cbc",
     passphrase: PASSPHRASE,
   });
-  writeSecret(place.passphraseFile, `${passphrase}\n`);
-  return putPair(place, { ...made, keyPem: keyPem });
+  writeSecret(pairPaths.passphraseFile, `${passphrase}\n`);
+  return putPair(pairPaths, { ...made, keyPem: keyPem });
 }
 
-function certificate(changes: CertificateOptions): BadFiles["spoil"] {
-  return (place) => void putPair(place, place.pki.node(place.name, changes));
+function certificate(changes: CertificateOptions): BadFiles["invalidate"] {
+  return (pairPaths) => void putPair(pairPaths, pairPaths.pki.node(pairPaths.name, changes));
 }
 
-function content(file: "certFile" | "keyFile", make: (good: Made) => string): BadFiles["spoil"] {
-  return (place) => {
-    const good = place.pki.node(place.name);
-    putPair(place, { ...good, [file === "certFile" ? "pem" : "keyPem"]: make(good) });
+function content(
+  file: "certFile" | "keyFile",
+  make: (good: Made) => string,
+): BadFiles["invalidate"] {
+  return (pairPaths) => {
+    const good = pairPaths.pki.node(pairPaths.name);
+    putPair(pairPaths, { ...good, [file === "certFile" ? "pem" : "keyPem"]: make(good) });
   };
 }
 
@@ -88,137 +91,137 @@ export const BAD_FILES: readonly BadFiles[] = [
   {
     what: "a key that belongs to another certificate",
     file: "keyFile",
-    says: /does not belong to/,
-    spoil: (place) => {
-      const { keyPem } = place.pki.node(place.name);
-      putPair(place, { ...place.pki.node(place.name), keyPem });
+    expectedError: /does not belong to/,
+    invalidate: (pairPaths) => {
+      const { keyPem } = pairPaths.pki.node(pairPaths.name);
+      putPair(pairPaths, { ...pairPaths.pki.node(pairPaths.name), keyPem });
     },
   },
   {
     what: "a truncated certificate",
     file: "certFile",
-    says: /truncated/,
-    spoil: content("certFile", ({ pem }) => pem.slice(0, pem.length / 2)),
+    expectedError: /truncated/,
+    invalidate: content("certFile", ({ pem }) => pem.slice(0, pem.length / 2)),
   },
   {
     what: "a truncated key",
     file: "keyFile",
-    says: /truncated/,
-    spoil: content("keyFile", ({ keyPem }) => keyPem.slice(0, keyPem.length / 2)),
+    expectedError: /truncated/,
+    invalidate: content("keyFile", ({ keyPem }) => keyPem.slice(0, keyPem.length / 2)),
   },
   {
     what: "an empty certificate",
     file: "certFile",
-    says: /is empty/,
-    spoil: content("certFile", () => ""),
+    expectedError: /is empty/,
+    invalidate: content("certFile", () => ""),
   },
   {
     what: "an empty key",
     file: "keyFile",
-    says: /is empty/,
-    spoil: content("keyFile", () => ""),
+    expectedError: /is empty/,
+    invalidate: content("keyFile", () => ""),
   },
   {
     what: "garbage for a certificate",
     file: "certFile",
-    says: /holds no certificate/,
-    spoil: content("certFile", () => "\u0001\u0002 neither PEM nor DER \u0003"),
+    expectedError: /holds no certificate/,
+    invalidate: content("certFile", () => "\u0001\u0002 neither PEM nor DER \u0003"),
   },
   {
     what: "garbage for a key",
     file: "keyFile",
-    says: /holds no private key/,
-    spoil: content("keyFile", () => "\u0001\u0002 neither PEM nor DER \u0003"),
+    expectedError: /holds no private key/,
+    invalidate: content("keyFile", () => "\u0001\u0002 neither PEM nor DER \u0003"),
   },
   {
     what: "no certificate file",
     file: "certFile",
-    says: /does not exist/,
-    spoil: (place) => {
-      const { keyPem } = place.pki.node(place.name);
-      removePair(place);
-      writeSecret(place.keyFile, keyPem);
+    expectedError: /does not exist/,
+    invalidate: (pairPaths) => {
+      const { keyPem } = pairPaths.pki.node(pairPaths.name);
+      removePair(pairPaths);
+      writeSecret(pairPaths.keyFile, keyPem);
     },
   },
   {
     what: "a directory for a key",
     file: "keyFile",
-    says: /is a directory/,
-    spoil: (place) => {
-      const { pem } = place.pki.node(place.name);
-      removePair(place);
-      writeSecret(place.certFile, pem);
-      mkdirSync(place.keyFile);
+    expectedError: /is a directory/,
+    invalidate: (pairPaths) => {
+      const { pem } = pairPaths.pki.node(pairPaths.name);
+      removePair(pairPaths);
+      writeSecret(pairPaths.certFile, pem);
+      mkdirSync(pairPaths.keyFile);
     },
   },
   ...unreadable(),
   {
     what: "an expired certificate",
     file: "certFile",
-    says: /expired on .*Make a new one/,
-    spoil: certificate({ untilMs: Date.now() - 1000 }),
+    expectedError: /expired on .*Make a new one/,
+    invalidate: certificate({ untilMs: Date.now() - 1000 }),
   },
   {
     what: "a certificate that is not valid yet",
     file: "certFile",
-    says: /in the future/,
-    spoil: certificate({ fromMs: Date.now() + DAY_MS }),
+    expectedError: /in the future/,
+    invalidate: certificate({ fromMs: Date.now() + DAY_MS }),
   },
   {
     what: "a client's certificate",
     file: "certFile",
-    says: /does not allow serverAuth/,
-    spoil: certificate({ usages: [CLIENT_AUTH] }),
+    expectedError: /does not allow serverAuth/,
+    invalidate: certificate({ usages: [CLIENT_AUTH] }),
   },
   {
     what: "a server-only certificate",
     file: "certFile",
-    says: /does not allow clientAuth/,
+    expectedError: /does not allow clientAuth/,
     uses: ["peer"],
-    spoil: certificate({ usages: [SERVER_AUTH] }),
+    invalidate: certificate({ usages: [SERVER_AUTH] }),
   },
   {
     what: "the certificate of another node",
     file: "certFile",
-    says: /it covers: another-node.*ferrite certs node/,
+    expectedError: /it covers: another-node.*ferrite certs node/,
     uses: ["peer"],
-    spoil: certificate({ alternativeNames: sequence(dnsName("another-node")) }),
+    invalidate: certificate({ alternativeNames: sequence(dnsName("another-node")) }),
   },
   {
     what: "a certificate from another CA",
     file: "certFile",
-    says: /does not chain to a CA/,
+    expectedError: /does not chain to a CA/,
     uses: ["peer"],
-    spoil: certificate({ issuer: makeAuthority("Another authority") }),
+    invalidate: certificate({ issuer: makeAuthority("Another authority") }),
   },
   {
     what: "an encrypted key without a passphrase",
     file: "keyFile",
-    says: /is encrypted: put its passphrase into a file and set/,
-    spoil: (place) => void putEncryptedPair(place),
+    expectedError: /is encrypted: put its passphrase into a file and set/,
+    invalidate: (pairPaths) => void putEncryptedPair(pairPaths),
   },
   {
     what: "a wrong passphrase",
     file: "keyFile",
-    says: /cannot be opened with the passphrase/,
+    expectedError: /cannot be opened with the passphrase/,
     hasPassphrase: true,
-    spoil: (place) => void putEncryptedPair(place, "wrong"),
+    invalidate: (pairPaths) => void putEncryptedPair(pairPaths, "wrong"),
   },
 ];
 
-/** Root can read any file, so only the cases of a missing file and a directory run then. */
+/** Root can read any file, so the case of an unreadable file is left out when the tests run as root. */
 function unreadable(): readonly BadFiles[] {
   if (process.getuid?.() === 0) return [];
   return [
     {
       what: "an unreadable key",
       file: "keyFile",
-      says: /permission denied/,
-      spoil: (place) => {
-        const { pem, keyPem } = place.pki.node(place.name);
-        removePair(place);
-        writeSecret(place.certFile, pem);
-        writeFileSync(place.keyFile, keyPem, { mode: 0 });
+      expectedError: /permission denied/,
+      invalidate: (pairPaths) => {
+        const { pem, keyPem } = pairPaths.pki.node(pairPaths.name);
+        removePair(pairPaths);
+        writeSecret(pairPaths.certFile, pem);
+        writeFileSync(pairPaths.keyFile, keyPem, { mode: 0 });
       },
     },
   ];

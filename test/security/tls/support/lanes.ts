@@ -7,7 +7,7 @@ export class Lanes<T> {
     this.#free = [...lanes];
   }
 
-  /** Waits for a free resource and runs with it. */
+  /** Waits for a free resource, and runs the given function with it. */
   async use<R>(run: (lane: T) => Promise<R>): Promise<R> {
     const free = this.#free.shift();
     const lane = free ?? (await new Promise<T>((resolve) => this.#waiting.push(resolve)));

@@ -41,12 +41,12 @@ export function sClient(port: number, options: HandshakeOptions = {}): Promise<H
       { timeout: TIMEOUT_MS, killSignal: "SIGKILL" },
     );
     let text = "";
-    const hear = (bytes: Buffer): void => {
+    const onOutput = (bytes: Buffer): void => {
       text += bytes.toString("latin1");
       if (interactive?.test(text) === true) child.stdin.end();
     };
-    child.stdout.on("data", hear);
-    child.stderr.on("data", hear);
+    child.stdout.on("data", onOutput);
+    child.stderr.on("data", onOutput);
     child.once("error", reject);
     child.once("close", (exitCode) => resolve({ text, exitCode }));
     // Ignore EPIPE after a refused handshake.

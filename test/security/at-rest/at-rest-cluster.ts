@@ -26,7 +26,7 @@ export interface AtRestCluster {
   stop(): Promise<void>;
 }
 
-/** Nothing is started yet. Every node has the same key file. */
+/** Prepares a cluster without starting it. Every node has the same key file. */
 export async function prepareCluster(
   nodes: number,
   options: Partial<TestClusterOptions> = {},
@@ -76,15 +76,15 @@ export function changesOf(before: Map<string, Buffer>, after: Map<string, Buffer
 
 /** Starts a node that is expected to fail, and returns its exit code and output. */
 export async function failedStart(
-  world: AtRestCluster,
+  fixture: AtRestCluster,
   index: number,
   more: Readonly<Record<string, string>>,
-): Promise<{ readonly code: number | null; readonly said: string }> {
-  const { cluster } = world;
+): Promise<{ readonly code: number | null; readonly output: string }> {
+  const { cluster } = fixture;
   const before = cluster.log(index).length;
   cluster.spawn(index, more);
   const code = await cluster.ended(index);
-  return { code, said: cluster.log(index).slice(before) };
+  return { code, output: cluster.log(index).slice(before) };
 }
 
 export function textOf(value: RespValue | undefined): string {

@@ -4,9 +4,9 @@ import { TestCluster } from "./harness/cluster.ts";
 
 const MEBIBYTE = 1024 * 1024;
 const VALUE_BYTES = 8000;
-/** These keys take 76 MiB, which needs a third memory region. */
+/** These keys take 76 MiB, so the node's allocator must reserve a third memory region. */
 const KEYS = 10_000;
-/** Allows for spare chunks, the log cache, newly compiled code and the young generation. */
+/** Allows for the allocator's unused chunks, the log cache, newly compiled code and V8's young generation. */
 const OVERHEAD_BYTES_MAX = 24 * MEBIBYTE;
 /** Postpones the garbage collection that V8 runs a few seconds after startup, which could be mistaken for the node's own. */
 const NO_REDUCER =
@@ -27,7 +27,7 @@ async function figure(name: string): Promise<number> {
   return Number(new RegExp(`^${name}:(\\d+)`, "m").exec(info)![1]);
 }
 
-it("an idle node holds little memory besides its keys, and releases theirs after FLUSHALL", async () => {
+it("an idle node holds little memory besides its keys, and releases the keys' memory after FLUSHALL", async () => {
   const bytesMax = (await figure("used_memory_process")) + OVERHEAD_BYTES_MAX;
   const client = await cluster.client(0);
   const value = "v".repeat(VALUE_BYTES);
@@ -35,18 +35,18 @@ it("an idle node holds little memory besides its keys, and releases theirs after
     const writes = Array.from({ length: 100 }, (_, at) => ["SET", `key:${first + at}`, value]);
     expect(new Set(await Promise.all(client.pipeline(writes)))).toEqual(new Set(["OK"]));
   }
-  const seldom = { interval: 500 };
+  const slowPolling = { interval: 500 };
   const overhead = async (): Promise<number> =>
     (await figure("used_memory_process")) - (await figure("used_memory"));
-  await expect.poll(overhead, seldom).toBeLessThan(bytesMax);
+  await expect.poll(overhead, slowPolling).toBeLessThan(bytesMax);
   expect(await figure("used_memory_process")).toBeGreaterThan(KEYS * VALUE_BYTES);
   const residentBytes = await figure("used_memory_rss");
 
   expect(await client.call("FLUSHALL")).toBe("OK");
   client.close();
-  await expect.poll(() => figure("used_memory_process"), seldom).toBeLessThan(bytesMax);
+  await expect.poll(() => figure("used_memory_process"), slowPolling).toBeLessThan(bytesMax);
   await expect
-    .poll(() => figure("used_memory_rss"), seldom)
+    .poll(() => figure("used_memory_rss"), slowPolling)
     .toBeLessThan(residentBytes - (KEYS * VALUE_BYTES) / 2);
   expect(cluster.log(0)).not.toContain("ExperimentalWarning");
 });

@@ -1,4 +1,4 @@
-/** How a complete node reports a refused connection at its peer port: in the metrics and in the audit log. */
+/** Tests how a full node reports a refused connection to its peer port in the metrics and in the audit log. */
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";

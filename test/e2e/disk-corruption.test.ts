@@ -105,7 +105,7 @@ function bodyOfARecord(path: string, offset: number): number {
 }
 
 /** Flips a bit in the value of a write in the log. */
-function damageLog(target: TestCluster, node: number, number: number): void {
+function corruptLog(target: TestCluster, node: number, number: number): void {
   const directory = join(target.nodes[node].dataDir, "log");
   for (const name of readdirSync(directory).filter((each) => each.endsWith(".log"))) {
     const offset = readFileSync(join(directory, name)).indexOf(`<value ${number}>`);
@@ -114,7 +114,7 @@ function damageLog(target: TestCluster, node: number, number: number): void {
   throw new Error(`write ${number} is not in the log of node ${node}`);
 }
 
-function damageSnapshot(target: TestCluster, node: number): void {
+function corruptSnapshot(target: TestCluster, node: number): void {
   const directory = join(target.nodes[node].dataDir, "snapshots");
   const name = readdirSync(directory).findLast((each) => /^snapshot-\d+-\d+$/.test(each))!;
   flip(join(directory, name), 2000);
@@ -133,7 +133,7 @@ async function snapshotTaken(target: TestCluster, node: number): Promise<void> {
   });
 }
 
-/** Waits until the repair is complete: the log has regained its former length, and the node may lead again. */
+/** Waits until the repair is complete: the log has regained its former length, and the node may become leader again. */
 async function repaired(target: TestCluster, node: number): Promise<void> {
   await until(`node ${node} is repaired`, async () => {
     return (await target.status(node)).get("disk_missing_up_to") === null;
@@ -169,7 +169,7 @@ describe("one corrupt disk of three", () => {
       await settled(target);
       await target.end(node, "SIGKILL");
       await write(target, other, WRITES + 1, 20);
-      damageLog(target, node, 150);
+      corruptLog(target, node, 150);
       target.spawn(node);
       await target.ready(node);
       await target.says(node, "data on disk is corrupt");
@@ -193,7 +193,7 @@ describe("one corrupt disk of three", () => {
     },
   );
 
-  it("a corrupt snapshot is set aside, and the state is recovered from the peers (R42)", async () => {
+  it("a corrupt snapshot is moved aside instead of deleted, and the state is recovered from the peers (R42)", async () => {
     const target = await start(3, WITH_SNAPSHOTS);
     const leader = await target.leader();
     const node = (leader + 1) % 3;
@@ -201,7 +201,7 @@ describe("one corrupt disk of three", () => {
     await snapshotTaken(target, node);
     await settled(target);
     await target.end(node, "SIGKILL");
-    damageSnapshot(target, node);
+    corruptSnapshot(target, node);
     target.spawn(node);
     await target.ready(node);
     await repaired(target, node);
@@ -217,7 +217,7 @@ describe("one corrupt disk of three", () => {
     await write(target, node, 1, WRITES);
     await settled(target);
     await target.end(node, "SIGKILL");
-    damageLog(target, node, 150);
+    corruptLog(target, node, 150);
     const before = filesOf(target, node);
     target.spawn(node, { "repair-damaged-disk": "no" });
     await until("the node has exited", () => !target.isRunning(node));
@@ -269,9 +269,9 @@ describe("two of three disks, corrupt at different log positions,", () => {
     await write(target, leader, 1, WRITES);
     await settled(target);
     await killAll(target);
-    const damaged = [0, 1, 2].filter((at) => at !== intactOffset).map((at) => (leader + at) % 3);
-    damageLog(target, damaged[0], 60);
-    damageLog(target, damaged[1], 240);
+    const corrupted = [0, 1, 2].filter((at) => at !== intactOffset).map((at) => (leader + at) % 3);
+    corruptLog(target, corrupted[0], 60);
+    corruptLog(target, corrupted[1], 240);
     const startedMs = Date.now();
     await startAll(target);
     report(`two damaged of three: all ready after ${Date.now() - startedMs} ms`);
@@ -279,9 +279,9 @@ describe("two of three disks, corrupt at different log positions,", () => {
       await repaired(target, index);
       expect(await missing(target, index, WRITES)).toEqual([]);
     }
-    await write(target, damaged[0], WRITES + 1, 10);
+    await write(target, corrupted[0], WRITES + 1, 10);
     await settled(target);
-    expect(await missing(target, damaged[1], WRITES + 10)).toEqual([]);
+    expect(await missing(target, corrupted[1], WRITES + 10)).toEqual([]);
   });
 });
 
@@ -290,7 +290,7 @@ describe("a corrupt disk in a single-node cluster", () => {
     const target = await start(1);
     await write(target, 0, 1, WRITES);
     await target.end(0, "SIGKILL");
-    damageLog(target, 0, 150);
+    corruptLog(target, 0, 150);
     const before = filesOf(target, 0);
     target.spawn(0);
     await until("the node has exited", () => !target.isRunning(0));
@@ -303,7 +303,7 @@ describe("a corrupt disk in a single-node cluster", () => {
     await write(target, 0, 1, WRITES);
     await snapshotTaken(target, 0);
     await target.end(0, "SIGKILL");
-    damageSnapshot(target, 0);
+    corruptSnapshot(target, 0);
     target.spawn(0);
     await target.ready(0);
     expect(await missing(target, 0, WRITES)).toEqual([]);

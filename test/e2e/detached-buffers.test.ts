@@ -1,11 +1,14 @@
-/** Checks "No memory is moved" (packages/node/DESIGN.md), by tracing when V8 invalidates an assumption of its optimized code. */
+/**
+ * Checks that a node detaches no ArrayBuffer ("No memory is moved" in packages/node/DESIGN.md). Doing so would invalidate a V8
+ * protector cell, an assumption of optimized code, so the test traces those invalidations.
+ */
 import { expect, it } from "vitest";
 import { TestCluster } from "./harness/cluster.ts";
 
 const TRACE =
   "import{setFlagsFromString}from'node:v8';setFlagsFromString('--trace-protector-invalidation');";
 const MOVE = "new(ArrayBuffer)(8).transfer()";
-/** Node.js 24 itself invalidates the excluded cell with the first Buffer that its native code creates, such as a hash digest. */
+/** One protector cell is excluded, because Node.js 24 itself invalidates it with the first Buffer that native code creates. */
 const INVALIDATION = /Invalidating protector cell (?!TypedArrayLengthLookupChain)\w+/g;
 const LARGE_VALUE_BYTES = 3_000_000;
 
@@ -46,7 +49,7 @@ it("password hashing, large values and the semantic cache invalidate no V8 prote
   expect(await invalidations(TRACE)).toEqual([]);
 });
 
-it("canary: detaching an ArrayBuffer is detected", async () => {
+it("self-check: detaching an ArrayBuffer is detected", async () => {
   expect(await invalidations(TRACE + MOVE)).toContain(
     "Invalidating protector cell ArrayBufferDetaching",
   );
