@@ -2,6 +2,7 @@
  * The replicated user table and audit anchors, as the server reads and changes them. An anchor is a record hash from a
  * node's audit log, replicated so that tampering with that log can be detected.
  */
+import type { User } from "@ferrite/acl";
 import type { UsersChange, UserTable } from "@ferrite/acl";
 import type { Index } from "@ferrite/raft";
 import type { UsersProposal } from "../engine/state-machine/internal-writes.ts";
@@ -72,4 +73,17 @@ export interface AuditAnchors {
   nameKey?(): string | undefined;
   /** The newest applied anchor of each node, by node ID. */
   latest(): ReadonlyMap<string, { readonly sequence: number; readonly head: string }>;
+}
+
+/** Reads the cluster clock only for a user with an expiry. */
+export function isExpired(user: User, clock: { readonly clusterNowMs: () => number }): boolean {
+  return user.expiresAtMs > 0 && user.expiresAtMs <= clock.clusterNowMs();
+}
+
+/** Proposes a change in the name of the node itself. */
+export function proposeAsNode(
+  state: Pick<AccessState, "propose">,
+  proposal: UsersProposal,
+): Promise<UsersOutcome> {
+  return new Promise((resolve) => state.propose(proposal, null, resolve));
 }

@@ -23,8 +23,6 @@ const HEALTH: Readonly<Record<string, Group>> = {
   settings: settingChecks,
 };
 
-const SECURITY: Readonly<Record<string, Group>> = { security: securityChecks };
-
 /** A call to a disk or a DNS server may never return. */
 const GROUP_TIMEOUT_MS = 10_000;
 
@@ -33,7 +31,7 @@ export async function checkNode(
   node: CheckedNode,
   scope: CheckupScope,
 ): Promise<readonly CheckResult[]> {
-  const groups = Object.entries(scope === "security" ? SECURITY : HEALTH);
+  const groups = Object.entries(scope === "security" ? { security: securityChecks } : HEALTH);
   const results = groups.map(async ([name, check]) => {
     const late = [unknown(name, `the check timed out after ${GROUP_TIMEOUT_MS / 1000} s`)];
     try {

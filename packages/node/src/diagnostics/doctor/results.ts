@@ -6,12 +6,8 @@ export function good(check: string, symptom: string): CheckResult {
 }
 
 /** The check could not run, and `symptom` says why. */
-export function unknown(
-  check: string,
-  symptom: string,
-  command: string | null = null,
-): CheckResult {
-  return { check, state: "unknown", symptom, cause: null, command };
+export function unknown(check: string, symptom: string, command?: string): CheckResult {
+  return { check, state: "unknown", symptom, cause: null, command: command ?? null };
 }
 
 /** An item that only an operator can verify. */

@@ -1,53 +1,14 @@
 /** Collects the metrics of all subsystems. Each node has its own registry, because several nodes may share a process. */
 import { Registry } from "prom-client";
 import { AT_REST_OFF } from "../../security/encryption-at-rest/at-rest-view.ts";
-import {
-  accessMetrics,
-  authMetrics,
-  auditMetrics,
-  type AccessMetricsSource,
-  type AuthMetricsSource,
-  type AuditMetricsSource,
-} from "./security-metrics.ts";
-import {
-  answerQueriesMetrics,
-  answersMetrics,
-  searchMetrics,
-  elementIndexMetrics,
-} from "./search-metrics.ts";
+import * as security from "./security-metrics.ts";
+import * as search from "./search-metrics.ts";
 import type { SemanticCacheCounts } from "../../server/http/semantic-cache/cache-counts.ts";
-import {
-  atRestMetrics,
-  backupMetrics,
-  diskMetrics,
-  keyspaceMetrics,
-  tieringMetrics,
-  type AtRestMetricsSource,
-  type BackupMetricsSource,
-  type DiskMetricsSource,
-  type KeyspaceMetricsSource,
-  type TieringMetricsSource,
-} from "./storage-metrics.ts";
+import * as storage from "./storage-metrics.ts";
 import type { CertificatesView } from "../../server/commands/server-view.ts";
 import { certificateMetrics } from "./certificate-metrics.ts";
-import {
-  httpMetrics,
-  latencyMetrics,
-  pubsubMetrics,
-  serverMetrics,
-  type HttpMetricsSource,
-  type LatencyMetricsSource,
-  type PubSubMetricsSource,
-  type ServerMetricsSource,
-} from "./server-metrics.ts";
-import {
-  gossipMetrics,
-  peerMetrics,
-  probeMetrics,
-  type GossipMetricsSource,
-  type PeerMetricsSource,
-  type ProbeMetricsSource,
-} from "./peer-metrics.ts";
+import * as server from "./server-metrics.ts";
+import * as peer from "./peer-metrics.ts";
 import { registerMetrics } from "./metric.ts";
 import { registerProcessMetrics } from "./process-metrics.ts";
 import { raftMetrics, type RaftMetricsSource } from "./raft-metrics.ts";
@@ -57,17 +18,17 @@ import type { DocumentIndexes } from "../../search/document-index/document-index
 import type { SemanticCacheFacts } from "../../search/semantic-cache/cache-index.ts";
 
 export interface MetricsSources {
-  readonly replica: RaftMetricsSource & TieringMetricsSource;
-  readonly server: ServerMetricsSource & { readonly pubsub: PubSubMetricsSource };
-  readonly keyspace: KeyspaceMetricsSource;
-  readonly logins: AuthMetricsSource;
-  readonly access: AccessMetricsSource;
-  readonly audit: AuditMetricsSource;
+  readonly replica: RaftMetricsSource & storage.TieringMetricsSource;
+  readonly server: server.ServerMetricsSource & { readonly pubsub: server.PubSubMetricsSource };
+  readonly keyspace: storage.KeyspaceMetricsSource;
+  readonly logins: security.AuthMetricsSource;
+  readonly access: security.AccessMetricsSource;
+  readonly audit: security.AuditMetricsSource;
   readonly certificates: CertificatesView;
-  readonly http: HttpMetricsSource;
-  readonly latency: LatencyMetricsSource;
-  readonly disk: DiskMetricsSource;
-  readonly backups: BackupMetricsSource;
+  readonly http: server.HttpMetricsSource;
+  readonly latency: server.LatencyMetricsSource;
+  readonly disk: storage.DiskMetricsSource;
+  readonly backups: storage.BackupMetricsSource;
   readonly answers: SemanticCacheFacts;
   readonly answerCounts: SemanticCacheCounts;
   /** Absent if there is no vector set index. */
@@ -75,13 +36,13 @@ export interface MetricsSources {
   /** Absent where there are no search indexes. */
   readonly search?: DocumentIndexes | null;
   /** Absent without encryption at rest. */
-  readonly atRest?: AtRestMetricsSource | null;
+  readonly atRest?: storage.AtRestMetricsSource | null;
   /** Absent where there are no links to other nodes. */
-  readonly peers?: PeerMetricsSource | null;
+  readonly peers?: peer.PeerMetricsSource | null;
   /** Absent where there is no gossip. */
-  readonly gossip?: GossipMetricsSource | null;
+  readonly gossip?: peer.GossipMetricsSource | null;
   /** Absent if the failure detector is off. */
-  readonly probes?: ProbeMetricsSource | null;
+  readonly probes?: peer.ProbeMetricsSource | null;
   /** Absent for a server that cannot be part of a sharded cluster. */
   readonly shards?: ShardMetricsSource | null;
 }
@@ -91,26 +52,26 @@ export function createMetricsRegistry(sources: MetricsSources): Registry {
   registerProcessMetrics(registry, { version: sources.server.ferriteVersion });
   registerMetrics(registry, [
     ...raftMetrics(sources.replica),
-    ...serverMetrics(sources.server),
-    ...pubsubMetrics(sources.server.pubsub),
-    ...keyspaceMetrics(sources.keyspace),
-    ...tieringMetrics(sources.replica),
-    ...authMetrics(sources.logins),
-    ...accessMetrics(sources.access),
-    ...auditMetrics(sources.audit),
+    ...server.serverMetrics(sources.server),
+    ...server.pubsubMetrics(sources.server.pubsub),
+    ...storage.keyspaceMetrics(sources.keyspace),
+    ...storage.tieringMetrics(sources.replica),
+    ...security.authMetrics(sources.logins),
+    ...security.accessMetrics(sources.access),
+    ...security.auditMetrics(sources.audit),
     ...certificateMetrics(sources.certificates),
-    ...httpMetrics(sources.http),
-    ...latencyMetrics(sources.latency),
-    ...diskMetrics(sources.disk),
-    ...backupMetrics(sources.backups),
-    ...answersMetrics(sources.answers),
-    ...answerQueriesMetrics(sources.answerCounts),
-    ...atRestMetrics(sources.atRest ?? AT_REST_OFF),
-    ...(sources.elements ? elementIndexMetrics(sources.elements) : []),
-    ...(sources.search ? searchMetrics(sources.search) : []),
-    ...(sources.peers ? peerMetrics(sources.peers) : []),
-    ...(sources.gossip ? gossipMetrics(sources.gossip) : []),
-    ...(sources.probes ? probeMetrics(sources.probes) : []),
+    ...server.httpMetrics(sources.http),
+    ...server.latencyMetrics(sources.latency),
+    ...storage.diskMetrics(sources.disk),
+    ...storage.backupMetrics(sources.backups),
+    ...search.answersMetrics(sources.answers),
+    ...search.answerQueriesMetrics(sources.answerCounts),
+    ...storage.atRestMetrics(sources.atRest ?? AT_REST_OFF),
+    ...(sources.elements ? search.elementIndexMetrics(sources.elements) : []),
+    ...(sources.search ? search.searchMetrics(sources.search) : []),
+    ...(sources.peers ? peer.peerMetrics(sources.peers) : []),
+    ...(sources.gossip ? peer.gossipMetrics(sources.gossip) : []),
+    ...(sources.probes ? peer.probeMetrics(sources.probes) : []),
     ...(sources.shards ? shardMetrics(sources.shards) : []),
   ]);
   return registry;

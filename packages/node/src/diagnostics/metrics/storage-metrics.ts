@@ -1,4 +1,5 @@
 /** Metrics of the keyspace, the values on disk, the data volume, backups and encryption at rest. */
+import type { DiskSpace as VolumeSpace } from "../../platform/os/disk-space.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { KeyspaceApi } from "@ferrite/storage";
 import { Gauge, type Metric } from "prom-client";
@@ -80,11 +81,7 @@ export function keyspaceMetrics(source: KeyspaceMetricsSource): Metric[] {
   ];
 }
 
-export interface DiskSpace {
-  /** Excludes the blocks reserved for root. */
-  readonly freeBytes: number;
-  readonly sizeBytes: number;
-}
+type DiskSpace = Omit<VolumeSpace, "lacksFiles">;
 
 export interface DiskMetricsSource {
   space(): Promise<DiskSpace>;

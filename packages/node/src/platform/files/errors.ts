@@ -49,56 +49,29 @@ export class TextFileError extends Error {
   }
 }
 
-export const IS_DIRECTORY: TextFileProblem = {
-  code: "notAFile",
-  reason: "cannot be read: it is a directory",
-  fix: "name a file in it",
-};
-export const IS_NO_FILE: TextFileProblem = {
-  code: "notAFile",
-  reason: "cannot be read: it is not a regular file",
-  fix: "name one",
-};
+export function cannotRead(code: TextFileErrorCode, cause: string, fix: string): TextFileProblem {
+  return { code, reason: `cannot be read: ${cause}`, fix };
+}
+
+export const IS_DIRECTORY = cannotRead("notAFile", "it is a directory", "name a file in it");
+export const IS_NO_FILE = cannotRead("notAFile", "it is not a regular file", "name one");
 
 /** Translates a system error into a reason and a fix. */
 export function systemProblem(
   path: string,
   { code, message }: NodeJS.ErrnoException,
 ): TextFileProblem {
-  switch (code) {
-    case "ENOENT":
-      return {
-        code: "missing",
-        reason: "cannot be read: it does not exist",
-        fix: elsewhere(path),
-      };
-    case "ENOTDIR":
-      return {
-        code: "notAFile",
-        reason: "cannot be read: a part of its path is not a directory",
-        fix: "correct the path",
-      };
-    case "EACCES":
-    case "EPERM":
-      return {
-        code: "unreadable",
-        reason: `cannot be read: permission denied (${code})`,
-        fix: "change its owner or its permissions, or those of the directories above it",
-      };
-    case "ELOOP":
-    case "EMLINK":
-      return {
-        code: "notAFile",
-        reason: "cannot be read: it is a symbolic link",
-        fix: "put the file itself there",
-      };
-    case "EISDIR":
-      return IS_DIRECTORY;
-    case "ENXIO":
-      return IS_NO_FILE;
-    default:
-      return { code: "unreadable", reason: `cannot be read: ${message}`, fix: "check the disk" };
+  if (code === "ENOENT") return cannotRead("missing", "it does not exist", elsewhere(path));
+  if (code === "ENOTDIR")
+    return cannotRead("notAFile", "a part of its path is not a directory", "correct the path");
+  if (code === "EACCES" || code === "EPERM") {
+    const fix = "change its owner or its permissions, or those of the directories above it";
+    return cannotRead("unreadable", `permission denied (${code})`, fix);
   }
+  if (code === "ELOOP" || code === "EMLINK")
+    return cannotRead("notAFile", "it is a symbolic link", "put the file itself there");
+  if (code === "EISDIR") return IS_DIRECTORY;
+  return code === "ENXIO" ? IS_NO_FILE : cannotRead("unreadable", message, "check the disk");
 }
 
 /** Suggests the `.txt` file, because Notepad adds that extension and Windows hides it. */

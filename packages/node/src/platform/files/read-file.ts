@@ -7,6 +7,7 @@ import {
   IS_DIRECTORY,
   IS_NO_FILE,
   systemProblem,
+  cannotRead,
   type TextFileProblem,
 } from "./errors.ts";
 
@@ -34,18 +35,10 @@ export interface FileBytes {
 /** @throws TextFileError missing, unreadable, notAFile, tooLarge; any error of `check` */
 export async function readFileBytes(path: string, options: ReadOptions): Promise<FileBytes> {
   try {
-    const handle = await open(path, openFlags(options));
-    try {
-      const stats = await handle.stat();
-      const target = new Target(path, stats, options);
-      while (target.wantsMore) {
-        const { buffer, offset } = target.freeSpace();
-        target.took((await handle.read(buffer, offset, buffer.length - offset, null)).bytesRead);
-      }
-      return target.result();
-    } finally {
-      await handle.close();
-    }
+    await using handle = await open(path, openFlags(options));
+    const target = new Target(path, await handle.stat(), options);
+    while (target.wantsMore) target.took((await handle.read(target.freeSpace())).bytesRead);
+    return target.result();
   } catch (error) {
     throw refusal(path, options.name ?? path, error);
   }
@@ -57,10 +50,7 @@ export function readFileBytesSync(path: string, options: ReadOptions): FileBytes
     const file = openSync(path, openFlags(options));
     try {
       const target = new Target(path, fstatSync(file), options);
-      while (target.wantsMore) {
-        const { buffer, offset } = target.freeSpace();
-        target.took(readSync(file, buffer, offset, buffer.length - offset, null));
-      }
+      while (target.wantsMore) target.took(readSync(file, target.freeSpace()));
       return target.result();
     } finally {
       closeSync(file);
@@ -85,14 +75,9 @@ export async function readDirectory(path: string, name: string = path): Promise<
   try {
     return await readdir(path);
   } catch (error) {
-    const isFile = (error as NodeJS.ErrnoException).code === "ENOTDIR";
-    throw isFile
-      ? new TextFileError(name, {
-          code: "notAFile",
-          reason: "cannot be read: it, or a part of its path, is not a directory",
-          fix: "name a directory",
-        })
-      : refusal(path, name, error);
+    if ((error as NodeJS.ErrnoException).code !== "ENOTDIR") throw refusal(path, name, error);
+    const cause = "it, or a part of its path, is not a directory";
+    throw new TextFileError(name, cannotRead("notAFile", cause, "name a directory"));
   }
 }
 
@@ -125,14 +110,14 @@ class Target {
     this.#buffer = Buffer.alloc(stats.isFile() ? stats.size + 1 : PIPE_BUFFER_BYTES);
   }
 
-  freeSpace(): { readonly buffer: Buffer; readonly offset: number } {
+  freeSpace(): Buffer {
     if (this.#length === this.#buffer.length) {
       const larger = Buffer.alloc(this.#buffer.length * 2);
       this.#buffer.copy(larger);
       this.#buffer.fill(0);
       this.#buffer = larger;
     }
-    return { buffer: this.#buffer, offset: this.#length };
+    return this.#buffer.subarray(this.#length);
   }
 
   took(count: number): void {

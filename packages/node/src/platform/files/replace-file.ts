@@ -1,6 +1,6 @@
 /** Replaces files atomically and creates directories durably, without blocking the event loop. */
 import { randomBytes } from "node:crypto";
-import { lstat, open, rename, rm, mkdir, type FileHandle } from "node:fs/promises";
+import { lstat, open, rename, rm, mkdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 
 /* Creates directories durably, so that a crash cannot lose them together with the files synced inside. */
@@ -33,12 +33,8 @@ async function makeOneDirectory(path: string): Promise<void> {
 
 /** Makes creations, renames and removals in a directory durable. */
 export async function syncDirectory(path: string): Promise<void> {
-  const handle = await open(path, "r");
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  await using handle = await open(path, "r");
+  await handle.sync();
 }
 
 const FILE_MODE = 0o600;
@@ -114,19 +110,13 @@ async function refuseLink(path: string): Promise<void> {
 }
 
 async function writeNew(path: string, bytes: Uint8Array, rights: FileRights | null): Promise<void> {
-  const handle = await open(path, "wx", FILE_MODE);
-  try {
-    if (rights !== null) await give(handle, rights);
-    await handle.writeFile(bytes);
-    await handle.sync();
-  } finally {
-    await handle.close();
+  await using handle = await open(path, "wx", FILE_MODE);
+  if (rights !== null) {
+    // The file is still empty. The mode is set last, because chown clears some of its bits.
+    const { uid, gid } = await handle.stat();
+    if (uid !== rights.uid || gid !== rights.gid) await handle.chown(rights.uid, rights.gid);
+    await handle.chmod(rights.mode & 0o7777);
   }
-}
-
-/** Runs while the file is empty. The mode is set last, because chown clears some of its bits. */
-async function give(handle: FileHandle, { mode, uid, gid }: FileRights): Promise<void> {
-  const stats = await handle.stat();
-  if (stats.uid !== uid || stats.gid !== gid) await handle.chown(uid, gid);
-  await handle.chmod(mode & 0o7777);
+  await handle.writeFile(bytes);
+  await handle.sync();
 }

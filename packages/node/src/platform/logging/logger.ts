@@ -36,7 +36,10 @@ export function createLogger(options: LoggerOptions): Logger {
       base: { node: options.nodeName },
       timestamp: () => `,"time":"${new Date().toISOString()}"`,
       formatters: { level: (label) => ({ level: label }) },
-      redact: { paths: redactedPaths(), censor: "(redacted)" },
+      redact: {
+        paths: SECRET_FIELDS.flatMap((field) => [`["${field}"]`, `*["${field}"]`]),
+        censor: "(redacted)",
+      },
     },
     options.destination ?? standardDestination(options.nodeName),
   );
@@ -58,8 +61,4 @@ export function standardDestination(
     return text;
   };
   return { write: (line) => output.write(format(line)) };
-}
-
-function redactedPaths(): string[] {
-  return SECRET_FIELDS.flatMap((field) => [`["${field}"]`, `*["${field}"]`]);
 }

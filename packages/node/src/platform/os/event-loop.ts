@@ -25,3 +25,9 @@ export const eventLoop: EventLoop = {
     return { refresh: () => void timer.refresh(), close: () => clearTimeout(timer) };
   },
 };
+
+/** Runs `run` once and returns a function that cancels it. The timer does not keep the process alive. */
+export function runAfter(delayMs: number, run: () => void): () => void {
+  const timer = setTimeout(run, delayMs).unref();
+  return () => clearTimeout(timer);
+}

@@ -12,44 +12,30 @@ export function msToSharedWake(intervalMs: number, runningMs: number): number {
 }
 
 /** One timer per interval, because separate timers would never fire at exactly the same moment. */
-const wakes = new Map<number, SharedWake>();
+const wakes = new Map<number, { readonly runs: Set<() => void>; timer: NodeJS.Timeout }>();
 
 /** Calls `run` about every `intervalMs` until the returned function is called. Does not keep the process alive. */
 export function everyInterval(intervalMs: number, run: () => void): () => void {
   // A new closure lets the same function be registered twice.
   const call = (): void => run();
-  const wake = wakes.get(intervalMs) ?? new SharedWake(intervalMs);
-  wakes.set(intervalMs, wake);
+  const wake = wakes.getOrInsertComputed(intervalMs, () => ({
+    runs: new Set(),
+    timer: planWake(intervalMs),
+  }));
   wake.runs.add(call);
   return () => {
     wake.runs.delete(call);
     if (wake.runs.size > 0 || wakes.get(intervalMs) !== wake) return;
-    wake.end();
+    clearTimeout(wake.timer);
     wakes.delete(intervalMs);
   };
 }
 
-class SharedWake {
-  readonly runs = new Set<() => void>();
-  readonly #intervalMs: number;
-  #timer: NodeJS.Timeout;
-
-  constructor(intervalMs: number) {
-    this.#intervalMs = intervalMs;
-    this.#timer = this.#plan();
-  }
-
-  end(): void {
-    clearTimeout(this.#timer);
-  }
-
-  #plan(): NodeJS.Timeout {
-    const waitMs = msToSharedWake(this.#intervalMs, performance.now());
-    return setTimeout(() => this.#ring(), waitMs).unref();
-  }
-
-  #ring(): void {
-    this.#timer = this.#plan();
-    for (const run of this.runs) run();
-  }
+function planWake(intervalMs: number): NodeJS.Timeout {
+  const ring = (): void => {
+    const wake = wakes.get(intervalMs)!;
+    wake.timer = planWake(intervalMs);
+    for (const run of wake.runs) run();
+  };
+  return setTimeout(ring, msToSharedWake(intervalMs, performance.now())).unref();
 }

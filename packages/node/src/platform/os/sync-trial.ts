@@ -22,18 +22,12 @@ export async function trySync(
   directory: string,
   timeoutMs: number = ANSWER_TIMEOUT_MS,
 ): Promise<SyncTrial | null> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<null>((resolve) => {
-    timer = setTimeout(() => resolve(null), timeoutMs);
-  });
+  const late = Promise.withResolvers<null>();
+  using _timer = setTimeout(late.resolve, timeoutMs, null);
   const trial = measure(join(directory, `sync-trial-${randomBytes(6).toString("hex")}.tmp`));
   // Prevents an unhandled rejection after a timeout.
   trial.catch(() => undefined);
-  try {
-    return await Promise.race([trial, late]);
-  } finally {
-    clearTimeout(timer);
-  }
+  return await Promise.race([trial, late.promise]);
 }
 
 async function measure(path: string): Promise<SyncTrial> {

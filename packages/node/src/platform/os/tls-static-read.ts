@@ -8,6 +8,7 @@
 import type { TLSSocket } from "node:tls";
 
 type Fields = Record<symbol, unknown>;
+type Handle = Partial<Record<"useUserBuffer", (buffer: Buffer) => void>>;
 
 /**
  * Call after the handshake and while `readableLength` is 0, because buffered data is delivered only through events.
@@ -20,8 +21,9 @@ export function readTlsIntoStaticBuffer(
 ): boolean {
   const bufferField = emptyField(socket, "kBuffer");
   const callbackField = emptyField(socket, "kBufferCb");
-  const handle = (socket as unknown as { readonly _handle?: unknown })._handle;
-  if (bufferField === null || callbackField === null || !takesBuffer(handle)) return false;
+  const handle = (socket as unknown as { readonly _handle?: Handle | null })._handle;
+  if (bufferField === null || callbackField === null) return false;
+  if (typeof handle?.useUserBuffer !== "function") return false;
   const fields = socket as unknown as Fields;
   fields[bufferField] = buffer;
   fields[callbackField] = (length: number): boolean => {
@@ -30,15 +32,6 @@ export function readTlsIntoStaticBuffer(
   };
   handle.useUserBuffer(buffer);
   return true;
-}
-
-interface BufferTaker {
-  useUserBuffer(buffer: Buffer): void;
-}
-
-function takesBuffer(handle: unknown): handle is BufferTaker {
-  if (typeof handle !== "object" || handle === null) return false;
-  return typeof (handle as Partial<BufferTaker>).useUserBuffer === "function";
 }
 
 /** The socket's own symbol with that name, if it exists and its value is null. */

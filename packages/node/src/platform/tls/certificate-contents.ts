@@ -130,12 +130,7 @@ function extensionsOf(content: Buffer | null): ReadonlyMap<string, Buffer> {
   return extensions;
 }
 
-type Limits = Pick<
-  CertificateContents,
-  "isAuthority" | "pathLength" | "mayIssueCertificates" | "mayIssueLists" | "extendedUsages"
->;
-
-function limitsOf(extensions: ReadonlyMap<string, Buffer>): Limits {
+function limitsOf(extensions: ReadonlyMap<string, Buffer>) {
   const parse = <T>(id: string, type: new () => T): T | null => {
     const value = extensions.get(id);
     return value === undefined ? null : AsnParser.parse(value, type);

@@ -14,15 +14,16 @@ import { NAMES_MAX } from "./limits.ts";
 /** The DER encoding of 2.5.4.3. */
 const COMMON_NAME = Buffer.from([0x55, 0x04, 0x03]);
 
-const GENERAL_NAME = { email: 0x81, dns: 0x82, uri: 0x86 } as const;
+const KIND_OF_TAG: Partial<Record<number, AlternativeKind>> = {
+  0x81: "emails",
+  0x82: "dnsNames",
+  0x86: "uris",
+};
+
+type AlternativeKind = "dnsNames" | "uris" | "emails";
 
 /** All names of each kind, in certificate order. The caller decides how many it accepts. */
-export interface CertificateNames {
-  readonly commonNames: readonly string[];
-  readonly dnsNames: readonly string[];
-  readonly uris: readonly string[];
-  readonly emails: readonly string[];
-}
+export type CertificateNames = Readonly<Record<AlternativeKind | "commonNames", readonly string[]>>;
 
 /** The certificate's names are invalid or ambiguous. `reason` is for logs. */
 export interface MalformedNames {
@@ -35,9 +36,15 @@ export function certificateNames(
 ): CertificateNames | MalformedNames {
   try {
     const { subject, alternativeNames } = certificateContents(certificate);
-    const names = { dnsNames: [], uris: [], emails: [], commonNames: commonNames(subject) };
-    if (alternativeNames !== null) readAlternativeNames(alternativeNames, names);
-    return names;
+    const ofSubject = commonNames(subject);
+    const all = alternativeNames === null ? [] : sequenceOf(alternativeNames);
+    if (all.length > NAMES_MAX) throw new DerError(`more than ${NAMES_MAX} alternative names`);
+    const names: Record<AlternativeKind, string[]> = { dnsNames: [], uris: [], emails: [] };
+    for (const { tag, content } of all) {
+      const kind = KIND_OF_TAG[tag];
+      if (kind !== undefined) names[kind].push(decodePlain(content));
+    }
+    return { ...names, commonNames: ofSubject };
   } catch (error) {
     return { malformed: true, reason: error instanceof Error ? error.message : String(error) };
   }
@@ -64,22 +71,6 @@ function commonNames(subject: Buffer): readonly string[] {
   }
   if (found.length > NAMES_MAX) throw new DerError(`more than ${NAMES_MAX} common names`);
   return found;
-}
-
-interface Collected {
-  readonly dnsNames: string[];
-  readonly uris: string[];
-  readonly emails: string[];
-}
-
-function readAlternativeNames(extension: Buffer, names: Collected): void {
-  const all = sequenceOf(extension);
-  if (all.length > NAMES_MAX) throw new DerError(`more than ${NAMES_MAX} alternative names`);
-  for (const { tag, content } of all) {
-    if (tag === GENERAL_NAME.dns) names.dnsNames.push(decodePlain(content));
-    else if (tag === GENERAL_NAME.uri) names.uris.push(decodePlain(content));
-    else if (tag === GENERAL_NAME.email) names.emails.push(decodePlain(content));
-  }
 }
 
 function sequenceOf(der: Buffer): ReturnType<typeof elementsOf> {

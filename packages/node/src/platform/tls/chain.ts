@@ -88,12 +88,8 @@ export function verifyChain(
   const search = new PathSearch(anchors, chain.slice(1, PRESENTED_MAX), usage, nowMs);
   const path = search.from([leaf]);
   if (path === null) {
-    return (
-      search.refusal ?? {
-        reason: "untrusted",
-        text: `${shown(leaf)} does not chain to a trusted CA`,
-      }
-    );
+    const text = `${shown(leaf)} does not chain to a trusted CA`;
+    return search.refusal ?? { reason: "untrusted", text };
   }
   for (const each of path.slice(1, -1)) anchors.memory.rememberIntermediate(each);
   return anchors.lists.checkPath(path, nowMs);

@@ -61,7 +61,8 @@ export function timeDependentWarnings(
 }
 
 function staleText(list: RevocationList, { settings, staleLists }: CredentialSource): string {
-  const end = list.nextUpdateMs === null ? "" : ` (next update ${isoDate(list.nextUpdateMs)})`;
+  const end =
+    list.nextUpdateMs === null ? "" : ` (next update ${new Date(list.nextUpdateMs).toISOString()})`;
   const meaning = staleLists === "accept" ? "it is still used" : "its certificates are refused";
   return `A list in ${settings.revocations} is out of date${end}; ${meaning} (tls-crl-stale).`;
 }
@@ -78,8 +79,4 @@ function unlisted({ authorities, lists }: TrustAnchors, source: CredentialSource
         `${source.settings.revocations} has no list of the CA "${subjectText(each)}"; ` +
         `${meaning} (tls-crl-stale).`,
     );
-}
-
-function isoDate(ms: number): string {
-  return new Date(ms).toISOString();
 }

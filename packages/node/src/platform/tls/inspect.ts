@@ -9,6 +9,7 @@ import { examine, type Examination } from "./load-credentials.ts";
 import { issuerOf } from "./name-text.ts";
 import { peerNameProblem } from "./member-identity.ts";
 import { readFiles } from "./read-files.ts";
+import type { RevocationList } from "./revocation-list.ts";
 
 export interface InspectOptions {
   /** For peers, the name that the certificate must cover. If absent, the name is not checked. */
@@ -21,22 +22,6 @@ export interface InspectOptions {
   readonly settings?: SettingNames;
   /** Unix ms */
   readonly nowMs: number;
-}
-
-export interface InspectedCertificate {
-  readonly subject: string;
-  readonly issuer: string;
-  /** Upper-case hex. */
-  readonly serial: string;
-  /** SHA-256, upper-case hex without colons. */
-  readonly fingerprint: string;
-  /** Unix ms. */
-  readonly validFromMs: number;
-  readonly validUntilMs: number;
-  /** "ec prime256v1", "rsa 2048", "ed25519" */
-  readonly keyKind: string;
-  /** OpenSSL's text form, for display only. Never parse it. */
-  readonly alternativeNames: string;
 }
 
 /** The result of verifying the certificate against the CAs and lists in the same files; null means valid. */
@@ -53,11 +38,7 @@ export interface CredentialInspection {
   readonly authorities: readonly InspectedCertificate[];
   /** One verdict per usage. Null without CAs or without a certificate. */
   readonly verdicts: Verdicts | null;
-  readonly lists: readonly {
-    readonly thisUpdateMs: number;
-    readonly nextUpdateMs: number | null;
-    readonly revokedCount: number;
-  }[];
+  readonly lists: readonly Pick<RevocationList, "thisUpdateMs" | "nextUpdateMs" | "revokedCount">[];
 }
 
 /**
@@ -92,11 +73,7 @@ export async function inspectCredentials(
       chain: (found.own?.chain ?? []).map(inspected),
       authorities: found.anchors.authorities.map(inspected),
       verdicts: verdictsOf(found, nowMs),
-      lists: found.anchors.lists.lists.map(({ thisUpdateMs, nextUpdateMs, revokedCount }) => ({
-        thisUpdateMs,
-        nextUpdateMs,
-        revokedCount,
-      })),
+      lists: found.anchors.lists.lists,
     };
   } catch (error) {
     if (!(error instanceof CertificateError)) throw error;
@@ -112,7 +89,10 @@ function verdictsOf({ own, anchors }: Examination, nowMs: number): Verdicts | nu
   return { client: verdict("client"), server: verdict("server"), both: verdict("both") };
 }
 
-function inspected(certificate: X509Certificate): InspectedCertificate {
+export type InspectedCertificate = ReturnType<typeof inspected>;
+
+/** Serial and SHA-256 fingerprint are in upper-case hex. The names are for display only: never parse them. */
+function inspected(certificate: X509Certificate) {
   const { asymmetricKeyType = "unknown", asymmetricKeyDetails } = certificate.publicKey;
   const size = asymmetricKeyDetails?.namedCurve ?? asymmetricKeyDetails?.modulusLength ?? "";
   return {

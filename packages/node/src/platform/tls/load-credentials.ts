@@ -67,7 +67,6 @@ export async function loadCredentials(
     throw certificateError("malformedCertificate", `${nameOf(raw.cert)} cannot be used.`);
   }
   const { authorities, lists } = anchors;
-  const options = contextOptions(own.chain, own.key, anchors);
   return {
     certificate: own.chain[0],
     chain: own.chain,
@@ -86,7 +85,7 @@ export async function loadCredentials(
         .sort()
         .join(" "),
     },
-    contextOptions: options,
+    contextOptions: contextOptions(own.chain, own.key, anchors),
     hasAuthorities: authorities.length > 0,
     verify: (chain, usage, atMs) => verifyChain(anchors, chain, usage, atMs),
   };
@@ -131,8 +130,14 @@ export async function examine(
     const ofOwn = ownCertificateProblems(own, source, anchors, nowMs);
     // If the CAs were unreadable, that is already reported, and "untrusted" would only be a consequence.
     problems.push(...ofOwn.filter(({ code }) => readable || code !== "untrusted"));
-    if (problems.length === 0) {
-      problems.push(...(await handshakeProblems(own, source, anchors)));
+    if (problems.length === 0 && key !== null) {
+      const failure = await proveByHandshake({
+        contextOptions: contextOptions(chain, key, anchors),
+        certificate: chain[0],
+        isMutual: source.use === "peers",
+      });
+      const text = `${nameOf(raw.cert)} does not pass a handshake of this node with itself: ${failure}.`;
+      if (failure !== null) problems.push({ code: "handshakeFailed", text });
     }
   }
   const lasting = [
@@ -180,22 +185,6 @@ function listProblems(anchors: TrustAnchors, file: string): readonly Certificate
     code: "badRevocationList",
     text: `${file} holds a revocation list that was not signed by the CA that it names.`,
   }));
-}
-
-async function handshakeProblems(
-  own: OwnCertificate,
-  source: CredentialSource,
-  anchors: TrustAnchors,
-): Promise<readonly CertificateProblem[]> {
-  if (own.key === null) return [];
-  const failure = await proveByHandshake({
-    contextOptions: contextOptions(own.chain, own.key, anchors),
-    certificate: own.chain[0],
-    isMutual: source.use === "peers",
-  });
-  if (failure === null) return [];
-  const text = `${nameOf(own.certFile)} does not pass a handshake of this node with itself: ${failure}.`;
-  return [{ code: "handshakeFailed", text }];
 }
 
 function contextOptions(

@@ -71,9 +71,8 @@ export function identityOf(question: IdentityQuestion): MemberIdentity {
   const { certificate, name, allowedSan } = question;
   if (certificateCovers(certificate, name)) return { kind: "known" };
   if (allowedSan.length === 0) {
-    return none(
-      `The certificate does not cover the name "${name}" (a DNS entry in its subject alternative names).`,
-    );
+    const text = `The certificate does not cover the name "${name}" (a DNS entry in its subject alternative names).`;
+    return { kind: "none", text };
   }
   const names = question.alternativeNames();
   const matching = (patterns: readonly string[]): string[] => [
@@ -89,19 +88,14 @@ export function identityOf(question: IdentityQuestion): MemberIdentity {
   const anonymous = matching(allowedSan.filter(isAnonymous));
   const [san] = anonymous;
   if (san === undefined) {
-    return none(
-      `The certificate covers neither the name "${name}" nor a name that peer-allowed-san allows.`,
-    );
+    const text = `The certificate covers neither the name "${name}" nor a name that peer-allowed-san allows.`;
+    return { kind: "none", text };
   }
   if (anonymous.length > 1) {
-    return none(
+    const text =
       `The certificate has ${anonymous.length} names that peer-allowed-san allows ` +
-        `(${anonymous.join(", ")}): the node's name is ambiguous; make the patterns narrower.`,
-    );
+      `(${anonymous.join(", ")}): the node's name is ambiguous; make the patterns narrower.`;
+    return { kind: "none", text };
   }
   return { kind: "bound", san };
-}
-
-function none(text: string): MemberIdentity {
-  return { kind: "none", text };
 }

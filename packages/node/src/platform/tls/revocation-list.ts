@@ -90,12 +90,8 @@ export class RevocationList {
   async checkSignature(authority: X509Certificate): Promise<void> {
     const { hash, signed, signature } = this.#contents;
     if (this.#verdicts.has(authority.fingerprint256)) return;
-    let verdict: boolean;
-    try {
-      verdict = await verifyInBackground(hash, signed, authority.publicKey, signature);
-    } catch {
-      verdict = false;
-    }
+    const check = () => verifyInBackground(hash, signed, authority.publicKey, signature);
+    const verdict = await Promise.try(check).catch(() => false);
     this.#verdicts.set(authority.fingerprint256, verdict);
   }
 }

@@ -50,28 +50,23 @@ export class RevocationLists {
       return { reason: "revoked", text };
     }
     if (this.#policy === "accept" || (list !== null && !isStale(list, nowMs))) return null;
-    const text =
+    const ca = `its CA "${subjectOf(issuer).replaceAll("\n", ", ")}"`;
+    const problem =
       list === null
-        ? `there is no revocation list of its CA ${oneLine(issuer)}, and tls-crl-stale is ` +
-          "refuse"
-        : `the revocation list of its CA ${oneLine(issuer)} is out of date, and tls-crl-stale ` +
-          "is refuse";
+        ? `there is no revocation list of ${ca}`
+        : `the revocation list of ${ca} is out of date`;
+    const text = `${problem}, and tls-crl-stale is refuse`;
     return { reason: "staleRevocationList", text };
   }
 
   /** The newest list that this CA has signed, or null. */
   newestOf(issuer: X509Certificate): RevocationList | null {
-    const known = this.#newest.get(issuer.fingerprint256);
-    if (known !== undefined) return known;
-    const contents = this.#memory.contents(issuer);
-    const name = contents?.subjectName ?? "";
-    const own =
-      contents?.mayIssueLists === false
-        ? []
-        : (this.#byIssuer.get(name) ?? []).filter((list) => list.isSignedBy(issuer));
-    const newest = own.toSorted(newestFirst)[0] ?? null;
-    this.#newest.set(issuer.fingerprint256, newest);
-    return newest;
+    return this.#newest.getOrInsertComputed(issuer.fingerprint256, () => {
+      const contents = this.#memory.contents(issuer);
+      if (contents?.mayIssueLists === false) return null;
+      const named = this.#byIssuer.get(contents?.subjectName ?? "") ?? [];
+      return named.filter((list) => list.isSignedBy(issuer)).toSorted(newestFirst)[0] ?? null;
+    });
   }
 }
 
@@ -83,8 +78,4 @@ function newestFirst(a: RevocationList, b: RevocationList): number {
 /** Past its `nextUpdate`, or not valid yet. */
 export function isStale(list: RevocationList, nowMs: number): boolean {
   return list.thisUpdateMs > nowMs || (list.nextUpdateMs !== null && list.nextUpdateMs <= nowMs);
-}
-
-function oneLine(certificate: X509Certificate): string {
-  return `"${subjectOf(certificate).replaceAll("\n", ", ")}"`;
 }

@@ -13,16 +13,6 @@ export interface TlsFiles {
   readonly crlFile: string | null;
 }
 
-/** The settings that error messages name for each file. */
-export interface SettingNames {
-  readonly cert: string;
-  readonly key: string;
-  readonly passphrase: string;
-  readonly authorities: string;
-  readonly authorityDirectory: string;
-  readonly revocations: string;
-}
-
 export interface CredentialSource {
   /** Equal for sources that yield the same credentials. */
   readonly key: string;
@@ -35,26 +25,22 @@ export interface CredentialSource {
   readonly require: ((certificate: X509Certificate) => string | null) | null;
 }
 
-const CLIENT_SETTINGS: SettingNames = {
-  cert: "tls-cert-file",
-  key: "tls-key-file",
-  passphrase: "tls-key-passphrase-file",
-  authorities: "tls-ca-cert-file",
-  authorityDirectory: "tls-ca-cert-dir",
-  revocations: "tls-crl-file",
-};
+/** The settings that error messages name for each file. */
+export type SettingNames = Readonly<ReturnType<typeof settingNames>>;
 
-const PEER_SETTINGS: SettingNames = {
-  cert: "peer-tls-cert-file",
-  key: "peer-tls-key-file",
-  passphrase: "peer-tls-key-passphrase-file",
-  authorities: "peer-tls-ca-cert-file",
-  authorityDirectory: "peer-tls-ca-cert-dir",
-  revocations: "peer-tls-crl-file",
-};
+function settingNames(prefix: string) {
+  return {
+    cert: `${prefix}-cert-file`,
+    key: `${prefix}-key-file`,
+    passphrase: `${prefix}-key-passphrase-file`,
+    authorities: `${prefix}-ca-cert-file`,
+    authorityDirectory: `${prefix}-ca-cert-dir`,
+    revocations: `${prefix}-crl-file`,
+  };
+}
 
 const SYSLOG_SETTINGS: SettingNames = {
-  ...CLIENT_SETTINGS,
+  ...settingNames("tls"),
   cert: "audit-syslog-cert-file",
   key: "audit-syslog-key-file",
   authorities: "audit-syslog-ca-cert-file",
@@ -62,7 +48,7 @@ const SYSLOG_SETTINGS: SettingNames = {
 
 /** Peer files may fall back to `tls-*` settings; see app/startup/boot/node-certificates.ts. */
 export const SETTING_NAMES: Readonly<Record<CredentialUse, SettingNames>> = {
-  clients: CLIENT_SETTINGS,
-  peers: PEER_SETTINGS,
+  clients: settingNames("tls"),
+  peers: settingNames("peer-tls"),
   syslog: SYSLOG_SETTINGS,
 };

@@ -2,12 +2,12 @@
  * Keeps the credentials for one kind of connection (clients, peers or syslog) in step with their files. It reloads them
  * on file events, periodically and on request, and detects changes by content alone.
  */
+import { messageOf } from "../os/coded-error.ts";
 import { ChainCache } from "./chain-cache.ts";
 import { subjectText } from "./chain.ts";
 import type {
   CredentialEvent,
   Ending,
-  CredentialChange,
   CredentialHealth,
   CredentialUse,
   LiveCredentials,
@@ -37,14 +37,6 @@ export interface CredentialEnvironment {
   readonly onEvent: (event: CredentialEvent) => void;
 }
 
-/** Adds the operations that CONFIG SET needs. */
-export interface ManagedCredentials extends LiveCredentials {
-  /** Validates `source` and keeps the result for `configure`. Returns the problem, or null. */
-  prepare(source: CredentialSource): Promise<string | null>;
-  /** Applies new settings. Prepared files are active when this returns; otherwise a changed source starts a reload. */
-  configure(options: CredentialOptions): void;
-}
-
 type Listener = Parameters<LiveCredentials["onChange"]>[0];
 
 interface Served {
@@ -58,7 +50,7 @@ interface Served {
 export async function openCredentials(
   options: CredentialOptions,
   environment: CredentialEnvironment,
-): Promise<ManagedCredentials> {
+): Promise<WatchedCredentials> {
   const memory = new ChainCache();
   const { clock } = environment.ports;
   const raw = await readFiles(options.source);
@@ -66,9 +58,10 @@ export async function openCredentials(
   return new WatchedCredentials(options, environment, memory, loaded);
 }
 
-class WatchedCredentials implements ManagedCredentials {
+export class WatchedCredentials implements LiveCredentials {
   readonly use: CredentialUse;
-  readonly #environment: CredentialEnvironment;
+  readonly #ports: CertificatePorts;
+  readonly #onEvent: CredentialEnvironment["onEvent"];
   readonly #memory: ChainCache;
   readonly #listeners = new Set<Listener>();
   readonly #expiry: ExpiryWatch;
@@ -95,7 +88,8 @@ class WatchedCredentials implements ManagedCredentials {
   ) {
     this.use = options.source.use;
     this.#options = options;
-    this.#environment = environment;
+    this.#ports = environment.ports;
+    this.#onEvent = environment.onEvent;
     this.#memory = memory;
     this.#served = serve(loaded, options.source, 1);
     this.#expiry = new ExpiryWatch(this.use, (event) => this.#report(event));
@@ -126,13 +120,13 @@ class WatchedCredentials implements ManagedCredentials {
       serial: certificate.serialNumber,
       fingerprint: certificate.fingerprint256.replaceAll(":", ""),
       ...validity,
-      endsSoon: endsSoon(validity, NOTICE_DAYS, this.#nowMs()),
+      endsSoon: endsSoon(validity, NOTICE_DAYS, this.#ports.clock.nowMs()),
       authoritiesUntilMs: loaded.authorities
         .map((each) => each.validToDate.getTime())
         .sort((a, b) => a - b),
       listsUntilMs: lists.map((list) => list.nextUpdateMs),
       listFromMs: lists.at(0)?.thisUpdateMs ?? null,
-      warnings: loaded.warnings(this.#nowMs()),
+      warnings: loaded.warnings(this.#ports.clock.nowMs()),
       refused: this.#refused,
       generation: current.generation,
       reloads: { ...this.#reloads },
@@ -157,6 +151,7 @@ class WatchedCredentials implements ManagedCredentials {
     return this.#queued;
   }
 
+  /** Validates `source` and keeps the result for `configure`. Returns the problem, or null. */
   async prepare(source: CredentialSource): Promise<string | null> {
     this.#prepared = null;
     // This CONFIG SET leaves the certificate settings unchanged, so it must not fail because the files are currently
@@ -167,10 +162,11 @@ class WatchedCredentials implements ManagedCredentials {
       this.#prepared = { source, loaded };
       return null;
     } catch (error) {
-      return textOf(error);
+      return messageOf(error);
     }
   }
 
+  /** Applies new settings. Prepared files are active when this returns; otherwise a changed source starts a reload. */
   configure(options: CredentialOptions): void {
     const previous = this.#options;
     this.#options = options;
@@ -196,11 +192,8 @@ class WatchedCredentials implements ManagedCredentials {
   }
 
   #start(cause: ReloadCause): Promise<ReloadOutcome> {
-    const running = this.#reload(cause).finally(() => {
-      this.#running = null;
-    });
-    this.#running = running;
-    return running;
+    this.#running = this.#reload(cause).finally(() => (this.#running = null));
+    return this.#running;
   }
 
   async #reload(cause: ReloadCause): Promise<ReloadOutcome> {
@@ -217,7 +210,7 @@ class WatchedCredentials implements ManagedCredentials {
       } catch (error) {
         const pauseMs = HALF_WRITTEN_PAUSES_MS[attempt];
         const mayPass = error instanceof CertificateError && mayBeHalfWritten(error);
-        if (!mayPass || pauseMs === undefined) return this.#refuse(textOf(error), cause);
+        if (!mayPass || pauseMs === undefined) return this.#refuse(messageOf(error), cause);
         await this.#pause(pauseMs);
       }
     }
@@ -228,17 +221,25 @@ class WatchedCredentials implements ManagedCredentials {
     const raw = await readFiles(source);
     const { loaded, sourceKey } = this.#served;
     if (raw.digest === loaded.digest && source.key === sourceKey) return loaded;
-    return await loadCredentials(raw, source, this.#memory, this.#nowMs());
+    return await loadCredentials(raw, source, this.#memory, this.#ports.clock.nowMs());
   }
 
   #adopt(loaded: LoadedFiles, cause: ReloadCause): ReloadOutcome {
     if (this.#closed) return { result: "unchanged" };
     const before = this.#served;
     const { key: sourceKey, staleLists } = this.#options.source;
-    const change = changeBetween(before, { loaded, staleLists });
+    const [old, now] = [before.loaded.contents, loaded.contents];
+    const change = {
+      identity: old.identity !== now.identity,
+      trust: old.trust !== now.trust,
+      // A change of `tls-crl-stale` counts as a change of the revocation lists.
+      revocations: old.revocations !== now.revocations || before.staleLists !== staleLists,
+    };
     const isChanged =
       change.identity || change.trust || change.revocations || before.sourceKey !== sourceKey;
-    this.#clearRefusal();
+    if (this.#refused !== null)
+      this.#ports.logger.info({ use: this.use }, "the certificate files are valid again");
+    this.#refused = null;
     if (!isChanged) {
       this.#reloads.unchanged++;
       this.#served = { ...before, loaded };
@@ -264,47 +265,29 @@ class WatchedCredentials implements ManagedCredentials {
   #refuse(text: string, cause: ReloadCause): ReloadOutcome {
     this.#reloads.refused++;
     if (this.#refused?.text !== text) {
-      this.#refused = { sinceMs: this.#refused?.sinceMs ?? this.#nowMs(), text };
+      this.#refused = { sinceMs: this.#refused?.sinceMs ?? this.#ports.clock.nowMs(), text };
       this.#report({ use: this.use, kind: "refused", cause, text });
     }
     return { result: "refused", text };
   }
 
-  #clearRefusal(): void {
-    if (this.#refused === null) return;
-    this.#refused = null;
-    this.#environment.ports.logger.info({ use: this.use }, "the certificate files are valid again");
-  }
-
   #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const done = (): void => {
-        this.#endPause = null;
-        resolve();
-      };
-      const cancel = this.#environment.ports.clock.after(ms, done);
-      this.#endPause = () => {
-        cancel();
-        done();
-      };
-    });
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const cancel = this.#ports.clock.after(ms, resolve);
+    this.#endPause = resolve;
+    return promise.finally(cancel);
   }
 
   /** Recreates the watchers, because links may have new targets. */
   #watch(): void {
     if (this.#closed) return;
     const { files } = this.#options.source;
-    const paths = [
-      files.certFile,
-      files.keyFile,
-      files.keyPassphraseFile,
-      files.caFile,
-      files.crlFile,
-    ].filter((path) => path !== null);
-    const directories = files.caDirectory === null ? [] : [`${files.caDirectory}/`];
-    const end = this.#environment.ports.files.watch([...paths, ...directories], () =>
-      this.#changeSeen(),
+    const { certFile, keyFile, keyPassphraseFile, caFile, caDirectory, crlFile } = files;
+    const paths = [certFile, keyFile, keyPassphraseFile, caFile, crlFile].filter(
+      (path) => path !== null,
     );
+    if (caDirectory !== null) paths.push(`${caDirectory}/`);
+    const end = this.#ports.files.watch(paths, () => this.#changeSeen());
     this.#endWatching();
     this.#endWatching = end;
   }
@@ -312,7 +295,7 @@ class WatchedCredentials implements ManagedCredentials {
   /** Debounces file events: the first starts the delay, and later ones share it. */
   #changeSeen(): void {
     if (this.#closed || this.#endSettling !== null) return;
-    this.#endSettling = this.#environment.ports.clock.after(CHANGE_SETTLES_MS, () => {
+    this.#endSettling = this.#ports.clock.after(CHANGE_SETTLES_MS, () => {
       this.#endSettling = null;
       void this.reload("file");
     });
@@ -322,7 +305,7 @@ class WatchedCredentials implements ManagedCredentials {
     this.#endInterval();
     const { reloadIntervalMs } = this.#options;
     if (reloadIntervalMs === 0 || this.#closed) return;
-    this.#endInterval = this.#environment.ports.clock.after(reloadIntervalMs, () => {
+    this.#endInterval = this.#ports.clock.after(reloadIntervalMs, () => {
       void this.reload("interval").finally(() => this.#startInterval());
     });
   }
@@ -333,15 +316,13 @@ class WatchedCredentials implements ManagedCredentials {
     this.#expiry.check(
       expiringItemsOf(this.#served.loaded),
       this.#options.warningDays,
-      this.#nowMs(),
+      this.#ports.clock.nowMs(),
     );
-    this.#endExpiryTimer = this.#environment.ports.clock.after(EXPIRY_CHECK_MS, () =>
-      this.#checkExpiry(),
-    );
+    this.#endExpiryTimer = this.#ports.clock.after(EXPIRY_CHECK_MS, () => this.#checkExpiry());
   }
 
   #warn({ keyIsReadableByOthers, lastingWarnings }: LoadedFiles): void {
-    const { logger } = this.#environment.ports;
+    const { logger } = this.#ports;
     const { use } = this;
     for (const warning of lastingWarnings) {
       logger.warn({ use, warning }, "the certificates are in use, but may be misconfigured");
@@ -351,13 +332,9 @@ class WatchedCredentials implements ManagedCredentials {
     logger.warn({ use, file }, "every user of this machine may read the key: chmod 600");
   }
 
-  #nowMs(): number {
-    return this.#environment.ports.clock.nowMs();
-  }
-
   #report(event: CredentialEvent): void {
-    logEvent(this.#environment.ports.logger, event);
-    this.#environment.onEvent(event);
+    logEvent(this.#ports.logger, event);
+    this.#onEvent(event);
   }
 }
 
@@ -365,19 +342,6 @@ function serve(loaded: LoadedFiles, source: CredentialSource, generation: number
   const { certificate, contextOptions, hasAuthorities, verify } = loaded;
   const current = { generation, certificate, contextOptions, hasAuthorities, verify };
   return { loaded, current, sourceKey: source.key, staleLists: source.staleLists };
-}
-
-/** A change of `tls-crl-stale` counts as a change of the revocation lists. */
-function changeBetween(
-  before: Pick<Served, "loaded" | "staleLists">,
-  after: Pick<Served, "loaded" | "staleLists">,
-): CredentialChange {
-  const [old, now] = [before.loaded.contents, after.loaded.contents];
-  return {
-    identity: old.identity !== now.identity,
-    trust: old.trust !== now.trust,
-    revocations: old.revocations !== now.revocations || before.staleLists !== after.staleLists,
-  };
 }
 
 /** Identifies a generation in the audit log, without secrets. */
@@ -400,49 +364,24 @@ function expiringItemsOf({ certificate, authorities, lists }: LoadedFiles): read
   return [
     endingOf("leaf", certificate),
     ...authorities.map((each) => endingOf("authority", each)),
-    ...lists.flatMap((list): readonly Ending[] =>
-      list.nextUpdateMs === null
-        ? []
-        : [
-            {
-              kind: "revocation_list",
-              id: `list ${list.fingerprint}`,
-              name: `revocation list number ${list.number}`,
-              untilMs: list.nextUpdateMs,
-              fromMs: list.thisUpdateMs,
-            },
-          ],
-    ),
+    ...lists.flatMap(({ fingerprint, number, thisUpdateMs: fromMs, nextUpdateMs: untilMs }) => {
+      const list = { id: `list ${fingerprint}`, name: `revocation list number ${number}`, fromMs };
+      return untilMs === null ? [] : [{ kind: "revocation_list" as const, ...list, untilMs }];
+    }),
   ];
 }
 
 function logEvent(logger: CertificatePorts["logger"], event: CredentialEvent): void {
   const { use } = event;
-  switch (event.kind) {
-    case "reloaded":
-      logger.info(
-        { use, cause: event.cause, change: event.change, certificate: event.after },
-        "loaded new certificates",
-      );
-      break;
-    case "refused":
-      logger.error(
-        { use, cause: event.cause, reason: event.text },
-        "the new certificate files are invalid; the previous ones stay in use",
-      );
-      break;
-    case "expiring":
-      logger.warn(
-        { use, kind: event.ending.kind, name: event.ending.name, daysLeft: event.daysLeft },
-        "will expire soon",
-      );
-      break;
-    case "expired":
-      logger.error({ use, kind: event.ending.kind, name: event.ending.name }, "has expired");
-      break;
+  if (event.kind === "reloaded") {
+    const { cause, change, after: certificate } = event;
+    logger.info({ use, cause, change, certificate }, "loaded new certificates");
+  } else if (event.kind === "refused") {
+    const message = "the new certificate files are invalid; the previous ones stay in use";
+    logger.error({ use, cause: event.cause, reason: event.text }, message);
+  } else {
+    const { kind, name } = event.ending;
+    if (event.kind === "expired") logger.error({ use, kind, name }, "has expired");
+    else logger.warn({ use, kind, name, daysLeft: event.daysLeft }, "will expire soon");
   }
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -41,7 +41,8 @@ export class Anchoring {
 
   /** Returns this node's latest anchor, or null. */
   anchored(): ChainHead | null {
-    return toHead(this.#anchors?.latest().get(this.#parts.nodeId));
+    const anchor = this.#anchors?.latest().get(this.#parts.nodeId);
+    return anchor === undefined ? null : { sequence: anchor.sequence, hash: anchor.head };
   }
 
   all(): readonly (readonly [string, ChainHead])[] {
@@ -86,10 +87,4 @@ export class Anchoring {
     this.#checked = anchor.sequence;
     if (found !== anchor.hash) this.#parts.mismatch(anchor, found);
   }
-}
-
-function toHead(
-  anchor: { readonly sequence: number; readonly head: string } | undefined,
-): ChainHead | null {
-  return anchor === undefined ? null : { sequence: anchor.sequence, hash: anchor.head };
 }

@@ -5,15 +5,8 @@ import type { ClientTls } from "../../platform/tls/client-tls.ts";
 import type { ClientView } from "../client/client-view.ts";
 
 export function auditClient(client: ClientView): AuditClient {
-  return {
-    id: client.id,
-    address: client.address,
-    localAddress: client.localAddress,
-    name: client.name,
-    database: client.database,
-    user: client.user,
-    ...tlsFields(client.tls),
-  };
+  const { id, address, localAddress, name, database, user, tls } = client;
+  return { id, address, localAddress, name, database, user, ...tlsFields(tls) };
 }
 
 /** Describes a connection that was refused before it became a client. */
@@ -24,9 +17,7 @@ export function auditEnds(
   return { id: 0, address, localAddress, name: "", user: null, ...tlsFields(tls) };
 }
 
-function tlsFields(
-  tls: ClientTls | null,
-): Omit<AuditClient, "id" | "address" | "localAddress" | "name" | "user"> {
+function tlsFields(tls: ClientTls | null) {
   const certificate = tls?.certificate ?? null;
   return {
     isTls: tls !== null,

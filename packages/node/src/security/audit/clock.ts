@@ -1,3 +1,4 @@
+import { runAfter } from "../../platform/os/event-loop.ts";
 /** The audit log's clock, which tests can replace. */
 export interface AuditClock {
   /** Unix time in nanoseconds, at the best available resolution. It goes backward if the system clock is set back. */
@@ -28,11 +29,7 @@ export class SystemAuditClock implements AuditClock {
     return performance.now();
   }
 
-  after(delayMs: number, run: () => void): () => void {
-    const timer = setTimeout(run, delayMs);
-    timer.unref();
-    return () => clearTimeout(timer);
-  }
+  readonly after = runAfter;
 }
 
 /** Returns Unix nanoseconds with microsecond resolution. `Date.now()` has only milliseconds. */

@@ -29,21 +29,14 @@ export interface CreateAuditTrailOptions extends ChainIdentity {
  * @throws AuditError badSink when a sink's setting cannot be used
  */
 export function createAuditTrail(options: CreateAuditTrailOptions): AuditService {
-  const { settings, nodeId, nodeName, clusterId } = options;
+  const { settings, fileSystem = new DiskAuditFileSystem() } = options;
   if (!settings.auditEnabled) return new AuditOff();
   const clock = options.clock ?? new SystemAuditClock();
   const sinks = receivers(settings, options.version).map(
     (receiver) => new SinkQueue(receiver, clock, settings.auditQueueBytesMax),
   );
-  return new EnabledAuditTrail({
-    settings,
-    directory: `${options.dataDirectory}/audit`,
-    identity: { nodeId, nodeName, clusterId },
-    clock,
-    fileSystem: options.fileSystem ?? new DiskAuditFileSystem(),
-    sinks,
-    logger: options.logger,
-  });
+  const directory = `${options.dataDirectory}/audit`;
+  return new EnabledAuditTrail({ ...options, directory, clock, fileSystem, sinks });
 }
 
 /**

@@ -7,13 +7,10 @@ import type { AuditAnchors } from "../access-state.ts";
 import type { ClientView } from "../client/client-view.ts";
 import { Anchoring } from "./anchoring.ts";
 import type { AuditLogView, AuditPage, AuditStatus, ChainHead } from "./audit-log-view.ts";
-import type { AuditService } from "./audit-service.ts";
 import type { AuditSettings } from "../../config/table/audit-settings.ts";
-import type { AuditClient, AuditEvent } from "./audit-trail.ts";
-import { Chain, type ChainIdentity } from "./chain.ts";
+import type { AuditClient, AuditEvent, AuditTrail } from "./audit-trail.ts";
+import { Chain } from "./chain.ts";
 import { readChainKey } from "./chain-key.ts";
-import type { AuditClock } from "./clock.ts";
-import type { AuditFileSystem } from "./files/audit-file-system.ts";
 import { FileReader } from "./files/file-reader.ts";
 import { FileSink } from "./files/file-sink.ts";
 import { recoverAuditLog } from "./files/recovery.ts";
@@ -24,40 +21,23 @@ import {
   HOUSEKEEPING_INTERVAL_MS,
   SYNC_INTERVAL_MS,
 } from "./limits.ts";
-import {
-  anchorMismatch,
-  chainStarted,
-  eventsDropped,
-  fileRemoved,
-  fileTampered,
-  sinkDropped,
-  auditLogRead,
-  writingFailed,
-  writingRecovered,
-  newChainId,
-  openingEvents,
-  startOf,
-} from "./own-events.ts";
+import { chainStarted, newChainId, openingEvents, startOf, auditFailure } from "./own-events.ts";
 import { PageReader, Ring } from "./page-reader.ts";
 import { NO_HASH, splitLine } from "./record.ts";
 import { Readers } from "./readers.ts";
 import { RepeatLimiter } from "./repeat-limiter.ts";
 import type { SinkQueue } from "./sinks/sink-queue.ts";
-import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import { msToSharedWake } from "../../platform/os/shared-wakes.ts";
+import type { CreateAuditTrailOptions } from "./create-audit-trail.ts";
+import { auditEvent } from "./events.ts";
 
-export interface EnabledAuditTrailParts {
-  readonly settings: AuditSettings;
+export interface EnabledAuditTrailParts extends Required<CreateAuditTrailOptions> {
   /** The directory of the audit files: `audit` in the node's data directory. */
   readonly directory: string;
-  readonly identity: ChainIdentity;
-  readonly clock: AuditClock;
-  readonly fileSystem: AuditFileSystem;
   readonly sinks: readonly SinkQueue[];
-  readonly logger: Pick<ServerLogger, "warn" | "error">;
 }
 
-export class EnabledAuditTrail implements AuditService {
+export class EnabledAuditTrail implements AuditTrail, AuditLogView {
   readonly log: AuditLogView = this;
   readonly #parts: EnabledAuditTrailParts;
   readonly #ring: Ring;
@@ -89,23 +69,9 @@ export class EnabledAuditTrail implements AuditService {
     this.#repeats = new RepeatLimiter(settings.auditRepeatLimit, (event, count) =>
       this.#admit(event, count),
     );
-    this.#files = new FileSink(
-      { fileSystem, clock },
-      {
-        directory,
-        sync: settings.auditFsync,
-        fileBytes: settings.auditFileBytes,
-        keepFiles: settings.auditKeepFiles,
-      },
-      {
-        failed: (error) => this.#fileFailed(error),
-        recovered: () => this.#admit(writingRecovered()),
-        tampered: (file) => this.#fileTampered(file),
-        removed: (file) => this.#admit(fileRemoved(file)),
-      },
-    );
+    this.#files = new FileSink(parts, (event) => this.#admit(event));
     this.#anchoring = new Anchoring({
-      nodeId: parts.identity.nodeId,
+      nodeId: parts.nodeId,
       intervalMs: settings.auditAnchorIntervalMs,
       makeDurable: () => this.#makeDurable(),
       hashAt: (sequence) => this.#hashAt(sequence),
@@ -114,6 +80,10 @@ export class EnabledAuditTrail implements AuditService {
     });
   }
 
+  /**
+   * Opens the files and resumes the chain. Events recorded before this call are buffered until then.
+   * @throws AuditError if the files or settings are unusable, because a node must not start without a working audit log
+   */
   async start(): Promise<void> {
     const { settings, directory, fileSystem } = this.#parts;
     const key = settings.auditKeyFile === null ? null : await readChainKey(settings.auditKeyFile);
@@ -121,7 +91,8 @@ export class EnabledAuditTrail implements AuditService {
     const recovered = await recoverAuditLog(fileSystem, directory, key);
     if (recovered.kind === "resumed") await this.#files.resume(recovered.file, recovered.start);
     this.#keyNames = new KeyNames(settings.auditKeys, key, () => this.#anchors?.nameKey?.());
-    const { identity, clock } = this.#parts;
+    const { nodeId, nodeName, clusterId, clock } = this.#parts;
+    const identity = { nodeId, nodeName, clusterId };
     const keyNames = this.#keyNames;
     this.#chain = new Chain({ identity, key, clock, keyNames, start: startOf(recovered) });
     for (const event of openingEvents(recovered)) this.#admit(event);
@@ -135,6 +106,7 @@ export class EnabledAuditTrail implements AuditService {
     this.#runMaintenance();
   }
 
+  /** Starts committing the chain's head to the Raft log, once `isCaughtUp` reports that the node has applied its earlier proposals. */
   attachAnchors(anchors: AuditAnchors, isCaughtUp: () => boolean): void {
     this.#anchors = anchors;
     this.#anchoring.attach(anchors, isCaughtUp);
@@ -147,8 +119,8 @@ export class EnabledAuditTrail implements AuditService {
 
   record(event: AuditEvent): void {
     try {
-      if (this.#isClosed) this.#drop();
-      else if (this.#chain === null) this.#keepEarly(event);
+      if (this.#isClosed || this.#early.length >= EARLY_EVENTS_MAX) this.#drop();
+      else if (this.#chain === null) this.#early.push(event);
       else if (this.#repeats.admit(event, this.#parts.clock.monotonicMs())) this.#admit(event);
       else this.#repeated++;
     } catch (error) {
@@ -204,8 +176,10 @@ export class EnabledAuditTrail implements AuditService {
     this.readAs(auditClient(reader));
   }
 
+  /** Like `readBy`, for a reader that is not a RESP connection. */
   readAs(reader: AuditClient): void {
-    if (this.#readers.isNew(reader)) this.record(auditLogRead(reader));
+    if (!this.#readers.isNew(reader)) return;
+    this.record({ ...auditEvent("audit", "audit.read", "notice"), client: reader });
   }
 
   newest(count: number, done: (page: AuditPage) => void): void {
@@ -220,6 +194,7 @@ export class EnabledAuditTrail implements AuditService {
     return this.#pages.follow({ ...query, head: this.#chain?.head.sequence ?? 0 }, done);
   }
 
+  /** Flushes queued records for at most a few seconds. Later events are dropped. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#cancelHousekeeping();
@@ -234,11 +209,6 @@ export class EnabledAuditTrail implements AuditService {
       ...this.#parts.sinks.map((sink) => sink.close(CLOSE_TIMEOUT_MS)),
     ]);
     if (left > 0) this.#parts.logger.error({ records: left }, "audit records could not be written");
-  }
-
-  #keepEarly(event: AuditEvent): void {
-    if (this.#early.length < EARLY_EVENTS_MAX) this.#early.push(event);
-    else this.#drop();
   }
 
   #drop(): void {
@@ -274,7 +244,8 @@ export class EnabledAuditTrail implements AuditService {
     if (this.#files.queuedBytes > settings.auditQueueBytesMax / 2) return;
     const count = this.#untoldDrops;
     this.#untoldDrops = 0;
-    this.#seal(this.#chain, eventsDropped(count), count);
+    const reason = `${count} events were not recorded: the queue was full`;
+    this.#seal(this.#chain, auditFailure("audit.dropped", "alert", reason), count);
   }
 
   /** Blocking starts at half of the queue. The rest is reserved for events that cannot be refused, such as failed logins. */
@@ -296,7 +267,8 @@ export class EnabledAuditTrail implements AuditService {
       this.#recordDrops();
       for (const sink of this.#parts.sinks) {
         const drops = sink.takeDrops();
-        if (drops > 0) this.#admit(sinkDropped(sink.name, drops), drops);
+        const reason = `${drops} records did not reach ${sink.name}`;
+        if (drops > 0) this.#admit(auditFailure("audit.sink.dropped", "warning", reason), drops);
       }
       if (this.#parts.settings.auditFsync === "interval" && nowMs >= this.#nextSyncMs) {
         this.#nextSyncMs = nowMs + SYNC_INTERVAL_MS;
@@ -334,29 +306,19 @@ export class EnabledAuditTrail implements AuditService {
       { sequence: anchor.sequence },
       "the audit log does not match the anchor that the cluster has committed",
     );
-    this.#admit(anchorMismatch(anchor, found));
+    const reason =
+      "the cluster anchored a different record than the one in the files, which were changed or truncated";
+    this.#admit({
+      ...auditFailure("audit.anchor.mismatch", "alert", reason),
+      before: `${anchor.sequence}:${anchor.hash}`,
+      after: `${anchor.sequence}:${found ?? "missing"}`,
+    });
     if (chain.head.sequence > anchor.sequence) return;
     // The new chain starts above the anchor, so that no sequence number is used twice.
-    this.#startOver(
-      chain,
-      "records that the cluster has anchored are missing on this node",
-      anchor.sequence,
-    );
-  }
-
-  #fileTampered(file: string): void {
-    this.#parts.logger.error({ file }, "an audit file was changed from outside");
-    this.#admit(fileTampered(file));
-  }
-
-  #fileFailed(error: Error): void {
-    this.#parts.logger.error({ err: error }, "the audit log cannot be written");
-    this.#admit(writingFailed(error));
-  }
-
-  #startOver(chain: Chain, reason: string, sequence: number): void {
     const before = chain.head;
-    chain.restart(newChainId(), sequence);
-    this.#admit(chainStarted(reason, before));
+    chain.restart(newChainId(), anchor.sequence);
+    this.#admit(
+      chainStarted("records that the cluster has anchored are missing on this node", before),
+    );
   }
 }

@@ -1,10 +1,11 @@
 /** Events about the audit log itself, and the chain's starting point after recovery. */
-import type { AuditClient, AuditEvent } from "./audit-trail.ts";
+import type { AuditEvent, AuditSeverity } from "./audit-trail.ts";
 import type { ChainHead } from "./audit-log-view.ts";
 import { CHAIN_STARTED, NO_HASH } from "./record.ts";
 import { randomBytes } from "node:crypto";
 import type { ChainStart } from "./chain.ts";
 import type { Recovered } from "./files/recovery.ts";
+import { auditEvent } from "./events.ts";
 
 export function newChainId(): string {
   return randomBytes(8).toString("hex");
@@ -22,78 +23,20 @@ export function openingEvents(recovered: Recovered): AuditEvent[] {
   if (recovered.kind === "empty") return [chainStarted("the first record of this node", null)];
   if (recovered.kind === "damaged") {
     const { problem, sequence, lastHash } = recovered;
-    const hash = lastHash === null ? {} : { hash: lastHash };
-    return [chainStarted(problem, { sequence, ...hash })];
+    return [chainStarted(problem, { sequence, hash: lastHash ?? NO_HASH })];
   }
-  return recovered.tornBytes > 0 ? [tornTailCut(recovered.tornBytes, recovered.file.name)] : [];
-}
-
-function own(event: Omit<AuditEvent, "category" | "outcome">, failed = true): AuditEvent {
-  return { ...event, category: "audit", outcome: failed ? "failure" : "success" };
+  const { tornBytes, file } = recovered;
+  const reason = `an unfinished record of ${tornBytes} bytes at the end of ${file.name} was truncated`;
+  return tornBytes > 0 ? [auditFailure("audit.torn", "warning", reason)] : [];
 }
 
 /** The first record of a chain. `follows` is the head of the previous chain, if there was one. */
-export function chainStarted(reason: string, follows: Partial<ChainHead> | null): AuditEvent {
-  const hash = follows?.hash === undefined || follows.hash === NO_HASH ? "unknown" : follows.hash;
-  return follows === null
-    ? own({ action: CHAIN_STARTED, severity: "notice", reason }, false)
-    : own({
-        action: CHAIN_STARTED,
-        severity: "alert",
-        reason,
-        before: `${follows.sequence ?? "unknown"}:${hash}`,
-      });
+export function chainStarted(reason: string, follows: ChainHead | null): AuditEvent {
+  if (follows === null) return { ...auditEvent("audit", CHAIN_STARTED, "notice"), reason };
+  const before = `${follows.sequence}:${follows.hash === NO_HASH ? "unknown" : follows.hash}`;
+  return { ...auditFailure(CHAIN_STARTED, "alert", reason), before };
 }
 
-export function tornTailCut(bytes: number, file: string): AuditEvent {
-  const reason = `an unfinished record of ${bytes} bytes at the end of ${file} was truncated`;
-  return own({ action: "audit.torn", severity: "warning", reason });
-}
-
-export function eventsDropped(count: number): AuditEvent {
-  const reason = `${count} events were not recorded: the queue was full`;
-  return own({ action: "audit.dropped", severity: "alert", reason });
-}
-
-export function sinkDropped(sink: string, count: number): AuditEvent {
-  const reason = `${count} records did not reach ${sink}`;
-  return own({ action: "audit.sink.dropped", severity: "warning", reason });
-}
-
-export function writingFailed(error: Error): AuditEvent {
-  return own({ action: "audit.file.failed", severity: "alert", reason: error.message });
-}
-
-export function writingRecovered(): AuditEvent {
-  return own({ action: "audit.file.recovered", severity: "notice" }, false);
-}
-
-export function fileTampered(file: string): AuditEvent {
-  const reason = `${file} was removed, replaced or truncated by another process; a new file was started`;
-  return own({ action: "audit.file.tampered", severity: "alert", reason });
-}
-
-export function fileRemoved(file: string): AuditEvent {
-  const reason = `${file} was removed: audit-keep-files`;
-  return own({ action: "audit.file.removed", severity: "info", reason }, false);
-}
-
-export function auditLogRead(client: AuditClient): AuditEvent {
-  return { ...own({ action: "audit.read", severity: "notice" }, false), client };
-}
-
-/**
- * The local record does not match the anchor: the hash that this node committed to the Raft log for that sequence
- * number.
- */
-export function anchorMismatch(anchor: ChainHead, found: string | null): AuditEvent {
-  return own({
-    action: "audit.anchor.mismatch",
-    severity: "alert",
-    reason:
-      "the cluster anchored a different record than the one in the files, which were changed or " +
-      "truncated",
-    before: `${anchor.sequence}:${anchor.hash}`,
-    after: `${anchor.sequence}:${found ?? "missing"}`,
-  });
+export function auditFailure(action: string, severity: AuditSeverity, reason: string): AuditEvent {
+  return auditEvent("audit", action, severity, reason);
 }

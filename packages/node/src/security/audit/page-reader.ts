@@ -1,5 +1,5 @@
 /** Serves FERRITE.AUDIT from the ring buffer, or from the files for older records. */
-import type { AuditPage } from "./audit-log-view.ts";
+import type { AuditPage, AuditLogView } from "./audit-log-view.ts";
 import type { AuditClock } from "./clock.ts";
 import type { FileReader } from "./files/file-reader.ts";
 import { FOLLOWERS_MAX, PAGE_BYTES_MAX, PAGE_RECORDS_MAX } from "./limits.ts";
@@ -56,6 +56,7 @@ export class Ring {
   }
 }
 
+type FollowQuery = Parameters<AuditLogView["follow"]>[0];
 type Done = (page: AuditPage) => void;
 
 interface Follower {
@@ -99,11 +100,7 @@ export class PageReader {
       done({ ok: true, lines: this.#fromRing(after, wanted) });
       return;
     }
-    void this.#answerFromFiles(after, wanted, done);
-  }
-
-  async #answerFromFiles(after: number, count: number, done: Done): Promise<void> {
-    done(await this.#fromFiles(after, count));
+    void this.#fromFiles(after, wanted).then(done);
   }
 
   async #fromFiles(after: number, count: number): Promise<AuditPage> {
@@ -117,15 +114,7 @@ export class PageReader {
     }
   }
 
-  follow(
-    query: {
-      readonly after: number;
-      readonly count: number;
-      readonly timeoutMs: number;
-      readonly head: number;
-    },
-    done: Done,
-  ): () => void {
+  follow(query: FollowQuery & { readonly head: number }, done: Done): () => void {
     if (query.after < query.head) {
       let wanted = true;
       this.since(query.after, query.count, (page) => {
@@ -150,10 +139,7 @@ export class PageReader {
     for (const follower of this.#followers) follower.wake();
   }
 
-  #wait(
-    query: { readonly after: number; readonly count: number; readonly timeoutMs: number },
-    done: Done,
-  ): () => void {
+  #wait(query: FollowQuery, done: Done): () => void {
     const leave = (): void => {
       cancel();
       this.#followers.delete(follower);

@@ -145,14 +145,7 @@ export function readChainFields(line: Buffer): ChainFields | null {
   const { v, seq, chain, action, alg, prev } = fields;
   const nodeId = (fields["node"] as { readonly id?: unknown } | null | undefined)?.id;
   if (v !== RECORD_FORMAT_VERSION || !Number.isSafeInteger(seq)) return null;
-  const texts = [chain, nodeId, action, alg, prev];
-  if (!texts.every((text) => typeof text === "string")) return null;
-  return {
-    sequence: seq as number,
-    chain: chain as string,
-    nodeId: nodeId as string,
-    action: action as string,
-    algorithm: alg as string,
-    prev: prev as string,
-  };
+  const texts = { chain, nodeId, action, algorithm: alg, prev };
+  if (!Object.values(texts).every((text) => typeof text === "string")) return null;
+  return { sequence: seq, ...texts } as ChainFields;
 }

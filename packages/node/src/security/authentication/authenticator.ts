@@ -11,6 +11,7 @@
  * An unknown user, a disabled user, a user without passwords and a wrong password get the same error after the same time.
  * Each costs the same number of iterations in a single hashing job (equal-work.ts).
  */
+import { isExpired } from "../access-state.ts";
 import { hash, randomBytes } from "node:crypto";
 import { formatStoredPassword, type User, type UserTable } from "@ferrite/acl";
 import type { ClientOrigin } from "../client/client-view.ts";
@@ -63,19 +64,7 @@ export interface AuthenticatorOptions {
   readonly cacheEntriesMax?: number;
 }
 
-/** Totals since startup, for INFO and metrics. */
-export interface AuthenticationCounters {
-  accepted: number;
-  /** auth_failures_total */
-  refused: number;
-  /** auth_throttled_total: attempts that were delayed or refused because of earlier failures. */
-  throttled: number;
-  busy: number;
-  failed: number;
-  /** Accepted without hashing. */
-  fromCache: number;
-  rehashed: number;
-}
+export type AuthenticationCounters = Authenticator["counters"];
 
 /** One password check, shared by concurrent identical attempts. */
 interface Check {
@@ -93,12 +82,15 @@ const SALT_BYTES = 16;
 const TURNED_AWAY_PAUSE_MS = 250;
 
 export class Authenticator {
-  readonly counters: AuthenticationCounters = {
+  /** Totals since startup, for INFO and metrics. */
+  readonly counters = {
     accepted: 0,
     refused: 0,
+    /** Attempts that were delayed or refused because of earlier failures. */
     throttled: 0,
     busy: 0,
     failed: 0,
+    /** Accepted without hashing. */
     fromCache: 0,
     rehashed: 0,
   };
@@ -147,7 +139,7 @@ export class Authenticator {
 
     const digest = hash("sha256", attempt.password, "buffer");
     const isLocal = isLocalOrigin(attempt.origin);
-    const address = loginAddress(attempt);
+    const address = attempt.origin === "unix" ? UNIX_SOCKET_ADDRESS : addressGroup(attempt.address);
     // Only attempts from the same address share a check, so that each address is charged for its own failures.
     const key = this.#cache.key(`${address} ${attempt.name}`, digest);
     const same = this.#inFlight.get(key);
@@ -259,7 +251,7 @@ export class Authenticator {
 
   #openUser(attempt: LoginAttempt): User | null {
     const user = this.#options.users().get(attempt.name);
-    if (user === undefined || this.#isExpired(user)) return null;
+    if (user === undefined || isExpired(user, this.#options)) return null;
     return isOpenTo(user, attempt.origin, this.#options.isProtected()) ? user : null;
   }
 
@@ -267,12 +259,8 @@ export class Authenticator {
   #unusable(user: User | undefined): RefusalReason | null {
     if (user === undefined) return "no-such-user";
     if (!user.isEnabled) return "disabled";
-    if (this.#isExpired(user)) return "expired";
+    if (isExpired(user, this.#options)) return "expired";
     return user.passwords.length === 0 ? "no-password" : null;
-  }
-
-  #isExpired(user: User): boolean {
-    return user.expiresAtMs !== 0 && user.expiresAtMs <= this.#options.clusterNowMs();
   }
 
   #settle(check: Check, result: AuthenticationResult): AuthenticationResult {
@@ -321,8 +309,4 @@ export class Authenticator {
     // If the rehash failed, the next login tries again.
     this.#rehashing.delete(oldStored);
   }
-}
-
-function loginAddress(attempt: LoginAttempt): string {
-  return attempt.origin === "unix" ? UNIX_SOCKET_ADDRESS : addressGroup(attempt.address);
 }

@@ -39,19 +39,14 @@ interface Denial {
   readonly text: string;
 }
 
-export interface DenialCounters {
-  deniedCommands: number;
-  deniedKeys: number;
-  deniedChannels: number;
-  /** Certificate logins that were refused. */
-  deniedCertificates: number;
-}
+export type DenialCounters = AccessControl["counters"];
 
 export class AccessControl {
-  readonly counters: DenialCounters = {
+  readonly counters = {
     deniedCommands: 0,
     deniedKeys: 0,
     deniedChannels: 0,
+    /** Certificate logins that were refused. */
     deniedCertificates: 0,
   };
   readonly #parts: AccessParts;
@@ -213,7 +208,7 @@ export class AccessControl {
     return entry !== undefined && user.mayRun(entry.id);
   }
 
-  /** See AccessView. `spec` is null for a command that the ACL catalogue lists but this version does not implement. */
+  /** See AccessService. `spec` is null for a command that the ACL catalogue lists but this version does not implement. */
   refusalOf(name: string, command: string, spec: CommandSpec | null): UserRefusal | null {
     const { state } = this.#parts;
     const nowMs = this.#parts.clusterNowMs();
@@ -332,14 +327,8 @@ export class AccessControl {
     const reason = denialReason(verdict);
     const object = name ?? command.name;
     logDenial(this.#parts, client, { reason, context, object, username: user.name });
-    const hasKey = name !== null && verdict === Verdict.Key;
-    this.#parts.audit.record(
-      commandDenied(auditClient(client), {
-        kind: reason,
-        command: command.name,
-        reason: text,
-        ...(hasKey ? { keys: [name] } : {}),
-      }),
-    );
+    const keys = name !== null && verdict === Verdict.Key ? { keys: [name] } : {};
+    const denial = { kind: reason, command: command.name, reason: text, ...keys };
+    this.#parts.audit.record(commandDenied(auditClient(client), denial));
   }
 }

@@ -8,10 +8,10 @@ import type { Authenticator } from "../authentication/authenticator.ts";
 import type { PasswordHasher } from "../authentication/password-hasher.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { ClientView } from "../client/client-view.ts";
-import type { AccessFacts, AclFileView, AclLogView } from "./access-view.ts";
+import type { AccessFacts, AclFileView } from "./access-view.ts";
+import type { AclLog, Denial } from "./acl-log.ts";
 import type { EarlyLogins } from "./early-logins.ts";
 import type { TlsConfig } from "../../config/node-config.ts";
-import type { Denial } from "./acl-log.ts";
 import { clientLine } from "../client/client-line.ts";
 
 /** The current values of `tls-auth-clients-user` and its mapping rules. */
@@ -28,7 +28,7 @@ export interface AccessParts {
   /** If omitted, logins never wait for the ACL state. */
   readonly earlyLogins?: EarlyLogins;
   readonly hasher: PasswordHasher;
-  readonly log: AclLogView;
+  readonly log: AclLog;
   readonly file: AclFileView;
   readonly audit: AuditTrail;
   readonly logger: ServerLogger;

@@ -1,4 +1,4 @@
-/** Implements AccessView, the interface through which commands use access control. */
+/** Access control as commands use it: the users as applied on this node, the operations that change them, and the log of denials. */
 import {
   explainAccess,
   prepareRules,
@@ -22,12 +22,11 @@ import type {
   AccessExplained,
   AccessFacts,
   AccessCheckResult,
-  AccessView,
   AclFileView,
-  AclLogView,
   Login,
   UserRefusal,
 } from "./access-view.ts";
+import type { AclLog } from "./acl-log.ts";
 import { auditClient } from "../audit/audit-client.ts";
 import { denialText } from "../../engine/commands/denial.ts";
 import type { AccessParts } from "./access-parts.ts";
@@ -35,9 +34,9 @@ import { Logins } from "./login.ts";
 import { HashingUnavailable } from "../authentication/password-hasher.ts";
 import { recordsOfProposal } from "./users-records.ts";
 
-export class AccessService implements AccessView {
+export class AccessService {
   readonly catalogue: NumberedCatalogue;
-  readonly log: AclLogView;
+  readonly log: AclLog;
   readonly file: AclFileView;
   readonly #parts: AccessParts;
   readonly #guard: AccessControl;
@@ -59,6 +58,7 @@ export class AccessService implements AccessView {
     return this.#parts.state.users();
   }
 
+  /** This node's INFO fields about users, logins, denials and the audit log. */
   facts(): AccessFacts {
     const { state, loginFacts, audit } = this.#parts;
     const { counters } = this.#guard;
@@ -77,18 +77,30 @@ export class AccessService implements AccessView {
     ];
   }
 
+  /**
+   * Returns why `user` may not run this command, regardless of arguments, or null. It serves callers without a RESP
+   * connection, also accepts names of unimplemented commands, and counts towards the user's rate limit.
+   */
   refusalOf(name: string, command: string): UserRefusal | null {
     return this.#guard.refusalOf(name, command, this.#parts.table.byName(command));
   }
 
+  /**
+   * Logs `client` in, and returns an error text or null. Returns a promise, which never rejects, if the outcome has to
+   * wait, as for password hashing. The attempt is counted, and recorded in ACL LOG and the audit log.
+   */
   logIn(login: Login, client: ClientView): string | null | Promise<string | null> {
     return this.#logins.logIn(login, client);
   }
 
+  /**
+   * Prepares a client's rules for replication: hashes passwords in the worker and makes relative times absolute.
+   * Resolves to an error text if a rule is invalid or the worker is busy. Never rejects.
+   */
   async prepareRules(
     rules: readonly string[],
     current: User | undefined,
-  ): ReturnType<AccessView["prepareRules"]> {
+  ): ReturnType<typeof prepareRules> {
     try {
       return await prepareRules(rules, current, this.#passwords);
     } catch (error) {
@@ -98,6 +110,7 @@ export class AccessService implements AccessView {
     }
   }
 
+  /** See `AccessState.propose`. The audit log records `client` as the actor. */
   propose(
     proposal: UsersProposal,
     client: ClientView | null,
@@ -119,21 +132,31 @@ export class AccessService implements AccessView {
     });
   }
 
-  recordSetting(client: ClientView, change: Parameters<AccessView["recordSetting"]>[1]): void {
+  /** Records an attempted change of a setting in the audit log. The values of secret settings are omitted. */
+  recordSetting(client: ClientView, change: Parameters<typeof settingChanged>[1]): void {
     this.#parts.audit.record(settingChanged(auditClient(client), change));
   }
 
+  /**
+   * CONFIG SET requirepass: sets the default user's password in the replicated state. An empty password disables it.
+   * Resolves to an error text or null, and never rejects.
+   */
   async setRequirepass(password: string, client: ClientView): Promise<string | null> {
     const user = this.users().get("default");
     const prepared = await this.prepareRules(requirepassRules(password), user);
     if (!prepared.ok) return prepared.errorText;
-    const { rules } = prepared;
-    return new Promise((resolve) => {
-      const done = (outcome: UsersOutcome): void => resolve(outcome.ok ? null : outcome.errorText);
-      this.propose({ kind: "set", name: "default", rules }, client, done, "config|set");
-    });
+    return this.#commit(
+      { kind: "set", name: "default", rules: prepared.rules },
+      client,
+      "config|set",
+    );
   }
 
+  /**
+   * CONFIG SET acl-new-commands: records this version's commands as known, cluster-wide. The policy decides whether
+   * commands of later versions are granted by category, or only by name. Resolves to an error text or null, and never
+   * rejects.
+   */
   setNewCommandsPolicy(
     policy: NewCommandsPolicy,
     client: ClientView | null,
@@ -143,13 +166,21 @@ export class AccessService implements AccessView {
       .flatMap((command) => [command, ...command.subcommands])
       .filter(({ isForeseen }) => isForeseen !== true)
       .map(({ name }) => name);
+    return this.#commit({ kind: "policy", policy, known }, client);
+  }
+
+  #commit(
+    proposal: UsersProposal,
+    client: ClientView | null,
+    command?: string,
+  ): Promise<string | null> {
     return new Promise((resolve) => {
-      this.propose({ kind: "policy", policy, known }, client, (outcome) =>
-        resolve(outcome.ok ? null : outcome.errorText),
-      );
+      const done = (outcome: UsersOutcome): void => resolve(outcome.ok ? null : outcome.errorText);
+      this.propose(proposal, client, done, command);
     });
   }
 
+  /** For ACL DRYRUN: runs the same check as for a real request, and returns the verdict with the denied key or channel. */
   evaluate(user: User, words: readonly Buffer[], database = 0): AccessCheckResult {
     const argv = this.#argv;
     argv.reset(Buffer.concat(words));
@@ -173,6 +204,7 @@ export class AccessService implements AccessView {
     return { kind: "judged", verdict, denied: this.#guard.deniedName(verdict, user) };
   }
 
+  /** For ACL EXPLAIN: like the check above, but also returns the rules that decided. */
   explain(user: User, words: readonly Buffer[], database = 0): AccessExplained {
     const judgement = this.evaluate(user, words, database);
     if (judgement.kind === "notACommand") return judgement;
@@ -191,8 +223,7 @@ export class AccessService implements AccessView {
    */
   #actorRefusal(actor: User | undefined, command: string): string | null {
     if (actor === undefined) return "NOPERM your user was deleted; nothing was changed";
-    const entry = this.catalogue.find(command);
-    if (actor.isUnrestricted || (entry !== undefined && actor.mayRun(entry.id))) return null;
+    if (this.#guard.allows(actor, command)) return null;
     return denialText(Verdict.Command, command, actor.name);
   }
 }

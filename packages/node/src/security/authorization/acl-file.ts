@@ -2,6 +2,7 @@
  * This node's ACL file. ACL SAVE writes it, ACL LOAD reads it, and a new cluster takes its initial users from it.
  * The file is only a copy: the replicated state is the source of truth for a running cluster.
  */
+import { messageOf } from "../../platform/os/coded-error.ts";
 import {
   ACL_FILE_BYTES_MAX,
   formatAclFile,
@@ -108,13 +109,8 @@ export class AclFile implements AclFileView {
       return this.#parts.sealing.open(this.path, stored);
     } catch (error) {
       if (error instanceof AccessError) throw error;
-      throw new AccessError(
-        "ACL_FILE_REFUSED",
-        `${this.path} cannot be read: ${messageOf(error)}`,
-        {
-          cause: error,
-        },
-      );
+      const text = `${this.path} cannot be read: ${messageOf(error)}`;
+      throw new AccessError("ACL_FILE_REFUSED", text, { cause: error });
     }
   }
 
@@ -168,8 +164,4 @@ export class AclFile implements AclFileView {
 /** Replies are byte strings (one character per byte), so file and user names must be encoded as UTF-8 first. */
 function wireError(text: string): string {
   return `ERR ${Buffer.from(text).toString("latin1")}`;
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -1,6 +1,5 @@
 /** ACL LOG: recent denials on this node, kept in memory only. */
-import type { AclLogEntry, AclLogView } from "./access-view.ts";
-import type { AclLogReason } from "../../engine/commands/denial.ts";
+import type { AclLogEntry } from "./access-view.ts";
 
 /** How many of the newest entries are compared with a new one, as in Redis. */
 const GROUPED_ENTRIES_MAX = 10;
@@ -9,21 +8,16 @@ const GROUPED_WITHIN_MS = 60_000;
 /** Limits each text field of an entry (object, user name, client), which could otherwise be as large as a request. */
 export const ACL_LOG_TEXT_BYTES_MAX = 512;
 
-export interface Denial {
-  readonly reason: AclLogReason;
-  /** Defaults to "toplevel". */
-  readonly context?: AclLogEntry["context"];
-  readonly object: string;
-  readonly username: string;
-  readonly clientInfo: string;
-}
+/** `context` defaults to "toplevel". */
+export type Denial = Pick<AclLogEntry, "reason" | "object" | "username" | "clientInfo"> &
+  Partial<Pick<AclLogEntry, "context">>;
 
 /**
  * Lists entries newest first. A denial that matches a recent entry (same reason, context, object and user, within a minute)
  * increments that entry's count, replaces its client and moves it to the front. Texts are truncated to ACL_LOG_TEXT_BYTES_MAX
  * before the comparison, which also bounds memory at three such texts per entry.
  */
-export class AclLog implements AclLogView {
+export class AclLog {
   /** Returns `acllog-max-len`. It is not cached, because CONFIG SET may change it. */
   readonly #lengthMax: () => number;
   /** Stored newest last, so that adding and moving entries only touch the end of the array. */
@@ -34,6 +28,7 @@ export class AclLog implements AclLogView {
     this.#lengthMax = lengthMax;
   }
 
+  /** Newest first. */
   entries(): readonly AclLogEntry[] {
     return this.#entries.toReversed();
   }

@@ -2,8 +2,9 @@
  * Sets up users at node startup. A cluster whose users have never changed takes its initial users from the ACL file or the
  * settings. Later edits of those are applied by changed-users.ts.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { AclFileUser, PasswordWork } from "@ferrite/acl";
-import { committedOutcome, type AccessState, type UsersOutcome } from "../access-state.ts";
+import { committedOutcome, proposeAsNode, type AccessState } from "../access-state.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { AclFile } from "./acl-file.ts";
 import type { ComparisonParts } from "./compare-users.ts";
@@ -50,11 +51,12 @@ async function seedUsers(
   for (;;) {
     parts.signal.throwIfAborted();
     // The commit is enough. Waiting for other shards could block, because they may be waiting for this node to start.
-    const outcome = committedOutcome(await propose(parts.state, lines));
+    const outcome = committedOutcome(await proposeAsNode(parts.state, { kind: "seed", lines }));
     if (outcome.ok) return outcome.count > 0;
     if (/^(?:ERR|NOPERM) /.test(outcome.errorText)) {
       const why = outcome.errorText.replace(/^\w+ /, "");
-      throw new AccessError("USERS_NOT_SEEDED", `${sourceOf(parts, fileUsers)}: ${why}`);
+      const source = fileUsers === null ? "the users of the settings" : parts.file.path;
+      throw new AccessError("USERS_NOT_SEEDED", `${source}: ${why}`);
     }
     parts.logger.info(
       { reason: outcome.errorText },
@@ -62,12 +64,6 @@ async function seedUsers(
     );
     await pause(RETRY_DELAY_MS, parts.signal);
   }
-}
-
-function propose(state: AccessState, lines: readonly string[]): Promise<UsersOutcome> {
-  return new Promise((resolve) => {
-    state.propose({ kind: "seed", lines }, null, resolve);
-  });
 }
 
 /** Returns the initial users, or null if this node defines none. The ACL file takes precedence over the settings. */
@@ -104,21 +100,6 @@ function checkContradiction(
   logger.warn({ file: file.path }, "requirepass is ignored: the ACL file defines the default user");
 }
 
-function sourceOf(parts: BootUsersParts, fileUsers: readonly AclFileUser[] | null): string {
-  return fileUsers === null ? "the users of the settings" : parts.file.path;
-}
-
 function pause(delayMs: number, signal: AbortSignal): Promise<void> {
-  signal.throwIfAborted();
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => {
-      signal.removeEventListener("abort", stop);
-      resolve();
-    }, delayMs);
-    const stop = (): void => {
-      clearTimeout(timer);
-      reject(signal.reason as Error);
-    };
-    signal.addEventListener("abort", stop, { once: true });
-  });
+  return sleep(delayMs, undefined, { signal }).catch(() => signal.throwIfAborted());
 }

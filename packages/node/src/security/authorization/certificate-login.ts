@@ -2,6 +2,7 @@
  * Certificate authentication. A client with a verified certificate acts as the user that it names, from the first command.
  * If that user is unavailable, the client gets an error and is disconnected. It never falls back to the default user.
  */
+import { isExpired } from "../access-state.ts";
 import type { User, UserTable } from "@ferrite/acl";
 import { authenticationAccepted, authenticationRefused } from "../audit/events.ts";
 import { certificateNames } from "../../platform/tls/certificate-names.ts";
@@ -57,33 +58,22 @@ export class CertificateLogins {
     if (field === "off") return null;
     const named = nameIn(certificate, field, rules);
     if (!named.ok) {
-      return this.#refuse(
-        client,
-        "",
-        named.reason,
-        `NOAUTH this certificate names no user: ${named.reason}`,
-      );
+      const errorText = `NOAUTH this certificate names no user: ${named.reason}`;
+      return this.#refuse(client, "", named.reason, errorText);
     }
     const { user: name } = named;
     const starting = this.#parts.state.credentialsRefusal() ?? this.#parts.audit.refusal();
     if (starting !== null) return this.#refuse(client, name, starting, starting);
     const user = this.#parts.state.users().get(name);
-    const problem = this.#problemOf(user);
-    if (user === undefined || problem !== null) {
-      return this.#refuse(client, name, problem ?? "no such user", NO_SUCH_USER);
-    }
+    if (user === undefined) return this.#refuse(client, name, "no such user", NO_SUCH_USER);
+    if (!user.isEnabled) return this.#refuse(client, name, "the user is disabled", NO_SUCH_USER);
+    if (isExpired(user, this.#parts))
+      return this.#refuse(client, name, "the user has expired", NO_SUCH_USER);
     const full = clientsMaxRefusal(this.#parts, user, client);
     if (full !== null) return this.#refuse(client, name, "too many connections of this user", full);
     client.logInByCertificate(user, this.#parts.state.users());
     this.#parts.audit.record(authenticationAccepted(auditClient(client), name, "certificate"));
     return null;
-  }
-
-  #problemOf(user: User | undefined): string | null {
-    if (user === undefined) return "no such user";
-    if (!user.isEnabled) return "the user is disabled";
-    const isExpired = user.expiresAtMs > 0 && user.expiresAtMs <= this.#parts.clusterNowMs();
-    return isExpired ? "the user has expired" : null;
   }
 
   #refuse(client: CertificateClient, user: string, reason: string, errorText: string): string {

@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fastDigest, prepareRules, type AclFileUser, type PasswordWork } from "@ferrite/acl";
-import { committedOutcome, type UsersOutcome } from "../access-state.ts";
+import { committedOutcome, proposeAsNode } from "../access-state.ts";
 import type { UsersProposal } from "../../engine/state-machine/internal-writes.ts";
 import { requirepassRules } from "./access-service.ts";
 import type { BootUsersParts } from "./boot-users.ts";
@@ -109,9 +109,7 @@ function fastFingerprint(rules: readonly string[]): string {
 async function commit(parts: Parts, source: string, proposal: UsersProposal): Promise<void> {
   const { state, logger, signal } = parts;
   for (;;) {
-    const outcome = committedOutcome(
-      await new Promise<UsersOutcome>((done) => state.propose(proposal, null, done)),
-    );
+    const outcome = committedOutcome(await proposeAsNode(state, proposal));
     if (outcome.ok) return logger.info({ source }, "applied a changed user of the configuration");
     const reason = outcome.errorText;
     if (/^(?:ERR|NOPERM) /.test(reason)) throw refused(source, reason);

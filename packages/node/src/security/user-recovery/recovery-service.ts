@@ -1,6 +1,6 @@
 /** The node's side of `ferrite user recover`: it executes the requests that appear in its data directory. */
 import { parseStoredPassword } from "@ferrite/acl";
-import { committedOutcome, type AccessState, type UsersOutcome } from "../access-state.ts";
+import { committedOutcome, proposeAsNode, type AccessState } from "../access-state.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { AuditTrail } from "../audit/audit-trail.ts";
 import { userRecovered } from "../audit/events.ts";
@@ -58,9 +58,7 @@ export class RecoveryService {
     const refusal = state.credentialsRefusal() ?? audit.refusal();
     if (refusal !== null) return this.#failed(name, refusal);
     const rules = ["reset", "on", `#${request.passwordHash}`, "~*", "&*", "+@all"];
-    const reply = await new Promise<UsersOutcome>((resolve) => {
-      state.propose({ kind: "set", name, rules }, null, resolve);
-    });
+    const reply = await proposeAsNode(state, { kind: "set", name, rules });
     const outcome = committedOutcome(reply);
     if (!outcome.ok) return this.#failed(name, outcome.errorText);
     const { index, change } = outcome;

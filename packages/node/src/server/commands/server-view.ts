@@ -1,5 +1,5 @@
 /** The server, as connection and server commands see it. */
-import type { AccessView } from "../../security/authorization/access-view.ts";
+import type { AccessService } from "../../security/authorization/access-service.ts";
 import type { AtRestView } from "../../security/encryption-at-rest/at-rest-view.ts";
 import type { AuditView } from "../../security/audit/audit-log-view.ts";
 import type { CheckupView } from "./checkup-view.ts";
@@ -53,7 +53,7 @@ export interface ServerView {
   readonly process: ProcessFacts;
   /** The highest sample of `used_memory`. */
   readonly peakMemoryBytes: number;
-  readonly access: AccessView;
+  readonly access: AccessService;
   readonly audit: AuditView;
   /** This node's certificates; empty without TLS. */
   readonly certificates: CertificatesView;

@@ -14,7 +14,7 @@ import {
 import {
   openCredentials,
   type CredentialOptions,
-  type ManagedCredentials,
+  type WatchedCredentials,
 } from "../../../src/platform/tls/watched-credentials.ts";
 import { makeAuthority, makeNode, type Made } from "./certificate-maker.ts";
 
@@ -84,7 +84,7 @@ export class CredentialWorld {
   };
   /** Simulates a file change notification. */
   noticeChange: () => void = () => undefined;
-  #opened: ManagedCredentials | null = null;
+  #opened: WatchedCredentials | null = null;
 
   constructor(authority: Made = makeAuthority("Test authority")) {
     this.authority = authority;
@@ -152,7 +152,7 @@ export class CredentialWorld {
   async open(
     use: CredentialUse = "peers",
     changes: Partial<CredentialSource> = {},
-  ): Promise<ManagedCredentials> {
+  ): Promise<WatchedCredentials> {
     const environment = {
       ports: this.ports,
       onEvent: (event: CredentialEvent) => void this.events.push(event),

@@ -6,17 +6,17 @@ import {
   HALF_WRITTEN_PAUSES_MS,
 } from "../../../src/platform/tls/limits.ts";
 import type { CredentialChange } from "../../../src/platform/tls/live-credentials.ts";
-import type { ManagedCredentials } from "../../../src/platform/tls/watched-credentials.ts";
+import type { WatchedCredentials } from "../../../src/platform/tls/watched-credentials.ts";
 import { DAY_MS, makeAuthority, makeNode, type Made } from "./certificate-maker.ts";
 import { CredentialWorld, NODE_NAME } from "./credential-world.ts";
 
 const [FIRST_PAUSE_MS = 0] = HALF_WRITTEN_PAUSES_MS;
 
-function serialOf(credentials: ManagedCredentials): bigint {
+function serialOf(credentials: WatchedCredentials): bigint {
   return BigInt(`0x${credentials.current().certificate.serialNumber}`);
 }
 
-function nextChange(credentials: ManagedCredentials): Promise<CredentialChange> {
+function nextChange(credentials: WatchedCredentials): Promise<CredentialChange> {
   return new Promise((resolve) => {
     const end = credentials.onChange((_now, change) => {
       end();

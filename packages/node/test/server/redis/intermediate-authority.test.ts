@@ -3,7 +3,7 @@ import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { connect, createServer, type TLSSocket } from "node:tls";
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { ManagedCredentials } from "../../../src/platform/tls/watched-credentials.ts";
+import type { WatchedCredentials } from "../../../src/platform/tls/watched-credentials.ts";
 import { PeerGate } from "../../../src/cluster/transport/handshake/peer-gate.ts";
 import {
   makeAuthority,
@@ -94,7 +94,7 @@ describe("A trusted intermediate CA", () => {
   });
 });
 
-function gateOf(credentials: ManagedCredentials): PeerGate {
+function gateOf(credentials: WatchedCredentials): PeerGate {
   const policy = () => ({ allowedSan: [], closeExpired: true });
   const clock = { nowMs: () => Date.now(), after: () => () => undefined };
   return new PeerGate(credentials, { selfName: NODE_NAME, policy }, clock);

@@ -17,7 +17,7 @@ import type { CertificatePorts } from "../../../platform/tls/ports.ts";
 import {
   openCredentials,
   type CredentialOptions,
-  type ManagedCredentials,
+  type WatchedCredentials,
 } from "../../../platform/tls/watched-credentials.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { peerNameProblem } from "../../../platform/tls/member-identity.ts";
@@ -55,7 +55,7 @@ const SECOND_MS = 1000;
 const SOON_DAYS = 7;
 
 export class NodeCertificates {
-  readonly #credentials = new Map<NodeUse, ManagedCredentials>();
+  readonly #credentials = new Map<NodeUse, WatchedCredentials>();
   readonly #early: AuditEvent[] = [];
   readonly #nowMs: () => number;
   #audit: Pick<AuditTrail, "record"> | null = null;

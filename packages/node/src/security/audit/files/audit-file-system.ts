@@ -43,13 +43,8 @@ export class DiskAuditFileSystem {
       handle = await open(path, OPEN_FLAGS[mode] | constants.O_NOFOLLOW, FILE_MODE);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ELOOP") throw error;
-      throw new AuditError(
-        "unsafePath",
-        `${path} is a symbolic link, which the audit log does not follow`,
-        {
-          cause: error,
-        },
-      );
+      const text = `${path} is a symbolic link, which the audit log does not follow`;
+      throw new AuditError("unsafePath", text, { cause: error });
     }
     try {
       const stats = await handle.stat();
@@ -97,13 +92,7 @@ class DiskAuditFile {
     // A write may be short, for example on a nearly full disk. Continue until it completes or fails.
     let done = 0;
     while (done < bytes.length) {
-      const { bytesWritten } = await this.#handle.write(
-        bytes,
-        done,
-        bytes.length - done,
-        position + done,
-      );
-      done += bytesWritten;
+      done += (await this.#handle.write(bytes, done, null, position + done)).bytesWritten;
     }
   }
 
@@ -111,12 +100,9 @@ class DiskAuditFile {
   async read(into: Uint8Array, position: number): Promise<number> {
     let done = 0;
     while (done < into.length) {
-      const { bytesRead } = await this.#handle.read(
-        into,
-        done,
-        into.length - done,
-        position + done,
-      );
+      const { bytesRead } = await this.#handle.read(into.subarray(done), {
+        position: position + done,
+      });
       if (bytesRead === 0) break;
       done += bytesRead;
     }

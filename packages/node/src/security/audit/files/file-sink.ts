@@ -2,31 +2,16 @@
  * Queues records and writes them to the audit files in order, in batches. A failed write is retried with the same records at the same
  * offset, which overwrites any partial line that a full disk left behind.
  */
-import type { AuditSyncPolicy } from "../../../config/table/audit-settings.ts";
 import type { ChainHead } from "../audit-log-view.ts";
 import type { SealedRecord } from "../chain.ts";
-import type { AuditClock } from "../clock.ts";
 import { Backoff, nextBatch } from "../delivery.ts";
 import { BATCH_RECORDS_MAX } from "../limits.ts";
-import type { AuditFile, AuditFileSystem } from "./audit-file-system.ts";
+import type { AuditFile } from "./audit-file-system.ts";
 import { fileName, auditFiles } from "./file-names.ts";
-
-export interface FileSinkOptions {
-  readonly directory: string;
-  readonly sync: AuditSyncPolicy;
-  readonly fileBytes: number;
-  readonly keepFiles: number;
-}
-
-export interface FileSinkEvents {
-  /** Called for the first of a series of failed writes or syncs. */
-  failed(error: Error): void;
-  recovered(): void;
-  /** The current file was abandoned because another process removed, replaced or truncated it. */
-  tampered(name: string): void;
-  /** Retention deleted an old file. */
-  removed(name: string): void;
-}
+import { auditEvent } from "../events.ts";
+import type { AuditEvent } from "../audit-trail.ts";
+import { auditFailure } from "../own-events.ts";
+import type { EnabledAuditTrailParts } from "../enabled-audit-trail.ts";
 
 interface OpenFile {
   readonly handle: AuditFile;
@@ -37,10 +22,8 @@ interface OpenFile {
 }
 
 export class FileSink {
-  readonly #fileSystem: AuditFileSystem;
-  readonly #clock: AuditClock;
-  readonly #options: FileSinkOptions;
-  readonly #events: FileSinkEvents;
+  readonly #parts: EnabledAuditTrailParts;
+  readonly #record: (event: AuditEvent) => void;
   readonly #queue: SealedRecord[] = [];
   queuedBytes = 0;
   #file: OpenFile | null = null;
@@ -62,16 +45,11 @@ export class FileSink {
   #closing = false;
   readonly #backoff: Backoff;
 
-  constructor(
-    parts: { readonly fileSystem: AuditFileSystem; readonly clock: AuditClock },
-    options: FileSinkOptions,
-    events: FileSinkEvents,
-  ) {
-    this.#fileSystem = parts.fileSystem;
-    this.#clock = parts.clock;
+  /** `record` receives the events about the files themselves. */
+  constructor(parts: EnabledAuditTrailParts, record: (event: AuditEvent) => void) {
+    this.#parts = parts;
+    this.#record = record;
     this.#backoff = new Backoff(parts.clock);
-    this.#options = options;
-    this.#events = events;
   }
 
   /** Continues appending to a file from the previous process. */
@@ -79,10 +57,8 @@ export class FileSink {
     file: { readonly name: string; readonly sizeBytes: number },
     head: ChainHead,
   ): Promise<void> {
-    const handle = await this.#fileSystem.open(
-      `${this.#options.directory}/${file.name}`,
-      "readWrite",
-    );
+    const { directory, fileSystem } = this.#parts;
+    const handle = await fileSystem.open(`${directory}/${file.name}`, "readWrite");
     this.#file = { handle, ...file, isSuspect: false };
     this.#written = head;
   }
@@ -94,7 +70,7 @@ export class FileSink {
   enqueue(record: SealedRecord): void {
     this.#queue.push(record);
     this.queuedBytes += record.line.length;
-    this.#pump();
+    if (!this.#pumping) void this.#drain();
   }
 
   /**
@@ -123,7 +99,7 @@ export class FileSink {
   async close(timeoutMs: number): Promise<number> {
     this.#closing = true;
     const timeIsUp = Promise.withResolvers<void>();
-    const cancel = this.#clock.after(timeoutMs, timeIsUp.resolve);
+    const cancel = this.#parts.clock.after(timeoutMs, timeIsUp.resolve);
     this.#backoff.wake();
     await Promise.race([this.#drained(), timeIsUp.promise]);
     cancel();
@@ -151,13 +127,8 @@ export class FileSink {
     return done;
   }
 
-  #pump(): void {
-    if (this.#pumping) return;
-    this.#pumping = true;
-    void this.#drain();
-  }
-
   async #drain(): Promise<void> {
+    this.#pumping = true;
     this.#backoff.reset();
     while (this.#queue.length > 0) {
       try {
@@ -178,7 +149,7 @@ export class FileSink {
     const first = this.#queue[0];
     if (first === undefined) return;
     const file = await this.#fileFor(first);
-    const freeBytes = this.#options.fileBytes - file.sizeBytes;
+    const freeBytes = this.#parts.settings.auditFileBytes - file.sizeBytes;
     const batch = nextBatch(this.#queue, BATCH_RECORDS_MAX, freeBytes);
     const bytes = Buffer.concat(batch.map(({ line }) => line));
     await file.handle.write(bytes, file.sizeBytes);
@@ -188,14 +159,15 @@ export class FileSink {
     this.records += batch.length;
     const last = batch.at(-1)!;
     this.#written = { sequence: last.record.sequence, hash: last.hash };
-    if (this.#options.sync === "always") await this.#syncFile(file);
+    if (this.#parts.settings.auditFsync === "always") await this.#syncFile(file);
   }
 
   async #fileFor(first: SealedRecord): Promise<OpenFile> {
     const file = this.#file;
     const hasRoom =
       file !== null &&
-      (file.sizeBytes === 0 || file.sizeBytes + first.line.length <= this.#options.fileBytes);
+      (file.sizeBytes === 0 ||
+        file.sizeBytes + first.line.length <= this.#parts.settings.auditFileBytes);
     if (file !== null && hasRoom && !this.#wantsNewFile) return file;
     if (file !== null) await this.#leave(file);
     const next = await this.#open(first.record.sequence);
@@ -217,17 +189,17 @@ export class FileSink {
   }
 
   async #open(sequence: number): Promise<OpenFile> {
-    const { directory } = this.#options;
+    const { directory } = this.#parts;
     const name = fileName(sequence);
     let handle: AuditFile;
     try {
-      handle = await this.#fileSystem.open(`${directory}/${name}`, "create");
+      handle = await this.#parts.fileSystem.open(`${directory}/${name}`, "create");
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
       handle = await this.#openEmpty(`${directory}/${name}`);
     }
     try {
-      await this.#fileSystem.syncDirectory(directory);
+      await this.#parts.fileSystem.syncDirectory(directory);
     } catch (error) {
       await handle.close();
       throw error;
@@ -237,7 +209,7 @@ export class FileSink {
 
   /** Reuses an empty file left by a failed attempt. A file with contents came from elsewhere and is refused. */
   async #openEmpty(path: string): Promise<AuditFile> {
-    const handle = await this.#fileSystem.open(path, "readWrite");
+    const handle = await this.#parts.fileSystem.open(path, "readWrite");
     const size = await handle.sizeBytes();
     if (size === 0) return handle;
     await handle.close();
@@ -245,12 +217,13 @@ export class FileSink {
   }
 
   async #retain(): Promise<void> {
-    const { directory, keepFiles } = this.#options;
-    const files = auditFiles(await this.#fileSystem.list(directory));
-    for (const { name } of files.slice(0, Math.max(0, files.length - keepFiles))) {
+    const { directory, settings } = this.#parts;
+    const files = auditFiles(await this.#parts.fileSystem.list(directory));
+    for (const { name } of files.slice(0, Math.max(0, files.length - settings.auditKeepFiles))) {
       if (name === this.#file?.name) continue;
-      await this.#fileSystem.remove(`${directory}/${name}`);
-      this.#events.removed(name);
+      await this.#parts.fileSystem.remove(`${directory}/${name}`);
+      const reason = `${name} was removed: audit-keep-files`;
+      this.#record({ ...auditEvent("audit", "audit.file.removed", "info"), reason });
     }
   }
 
@@ -274,19 +247,23 @@ export class FileSink {
     const isWhole = (await file.handle.sizeBytes()) >= file.sizeBytes;
     if (isWhole && (await file.handle.isInPlace())) return;
     this.#wantsNewFile = true;
-    this.#events.tampered(file.name);
+    this.#parts.logger.error({ file: file.name }, "an audit file was changed from outside");
+    const reason = `${file.name} was removed, replaced or truncated by another process; a new file was started`;
+    this.#record(auditFailure("audit.file.tampered", "alert", reason));
   }
 
   #fail(error: Error): void {
     this.failures++;
     const isFirst = this.failure === null;
     this.failure = error;
-    if (isFirst) this.#events.failed(error);
+    if (!isFirst) return;
+    this.#parts.logger.error({ err: error }, "the audit log cannot be written");
+    this.#record(auditFailure("audit.file.failed", "alert", error.message));
   }
 
   #succeed(): void {
     if (this.failure === null) return;
     this.failure = null;
-    this.#events.recovered();
+    this.#record(auditEvent("audit", "audit.file.recovered", "notice"));
   }
 }

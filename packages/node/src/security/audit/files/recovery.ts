@@ -47,10 +47,7 @@ export async function recoverAuditLog(
       if (tail.tornBytes > 0) await file.truncate(tail.sizeBytes);
       // This file has no complete record, so the last record is in an earlier file.
       if (tail.sizeBytes === 0) continue;
-      return evaluate(
-        { name, sizeBytes: tail.sizeBytes, line: tail.lastLine, tornBytes, floor },
-        key,
-      );
+      return evaluate(name, { ...tail, tornBytes }, floor, key);
     } finally {
       await file.close();
     }
@@ -75,36 +72,22 @@ async function readTail(file: AuditFile): Promise<Tail> {
   const bytes = Buffer.alloc(sizeBytes - start);
   const tail = bytes.subarray(0, await file.read(bytes, start));
   const end = tail.lastIndexOf(NEWLINE);
-  if (end < 0) {
-    const isWhole = start === 0;
-    return {
-      sizeBytes: isWhole ? 0 : sizeBytes,
-      tornBytes: isWhole ? sizeBytes : 0,
-      lastLine: null,
-    };
-  }
+  if (end < 0 && start === 0) return { sizeBytes: 0, tornBytes: sizeBytes, lastLine: null };
+  if (end < 0) return { sizeBytes, tornBytes: 0, lastLine: null };
   const before = end === 0 ? -1 : tail.lastIndexOf(NEWLINE, end - 1);
   const lastLine = before < 0 && start > 0 ? null : tail.subarray(before + 1, end);
   return { sizeBytes: start + end + 1, tornBytes: tail.length - end - 1, lastLine };
 }
 
-interface LastLine {
-  readonly name: string;
-  readonly sizeBytes: number;
-  readonly line: Buffer | null;
-  readonly tornBytes: number;
-  /** File names already use the sequence numbers up to this one. */
-  readonly floor: number;
-}
-
-function evaluate(last: LastLine, key: ChainKey | null): Recovered {
-  const { name, line, floor } = last;
-  const split = line === null ? null : splitLine(line);
-  const fields = line === null ? null : readChainFields(line);
+/** File names already use the sequence numbers up to `floor`. */
+function evaluate(name: string, tail: Tail, floor: number, key: ChainKey | null): Recovered {
+  const { lastLine: line, sizeBytes, tornBytes } = tail;
+  const split = line && splitLine(line);
+  const fields = line && readChainFields(line);
   const damaged = (problem: string): Recovered => ({
     kind: "damaged",
     problem: `${problem} (${name})`,
-    sequence: Math.max(floor, (line === null ? null : sequenceOfLine(line)) ?? 0),
+    sequence: Math.max(floor, (line && sequenceOfLine(line)) ?? 0),
     lastHash: split?.hash ?? null,
   });
   if (split === null || fields === null) return damaged("the last line is not a record");
@@ -114,10 +97,6 @@ function evaluate(last: LastLine, key: ChainKey | null): Recovered {
   if (hashBody(split.body, key) !== split.hash) {
     return damaged("the last record does not match its hash, or audit-key-file has changed");
   }
-  return {
-    kind: "resumed",
-    start: { sequence: fields.sequence, hash: split.hash, chain: fields.chain },
-    file: { name, sizeBytes: last.sizeBytes },
-    tornBytes: last.tornBytes,
-  };
+  const start = { sequence: fields.sequence, hash: split.hash, chain: fields.chain };
+  return { kind: "resumed", start, file: { name, sizeBytes }, tornBytes };
 }

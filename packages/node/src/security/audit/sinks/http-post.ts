@@ -28,17 +28,14 @@ export class OtlpSink implements Receiver {
 /** A 200 response can still reject records: `{"partialSuccess":{"rejectedLogRecords":"1"}}`. */
 function rejectedRecords(answer: string): number {
   if (!answer.includes("rejectedLogRecords")) return 0;
-  let value: unknown;
+  let count: number;
   try {
-    value = JSON.parse(answer);
+    type Reply = { readonly partialSuccess?: { readonly rejectedLogRecords?: unknown } } | null;
+    count = Number((JSON.parse(answer) as Reply)?.partialSuccess?.rejectedLogRecords ?? 0);
   } catch {
     // Status 200 means that the records were accepted, even if the body is not JSON.
     return 0;
   }
-  const partial = (
-    value as { readonly partialSuccess?: { readonly rejectedLogRecords?: unknown } } | null
-  )?.partialSuccess;
-  const count = Number(partial?.rejectedLogRecords ?? 0);
   return Number.isSafeInteger(count) && count > 0 ? count : 0;
 }
 
@@ -75,22 +72,15 @@ const REFUSALS: ReadonlySet<number> = new Set([400, 413, 422]);
  * @throws AuditError badSink
  */
 function checkTarget(setting: string, target: HttpTarget): void {
+  const refuse = (problem: string) => new AuditError("badSink", `${setting} ${problem}`);
   const url = URL.parse(target.url);
-  if (url === null || (url.protocol !== "http:" && url.protocol !== "https:")) {
-    throw new AuditError("badSink", `${setting} is an http or https URL`);
-  }
-  if (url.username !== "" || url.password !== "") {
-    throw new AuditError(
-      "badSink",
-      `${setting} must not hold a password; there is a setting for it`,
-    );
-  }
+  if (url?.protocol !== "http:" && url?.protocol !== "https:")
+    throw refuse("is an http or https URL");
+  if (url.username !== "" || url.password !== "")
+    throw refuse("must not hold a password; there is a setting for it");
   // This is only a precaution, because the sink requests certificate checks explicitly.
   if (url.protocol === "https:" && process.env["NODE_TLS_REJECT_UNAUTHORIZED"] === "0") {
-    throw new AuditError(
-      "badSink",
-      `${setting} needs certificates to be checked, but NODE_TLS_REJECT_UNAUTHORIZED is 0`,
-    );
+    throw refuse("needs certificates to be checked, but NODE_TLS_REJECT_UNAUTHORIZED is 0");
   }
 }
 

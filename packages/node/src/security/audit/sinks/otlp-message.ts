@@ -11,12 +11,6 @@ const SEVERITY_NUMBERS: Readonly<Record<AuditSeverity, number>> = {
   alert: 19,
 };
 
-type Value = { readonly stringValue: string } | { readonly intValue: string };
-interface Attribute {
-  readonly key: string;
-  readonly value: Value;
-}
-
 export function otlpRequest(batch: readonly SealedRecord[], serviceVersion: string): string {
   const first = batch[0]?.record;
   return JSON.stringify({
@@ -50,7 +44,7 @@ function logRecord({ record, line }: SealedRecord): unknown {
   };
 }
 
-function recordAttributes(record: AuditRecord): Attribute[] {
+function recordAttributes(record: AuditRecord): object[] {
   return present([
     ["log.record.uid", recordId(record)],
     ["ferrite.audit.seq", record.sequence],
@@ -65,13 +59,10 @@ function recordAttributes(record: AuditRecord): Attribute[] {
   ]);
 }
 
-function present(fields: readonly (readonly [string, string | number | null])[]): Attribute[] {
-  return fields.flatMap(([key, value]): Attribute[] =>
-    value === null ? [] : [{ key, value: anyValue(value) }],
-  );
-}
-
-/** OTLP/JSON writes 64-bit integers as strings. */
-function anyValue(value: string | number): Value {
-  return typeof value === "number" ? { intValue: String(value) } : { stringValue: value };
+function present(fields: readonly (readonly [string, string | number | null])[]): object[] {
+  return fields.flatMap(([key, given]) => {
+    // OTLP/JSON writes 64-bit integers as strings.
+    const value = typeof given === "number" ? { intValue: String(given) } : { stringValue: given };
+    return given === null ? [] : [{ key, value }];
+  });
 }

@@ -12,14 +12,6 @@ import { Backoff, nextBatch } from "../delivery.ts";
 import { BATCH_RECORDS_MAX } from "../limits.ts";
 import { BatchRefused, type Receiver } from "./sink.ts";
 
-export interface SinkCounters {
-  delivered: number;
-  /** Deliveries that failed and were or will be tried again. */
-  failures: number;
-  /** Records that this receiver will never get. */
-  dropped: number;
-}
-
 /** An "unsettled" batch: it was sent to a receiver without acknowledgements, and may not have arrived. */
 interface SentBatch {
   readonly records: readonly SealedRecord[];
@@ -27,7 +19,8 @@ interface SentBatch {
 }
 
 export class SinkQueue {
-  readonly counters: SinkCounters = { delivered: 0, failures: 0, dropped: 0 };
+  /** A failed delivery is tried again. A dropped record will never reach this receiver. */
+  readonly counters = { delivered: 0, failures: 0, dropped: 0 };
   readonly #receiver: Receiver;
   readonly #clock: AuditClock;
   readonly #bytesMax: number;

@@ -1,7 +1,16 @@
 /** Checks records against the hash chain one at a time, without I/O, and reports the first problem. */
 import { algorithmOf, hashBody, type ChainKey } from "../chain-key.ts";
-import { CHAIN_STARTED, NO_HASH, readChainFields, splitLine, type ChainFields } from "../record.ts";
+import {
+  CHAIN_STARTED,
+  NO_HASH,
+  readChainFields,
+  splitLine,
+  type ChainFields,
+  type SplitLine,
+} from "../record.ts";
 import type { SourceLine } from "./audit-files.ts";
+import type { ChainStart } from "../chain.ts";
+import type { ChainHead } from "../audit-log-view.ts";
 
 /** The results of verification. */
 export type ProblemKind =
@@ -49,10 +58,7 @@ export interface VerificationReport {
   readonly notices: readonly string[];
 }
 
-export interface Anchor {
-  readonly sequence: number;
-  readonly hash: string;
-}
+export type Anchor = ChainHead;
 
 export interface ChainCheckOptions {
   readonly key: ChainKey | null;
@@ -61,17 +67,13 @@ export interface ChainCheckOptions {
   readonly allowRestarts: boolean;
 }
 
-interface Position extends Anchor {
-  readonly chain: string;
-}
-
 export class ChainCheck {
   readonly #options: ChainCheckOptions;
   readonly notices: string[] = [];
   records = 0;
   nodeId: string | null = null;
   firstSequence: number | null = null;
-  #last: Position | null = null;
+  #last: ChainStart | null = null;
   #anchorSeen = false;
 
   constructor(options: ChainCheckOptions) {
@@ -117,11 +119,7 @@ export class ChainCheck {
     return { kind: "cut", file: null, line: null, sequence: end, text };
   }
 
-  #checkHash(
-    line: SourceLine,
-    fields: ChainFields,
-    split: { readonly body: Buffer; readonly hash: string },
-  ): Problem | null {
+  #checkHash(line: SourceLine, fields: ChainFields, split: SplitLine): Problem | null {
     const { key } = this.#options;
     const algorithm = algorithmOf(key);
     if (fields.algorithm !== algorithm) {
@@ -159,12 +157,8 @@ export class ChainCheck {
       return problem("gap", line, fields, `${which} missing before this one`);
     }
     if (fields.prev === last.hash) return null;
-    return problem(
-      "chain",
-      line,
-      fields,
-      "it does not follow the record before it, which was replaced",
-    );
+    const text = "it does not follow the record before it, which was replaced";
+    return problem("chain", line, fields, text);
   }
 
   /** The first record need not start the chain, because retention deletes old files. */
@@ -180,7 +174,7 @@ export class ChainCheck {
     return null;
   }
 
-  #checkRestart(line: SourceLine, fields: ChainFields, last: Position): Problem | null {
+  #checkRestart(line: SourceLine, fields: ChainFields, last: ChainStart): Problem | null {
     if (fields.action !== CHAIN_STARTED || fields.prev !== NO_HASH) {
       return problem("chain", line, fields, "the record belongs to another chain");
     }
@@ -209,15 +203,12 @@ const CARRIAGE_RETURN = 0x0d;
 
 /** Hashes cover exact bytes, so a file that an editor has re-encoded fails verification even if its text is intact. */
 function malformedText(bytes: Buffer | null): string {
-  const isSaved = bytes?.at(-1) === CARRIAGE_RETURN || /^(?:efbbbf|fffe|feff)/.test(startOf(bytes));
+  const start = bytes?.toString("hex", 0, 3) ?? "";
+  const isSaved = bytes?.at(-1) === CARRIAGE_RETURN || /^(?:efbbbf|fffe|feff)/.test(start);
   return isSaved
     ? "the line is not an audit record as a node writes it: an editor or a text-mode copy has " +
         "changed the file's encoding; verify the original file"
     : "the line is not an audit record";
-}
-
-function startOf(bytes: Buffer | null): string {
-  return bytes === null ? "" : bytes.toString("hex", 0, 3);
 }
 
 function problem(

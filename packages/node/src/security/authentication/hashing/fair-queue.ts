@@ -12,20 +12,16 @@ export class FairQueue<Item> {
   readonly #sizeMax: number;
   /** Never holds an empty list. The map's order is the round-robin order. */
   readonly #byAddress = new Map<string, Item[]>();
-  #size = 0;
+  size = 0;
 
   /** `sizeMax` must be at least 1. */
   constructor(sizeMax: number) {
     this.#sizeMax = sizeMax;
   }
 
-  get size(): number {
-    return this.#size;
-  }
-
   /** Adds an item. If the queue is full, returns the rejected item, which may be the new one. Otherwise returns null. */
   push(address: string, item: Item): Item | null {
-    if (this.#size < this.#sizeMax) {
+    if (this.size < this.#sizeMax) {
       this.#append(address, item);
       return null;
     }
@@ -37,7 +33,7 @@ export class FairQueue<Item> {
     if (own + 1 >= longest.length) return item;
     // The longest list cannot become empty, because it has at least two items more than this address's list.
     const displaced = longest.pop()!;
-    this.#size--;
+    this.size--;
     this.#append(address, item);
     return displaced;
   }
@@ -47,7 +43,7 @@ export class FairQueue<Item> {
     if (next.done === true) return undefined;
     const [address, items] = next.value;
     const item = items.shift();
-    this.#size--;
+    this.size--;
     // Reinserting moves the address to the end of the round-robin order.
     this.#byAddress.delete(address);
     if (items.length > 0) this.#byAddress.set(address, items);
@@ -57,12 +53,12 @@ export class FairQueue<Item> {
   drain(): Item[] {
     const all = [...this.#byAddress.values()].flat();
     this.#byAddress.clear();
-    this.#size = 0;
+    this.size = 0;
     return all;
   }
 
   #append(address: string, item: Item): void {
     this.#byAddress.getOrInsert(address, []).push(item);
-    this.#size++;
+    this.size++;
   }
 }

@@ -35,11 +35,6 @@ export type HashingOutcome =
   | { readonly kind: "busy" }
   | { readonly kind: "failed" };
 
-export interface Hashing {
-  /** Runs a job. It takes ownership of the digest and zeroes it whatever the outcome. The promise never rejects. */
-  run(job: HashingJob, order: HashingOrder): Promise<HashingOutcome>;
-}
-
 export interface HashingOptions {
   readonly logger: ServerLogger;
   /** Jobs that may wait in one lane; default 256. */
@@ -70,7 +65,9 @@ export const CALM_MS = 10_000;
 /** The thread takes about 7 MiB, so it exits after this long without a job. The next job starts another. */
 export const THREAD_IDLE_MS = 60_000;
 
-export class HashingService implements Hashing {
+export type Hashing = Pick<HashingService, "run">;
+
+export class HashingService {
   readonly #options: HashingOptions;
   readonly #lanes: Readonly<Record<HashingLane, FairQueue<Pending>>>;
   readonly #inWorker = new Map<number, Pending>();
@@ -81,7 +78,8 @@ export class HashingService implements Hashing {
   #nextId = 1;
   #localIsNext = true;
   #isClosed = false;
-  #restarts = 0;
+  /** The number of restarts after a crash. */
+  restarts = 0;
   /** Counted since the last pause of `CALM_MS`. */
   #wrongPasswords = 0;
   #lastWrongAtMs = 0;
@@ -112,6 +110,7 @@ export class HashingService implements Hashing {
     worker.on("exit", () => this.#onLost(worker, "it exited unexpectedly"));
   }
 
+  /** Takes ownership of the digest and zeroes it whatever the outcome. The promise never rejects. */
   run(job: HashingJob, order: HashingOrder): Promise<HashingOutcome> {
     // Shared memory prevents `postMessage` from making a copy of the digest that could not be zeroed.
     const own = { ...job, digest: new Uint8Array(new SharedArrayBuffer(job.digest.length)) };
@@ -141,11 +140,6 @@ export class HashingService implements Hashing {
   get waiting(): number {
     const lanes = Object.values(this.#lanes);
     return lanes.reduce((sum, lane) => sum + lane.size, this.#inWorker.size);
-  }
-
-  /** The number of restarts after a crash. */
-  get restarts(): number {
-    return this.#restarts;
   }
 
   /** Terminates the thread. Pending jobs resolve as "failed". */
@@ -239,7 +233,7 @@ export class HashingService implements Hashing {
     const delayMs = this.#restartDelayMs;
     const delayMsMax = this.#options.restartDelayMsMax ?? RESTART_DELAY_MS_MAX_DEFAULT;
     this.#restartDelayMs = Math.min(delayMs * 2, delayMsMax);
-    this.#restarts++;
+    this.restarts++;
     this.#options.logger.error(
       { reason, delayMs, jobs: this.waiting },
       "the password hashing thread exited; restarting it",

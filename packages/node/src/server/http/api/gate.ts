@@ -14,7 +14,7 @@ import { TLSSocket } from "node:tls";
 import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import { auditEnds } from "../../../security/audit/audit-client.ts";
 import { authenticationRefused, commandDenied } from "../../../security/audit/events.ts";
-import type { AccessView } from "../../../security/authorization/access-view.ts";
+import type { AccessService } from "../../../security/authorization/access-service.ts";
 import {
   addressGroup,
   isLocalOrigin,
@@ -45,7 +45,7 @@ export interface GateOptions {
   readonly monotonicNowMs: () => number;
   readonly sleep: (ms: number) => Promise<void>;
   readonly sessions: ConsoleSessions;
-  readonly access: Pick<AccessView, "users" | "refusalOf">;
+  readonly access: Pick<AccessService, "users" | "refusalOf">;
   readonly audit: Pick<AuditTrail, "record">;
   /** Counters that the gate increments. */
   readonly refusals: HttpRefusals;

@@ -1,7 +1,7 @@
 /** What all connections of a server share. It reaches the replica only through `WritePath` and `ReplicaView`. */
 import { randomBytes } from "node:crypto";
 import type { AccessControl } from "../../../security/authorization/access-control.ts";
-import type { AccessView } from "../../../security/authorization/access-view.ts";
+import type { AccessService } from "../../../security/authorization/access-service.ts";
 import { AT_REST_OFF, type AtRestView } from "../../../security/encryption-at-rest/at-rest-view.ts";
 import type { AuditTrail } from "../../../security/audit/audit-trail.ts";
 import { auditedCommands } from "../../../security/authorization/audited-commands.ts";
@@ -162,7 +162,7 @@ export abstract class ConnectionHost implements ServerView {
   readonly documents: DocumentIndexes | null;
   readonly guard: AccessControl;
   abstract readonly admissionControl: AdmissionControl;
-  readonly access: AccessView;
+  readonly access: AccessService;
   readonly audit: AuditTrail;
   readonly certificates: CertificatesView;
   readonly atRest: AtRestView;

@@ -9,10 +9,8 @@ import {
   type UserTable,
 } from "@ferrite/acl";
 import { AclLog } from "../../../../src/security/authorization/acl-log.ts";
-import type {
-  AccessCheckResult,
-  AccessView,
-} from "../../../../src/security/authorization/access-view.ts";
+import type { AccessCheckResult } from "../../../../src/security/authorization/access-view.ts";
+import type { AccessService } from "../../../../src/security/authorization/access-service.ts";
 import {
   AccessRequestFiller,
   newAccessRequest,
@@ -27,7 +25,7 @@ import type { ClientView } from "../../../../src/security/client/client-view.ts"
 import type { LaterContext } from "../../../../src/server/commands/edge-command.ts";
 import type { ServerView } from "../../../../src/server/commands/server-view.ts";
 
-type FileRead = Awaited<ReturnType<AccessView["file"]["read"]>>;
+type FileRead = Awaited<ReturnType<AccessService["file"]["read"]>>;
 
 export class AclWorld {
   readonly table = createCommandTable();
@@ -109,7 +107,7 @@ export class AclWorld {
     };
   }
 
-  #access(): AccessView {
+  #access(): AccessService {
     return {
       users: () => this.users,
       catalogue: this.catalogue,
@@ -138,7 +136,7 @@ export class AclWorld {
         const explanation = explainAccess(user, this.#request);
         return { kind: "explained", explanation, denied: this.denied };
       },
-    } satisfies Partial<AccessView> as unknown as AccessView;
+    } satisfies Partial<AccessService> as unknown as AccessService;
   }
 
   #apply(proposal: UsersProposal): UsersOutcome {
@@ -161,7 +159,7 @@ function applied(
 }
 
 /** Hashes the passwords in the rules. The password `busy` fails like an overloaded hashing worker. */
-function prepared(rules: readonly string[]): Awaited<ReturnType<AccessView["prepareRules"]>> {
+function prepared(rules: readonly string[]): Awaited<ReturnType<AccessService["prepareRules"]>> {
   if (rules.includes(">busy")) return { ok: false, errorText: "ERR too busy" };
   return {
     ok: true,
