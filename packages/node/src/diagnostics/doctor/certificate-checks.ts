@@ -61,20 +61,9 @@ export function uncoveredAddress(name: string, host: string, alternativeNames = 
   });
 }
 
-function nameOf(use: CredentialUse): string {
-  return `certificate-${use}`;
-}
-
-function renewal(certFile: string): string {
-  return (
-    `ferrite certs renew ${shellWord(certFile)}   # or install files from your own CA; a ` +
-    "running node reloads them"
-  );
-}
-
 function healthChecks(health: CredentialHealth, nowMs: number): readonly CheckResult[] {
   const { use, subject, certFile, validFromMs, validUntilMs, refused, warnings } = health;
-  const check = nameOf(use);
+  const check = `certificate-${use}`;
   const results: CheckResult[] = [];
   const command = `ferrite certs show ${shellWord(certFile)}`;
   if (refused !== null) {
@@ -111,7 +100,7 @@ function ageCheck(
 ): CheckResult {
   const { subject, certFile, nowMs } = what;
   const days = certificateDaysLeft(what.validUntilMs, nowMs);
-  const command = renewal(certFile);
+  const command = `ferrite certs renew ${shellWord(certFile)}   # or install files from your own CA; a running node reloads them`;
   if (days < 0) {
     const cause = "clients and peers that verify it reject the connection";
     return error(check, { symptom: `${subject} has expired`, cause, command });
@@ -133,7 +122,7 @@ async function fileChecks(
   nowMs: number,
 ): Promise<readonly CheckResult[]> {
   if (files === null) return [];
-  const check = nameOf(use);
+  const check = `certificate-${use}`;
   const { certFile, keyFile } = files;
   const found = await inspectCredentials(files, use, {
     ...(use === "peers" ? { nodeName: config.nodeName, allowedSans: config.peerAllowedSan } : {}),

@@ -58,11 +58,8 @@ async function latencyCheck(node: CheckedNode, directory: string): Promise<Check
     const cause =
       "the device or its connection is hung; the node cannot be the leader until the disk " +
       "responds";
-    return error(LATENCY, {
-      symptom: `the disk of ${directory} does not respond${since}`,
-      cause,
-      command: who,
-    });
+    const symptom = `the disk of ${directory} does not respond${since}`;
+    return error(LATENCY, { symptom, cause, command: who });
   }
   const { medianMs, slowestMs } = trial;
   const seen =
@@ -105,11 +102,8 @@ function freeSpaceCheck(node: CheckedNode, directory: string, space: DiskSpace):
     return unknown(ROOM, `the file system of ${directory} does not report its usage`);
   if (lacksFiles) {
     const cause = "the file system has run out of inodes (df -i)";
-    return error(ROOM, {
-      symptom: `no file can be created on the disk of ${directory}`,
-      cause,
-      command,
-    });
+    const symptom = `no file can be created on the disk of ${directory}`;
+    return error(ROOM, { symptom, cause, command });
   }
   if (freeBytes < 2 * logSegmentBytes) {
     const cause =
@@ -131,13 +125,8 @@ function damageChecks({ live, config }: CheckedNode): readonly CheckResult[] {
   if (missingUpTo !== null) {
     const symptom = "log entries are missing because of disk corruption";
     const cause = "the other nodes will send them; until then this node cannot be the leader";
-    results.push(
-      error(DAMAGE, {
-        symptom,
-        cause,
-        command: "ferrite status   # restart the nodes that are down",
-      }),
-    );
+    const command = "ferrite status   # restart the nodes that are down";
+    results.push(error(DAMAGE, { symptom, cause, command }));
   } else if (damages > 0) {
     const symptom = `the last start found and repaired ${damages} corrupt regions`;
     const command = `dmesg | grep -i error; ls ${shellWord(config.dataDir)}/*.damaged-*`;

@@ -24,21 +24,17 @@ const SECRET_PATHS = [
 
 export async function fileRightChecks(node: CheckedNode): Promise<readonly CheckResult[]> {
   const check = "file-rights";
-  const reachable: string[] = [];
-  for (const path of secretFiles(node.config)) if (await isReachable(path)) reachable.push(path);
-  const results = reachable.map((path) =>
-    error(check, {
-      symptom: `other users of this machine can access ${path}`,
-      cause: "it contains keys, passwords or data",
-      command: `chmod go= ${shellWord(path)}`,
-    }),
-  );
-  return [
-    ...(results.length > 0
-      ? results
-      : [good(check, "keys, settings and data are accessible only to the node's user")]),
-    ...userCheck(node),
-  ];
+  const results: CheckResult[] = [];
+  for (const path of secretFiles(node.config)) {
+    // Other checks report missing or inaccessible files.
+    const found = await stat(path).catch(() => null);
+    if (found === null || (found.mode & OTHERS) === 0) continue;
+    const symptom = `other users of this machine can access ${path}`;
+    const command = `chmod go= ${shellWord(path)}`;
+    results.push(error(check, { symptom, cause: "it contains keys, passwords or data", command }));
+  }
+  const fine = good(check, "keys, settings and data are accessible only to the node's user");
+  return [...(results.length > 0 ? results : [fine]), ...userCheck(node)];
 }
 
 function secretFiles(config: NodeConfig): readonly string[] {
@@ -51,12 +47,6 @@ function secretFiles(config: NodeConfig): readonly string[] {
     ...SECRET_PATHS.map((field) => config[field]),
   ];
   return [...new Set(files.filter((path) => path !== null))];
-}
-
-/** Other checks report missing or inaccessible files. */
-async function isReachable(path: string): Promise<boolean> {
-  const found = await stat(path).catch(() => null);
-  return found !== null && (found.mode & OTHERS) !== 0;
 }
 
 function userCheck({ live }: CheckedNode): readonly CheckResult[] {

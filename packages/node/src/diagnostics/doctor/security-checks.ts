@@ -35,30 +35,19 @@ export async function securityChecks(node: CheckedNode): Promise<readonly CheckR
   ];
 }
 
-const MANUAL: readonly CheckResult[] = [
-  manual(
-    "firewall",
+const MANUAL = Object.entries({
+  firewall:
     "peer-port and gossip-port are reachable only from cluster nodes, and http-port only from " +
-      "systems that need it",
-  ),
-  manual(
-    "secrets",
+    "systems that need it",
+  secrets:
     "passwords, keys and tokens come from a secret manager, and are rotated when staff leave",
-  ),
-  manual(
-    "backups",
+  backups:
     "backups are taken, pass `ferrite backup verify`, and are stored separately from their keys",
-  ),
-  manual(
-    "drills",
+  drills:
     "certificate rotation and user deletion have been rehearsed under load; " +
-      "`ferrite drill` rehearses failures on a cluster of `ferrite dev`",
-  ),
-  manual(
-    "alarms",
-    "alerts are set up for failed logins, rejected certificates and dropped audit records",
-  ),
-];
+    "`ferrite drill` rehearses failures on a cluster of `ferrite dev`",
+  alarms: "alerts are set up for failed logins, rejected certificates and dropped audit records",
+}).map(([check, item]) => manual(check, item));
 
 /** A non-loopback address with a plaintext port, if there is one. */
 function plainAddress({ port, sentinelPort, bind }: NodeConfig): string | undefined {

@@ -5,26 +5,24 @@ import { error, good, manual, unknown, warning } from "./results.ts";
 
 export function serviceChecks(node: CheckedNode): readonly CheckResult[] {
   return [
-    ...keyChecks(node),
+    keyCheck(node),
     ...auditSinkChecks(node),
-    ...answerChecks(node),
-    ...sentinelChecks(node),
-    ...consistencyChecks(node),
+    answerCheck(node),
+    sentinelCheck(node),
+    consistencyCheck(node),
     ...leaseChecks(node),
-  ];
+  ].filter((result) => result !== null);
 }
 
 /** An operator has chosen `session`, or an upgrade is under way, so this is no warning. */
-function consistencyChecks({ config, live }: CheckedNode): readonly CheckResult[] {
-  if (live?.defaultConsistency !== "session" || config.readConsistency !== "auto") return [];
-  return [
-    manual(
-      "read-consistency",
-      "the cluster's default read consistency is session, so a read can miss another " +
-        "connection's acknowledged write; this command makes all reads linearizable",
-      "redis-cli config set default-read-consistency lease",
-    ),
-  ];
+function consistencyCheck({ config, live }: CheckedNode): CheckResult | null {
+  if (live?.defaultConsistency !== "session" || config.readConsistency !== "auto") return null;
+  return manual(
+    "read-consistency",
+    "the cluster's default read consistency is session, so a read can miss another " +
+      "connection's acknowledged write; this command makes all reads linearizable",
+    "redis-cli config set default-read-consistency lease",
+  );
 }
 
 function leaseChecks({ live }: CheckedNode): readonly CheckResult[] {
@@ -39,49 +37,43 @@ function leaseChecks({ live }: CheckedNode): readonly CheckResult[] {
   );
 }
 
-function sentinelChecks(node: CheckedNode): readonly CheckResult[] {
-  if (node.live === null || node.live.externalSentinels === 0) return [];
+function sentinelCheck(node: CheckedNode): CheckResult | null {
+  if (node.live === null || node.live.externalSentinels === 0) return null;
   const hasPort = (node.config.sentinelPort ?? node.config.sentinelTlsPort) !== null;
-  return [
-    warning("sentinel", {
-      symptom: "a Redis Sentinel monitors this node, and its clients will not fail over",
-      cause:
-        "Redis Sentinel cannot promote a Ferrite node; stop it and point its clients at the sentinel-port of each node",
-      command: hasPort ? "redis-cli client list type pubsub" : toSet(node, "sentinelPort", "26379"),
-    }),
-  ];
+  return warning("sentinel", {
+    symptom: "a Redis Sentinel monitors this node, and its clients will not fail over",
+    cause:
+      "Redis Sentinel cannot promote a Ferrite node; stop it and point its clients at the sentinel-port of each node",
+    command: hasPort ? "redis-cli client list type pubsub" : toSet(node, "sentinelPort", "26379"),
+  });
 }
 
 /** Reports only failures, because most nodes do not use the semantic cache. */
-function answerChecks({ live }: CheckedNode): readonly CheckResult[] {
+function answerCheck({ live }: CheckedNode): CheckResult | null {
   const refusal = live?.answersRefusal ?? null;
-  if (refusal === null) return [];
-  return [
-    error("answers", {
-      symptom: `the semantic cache can only match exact text: ${refusal}`,
-      cause:
-        "the usual cause is too little memory for the vector index, which needs about a quarter " +
-        "as much as the entries",
-      command: "redis-cli info memory",
-    }),
-  ];
+  if (refusal === null) return null;
+  return error("answers", {
+    symptom: `the semantic cache can only match exact text: ${refusal}`,
+    cause:
+      "the usual cause is too little memory for the vector index, which needs about a quarter " +
+      "as much as the entries",
+    command: "redis-cli info memory",
+  });
 }
 
-function keyChecks({ config, live }: CheckedNode): readonly CheckResult[] {
+function keyCheck({ config, live }: CheckedNode): CheckResult | null {
   const check = "at-rest-key";
-  if (!config.atRestEncryption) return [];
+  if (!config.atRestEncryption) return null;
   if (live === null)
-    return [unknown(check, "the key-encryption key is checked when the node starts")];
+    return unknown(check, "the key-encryption key is checked when the node starts");
   const { failure, keyFailure } = live.atRest.status();
   const problem = keyFailure ?? failure;
-  if (problem === null) return [good(check, "the key-encryption key is available")];
-  return [
-    error(check, {
-      symptom: `the key-encryption key cannot be used: ${problem}`,
-      cause: "the node keeps running with the keys it has loaded, but could not restart",
-      command: "redis-cli ferrite.atrest status",
-    }),
-  ];
+  if (problem === null) return good(check, "the key-encryption key is available");
+  return error(check, {
+    symptom: `the key-encryption key cannot be used: ${problem}`,
+    cause: "the node keeps running with the keys it has loaded, but could not restart",
+    command: "redis-cli ferrite.atrest status",
+  });
 }
 
 function auditSinkChecks({ config, live }: CheckedNode): readonly CheckResult[] {

@@ -35,9 +35,9 @@ export function createFerrocacheRegistry(source: FerrocacheMetricsSource): Regis
       hits: ["queries_hit", "Semantic cache hits."],
       misses: ["queries_miss", "Semantic cache misses."],
       exactHits: ["exact_match_hits", "Semantic cache hits by exact match of the question text."],
-      inserts: ["inserts", "Semantic cache entries inserted."],
-      deletions: ["deletions", "Semantic cache entries deleted by ID."],
-      invalidations: ["invalidations", "Semantic cache entries invalidated by similarity."],
+      inserts: "Semantic cache entries inserted.",
+      deletions: "Semantic cache entries deleted by ID.",
+      invalidations: "Semantic cache entries invalidated by similarity.",
     }),
     counter(
       "ferrocache_compactions_total",

@@ -21,7 +21,9 @@ type Series = readonly [...labelValues: string[], value: number | boolean];
 
 type Labels = string | readonly string[];
 type Read = () => Iterable<Series>;
-type Fields<Field extends string> = Record<Field, readonly [name: string, help: string]>;
+/** A row without a name uses that of its field, in snake case. */
+type Fields<Field extends string> = Record<Field, string | readonly [name: string, help: string]>;
+type Source<Field extends string, Value> = () => Record<NoInfer<Field>, Value | (() => Value)>;
 
 /** The scrape lists the metrics in this order. */
 export function registerMetrics(registry: Registry, metrics: readonly Metric[]): void {
@@ -68,26 +70,42 @@ function labelsOf(labels: Labels, series: Series): Record<string, string> {
   return Object.fromEntries([labels].flat().map((label, at) => [label, String(series[at])]));
 }
 
-/** A counter named `<prefix>_<name>_total` for each listed field. */
+/** A counter named `<prefix>_<name>_total` for each listed field or method. */
 export function counters<Field extends string>(
   prefix: string,
-  read: () => Record<NoInfer<Field>, number>,
+  read: Source<Field, number>,
   fields: Fields<Field>,
 ): Metric[] {
-  return (Object.keys(fields) as Field[]).map((field) =>
-    counter(`${prefix}_${fields[field][0]}_total`, fields[field][1], () => read()[field]),
-  );
+  return rowsOf(read, fields).map(([name, ...rest]) => counter(`${prefix}_${name}_total`, ...rest));
 }
 
-/** A gauge named `<prefix>_<name>` for each listed field. */
+/** A gauge named `<prefix>_<name>` for each listed field or method. */
 export function gauges<Field extends string>(
   prefix: string,
-  read: () => Record<NoInfer<Field>, number | boolean>,
+  read: Source<Field, number | boolean>,
   fields: Fields<Field>,
 ): Metric[] {
-  return (Object.keys(fields) as Field[]).map((field) =>
-    gauge(`${prefix}_${fields[field][0]}`, fields[field][1], () => read()[field]),
-  );
+  return rowsOf(read, fields).map(([name, ...rest]) => gauge(`${prefix}_${name}`, ...rest));
+}
+
+function rowsOf<Field extends string>(
+  read: Source<Field, number | boolean>,
+  fields: Fields<Field>,
+) {
+  return (Object.keys(fields) as Field[]).map((field) => {
+    const row: Fields<string>[string] = fields[field];
+    const [name, help] = typeof row === "string" ? [snakeCase(field), row] : row;
+    const valueOf = (): number => {
+      const source = read();
+      const member: number | boolean | (() => number | boolean) = source[field];
+      return Number(typeof member === "function" ? member.call(source) : member);
+    };
+    return [name, help, valueOf] as const;
+  });
+}
+
+export function snakeCase(field: string): string {
+  return field.replaceAll(/[A-Z]/g, "_$&").toLowerCase();
 }
 
 export function histogram(name: string, help: string, read: () => DurationCounts): Metric {

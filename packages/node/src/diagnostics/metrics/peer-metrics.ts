@@ -20,18 +20,12 @@ export function peerMetrics(source: PeerMetricsSource): Metric[] {
         "received_fragments",
         "Fragments of large frames received from other nodes.",
       ],
-      dials: ["dials", "Attempts to connect to another node."],
-      linksOpened: ["links_opened", "Outgoing peer connections established."],
-      linksRenewed: [
-        "links_renewed",
-        "Peer connections replaced because a certificate was renewed.",
-      ],
-      linksLost: ["links_lost", "Outgoing peer connections lost."],
-      linksAccepted: ["links_accepted", "Incoming peer connections established."],
-      linksStalled: [
-        "links_stalled",
-        "Peer connections closed because the other node stopped reading.",
-      ],
+      dials: "Attempts to connect to another node.",
+      linksOpened: "Outgoing peer connections established.",
+      linksRenewed: "Peer connections replaced because a certificate was renewed.",
+      linksLost: "Outgoing peer connections lost.",
+      linksAccepted: "Incoming peer connections established.",
+      linksStalled: "Peer connections closed because the other node stopped reading.",
       handshakesFailed: [
         "failed_handshakes",
         "Peer connections that failed before the handshake completed.",
@@ -40,7 +34,7 @@ export function peerMetrics(source: PeerMetricsSource): Metric[] {
         "rejected_connections",
         "Peer connections closed before the handshake because too many were pending.",
       ],
-      protocolErrors: ["protocol_errors", "Peer connections closed because of a framing error."],
+      protocolErrors: "Peer connections closed because of a framing error.",
       droppedNoLink: [
         "unlinked_messages",
         "Peer messages dropped because there was no connection.",
@@ -149,15 +143,10 @@ export function probeMetrics(source: ProbeMetricsSource): Metric[] {
         "failed_sends",
         "Failure detector datagrams that the operating system failed to send.",
       ],
-      floods: [
-        "floods",
+      floods:
         "Times the UDP port was closed for the rest of a second because of excessive traffic.",
-      ],
-      suspicions: ["suspicions", "Times a member stopped responding to pings."],
-      leaderSuspicions: [
-        "leader_suspicions",
-        "Elections started early, before the election timeout.",
-      ],
+      suspicions: "Times a member stopped responding to pings.",
+      leaderSuspicions: "Elections started early, before the election timeout.",
     }),
     counterBy(
       "reason",

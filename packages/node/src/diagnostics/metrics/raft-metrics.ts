@@ -1,6 +1,6 @@
 /** Metrics of Raft: leadership, the log and its disk, members, state checks and leases. */
 import type { Metric } from "prom-client";
-import { counter, gauge, gaugeBy } from "./metric.ts";
+import { counter, gauge, gaugeBy, gauges, counters } from "./metric.ts";
 import { underWay } from "../../engine/membership/member.ts";
 import type { ReplicaView, StandbyLag } from "../../cluster/replica/replica-view.ts";
 
@@ -62,21 +62,13 @@ export function raftMetrics(replica: RaftMetricsSource): Metric[] {
         "none.",
       () => replica.leaderSilenceMs() / 1000,
     ),
-    gauge("ferrite_raft_commit_index", "Highest log index known to be committed.", () =>
-      replica.commitIndex(),
-    ),
-    gauge("ferrite_raft_applied_index", "Highest log index applied on this node.", () =>
-      replica.appliedIndex(),
-    ),
-    gauge("ferrite_raft_last_index", "Last log index on this node.", () => replica.lastIndex()),
-    gauge(
-      "ferrite_raft_first_index",
-      "First log index that has not been compacted into a snapshot.",
-      () => replica.firstIndex(),
-    ),
-    gauge("ferrite_raft_snapshot_index", "Log index of the newest snapshot.", () =>
-      replica.snapshotIndex(),
-    ),
+    ...gauges("ferrite_raft", () => replica, {
+      commitIndex: "Highest log index known to be committed.",
+      appliedIndex: "Highest log index applied on this node.",
+      lastIndex: "Last log index on this node.",
+      firstIndex: "First log index that has not been compacted into a snapshot.",
+      snapshotIndex: "Log index of the newest snapshot.",
+    }),
     gauge(
       "ferrite_raft_apply_lag_entries",
       "Entries committed but not yet applied on this node.",
@@ -86,16 +78,13 @@ export function raftMetrics(replica: RaftMetricsSource): Metric[] {
     gauge("ferrite_raft_snapshot_in_progress", "1 while a snapshot is being written.", () =>
       replica.snapshotInProgress(),
     ),
-    counter(
-      "ferrite_raft_snapshot_sent_bytes_total",
-      "Bytes of snapshots sent to other nodes.",
-      () => replica.snapshotBytesSent(),
-    ),
-    counter(
-      "ferrite_raft_log_read_bytes_total",
-      "Bytes of log entries read from disk for lagging followers.",
-      () => replica.logBytesRead(),
-    ),
+    ...counters("ferrite_raft", () => replica, {
+      snapshotBytesSent: ["snapshot_sent_bytes", "Bytes of snapshots sent to other nodes."],
+      logBytesRead: [
+        "log_read_bytes",
+        "Bytes of log entries read from disk for lagging followers.",
+      ],
+    }),
     gauge(
       "ferrite_raft_members",
       "Members of the cluster, learners included.",

@@ -47,15 +47,10 @@ export function answersMetrics(source: SemanticCacheFacts): Metric[] {
         "places",
         "Semantic cache namespaces: combinations of model, scope and conversation.",
       ],
-      vectorBytes: [
-        "vector_bytes",
-        "Memory used by the semantic cache's vectors, in addition to the keyspace.",
-      ],
-      tableBytes: [
-        "table_bytes",
+      vectorBytes: "Memory used by the semantic cache's vectors, in addition to the keyspace.",
+      tableBytes:
         "Memory used by the semantic cache's ID and question lookup tables, in addition to the " +
-          "keyspace.",
-      ],
+        "keyspace.",
     }),
     histogram(
       "ferrite_answers_search_duration_seconds",

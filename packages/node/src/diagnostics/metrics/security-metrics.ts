@@ -37,22 +37,12 @@ export function authMetrics(source: AuthMetricsSource): Metric[] {
       "Restarts of the password hashing thread after a failure.",
       () => source.hashingRestarts(),
     ),
-    gauge("ferrite_auth_hashing_queue", "Passwords waiting to be hashed.", () =>
-      source.hashingQueue(),
-    ),
-    gauge(
-      "ferrite_auth_delayed_users",
-      "Pairs of user and address whose logins are throttled.",
-      () => source.delayedUsers(),
-    ),
-    gauge("ferrite_auth_delayed_addresses", "Addresses whose logins are throttled.", () =>
-      source.delayedAddresses(),
-    ),
-    gauge(
-      "ferrite_auth_unauthenticated_clients",
-      "Connected clients that still have to authenticate.",
-      () => source.unauthenticatedClients(),
-    ),
+    ...gauges("ferrite_auth", () => source, {
+      hashingQueue: "Passwords waiting to be hashed.",
+      delayedUsers: "Pairs of user and address whose logins are throttled.",
+      delayedAddresses: "Addresses whose logins are throttled.",
+      unauthenticatedClients: "Connected clients that still have to authenticate.",
+    }),
   ];
 }
 
@@ -73,11 +63,9 @@ export function accessMetrics(source: AccessMetricsSource): Metric[] {
       ],
     }),
     ...gauges("ferrite_acl", () => source.users(), {
-      revision: [
-        "revision",
+      revision:
         "User changes applied by this node. The value differs between nodes only while one " +
-          "lags.",
-      ],
+        "lags.",
       size: ["users", "Number of ACL users."],
     }),
   ];
@@ -85,28 +73,18 @@ export function accessMetrics(source: AccessMetricsSource): Metric[] {
 
 export type AuditMetricsSource = Pick<AuditLogView, "status">;
 
-type SinkNumber = "delivered" | "failures" | "dropped";
-
-const SINK_COUNTERS: readonly (readonly [SinkNumber, string, string])[] = [
-  ["delivered", "records_delivered", "Audit records written to a sink."],
-  ["failures", "delivery_failures", "Failed writes to an audit sink. They are retried."],
-  ["dropped", "records_dropped", "Audit records that were dropped for a sink."],
-];
-
-const SINK_GAUGES: readonly (readonly [string, string, (sink: SinkStatus) => number])[] = [
-  ["queue_records", "Audit records queued for a sink.", (sink) => sink.queuedRecords],
-  ["queue_bytes", "Bytes of audit records queued for a sink.", (sink) => sink.queuedBytes],
-  [
-    "up",
-    "1 when the last write to an audit sink succeeded.",
-    (sink) => Number(sink.failure === null),
-  ],
-];
-
 export function auditMetrics(source: AuditMetricsSource): Metric[] {
+  const sinkCounter = (name: string, help: string, field: "delivered" | "failures" | "dropped") =>
+    counterBy("sink", `ferrite_audit_sink_${name}_total`, help, () =>
+      source.status().sinks.map((sink) => [sink.name, sink[field]]),
+    );
+  const sinkGauge = (name: string, help: string, read: (sink: SinkStatus) => number | boolean) =>
+    gaugeBy("sink", `ferrite_audit_sink_${name}`, help, () =>
+      source.status().sinks.map((sink) => [sink.name, read(sink)]),
+    );
   return [
     ...counters("ferrite_audit", () => source.status(), {
-      records: ["records", "Audit records created."],
+      records: "Audit records created.",
       repeated: [
         "repeated_events",
         "Repeated failures and data commands that were summarized instead of recorded individually.",
@@ -129,15 +107,23 @@ export function auditMetrics(source: AuditMetricsSource): Metric[] {
       "1 while commands that must be audited are rejected.",
       () => source.status().refusal !== null,
     ),
-    ...SINK_COUNTERS.map(([field, name, help]) =>
-      counterBy("sink", `ferrite_audit_sink_${name}_total`, help, () =>
-        source.status().sinks.map((sink) => [sink.name, sink[field]]),
-      ),
+    sinkCounter("records_delivered", "Audit records written to a sink.", "delivered"),
+    sinkCounter(
+      "delivery_failures",
+      "Failed writes to an audit sink. They are retried.",
+      "failures",
     ),
-    ...SINK_GAUGES.map(([name, help, read]) =>
-      gaugeBy("sink", `ferrite_audit_sink_${name}`, help, () =>
-        source.status().sinks.map((sink) => [sink.name, read(sink)]),
-      ),
+    sinkCounter("records_dropped", "Audit records that were dropped for a sink.", "dropped"),
+    sinkGauge("queue_records", "Audit records queued for a sink.", (sink) => sink.queuedRecords),
+    sinkGauge(
+      "queue_bytes",
+      "Bytes of audit records queued for a sink.",
+      (sink) => sink.queuedBytes,
+    ),
+    sinkGauge(
+      "up",
+      "1 when the last write to an audit sink succeeded.",
+      (sink) => sink.failure === null,
     ),
   ];
 }

@@ -1,6 +1,6 @@
 /** Metrics of client traffic: connections, commands, pub/sub, latency and rejected HTTP requests. */
 import type { Metric } from "prom-client";
-import { counter, counterBy, counters, gauge, gauges, histogram } from "./metric.ts";
+import { counter, counterBy, counters, gauge, gauges, histogram, snakeCase } from "./metric.ts";
 import type { ServerView } from "../../server/commands/server-view.ts";
 import type { Statistics } from "../../server/monitoring/statistics.ts";
 import type { SubscriptionKind } from "../../engine/commands/views/pubsub-view.ts";
@@ -20,17 +20,17 @@ export function serverMetrics(server: ServerMetricsSource): Metric[] {
   const { tls } = server;
   return [
     ...counters("ferrite", () => server.counters, {
-      connectionsReceived: ["connections_received", "Connections accepted from clients."],
+      connectionsReceived: "Connections accepted from clients.",
       rejectedConnections: ["connections_rejected", "Connections rejected because of maxclients."],
-      commandsProcessed: ["commands_processed", "Commands processed."],
+      commandsProcessed: "Commands processed.",
       netInputBytes: ["network_input_bytes", "Bytes received from clients."],
       netOutputBytes: ["network_output_bytes", "Bytes sent to clients."],
-      keyspaceHits: ["keyspace_hits", "Reads that found their key."],
-      keyspaceMisses: ["keyspace_misses", "Reads that did not find their key."],
+      keyspaceHits: "Reads that found their key.",
+      keyspaceMisses: "Reads that did not find their key.",
       expiredKeys: ["keyspace_expired_keys", "Keys removed because they expired."],
       evictedKeys: ["keyspace_evicted_keys", "Keys evicted because of maxmemory."],
-      errorReplies: ["error_replies", "Error replies sent."],
-      protocolErrors: ["protocol_errors", "Connections closed because of malformed input."],
+      errorReplies: "Error replies sent.",
+      protocolErrors: "Connections closed because of malformed input.",
     }),
     ...gauges("ferrite", () => server, {
       clientCount: ["connected_clients", "Currently connected clients."],
@@ -127,14 +127,9 @@ export function pubsubMetrics(pubsub: PubSubMetricsSource): Metric[] {
         "Messages that subscribers on this node missed while it was starting or partitioned, " +
           "counted per receiver.",
       ],
-      interruptedClients: [
-        "interrupted_clients",
+      interruptedClients:
         "Subscribers disconnected because they may have missed a message or keyspace notification.",
-      ],
-      droppedClients: [
-        "dropped_clients",
-        "Subscribers disconnected for exceeding client-output-buffer-limit.",
-      ],
+      droppedClients: "Subscribers disconnected for exceeding client-output-buffer-limit.",
     }),
     ...KINDS.map(([kind, name, help]) =>
       gauge(`ferrite_pubsub_${name}`, help, () => pubsub.size(kind)),
@@ -178,11 +173,7 @@ export function httpMetrics(source: HttpMetricsSource): Metric[] {
       "reason",
       "ferrite_http_refused_requests_total",
       "HTTP requests rejected before they reached a route, by reason. Excludes health probes.",
-      () =>
-        Object.entries(source.refusals).map(([field, count]) => [
-          field.replaceAll(/[A-Z]/g, "_$&").toLowerCase(),
-          count,
-        ]),
+      () => Object.entries(source.refusals).map(([field, count]) => [snakeCase(field), count]),
     ),
     gauge(
       "ferrite_http_token_file_refused",

@@ -13,28 +13,26 @@ export function tieringMetrics(source: TieringMetricsSource): Metric[] {
   return [
     ...gauges("ferrite_tiering", () => source.tiering(), {
       maxDiskBytes: ["limit_bytes", "The maxdisk setting; 0 means that no values move to disk."],
-      hotBytes: ["hot_bytes", "Memory used by keys, their index and the values that are not cold."],
-      coldBytes: ["cold_bytes", "Total length of the cold values, which maxdisk limits."],
-      coldKeys: ["cold_keys", "The number of cold values and pages."],
-      diskBytes: ["disk_bytes", "Size of this node's segment files."],
-      reclaimableBytes: [
-        "reclaimable_bytes",
+      hotBytes: "Memory used by keys, their index and the values that are not cold.",
+      coldBytes: "Total length of the cold values, which maxdisk limits.",
+      coldKeys: "The number of cold values and pages.",
+      diskBytes: "Size of this node's segment files.",
+      reclaimableBytes:
         "Space in segment files that no key refers to. Compaction and snapshots free it.",
-      ],
-      segments: ["segments", "Segment files on this node."],
-      missingSegments: ["missing_segments", "Segments that are corrupt or missing on this node."],
-      cacheBytes: ["cache_bytes", "Memory used by cached cold values and unwritten segments."],
+      segments: "Segment files on this node.",
+      missingSegments: "Segments that are corrupt or missing on this node.",
+      cacheBytes: "Memory used by cached cold values and unwritten segments.",
       isExhausted: [
         "exhausted",
         "1 while tiering is on but can free no memory, because maxdisk is reached or no value is eligible, and no key can be evicted.",
       ],
     }),
     ...counters("ferrite_tiering", () => source.tiering(), {
-      cacheHits: ["cache_hits", "Cold values that requests found in memory."],
-      cacheMisses: ["cache_misses", "Cold values that were read from disk."],
-      blockingReads: ["blocking_reads", "Reads of cold values that blocked the event loop."],
-      writtenBytes: ["written_bytes", "Bytes written to segment files, including compaction."],
-      fetchedSegments: ["fetched_segments", "Segments fetched from peers to repair or catch up."],
+      cacheHits: "Cold values that requests found in memory.",
+      cacheMisses: "Cold values that were read from disk.",
+      blockingReads: "Reads of cold values that blocked the event loop.",
+      writtenBytes: "Bytes written to segment files, including compaction.",
+      fetchedSegments: "Segments fetched from peers to repair or catch up.",
     }),
   ];
 }
@@ -193,8 +191,8 @@ export function atRestMetrics(source: AtRestMetricsSource): Metric[] {
     byState("files", "Files"),
     byState("bytes", "Bytes of files"),
     ...counters("ferrite_at_rest", () => status(), {
-      rewraps: ["rewraps", "Times the keyring was wrapped with a key-encryption key."],
-      rewrapFailures: ["rewrap_failures", "Failed attempts to wrap the keyring."],
+      rewraps: "Times the keyring was wrapped with a key-encryption key.",
+      rewrapFailures: "Failed attempts to wrap the keyring.",
     }),
   ];
 }

@@ -123,13 +123,9 @@ export function readCertificates(
   }
   const certificates = found.map((block, index) => parse(file, block, index));
   const trusted = found.findIndex(({ label }) => label === TRUSTED);
-  const remarks =
-    trusted === -1
-      ? []
-      : [
-          `${nameOf(file)} has a ${TRUSTED} of OpenSSL ("${subjectText(certificates[trusted])}"); it counts as any other.`,
-        ];
-  return { certificates, remarks };
+  if (trusted === -1) return { certificates, remarks: [] };
+  const remark = `${nameOf(file)} has a ${TRUSTED} of OpenSSL ("${subjectText(certificates[trusted])}"); it counts as any other.`;
+  return { certificates, remarks: [remark] };
 }
 
 function parse(file: RawFile, { label, der }: PemBlock, index: number): X509Certificate {

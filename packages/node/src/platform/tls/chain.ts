@@ -85,11 +85,34 @@ export function verifyChain(
   if (contents === null) return malformed(leaf);
   const own = checkDates(leaf, nowMs) ?? checkUsage(contents, leaf, usage);
   if (own !== null) return own;
-  const search = new PathSearch(anchors, chain.slice(1, PRESENTED_MAX), usage, nowMs);
-  const path = search.from([leaf]);
+  const { memory } = anchors;
+  const presented = chain.slice(1, PRESENTED_MAX);
+  const failures: CertificateRefusal[] = [];
+  let steps = 0;
+  /** Searches depth-first for a path to a trust anchor. The first failure found is the one reported. */
+  const search = (path: readonly X509Certificate[]): readonly X509Certificate[] | null => {
+    const current = path[path.length - 1];
+    if (anchors.isEnd(current)) return path;
+    if (path.length >= CHAIN_LENGTH_MAX) return null;
+    const seen = new Set(path.map((each) => each.fingerprint256));
+    for (const candidate of [...anchors.namedAsIssuerOf(current), ...presented]) {
+      if (!current.checkIssued(candidate) || seen.has(candidate.fingerprint256)) continue;
+      seen.add(candidate.fingerprint256);
+      if (++steps > CHAIN_STEPS_MAX) return null;
+      if (!memory.hasSigned(candidate, current)) continue;
+      const failure =
+        obstacle(candidate, authoritiesBelow(path), { memory, usage, nowMs }) ??
+        forbidden(memory, candidate, path);
+      if (failure !== null) failures.push(failure);
+      const found = failure === null ? search([...path, candidate]) : null;
+      if (found !== null) return found;
+    }
+    return null;
+  };
+  const path = search([leaf]);
   if (path === null) {
     const text = `${shown(leaf)} does not chain to a trusted CA`;
-    return search.refusal ?? { reason: "untrusted", text };
+    return failures[0] ?? { reason: "untrusted", text };
   }
   for (const each of path.slice(1, -1)) anchors.memory.rememberIntermediate(each);
   return anchors.lists.checkPath(path, nowMs);
@@ -123,95 +146,57 @@ function checkUsage(
   return { reason: "wrongUse", text };
 }
 
-/** Searches depth-first for a path from the leaf to a trust anchor. The first failure found is the one reported. */
-class PathSearch {
-  readonly #anchors: TrustAnchors;
-  readonly #presented: readonly X509Certificate[];
-  readonly #usage: ChainUsage;
-  readonly #nowMs: number;
-  #steps = 0;
-  refusal: CertificateRefusal | null = null;
+type Context = { readonly memory: ChainCache; readonly usage: ChainUsage; readonly nowMs: number };
 
-  constructor(
-    anchors: TrustAnchors,
-    presented: readonly X509Certificate[],
-    usage: ChainUsage,
-    nowMs: number,
+/** Why the certificate cannot act as an issuer with `below` CAs under it, or null. */
+function obstacle(
+  issuer: X509Certificate,
+  below: number,
+  { memory, usage, nowMs }: Context,
+): CertificateRefusal | null {
+  const contents = memory.contents(issuer);
+  if (contents === null) return malformed(issuer);
+  if (!contents.isAuthority || contents.mayIssueCertificates === false) {
+    return { reason: "untrusted", text: `${shown(issuer)} is not a CA` };
+  }
+  if (contents.pathLength !== null && contents.pathLength < below) {
+    const text = `${shown(issuer)} may have ${contents.pathLength} CAs below it, not ${below}`;
+    return { reason: "untrusted", text };
+  }
+  const { extendedUsages } = contents;
+  if (
+    extendedUsages !== null &&
+    !REQUIRED_USAGES[usage].every((each) => extendedUsages.includes(each))
   ) {
-    this.#anchors = anchors;
-    this.#usage = usage;
-    this.#nowMs = nowMs;
-    this.#presented = presented;
+    const text = `the CA ${shown(issuer)} is not for ${USAGE_TEXT[usage]}`;
+    return { reason: "wrongUse", text };
   }
+  return checkDates(issuer, nowMs);
+}
 
-  from(path: readonly X509Certificate[]): readonly X509Certificate[] | null {
-    const current = path[path.length - 1];
-    if (this.#anchors.isEnd(current)) return path;
-    if (path.length >= CHAIN_LENGTH_MAX) return null;
-    const seen = new Set(path.map((each) => each.fingerprint256));
-    const candidates = [...this.#anchors.namedAsIssuerOf(current), ...this.#presented];
-    for (const candidate of candidates) {
-      if (!current.checkIssued(candidate) || seen.has(candidate.fingerprint256)) continue;
-      seen.add(candidate.fingerprint256);
-      if (++this.#steps > CHAIN_STEPS_MAX) return null;
-      if (!this.#anchors.memory.hasSigned(candidate, current)) continue;
-      const obstacle =
-        this.#obstacle(candidate, authoritiesBelow(path)) ?? this.#forbidden(candidate, path);
-      if (obstacle !== null) {
-        this.refusal ??= obstacle;
-        continue;
-      }
-      const found = this.from([...path, candidate]);
-      if (found !== null) return found;
+/** Checks name constraints. Self-issued certificates are exempt, except for the leaf (RFC 5280, 6.1.3 b). */
+function forbidden(
+  memory: ChainCache,
+  issuer: X509Certificate,
+  below: readonly X509Certificate[],
+): CertificateRefusal | null {
+  const constraints = memory.contents(issuer)?.nameConstraints ?? null;
+  if (constraints === null) return null;
+  for (const [index, certificate] of below.entries()) {
+    const contents = memory.contents(certificate);
+    if (contents === null) return malformed(certificate);
+    if (index > 0 && contents.issuerName === contents.subjectName) continue;
+    let name: string | null;
+    try {
+      name = forbiddenName(constraints, contents, index === 0);
+    } catch {
+      return malformed(certificate);
     }
-    return null;
+    if (name === null) continue;
+    const text = `${shown(issuer)} may not sign for ${name} in ${shown(certificate)} (name constraints)`;
+    return { reason: "untrusted", text };
   }
-
-  /** Why the certificate cannot act as an issuer with `below` CAs under it, or null. */
-  #obstacle(issuer: X509Certificate, below: number): CertificateRefusal | null {
-    const contents = this.#anchors.memory.contents(issuer);
-    if (contents === null) return malformed(issuer);
-    if (!contents.isAuthority || contents.mayIssueCertificates === false) {
-      return { reason: "untrusted", text: `${shown(issuer)} is not a CA` };
-    }
-    if (contents.pathLength !== null && contents.pathLength < below) {
-      const text = `${shown(issuer)} may have ${contents.pathLength} CAs below it, not ${below}`;
-      return { reason: "untrusted", text };
-    }
-    const { extendedUsages } = contents;
-    if (
-      extendedUsages !== null &&
-      !REQUIRED_USAGES[this.#usage].every((each) => extendedUsages.includes(each))
-    ) {
-      const text = `the CA ${shown(issuer)} is not for ${USAGE_TEXT[this.#usage]}`;
-      return { reason: "wrongUse", text };
-    }
-    return checkDates(issuer, this.#nowMs);
-  }
-
-  /** Checks name constraints. Self-issued certificates are exempt, except for the leaf (RFC 5280, 6.1.3 b). */
-  #forbidden(
-    issuer: X509Certificate,
-    below: readonly X509Certificate[],
-  ): CertificateRefusal | null {
-    const constraints = this.#anchors.memory.contents(issuer)?.nameConstraints ?? null;
-    if (constraints === null) return null;
-    for (const [index, certificate] of below.entries()) {
-      const contents = this.#anchors.memory.contents(certificate);
-      if (contents === null) return malformed(certificate);
-      if (index > 0 && contents.issuerName === contents.subjectName) continue;
-      let name: string | null;
-      try {
-        name = forbiddenName(constraints, contents, index === 0);
-      } catch {
-        return malformed(certificate);
-      }
-      if (name === null) continue;
-      const text = `${shown(issuer)} may not sign for ${name} in ${shown(certificate)} (name constraints)`;
-      return { reason: "untrusted", text };
-    }
-    return null;
-  }
+  return null;
 }
 
 /** Self-issued certificates, as used for key rollover, do not count (RFC 5280, 6.1.4 l). */

@@ -28,37 +28,23 @@ export function decodePlain(content: Buffer): string {
 }
 
 function decodeKind(tag: number, content: Buffer): string {
-  switch (tag) {
-    case TAG.printableString: {
-      const text = content.toString("latin1");
-      if (!PRINTABLE.test(text)) throw new DerError("a PrintableString has other characters");
-      return text;
-    }
-    case TAG.ia5String:
-    case TAG.visibleString:
-    case TAG.numericString:
-      return decodePlain(content);
-    default: {
-      const text = decodeUnicode(tag, content);
-      if (text !== null) return text;
-      throw new DerError(`a name is a string of a kind (0x${tag.toString(16)}) that is not read`);
-    }
+  if (tag === TAG.printableString) {
+    const text = content.toString("latin1");
+    if (!PRINTABLE.test(text)) throw new DerError("a PrintableString has other characters");
+    return text;
   }
+  if (tag === TAG.ia5String || tag === TAG.visibleString || tag === TAG.numericString)
+    return decodePlain(content);
+  const text = decodeUnicode(tag, content);
+  if (text !== null) return text;
+  throw new DerError(`a name is a string of a kind (0x${tag.toString(16)}) that is not read`);
 }
 
 /** Decodes the Unicode string types without checking characters. Returns null for other types. @throws DerError */
 export function decodeUnicode(tag: number, content: Buffer): string | null {
-  switch (tag) {
-    case TAG.utf8String:
-      return decodeUtf8(content);
-    case TAG.bmpString:
-      if (content.length % 2 !== 0) throw new DerError("half a character in a BMPString");
-      return decodeUtf16(content);
-    case TAG.universalString:
-      return decodeUniversal(content);
-    default:
-      return null;
-  }
+  if (tag === TAG.utf8String) return decodeUtf8(content);
+  if (tag === TAG.bmpString) return decodeUtf16(content);
+  return tag === TAG.universalString ? decodeUniversal(content) : null;
 }
 
 /** Avoids TextDecoder, whose construction costs more than decoding all names of a handshake. */
@@ -68,6 +54,7 @@ function decodeUtf8(content: Buffer): string {
 }
 
 function decodeUtf16(content: Buffer): string {
+  if (content.length % 2 !== 0) throw new DerError("half a character in a BMPString");
   try {
     return new TextDecoder("utf-16be", { fatal: true, ignoreBOM: true }).decode(content);
   } catch {

@@ -56,26 +56,21 @@ export function containerAdvice(file: RawFile, wanted: WantedContents): string |
 
 function adviceOn(label: string, { path, bytes }: RawFile, wanted: WantedContents): string {
   const form = bytes.includes("-----BEGIN ") ? "" : "-inform der ";
-  switch (label) {
-    case "PKCS7":
-    case "PKCS #7 SIGNED DATA":
-    case "CMS":
-      return wanted === "key"
-        ? "the key is in the file that was created before the certificate was requested"
-        : `take the certificates out of it with openssl pkcs7 ${form}-in ${shellWord(path)} -print_certs -out node.pem`;
-    case "CERTIFICATE REQUEST":
-    case "NEW CERTIFICATE REQUEST":
-      return wanted === "key"
-        ? "the key was made together with it, in another file"
-        : "that is a certificate signing request; use the certificate that the CA issued for it";
-    case "CERTIFICATE":
-    case "PUBLIC KEY":
-      return wanted === "key" ? "are certificate and key swapped?" : "";
-    default:
-      return label.endsWith("PRIVATE KEY") && wanted !== "list"
-        ? "are certificate and key swapped?"
-        : "";
+  if (["PKCS7", "PKCS #7 SIGNED DATA", "CMS"].includes(label)) {
+    return wanted === "key"
+      ? "the key is in the file that was created before the certificate was requested"
+      : `take the certificates out of it with openssl pkcs7 ${form}-in ${shellWord(path)} -print_certs -out node.pem`;
   }
+  if (label === "CERTIFICATE REQUEST" || label === "NEW CERTIFICATE REQUEST") {
+    return wanted === "key"
+      ? "the key was made together with it, in another file"
+      : "that is a certificate signing request; use the certificate that the CA issued for it";
+  }
+  const isPublic = label === "CERTIFICATE" || label === "PUBLIC KEY";
+  const isSwapped = isPublic
+    ? wanted === "key"
+    : label.endsWith("PRIVATE KEY") && wanted !== "list";
+  return isSwapped ? "are certificate and key swapped?" : "";
 }
 
 /** Quotes a path, so that the suggested command can be pasted. */

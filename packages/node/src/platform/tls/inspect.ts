@@ -73,7 +73,11 @@ export async function inspectCredentials(
       chain: (found.own?.chain ?? []).map(inspected),
       authorities: found.anchors.authorities.map(inspected),
       verdicts: verdictsOf(found, nowMs),
-      lists: found.anchors.lists.lists,
+      lists: found.anchors.lists.lists.map(({ thisUpdateMs, nextUpdateMs, revokedCount }) => ({
+        thisUpdateMs,
+        nextUpdateMs,
+        revokedCount,
+      })),
     };
   } catch (error) {
     if (!(error instanceof CertificateError)) throw error;

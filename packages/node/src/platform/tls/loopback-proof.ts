@@ -20,8 +20,7 @@ export interface Proof {
 /** Returns the reason for a failure, or null. Never throws. */
 export async function proveByHandshake(proof: Proof): Promise<string | null> {
   const { contextOptions, certificate, isMutual } = proof;
-  const sockets: TLSSocket[] = [];
-  let timer: NodeJS.Timeout | undefined;
+  using cleanup = new DisposableStack();
   try {
     const [near, far] = duplexPair();
     const server = createServer({
@@ -40,16 +39,17 @@ export async function proveByHandshake(proof: Proof): Promise<string | null> {
       // Names are irrelevant here, because the certificate is compared by its bytes.
       checkServerIdentity: () => undefined,
     });
-    sockets.push(client);
+    cleanup.defer(() => client.destroy());
     const connected = Promise.withResolvers<void>();
     client.on("secureConnect", connected.resolve);
     client.on("error", connected.reject);
-    const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(new Error("the handshake takes too long")), PROOF_TIMEOUT_MS);
-    });
+    const late = Promise.withResolvers<never>();
+    cleanup.use(
+      setTimeout(() => late.reject(new Error("the handshake takes too long")), PROOF_TIMEOUT_MS),
+    );
     const both = Promise.all([accepted.promise, connected.promise]);
-    const [serverSide] = await Promise.race([both, late]);
-    sockets.push(serverSide);
+    const [serverSide] = await Promise.race([both, late.promise]);
+    cleanup.defer(() => serverSide.destroy());
     serverSide.on("error", () => undefined);
     const objection = isMutual ? opensslVerifyError(serverSide) : null;
     if (objection !== null) return `its certificate is rejected (${objection})`;
@@ -58,8 +58,5 @@ export async function proveByHandshake(proof: Proof): Promise<string | null> {
     return "another certificate than the one in the file was presented";
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
-  } finally {
-    clearTimeout(timer);
-    for (const socket of sockets) socket.destroy();
   }
 }

@@ -6,7 +6,7 @@ import type { CertificateErrorCode, CertificateProblem } from "./errors.ts";
 import { RSA_KEY_BITS_MIN } from "./limits.ts";
 import type { CredentialUse } from "./live-credentials.ts";
 import { nameOf, type RawFile } from "./read-files.ts";
-import { brokenHash } from "./signature-algorithms.ts";
+import { BROKEN_HASHES } from "./signature-algorithms.ts";
 import type { CredentialSource } from "./source.ts";
 import { issuerOf } from "./name-text.ts";
 
@@ -66,12 +66,6 @@ const USAGES: Readonly<Record<CredentialUse, readonly (readonly [string, string]
   syslog: [[CLIENT_AUTH, "clientAuth"]],
 };
 
-const FIXES: Readonly<Record<CredentialUse, string>> = {
-  clients: "ferrite certs node",
-  peers: "ferrite certs node",
-  syslog: "ferrite certs client",
-};
-
 /** Returns an empty list if the certificate is usable. */
 export function ownCertificateProblems(
   own: OwnCertificate,
@@ -91,7 +85,7 @@ export function ownCertificateProblems(
     add("malformedCertificate", `${name} holds a certificate that does not follow RFC 5280.`);
     return problems;
   }
-  const make = FIXES[source.use];
+  const make = source.use === "syslog" ? "ferrite certs client" : "ferrite certs node";
   if (certificate.validToDate.getTime() <= nowMs) {
     add("expired", `${name} expired on ${certificate.validTo}. Make a new one: ${make}`);
   }
@@ -174,8 +168,8 @@ function weaknesses(
         { code: "weak", text: `${name} has ${what}; at least ${RSA_KEY_BITS_MIN} are needed.` },
       ];
     }
-    const broken = memory.contents(each) === null ? null : brokenHash(each.signatureAlgorithmOid);
-    if (broken === null || isSelfIssued(each)) return [];
+    const broken = memory.contents(each) && BROKEN_HASHES.get(each.signatureAlgorithmOid ?? "");
+    if (!broken || isSelfIssued(each)) return [];
     const what = `a certificate signed with ${broken} ("${subjectText(each)}")`;
     return [{ code: "weak", text: `${name} has ${what}, which can be forged.` }];
   });

@@ -14,7 +14,7 @@ import { promisify } from "node:util";
 import { DerError, DerReader, TAG } from "./der.ts";
 import { comparableName } from "./distinguished-name.ts";
 import { isRevoked, readRevokedSerials, type RevokedSerials } from "./revoked-serials.ts";
-import { brokenHash, hashOfAlgorithm } from "./signature-algorithms.ts";
+import { BROKEN_HASHES, SIGNATURE_HASHES } from "./signature-algorithms.ts";
 
 const verifyInBackground = promisify(verify);
 
@@ -165,9 +165,9 @@ function timeOf(der: Buffer): number {
 
 function signingHash(algorithm: Buffer): string | null {
   const identifier = AsnParser.parse(algorithm, AlgorithmIdentifier).algorithm;
-  const broken = brokenHash(identifier);
-  if (broken !== null) throw new DerError(`its signature uses ${broken}, which can be forged`);
-  const hash = hashOfAlgorithm(identifier);
+  const broken = BROKEN_HASHES.get(identifier);
+  if (broken !== undefined) throw new DerError(`its signature uses ${broken}, which can be forged`);
+  const hash = SIGNATURE_HASHES.get(identifier);
   if (hash === undefined) throw new DerError(`its signature algorithm ${identifier} is not known`);
   return hash;
 }

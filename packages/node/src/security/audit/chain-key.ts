@@ -27,7 +27,15 @@ const UNMARKED_UTF_16 = /^(?:[\x20-\x7e\t\r\n]\0)+$|^(?:\0[\x20-\x7e\t\r\n])+$/;
  */
 export async function readChainKey(path: string): Promise<ChainKey> {
   const name = `audit-key-file ${path}`;
-  const bytes = await readKey(path, name);
+  const check = ({ mode }: Stats): void => {
+    if ((mode & OTHERS) === 0) return;
+    throw new AuditError("keyFile", `${name} is open to every user; chmod 600 it`);
+  };
+  const options = { bytesMax: KEY_BYTES_MAX, name, check };
+  const { bytes } = await readFileBytes(path, options).catch((error: unknown) => {
+    if (!(error instanceof TextFileError)) throw error;
+    throw new AuditError("keyFile", error.message, { cause: error });
+  });
   const key = withoutForm(bytes, name);
   if (key.length < KEY_BYTES_MIN) {
     throw new AuditError("keyFile", `${name} holds less than ${KEY_BYTES_MIN} bytes`);
@@ -35,19 +43,6 @@ export async function readChainKey(path: string): Promise<ChainKey> {
   const derived = deriveChainKey(key);
   for (const each of [bytes, key]) each.fill(0);
   return derived;
-}
-
-async function readKey(path: string, name: string): Promise<Buffer> {
-  const check = ({ mode }: Stats): void => {
-    if ((mode & OTHERS) === 0) return;
-    throw new AuditError("keyFile", `${name} is open to every user; chmod 600 it`);
-  };
-  try {
-    return (await readFileBytes(path, { bytesMax: KEY_BYTES_MAX, name, check })).bytes;
-  } catch (error) {
-    if (!(error instanceof TextFileError)) throw error;
-    throw new AuditError("keyFile", error.message, { cause: error });
-  }
 }
 
 /**

@@ -37,35 +37,28 @@ interface ChainParts {
 
 export class Chain {
   readonly #parts: ChainParts;
-  #chain: string;
-  #head: ChainHead;
+  /** The ID of the current chain. */
+  chain: string;
+  head: ChainHead;
 
   constructor(parts: ChainParts) {
     this.#parts = parts;
-    this.#chain = parts.start.chain;
-    this.#head = parts.start;
-  }
-
-  get head(): ChainHead {
-    return this.#head;
-  }
-
-  get chain(): string {
-    return this.#chain;
+    this.chain = parts.start.chain;
+    this.head = parts.start;
   }
 
   /** Starts a new chain whose sequence numbers continue above both `sequence` and the current head. */
   restart(chain: string, sequence: number): void {
-    this.#chain = chain;
-    this.#head = { sequence: Math.max(sequence, this.#head.sequence), hash: NO_HASH };
+    this.chain = chain;
+    this.head = { sequence: Math.max(sequence, this.head.sequence), hash: NO_HASH };
   }
 
   /** `count` is the number of equal events that the record represents. */
   seal(event: AuditEvent, count = 1): SealedRecord {
     const record = this.#toRecord(event, count);
-    const body = recordBody(record, algorithmOf(this.#parts.key), this.#head.hash);
+    const body = recordBody(record, algorithmOf(this.#parts.key), this.head.hash);
     const hash = hashBody(body, this.#parts.key);
-    this.#head = { sequence: record.sequence, hash };
+    this.head = { sequence: record.sequence, hash };
     return { record, hash, line: recordLine(body, hash) };
   }
 
@@ -73,9 +66,9 @@ export class Chain {
     const { client } = event;
     return {
       ...this.#parts.identity,
-      sequence: this.#head.sequence + 1,
+      sequence: this.head.sequence + 1,
       timestampNanoseconds: this.#parts.clock.nowNanoseconds(),
-      chain: this.#chain,
+      chain: this.chain,
       category: event.category,
       severity: event.severity,
       action: readableText(event.action, TEXT_LIMITS.action),

@@ -9,11 +9,17 @@ import { Anchoring } from "./anchoring.ts";
 import type { AuditLogView, AuditPage, AuditStatus, ChainHead } from "./audit-log-view.ts";
 import type { AuditSettings } from "../../config/table/audit-settings.ts";
 import type { AuditClient, AuditEvent, AuditTrail } from "./audit-trail.ts";
-import { Chain } from "./chain.ts";
+import { Chain, type ChainIdentity } from "./chain.ts";
 import { readChainKey } from "./chain-key.ts";
 import { FileReader } from "./files/file-reader.ts";
-import { FileSink } from "./files/file-sink.ts";
-import { recoverAuditLog } from "./files/recovery.ts";
+import { FileSink, type FileSinkParts } from "./files/file-sink.ts";
+import {
+  recoverAuditLog,
+  chainStarted,
+  newChainId,
+  openingEvents,
+  startOf,
+} from "./files/recovery.ts";
 import { KeyNames } from "./key-names.ts";
 import {
   CLOSE_TIMEOUT_MS,
@@ -21,19 +27,15 @@ import {
   HOUSEKEEPING_INTERVAL_MS,
   SYNC_INTERVAL_MS,
 } from "./limits.ts";
-import { chainStarted, newChainId, openingEvents, startOf, auditFailure } from "./own-events.ts";
+import { auditFailure, auditEvent } from "./events.ts";
 import { PageReader, Ring } from "./page-reader.ts";
 import { NO_HASH, splitLine } from "./record.ts";
 import { Readers } from "./readers.ts";
 import { RepeatLimiter } from "./repeat-limiter.ts";
 import type { SinkQueue } from "./sinks/sink-queue.ts";
 import { msToSharedWake } from "../../platform/os/shared-wakes.ts";
-import type { CreateAuditTrailOptions } from "./create-audit-trail.ts";
-import { auditEvent } from "./events.ts";
 
-export interface EnabledAuditTrailParts extends Required<CreateAuditTrailOptions> {
-  /** The directory of the audit files: `audit` in the node's data directory. */
-  readonly directory: string;
+export interface EnabledAuditTrailParts extends FileSinkParts, ChainIdentity {
   readonly sinks: readonly SinkQueue[];
 }
 
@@ -73,7 +75,8 @@ export class EnabledAuditTrail implements AuditTrail, AuditLogView {
     this.#anchoring = new Anchoring({
       nodeId: parts.nodeId,
       intervalMs: settings.auditAnchorIntervalMs,
-      makeDurable: () => this.#makeDurable(),
+      // Only durable records may be anchored. Otherwise a power loss would look like tampering.
+      makeDurable: () => this.#files.sync().then(() => this.#files.durable),
       hashAt: (sequence) => this.#hashAt(sequence),
       mismatch: (anchor, found) => this.#anchorMismatch(anchor, found),
       failed: (error) => parts.logger.error({ err: error }, "the audit log could not be anchored"),
@@ -277,15 +280,6 @@ export class EnabledAuditTrail implements AuditTrail, AuditLogView {
       this.#anchoring.tick(nowMs);
       this.#runMaintenance();
     });
-  }
-
-  /**
-   * Only durable records may be anchored (have their hash committed to the Raft log). Otherwise a power loss would look
-   * like tampering.
-   */
-  async #makeDurable(): Promise<ChainHead | null> {
-    await this.#files.sync();
-    return this.#files.durable;
   }
 
   #hashAt(sequence: number): Promise<string | null | undefined> {

@@ -5,6 +5,10 @@ import { hasCredentials } from "../../engine/commands/secret-arguments.ts";
 import { fieldOfName, SETTINGS, type Setting } from "../../config/schema.ts";
 import type { AuditCategory, AuditClient, AuditEvent, AuditSeverity } from "./audit-trail.ts";
 
+export function auditFailure(action: string, severity: AuditSeverity, reason: string): AuditEvent {
+  return auditEvent("audit", action, severity, reason);
+}
+
 /**
  * Matches a password or hash: a bare or quoted word that starts with `#`, `!`, `>` or `<`. A user name that starts that way is redacted
  * too, which is safer than leaking a password that a crafted line disguises as a name.

@@ -31,7 +31,9 @@ export class KeyNames {
 
   show(names: readonly string[] | undefined): ShownKeys {
     if (names === undefined || this.policy === "none") return { keys: null, moreKeys: 0 };
-    const keys = names.slice(0, KEYS_PER_RECORD_MAX).map((name) => this.#shown(name));
+    const shown = (name: string): string =>
+      this.policy === "hash" ? this.hash(name) : readableText(name, TEXT_LIMITS.key);
+    const keys = names.slice(0, KEYS_PER_RECORD_MAX).map(shown);
     return { keys, moreKeys: names.length - keys.length };
   }
 
@@ -39,9 +41,5 @@ export class KeyNames {
   hash(name: string): string {
     const digest = createHmac("sha256", this.#secret()).update(Buffer.from(name, "latin1"));
     return `hmac:${digest.digest("hex").slice(0, HASH_DIGITS)}`;
-  }
-
-  #shown(name: string): string {
-    return this.policy === "hash" ? this.hash(name) : readableText(name, TEXT_LIMITS.key);
   }
 }

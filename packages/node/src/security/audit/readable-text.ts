@@ -28,17 +28,14 @@ function decodeBytes(text: string): string {
   // A window may end in the middle of a character.
   for (let end = bytes.length; end >= Math.max(0, bytes.length - 3); end--) {
     if (!isUtf8(bytes.subarray(0, end))) continue;
-    if (end < bytes.length && !isStartOfCharacter(bytes.subarray(end))) break;
+    const isLeadByte = bytes[end] >= 0xc2 && bytes[end] <= 0xf4;
+    if (end < bytes.length && !isLeadByte) break;
     const decoded = bytes.toString("utf8", 0, end);
     const rest = escapeBytes(text.slice(end));
     if (rest === "" && !LOOKS_ESCAPED.test(decoded)) return decoded;
     return `${decoded.replaceAll("\\", "\\\\")}${rest}`;
   }
   return escapeInvalid(bytes);
-}
-
-function isStartOfCharacter(bytes: Buffer): boolean {
-  return bytes[0] >= 0xc2 && bytes[0] <= 0xf4;
 }
 
 function escapeInvalid(bytes: Buffer): string {

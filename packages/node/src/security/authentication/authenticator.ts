@@ -24,6 +24,17 @@ import { EqualWork } from "./equal-work.ts";
 import type { Hashing, HashingOrder } from "./hashing/hashing-service.ts";
 import { isOpenTo } from "./protected-mode.ts";
 
+/** The credentials from AUTH or HELLO. The password's bytes are wiped after use. */
+export interface Login {
+  /** A byte string. */
+  readonly user: string;
+  readonly password: Buffer;
+  /** The command as the client wrote it, for ACL LOG. */
+  readonly command: string;
+  /** AUTH was called without a user name. */
+  readonly isNameless?: boolean;
+}
+
 export interface LoginAttempt {
   /** Byte string (latin1), as in the user table. */
   readonly name: string;

@@ -37,10 +37,8 @@ export function hostOf(address: string): string {
 }
 
 /** Returns the origin and host under which a connection counts toward the limits. */
-export function placeOf({
-  origin,
-  address,
-}: Pick<ClientEndpoints, "origin" | "address">): ClientPlace {
+export function placeOf(client: Pick<ClientEndpoints, "origin" | "address">): ClientPlace {
+  const { origin, address } = client;
   return { origin, address: origin === "unix" ? null : hostOf(address) };
 }
 

@@ -23,7 +23,9 @@ export function originOfAddress(address: string | null | undefined): ClientOrigi
   if (isIPv4(plain)) return plain.startsWith("127.") ? "loopback" : "remote";
   const groups = ipv6Groups(plain);
   const isLoopback =
-    groups !== null && groups[IPV6_GROUPS - 1] === 1 && groups.slice(0, -1).every(isZero);
+    groups !== null &&
+    groups[IPV6_GROUPS - 1] === 1 &&
+    groups.slice(0, -1).every((group) => group === 0);
   return isLoopback ? "loopback" : "remote";
 }
 
@@ -51,7 +53,7 @@ function plainAddress(address: string): string {
   const bare = zone < 0 ? address : address.slice(0, zone);
   const groups = ipv6Groups(bare);
   if (groups === null) return bare;
-  const isMapped = groups.slice(0, 5).every(isZero) && groups[5] === 0xffff;
+  const isMapped = groups.slice(0, 5).every((group) => group === 0) && groups[5] === 0xffff;
   if (!isMapped) return bare;
   const [high, low] = [groups[6], groups[7]];
   return [high >> 8, high & 0xff, low >> 8, low & 0xff].join(".");
@@ -81,8 +83,4 @@ function groupsOf(text: string): number[] {
     groups.push((bytes[0] << 8) | bytes[1], (bytes[2] << 8) | bytes[3]);
   }
   return groups;
-}
-
-function isZero(group: number): boolean {
-  return group === 0;
 }

@@ -10,7 +10,7 @@ import type { CommandSpec } from "../../engine/commands/command.ts";
 import type { ShardActor } from "../../engine/shards/shard-state.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
 import type { ClientView } from "../client/client-view.ts";
-import type { AclLogEntry, UserRefusal } from "./access-view.ts";
+import type { AclLogEntry } from "./acl-log.ts";
 import { auditClient } from "../audit/audit-client.ts";
 import type { ClientAccess } from "./client-access.ts";
 import {
@@ -23,6 +23,12 @@ import { OperationRate } from "./operation-rate.ts";
 import { AccessRequestFiller, newAccessRequest } from "./request-filler.ts";
 import { isServedWithoutCredentials, reachesSubscribers } from "./without-credentials.ts";
 import { logDenial, type AccessParts } from "./access-parts.ts";
+
+/** "nobody" means that there is no such user. "unavailable" means that this node cannot decide at the moment. */
+export interface UserRefusal {
+  readonly kind: "nobody" | "denied" | "unavailable" | "tooFast";
+  readonly errorText: string;
+}
 
 /** The error that Redis returns to an unauthenticated client. */
 export const NOAUTH = "NOAUTH Authentication required.";

@@ -8,11 +8,14 @@ import type { Authenticator } from "../authentication/authenticator.ts";
 import type { PasswordHasher } from "../authentication/password-hasher.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { ClientView } from "../client/client-view.ts";
-import type { AccessFacts, AclFileView } from "./access-view.ts";
+import type { AclFileView } from "./acl-file.ts";
 import type { AclLog, Denial } from "./acl-log.ts";
 import type { EarlyLogins } from "./early-logins.ts";
 import type { TlsConfig } from "../../config/node-config.ts";
 import { clientLine } from "../client/client-line.ts";
+
+/** INFO fields in the order in which they are printed. */
+export type AccessFacts = readonly (readonly [name: string, value: string | number])[];
 
 /** The current values of `tls-auth-clients-user` and its mapping rules. */
 export type CertificateUserSettings = Pick<

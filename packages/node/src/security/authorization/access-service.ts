@@ -7,6 +7,7 @@ import {
   type NewCommandsPolicy,
   type User,
   type UserTable,
+  type AccessExplanation,
 } from "@ferrite/acl";
 import { auditInfo } from "../audit/audit-info.ts";
 import { settingChanged } from "../audit/events.ts";
@@ -17,22 +18,29 @@ import type { UsersProposal } from "../../engine/state-machine/internal-writes.t
 import { USERS_COMMANDS } from "../../engine/state-machine/write-check.ts";
 import { Argv } from "../../engine/resp/argv.ts";
 import type { ClientView } from "../client/client-view.ts";
-import type { AccessControl } from "./access-control.ts";
-import type {
-  AccessExplained,
-  AccessFacts,
-  AccessCheckResult,
-  AclFileView,
-  Login,
-  UserRefusal,
-} from "./access-view.ts";
+import type { AccessControl, UserRefusal } from "./access-control.ts";
+import type { AccessFacts, AccessParts } from "./access-parts.ts";
+import { Logins } from "./login.ts";
+import type { Login } from "../authentication/authenticator.ts";
+import type { AclFileView } from "./acl-file.ts";
 import type { AclLog } from "./acl-log.ts";
 import { auditClient } from "../audit/audit-client.ts";
 import { denialText } from "../../engine/commands/denial.ts";
-import type { AccessParts } from "./access-parts.ts";
-import { Logins } from "./login.ts";
 import { HashingUnavailable } from "../authentication/password-hasher.ts";
 import { recordsOfProposal } from "./users-records.ts";
+
+export type AccessExplained =
+  | {
+      readonly kind: "explained";
+      readonly explanation: AccessExplanation;
+      readonly denied: string | null;
+    }
+  | { readonly kind: "notACommand"; readonly errorText: string };
+
+export type AccessCheckResult =
+  | { readonly kind: "judged"; readonly verdict: Verdict; readonly denied: string | null }
+  /** The command is unknown or has the wrong number of arguments. */
+  | { readonly kind: "notACommand"; readonly errorText: string };
 
 export class AccessService {
   readonly catalogue: NumberedCatalogue;

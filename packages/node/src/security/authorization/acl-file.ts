@@ -15,7 +15,6 @@ import {
   type PasswordWork,
   type UserTable,
 } from "@ferrite/acl";
-import type { AclFileView } from "./access-view.ts";
 import { decodeText, replaceFile, TextFileError } from "../../platform/files/index.ts";
 import { AccessError } from "./errors.ts";
 import type { FileSealing } from "./file-sealing.ts";
@@ -42,7 +41,13 @@ export interface AclFileParts {
   readonly onUsed?: (users: readonly AclFileUser[]) => void;
 }
 
-export class AclFile implements AclFileView {
+export type AclFileView = Pick<AclFile, "save" | "read">;
+
+type LoadedLines =
+  | { readonly ok: true; readonly lines: readonly string[] }
+  | { readonly ok: false; readonly errorText: string };
+
+export class AclFile {
   readonly path: string;
   readonly #parts: AclFileParts;
   /** The most recent save. Saves run in sequence, so that an older one cannot overwrite newer users. */
@@ -53,13 +58,15 @@ export class AclFile implements AclFileView {
     this.#parts = parts;
   }
 
+  /** Writes all users, atomically. Resolves to an error text or null; never rejects. */
   save(): Promise<string | null> {
     const turn = this.#saved.then(() => this.#write());
     this.#saved = turn;
     return turn;
   }
 
-  async read(): ReturnType<AclFileView["read"]> {
+  /** Resolves to the file's lines with all passwords hashed, or to an error that names the invalid lines. Never rejects. */
+  async read(): Promise<LoadedLines> {
     try {
       const users = await this.parse();
       if (users === null) {

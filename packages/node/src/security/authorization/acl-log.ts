@@ -1,5 +1,20 @@
 /** ACL LOG: recent denials on this node, kept in memory only. */
-import type { AclLogEntry } from "./access-view.ts";
+import type { AclLogReason } from "../../engine/commands/denial.ts";
+
+/** One entry of ACL LOG. As in Redis, equal denials within a minute share an entry with a count. */
+export interface AclLogEntry {
+  readonly id: number;
+  readonly count: number;
+  readonly reason: AclLogReason;
+  readonly context: "toplevel" | "multi" | "lua" | "module";
+  /** The command, key or channel, or "auth" for a failed authentication. A byte string of limited length. */
+  readonly object: string;
+  readonly username: string;
+  readonly createdAtMs: number;
+  readonly updatedAtMs: number;
+  /** The client's CLIENT LIST line at the time of the denial. */
+  readonly clientInfo: string;
+}
 
 /** How many of the newest entries are compared with a new one, as in Redis. */
 const GROUPED_ENTRIES_MAX = 10;

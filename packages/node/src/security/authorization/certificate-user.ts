@@ -60,14 +60,10 @@ export function namedUser(
   if (field === "SAN-URI" && (!URI.test(name) || isBrokenSpiffeId(name))) {
     return refused("its SAN-URI is not a URI, or not a SPIFFE id as it should be");
   }
-  return { ok: true, user: Buffer.from(mapped(name, rules), "utf8").toString("latin1") };
-}
-
-function mapped(name: string, rules: readonly CertificateUserRule[]): string {
   const rule = rules.find((each) =>
     each.isPrefix ? name.startsWith(each.name) : name === each.name,
   );
-  return rule?.user ?? name;
+  return { ok: true, user: Buffer.from(rule?.user ?? name, "utf8").toString("latin1") };
 }
 
 function refused(reason: string): NamedUser {

@@ -41,19 +41,15 @@ export async function reportDifferences(parts: ComparisonParts): Promise<void> {
   const { requirepass, userLines } = settings;
   try {
     if (fileUsers !== null) {
-      await compare(
-        parts,
-        fileUsers,
+      const warning =
         "the ACL file differs from the users of the cluster, which apply: ACL LOAD applies the " +
-          "file, and ACL SAVE overwrites it",
-      );
+        "file, and ACL SAVE overwrites it";
+      await compare(parts, fileUsers, warning);
     } else if (userLines.length > 0) {
-      await compare(
-        parts,
-        namedUsers(settings),
+      const warning =
         "the user lines of the settings differ from the users of the cluster, which apply: " +
-          "change those with ACL SETUSER",
-      );
+        "change those with ACL SETUSER";
+      await compare(parts, namedUsers(settings), warning);
     }
     if (requirepass !== "" && !(await isPasswordOfDefault(parts))) {
       logger.warn(
@@ -130,11 +126,11 @@ function findingWork(passwords: PasswordWork, stored: readonly string[]): Passwo
 async function isPasswordOfDefault({
   state,
   passwords,
-  settings: { requirepass },
+  settings,
 }: ComparisonParts): Promise<boolean> {
   const defaultUser = state.users().get("default");
   for (const form of defaultUser?.passwords ?? []) {
-    if (await passwords.verify(fastDigest(Buffer.from(requirepass, "utf8")), form)) return true;
+    if (await passwords.verify(fastDigest(Buffer.from(settings.requirepass)), form)) return true;
   }
   return false;
 }

@@ -4,7 +4,7 @@
  *
  * After startup, logins and all other requests wait in the same way while slow commands delay confirmation of the ACL state.
  */
-import type { Login } from "./access-view.ts";
+import type { Login } from "../authentication/authenticator.ts";
 
 /** Longer than an election. A node that needs more time has no quorum or much data to load, and then refuses logins immediately. */
 export const EARLY_LOGINS_MS = 5000;

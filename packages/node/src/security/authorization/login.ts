@@ -9,10 +9,10 @@ import {
   type AuthenticationResult,
 } from "../authentication/authentication-result.ts";
 import type { ClientView } from "../client/client-view.ts";
-import type { Login } from "./access-view.ts";
 import { auditClient } from "../audit/audit-client.ts";
 import { hostOf } from "../authentication/client-endpoints.ts";
 import { clientsMaxRefusal, logDenial, type AccessParts } from "./access-parts.ts";
+import type { Login } from "../authentication/authenticator.ts";
 
 const NO_PASSWORD_SET =
   "ERR AUTH <password> called without any password configured for the default user. " +

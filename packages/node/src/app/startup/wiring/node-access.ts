@@ -21,7 +21,7 @@ import { AclFile } from "../../../security/authorization/acl-file.ts";
 import { fileSealing } from "../../../security/authorization/file-sealing.ts";
 import { recordsOfApplied } from "../../../security/authorization/users-records.ts";
 import { RecoveryService } from "../../../security/user-recovery/recovery-service.ts";
-import type { AccessFacts } from "../../../security/authorization/access-view.ts";
+import type { AccessFacts } from "../../../security/authorization/access-parts.ts";
 import type { AuthMetricsSource } from "../../../diagnostics/metrics/security-metrics.ts";
 import { bootUsers } from "../../../security/authorization/boot-users.ts";
 import {

@@ -43,29 +43,25 @@ export class FileReader {
       throw error;
     }
     try {
-      return await this.#linesFrom(file, after, { start: await findStart(file, after), count });
+      return await this.#linesFrom(file, after, count);
     } finally {
       await file.close();
     }
   }
 
-  async #linesFrom(
-    file: AuditFile,
-    after: number,
-    from: { readonly start: number; readonly count: number },
-  ): Promise<Buffer[]> {
+  async #linesFrom(file: AuditFile, after: number, count: number): Promise<Buffer[]> {
     const lines: Buffer[] = [];
     // Fits one reply (`PAGE_BYTES_MAX`) plus the longest line.
     const block = Buffer.alloc(PAGE_BYTES_MAX + LINE_BYTES_MAX);
-    let position = from.start;
+    let position = await findStart(file, after);
     let bytes = 0;
-    while (lines.length < from.count && bytes < PAGE_BYTES_MAX) {
+    while (lines.length < count && bytes < PAGE_BYTES_MAX) {
       const read = block.subarray(0, await file.read(block, position));
       const end = read.lastIndexOf(NEWLINE);
       if (end < 0) break;
       for (const line of splitLines(read.subarray(0, end + 1))) {
         if ((sequenceOfLine(line) ?? 0) <= after) continue;
-        if (lines.length === from.count || bytes >= PAGE_BYTES_MAX) break;
+        if (lines.length === count || bytes >= PAGE_BYTES_MAX) break;
         lines.push(Buffer.from(line));
         bytes += line.length;
       }

@@ -6,12 +6,22 @@ import type { ChainHead } from "../audit-log-view.ts";
 import type { SealedRecord } from "../chain.ts";
 import { Backoff, nextBatch } from "../delivery.ts";
 import { BATCH_RECORDS_MAX } from "../limits.ts";
-import type { AuditFile } from "./audit-file-system.ts";
+import type { AuditFile, AuditFileSystem } from "./audit-file-system.ts";
 import { fileName, auditFiles } from "./file-names.ts";
-import { auditEvent } from "../events.ts";
+import { auditEvent, auditFailure } from "../events.ts";
 import type { AuditEvent } from "../audit-trail.ts";
-import { auditFailure } from "../own-events.ts";
-import type { EnabledAuditTrailParts } from "../enabled-audit-trail.ts";
+import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
+import type { AuditClock } from "../clock.ts";
+import type { AuditSettings } from "../../../config/table/audit-settings.ts";
+
+export interface FileSinkParts {
+  readonly settings: AuditSettings;
+  /** The directory of the audit files: `audit` in the node's data directory. */
+  readonly directory: string;
+  readonly clock: AuditClock;
+  readonly fileSystem: AuditFileSystem;
+  readonly logger: Pick<ServerLogger, "warn" | "error">;
+}
 
 interface OpenFile {
   readonly handle: AuditFile;
@@ -22,7 +32,7 @@ interface OpenFile {
 }
 
 export class FileSink {
-  readonly #parts: EnabledAuditTrailParts;
+  readonly #parts: FileSinkParts;
   readonly #record: (event: AuditEvent) => void;
   readonly #queue: SealedRecord[] = [];
   queuedBytes = 0;
@@ -46,7 +56,7 @@ export class FileSink {
   readonly #backoff: Backoff;
 
   /** `record` receives the events about the files themselves. */
-  constructor(parts: EnabledAuditTrailParts, record: (event: AuditEvent) => void) {
+  constructor(parts: FileSinkParts, record: (event: AuditEvent) => void) {
     this.#parts = parts;
     this.#record = record;
     this.#backoff = new Backoff(parts.clock);

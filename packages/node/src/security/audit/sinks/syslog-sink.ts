@@ -74,14 +74,15 @@ export class SyslogSink implements Receiver {
     const waitMs = this.#url.protocol === "tls:" ? SYSLOG_REFUSES_WITHIN_MS - livedMs : 0;
     return new Promise((resolve, reject) => {
       let hasEnded = false;
-      const timer = setTimeout(
-        () => {
-          hasEnded = true;
-          socket.setTimeout(this.#options.timeoutMs, () => socket.destroy(noEnd()));
-          socket.end();
-        },
-        Math.max(waitMs, 0),
-      );
+      const end = (): void => {
+        hasEnded = true;
+        const text = "the syslog server does not close the connection";
+        socket.setTimeout(this.#options.timeoutMs, () =>
+          socket.destroy(new AuditError("delivery", text)),
+        );
+        socket.end();
+      };
+      const timer = setTimeout(end, Math.max(waitMs, 0));
       socket.once("error", reject);
       socket.once("close", () => {
         clearTimeout(timer);
@@ -180,8 +181,4 @@ export class SyslogSink implements Receiver {
 
 function closedByServer(): AuditError {
   return new AuditError("delivery", "the syslog server closed the connection");
-}
-
-function noEnd(): AuditError {
-  return new AuditError("delivery", "the syslog server does not close the connection");
 }

@@ -55,13 +55,11 @@ export async function findAuditFiles(paths: readonly string[]): Promise<string[]
 }
 
 async function filesAt(path: string): Promise<string[]> {
-  let isDirectory: boolean;
-  try {
-    isDirectory = (await stat(path)).isDirectory();
-  } catch (error) {
-    throw new AuditError("notATrail", `${path}: ${reasonOf(error)}`, { cause: error });
-  }
-  if (!isDirectory) return [path];
+  const stats = await stat(path).catch((cause: NodeJS.ErrnoException) => {
+    const reason = cause.code === "ENOENT" ? "there is no such file or directory" : cause.message;
+    throw new AuditError("notATrail", `${path}: ${reason}`, { cause });
+  });
+  if (!stats.isDirectory()) return [path];
   const names = auditFiles(await readdir(path)).map((file) => join(path, file.name));
   if (names.length === 0) {
     throw new AuditError("notATrail", `${path}: there are no audit files (audit-*.jsonl) in it`);
@@ -78,9 +76,4 @@ export async function nodeOfAuditLog(files: readonly string[]): Promise<string |
     }
   }
   return null;
-}
-
-function reasonOf(error: unknown): string {
-  const { code, message } = error as NodeJS.ErrnoException;
-  return code === "ENOENT" ? "there is no such file or directory" : message;
 }

@@ -147,7 +147,11 @@ export class ChainCheck {
       const text = `record ${fields.sequence} follows record ${last.sequence}`;
       return problem("order", line, fields, text);
     }
-    if (fields.chain !== last.chain) return this.#checkRestart(line, fields, last);
+    if (fields.chain !== last.chain) {
+      return fields.action === CHAIN_STARTED && fields.prev === NO_HASH
+        ? this.#restarted(line, fields, `record ${last.sequence}`)
+        : problem("chain", line, fields, "the record belongs to another chain");
+    }
     if (fields.sequence > expected) {
       const missing = fields.sequence - expected;
       const which =
@@ -172,13 +176,6 @@ export class ChainCheck {
     }
     this.notices.push(`records before ${fields.sequence} are not in these files`);
     return null;
-  }
-
-  #checkRestart(line: SourceLine, fields: ChainFields, last: ChainStart): Problem | null {
-    if (fields.action !== CHAIN_STARTED || fields.prev !== NO_HASH) {
-      return problem("chain", line, fields, "the record belongs to another chain");
-    }
-    return this.#restarted(line, fields, `record ${last.sequence}`);
   }
 
   #restarted(line: SourceLine, fields: ChainFields, after: string): Problem | null {

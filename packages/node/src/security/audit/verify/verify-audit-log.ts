@@ -16,16 +16,9 @@ export interface VerifyOptions extends ChainCheckOptions {
 export async function verifyAuditLog(options: VerifyOptions): Promise<VerificationReport> {
   const check = new ChainCheck(options);
   const problem = (await firstProblem(options.files, check)) ?? check.finish();
-  return {
-    problem,
-    files: options.files.length,
-    records: check.records,
-    nodeId: check.nodeId,
-    firstSequence: check.firstSequence,
-    last: check.last,
-    anchor: options.anchor,
-    notices: check.notices,
-  };
+  const { records, nodeId, firstSequence, last, notices } = check;
+  const files = options.files.length;
+  return { problem, files, records, nodeId, firstSequence, last, anchor: options.anchor, notices };
 }
 
 async function firstProblem(files: readonly string[], check: ChainCheck): Promise<Problem | null> {

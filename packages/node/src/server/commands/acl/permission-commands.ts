@@ -7,7 +7,7 @@ import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { NOT_AN_INTEGER } from "../../../engine/commands/error-texts.ts";
 import { quotedArgument, subcommandSyntaxText } from "../../../engine/commands/registry/refusal.ts";
 import { secretsOfQuoted } from "../../../engine/commands/secret-arguments.ts";
-import type { AclLogEntry } from "../../../security/authorization/access-view.ts";
+import type { AclLogEntry } from "../../../security/authorization/acl-log.ts";
 import { bytesOf, doubleOf, replyValue, type ReplyValue } from "../replies.ts";
 
 /** Copies the arguments after `ACL DRYRUN username` or `ACL EXPLAIN username`. */

@@ -7,7 +7,7 @@ import { parseInteger } from "../../../engine/commands/arguments/integer.ts";
 import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
 import { secretsAfterAuth } from "../../../engine/commands/secret-arguments.ts";
 import { awaitLogin } from "./auth.ts";
-import type { Login } from "../../../security/authorization/access-view.ts";
+import type { Login } from "../../../security/authentication/authenticator.ts";
 import { INVALID_CLIENT_NAME, isPrintable } from "./client-identity.ts";
 import { replyValue } from "../replies.ts";
 

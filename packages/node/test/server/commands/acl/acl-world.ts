@@ -9,8 +9,10 @@ import {
   type UserTable,
 } from "@ferrite/acl";
 import { AclLog } from "../../../../src/security/authorization/acl-log.ts";
-import type { AccessCheckResult } from "../../../../src/security/authorization/access-view.ts";
-import type { AccessService } from "../../../../src/security/authorization/access-service.ts";
+import type {
+  AccessCheckResult,
+  AccessService,
+} from "../../../../src/security/authorization/access-service.ts";
 import {
   AccessRequestFiller,
   newAccessRequest,
