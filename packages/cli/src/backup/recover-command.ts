@@ -184,7 +184,7 @@ export function survivorLines(survivor: Survivor): readonly string[] {
   if (lostKeys > 0) {
     const fix = problems.length > 0 ? "name another survivor with --values-from" : prefer;
     add("lost", `${lostKeys} keys, whose values on disk are unreadable: ${fix}`);
-    add("lost keys", `${survivor.lostKeyList}`);
+    add("lost keys", survivor.lostKeyList);
   }
   for (const place of survivor.omitted)
     add("omitted", `the command at ${positionText(place)}, which needs an unreadable value`);

@@ -70,7 +70,7 @@ function silenceCheck(
     return warning(check, { symptom, cause, command });
   }
   const isGossiping = views.some(
-    (seen) => seen.isGossiping === true && seen.health === "alive" && seen.suspectedBy.length === 0,
+    (seen) => seen.isGossiping && seen.health === "alive" && seen.suspectedBy.length === 0,
   );
   const down = { symptom, cause: "the node is down, hung or unreachable", command: startCommand };
   if (!isGossiping) return error(check, down);

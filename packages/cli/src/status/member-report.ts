@@ -88,7 +88,7 @@ export const decodeMembership = mapDecoder((fields) => {
     goalIndex: fields.number("goal_index"),
     members: fields.list("members", decodeMember),
     /** The change in progress, or the latest one. */
-    change: decodeChange(fields.get("change")) as ChangeReport | null,
+    change: decodeChange(fields.get("change")),
     alarms: fields.list("alarms", decodeAlarm),
     /** By name, why a node that is running has no working link with the node that replied. */
     linkProblems: Object.fromEntries(

@@ -12,7 +12,8 @@ import { fromIni } from "@aws-sdk/credential-provider-ini";
 import { defaultProvider } from "@aws-sdk/credential-provider-node";
 import { systemProblem } from "@ferrite/node/text-files";
 import { parseKnownFiles } from "@smithy/core/config";
-import { CliError, badArgument } from "../../errors.ts";
+import type { CliError } from "../../errors.ts";
+import { badArgument } from "../../errors.ts";
 
 interface CredentialSource {
   readonly credentials: NonNullable<S3ClientConfig["credentials"]>;

@@ -81,8 +81,10 @@ export const EXCLUDED = "EXCLUDED ";
 
 export const MALFORMED = "ERR the request of another shard is malformed";
 
+type Guard<Value> = (value: unknown) => value is Value;
+
 /** The schema is built at its first use, so that an unsharded node spends no memory on it. */
-function guard<Value>(build: () => z.ZodType): (value: unknown) => value is Value {
+function guard<Value>(build: () => z.ZodType): Guard<Value> {
   let schema: z.ZodType | undefined;
   return (value): value is Value => (schema ??= build()).safeParse(value).success;
 }

@@ -14,13 +14,8 @@ import type { Confirmation } from "../replica/users/freshness.ts";
 import type { SharedUsers } from "../replica/users/users-access.ts";
 import { FirstShard } from "./first-shard.ts";
 import { LeaderHints } from "./leader-hints.ts";
-import {
-  LinkedCalls,
-  refused,
-  ShardNode,
-  type ShardOptions,
-  type ShardPorts,
-} from "./shard-node.ts";
+import type { LinkedCalls } from "./shard-node.ts";
+import { refused, ShardNode, type ShardOptions, type ShardPorts } from "./shard-node.ts";
 import { MajorityContact } from "./majority-contact.ts";
 import { SecondaryShard } from "./secondary-shard.ts";
 import { errorOf } from "../replica/context/internal-client.ts";

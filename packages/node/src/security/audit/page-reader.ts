@@ -94,13 +94,13 @@ export class PageReader {
     });
   }
 
-  since(after: number, count: number, done: Done): void {
+  since(after: number, count: number, onPage: Done): void {
     const wanted = Math.min(count, PAGE_RECORDS_MAX);
     if (this.#ring.oldestSequence <= after + 1) {
-      done({ ok: true, lines: this.#fromRing(after, wanted) });
+      onPage({ ok: true, lines: this.#fromRing(after, wanted) });
       return;
     }
-    void this.#fromFiles(after, wanted).then(done);
+    void this.#fromFiles(after, wanted).then(onPage);
   }
 
   async #fromFiles(after: number, count: number): Promise<AuditPage> {

@@ -1,6 +1,6 @@
 /** The HTTP listener: limits, TLS, and a shutdown that does not wait for slow clients. */
 import type { IncomingMessage, RequestListener, Server } from "node:http";
-import { Server as HttpsServer } from "node:https";
+import type { Server as HttpsServer } from "node:https";
 import type { Socket } from "node:net";
 import type { SecureContextOptions } from "node:tls";
 import { fastify, type FastifyInstance, type FastifyReply } from "fastify";
