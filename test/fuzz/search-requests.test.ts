@@ -7,7 +7,7 @@ import type { ReadCommand } from "../../packages/node/src/engine/commands/comman
 import { SearchIndexes } from "../../packages/node/src/engine/commands/search-indexes.ts";
 import { SCORERS } from "../../packages/node/src/engine/search/query.ts";
 import { sha1 } from "../../packages/node/src/platform/os/sha1.ts";
-import type { Answer } from "../../packages/node/test/engine/commands/asked.ts";
+import type { Answer } from "../../packages/node/test/engine/commands/keyspace-client.ts";
 import {
   blob,
   SearchedDocuments,

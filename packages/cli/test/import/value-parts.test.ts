@@ -1,6 +1,6 @@
 import { payloadContent } from "@ferrite/node/rdb";
 import { expect, it } from "vitest";
-import { Asked } from "../../../node/test/engine/commands/asked.ts";
+import { KeyspaceClient } from "../../../node/test/engine/commands/keyspace-client.ts";
 import { isWrittenWhole, valueParts } from "../../src/import/key-request.ts";
 
 const DIMENSIONS = 300;
@@ -13,7 +13,7 @@ function vectorOf(number: number): Buffer {
 it.each(["Q8", "NOQUANT", "BIN"])(
   "A large vector set is written element by element (%s)",
   (form) => {
-    const [source, target] = [new Asked(), new Asked()];
+    const [source, target] = [new KeyspaceClient(), new KeyspaceClient()];
     for (let number = 0; number < 50; number++) {
       const attribute = number % 2 === 0 ? ["SETATTR", `{"n":${number}}`] : [];
       const element = [`element ${number}`, form, "M", "7", ...attribute];
@@ -40,7 +40,7 @@ it.each(["Q8", "NOQUANT", "BIN"])(
 );
 
 it("A large JSON document is written with one command", () => {
-  const source = new Asked();
+  const source = new KeyspaceClient();
   const text = JSON.stringify({ text: "x".repeat(600_000) });
   source.send(["JSON.SET", "j", "$", text]);
   const encoded = payloadContent(Buffer.from(source.ask("DUMP j") as string, "latin1"))!;
@@ -49,7 +49,7 @@ it("A large JSON document is written with one command", () => {
 });
 
 it("A vector set with REDUCE is written in one piece at any size, because its original vectors are unknown", () => {
-  const asked = new Asked();
+  const asked = new KeyspaceClient();
   const long = "x".repeat(300_000);
   for (const [key, reduction] of [["whole", ["REDUCE", "20"]] as const, ["parts", []] as const]) {
     for (const name of ["a", "b"]) {

@@ -3,7 +3,7 @@ import { contentsOf, payloadContent, ValueInput } from "@ferrite/node/rdb";
 import { describe, expect, it } from "vitest";
 
 import { ListpackOutput } from "../../../node/src/engine/rdb/packed-rows.ts";
-import { Asked } from "../../../node/test/engine/commands/asked.ts";
+import { KeyspaceClient } from "../../../node/test/engine/commands/keyspace-client.ts";
 import { Requester } from "../../src/connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../../src/connection/resp-value.ts";
 import { ATTEMPTS_MAX, writeInParts, type Writable } from "../../src/import/key-request.ts";
@@ -22,7 +22,7 @@ const FILLS: Readonly<Partial<Record<ValueKind, readonly (readonly string[])[]>>
 /** Runs selected batches twice, as when their replies are lost and a retrying session resends them. */
 class Cluster extends Requester {
   readonly where = "a cluster";
-  readonly asked = new Asked();
+  readonly asked = new KeyspaceClient();
   batches = 0;
   isLost: (batch: number) => boolean = () => false;
 
@@ -42,13 +42,13 @@ class Cluster extends Requester {
   }
 }
 
-function filled(requests: readonly (readonly string[])[]): Asked {
-  const source = new Asked();
+function filled(requests: readonly (readonly string[])[]): KeyspaceClient {
+  const source = new KeyspaceClient();
   for (const words of requests) source.send(words);
   return source;
 }
 
-function dumped(asked: Asked): Buffer {
+function dumped(asked: KeyspaceClient): Buffer {
   return payloadContent(Buffer.from(asked.ask("DUMP key") as string, "latin1"))!;
 }
 

@@ -80,7 +80,7 @@ describe.each([null, "a key"])("a file of blocks whose encryption secret is %j",
     return holes.map(({ startBytes }) => startBytes / BLOCK_BYTES);
   }
 
-  it("loses one block to a bad bit in a frame's length, tag or contents", async () => {
+  it("loses only one block if a bit is flipped in a frame's length, tag or contents", async () => {
     for (const offset of [0, 1, 2, 3, 10, 100]) {
       const lost = await lostBlocks(random, (file) => {
         file[BACKUP_MAGIC.length + 4 + file.readUInt32LE(BACKUP_MAGIC.length) + offset] ^= 0x80;
@@ -102,7 +102,7 @@ describe.each([null, "a key"])("a file of blocks whose encryption secret is %j",
     expect(lost).not.toContain(BLOCKS - 1);
   });
 
-  it("loses the rest after a truncation, or after a corrupt range beyond the search limit", async () => {
+  it("loses all remaining blocks after a truncation, or after a corrupt range that is longer than the search for the next frame", async () => {
     const rest = Array.from({ length: BLOCKS - 6 }, (_, at) => 6 + at);
     expect(await lostBlocks(random, (file) => file.subarray(0, 100_000))).toEqual(rest);
     const zeroed = (file: Buffer): Buffer => file.fill(0, 100_000, 100_000 + SEARCH_BYTES_MAX);

@@ -45,7 +45,7 @@ function run(machine: StateMachine, ...words: readonly string[]): string {
   const bytes = Buffer.from(request(...words));
   builder.add(bytes, 0, bytes.length, 0);
   const index = machine.appliedIndex + 1;
-  // Each write comes from a node that has just started.
+  // Each write has a new incarnation, so that its sequence number can always be 1.
   const data = builder.seal({ nodeBytes: NODE, incarnation: index, sequence: 1, aclRevision: 0 });
   stamp(data, { timeMs: TIME_MS, seed: index });
   const reply = new RespReply();
@@ -70,7 +70,7 @@ function run(machine: StateMachine, ...words: readonly string[]): string {
   return reply.takePending().toString();
 }
 
-it("member lookups work in large collections that were loaded from another cluster", async () => {
+it("finds the members of large collections that were loaded from another cluster", async () => {
   const members = Array.from({ length: 1000 }, (_, at) => `member ${at}`);
   const source = emptyState(OLD_CLUSTER, CONFIGURATION);
   raise(source);

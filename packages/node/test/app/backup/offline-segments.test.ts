@@ -7,7 +7,7 @@ import { OfflineSegments } from "../../../src/app/backup/offline-segments.ts";
 
 const VALUE = "secret".repeat(100);
 
-/** Two cold keys, each in its own segment. */
+/** Two keys whose values are on disk, each in its own segment file. */
 function prepared() {
   const parent = mkdtempSync(join(tmpdir(), "ferrite-offline-"));
   onTestFinished(() => rmSync(parent, { recursive: true }));
@@ -25,7 +25,7 @@ function prepared() {
   return { parent, segments, keyspace, refs, files };
 }
 
-it("encrypts its temporary files, and deletes them once they are unused", async () => {
+it("encrypts temporary segment files, and deletes them once they are unused", async () => {
   const { parent, segments, keyspace, refs, files } = prepared();
   expect(files().map((bytes) => bytes.includes("secret"))).toEqual([false, false]);
   keyspace.remove(Buffer.from("a"), 0, 1, 0);
@@ -36,7 +36,7 @@ it("encrypts its temporary files, and deletes them once they are unused", async 
   expect(readdirSync(parent)).toEqual([]);
 });
 
-it("returns no value that differs from its checksum", () => {
+it("never returns a value that fails its checksum", () => {
   const { segments, keyspace, refs } = prepared();
   const place = keyspace.cold.placeOf(refs[0])!;
   expect(() => segments.read({ ...place, checksum: place.checksum + 1 })).toThrow(

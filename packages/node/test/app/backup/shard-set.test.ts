@@ -26,7 +26,7 @@ function part(id: number, changes: object = {}, aclRevision = 5): ShardFacts {
   };
 }
 
-it("accepts a set of snapshots in which none is newer than the first shard's", () => {
+it("accepts a set of shard snapshots if none has a newer slot map than the first shard's snapshot", () => {
   const older = { map: { ...MAP, revision: 6 }, incoming: { moveId: 2, phase: "owned" } };
   expect(shardSetProblem([part(0), part(1, older, 4)])).toBeNull();
 });
@@ -44,11 +44,11 @@ it.each<[string, ShardFacts[]]>([
   ["shard 1 has changes", [part(0), part(1, { definitionsRevision: 3 })]],
   ["shard 1 has changes", [part(0), part(1, { map: { ...MAP, revision: 8 } })]],
   ["shard 1 has changes", [part(0), part(1, { outgoing: { moveId: 3, phase: "failed" } })]],
-])("A set is refused: %s (%#)", (problem, parts) => {
+])("refuses an invalid set of shard snapshots: %s (%#)", (problem, parts) => {
   expect(shardSetProblem(parts)).toContain(problem);
 });
 
-it("An export skips the keys that a shard has given away but not deleted yet", async () => {
+it("An export skips keys that have moved to another shard but are not deleted from the old shard yet", async () => {
   const keyspace = new Keyspace({ hashSeed: 7 });
   const names = Array.from({ length: 20 }, (_, at) => `key:${at}`);
   for (const name of names) {

@@ -4,7 +4,7 @@ import { snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts
 import { Keyspace } from "@ferrite/storage";
 import { RdbSender, type RdbDownloadPorts } from "../../../src/app/export/rdb-download.ts";
 
-/** A header that is an empty map, and no keys. */
+/** A minimal snapshot: its header is an empty map, and it has no keys. */
 const STATE = Buffer.concat([
   Buffer.of(1, 0, 0, 0, 0x80),
   snapshotOf(new Keyspace({ hashSeed: 0 })),
@@ -64,7 +64,7 @@ it("sends the length first to a client that does not support EOF markers", async
   expect(file).toHaveLength(Number(length));
 });
 
-it("refuses without enough memory, and releases the snapshot", async () => {
+it("refuses a download if memory is short, and releases the snapshot", async () => {
   const { download, end, text } = prepared({ freeMemoryBytes: () => STATE.length });
   await expect(download()).rejects.toThrow(/^OOM .*ferrite export/);
   expect([text(), end.mock.calls.length]).toEqual(["", 1]);

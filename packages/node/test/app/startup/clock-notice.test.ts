@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { CLOCK_OFFSET_MS_MAX } from "../../../src/cluster/replica/clocks/majority-clock.ts";
 import { ClockNotice } from "../../../src/app/startup/log-notices.ts";
 
-it("logs once per direction that the clocks differ, and once that they agree again", () => {
+it("logs a clock difference once per direction, and logs once that the clocks agree again", () => {
   const lines: unknown[] = [];
   const note = (...words: readonly unknown[]): void => void lines.push(words[1]);
   const notice = new ClockNotice({ warn: note, info: note });

@@ -97,7 +97,7 @@ it("keeps a value from CONFIG SET while the configuration is unchanged, and repo
   );
 });
 
-it("applies the settings that were changed, added or removed, and no others", async () => {
+it("applies only the settings that were changed, added or removed in the configuration since the last start", async () => {
   await start("hash-max-listpack-entries 7", "set-max-intset-entries 9");
   await client.ask(
     "CONFIG",
@@ -140,7 +140,7 @@ it("applies a changed requirepass once, never stores it, and keeps it when the l
 });
 
 it.each([true, false])(
-  "requires a password that is added later (last start recorded: %s)",
+  "enforces a password that is added to the configuration later (last start recorded: %s)",
   async (isRecorded) => {
     await start();
     await client.ask("ACL", "SETUSER", "other");
@@ -168,22 +168,19 @@ it.each([
       Object.entries(users).map(([name, password]) => `user ${name} on >${password} ~* +@all`),
   ],
   ["aclfile", (users: Record<string, string>) => [writeAclFile(users)]],
-])(
-  "applies the users that were changed, added or removed in %s, and no others",
-  async (_name, lines) => {
-    await start(...lines({ edited: "old", removed: "old", rotated: "old" }));
-    await client.ask("ACL", "SETUSER", "rotated", "resetpass", ">new");
-    await client.ask("ACL", "SETUSER", "created", "on", ">new");
-    await start(...lines({ edited: "new", added: "new", rotated: "old" }));
-    for (const user of ["edited", "added", "rotated", "created"])
-      expect(await validPasswords(user, "old", "new"), user).toEqual(["new"]);
-    expect(await validPasswords("removed", "old")).toEqual([]);
-    await start();
-    expect(await validPasswords("edited", "new")).toEqual(["new"]);
-  },
-);
+])("applies only the users that were changed, added or removed in %s", async (_name, lines) => {
+  await start(...lines({ edited: "old", removed: "old", rotated: "old" }));
+  await client.ask("ACL", "SETUSER", "rotated", "resetpass", ">new");
+  await client.ask("ACL", "SETUSER", "created", "on", ">new");
+  await start(...lines({ edited: "new", added: "new", rotated: "old" }));
+  for (const user of ["edited", "added", "rotated", "created"])
+    expect(await validPasswords(user, "old", "new"), user).toEqual(["new"]);
+  expect(await validPasswords("removed", "old")).toEqual([]);
+  await start();
+  expect(await validPasswords("edited", "new")).toEqual(["new"]);
+});
 
-it("reports no difference after it has applied an edited aclfile", async () => {
+it("reports no difference between the aclfile and the cluster's users after it has applied an edit of the file", async () => {
   await start(writeAclFile({ edited: "old" }));
   await start(writeAclFile({ edited: "new", added: "new" }));
   await client.ask("AUTH", "added", "new");
@@ -205,7 +202,7 @@ it.each(["SAVE", "LOAD"])(
   },
 );
 
-it("recognizes an unchanged configuration from a recorded file of format 1", async () => {
+it("recognizes an unchanged configuration from an applied-config.json of format 1", async () => {
   await start("requirepass rotated");
   const recorded = join(import.meta.dirname, "recorded-applied-config.json");
   copyFileSync(recorded, join(directory, "data/applied-config.json"));

@@ -5,7 +5,7 @@ import { Draining } from "../../../src/app/startup/shutdown/draining.ts";
 
 const ELECTION_TIMEOUT_MS = 500;
 
-/** Leads until `leader` changes, and counts the requests to transfer leadership. */
+/** A fake replica that is the leader until the test changes `leader`. It counts the requests to transfer leadership. */
 class FakeReplica {
   readonly nodeId = "n1";
   leader: string | null = "n1";
@@ -37,7 +37,7 @@ function handOver(electionTimeoutMs = ELECTION_TIMEOUT_MS): void {
   });
 }
 
-it("O10 waits through the election until another node is leader", async () => {
+it("O10 a stopping leader waits until another node has been elected", async () => {
   handOver();
   await vi.advanceTimersByTimeAsync(20);
   replica.leader = null;
@@ -49,7 +49,7 @@ it("O10 waits through the election until another node is leader", async () => {
   expect(isOver).toBe(true);
 });
 
-it("O10 retries the transfer for two election timeouts", async () => {
+it("O10 a stopping leader retries the leadership transfer for two election timeouts", async () => {
   handOver();
   await vi.advanceTimersByTimeAsync(2 * ELECTION_TIMEOUT_MS - 10);
   expect(isOver).toBe(false);
@@ -58,7 +58,7 @@ it("O10 retries the transfer for two election timeouts", async () => {
   expect(isOver).toBe(true);
 });
 
-it("O10 waits at most 8 s, and not at all if no node can take over", async () => {
+it("O10 a stopping leader waits at most 8 s, and not at all if no node can take over", async () => {
   handOver(60_000);
   await vi.advanceTimersByTimeAsync(7_990);
   expect(isOver).toBe(false);

@@ -25,7 +25,7 @@ beforeEach(async () => {
     bind: "127.0.0.1",
     maxmemory: "4mb",
     "maxmemory-policy": "allkeys-lfu",
-    // Otherwise a counter decays if a minute ends between a write and the check.
+    // Without this setting, an LFU counter would decay if a minute ended between a write and the check.
     "lfu-decay-time": "0",
   };
   const flags = Object.entries(given).map(([name, value]) => ({ name, value, flag: `--${name}` }));
@@ -78,14 +78,14 @@ it("counts only TOUCH as an access after CLIENT NO-TOUCH", async () => {
   expect(await frequency()).toBe(":5\r\n");
   await client.ask("TOUCH", "key");
   expect(await frequency()).toBe(":6\r\n");
-  // Reads count again after NO-TOUCH OFF. A counter of 5 or less always increments.
+  // Reads count again after NO-TOUCH OFF. An LFU counter of 5 or less rises with every access, so the result is deterministic.
   await client.ask("CLIENT", "NO-TOUCH", "OFF");
   await client.ask("SET", "other", "1");
   await client.ask("GET", "other");
   expect(await client.ask("OBJECT", "FREQ", "other")).toBe(":6\r\n");
 });
 
-it("replies OOM while nothing can be evicted, and accepts writes again once keys can be", async () => {
+it("replies OOM while no key can be evicted, and accepts writes again once some keys are evictable", async () => {
   expect(await client.ask("CONFIG", "SET", "maxmemory-policy", "volatile-lru")).toBe("+OK\r\n");
   const refused = new Set(await write(0, 8_000));
   // Writes that are in flight when the limit is reached still succeed.

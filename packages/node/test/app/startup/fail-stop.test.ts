@@ -46,7 +46,7 @@ describe("a call into the replica that throws", () => {
     expect(failures).toEqual([DEFECT]);
   });
 
-  it("blocks all later calls from the network, timers and disk", () => {
+  it("blocks all later calls into the replica from the network, timers and disk", () => {
     const failStop = new FailStop(() => undefined);
     const { reported, events } = faultyReplica();
     const { answers, writer } = slowLog();
@@ -65,7 +65,7 @@ describe("a call into the replica that throws", () => {
     expect(reported).toEqual(["connected a", "durable"]);
   });
 
-  it("does not affect calls that do not throw", () => {
+  it("a guarded call that does not throw runs normally", () => {
     const failures: Error[] = [];
     const failStop = new FailStop((error) => failures.push(error));
     const calls: number[] = [];

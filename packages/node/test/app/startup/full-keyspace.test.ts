@@ -8,7 +8,7 @@ import { startNode, type NodeHandle } from "../../../src/app/startup/start-node.
 import { RawClient, request } from "../../server/redis/support/raw-client.ts";
 
 const KEYSPACE_CHUNKS_MAX = 16;
-/** This many copies fit into one batch. */
+/** The number of COPY commands that fit into one batch. */
 const FIRST_COPIES = 100;
 const FULL = /^-OOM the keyspace is full/;
 
@@ -83,7 +83,7 @@ it("runs only the writes that fit, however many are pipelined", async () => {
   client.write(copies.slice(0, FIRST_COPIES).join(""));
   await count(FIRST_COPIES);
   expect(made).toBe(FIRST_COPIES);
-  // Far more than fits, possibly in one batch.
+  // These writes need far more memory than the keyspace has, and may all end up in one batch.
   client.write(copies.slice(FIRST_COPIES).join(""));
   await count(copies.length - FIRST_COPIES);
   expect([...answers]).toEqual(["-OOM"]);

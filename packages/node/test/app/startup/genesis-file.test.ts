@@ -35,7 +35,7 @@ describe("genesis.json", () => {
     expect(load()).toEqual(GENESIS);
   });
 
-  it("records which node it belongs to, also for a later joiner that it does not list (O07)", () => {
+  it("records which node it belongs to, even if that node joined later and is not in its member list (O07)", () => {
     persistGenesis(new NodeFileSystem(), directory, GENESIS, { id: JOINED, name: "node4" });
     expect(loadAs(JOINED)).toEqual(GENESIS);
     // A copy in another node's directory is detected, even if the file lists that node as a member.

@@ -65,7 +65,7 @@ describe("identity.json", () => {
     },
   );
 
-  it("refuses to start, and writes nothing, if the log that it recorded is missing", () => {
+  it("prevents a start, with nothing written, if it records a log that is missing", () => {
     load().logBegun();
     const before = filesOf();
     const refusal = refusalOf(load);
@@ -76,7 +76,7 @@ describe("identity.json", () => {
     expect(load().isNew).toBe(false);
   });
 
-  it("is renewed for an untrusted disk with a new ID and a higher incarnation, and keeps the old ID (O07)", () => {
+  it("gets a new node ID and a higher incarnation when the disk is untrusted, and remembers the old ID (O07)", () => {
     const first = load();
     first.logBegun();
     const renewed = renewIdentity(new NodeFileSystem(), directory);
@@ -116,7 +116,7 @@ describe("identity.json", () => {
     expect(load().identity).toEqual(first.identity);
   });
 
-  it("is accepted in the older format without a log marker, and records the log from then on", () => {
+  it("is accepted in the older format, which does not say whether a log exists, and records the log from then on", () => {
     put("identity.json", JSON.stringify({ format: 1, id: ID, name: "node1", incarnation: 3 }));
     put(SEGMENT);
     expect(load().identity.id).toBe(ID);

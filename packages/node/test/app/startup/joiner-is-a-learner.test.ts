@@ -1,4 +1,4 @@
-/** O07: what a node that joins may do before a configuration names it. */
+/** O07: what a joining node may do before a Raft configuration includes it. */
 import { RaftCore, type Message, type RaftOptions } from "@ferrite/raft";
 import { describe, expect, it } from "vitest";
 import type { Genesis } from "../../../src/engine/membership/member.ts";
@@ -64,16 +64,16 @@ describe("O07: a joining node whose ID is not in the cluster's genesis", () => {
     expect([joiner.role(), joiner.term()]).toEqual(["learner", 0]);
   });
 
-  it("is also a learner if it replaces a founder's disk", () => {
+  it("is also a learner if it has the name of a founding member but a new disk", () => {
     const renewed = coreOf("c2");
     expect(afterTicks(renewed, 1000)).toEqual([]);
     expect(renewed.role()).toBe("learner");
   });
 
-  it("cannot elect a leader, because a candidate counts only known voters", () => {
+  it("cannot help to elect a leader, because a candidate counts only the votes of known voters", () => {
     const founder = coreOf("a");
     const joiner = coreOf("d");
-    // The founder starts its campaign with a pre-vote.
+    // The founding member starts its campaign with a pre-vote.
     const asked = afterTicks(founder, 25).find(({ kind }) => kind === "preVoteRequest");
     expect(asked).toBeDefined();
     const answers: Message[] = [];

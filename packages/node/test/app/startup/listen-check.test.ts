@@ -82,7 +82,7 @@ describe("Before a node starts", () => {
     });
   });
 
-  it("no other peer port is suggested if the peer list names it", async () => {
+  it("no alternative peer port is suggested if the port in use appears in the peer list", async () => {
     const peerPort = await taken({ host: "127.0.0.1" });
     const peers = `box=127.0.0.1:${peerPort},other=127.0.0.1:1`;
     await expect(checkListening(config({ peers, ...PEER_TLS }))).rejects.toMatchObject({
@@ -95,7 +95,7 @@ describe("Before a node starts", () => {
     await expect(checked).rejects.toThrow(/^bind: this machine has no address 192\.0\.2\.1$/);
   });
 
-  it("nothing is written if it cannot listen", async () => {
+  it("nothing is written to disk if the node cannot listen", async () => {
     const dir = join(temporaryDirectory(), "data");
     const port = await taken({ host: "127.0.0.1" });
     await expect(startNode({ config: config({ dir, port }) })).rejects.toMatchObject({

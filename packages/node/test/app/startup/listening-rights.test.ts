@@ -43,7 +43,7 @@ it.each(["CONFIG SET requirepass secret", "ACL SETUSER default off"])(
   },
 );
 
-it("closes only the clients that lose permission for the command they listen with", async () => {
+it("closes only the listening clients whose user loses permission for the command that they are running", async () => {
   const [admin, ...others] = await clientsOfLoneNode(6, SETTINGS);
   await send(admin, "ACL SETUSER reader on nopass ~* &* +@all");
   for (const [at, [, line]] of LISTENING.entries()) {
@@ -65,7 +65,7 @@ it("does not serve a closed blocked client whose socket is still open", async ()
   await send(waiter, "SUBSCRIBE news");
   waiter.send("BLPOP jobs 0");
   await untilOneIsBlocked(admin);
-  // Unread data keeps the client from seeing the close.
+  // The client does not read its pending data, so it does not notice that the server has closed the connection.
   waiter.socket.pause();
   await send(admin, "PUBLISH news unread");
   await send(admin, "ACL SETUSER worker resetchannels");

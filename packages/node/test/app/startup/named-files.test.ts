@@ -26,7 +26,7 @@ async function start(
 }
 
 /** The other settings that are needed for this one to take effect. */
-function companions(world: CredentialWorld, name: string): Record<string, string> {
+function requiredSettings(world: CredentialWorld, name: string): Record<string, string> {
   const [cert, key, ca] = ["node.crt", "node.key", "ca.crt"].map((file) => world.path(file));
   const [prefix = ""] = /^(?:peer-)?tls-/.exec(name) ?? [];
   if (prefix !== "") {
@@ -49,7 +49,7 @@ function companions(world: CredentialWorld, name: string): Record<string, string
 }
 
 describe("a missing file that a setting names", () => {
-  // The node creates the socket, and the other files may appear while it runs.
+  // These paths need not exist at startup: the node creates the socket, and the other files may appear while it runs.
   const later = ["unixsocket", "seeds-file", "first-shard-file"];
   const names = PATH_FIELDS.map((field) => SETTINGS[field].name);
 
@@ -57,7 +57,7 @@ describe("a missing file that a setting names", () => {
     "fails the start with its path: %s",
     async (name) => {
       const world = new CredentialWorld();
-      const values = { ...companions(world, name), "tls-port": "auto", [name]: NOWHERE };
+      const values = { ...requiredSettings(world, name), "tls-port": "auto", [name]: NOWHERE };
       if (values["tls-cert-file"] === undefined) values["tls-port"] = "no";
       await expect(start(world, values)).rejects.toThrow(`${NOWHERE} `);
     },
@@ -95,7 +95,7 @@ describe("files behind symlinks, as Kubernetes mounts them", () => {
 describe("port 0 with a TLS port", () => {
   it("opens no plaintext port, and INFO reports the TLS port", async () => {
     const world = new CredentialWorld();
-    const tls = { ...companions(world, "tls-cert-file"), "tls-auth-clients": "no" };
+    const tls = { ...requiredSettings(world, "tls-cert-file"), "tls-auth-clients": "no" };
     const node = await start(world, { ...tls, port: "0", "tls-port": "auto" });
     expect(node.addresses.resp).toEqual([]);
     const port = Number(node.addresses.tls[0].split(":").at(-1));

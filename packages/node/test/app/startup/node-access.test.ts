@@ -50,7 +50,7 @@ async function connect(node: NodeHandle): Promise<RawClient> {
 }
 
 describe("a node that starts", () => {
-  it("gives a new cluster the password of its configuration, and replaces it when that is edited", async () => {
+  it("sets the configured password in a new cluster, and replaces it when the configuration is edited", async () => {
     const first = await start({ requirepass: "one" });
     const client = await connect(first);
     expect(await client.ask("GET", "a")).toBe("-NOAUTH Authentication required.\r\n");
@@ -158,7 +158,7 @@ describe("acl-new-commands (S10)", () => {
     expect(await second.ask("SET", "a", "1")).toBe("+OK\r\n");
   });
 
-  it("comes from the configuration until the cluster has a committed value", async () => {
+  it("comes from the node's configuration until the cluster has committed a value", async () => {
     const client = await connect(await start({ "acl-new-commands": "deny" }));
     expect(await client.ask("CONFIG", "GET", "acl-new-commands")).toContain("deny");
     expect(await client.ask("CONFIG", "SET", "acl-new-commands", "allow")).toBe("+OK\r\n");

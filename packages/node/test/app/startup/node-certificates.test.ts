@@ -44,7 +44,7 @@ class NodeWorld extends CredentialWorld {
 }
 
 describe("The certificates of a node", () => {
-  it("are absent without files, and serve only clients on a single node", async () => {
+  it("are absent if no files are configured, and are used only for client connections in a single-node cluster", async () => {
     const world = new NodeWorld();
     const none = await world.certificates(
       world.config({ "tls-cert-file": "", "tls-key-file": "", "tls-ca-cert-file": "" }),
@@ -60,7 +60,7 @@ describe("The certificates of a node", () => {
     expect(alone.health().map(({ use }) => use)).toEqual(["clients"]);
   });
 
-  it("are shared by clients and peers, unless peers have their own", async () => {
+  it("are shared by client and peer connections, unless separate peer certificates are configured", async () => {
     const world = new NodeWorld();
     const shared = await world.certificates(world.clustered());
     expect(shared.health().map(({ use, serial }) => [use, serial])).toEqual([
@@ -124,7 +124,7 @@ describe("The certificates of a node", () => {
     expect(certificates.clients?.current()).toBe(before);
   });
 
-  it("report their events to the audit log, including those from before it was attached", async () => {
+  it("report their events to the audit log, including events from before the audit log was attached", async () => {
     const world = new NodeWorld();
     const oneYearValidity = { fromMs: Date.now() - 360 * DAY_MS, untilMs: Date.now() + 5 * DAY_MS };
     world.writePair(makeNode(NODE_NAME, world.authority, oneYearValidity));
@@ -139,7 +139,8 @@ describe("The certificates of a node", () => {
       ["certificate", "certificate.expiring"],
       ["certificate", "certificate.reloaded"],
       ["certificate", "certificate.refused"],
-      // For both the certificate and its CA: 7 days, a twentieth of the 91-day lifetime, and 1 day before expiry.
+      // The certificate and its CA each cause three warnings before they expire: at 7 days, at a twentieth of the 91-day lifetime,
+      // and at 1 day.
       ...Array.from({ length: 6 }, () => ["certificate", "certificate.expiring"]),
       ["certificate", "certificate.expired"],
       ["certificate", "certificate.expired"],

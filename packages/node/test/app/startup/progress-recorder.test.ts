@@ -24,7 +24,7 @@ function open(fileSystem = new NodeFileSystem(), clusterId = "cluster"): Progres
   return new ProgressRecorder({ fileSystem, dataDir, clusterId }, { warn: () => undefined });
 }
 
-/** A fatal error in the second command of the entry. */
+/** Simulates a fatal error in the second command of a log entry. */
 async function crashOnce(): Promise<void> {
   const recorder = open();
   await recorder.started;
@@ -35,7 +35,7 @@ async function crashOnce(): Promise<void> {
   await expect.poll(() => readFileSync(file, "utf8")).toContain('"running":{');
 }
 
-it("remembers finished commands and crashes, but only for the same cluster", async () => {
+it("remembers finished commands and crashes across a restart, but ignores a record from another cluster", async () => {
   await crashOnce();
   const recorder = open();
   await recorder.started;
@@ -51,7 +51,7 @@ it("remembers finished commands and crashes, but only for the same cluster", asy
   expect(foreign.atStart).toMatchObject({ suspect: null, finished: { index: 0 } });
 });
 
-it("pauses while idle, and samples again from the next command", async () => {
+it("stops sampling the apply progress while the node is idle, and resumes with the next command", async () => {
   const first = open();
   await first.started;
   await first.close();
@@ -73,7 +73,7 @@ it("pauses while idle, and samples again from the next command", async () => {
   await recorder.close();
 });
 
-it("stops tracing commands when its time is used up", async () => {
+it("after a crash, stops recording each command synchronously once its time budget is used up", async () => {
   await crashOnce();
   const recorder = open();
   await recorder.started;
@@ -85,7 +85,7 @@ it("stops tracing commands when its time is used up", async () => {
   await recorder.close();
 });
 
-it("waits only once for a stalled disk, and closes without it", async () => {
+it("waits only once for a stalled disk, and can be closed while the disk is still stalled", async () => {
   await crashOnce();
   // The worker blocks when it opens a pipe that has no reader.
   const fileSystem = new NodeFileSystem();

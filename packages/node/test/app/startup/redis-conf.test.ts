@@ -54,7 +54,7 @@ describe("user lines", () => {
     expect(list).not.toContain("hush");
   });
 
-  it("start from no permissions, also for the default user", async () => {
+  it("define users that start with no permissions, which also holds for the default user", async () => {
     const client = await connect(await start("user default on nopass +ping +acl|whoami\n"));
     expect(await client.ask("GET", "a")).toMatch(/^-NOPERM/);
     expect(await client.ask("PING")).toBe("+PONG\r\n");

@@ -53,7 +53,7 @@ it("serves reads and writes as soon as it logs that it is ready, also after a re
   expect(await start("GET", "greeting")).toBe("$5\r\nagain\r\n");
 });
 
-it("logs the line once, when it no longer refuses clients", async () => {
+it("logs that it is ready only once, when it no longer refuses clients", async () => {
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
   onTestFinished(() => void vi.useRealTimers());
   const lines: string[] = [];

@@ -19,7 +19,7 @@ function start(): {
   return { progress, reported, logged, pass: (ms) => void (nowMs += ms) };
 }
 
-it("O01 reports the startup step and its progress: on request, every second to the listener, and every 5 s in the log", () => {
+it("O01 reports the startup step and its progress on request, to the listener every second, and in the log every 5 s", () => {
   const { progress, reported, logged, pass } = start();
   expect(progress.problem).toBe("starting");
   progress.begins("restoring the snapshot");

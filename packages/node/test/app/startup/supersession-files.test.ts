@@ -1,4 +1,4 @@
-/** The files of format 1 that a promotion leaves behind must open in every later release. */
+/** Every later release must be able to read the format 1 files that the promotion of a standby region writes. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { NodeFileSystem } from "@ferrite/storage";

@@ -3,7 +3,7 @@ import { beforeEach, expect, it } from "vitest";
 import { type RawClient, request } from "../../server/redis/support/raw-client.ts";
 import { clientsOfLoneNode } from "./lone-node.ts";
 
-/** Too many to be searched synchronously. */
+/** A vector set of this size is too large to be searched synchronously. */
 const ELEMENTS = 6000;
 
 let client: RawClient;
@@ -17,7 +17,7 @@ function add(x: number, y: number, name: string): string {
   return request("VADD", "set", "VALUES", "2", String(x), String(y), name, "NOQUANT");
 }
 
-it("replies to searches in pipeline order, and they see earlier writes but not later ones", async () => {
+it("replies to vector searches in pipeline order, and each search sees earlier writes but not later ones", async () => {
   const elements = Array.from({ length: ELEMENTS }, (_, place) => {
     const angle = 0.1 + (3 * place) / ELEMENTS;
     return add(Math.cos(angle), Math.sin(angle), `e${place}`);

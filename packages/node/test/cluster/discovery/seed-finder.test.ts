@@ -47,7 +47,7 @@ describe("Seeds in the settings", () => {
     expect(finder.problem).toBeNull();
   });
 
-  it("resolve through SRV records, with their ports and in priority order", async () => {
+  it("resolve through SRV records, with the records' ports and in priority order", async () => {
     dns.services.set("_peer._tcp.ferrite.test", [
       { host: "b.ferrite.test", port: 2, priority: 9 },
       { host: "a.ferrite.test", port: 1 },
@@ -155,7 +155,7 @@ describe("Seeds in a file", () => {
       });
     });
 
-  it("are loaded when the file appears, and whenever it is overwritten, renamed over or replaced by a symlink", async () => {
+  it("are loaded when the file appears, and whenever it is overwritten or replaced by a rename or a symlink", async () => {
     find([], { seedsFile });
     expect(await finder.look()).toEqual([]);
     expect(finder.problem).toContain(`seeds-file ${seedsFile}`);

@@ -1,4 +1,4 @@
-/** The shared key that seals datagrams: its creation, distribution and expiry. */
+/** Tests the creation, distribution and expiry of the shared key that authenticates (seals) probe datagrams. */
 import { randomBytes } from "node:crypto";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { ProbeKey } from "../../../src/engine/membership/membership-ports.ts";
@@ -52,13 +52,13 @@ describe("the leader", () => {
     expect(ring.newest).toMatchObject({ term: 4, serial: 1 });
   });
 
-  it("sends no key to a member that has announced no probe contact", () => {
+  it("sends no key to a member that has announced no address for probes", () => {
     sessions.delete("b");
     rotation.lead(4, ["a", "b"], 0);
     expect(reported()).toEqual(["a 4.1"]);
   });
 
-  it("resends the key to a restarted member, and periodically to the others", () => {
+  it("resends the key to a restarted member, and periodically to all other members", () => {
     rotation.lead(4, ["a", "b"], 0);
     reported();
     sessions.set("b", "2");
@@ -77,7 +77,7 @@ describe("the leader", () => {
     expect(reported()).toEqual(["a 4.1", "b 4.1", "a 4.2", "b 4.2", "a 4.3"]);
   });
 
-  it("restarts the serial numbers in its next term", () => {
+  it("restarts the serial numbers of its keys in its next term", () => {
     rotation.lead(4, ["a"], 0);
     rotation.leave();
     rotation.lead(6, ["a"], 200);
@@ -105,7 +105,7 @@ describe("a member", () => {
     expect(ring.add(key(2, 9), 0)).toBe(false);
   });
 
-  it("seals with a new key only after the others have had time to receive it", () => {
+  it("seals datagrams with a new key only after the other members have had time to receive that key", () => {
     const ring = new KeyRing();
     ring.add(key(1), 0);
     ring.add(key(2), 10_000);

@@ -27,7 +27,7 @@ const HOST = "127.0.0.1";
 /** How often a follower wakes up for heartbeats. */
 const TICKS_MS = 50;
 
-/** The first of `members` is the leader. */
+/** A node that runs the probe service. The first entry of `members` is the leader. */
 class Node {
   readonly warnings: string[] = [];
   readonly givenUp: string[] = [];
@@ -95,12 +95,15 @@ class Node {
 
 const NO_THREAD: BusyThread = { watchTurns: () => undefined };
 
-/** The thread of a real node, whose disk never replies: it opens a pipe that has no reader. */
+/**
+ * Returns a real busy-notice thread with a stalled disk. The stall is simulated by a named pipe without a reader, which blocks on
+ * open.
+ */
 function threadWithStalledDisk(): BusyThread {
   const dataDir = mkdtempSync(join(tmpdir(), "ferrite-busy-"));
   const file = join(dataDir, "apply-progress.json");
   const directory = { fileSystem: new NodeFileSystem(), dataDir, clusterId: "cluster" };
-  // The recorder reads an ordinary file, and its thread finds the pipe.
+  // The recorder reads an ordinary file at startup. The file is then replaced by a pipe, on which the recorder's thread blocks.
   writeFileSync(file, "{}");
   vi.spyOn(directory.fileSystem, "open").mockReturnValue(new NodeFileSystem().open(file, "read"));
   rmSync(file);
@@ -174,7 +177,7 @@ async function openSocket(): Promise<Socket> {
   return socket;
 }
 
-it("A thread sends sealed busy notices while the event loop is blocked, despite a stalled disk and without reusing a nonce", async () => {
+it("A worker thread sends authenticated busy notices while the event loop is blocked, despite a stalled disk and without reusing a nonce", async () => {
   const [leader, follower] = startNodes(["n1", "n2"], 0, 2, threadWithStalledDisk());
   await settled([leader, follower]);
   expect(leader.busyPeers).toEqual([]);
@@ -188,7 +191,7 @@ it("A thread sends sealed busy notices while the event loop is blocked, despite 
   expect(leader.service.counters.dropped).toMatchObject({ replayed: 0, forged: 0 });
 });
 
-it("Nodes with the leader's key respond to each other, and suspect a leader that stops responding", async () => {
+it("Nodes that have the leader's probe key respond to each other, and suspect a leader that stops responding", async () => {
   const nodes = startNodes(["n1", "n2", "n3"]);
   await settled(nodes);
   const [leader, ...others] = nodes;

@@ -26,12 +26,12 @@ interface Event {
 
 export const OPTIONS: ProberOptions = { linkQuietMs: 150, leaderSilenceMsMin: 167 };
 
-/** The normal length of a leader's silence. */
+/** A healthy leader is normally silent for no longer than this. */
 export const QUIET_MS = 75;
 
 const HEARTBEAT_MS = 50;
 /** The longest that an idle node sleeps (see Ticker). */
-const AWAKE_MS = 100;
+const IDLE_SLEEP_MS_MAX = 100;
 
 export class ProbedCluster {
   readonly nodes: readonly ProbedNode[];
@@ -40,7 +40,7 @@ export class ProbedCluster {
   lossRate = 0;
   /** The blocked directions, as "from to". */
   readonly cut: Set<string> = new Set();
-  /** Sorted by time. */
+  /** Pending events, sorted by time. */
   readonly #events: Event[] = [];
   #random: () => number;
 
@@ -139,7 +139,7 @@ export class ProbedCluster {
     // A paused node runs its tick as soon as it resumes.
     const wantedMs = node.isStopped ? 1 : node.prober.tick(this.nowMs);
     const isPrompt = node.isStopped || node.prober.isWaiting;
-    this.#at(isPrompt ? wantedMs : AWAKE_MS, () => this.#tick(node));
+    this.#at(isPrompt ? wantedMs : IDLE_SLEEP_MS_MAX, () => this.#tick(node));
   }
 
   #send(from: string, to: string, message: ProbeMessage): void {

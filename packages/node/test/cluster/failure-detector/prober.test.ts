@@ -30,7 +30,7 @@ function silence(cluster: ProbedCluster, leader: ProbedNode, forMs: number): voi
 
 describe("a paused member", () => {
   it.each([3, 5])(
-    "is suspected by all other members of a cluster of %i within a second, and is alive again after it resumes",
+    "is suspected by all other members of a cluster of %i within a second, and counts as alive again after it resumes",
     (size) => {
       for (const seed of SEEDS) {
         const cluster = settled(size, seed);
@@ -58,7 +58,7 @@ describe("a paused member", () => {
     expect(seenBy(cluster, others, victim)).toEqual(["failed"]);
   });
 
-  it("is marked as failed even if the others' datagrams were lost at first", () => {
+  it("is marked as failed even if the datagrams of the other members were lost at first", () => {
     for (const seed of SEEDS) {
       const cluster = settled(3, seed);
       const [victim, ...others] = cluster.nodes;
@@ -104,7 +104,7 @@ describe("no member is suspected", () => {
     }
   });
 
-  it("if the direct path to it is blocked but others reach it", () => {
+  it("if the direct path to it is blocked but other members reach it", () => {
     const cluster = settled(3);
     const [here, there] = cluster.nodes;
     cluster.cut.add(`${here.id} ${there.id}`);
@@ -154,7 +154,7 @@ describe("a leader", () => {
     }
   });
 
-  it("that pauses repeatedly is suspected as quickly as the first time", () => {
+  it("that pauses repeatedly is suspected as quickly each time as it was the first time", () => {
     const cluster = settled(3);
     const [leader, follower] = cluster.nodes;
     const tookMs = Array.from({ length: 8 }, () => {
@@ -179,7 +179,7 @@ describe("a leader", () => {
     expect(others.flatMap(({ leaderSuspectedMs }) => leaderSuspectedMs)).toEqual([]);
   });
 
-  it("is not suspected by a follower that it cannot reach, as long as it reaches another", () => {
+  it("is not suspected by a follower that it cannot reach, as long as it reaches another follower", () => {
     const cluster = settled(3);
     const [leader, here] = cluster.nodes;
     cluster.cut.add(`${leader.id} ${here.id}`);
@@ -193,12 +193,12 @@ describe("the message count", () => {
     "per idle node and second does not grow with the cluster: %i members",
     (size) => {
       const cluster = new ProbedCluster(size);
-      // Waits until every member has enough response times of every other.
+      // Waits until every member has measured enough response times from every other member.
       cluster.run(SETTLED_MS + size * 500);
       const sent = (): number => cluster.nodes.reduce((sum, node) => sum + node.sent, 0);
       const before = sent();
       cluster.run(2000);
-      // Five pings and about as many responses.
+      // Each node sends five pings per second, and about as many responses.
       expect((sent() - before) / size / 2).toBeLessThanOrEqual(12);
     },
   );

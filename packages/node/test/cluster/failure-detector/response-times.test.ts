@@ -13,7 +13,7 @@ function after(...responsesMs: readonly number[]): ResponseTimes {
   return times;
 }
 
-/** The elapsed time at which phi reaches PHI_MAX. */
+/** The elapsed time at which phi, the suspicion level of the accrual failure detector, reaches PHI_MAX. */
 function lateAfterMs(times: ResponseTimes): number {
   for (let elapsedMs = 0; ; elapsedMs++) if (times.phi(elapsedMs) >= PHI_MAX) return elapsedMs;
 }

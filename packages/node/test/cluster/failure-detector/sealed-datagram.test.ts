@@ -40,7 +40,7 @@ function pair(): {
 }
 
 describe("a datagram", () => {
-  it("is opened by its recipient and identifies its sender", () => {
+  it("is verified by its recipient and identifies its sender", () => {
     const { seal, open } = pair();
     expect(open(seal())).toEqual({ from: A, message: PING });
   });

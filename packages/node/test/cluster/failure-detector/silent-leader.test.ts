@@ -10,7 +10,7 @@ import { TestCluster, type TestNode } from "../replica/cluster.ts";
 const DATAGRAM_MS = 0.5;
 /** Long enough to collect the response times that failure detection needs. */
 const WARM_UP_MS = 5000;
-/** Offsets that cover the interval between two heartbeats, and between two checks of an idle follower. */
+/** The times at which the leader hangs. They cover the interval between two heartbeats, and between two checks by an idle follower. */
 const MOMENTS_MS = Array.from({ length: 25 }, (_, at) => at * 11);
 const DEFAULT_USER = 1;
 
@@ -105,14 +105,14 @@ function untilPreVoteMs(whenHung: (follower: TestNode) => void): number {
 function writeContinuously(cluster: TestCluster, node: TestNode): () => number {
   let write = node.write(DEFAULT_USER, "SET", "a", "b");
   let repliedMs = cluster.nowMs;
-  const look = (): void => {
+  const poll = (): void => {
     if (write.outcome !== null) {
       repliedMs = write.endedAtMs;
       write = node.write(DEFAULT_USER, "SET", "a", "b");
     }
-    cluster.after(1, look);
+    cluster.after(1, poll);
   };
-  look();
+  poll();
   return () => repliedMs;
 }
 

@@ -14,10 +14,14 @@ import { VirtualClock } from "./support/virtual-clock.ts";
 
 const SELF = "00000000-0000-4000-8000-000000000001";
 const HONEST = { id: "00000000-0000-4000-8000-000000000002", name: "n2", key: "22".repeat(32) };
-const LIAR = { id: "00000000-0000-4000-8000-000000000003", name: "n3", key: "33".repeat(32) };
+const MISBEHAVING = {
+  id: "00000000-0000-4000-8000-000000000003",
+  name: "n3",
+  key: "33".repeat(32),
+};
 
 const UPDATES: Readonly<Record<GossipTopic, GossipUpdate>> = {
-  facts: { topic: "facts", facts: factsOf(LIAR.name) },
+  facts: { topic: "facts", facts: factsOf(MISBEHAVING.name) },
   suspicions: { topic: "suspicions", suspicions: [{ id: HONEST.id, incarnation: 1 }] },
   announcements: { topic: "announcements", announcement: "leaving" },
 };
@@ -52,7 +56,7 @@ class Receiver {
       publish: () => undefined,
       close: () => Promise.resolve(),
     });
-    this.follow(HONEST, LIAR);
+    this.follow(HONEST, MISBEHAVING);
     this.say(HONEST.key, { topic: "facts", facts: factsOf(HONEST.name) });
   }
 
@@ -95,18 +99,18 @@ describe.each(GOSSIP_TOPICS)("a misbehaving member on the topic %s", (topic) => 
       good.subarray(0, -1),
       good.subarray(1),
     ];
-    for (const lie of malformed) expect(receiver.observe(LIAR.key, topic, lie)).toBe(false);
+    for (const lie of malformed) expect(receiver.observe(MISBEHAVING.key, topic, lie)).toBe(false);
     expect(receiver.agent.heard()).toEqual(before);
     expect(receiver.dropped()).toEqual({ malformed: malformed.length });
   });
 
   it("has its outdated and repeated messages dropped", () => {
     const receiver = new Receiver();
-    expect(receiver.say(LIAR.key, update, { incarnation: 5, sequence: 5 })).toBe(true);
+    expect(receiver.say(MISBEHAVING.key, update, { incarnation: 5, sequence: 5 })).toBe(true);
     const before = receiver.agent.heard();
-    expect(receiver.say(LIAR.key, update, { incarnation: 5, sequence: 5 })).toBe(false);
-    expect(receiver.say(LIAR.key, update, { incarnation: 5, sequence: 4 })).toBe(false);
-    expect(receiver.say(LIAR.key, update, { incarnation: 4, sequence: 99 })).toBe(false);
+    expect(receiver.say(MISBEHAVING.key, update, { incarnation: 5, sequence: 5 })).toBe(false);
+    expect(receiver.say(MISBEHAVING.key, update, { incarnation: 5, sequence: 4 })).toBe(false);
+    expect(receiver.say(MISBEHAVING.key, update, { incarnation: 4, sequence: 99 })).toBe(false);
     expect(receiver.agent.heard()).toEqual(before);
     expect(receiver.dropped()).toEqual({ outdated: 3 });
   });
@@ -116,7 +120,7 @@ describe.each(GOSSIP_TOPICS)("a misbehaving member on the topic %s", (topic) => 
     const before = receiver.agent.heard();
     const good = encodeGossipUpdate({ stamp: { incarnation: 5, sequence: 5 }, update });
     const long = Buffer.concat([good, Buffer.alloc(PAYLOAD_BYTES_MAX + 1 - good.length)]);
-    expect(receiver.observe(LIAR.key, topic, long)).toBe(false);
+    expect(receiver.observe(MISBEHAVING.key, topic, long)).toBe(false);
     expect(receiver.agent.heard()).toEqual(before);
     expect(receiver.dropped()).toEqual({ tooLarge: 1 });
   });
@@ -126,12 +130,12 @@ describe.each(GOSSIP_TOPICS)("a misbehaving member on the topic %s", (topic) => 
     const flood = 10_000;
     let taken = 0;
     for (let sequence = 1; sequence <= flood; sequence++) {
-      taken += Number(receiver.say(LIAR.key, update, { incarnation: 5, sequence }));
+      taken += Number(receiver.say(MISBEHAVING.key, update, { incarnation: 5, sequence }));
     }
     expect(taken).toBe(AUTHOR_MESSAGES.burst);
     expect(receiver.dropped()).toEqual({ tooMany: flood - taken });
     // A new key does not reset the limit, but waiting does.
-    const renamed = { ...LIAR, key: "44".repeat(32) };
+    const renamed = { ...MISBEHAVING, key: "44".repeat(32) };
     receiver.follow(HONEST, renamed);
     expect(receiver.say(renamed.key, update)).toBe(false);
     receiver.clock.run(1000);
@@ -143,27 +147,29 @@ describe.each(GOSSIP_TOPICS)("a misbehaving member on the topic %s", (topic) => 
     expect(receiver.agent.heard()).toHaveLength(2);
   });
 
-  it("cannot change another member's row", () => {
+  it("cannot change the state that is recorded for another member", () => {
     const receiver = new Receiver();
     const [honest] = receiver.agent.heard();
-    expect(receiver.say(LIAR.key, update)).toBe(true);
+    expect(receiver.say(MISBEHAVING.key, update)).toBe(true);
     expect(receiver.agent.heard().find(({ id }) => id === HONEST.id)).toEqual(honest);
   });
 
   it("is ignored once it has been removed and its key is no longer known", () => {
     const receiver = new Receiver();
     receiver.follow(HONEST);
-    expect(receiver.say(LIAR.key, update)).toBe(false);
+    expect(receiver.say(MISBEHAVING.key, update)).toBe(false);
     expect(receiver.agent.heard().map(({ id }) => id)).toEqual([HONEST.id]);
     expect(receiver.groups.at(-1)?.speakers).toEqual(new Set([HONEST.key]));
     expect(receiver.dropped()).toEqual({});
   });
 });
 
-it("facts that carry another member's name are dropped", () => {
+it("gossiped node facts that carry another member's name are dropped", () => {
   const receiver = new Receiver();
   const before = receiver.agent.heard();
-  expect(receiver.say(LIAR.key, { topic: "facts", facts: factsOf(HONEST.name) })).toBe(false);
+  expect(receiver.say(MISBEHAVING.key, { topic: "facts", facts: factsOf(HONEST.name) })).toBe(
+    false,
+  );
   expect(receiver.agent.heard()).toEqual(before);
   expect(receiver.dropped()).toEqual({ untrue: 1 });
 });

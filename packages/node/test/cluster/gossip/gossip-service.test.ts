@@ -15,8 +15,11 @@ import type { NodeIdentity } from "../../../src/engine/membership/member.ts";
 import { factsOf } from "./support/simulated-cluster.ts";
 
 const TIMEOUT_MS = 40_000;
-/** Only for the test that waits for the warning. The others use a long timeout, so that a busy machine is not mistaken for a firewall. */
-const UNHEARD_MS = 4000;
+/**
+ * This short timeout is only for the test that waits for the warning. The other tests use a long one, so that a busy machine is not
+ * mistaken for a firewall.
+ */
+const UNREACHABLE_WARNING_MS = 4000;
 
 /** Fakes the peer links, which deliver each member's introduction to the others. */
 class Links {
@@ -102,7 +105,7 @@ async function until(condition: () => boolean): Promise<void> {
 }
 
 describe("the gossip service", () => {
-  it("reports the members' facts, their suspicions and their departure", async () => {
+  it("reports each member's status, suspicions and departure", async () => {
     const links = new Links();
     const [one, two, silent] = [new Member(links), new Member(links), new Member(links)];
     for (const { service } of [one, two]) service.begin();
@@ -134,7 +137,7 @@ describe("the gossip service", () => {
 
   it("warns once if no member is reachable, and recovers when one is", async () => {
     const links = new Links();
-    const [one, other] = [new Member(links, [0], UNHEARD_MS), new Member(links)];
+    const [one, other] = [new Member(links, [0], UNREACHABLE_WARNING_MS), new Member(links)];
     other.service.begin();
     await until(() => other.service.address !== null);
     const { id } = other.identity;

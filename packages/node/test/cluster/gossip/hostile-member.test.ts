@@ -64,7 +64,7 @@ async function send(frames: Iterable<Uint8Array>): Promise<void> {
   await hostile.write(await hostile.connect(port, victim.network.key), frames);
 }
 
-/** Expects that the victim receives messages from its friend only. */
+/** Expects that the attacked node receives messages only from the honest member. */
 async function expectOnlyFriend(): Promise<void> {
   friend.say("well");
   await until(() => victim.texts.includes("well"));

@@ -4,7 +4,7 @@ import { IntroductionProofs, provenText } from "../../../src/cluster/gossip/intr
 import type { IntroducedMember } from "../../../src/engine/membership/membership-ports.ts";
 
 const HONEST = { id: "0a1b2c3d-0000-4000-8000-00000000000b", name: "n1" };
-const LIAR = { id: "0a1b2c3d-0000-4000-8000-00000000000c", name: "n2" };
+const MISBEHAVING = { id: "0a1b2c3d-0000-4000-8000-00000000000c", name: "n2" };
 
 function introduced(member: typeof HONEST, publicKey: KeyObject, proof: string): IntroducedMember {
   const key = Buffer.from(publicKey.export({ format: "jwk" }).x ?? "", "base64url").toString("hex");
@@ -15,7 +15,7 @@ it("an introduction that claims another member's key is rejected", () => {
   const { publicKey, privateKey } = generateKeyPairSync("ed25519");
   const proof = sign(null, provenText(HONEST.id), privateKey).toString("hex");
   const honest = introduced(HONEST, publicKey, proof);
-  const liar = introduced(LIAR, publicKey, proof);
+  const liar = introduced(MISBEHAVING, publicKey, proof);
   const silent = { id: "0a1b2c3d-0000-4000-8000-00000000000d", name: "n3", introduction: null };
   const proofs = new IntroductionProofs();
   const expected = [honest, { ...liar, introduction: null }, silent];

@@ -54,7 +54,7 @@ describe("a leader's log on disk", () => {
     expect(logBytes(leader)).toBeLessThan(1000);
   });
 
-  it("keeps one snapshot interval for an unreachable follower, and nothing when the disk is full", () => {
+  it("keeps one snapshot interval of entries for an unreachable follower, and none when the disk is full", () => {
     const { cluster, leader, write, leave, save } = setUp();
     leave();
     write(3 * WRITES);
@@ -65,7 +65,7 @@ describe("a leader's log on disk", () => {
     expect(logBytes(leader)).toBeLessThan(1000);
   });
 
-  it("keeps BACKLOG_SNAPSHOTS_MAX intervals for a follower that still responds", () => {
+  it("keeps BACKLOG_SNAPSHOTS_MAX snapshot intervals of entries for a follower that still responds", () => {
     const { leader, lagging, write, save, catchUp } = setUp();
     lagging.disk.hang();
     write((BACKLOG_SNAPSHOTS_MAX + 2) * WRITES);
@@ -75,7 +75,7 @@ describe("a leader's log on disk", () => {
     expect(catchUp()).toBeGreaterThan(0);
   });
 
-  it("supplies the entries after a snapshot if twenty times the log cache was written during its installation", () => {
+  it("supplies the entries after a snapshot even if twenty times the size of the log cache was written while the follower installed it", () => {
     const { cluster, leader, lagging, other, write, leave, catchUp } = setUp();
     leave();
     write(3 * WRITES);
@@ -98,7 +98,7 @@ describe("a leader's log on disk", () => {
 });
 
 describe("a follower whose apply is paused", () => {
-  it("accepts no more of a backlog than its cache and one in-flight window hold", () => {
+  it("accepts only as many backlog entries as fit into its log cache and one replication window", () => {
     const { cluster, lagging, write, leave, catchUp } = setUp();
     leave();
     write(30);

@@ -18,7 +18,7 @@ let nowMs = 0;
 let heldCount = 0;
 let confirmation: string | null = null;
 let backups: Backups;
-/** The contents of the snapshot's segments, whose IDs count from 1. Null is unreadable. */
+/** The contents of the snapshot's segment files, whose IDs start at 1. Null stands for an unreadable segment. */
 let segmentTexts: readonly (string | null)[] = [];
 let coldHolds = 0;
 let segmentReads = 0;
@@ -80,7 +80,7 @@ function read(name: string, offsetBytes = 0): string {
   return reply;
 }
 
-it("holds a snapshot until the backup ends", () => {
+it("retains a snapshot until its backup ends", () => {
   expect(begin("a")).toBe(META);
   expect(read("a")).toBe("abc");
   expect(heldCount).toBe(1);
@@ -89,7 +89,7 @@ it("holds a snapshot until the backup ends", () => {
   expect(read("a")).toMatch(/^ERR there is no such backup/);
 });
 
-it("serves the segments after the snapshot, reading each once, and holds them until the end", () => {
+it("serves the segment files after the snapshot, reads each only once, and retains them until the backup ends", () => {
   segmentTexts = ["defgh", "ij", null];
   expect(begin("a", true, true)).toBe(META);
   expect([0, 3, 6, 8].map((offset) => read("a", offset))).toEqual(["abc", "def", "gh", "ij"]);
@@ -99,7 +99,7 @@ it("serves the segments after the snapshot, reading each once, and holds them un
   expect(coldHolds).toBe(0);
 });
 
-it("refuses a client that would leave the segments out, and holds nothing for it", () => {
+it("refuses a backup client that would not fetch the values on disk, and retains nothing for it", () => {
   segmentTexts = ["defgh"];
   expect(begin("a")).toMatch(/^ERR this node has values on disk/);
   expect([heldCount, coldHolds]).toEqual([0, 0]);
@@ -118,7 +118,7 @@ it("releases an idle backup, and keeps one that is read slowly", () => {
   expect(read("slow")).toBe("abc");
 });
 
-it("holds at most BACKUPS_MAX backups", () => {
+it("runs at most BACKUPS_MAX backups at a time", () => {
   for (let count = 0; count < BACKUPS_MAX; count++) expect(begin(`b${count}`)).toBe(META);
   expect(begin("another")).toMatch(/^ERR 4 backups are being read/);
   backups.end("b0");
@@ -139,7 +139,7 @@ it("reuses the slot of a backup whose client has disconnected, the least recentl
   expect(begin("another")).toMatch(/^ERR 4 backups are being read/);
 });
 
-it("reuses the slot of a disconnected client that followed the log", () => {
+it("reuses the backup slot of a disconnected client that was streaming the log", () => {
   backups.follow("gone", readerOf("gone"));
   for (let count = 0; count < FOLLOWERS_MAX; count++) {
     expect(backups.follow(`f${count}`, readerOf(""))).toBe(null);
@@ -147,21 +147,21 @@ it("reuses the slot of a disconnected client that followed the log", () => {
   expect(backups.follow("another", readerOf(""))).toMatch(/^ERR 16 clients already follow/);
 });
 
-it("allows only a stale backup without a quorum", () => {
+it("without a quorum, allows only a backup that may be stale", () => {
   confirmation = "CLUSTERDOWN no leader";
   expect(begin("a")).toBe(confirmation);
   expect(heldCount).toBe(0);
   expect(begin("a", false)).toBe(META);
 });
 
-it("frees the slot of a client that stops following the log", () => {
+it("frees the backup slot of a client that stops streaming the log", () => {
   for (let count = 0; count < 2 * FOLLOWERS_MAX; count++) {
     expect(backups.follow(`f${count}`, readerOf(""))).toBe(null);
     backups.end(`f${count}`);
   }
 });
 
-it("serves the log to a registered client until it goes idle", () => {
+it("serves log entries to a registered backup client until that client has been idle for too long", () => {
   expect(backups.log("f", 7)).toMatch(/^ERR there is no such backup/);
   expect(backups.follow("f", readerOf("f"))).toBe(null);
   expect(backups.log("f", 7)).toEqual(new Uint8Array(0));

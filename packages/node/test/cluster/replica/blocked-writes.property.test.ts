@@ -1,4 +1,4 @@
-/** Clients of one node block, disconnect and are withdrawn in random order, while its links and its disk fail. */
+/** Clients of one node block, disconnect and are unblocked in random order, while the node's links and disk fail. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -11,7 +11,7 @@ const TIMEOUT_MS = 500;
 
 interface Worker {
   readonly client: WaitingClient;
-  /** The destination list of its job. */
+  /** The list to which this client moves the job that it takes. */
   readonly list: string;
   end: "left" | "sent away" | null;
 }

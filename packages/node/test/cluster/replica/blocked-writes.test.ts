@@ -94,7 +94,7 @@ describe("blocked clients of a node that stops", () => {
   });
 });
 
-describe("a client that is withdrawn", () => {
+describe("a blocked client whose wait is cancelled", () => {
   it("either gets the element that was moved for it, or is released with nothing moved", () => {
     const outcomes = new Set<string>();
     for (let afterMs = 0; afterMs < 6; afterMs += 0.5) {
@@ -152,7 +152,7 @@ describe("clients of all nodes that block on a list", () => {
     expectSameState(cluster);
   });
 
-  it("are served by the same log entry if the push comes from their own node", () => {
+  it("are served within the log entry of the push if the push comes from their own node", () => {
     const cluster = readyCluster();
     const [, node] = cluster.followers();
     const client = blpop(cluster, node);
@@ -202,7 +202,7 @@ describe("clients of all nodes that block on a list", () => {
     expectSameState(cluster);
   });
 
-  it("get each element at most once when a node is killed, and only an element that it has claimed can be lost", () => {
+  it("get each element at most once when a node is killed, and only an element that the killed node has claimed can be lost", () => {
     for (let killedAfterMs = 0; killedAfterMs < 12; killedAfterMs += 1) {
       const cluster = readyCluster();
       const leader = cluster.leader();
@@ -277,7 +277,7 @@ describe("clients of all nodes that block on a list", () => {
     expectSameState(cluster);
   });
 
-  it("keep their order when the claim of the first is late (limit: CLAIM_STANDS_MS)", () => {
+  it("keep their order when the first client's node is late to claim its element (limit: CLAIM_STANDS_MS)", () => {
     const cluster = readyCluster();
     const leader = cluster.leader();
     const [slow, quick] = cluster.followers();

@@ -1,4 +1,7 @@
-/** Slow commands under virtual time: what busy notices postpone, and what they must not. */
+/**
+ * Tests slow commands on virtual time. A node that runs one sends busy notices, which postpone some timeouts of its peers but must
+ * not postpone others.
+ */
 import { describe, expect, it } from "vitest";
 import { BUSY_NOTICE_MS } from "../../../src/cluster/failure-detector/limits.ts";
 import {
@@ -29,7 +32,7 @@ function busyTime() {
   return { node, busy, apply };
 }
 
-describe("busy time", () => {
+describe("the tracking of time spent in slow commands", () => {
   it("counts each long event loop stall once, and only while there is a leader", () => {
     const { node, busy, apply } = busyTime();
     apply(BUSY_MS_MIN - 1);
@@ -73,7 +76,7 @@ function settledCluster() {
 }
 
 describe("a silent leader that sends busy notices", () => {
-  it("keeps its term, and requests outlast their timeout", () => {
+  it("keeps its term, and pending requests do not time out meanwhile", () => {
     const { cluster, leader, follower, runBusy } = settledCluster();
     const term = leader.replica.core.term();
     cluster.drops = (from) => from === leader.id;
@@ -86,7 +89,7 @@ describe("a silent leader that sends busy notices", () => {
     expect([write.outcome, reads, leader.replica.core.term()]).toEqual([":1\r\n", [null], term]);
   });
 
-  it("loses its lease, and the users become stale as usual", () => {
+  it("loses its lease, and the ACL state becomes stale as usual", () => {
     const { cluster, leader, runBusy } = settledCluster();
     cluster.runUntil("a lease", () => leader.replica.mayReadNow("lease", 0));
     cluster.isolate(leader);
@@ -115,7 +118,7 @@ describe("a silent leader that sends busy notices", () => {
   });
 });
 
-it("a node with an apply backlog keeps accepting credentials, unless the backlog changes the users", () => {
+it("a node with an apply backlog keeps accepting credentials, unless the backlog contains ACL changes", () => {
   const { cluster, leader, follower, runBusy } = settledCluster();
   const { access } = follower.replica;
   leader.write(0, "SET", "k", "v");

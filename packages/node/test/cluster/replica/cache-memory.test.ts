@@ -12,8 +12,8 @@ const KEPT = CACHE_CHUNKS + EXTRA_CHUNKS;
 
 it.each([
   ["all chunks of a full cache", KEPT, KEPT],
-  ["only that many chunks of an overfull cache", KEPT + 5, KEPT],
-])("reuses %s, and hands out no chunk twice", (_, count, again) => {
+  ["only a full cache's worth of chunks if more were returned", KEPT + 5, KEPT],
+])("the log cache reuses %s, and hands out no chunk twice", (_, count, again) => {
   const memory = new CacheMemory(CACHE_CHUNKS * CHUNK_BYTES, undefined);
   const take = (): Buffer[] => Array.from({ length: count }, () => memory.take());
   const first = take();
@@ -23,7 +23,7 @@ it.each([
   expect(second.filter((chunk) => first.includes(chunk)).length).toBe(again);
 });
 
-it("releases its chunks only when the log uses none", () => {
+it("the log cache releases its memory chunks only when the log uses none of them", () => {
   const memory = new CacheMemory(CACHE_CHUNKS * CHUNK_BYTES, undefined);
   const [first, second] = [memory.take(), memory.take()];
   memory.giveBack(first);
@@ -34,7 +34,7 @@ it("releases its chunks only when the log uses none", () => {
   expect([first, second].includes(memory.take())).toBe(false);
 });
 
-it("the size of the cache limits the spare buffers of the entry pool", () => {
+it("the size of the log cache limits how many free buffers the entry pool keeps", () => {
   const pool = new EntryPool();
   const { chunkBytes } = new CacheMemory(64 * CHUNK_BYTES, undefined, pool);
   expect(pool.spareBytesMax).toBe((64 * SPARE_SHARE + EXTRA_CHUNKS) * chunkBytes);

@@ -40,7 +40,7 @@ export class TestNode {
   readonly disk: MemoryDisk = new MemoryDisk();
   readonly #cluster: TestCluster;
   replica!: Replica;
-  /** Receives the transport's events. */
+  /** The listener for the transport's events. */
   links!: TransportEvents;
   /** Runs before each tick of the replica. */
   onTick: () => void = () => undefined;
@@ -207,7 +207,7 @@ export class TestCluster {
   nowMs = 0;
   /** Selects payloads to drop. */
   drops: (from: string, to: string, payload: PeerPayload) => boolean = () => false;
-  /** Latency on top of the usual one. */
+  /** Extra latency that is added to the normal link latency. */
   extraLatencyMs: (from: string, to: string) => number = () => 0;
   /** Transforms a payload in flight. */
   rewrite: (to: string, payload: PeerPayload) => PeerPayload = (_to, payload) => payload;

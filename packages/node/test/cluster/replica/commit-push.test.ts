@@ -18,7 +18,7 @@ class Leader {
     planRound: () => this.#rounds(),
   });
 
-  /** Commits `count` writes, each followed by `pauseMs`. Returns the number of pushes that they caused. */
+  /** Commits `count` writes, each followed by a pause of `pauseMs`. Returns the number of commit notifications that they caused. */
   write(count: number, pauseMs: number, origin = (_write: number) => "a"): number {
     const before = this.pushes;
     for (let write = 0; write < count; write++) {
@@ -48,8 +48,8 @@ class Leader {
   }
 }
 
-describe("the push of the commit index", () => {
-  it("happens once if no entry is appended before the next round", () => {
+describe("a separate message that notifies followers of the commit index", () => {
+  it("is sent once if no entry is appended before the next round", () => {
     const leader = new Leader();
     expect([leader.push.check(5, 5), leader.pushes]).toEqual([true, 0]);
     expect([leader.push.check(5, 5), leader.pushes]).toEqual([false, 1]);
@@ -66,7 +66,7 @@ describe("the push of the commit index", () => {
     expect(new Leader().write(100, 5)).toBe(100);
   });
 
-  it("is skipped during a stream of writes, and happens when the stream pauses", () => {
+  it("is skipped during a stream of writes, and is sent when the stream pauses", () => {
     const leader = new Leader();
     expect(leader.write(1000, 0.125)).toBe(STREAM_SCORE_MIN);
     leader.wait(2 * STREAM_PAUSE_MS);

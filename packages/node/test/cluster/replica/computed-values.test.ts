@@ -8,7 +8,7 @@ import { waitAt, type WaitingClient } from "./waiting-client.ts";
 const DEFAULT_USER_ID = 0;
 const COMPUTE = "*2\r\n$7\r\ncompute\r\n$4\r\nhint\r\n";
 
-/** One client on each node. The first has been chosen to compute. */
+/** Starts one client on each node. The first client is the one that has been chosen to compute the value. */
 function fetching(): { cluster: TestCluster; clients: WaitingClient[] } {
   const cluster = new TestCluster(3, { timeoutMs: 2000 });
   cluster.settleAtLevel(FEATURE_LEVEL_MAX);
@@ -59,7 +59,7 @@ test("the waiting clients get the computation's error, and the next request comp
   end(cluster);
 });
 
-test("when the computation times out, the first waiting client gets a null reply and the next one computes", () => {
+test("when the computation times out, the first waiting client gets a null reply and the next client is chosen to compute", () => {
   const { cluster, clients } = fetching();
   cluster.runUntil("all answers", () => clients.every(({ answer }) => answer !== null), 40_000);
   expect(clients.slice(1).map(({ answer }) => answer)).toEqual(["*-1\r\n", COMPUTE]);

@@ -32,7 +32,7 @@ function follower(): {
 }
 
 describe("WAIT on a leader", () => {
-  it("sends deferred entries to followers at once only if too few replicas have the write", () => {
+  it("sends entries whose replication was deferred at once, but only if too few replicas have the write", () => {
     let expedited = 0;
     const progress = new Map([
       ["a", { matchIndex: 7 }],
@@ -85,7 +85,7 @@ describe("WAIT on a follower", () => {
     expect(replies).toEqual([2]);
   });
 
-  it("replies without the leader if the commit index proves enough replicas", () => {
+  it("replies without asking the leader if the commit index proves that enough replicas have the write", () => {
     const { counts } = follower();
     const replies: number[] = [];
     counts.wait({ index: 7, wanted: 1, timeoutMs: 0 }, (count) => replies.push(count));

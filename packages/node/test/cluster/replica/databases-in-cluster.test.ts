@@ -55,7 +55,7 @@ describe("keys in several databases", () => {
     expectSameState(cluster);
   });
 
-  it("and hash fields expire per database, and MOVE and FLUSHDB affect only their databases", () => {
+  it("expire per database, as do hash fields, and MOVE and FLUSHDB affect only the databases that they address", () => {
     const cluster = readyCluster();
     const [node] = cluster.followers();
     const writes = [0, 1, 15].flatMap((database) => [
@@ -130,7 +130,7 @@ describe("keys in several databases", () => {
     expectSameState(cluster);
   });
 
-  it("wake only clients blocked in the same database, and a disconnected client's element returns to it", () => {
+  it("wake only clients blocked in the same database, and an element popped for a disconnected client returns to that database", () => {
     const cluster = readyCluster();
     const [one, other] = cluster.followers();
     const waiting = waitAt(cluster, one, ["BLPOP", "q", "0"], Infinity, 1);

@@ -46,7 +46,7 @@ describe("disk stall detection (R50)", () => {
     expect(parts.watch.facts).toEqual({ stalledMs: null, stalls: 1 });
   });
 
-  it("extends the timeout by the size of a large write, also for the writes behind it", () => {
+  it("extends the timeout in proportion to the size of a large write, also for the writes queued behind it", () => {
     const parts = watched();
     const data = new Uint8Array(4_000_000);
     const large = {
@@ -147,7 +147,7 @@ describe("a leader whose disk hangs (R50)", () => {
     cluster.settle();
   });
 
-  it("refuses a leadership transfer back to it", () => {
+  it("refuses to become leader again through a leadership transfer", () => {
     const cluster = new TestCluster(3);
     const old = hangLeader(cluster);
     cluster.runUntil("another leads", () => otherLeader(cluster, old) !== undefined);

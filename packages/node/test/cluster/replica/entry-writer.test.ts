@@ -103,7 +103,7 @@ describe("a leader's own batches", () => {
     expect(proposed).toEqual(["1 in 3", "2 in 3"]);
   });
 
-  it("are appended again in a new term, as copies", () => {
+  it("are copied and appended again in a new term", () => {
     write();
     term = 5;
     sendAgain();

@@ -128,7 +128,7 @@ it.each(["allkeys-lru", "allkeys-lfu"] as const)(
 );
 
 it.each(["volatile-lru", "volatile-lfu", "volatile-random"] as const)(
-  "%s: keys without an expiry are kept, and writes are not held back when nothing is left to evict",
+  "%s: keys without an expiry are kept, and writes are not delayed when nothing is left to evict",
   (policy) => {
     started(policy);
     fill(0, 400);
@@ -162,7 +162,7 @@ it("uses the lowest memory limit of all members", () => {
   expectSameState(LIMIT_BYTES / 2);
 });
 
-/** Gives every node an index that is as large as its data was at most `lagMs` ago. */
+/** Gives every node a fake search index whose size follows the size of the data with a delay of up to `lagMs`. */
 function addIndexes(lagMs: number): void {
   for (const { replica } of cluster.nodes) {
     let bytes = 0;
@@ -234,14 +234,14 @@ it("serves the clients of all nodes fairly when writes outpace evictions", () =>
     const portion = Array.from({ length: 200 }, (_, key) =>
       cluster.nodes[at].write(0, "SET", `${at}:${batches[at]}:${key}`, VALUE),
     );
-    const look = (): void => {
-      if (portion.some(({ outcome }) => outcome === null)) return cluster.after(1, look);
+    const poll = (): void => {
+      if (portion.some(({ outcome }) => outcome === null)) return cluster.after(1, poll);
       for (const { outcome } of portion) expect(outcome).toBe("+OK\r\n");
       slowestMs = Math.max(slowestMs, cluster.nowMs - beganMs);
       batches[at]++;
       return writeOn(at);
     };
-    look();
+    poll();
   };
   for (const at of batches.keys()) writeOn(at);
   cluster.run(500);

@@ -63,7 +63,7 @@ describe("the leader's expiry scan", () => {
     expect(keysIn(cycle.tick(keyspace, NOW_MS + 11, 100))).toEqual(["due"]);
   });
 
-  it("lists more keys after more changes, up to a limit, in entries of the usual size", () => {
+  it("lists more expired keys per scan when there were more writes, up to a limit, and keeps each log entry at the usual size", () => {
     const most = EXPIRY_SHARES_MAX * EXPIRY_KEYS_PER_CYCLE;
     for (let n = 0; n < 2 * most; n++) {
       keyspace.setString(range(`k${n}`), range("v"), { expireAtMs: NOW_MS, nowMs: NOW_MS });
@@ -75,7 +75,7 @@ describe("the leader's expiry scan", () => {
     for (const entry of looks.flat()) expect(keysIn([entry])).toHaveLength(EXPIRY_KEYS_PER_CYCLE);
   });
 
-  it("doubles its work while it finds many keys, as far as apply keeps up", () => {
+  it("doubles the number of entries per scan while it finds many expired keys, as long as apply keeps up", () => {
     for (let n = 0; n < 2 * BACKLOG_SHARES_MAX * EXPIRY_KEYS_PER_CYCLE; n++) {
       keyspace.setString(range(`k${n}`), range("v"), { expireAtMs: NOW_MS, nowMs: NOW_MS });
     }
@@ -85,7 +85,7 @@ describe("the leader's expiry scan", () => {
     expect(entries).toEqual([1, 2, 4, 8, 16, 16, 6, 1, 2]);
   });
 
-  it("lists more hashes with expired fields after more changes", () => {
+  it("lists more hashes with expired fields per scan when there were more writes", () => {
     for (let n = 0; n < 20; n++) addHash(`h${n}`, SWEPT_FIELDS_MAX / 2, NOW_MS);
     const hashesOfEntries = (changes: number, atMs: number): readonly number[] =>
       cycle.tick(keyspace, NOW_MS + 1, atMs, { changes }).map((entry) => keysIn([entry]).length);

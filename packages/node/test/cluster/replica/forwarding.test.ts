@@ -96,13 +96,13 @@ describe("a leader that receives forwarded batches", () => {
     ]);
   });
 
-  it("continues after the newest batch even if only an older one was resent", () => {
+  it("expects the successor of the newest batch next, even if an older batch was resent meanwhile", () => {
     for (const sequence of [7, 8, 9]) receive(sequence);
     receive(7);
     expect(receive(10)).toBe("appended");
   });
 
-  it("continues after the batches that were applied under another leader", () => {
+  it("expects the successor of the batches that were applied under another leader", () => {
     receive(7);
     applied = 9;
     expect(receive(8)).toBe("known");

@@ -14,7 +14,7 @@ let freshness: Freshness;
 let endTurn: () => void;
 let clockReads: number;
 
-/** The refusal that the first command of an event loop turn would get. */
+/** Returns the error that the first command of an event loop tick would get. */
 function refusal(): string | null {
   endTurn();
   return freshness.refusal();
@@ -54,7 +54,7 @@ beforeEach(() => {
   );
 });
 
-describe("users that became stale during slow commands", () => {
+describe("ACL state that became stale during slow commands", () => {
   beforeEach(() => {
     knowsLeader = true;
     runTo(nowMs + 10, null);
@@ -62,7 +62,7 @@ describe("users that became stale during slow commands", () => {
     busyMs += 11_000;
   });
 
-  it("are not used, and requests wait for the next confirmation", async () => {
+  it("is not used, and requests wait until it is confirmed again", async () => {
     expect(refusal()).toMatch(/^CLUSTERDOWN/);
     const delay = freshness.delay();
     runTo(nowMs + 20, null);
@@ -73,7 +73,7 @@ describe("users that became stale during slow commands", () => {
   it.each([
     ["the leader is lost", () => (knowsLeader = false)],
     ["the bound has passed outside of slow commands", () => (nowMs += 9000)],
-  ])("are refused once %s", async (_name, change) => {
+  ])("causes requests to be refused once %s", async (_name, change) => {
     const delay = freshness.delay();
     change();
     freshness.tick();
@@ -83,7 +83,7 @@ describe("users that became stale during slow commands", () => {
   });
 });
 
-describe("the freshness of the users", () => {
+describe("the freshness of a node's ACL state", () => {
   it("is unknown until a majority has confirmed it once", () => {
     freshness.tick();
     expect(refusal()).toMatch(/^CLUSTERDOWN .* since it was started/);
@@ -92,7 +92,7 @@ describe("the freshness of the users", () => {
     expect(refusal()).toBeNull();
   });
 
-  it("expires one bound after the confirmation was requested, not received (S09)", () => {
+  it("expires when the staleness bound has passed since the confirmation was requested, not since it was received (S09)", () => {
     freshness.tick();
     nowMs += 4000;
     requests[0](null);
@@ -105,7 +105,7 @@ describe("the freshness of the users", () => {
     );
   });
 
-  it("has a different error if the leader is reachable, with the same number as stalenessMs", () => {
+  it("is reported with a different error if the leader is reachable, and that error states the value of stalenessMs", () => {
     freshness.tick();
     requests[0](null);
     nowMs += 12_345;
@@ -127,7 +127,7 @@ describe("the freshness of the users", () => {
     expect(refusal()).toBeNull();
   });
 
-  it("has one confirmation in flight at a time, and requests at most one per second", () => {
+  it("is confirmed by one request at a time, and by at most one request per second", () => {
     runTo(1_010_000);
     expect(requests).toHaveLength(1);
     let asked = 0;
@@ -160,7 +160,7 @@ describe("the freshness of the users", () => {
     expect(requests).toHaveLength(1);
   });
 
-  it("expires without a tick, because the process may have been paused", () => {
+  it("expires even without a tick, because the process may have been paused", () => {
     freshness.tick();
     requests[0](null);
     nowMs += 3_600_000;
@@ -206,7 +206,7 @@ describe("the freshness of the users", () => {
     expect(refusal()).toMatch(/^CLUSTERDOWN/);
   });
 
-  it("reads the clock once per turn, and once every ASKS_PER_CLOCK_READ checks", () => {
+  it("is checked with one clock read per event loop tick, and another every ASKS_PER_CLOCK_READ checks", () => {
     freshness.tick();
     requests.shift()!(null);
     clockReads = 0;

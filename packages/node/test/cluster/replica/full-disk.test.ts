@@ -4,7 +4,7 @@ import { TestCluster } from "./cluster.ts";
 const DEFAULT_USER_ID = 0;
 
 describe("a full disk", () => {
-  it("fails a write with NOSPACE that was submitted just before and never appended", () => {
+  it("fails a write with NOSPACE if the write was submitted just before the disk filled up and was never appended", () => {
     const cluster = new TestCluster(1, { timeoutMs: 2000 });
     const node = cluster.leader();
     cluster.settle();

@@ -13,7 +13,8 @@ it("writes through all nodes get OOM when the keyspace is full, and no node stop
   cluster.runUntil("the source", () => first.outcome !== null);
   expect(first.outcome).toBe(":16000\r\n");
 
-  // Each 40-byte request takes 16 KiB, five times the available memory in total. These writes skip the server's own memory check.
+  // Each 40-byte COPY request stores 16 KiB. Together they need five times the available memory. These writes bypass the server's
+  // own memory check.
   const copies: Pending<string>[] = [];
   for (let round = 0; round < 60; round++) {
     for (const [at, node] of cluster.nodes.entries()) {

@@ -26,7 +26,7 @@ function setUp(logCacheBytesMax = RELEASED_CACHE_BYTES_MAX) {
 
 const isCached = ({ replica }: TestNode): boolean => replica.core.logBytes() >= VALUE_BYTES;
 
-it("releases the cache on every idle node, and fills it again", () => {
+it("releases the log cache on every idle node, and fills it again afterwards", () => {
   const { cluster, leader, followers, write, idle } = setUp();
   const nodes = [leader, ...followers];
   for (let round = 0; round < 2; round++) {
@@ -42,7 +42,7 @@ it("releases the cache on every idle node, and fills it again", () => {
 it.each([
   ["a small cache", RELEASED_BYTES_MIN / 2, RELEASED_CACHE_BYTES_MAX],
   ["a cache whose limit was raised", RELEASED_BYTES_MIN, RELEASED_CACHE_BYTES_MAX + 1],
-])("keeps %s", (_, bytes, limit) => {
+])("an idle node keeps %s", (_, bytes, limit) => {
   const { leader, write, idle } = setUp(limit);
   write(bytes);
   idle();

@@ -118,7 +118,7 @@ describe("a follower's lease", () => {
   });
 });
 
-describe("a holder that delays commits", () => {
+describe("a lease holder that delays commits", () => {
   function withDistantHolder(latencyMs: number, limits = {}) {
     const parts = withHolder(limits);
     const { cluster, leader, holder } = parts;
@@ -153,7 +153,7 @@ describe("a holder that delays commits", () => {
     expect(seen).toEqual([true]);
   });
 
-  it("is suspended twice as long each time, up to a limit, and gets its lease back when it is fast", () => {
+  it("loses its lease for twice as long each time, up to a limit, and gets it back once it is fast again", () => {
     const { cluster, leader, holder, isSuspended, writes } = withDistantHolder(10);
     const durations: number[] = [];
     for (let round = 0; round < 7; round++) {
@@ -170,7 +170,7 @@ describe("a holder that delays commits", () => {
     expect(leader.replica.leaseGrants.holds(holder.id)).toBe(true);
   });
 
-  it("keeps its lease within lease-delay-max-ms", () => {
+  it("keeps its lease if the delay is within lease-delay-max-ms", () => {
     const { leader, writes } = withDistantHolder(10, { leaseDelayMsMax: 30 });
     writes(5 * SLOW_COMMITS_MAX);
     expect(leader.replica.leaseGrants.slowHolders.suspensionCount).toBe(0);
@@ -218,7 +218,7 @@ describe("with lease-reads auto", () => {
     expect(usesLeases()).toEqual([true, true, true]);
   });
 
-  it("a failover waits for the lease promises, which are shorter than the election timeout", () => {
+  it("a failover waits until the followers' lease promises have expired, which takes less than the election timeout", () => {
     const { cluster, leader, holder } = withHolder({ leaseReads: "auto" });
     cluster.run(1000);
     leader.kill();
@@ -257,13 +257,13 @@ describe("lease reads", () => {
     expect(followers.map((node) => node.replica.mayReadNow("lease", 0))).toEqual([false, false]);
   });
 
-  it("stop on a partitioned leader before another one is elected", () => {
+  it("stop on a partitioned leader before another leader is elected", () => {
     const { cluster, leader } = settled();
     readAllTheTime(cluster, leader);
     cluster.run(500);
     expect(leader.replica.mayReadNow("lease", 0)).toBe(true);
     cluster.isolate(leader);
-    // The followers see their links break; without promises they would elect another leader at once.
+    // The followers see their links break. If they had not promised to respect the lease, they would elect another leader at once.
     for (const node of cluster.nodes) {
       if (node !== leader) node.replica.onDisconnected(leader.id);
     }

@@ -90,7 +90,7 @@ describe("lease reads", () => {
     expect(bench({ electionTimeoutMs: 30 }).reads.holds()).toBe(false);
   });
 
-  it("are not served after a process pause, even if the lease is fresh in ticks", () => {
+  it("are not served after a process pause, even if the tick count says that the lease is still valid", () => {
     const test = bench();
     test.pass(LENGTH * TICK_MS - 1);
     expect(test.reads.holds()).toBe(true);
@@ -107,12 +107,12 @@ describe("lease reads", () => {
     expect(test.reads.holds()).toBe(false);
   });
 
-  it("account for late ticks by each tick's recorded time", () => {
+  it("use the recorded time of each tick, so that late ticks do not extend the lease", () => {
     const test = bench();
     test.pass(300);
     test.tick(10);
     test.core.left = LENGTH - 11;
-    // The lease's age is 11 of 22 ticks, but 410 of 220 ms by the clock.
+    // Counted in ticks, the lease is still valid (11 of 22). By the clock it has expired (410 ms, of 220 ms allowed).
     expect(test.reads.holds()).toBe(false);
   });
 

@@ -85,7 +85,7 @@ describe("the cluster's clock as one node sees it", () => {
     expect(time.clock.nowMs()).toBe(1000);
   });
 
-  it("ignores a time that is NaN", () => {
+  it("ignores a leader's time that is NaN", () => {
     const time = machine();
     time.clock.heard(Number.NaN);
     expect(time.clock.nowMs()).toBe(1_000_000);

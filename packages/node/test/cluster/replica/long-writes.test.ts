@@ -22,7 +22,7 @@ function notifiedBeforeApply(cluster: TestCluster, mayTakeLong: boolean): number
 }
 
 it.each([3, 5])(
-  "a majority of %i learns of a commit before the leader applies it, but only for a slow write",
+  "in a cluster of %i, a majority learns of a commit before the leader applies it, but only for a slow write",
   (size) => {
     const cluster = new TestCluster(size);
     cluster.settle();

@@ -37,7 +37,7 @@ function readNext({ replica }: TestNode, replies: string[], timeoutMs: number): 
   replica.runBlocking(xread, argv, client, timeoutMs);
 }
 
-it("many blocked readers are served over several rounds, before the next write, even if their timeout passes meanwhile", () => {
+it("many blocked readers are served over several rounds and before the next write, even if their timeout passes meanwhile", () => {
   const cluster = readyCluster();
   const leader = cluster.leader();
   const replies: string[] = [];

@@ -17,7 +17,7 @@ export class MemoryDisk {
   /** While this is false, committing a snapshot never completes. */
   keepsSnapshots = true;
   readsSnapshots = true;
-  /** While this is false, cursors find nothing, so a follower behind the cache gets a snapshot. */
+  /** While this is false, log cursors find no entries, so a follower that is behind the log cache gets a snapshot. */
   findsEntries = false;
   snapshot: { readonly meta: SnapshotMeta; readonly bytes: Buffer } | null = null;
 

@@ -43,7 +43,7 @@ function make(limits: Partial<ProposalLimits> = {}): Proposals {
   return new Proposals({
     nodeBytes: NODE,
     incarnation: 100,
-    // One batch per round, unless a test is about gathering.
+    // Sends one batch per round without waiting for more writes, unless a test overrides this.
     limits: { ...DEFAULT_REPLICA_LIMITS, gatherMsMax: 0, ...limits },
   });
 }
@@ -126,7 +126,7 @@ describe("a node's stream of writes", () => {
     expect(numbered(sent)).toEqual(["100.1", "100.2", "100.3"]);
   });
 
-  it("gathers writes until there are as many as are in flight", () => {
+  it("delays a batch until it has as many writes as are in flight", () => {
     proposals = make({ gatherMsMax: 10 });
     for (let write = 0; write < 3; write++) submit();
     proposals.pump(accept, 0);
@@ -145,7 +145,7 @@ describe("a node's stream of writes", () => {
     expect(sent.map((batch) => batch.clients.length)).toEqual([3, 3, 6]);
   });
 
-  it("stops gathering when the batches in flight have been applied, and reports that it can send", () => {
+  it("stops delaying a batch once the batches in flight have been applied, and reports that it can send", () => {
     proposals = make({ gatherMsMax: 10 });
     expect(proposals.hasGathered(0)).toBe(false);
     submit();
@@ -162,7 +162,7 @@ describe("a node's stream of writes", () => {
     expect(proposals.hasGathered(1)).toBe(false);
   });
 
-  it("gathers for at most gatherMsMax after the last batch", () => {
+  it("delays a batch for at most gatherMsMax after the previous batch", () => {
     proposals = make({ gatherMsMax: 10 });
     submit();
     submit();
@@ -186,7 +186,7 @@ describe("a node's stream of writes", () => {
     }
   });
 
-  it("sends at most four batches once they reach inflightBatchBytesMax", () => {
+  it("has at most four batches in flight once they reach inflightBatchBytesMax", () => {
     const sentOf = (inflightBatchBytesMax: number): number => {
       proposals = make({ inflightBatchBytesMax });
       sent = [];
@@ -201,7 +201,7 @@ describe("a node's stream of writes", () => {
     expect(sentOf(6 * sent[0].bytes.length + 1)).toBe(7);
   });
 
-  it("gathers no more than gatherBytesMax", () => {
+  it("stops delaying a batch once it reaches gatherBytesMax", () => {
     proposals = make({ gatherMsMax: 10, gatherBytesMax: 1000 });
     submit();
     submit();
@@ -268,7 +268,7 @@ describe("a node's stream of writes", () => {
     expect(sent).toHaveLength(2);
   });
 
-  it("gives a batch to apply only when it is the oldest open one", () => {
+  it("hands the clients of a batch to apply only when that batch is the oldest open one", () => {
     submit();
     proposals.pump(accept, 0);
     submit();
@@ -349,7 +349,7 @@ describe("a node's stream of writes", () => {
     for (const batch of sent) expect(batch.bytes.length).toBeLessThanOrEqual(200 + 100);
   });
 
-  it("refuses an oversized command, and refuses writes to a full queue as not applied", () => {
+  it("refuses an oversized command, and refuses writes to a full queue with an error that says they were not applied", () => {
     proposals = make({ commandBytesMax: 100, queueBytesMax: 300 });
     expect(submit("x".repeat(101))).toContain("100");
     let error: string | null = null;
@@ -357,7 +357,7 @@ describe("a node's stream of writes", () => {
     expect(error).toMatch(/^CLUSTERDOWN .*proposal-queue-bytes.*not applied/);
   });
 
-  it("gives a pipeline the free part of half the queue, and at least SHARE_BYTES_MIN", () => {
+  it("lets a pipeline fill the queue up to half its size, and always grants it at least SHARE_BYTES_MIN", () => {
     proposals = make({ queueBytesMax: 1_000_000 });
     submit("x".repeat(300_000));
     expect(proposals.shareBytes).toBeCloseTo(200_000, -3);
@@ -385,7 +385,7 @@ describe("a node's stream of writes", () => {
     expect(proposals.queuedBytes).toBeLessThan(100);
   });
 
-  it("replies UNKNOWNOUTCOME for batches that a snapshot contains, and continues after them", () => {
+  it("replies UNKNOWNOUTCOME for batches that an installed snapshot contains, and continues after them", () => {
     for (let batch = 0; batch < 3; batch++) {
       submit();
       proposals.pump(accept, 0);
@@ -411,7 +411,7 @@ describe("a node's stream of writes", () => {
     expect(numbered(sent).at(-1)).toBe("100.2");
   });
 
-  it("leaves its batches alone when a snapshot holds none of this incarnation", () => {
+  it("leaves its batches unchanged when a snapshot contains no batch of this incarnation", () => {
     submit();
     proposals.pump(accept, 0);
     proposals.jumpTo(0);
@@ -428,7 +428,7 @@ describe("a node's stream of writes", () => {
     refuse(1, 60_000);
   }
 
-  it("renumbers the batches after an abandoned one in a new incarnation, so that no number is used twice", () => {
+  it("moves the batches after an abandoned batch to a new incarnation, so that no sequence number is used twice", () => {
     refusedBeforeSent();
     submit("*1\r\n$4\r\nPING\r\n", 6_000);
     proposals.pump(accept, 6_000);
@@ -440,11 +440,11 @@ describe("a node's stream of writes", () => {
     proposals.sendAllAgain();
     proposals.pump(accept, 10_000);
     expect(numbered(sent)).toEqual(["101.1", "101.2"]);
-    // A log or a link may still hold the bytes it was given.
+    // The original bytes must stay unchanged, because a log or a link may still refer to them.
     expect(handedOut).toEqual(before);
   });
 
-  it("R06: replies CLUSTERDOWN for the batches after a refused one, which cannot be applied", () => {
+  it("R06: replies CLUSTERDOWN for the batches after a refused batch, because they cannot be applied", () => {
     submit("*1\r\n$4\r\nPING\r\n", 0);
     proposals.pump(accept, 0);
     submit("*1\r\n$4\r\nPING\r\n", 0);
@@ -467,7 +467,7 @@ describe("a node's stream of writes", () => {
 describe("a large command", () => {
   const large = "*".repeat(POOLED_BYTES_MIN);
 
-  it("is alone in its batch, which may be marked as long afterwards", () => {
+  it("gets a batch of its own, which can afterwards be marked as slow to apply", () => {
     for (const text of ["*", large.slice(1), large]) submit(text);
     proposals.expectLongWrite();
     submit();

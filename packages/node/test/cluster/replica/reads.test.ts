@@ -48,7 +48,7 @@ describe("linearizable reads", () => {
     expect(results).toEqual([]);
   });
 
-  it("record the state's freshness, but not from a request made before a clock jump", () => {
+  it("mark the node's state as fresh, unless the confirmation was requested before a clock jump", () => {
     const { ask, pump, reads } = harness();
     const confirm = (requestId: number): void => {
       reads.confirmed({ requestId, index: 5 });

@@ -1,4 +1,7 @@
-/** The rules of one node. The simulator's crash loop scenarios cover the vote between members. */
+/**
+ * Tests one node's rules for safe mode, in which members vote on skipping a command that keeps crashing them. The simulator's crash
+ * loop scenarios cover the vote itself.
+ */
 import { EntryKind, type Entry } from "@ferrite/raft";
 import { expect, it } from "vitest";
 import { emptyState } from "../../../src/app/backup/loaded-state.ts";
@@ -83,14 +86,14 @@ it.each([
   ["one death", once, false],
   ["two deaths", die(once), true],
   ["a restart in safe mode", afterRestart(die(once)), true],
-  ["deaths in different commands", die(die(NO_PROGRESS, { ...PLACE, command: 2 })), false],
-  ["a success between two deaths", die(afterFinishing(once, PLACE)), false],
-  ["deaths in an entry that the disk lacks", die(die(NO_PROGRESS, otherTerm), otherTerm), false],
+  ["crashes in different commands", die(die(NO_PROGRESS, { ...PLACE, command: 2 })), false],
+  ["a success between two crashes", die(afterFinishing(once, PLACE)), false],
+  ["crashes in an entry that is not on disk", die(die(NO_PROGRESS, otherTerm), otherTerm), false],
 ])("decides whether to enter safe mode after %s", (_name, progress, isHolding) => {
   expect(start({ progress }).isHolding).toBe(isHolding);
 });
 
-it("refuses to skip a command that it has applied before, and retries it later", () => {
+it("refuses to skip a command that this node has applied before, and retries the command later", () => {
   let nowMs = 0;
   const safeMode = start({ hasFinished: () => true, monotonicMs: () => nowMs });
   safeMode.tick();
@@ -100,12 +103,12 @@ it("refuses to skip a command that it has applied before, and retries it later",
   expect(safeMode.isHolding).toBe(false);
 });
 
-it("refuses if the log shows that clients were served long after the command", () => {
+it("refuses to skip a command if the log shows that clients were served long after it", () => {
   expect(start({ tail: [entry(2, LATE_MS)] }).request("skip", PLACE)).toBeNull();
   expect(start({ tail: [entry(2, LATE_MS + 1)] }).request("skip", PLACE)).toContain("long after");
 });
 
-it("refuses if a learner has stopped replying", () => {
+it("refuses to skip a command if a learner has stopped replying", () => {
   let nowMs = 0;
   const safeMode = start({ monotonicMs: () => nowMs });
   nowMs = REPLY_AGE_MS_MAX + 1;
@@ -125,7 +128,7 @@ it("does not vote if it cannot store the vote", () => {
   }
 });
 
-it("keeps its vote until it receives a member's durable decision", () => {
+it("keeps its vote on a command until it receives a member's durable decision", () => {
   const safeMode = start();
   expect(safeMode.request("skip", PLACE)).toBeNull();
   expect(safeMode.request("retry", PLACE)).toContain("already voted");

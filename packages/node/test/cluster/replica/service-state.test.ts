@@ -39,7 +39,7 @@ describe("a node without contact with a leader", () => {
     expect(service.writeRefusal()).toBeNull();
   });
 
-  it("does not count its own pause, during which the leader's messages went unread", () => {
+  it("does not count its own process pause towards the write timeout, because it could not read the leader's messages meanwhile", () => {
     const { service, ticks, pause } = follower();
     ticks(10);
     pause(60_000);
@@ -50,7 +50,7 @@ describe("a node without contact with a leader", () => {
     expect(service.writeRefusal()).toMatch(/^CLUSTERDOWN/);
   });
 
-  it("counts its own pause towards the staleness of reads", () => {
+  it("counts its own process pause towards the staleness of reads", () => {
     const { service, pause } = follower(false);
     expect(service.readRefusal()).toBeNull();
     pause(TIMEOUT_MS + 1);
@@ -65,7 +65,7 @@ describe("a node without contact with a leader", () => {
     expect([service.writeRefusal(), service.readRefusal()]).toEqual([null, null]);
   });
 
-  it("starts counting when it steps down, however long it was the leader", () => {
+  it("starts the timeout when it steps down, however long it was the leader", () => {
     const { service, ticks, office } = follower(false);
     office.leads = true;
     ticks((2 * TIMEOUT_MS) / TICK_MS);

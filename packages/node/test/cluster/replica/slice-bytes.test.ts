@@ -6,8 +6,8 @@ function taken(slice: SliceBytes, ...texts: string[]): Buffer {
   return slice.take();
 }
 
-describe("the bytes of a snapshot's slices", () => {
-  it("are not overwritten until their buffer is returned", () => {
+describe("the buffers for the slices of a snapshot", () => {
+  it("are not overwritten until they are returned", () => {
     const slice = new SliceBytes(8);
     const [first, second] = [taken(slice, "ab", "c"), taken(slice, "def")];
     slice.giveBack(second);
@@ -15,7 +15,7 @@ describe("the bytes of a snapshot's slices", () => {
     expect([first, ...later].map(String)).toEqual(["abc", "ghi", "jkl", "mno"]);
   });
 
-  it("need two buffers while the disk keeps up", () => {
+  it("are reused, so that two are enough while the disk keeps up", () => {
     const slice = new SliceBytes(8);
     const buffers = new Set<ArrayBufferLike>();
     for (let round = 0; round < 100; round++) {
@@ -27,7 +27,7 @@ describe("the bytes of a snapshot's slices", () => {
     expect(buffers.size).toBe(2);
   });
 
-  it("reuse the original buffer after a large value has needed a larger one", () => {
+  it("are reused as before after a large value has needed a larger buffer", () => {
     const slice = new SliceBytes(8);
     const usual = taken(slice, "a");
     slice.giveBack(usual);
@@ -37,7 +37,7 @@ describe("the bytes of a snapshot's slices", () => {
     expect(String(large)).toBe(`abc${"x".repeat(100)}`);
   });
 
-  it("do not keep a buffer that was enlarged for a large value", () => {
+  it("are not kept if they were enlarged for a large value", () => {
     const slice = new SliceBytes(8);
     const large = taken(slice, "abc", "x".repeat(100));
     expect(String(large)).toBe(`abc${"x".repeat(100)}`);

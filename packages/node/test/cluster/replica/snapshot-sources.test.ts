@@ -61,7 +61,7 @@ describe("a leader", () => {
   it.each([
     ["eight election timeouts for a chunk in the middle", 500, 900],
     ["after the last chunk for as long as loading the snapshot may take", 1e9, 50_900],
-  ])("waits %s", (_what, endBytes, givenUpAtMs) => {
+  ])("waits for a follower that serves a snapshot: %s", (_what, endBytes, givenUpAtMs) => {
     const clock = { nowMs: 0 };
     const { sources, found } = asked(ready(COMMIT, 1e9), clock);
     const range = { offsetBytes: endBytes - 1, lengthBytes: 1, done: endBytes === 1e9 };

@@ -87,7 +87,7 @@ describe("Snapshots of the members", () => {
     expect(isSnapshotDue({ position: 0, members: 1 }, { ...log, loggedBytes: 100 })).toBe(true);
   });
 
-  it("take turns in the order of node IDs, learners included", () => {
+  it("are taken in the order of node IDs, learners included", () => {
     const configuration = {
       voters: ["c", "a"],
       votersOutgoing: [],

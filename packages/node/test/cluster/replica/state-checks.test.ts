@@ -67,38 +67,41 @@ describe("a check of the members' states (R32)", () => {
     for (const node of cluster.nodes) expect(node.replica.checks.verdict?.outcome).toBe("equal");
   });
 
-  it.each(["a follower", "the leader"])("stops only %s if one bit of its memory differs", (who) => {
-    const cluster = filled(3);
-    const leader = cluster.leader();
-    const wrong = who === "the leader" ? leader : cluster.followers()[0];
-    const right = cluster.nodes.filter((node) => node !== wrong);
-    flip(wrong, "k42");
-    right[0].replica.checks.check(() => undefined);
-    expect(() => cluster.run(10_000)).toThrow("diverged from the majority");
-    expect(cluster.failures).toHaveLength(1);
-    cluster.failures.length = 0;
-    expect(wrong.replica.service.isStopped).toBe(true);
-    expect(wrong.replica.service.writeRefusal()).toContain("stopping");
-    wrong.kill();
-    cluster.leader();
-    cluster.runUntil("the last report is applied everywhere", () =>
-      right.every((node) => node.replica.checks.verdict?.outcome !== "undecided"),
-    );
-    for (const node of right) {
-      expect(node.replica.checks.verdict?.outcome).toBe("different");
-      const states = node.replica.checks.verdict!.members;
-      expect(states.find(({ id }) => id === wrong.id)?.state).toBe("different");
-      expect(states.filter(({ state }) => state === "equal")).toHaveLength(2);
-      write(cluster, node, "SET", "still", "served");
-    }
-    cluster.runUntil("the alarm is committed", () =>
-      right.every((node) =>
-        node.replica.machine.members.alarms().some(({ nodeId, kind }) => {
-          return nodeId === wrong.id && kind === "state";
-        }),
-      ),
-    );
-  });
+  it.each(["a follower", "the leader"])(
+    "stops only %s if one bit of that node's memory differs",
+    (who) => {
+      const cluster = filled(3);
+      const leader = cluster.leader();
+      const wrong = who === "the leader" ? leader : cluster.followers()[0];
+      const right = cluster.nodes.filter((node) => node !== wrong);
+      flip(wrong, "k42");
+      right[0].replica.checks.check(() => undefined);
+      expect(() => cluster.run(10_000)).toThrow("diverged from the majority");
+      expect(cluster.failures).toHaveLength(1);
+      cluster.failures.length = 0;
+      expect(wrong.replica.service.isStopped).toBe(true);
+      expect(wrong.replica.service.writeRefusal()).toContain("stopping");
+      wrong.kill();
+      cluster.leader();
+      cluster.runUntil("the last report is applied everywhere", () =>
+        right.every((node) => node.replica.checks.verdict?.outcome !== "undecided"),
+      );
+      for (const node of right) {
+        expect(node.replica.checks.verdict?.outcome).toBe("different");
+        const states = node.replica.checks.verdict!.members;
+        expect(states.find(({ id }) => id === wrong.id)?.state).toBe("different");
+        expect(states.filter(({ state }) => state === "equal")).toHaveLength(2);
+        write(cluster, node, "SET", "still", "served");
+      }
+      cluster.runUntil("the alarm is committed", () =>
+        right.every((node) =>
+          node.replica.machine.members.alarms().some(({ nodeId, kind }) => {
+            return nodeId === wrong.id && kind === "state";
+          }),
+        ),
+      );
+    },
+  );
 
   it("is incomplete if a member does not report, and names that member", () => {
     const cluster = filled(3);
@@ -150,7 +153,7 @@ describe("a check of the members' states (R32)", () => {
     const checks = new StateChecks(
       {
         nodeId: cluster.nodes[0].id,
-        // Each clock read advances time by more than a slice may take.
+        // Each clock read advances the time by more than one time slice.
         monotonicMs: () => (nowMs += 2),
         limits: { stateCheckIntervalMs: 0 },
         machine,

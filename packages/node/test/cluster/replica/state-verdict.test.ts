@@ -16,8 +16,16 @@ describe("the verdict about the members' states (R32)", () => {
   const three = ["a", "b", "c"];
 
   it.each<[string, Readonly<Record<string, string>>, string]>([
-    ["all the same", { a: "1", b: "1", c: "1" }, "equal a:equal b:equal c:equal"],
-    ["one of three differs", { a: "1", b: "2", c: "1" }, "different a:equal b:different c:equal"],
+    [
+      "equal if all three states match",
+      { a: "1", b: "1", c: "1" },
+      "equal a:equal b:equal c:equal",
+    ],
+    [
+      "different if one of three states differs",
+      { a: "1", b: "2", c: "1" },
+      "different a:equal b:different c:equal",
+    ],
     [
       "a report is missing: never equal",
       { a: "1", b: "1" },
@@ -29,7 +37,11 @@ describe("the verdict about the members' states (R32)", () => {
       "incomplete a:equal b:equal c:unknown",
     ],
     ["one report is not a majority", { a: "1" }, "incomplete a:unknown b:unknown c:unknown"],
-    ["two that differ, one missing", { a: "1", b: "2" }, "undecided a:unknown b:unknown c:unknown"],
+    [
+      "undecided if two states differ and the third is missing",
+      { a: "1", b: "2" },
+      "undecided a:unknown b:unknown c:unknown",
+    ],
     ["all differ", { a: "1", b: "2", c: "3" }, "undecided a:unknown b:unknown c:unknown"],
     [
       "all members are busy",
@@ -55,7 +67,7 @@ describe("the verdict about the members' states (R32)", () => {
     );
   });
 
-  it("needs three of five, and two may be wrong", () => {
+  it("needs three equal states among five voters, so two voters may differ", () => {
     const five = [...three, "d", "e"];
     expect(evaluate({ a: "1", b: "1", c: "2", d: "2", e: "1" }, five)).toContain(
       "different a:equal",

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
-/** The virtual time until another node leads. `notice` is called for each follower. */
+/** Returns the virtual time until another node is leader. `notice` is called for each follower. */
 function replacedAfterMs(notice: (follower: TestNode, leaderId: string) => void): number {
   const cluster = new TestCluster(3);
   cluster.settle();
@@ -30,7 +30,7 @@ it("A leader that is gone is replaced long before the election timeout", () => {
   expect(bySuspicionMs).toBeLessThan(byTimeoutMs / 3);
 });
 
-it("A leader that other nodes still reach stays, however often one follower suspects it", () => {
+it("A leader that other nodes still reach stays leader, however often one follower suspects it", () => {
   const cluster = new TestCluster(3);
   cluster.settle();
   const leader = cluster.leader();

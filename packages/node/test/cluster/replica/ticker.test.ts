@@ -126,7 +126,7 @@ describe("the ticks of a replica", () => {
   });
 
   it.each([false, true])(
-    "are reported as missed after a long turn; a message arrives first: %s",
+    "are reported as missed after the event loop was blocked (a message arrives first: %s)",
     (hears) => {
       const test = bench(5);
       test.pass(50);
@@ -165,7 +165,7 @@ describe("the ticks of a replica", () => {
     expect(test.reported).toEqual([1, 4, "heard", "heard", 21]);
   });
 
-  it("reach the whole replica every 250 ms, however often events wake it", () => {
+  it("reach the whole replica, not only the Raft core, every 250 ms however often events wake it", () => {
     const test = bench();
     for (let count = 0; count < 100; count++) {
       test.pass(20);
@@ -184,7 +184,7 @@ describe("the ticks of a replica", () => {
     expect(test.reported).toEqual([1, 3, "heard", 1, 1]);
   });
 
-  it("leave the due tick to the timer, so that messages are handled first after a process pause", () => {
+  it("stop short of the tick at which work is due when a message arrives after a process pause, so that the message is handled first", () => {
     const test = bench(5);
     test.freeze(60_000);
     test.observe();

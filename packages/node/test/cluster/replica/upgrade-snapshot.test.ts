@@ -28,7 +28,7 @@ it("every member takes one snapshot when an upgrade raises the feature level", (
   expect(taken()).toEqual([0, 1, 1]);
 });
 
-it("a new cluster takes none", () => {
+it("a new cluster takes no upgrade snapshot", () => {
   const cluster = new TestCluster(3);
   cluster.settleAtLevel(FEATURE_LEVEL_MAX);
   cluster.run(2000);

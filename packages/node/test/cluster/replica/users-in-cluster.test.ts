@@ -43,7 +43,7 @@ function refusals(): (string | undefined)[] {
   return cluster.nodes.map((node) => node.replica.access.credentialsRefusal()?.split(" ")[0]);
 }
 
-describe("a change of the users in a cluster", () => {
+describe("an ACL change in a cluster", () => {
   it.each([0, 1, 2])(
     "made on node %i is applied by all nodes before it is acknowledged (S09)",
     (at) => {
@@ -112,7 +112,7 @@ describe("a change of the users in a cluster", () => {
     expect(slow.userNames()).toEqual(["bob", "default"]);
   });
 
-  it("does not wait for a lagging member, which rejects all credentials until it has the change (S09)", () => {
+  it("does not wait for a lagging member, and that member rejects all credentials until it has the change (S09)", () => {
     const leader = cluster.leader();
     const [origin, slow] = cluster.followers();
     makeBob();
@@ -315,7 +315,7 @@ describe("credentials", () => {
   });
 
   it.each(["leader", "follower"] as const)(
-    "are refused by a partitioned %s within the staleness limit after a missed change, and accepted when it returns (S09)",
+    "are refused by a partitioned %s within the staleness bound after a missed change, and accepted again when it reconnects (S09)",
     (role) => {
       makeBob();
       const alone = role === "leader" ? cluster.leader() : cluster.followers()[0];
@@ -382,7 +382,7 @@ describe("credentials", () => {
     );
   });
 
-  it("are accepted during elections that take less than the bound", () => {
+  it("are accepted during elections that take less time than the staleness bound", () => {
     const leader = cluster.leader();
     leader.kill();
     const up = cluster.nodes.filter((node) => node.isUp);
@@ -454,7 +454,7 @@ describe("a node that rejoins", () => {
   }
 });
 
-describe("audit log anchors in a cluster", () => {
+describe("audit log anchors (checkpoints of a node's audit log that are stored in the cluster)", () => {
   it("reach all nodes, each under the ID of the node that proposed it (S50)", () => {
     const done: boolean[] = [];
     for (const [at, node] of cluster.nodes.entries()) {

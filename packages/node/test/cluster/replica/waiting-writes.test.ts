@@ -26,7 +26,7 @@ it("admits batches in arrival order, so that small ones do not overtake a large 
   receive("c", "s");
   expect(waiting.mayTakeOwn(1)).toBe(false);
   receive("b", "t");
-  // A resend, because the sender got no outcome.
+  // The sender resends the batch, because it got no outcome.
   receive("b", "large");
   freeBytes = 4;
   waiting.work();
@@ -36,7 +36,7 @@ it("admits batches in arrival order, so that small ones do not overtake a large 
   waiting.work();
   expect(taken).toEqual(["b large", "c s"]);
   freeBytes = 10;
-  // The leader's own batch is next, and the others wait for it.
+  // The leader's own batch is next in the queue, and the other batches wait for it.
   expect(waiting.mayTakeOwn(1)).toBe(true);
   waiting.work();
   expect(taken.slice(2)).toEqual(["b t"]);
@@ -44,7 +44,7 @@ it("admits batches in arrival order, so that small ones do not overtake a large 
   expect(taken).toHaveLength(4);
 });
 
-it("does not wait for an own batch that is no longer retried", () => {
+it("does not wait for a batch of the leader itself that is no longer retried", () => {
   expect(waiting.mayTakeOwn(1)).toBe(false);
   receive("b", "x");
   expect(waiting.work()).toBe(false);

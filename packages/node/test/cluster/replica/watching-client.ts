@@ -31,7 +31,7 @@ export class WatchingClient {
     this.#transaction = new Transaction(watchedKeysOf(node), LIMITS);
   }
 
-  /** This node has seen that a watched key has changed. */
+  /** Whether this node has seen a change of a watched key. */
   get hasWatchedKeyChanged(): boolean {
     return this.#transaction.hasWatchedKeyChanged;
   }

@@ -38,7 +38,7 @@ function makeLeader(cluster: TestCluster, node: TestNode): void {
 }
 
 it.each([HOUR_MS, -HOUR_MS, CLOCK_OFFSET_MS_MAX + TOLERANCE_MS])(
-  "a leader whose clock is off by %i ms does not use it for entries",
+  "a leader whose clock is off by %i ms does not use that clock to timestamp entries",
   (offsetMs) => {
     const cluster = settled();
     cluster.leader().clockOffsetMs = offsetMs;
@@ -48,7 +48,7 @@ it.each([HOUR_MS, -HOUR_MS, CLOCK_OFFSET_MS_MAX + TOLERANCE_MS])(
   },
 );
 
-it("a leader whose clock is close to the others' uses it", () => {
+it("a leader uses its own clock if it is close to the clocks of the other nodes", () => {
   const cluster = settled();
   cluster.leader().clockOffsetMs = CLOCK_OFFSET_MS_MAX - TOLERANCE_MS;
   cluster.run(1000);
@@ -68,7 +68,7 @@ it("a node that starts with a wrong clock uses it neither as follower nor as lea
   expectAhead(cluster, 0);
 });
 
-it("clocks that are all set ahead are followed at once", () => {
+it("the cluster's time follows at once if all clocks are set ahead", () => {
   const cluster = settled();
   for (const node of cluster.nodes) node.clockOffsetMs = HOUR_MS;
   cluster.run(1000);

@@ -68,7 +68,7 @@ describe("a query to all shards", () => {
   it.each<[string, SlotRanges]>([
     ["no owner", [[8193, 16_383]]],
     ["two owners", [[8191, 16_383]]],
-    ["two owners while another has none", [[8191, 16_382]]],
+    ["two owners while another slot has none", [[8191, 16_382]]],
   ])("asks all shards again if a slot has %s", (_, owned) => {
     const { outcome, asked } = query([
       [part(LOW, "old"), part(LOW, "new")],
@@ -78,7 +78,7 @@ describe("a query to all shards", () => {
     expect(outcome).toMatchObject({ ok: true, parts: [{ body: "new" }, { owned: HIGH }] });
   });
 
-  it("fails at its timeout if the parts never cover all slots", () => {
+  it("fails at its timeout if the partial results never cover all slots", () => {
     const { outcome, tookMs } = query([[part(LOW)], [part([])]]);
     expect(outcome).toEqual({ ok: false, errorText: expect.stringMatching(/^CLUSTERDOWN .*move/) });
     expect(tookMs).toBeGreaterThanOrEqual(QUERY_RETRY_MS);
@@ -89,19 +89,22 @@ describe("a query to all shards", () => {
     expect([outcome.ok, asked]).toEqual([true, [0, 1, 1, 1]]);
   });
 
-  it.each([DOWN, { ok: true, body: null } as const])("names a shard without a result", (bad) => {
-    expect(query([[part(LOW)], [bad]]).outcome).toEqual({
-      ok: false,
-      errorText: expect.stringMatching(/^CLUSTERDOWN shard 1 is unavailable/),
-    });
-  });
+  it.each([DOWN, { ok: true, body: null } as const])(
+    "names the shard that returned no result",
+    (bad) => {
+      expect(query([[part(LOW)], [bad]]).outcome).toEqual({
+        ok: false,
+        errorText: expect.stringMatching(/^CLUSTERDOWN shard 1 is unavailable/),
+      });
+    },
+  );
 
-  it("passes a refusal on at once", () => {
+  it("returns a shard's refusal at once", () => {
     const { outcome, asked } = query([[{ ...DOWN, errorText: "NOPERM no" }], [part(HIGH)]]);
     expect([outcome, asked]).toEqual([{ ok: false, errorText: "NOPERM no" }, [0, 1]]);
   });
 
-  it("needs a reply from a shard without slots only once slots have moved to it", () => {
+  it("needs a reply from a shard that the slot map shows as empty only if slots have moved to it meanwhile", () => {
     const slots = [LOW, HIGH, []];
     const moves = [{ to: 2 }];
     expect(query([[part(LOW)], [part(HIGH)], [DOWN]], { slots }).asked).toEqual([0, 1]);

@@ -70,7 +70,7 @@ function start(names: readonly string[], region = "") {
 
 const SIX = ["a1", "a2", "a3", "b1", "b2", "b3"];
 
-describe("leader hints", () => {
+describe("hints about the leader of each shard", () => {
   it("come from the slot map at first, and later include the addresses that the map lacks", () => {
     const { node, round } = start(["a1", "b1"]);
     expect(node("a1").hints.statusOf(1)).toMatchObject({
@@ -86,7 +86,7 @@ describe("leader hints", () => {
     expect(node("a1").hints.statusOf(7).nodes).toEqual([]);
   });
 
-  it("reach a node in a region within one round trip of its start, although most members are down", () => {
+  it("reach a node that has a region configured within one round trip of its start, although most members are down", () => {
     const { network, node } = start([...SIX, "b4", "b5", "b6"], "west");
     for (const name of ["b2", "b3", "b4", "b5", "b6"]) network.dead.add(name);
     for (const name of ["a2", "a3"]) node(name).hints.check();
@@ -94,7 +94,7 @@ describe("leader hints", () => {
     for (const name of ["a2", "a3"]) expect(node(name).hints.statusOf(1).isInContact).toBe(true);
   });
 
-  it("reach all nodes at once from a new leader, and a deposed one cannot undo that", () => {
+  it("reach all nodes at once from a new leader, and a deposed leader cannot override them", () => {
     const { node, round, elect, masterOf } = start(SIX);
     round();
     elect("b3", 2, ["b2", "b3"]);
@@ -117,7 +117,7 @@ describe("leader hints", () => {
     expect(masterOf(1, "a2")).toBe("b2");
   });
 
-  it("expire without a leader, however often they are passed on, and then name a node that is up", () => {
+  it("expire if a shard has no leader, however often they are forwarded, and then name any running node of that shard", () => {
     const { network, node, round, masterOf } = start([...SIX, "c1"]);
     round();
     network.dead.add("b1").add("b2");
@@ -143,7 +143,7 @@ describe("leader hints", () => {
     }
   });
 
-  it("are ignored if they are malformed or describe another group", () => {
+  it("are ignored if they are malformed or come from a Raft group that is not that shard", () => {
     const { node, round, masterOf } = start(["a1", "b1"]);
     round();
     const [valid] = node("b1").hints.statusOf(1).nodes;
@@ -168,7 +168,7 @@ describe("leader hints", () => {
     expect(masterOf(1, "a1")).toBe("x");
   });
 
-  it("set no timer in an unsharded cluster or after the stop", () => {
+  it("set no timer in an unsharded cluster or after they are stopped", () => {
     const { node, round } = start(["a1", "b1"]);
     node("a1").shards.slots.restore(null);
     round();

@@ -14,15 +14,15 @@ import {
   readMovedKeys,
   storeMovedKey,
 } from "../../../src/engine/state-machine/shards/moved-keys.ts";
-import { Asked, type Answer } from "../../engine/commands/asked.ts";
+import { KeyspaceClient, type Answer } from "../../engine/commands/keyspace-client.ts";
 
 const FRAME_BYTES = 1024 * 1024;
 const TARGET_SEED = 77;
 
 class Move {
   readonly clock = { nowMs: 1_800_000_000_000 };
-  readonly source = new Asked({ nowMs: () => this.clock.nowMs });
-  readonly target = new Asked({ nowMs: () => this.clock.nowMs });
+  readonly source = new KeyspaceClient({ nowMs: () => this.clock.nowMs });
+  readonly target = new KeyspaceClient({ nowMs: () => this.clock.nowMs });
   readonly pending: PendingKeys;
   sentBytes = 0;
 
@@ -84,7 +84,7 @@ class Move {
     evaluator.keyspace = loaded(snapshotOf(evaluator.keyspace));
   }
 
-  /** Returns the bytes that were sent while the slots would have been frozen. */
+  /** Completes the move, and returns the number of bytes sent in the final phase, in which the slots would be frozen. */
   finish(): number {
     const before = this.sentBytes;
     this.pending.finishLargeValues();
@@ -107,8 +107,8 @@ function loaded(snapshot: Buffer): Keyspace {
 }
 
 /** Sets, hashes and sorted sets are also read by member, which detects members that were not rehashed. */
-function contentsOf(asked: Asked, key: string): unknown {
-  const ask = (line: string): Answer => asked.ask(line.replace(" KEY", ` ${key}`));
+function contentsOf(client: KeyspaceClient, key: string): unknown {
+  const ask = (line: string): Answer => client.ask(line.replace(" KEY", ` ${key}`));
   const each = (list: string, ...lines: string[]): unknown =>
     (ask(list) as string[])
       .toSorted()
@@ -144,12 +144,12 @@ function lines(count: number, line: (n: number) => string): string[] {
   return Array.from({ length: count }, (_, n) => line(n));
 }
 
-/** Longer than a chunk and than a keyspace block. */
+/** This length exceeds both a transfer chunk and a keyspace block. */
 const LONG = "x".repeat(20_000);
 
 interface Kind {
   readonly fill: readonly string[];
-  /** `n` is below 3,000. The first one is the type's usual write. */
+  /** Each function builds a write command from a number `n` below 3,000. The first function builds the type's usual write. */
   readonly writes: readonly ((n: number) => string)[];
 }
 
@@ -266,7 +266,7 @@ function filled(fill: readonly string[], chunkBytes = 2000): Move {
 }
 
 describe.each(Object.entries(KINDS))("a large %s", (_name, { fill, writes }) => {
-  it("arrives exactly, whatever changes while it is sent", async () => {
+  it("arrives identical to the source, whatever changes while it is sent", async () => {
     const action = fc.tuple(fc.nat(99), fc.nat(1000), fc.noBias(fc.nat(2999)));
     const actions = fc.array(fc.noBias(action), { maxLength: 60, size: "max" });
     await fc.assert(
@@ -287,7 +287,7 @@ describe.each(Object.entries(KINDS))("a large %s", (_name, { fill, writes }) => 
     );
   });
 
-  it("that is written continuously sends only its last changes during the freeze", () => {
+  it("that is written continuously needs only its last changes sent while the slots are frozen", () => {
     const move = filled(fill);
     for (let n = 0; n < 400; n++) {
       move.write(writes[0](n));
@@ -307,7 +307,7 @@ describe.each(Object.entries(KINDS))("a large %s", (_name, { fill, writes }) => 
   });
 });
 
-describe("changes that exceed what a move remembers", () => {
+describe("changes that are too large for a slot move to track", () => {
   it.each([
     [
       "changes at more than 1,024 separate positions of a list",
@@ -336,7 +336,7 @@ describe("changes that exceed what a move remembers", () => {
   });
 });
 
-describe("a large value of a shard that has cold values", () => {
+describe("a large value on a shard that keeps values on disk", () => {
   function tiered(): Move {
     const move = filled(KINDS["string"].fill, 5000);
     const { keyspace } = move.source.evaluator;
@@ -345,14 +345,14 @@ describe("a large value of a shard that has cold values", () => {
     return move;
   }
 
-  it("is transferred completely before the freeze, so that the target can move it to disk", () => {
+  it("is transferred completely before the slots are frozen, so that the target can move it to disk", () => {
     const move = tiered();
     const { keyspace } = move.target.evaluator;
     expect(keyspace.cold.isEligible(keyspace.find(Buffer.from("k"), 0, 1, 0))).toBe(true);
     expect(move.finish()).toBe(0);
   });
 
-  it("is sent again after its first change, and only its changes are sent after that", () => {
+  it("is sent again in full after its first change, and only its changes are sent after that", () => {
     const move = tiered();
     const { keyspace } = move.source.evaluator;
     move.write("SET other value");
@@ -385,7 +385,7 @@ it("a truncated or out-of-order chunk is refused, and the keyspace stays intact"
   keyspace.checkInvariants();
 });
 
-it("a chunk that exceeds a frame stops the move with an error that names the key, except in the log", () => {
+it("a chunk that exceeds a frame stops the move with an error that names the key, and the logged error omits the key", () => {
   const move = new Move(FRAME_BYTES);
   const key = Buffer.from(`secret"\n\xff${"k".repeat(200)}`, "latin1");
   move.source.send(["SETRANGE", key, String(2 * FRAME_BYTES), "x"]);

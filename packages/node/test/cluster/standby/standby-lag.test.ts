@@ -8,7 +8,7 @@ import {
 } from "../../../src/engine/membership/regions.ts";
 
 describe("the lag of a standby", () => {
-  it("is zero in an idle cluster, and counts from the last moment at which the node had everything", () => {
+  it("is zero in an idle cluster, and otherwise counts from the last moment at which the node had applied all committed entries", () => {
     const history = new CommitHistory();
     for (const atMs of [0, 100, 60_000]) history.record({ commitIndex: 7, atMs }, 7);
     expect(history.lagOf(7, { commitIndex: 7, atMs: 60_050 })).toEqual({ entries: 0, ms: 0 });
@@ -17,7 +17,7 @@ describe("the lag of a standby", () => {
     expect(history.lagOf(9, { commitIndex: 12, atMs: 60_150 })).toEqual({ entries: 3, ms: 50 });
   });
 
-  it("is never understated beyond LAG_SAMPLES_MAX samples", () => {
+  it("is never understated, even after more than LAG_SAMPLES_MAX samples", () => {
     const history = new CommitHistory();
     const last = 5 * LAG_SAMPLES_MAX;
     for (let at = 1; at <= last; at++) history.record({ commitIndex: at, atMs: at }, 0);
@@ -39,12 +39,12 @@ describe("regions", () => {
   });
   const names = (members: readonly { name: string }[]) => members.map(({ name }) => name);
 
-  it("change nothing in a cluster that has none", () => {
+  it("have no effect in a cluster that configures none", () => {
     const members = [member("voter"), member("learner*", ""), member("learner unmet")];
     expect([announcedMembers(members), standbyMembers(members)]).toEqual([members, []]);
   });
 
-  it("make a learner of another or an unknown region a standby, but never a voter", () => {
+  it("turn a learner in another or an unknown region into a standby, but never turn a voter into one", () => {
     const kept = [
       member("voter*", "east"),
       member("voter far", "north"),
@@ -55,7 +55,7 @@ describe("regions", () => {
     expect(names(standbyMembers(members))).toEqual(["learner far", "learner unmet"]);
   });
 
-  it("have at most LOCATION_LENGTH_MAX characters", () => {
+  it("have names of at most LOCATION_LENGTH_MAX characters", () => {
     const texts = [0, 1].map((more) => "x".repeat(LOCATION_LENGTH_MAX + more));
     expect(texts.map(isLocationName)).toEqual([true, false]);
   });

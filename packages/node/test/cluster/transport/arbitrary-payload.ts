@@ -155,7 +155,7 @@ export const anyMessage: fc.Arbitrary<Message> = fc.oneof(
 );
 
 /** Payloads for snapshots that followers serve. */
-const anyLoan: fc.Arbitrary<PeerPayload> = fc.oneof(
+const anyServedSnapshotPayload: fc.Arbitrary<PeerPayload> = fc.oneof(
   fc.record({
     kind: fc.constant("snapshotAsk" as const),
     requestId: count,
@@ -242,7 +242,7 @@ export const anyPayload: fc.Arbitrary<LinkPayload> = fc.oneof(
       secret: fc.uint8Array({ minLength: 32, maxLength: 32 }).map((array) => Buffer.from(array)),
     }),
   },
-  { weight: 3, arbitrary: anyLoan },
+  { weight: 3, arbitrary: anyServedSnapshotPayload },
   { weight: 1, arbitrary: anyEvictionWord },
   { weight: 6, arbitrary: anyMessage.map((value) => ({ kind: "raft" as const, message: value })) },
   { weight: 1, arbitrary: data.map((batch) => ({ kind: "forward" as const, batch })) },

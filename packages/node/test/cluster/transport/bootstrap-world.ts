@@ -1,20 +1,20 @@
 /**
  * A seeded simulation of forming and joining a cluster, with broken and one-way links, crashes and replaced disks. It
  * drives the real BootstrapState as formation.ts does: hellos are ordered per link, disk writes are slow, and a crash
- * loses all memory. agreed-members.ts models the committed membership.
+ * loses all memory. membership-model.ts models the committed membership.
  */
 import { numberedNames } from "../../../src/config/founders.ts";
 import { BootstrapState } from "../../../src/cluster/transport/bootstrap/bootstrap.ts";
 import type { BootstrapReport } from "../../../src/cluster/transport/bootstrap/bootstrap.ts";
 import { genesisOf } from "../../../src/cluster/transport/bootstrap/genesis.ts";
 import type { Genesis, Member } from "../../../src/engine/membership/member.ts";
-import { AgreedMembers } from "./agreed-members.ts";
+import { MembershipModel } from "./membership-model.ts";
 
 const FOUNDERS = ["a", "b", "c"];
 const LATE_JOINERS = ["d", "e"];
 /** Probability of a seed lookup in each step. */
-const LOOK_CHANCE = 0.05;
-/** The first three are to form a cluster of three. */
+const SEED_LOOKUP_PROBABILITY = 0.05;
+/** The names of the nodes. The first three are meant to form the cluster. */
 const NUMBERED = ["n-0", "n-1", "n-2", "n-3", "n-4", "n-5"];
 const TOKEN = "token";
 const HEALING_ROUNDS = 40;
@@ -22,7 +22,7 @@ const HEALING_ROUNDS = 40;
 interface Node {
   readonly name: string;
   id: string;
-  /** The durable genesis. */
+  /** The genesis (the cluster's initial member list) that is on disk. */
   genesis: Genesis | null;
   /** The genesis being written, which a crash loses. */
   writing: Genesis | null;
@@ -49,11 +49,11 @@ interface Link {
 export interface WorldOptions {
   /** If true, there are only three nodes and any disk may be lost. Otherwise a majority of disks always survives. */
   readonly wild: boolean;
-  /** A planted defect: nodes form a cluster from the last hellos, without promises. */
+  /** A deliberate bug: nodes form a cluster from the last hellos that they received, without exchanging promises. */
   readonly ignorePromises?: boolean;
   /**
-   * Nodes discover each other from the seeds, a random half per lookup. "byName" derives the founders from the names.
-   * "byCount" is a planted defect that takes the nodes found first.
+   * Nodes discover each other from the seeds, a random half per lookup. "byName" derives the founding members from the names.
+   * "byCount" is a deliberate bug that takes the nodes found first.
    */
   readonly founders?: "byName" | "byCount";
 }
@@ -62,10 +62,10 @@ export class BootstrapWorld {
   readonly #random: () => number;
   readonly #options: WorldOptions;
   readonly #nodes: readonly Node[];
-  readonly #clusters = new Map<string, AgreedMembers>();
-  /** The promised geneses, by cluster id. */
+  readonly #clusters = new Map<string, MembershipModel>();
+  /** Each genesis that a node has promised to form, by cluster ID. */
   readonly #promised = new Map<string, Genesis>();
-  /** For each process, the member that it last heard under each name. */
+  /** For each process, the member from which it last received a hello under each name. */
   readonly #lastHeard = new Map<BootstrapState, Map<string, Member>>();
   /** The blocked directions, as `from>to`. */
   readonly #cuts = new Set<string>();
@@ -103,7 +103,8 @@ export class BootstrapWorld {
   disturb(): void {
     const node = this.#pick(this.#nodes);
     const other = this.#pick(this.#nodes);
-    if (this.#options.founders !== undefined && this.#random() < LOOK_CHANCE) this.#look(node);
+    if (this.#options.founders !== undefined && this.#random() < SEED_LOOKUP_PROBABILITY)
+      this.#look(node);
     const dice = this.#random();
     if (dice < 0.1) this.#start(node);
     else if (dice < 0.11) this.#stop(node);
@@ -118,7 +119,7 @@ export class BootstrapWorld {
     else if (this.#links.length > 0) this.#deliver(this.#pick(this.#links));
   }
 
-  /** Ends all faults and runs until the nodes settle. */
+  /** Ends all faults and runs until the nodes reach a stable state. */
   heal(): void {
     this.#cuts.clear();
     for (const node of this.#nodes) {
@@ -198,7 +199,7 @@ export class BootstrapWorld {
     for (const other of answer) this.#connect(node, other);
   }
 
-  /** The planted defect of "byCount". */
+  /** This is the deliberate bug that "byCount" enables. */
   #expectFound(node: Node): void {
     if (!node.found.has(node.name) || node.genesis !== null || node.writing !== null) return;
     if ((node.state?.promise ?? null) !== null) return;
@@ -246,8 +247,8 @@ export class BootstrapWorld {
     return possible.every((genesis) => this.#agreedBy(genesis).isMajority(disks));
   }
 
-  #agreedBy(genesis: Genesis): AgreedMembers {
-    return this.#clusters.get(genesis.clusterId) ?? new AgreedMembers(genesis.members);
+  #agreedBy(genesis: Genesis): MembershipModel {
+    return this.#clusters.get(genesis.clusterId) ?? new MembershipModel(genesis.members);
   }
 
   #cut(from: Node, to: Node): void {
@@ -379,7 +380,10 @@ export class BootstrapWorld {
     }
   }
 
-  /** The genesis made from the last hellos, even stale ones. A node promises this, and the planted defect forms it. */
+  /**
+   * Builds a genesis from the last hellos, even stale ones. A correct node only promises this genesis; with the deliberate bug, it
+   * forms the cluster at once.
+   */
   #whatWasHeard(node: Node): Genesis {
     const heard = this.#lastHeard.get(node.state as BootstrapState) ?? new Map<string, Member>();
     return genesisOf(TOKEN, [memberOf(node), ...heard.values()]);
@@ -397,7 +401,7 @@ export class BootstrapWorld {
     node.genesis = genesis;
     node.writing = null;
     if (!this.#clusters.has(genesis.clusterId)) {
-      this.#clusters.set(genesis.clusterId, new AgreedMembers(genesis.members));
+      this.#clusters.set(genesis.clusterId, new MembershipModel(genesis.members));
     }
     this.#announce(node);
   }

@@ -16,11 +16,11 @@ function stateOfA(expectedNames = ["a", "b"]): BootstrapState {
 }
 
 describe("O06: forming a cluster", () => {
-  it("of one node needs no peer", () => {
+  it("needs no peer if the cluster has one node", () => {
     expect(stateOfA(["a"]).decide()).toEqual({ kind: "form", genesis: genesisOf("t", [a]) });
   });
 
-  it("waits for all founders, makes its promise, and waits for all their promises", () => {
+  it("waits for all founding members, promises to form the cluster with them, and waits for their promises", () => {
     const state = stateOfA();
     expect(state.decide()).toEqual({ kind: "wait", missing: ["b"], unpromised: [] });
     expect(state.promise).toBeNull();
@@ -39,7 +39,7 @@ describe("O06: forming a cluster", () => {
     expect(state.decide()).toEqual({ kind: "form", genesis });
   });
 
-  it("is not done by a node that is not a founder: it promises nothing and asks to join", () => {
+  it("is not done by a node that is not a founding member, which promises nothing and asks to join", () => {
     const state = stateOfA(["b", "c"]);
     state.observe({ member: b, ...unformed });
     state.observe({ member: member("c", newB.id), ...unformed });
@@ -50,7 +50,7 @@ describe("O06: forming a cluster", () => {
     expect(state.decide()).toMatchObject({ kind: "ask", clusterId: genesis.clusterId });
   });
 
-  it("starts over and drops its promise when a founder's disk changes", () => {
+  it("starts over and withdraws the node's promise when a founding member's disk changes", () => {
     const state = stateOfA();
     state.observe({ member: b, ...unformed });
     state.decide();
@@ -92,7 +92,7 @@ describe("O06: forming a cluster", () => {
     });
   });
 
-  it("joins neither of two clusters", () => {
+  it("joins neither cluster if peers report two different clusters", () => {
     const c = member("c", newB.id);
     const state = stateOfA(["a", "b", "c"]);
     const first = genesisOf("t", [a, b, c]);
@@ -120,7 +120,7 @@ function run(seed: number, options: WorldOptions): BootstrapWorld["counts"] {
     }
     world.heal();
     world.expectAtMostOneCluster();
-    // This planted defect may also prevent convergence.
+    // This deliberate bug may also prevent convergence.
     if (options.founders !== "byCount") world.expectConverged();
   } catch (cause) {
     throw new Error(`seed ${seed}: ${String(cause)}`, { cause });
@@ -141,7 +141,7 @@ function runAll(options: WorldOptions): Record<string, number> {
 describe("O06: under every order, partition, crash and wiped disk", () => {
   it("bootstraps with late joiners give exactly one cluster id, and in the end all nodes are members (O07)", () => {
     const sums = runAll({ wild: false });
-    // The seeds must have covered every event of interest.
+    // The random seeds must have covered every event of interest.
     for (const [what, count] of Object.entries(sums)) {
       expect({ what, often: count > 100 }).toEqual({ what, often: true });
     }
@@ -155,7 +155,7 @@ describe("O06: under every order, partition, crash and wiped disk", () => {
     }
   });
 
-  it("bootstraps of six nodes that each discover a different half give one cluster of the three named founders", () => {
+  it("bootstraps of six nodes that each discover a different half give one cluster of the three named founding members", () => {
     const sums = runAll({ wild: false, founders: "byName" });
     for (const [what, count] of Object.entries(sums)) {
       expect({ what, often: count > 100 }).toEqual({ what, often: true });
@@ -169,7 +169,7 @@ describe("O06: under every order, partition, crash and wiped disk", () => {
   });
 
   it.each([true, false])(
-    "the simulation detects two clusters if nodes form without promises (wild: %s)",
+    "the simulation detects two clusters if nodes form without exchanging promises (any disk may be lost: %s)",
     (wild) => {
       expect(() => {
         for (let seed = 1; seed <= 300; seed++) run(seed, { wild, ignorePromises: true });

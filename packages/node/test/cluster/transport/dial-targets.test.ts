@@ -41,7 +41,7 @@ describe("the peers of a node", () => {
     expect(trusted).toEqual(["b", "c", "d", "e"]);
   });
 
-  it("exclude nodes that are no longer vouched for, or only by an untrusted node", () => {
+  it("exclude nodes that are no longer vouched for, or that only an untrusted node vouches for", () => {
     const table = tableOf(["a", "b"]);
     table.vouch("b", [hint("d")]);
     table.vouch("d", [hint("e")]);
@@ -77,7 +77,7 @@ describe("the peers of a node", () => {
     ]);
   });
 
-  it("of a joining node include nodes found at the seeds until their ID is removed, and founders until their name is", () => {
+  it("of a joining node include nodes found at the seeds until their ID is removed, and founding members until their name is removed", () => {
     const table = new DialTargets(member("a", "later-a"), [], ["a", "b", "c"]);
     const apply = (names: string[], removed: string[]): void =>
       table.set({
@@ -102,7 +102,7 @@ describe("the peers of a node", () => {
     expect(table.isTrusted("b")).toBe(false);
   });
 
-  it("have the configured address first, then the member table's, then hinted ones", () => {
+  it("are dialled at the configured address first, then at the member table's address, then at addresses that other peers reported", () => {
     const table = tableOf(["a", "b"], ["b"]);
     table.vouch("b", [hint("b")]);
     expect(table.targets()[0]).toEqual({
@@ -135,7 +135,7 @@ describe("the peers of a node", () => {
 describe("the addresses of a peer (O05)", () => {
   const known = { configured: "configured:1", others: ["table:1", "heard:1"] };
 
-  it("are tried once each: last working, configured, announced, then the others", () => {
+  it("are tried once each: first the last working address, then the configured one, the announced one and the rest", () => {
     const addresses = new DialAddresses(known);
     expect(addresses.all()).toEqual(["configured:1", "table:1", "heard:1"]);
     expect(addresses.say("said:1")).toBe(true);
@@ -152,7 +152,7 @@ describe("the addresses of a peer (O05)", () => {
     expect(new DialAddresses({ configured: "h:0", others: ["", "x:1"] }).all()).toEqual(["x:1"]);
   });
 
-  it("are no more than sixteen", () => {
+  it("are limited to sixteen", () => {
     const others = Array.from({ length: 40 }, (_, i) => `h${i}:1`);
     expect(new DialAddresses({ configured: null, others }).all()).toEqual(others.slice(0, 16));
   });

@@ -25,7 +25,7 @@ interface Decoded {
   readonly body: Buffer;
 }
 
-/** A forward frame of `frameBytes`. */
+/** Builds a frame of type `forward` that is `frameBytes` long. */
 function frameOf(frameBytes: number, batch: Buffer = randomBytes(frameBytes - HEADER_BYTES)) {
   const writer = new FrameWriter();
   const payload = { kind: "forward", batch } as const;
@@ -131,7 +131,7 @@ describe("a fragmented frame", () => {
     expect(decoded.map(({ body }) => body.equals(batch))).toEqual([true]);
   });
 
-  it("has the time of its last fragment, because it may have been queued for long", () => {
+  it("carries the timestamp of its last fragment, because it may have been queued for a long time", () => {
     const { pieces } = fragmentsOf(3 * PIECE_BYTES);
     expect(decode(Buffer.concat(pieces)).map((each) => each.senderTimeMs)).toEqual([2002]);
   });

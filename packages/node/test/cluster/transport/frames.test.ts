@@ -131,7 +131,7 @@ describe("frames", () => {
     expect(payload?.kind === "forward" && payload.batch.buffer === bytes.buffer).toBe(true);
   });
 
-  it("share a buffer if small and reference large data, and later writes do not change taken bytes", () => {
+  it("share a buffer if they are small and reference large data without a copy, and later writes do not change bytes already handed out", () => {
     const writer = new FrameWriter();
     const large = Buffer.alloc(COPY_BYTES_MAX + 1, 9);
     const write = (payload: LinkPayload): void => {
@@ -151,7 +151,7 @@ describe("frames", () => {
     expect(Buffer.concat(first).equals(before)).toBe(true);
   });
 
-  it("of random bytes cause a typed error or a wait for more, never a crash", async () => {
+  it("of random bytes cause a typed error or a wait for more bytes, never a crash", async () => {
     await fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 200 }), (array) => {
         const code = codeOf(() => decode(Buffer.from(array)));

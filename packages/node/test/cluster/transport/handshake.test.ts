@@ -104,7 +104,7 @@ function helloBody(json: unknown): Buffer {
   return body;
 }
 
-describe("a hello", () => {
+describe("a hello (the first message on a peer link)", () => {
   it("survives a round trip", () => {
     for (const hello of [
       HELLO,
@@ -155,7 +155,7 @@ describe("a hello", () => {
     ["a name with a line break", { name: "b\nforged" }],
     ["an empty name", { name: "" }],
     ["a token instead of its hash", { tokenHash: "token" }],
-    ["active without a cluster", { active: true }],
+    ["the active flag but no cluster", { active: true }],
     ["a missing field", { expected: undefined }],
     [
       "a member with an unknown field",
@@ -184,7 +184,7 @@ describe("a hello", () => {
     ]);
   });
 
-  it("of a version that does not gossip has no key", () => {
+  it("of a version without gossip has no gossip key", () => {
     const { gossip: _, ...older } = HELLO;
     expect(readHello(readerOf(helloBody(older))).gossip).toBeNull();
   });
@@ -202,7 +202,7 @@ describe("a hello", () => {
     expect(() => readHello(readerOf(helloBody({ ...HELLO, gossip })))).toThrow(/gossip/);
   });
 
-  it("of a version without probes has no probe contact", () => {
+  it("of a version without probes has no probe address", () => {
     const { probes: _, ...older } = HELLO;
     expect(readHello(readerOf(helloBody(older))).probes).toBeNull();
   });
@@ -261,7 +261,7 @@ describe("a peer is", () => {
     expect(verdictOf({ expected: ["b", "a"] }, { dialedName: "b" })).toBe("member");
   });
 
-  it("accepted when both are members, or one does not know yet that it is", () => {
+  it("accepted when both nodes are members, even if one of them does not know that yet", () => {
     expect(verdictOf({ genesis: GENESIS }, inCluster())).toBe("member");
     expect(verdictOf({}, inCluster())).toBe("member");
     expect(verdictOf({ genesis: GENESIS })).toBe("member");
@@ -277,12 +277,12 @@ describe("a peer is", () => {
     expect(verdictOf({}, inCluster({ ...others, welcome: ["b"] }))).toBe("asking");
     expect(verdictOf({}, inCluster({ ...others, welcome: "anybody" }))).toBe("asking");
     expect(verdictOf({ nodeId: C }, inCluster())).toBe("asking");
-    // Having the genesis does not make it a member.
+    // A peer that has the cluster's genesis is not necessarily a member.
     const joiner = { nodeId: C, genesis: GENESIS };
     expect(verdictOf(joiner, inCluster())).toBe("asking");
   });
 
-  it("refused with a new disk while the old one is connected under the same name", () => {
+  it("refused with a new disk while a node with the old disk is connected under the same name", () => {
     const live = { ...inCluster(), isLive: (id: string) => id === B };
     expect(verdictOf({ nodeId: C }, live)).toBe("replacedDisk");
     expect(textOf({ nodeId: C }, live)).toMatch(/two nodes have one name/);
@@ -348,7 +348,7 @@ describe("a peer is", () => {
       inCluster(),
       "wrongToken",
     ],
-    ["it is of another cluster", { genesis: OTHER }, inCluster(), "wrongCluster"],
+    ["it belongs to another cluster", { genesis: OTHER }, inCluster(), "wrongCluster"],
     ["it expects other members", { expected: ["a", "b", "c"] }, {}, "expectedMembers"],
     [
       "it does not expect itself",

@@ -42,7 +42,7 @@ describe("the interface of the peer port, when peer-bind is not set, is", () => 
   });
 
   it.each(["192.0.2.7:16379", "elsewhere.example:16379"])(
-    "loopback with a warning, never all interfaces, if %s is not local",
+    "loopback with a warning, and never all interfaces, if %s is not local",
     async (announced) => {
       const found = await peerListenAddress(null, announced, REMOTE, machine);
       expect(found.host).toBe("127.0.0.1");

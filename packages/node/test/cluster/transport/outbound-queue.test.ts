@@ -268,7 +268,7 @@ describe("a backlog of small frames", () => {
 });
 
 describe("the queue limit", () => {
-  it("refuses ordered frames and lets urgent ones through", () => {
+  it("refuses ordered frames but still accepts urgent frames", () => {
     make({ queueBytesMax: 2 * MEBIBYTE });
     const results = sendAll(forward(MEBIBYTE), forward(900_000, 1), forward(900_000, 2));
     expect(results).toEqual([true, true, false]);
@@ -314,8 +314,8 @@ describe("the queue limit", () => {
   });
 });
 
-describe("a queue that is held", () => {
-  it("sends only urgent frames, and the rest in order when it is released", () => {
+describe("a queue that is paused", () => {
+  it("sends only urgent frames, and sends the other frames in order when it is resumed", () => {
     queue.hold();
     sendAll(reply(1), heartbeat(1), forward(MEBIBYTE));
     queue.flush();
@@ -330,7 +330,7 @@ describe("a queue that is held", () => {
     expect(received().map(named).slice(2)).toEqual(ordered.map(named));
   });
 
-  it("is not stalled", () => {
+  it("is not reported as stalled", () => {
     queue.hold();
     sendAll(reply(1));
     queue.flush();
@@ -378,7 +378,7 @@ describe("closing a link", () => {
     expect(received().map(named)).toEqual([reply(1), forward(2 * MEBIBYTE), reply(2)].map(named));
   });
 
-  it("completes at once without a backlog, and releases held frames", () => {
+  it("completes at once without a backlog, and sends the frames of a paused queue", () => {
     queue.hold();
     sendAll(reply(1));
     let ended = 0;
@@ -446,7 +446,7 @@ describe("the received stream", () => {
     },
   );
 
-  it("equals the sent one, with ordered and urgent frames each in order and a bounded socket buffer", async () => {
+  it("equals the sent stream, with ordered and urgent frames each in order and a bounded socket buffer", async () => {
     await fc.assert(
       fc.property(
         fc.array(step, { minLength: 5, maxLength: 50 }),

@@ -58,7 +58,7 @@ describe("a pooled buffer", () => {
     expect(pool.spareBytes).toBe(batch.buffer.byteLength);
   });
 
-  it("is left to the garbage collector when its link ends first", () => {
+  it("is left to the garbage collector if its link closes before the write completes", () => {
     sendPooled(2 * MEBIBYTE);
     queue.flush();
     queue.close();
@@ -92,7 +92,7 @@ describe("a received append", () => {
     return payload.message.entries.map(({ data }) => data);
   }
 
-  it("is reused after its last large entry, and its small entries are copied out", () => {
+  it("has its buffer reused once its last large entry is released, and its small entries are copied out", () => {
     const [first, small, last] = receive([100_000, 100, 100_000]);
     const before = Buffer.from(small);
     pool.release(first);
@@ -103,7 +103,7 @@ describe("a received append", () => {
     expect(before.equals(small)).toBe(true);
   });
 
-  it("is not pooled when small entries are most of it", () => {
+  it("is not pooled if it consists mostly of small entries", () => {
     expect(receive([100_000, 60_000, 60_000]).some((data) => pool.isPooled(data))).toBe(false);
   });
 });

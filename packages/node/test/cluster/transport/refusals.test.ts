@@ -89,7 +89,7 @@ describe("refusals of peers", () => {
     const limiter = new LogLimiter(1000);
     limiter.pass("first", 0);
     for (let i = 0; i < 1024; i++) limiter.pass(`key ${i}`, 0);
-    // The first key was evicted, so it is logged again.
+    // The first host was evicted, so its refusal is logged again.
     expect(limiter.pass("first", 1)).toEqual({ suppressed: 0 });
     expect(limiter.pass("key 1023", 1)).toBeNull();
   });
@@ -122,7 +122,7 @@ describe("refusals of peers in the audit log", () => {
     });
   });
 
-  it("are buffered until the audit log is open: the newest 256, with a count of the rest", () => {
+  it("are buffered until the audit log is open: the newest 256 are kept, and the rest are counted", () => {
     const held = new BufferedPeerRejections();
     for (let port = 1; port <= 300; port++) held.take(refusal(port));
     const records: AuditEvent[] = [];

@@ -9,7 +9,7 @@ import {
   SearchedDocuments,
   type Words,
 } from "../../search/document-index/searched-documents.ts";
-import type { Answer } from "./asked.ts";
+import type { Answer } from "./keyspace-client.ts";
 
 const CREATE =
   "FT.CREATE i SCHEMA g TAG n NUMERIC f NUMERIC t TEXT v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2";
@@ -92,7 +92,7 @@ function fill(given: Documents): void {
   }
 }
 
-/** Runs the rounds of a sharded cluster, with the encoding of its links. */
+/** Runs the request as a sharded cluster would, and encodes the partial results as the links between shards do. */
 function gathered(words: Words): Answer {
   const commandOf = (node: SearchedDocuments): ReadCommand =>
     node.evaluator.table.byName(String(words[0]).toLowerCase()) as ReadCommand;

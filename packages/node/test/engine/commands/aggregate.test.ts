@@ -14,7 +14,7 @@ import {
 } from "../../../src/engine/search/aggregate/aggregate-parser.ts";
 import { PROPERTIES_MAX } from "../../../src/engine/search/aggregate/plan.ts";
 import { blob, SearchedDocuments } from "../../search/document-index/searched-documents.ts";
-import type { Answer } from "./asked.ts";
+import type { Answer } from "./keyspace-client.ts";
 
 const VECTOR = "v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2";
 const PARAMS = ["PARAMS", "4", "q", blob([0]), "three", "3"];
@@ -33,7 +33,7 @@ function aggregate(steps: string, query = "*", index = "i"): Answer {
   return node.send(["FT.AGGREGATE", index, query, ...steps.split(" "), ...PARAMS]);
 }
 
-/** Shows each row as one text. */
+/** Formats each row as one string. */
 function lines(steps: string, query?: string, index?: string): Answer {
   const reply = aggregate(steps, query, index);
   return Array.isArray(reply)
@@ -104,7 +104,7 @@ describe("FT.AGGREGATE", () => {
     expect(lines(steps)).toEqual([2, "t a n 2", "t b n 1"]);
   });
 
-  it("loads whole hashes and JSON documents", () => {
+  it("loads all fields of hashes and JSON documents", () => {
     expect(lines("LOAD * FILTER exists(@tags) APPLY 0 AS v LIMIT 0 1")).toEqual([
       2,
       "tags a,b v 0 kind tea price 3.0 name Green",
@@ -119,7 +119,7 @@ describe("FT.AGGREGATE", () => {
     ]);
   });
 
-  it("has scores and distances", () => {
+  it("returns relevance scores and vector distances", () => {
     expect(lines("ADDSCORES SCORER DISMAX", "green")).toEqual([2, "__score 1", "__score 2"]);
     expect(lines("ADDSCORES SCORER BM25STD.NORM SORTBY 2 @__score DESC MAX 1", "green")).toEqual([
       2,
@@ -132,7 +132,7 @@ describe("FT.AGGREGATE", () => {
     ]);
   });
 
-  it("replies in RESP3, and closes a cursor with its first batch", () => {
+  it("replies in RESP3, and closes a WITHCURSOR cursor after its first batch", () => {
     node.protocol = 3;
     const results = [["extra_attributes", ["kind", "cup"], "values", []]];
     const reply = [
@@ -156,7 +156,7 @@ describe("FT.AGGREGATE", () => {
     expect(hybrid("green VSIM @v $q LOAD 1 @__key")).toEqual(["__key p2"]);
   });
 
-  it("streams rows, and charges those that it keeps", () => {
+  it("streams rows, and counts only the rows that it keeps against request-memory-limit", () => {
     for (let at = 0; at < 400; at++) node.ask(`HSET p:${at} price ${at} t ${"x".repeat(10_000)}`);
     const { settings } = node.evaluator;
     settings.current = { ...settings.current, requestMemoryBytesMax: 2 ** 20 };
@@ -189,7 +189,7 @@ describe("FT.AGGREGATE", () => {
       `APPLY 1 AS a${" APPLY format('%s%s',@a,@a) AS a".repeat(25)}`,
       `at most ${FORMATTED_BYTES_MAX} bytes`,
     ],
-  ])("refuses request %#", (steps, error) => expect(aggregate(steps)).toContain(error));
+  ])("refuses invalid request %#", (steps, error) => expect(aggregate(steps)).toContain(error));
 });
 
 describe("An expression", () => {
@@ -237,7 +237,9 @@ describe("An expression", () => {
     ["constructor(1)", "-ERR Unknown function name 'constructor'"],
     ["substr('a')", "-ERR Function 'substr' expects 3 arguments, but got 1"],
     ["timefmt(0, '%Q')", "-ERR the directive '%Q' of timefmt is not supported"],
-  ])("gives result %#", (expression, expected) => expect(evaluated(expression)).toEqual(expected));
+  ])("evaluates to the expected result (case %#)", (expression, expected) =>
+    expect(evaluated(expression)).toEqual(expected),
+  );
 
   it("formats and parses times as Date does", () => {
     for (let seconds = -5e9; seconds < 2e10; seconds += 86_399_977) {

@@ -14,15 +14,15 @@ import { describe, expect, it } from "vitest";
 import { readWideBits, writeWideBits } from "../../../src/engine/commands/bitmap/bit-field.ts";
 import { BLOCK_BYTES, combineBits } from "../../../src/engine/commands/bitmap/combined-bits.ts";
 import { findBit } from "../../../src/engine/commands/bitmap/first-bit.ts";
-import { Asked } from "./asked.ts";
+import { KeyspaceClient } from "./keyspace-client.ts";
 import { countOnes } from "../../../src/engine/commands/bitmap/ones.ts";
 
-/** Long runs of equal bytes, so that searches go far. */
+/** Generates long runs of equal bytes, so that bit searches have to scan far. */
 const strings = array(record({ byte: constantFrom(0, 0xff, 0x01, 0x80, 0x5a), times: nat(400) }), {
   maxLength: 5,
 }).map((runs) => Buffer.concat(runs.map(({ byte, times }) => Buffer.alloc(times, byte))));
 
-/** The string at some offset in a larger buffer of filler bytes. */
+/** Places the string at an offset in a larger buffer of filler bytes. */
 const placed = record({ bytes: strings, start: nat(9), filler: constantFrom(0, 0xff) }).map(
   ({ bytes, start, filler }) => {
     const buffer = Buffer.alloc(start + bytes.length + 8, filler);
@@ -131,14 +131,14 @@ describe("Bits of strings", () => {
 it.each([100, BLOCK_BYTES - 100, BLOCK_BYTES, 3 * BLOCK_BYTES + 5])(
   "BITOP replaces a source of %i bytes with the result",
   (length) => {
-    const asked = new Asked();
-    asked.send(["SET", "b", Buffer.alloc(3 * BLOCK_BYTES + 5, "  \0")]);
+    const client = new KeyspaceClient();
+    client.send(["SET", "b", Buffer.alloc(3 * BLOCK_BYTES + 5, "  \0")]);
     const own = Buffer.alloc(length, "abcde");
-    asked.send(["SET", "a", own]);
-    asked.ask("BITOP XOR c a b");
-    asked.ask("BITOP XOR a b a");
+    client.send(["SET", "a", own]);
+    client.ask("BITOP XOR c a b");
+    client.ask("BITOP XOR a b a");
     const expected = Buffer.alloc(3 * BLOCK_BYTES + 5, "  \0").map((byte, at) => byte ^ own[at]);
     const text = Buffer.from(expected).toString("latin1");
-    expect(asked.ask("MGET a c")).toEqual([text, text]);
+    expect(client.ask("MGET a c")).toEqual([text, text]);
   },
 );

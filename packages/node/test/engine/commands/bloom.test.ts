@@ -2,7 +2,7 @@
 import { array, assert, constantFrom, integer, property, string } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
-import { Asked, type Answer } from "./asked.ts";
+import { KeyspaceClient, type Answer } from "./keyspace-client.ts";
 
 const WRONG_TYPE = "-WRONGTYPE Operation against a key holding the wrong kind of value";
 
@@ -11,7 +11,10 @@ function numbered(count: number): string[] {
 }
 
 /** All chunks that BF.SCANDUMP returns. */
-function dumped({ evaluator }: Asked, key: string): readonly (readonly [string, Buffer])[] {
+function dumped(
+  { evaluator }: KeyspaceClient,
+  key: string,
+): readonly (readonly [string, Buffer])[] {
   const pieces: (readonly [string, Buffer])[] = [];
   let iterator = "0";
   for (;;) {
@@ -134,33 +137,33 @@ describe("BF commands", () => {
   ];
 
   it("give the expected replies to a sequence of requests", () => {
-    const asked = new Asked();
-    for (const [line, expected] of lines) expect(asked.ask(line), line).toEqual(expected);
+    const client = new KeyspaceClient();
+    for (const [line, expected] of lines) expect(client.ask(line), line).toEqual(expected);
   });
 
   it("reply with booleans and maps in RESP3", () => {
-    const asked = new Asked();
-    asked.protocol = 3;
-    expect(asked.ask("BF.ADD k a")).toBe(true);
-    expect(asked.ask("BF.MADD k a b")).toEqual([false, true]);
-    expect(asked.ask("BF.MEXISTS k a z")).toEqual([true, false]);
-    expect(asked.ask("BF.INFO k ITEMS")).toEqual(["Number of items inserted", 2]);
+    const client = new KeyspaceClient();
+    client.protocol = 3;
+    expect(client.ask("BF.ADD k a")).toBe(true);
+    expect(client.ask("BF.MADD k a b")).toEqual([false, true]);
+    expect(client.ask("BF.MEXISTS k a z")).toEqual([true, false]);
+    expect(client.ask("BF.INFO k ITEMS")).toEqual(["Number of items inserted", 2]);
   });
 });
 
 describe("A Bloom filter", () => {
   it("grows like RedisBloom's, false positives included", () => {
-    const asked = new Asked();
+    const client = new KeyspaceClient();
     for (const [errorRate, capacity, count, items, parts, size] of [
       ["0.01", 10, 100, 99, 4, 16 + 32 + 72 + 160],
       ["0.001", 100, 4000, 3997, 6, 200 + 432 + 936 + 2016 + 4320 + 9216],
     ] as const) {
-      asked.ask("DEL k");
-      asked.ask(`BF.RESERVE k ${errorRate} ${capacity}`);
-      asked.send(["BF.MADD", "k", ...numbered(count)]);
-      expect(asked.ask("BF.CARD k")).toBe(items);
-      expect(asked.ask("BF.INFO k FILTERS")).toEqual([parts]);
-      expect(asked.ask("BF.INFO k SIZE")).toEqual([32 + 64 * parts + size]);
+      client.ask("DEL k");
+      client.ask(`BF.RESERVE k ${errorRate} ${capacity}`);
+      client.send(["BF.MADD", "k", ...numbered(count)]);
+      expect(client.ask("BF.CARD k")).toBe(items);
+      expect(client.ask("BF.INFO k FILTERS")).toEqual([parts]);
+      expect(client.ask("BF.INFO k SIZE")).toEqual([32 + 64 * parts + size]);
     }
   });
 
@@ -172,10 +175,10 @@ describe("A Bloom filter", () => {
         integer({ min: 1, max: 50 }),
         constantFrom("0.0001", "0.01", "0.3"),
         (items, expansion, capacity, errorRate) => {
-          const asked = new Asked();
-          asked.ask(`BF.RESERVE k ${errorRate} ${capacity} EXPANSION ${expansion}`);
-          asked.send(["BF.MADD", "k", ...items]);
-          expect(asked.send(["BF.MEXISTS", "k", ...items])).toEqual(items.map(() => 1));
+          const client = new KeyspaceClient();
+          client.ask(`BF.RESERVE k ${errorRate} ${capacity} EXPANSION ${expansion}`);
+          client.send(["BF.MADD", "k", ...items]);
+          expect(client.send(["BF.MEXISTS", "k", ...items])).toEqual(items.map(() => 1));
         },
       ),
       { numRuns: scaled(50) },
@@ -183,53 +186,53 @@ describe("A Bloom filter", () => {
   });
 
   it.each([0.1, 0.01, 0.001])("has a false positive rate below %d", (errorRate) => {
-    const asked = new Asked();
-    asked.ask(`BF.RESERVE k ${errorRate} 1024`);
+    const client = new KeyspaceClient();
+    client.ask(`BF.RESERVE k ${errorRate} 1024`);
     const [items, others] = [numbered(1024), numbered(11_264).slice(1024)];
-    asked.send(["BF.MADD", "k", ...items]);
-    const wrong = asked.send(["BF.MEXISTS", "k", ...others]) as readonly number[];
+    client.send(["BF.MADD", "k", ...items]);
+    const wrong = client.send(["BF.MEXISTS", "k", ...others]) as readonly number[];
     expect(wrong.reduce((sum, each) => sum + each, 0)).toBeLessThan(others.length * errorRate);
   });
 
   it("is the same after BF.SCANDUMP and BF.LOADCHUNK", () => {
-    const asked = new Asked();
-    asked.ask("BF.RESERVE k 0.01 10");
-    asked.send(["BF.MADD", "k", ...numbered(100)]);
-    const pieces = dumped(asked, "k");
+    const client = new KeyspaceClient();
+    client.ask("BF.RESERVE k 0.01 10");
+    client.send(["BF.MADD", "k", ...numbered(100)]);
+    const pieces = dumped(client, "k");
     expect(pieces.map(([, bytes]) => bytes.length)).toEqual([20 + 4 * 53, 16, 32, 72, 160]);
     for (const [iterator, bytes] of pieces) {
-      expect(asked.send(["BF.LOADCHUNK", "copy", iterator, bytes])).toBe("OK");
+      expect(client.send(["BF.LOADCHUNK", "copy", iterator, bytes])).toBe("OK");
     }
-    expect(dumped(asked, "copy")).toEqual(pieces);
-    expect(asked.ask("BF.INFO copy")).toEqual(asked.ask("BF.INFO k"));
+    expect(dumped(client, "copy")).toEqual(pieces);
+    expect(client.ask("BF.INFO copy")).toEqual(client.ask("BF.INFO k"));
   });
 
-  it("header with any corrupt byte is refused, or loads as another valid filter", () => {
-    const asked = new Asked();
-    asked.ask("BF.RESERVE k 0.01 10");
-    const [[, head]] = dumped(asked, "k");
+  it("with any corrupt header byte is refused, or loads as another valid filter", () => {
+    const client = new KeyspaceClient();
+    client.ask("BF.RESERVE k 0.01 10");
+    const [[, head]] = dumped(client, "k");
     for (let at = 0; at < head.length; at++) {
       const damaged = Buffer.from(head);
       damaged[at] ^= 0x80;
-      const reply = asked.send(["BF.LOADCHUNK", "damaged", "1", damaged]);
-      if (reply === "OK") expect(asked.ask("BF.ADD damaged a")).toBe(1);
+      const reply = client.send(["BF.LOADCHUNK", "damaged", "1", damaged]);
+      if (reply === "OK") expect(client.ask("BF.ADD damaged a")).toBe(1);
       else expect(reply).toBe("-ERR received bad data");
-      asked.ask("DEL damaged");
+      client.ask("DEL damaged");
     }
-    expect(asked.send(["BF.LOADCHUNK", "cut", "1", head.subarray(1)])).toBe(
+    expect(client.send(["BF.LOADCHUNK", "cut", "1", head.subarray(1)])).toBe(
       "-ERR received bad data",
     );
   });
 
-  it("stops growing at 64 MiB, and at 1000 parts", () => {
-    const asked = new Asked();
-    asked.ask("BF.RESERVE k 0.5 1 EXPANSION 32768");
-    expect(asked.ask("BF.MADD k 0 1")).toEqual([1, 1]);
-    const many = asked.send(["BF.MADD", "k", ...numbered(40_000)]) as readonly Answer[];
+  it("stops growing at 64 MiB, and at 1000 sub-filters", () => {
+    const client = new KeyspaceClient();
+    client.ask("BF.RESERVE k 0.5 1 EXPANSION 32768");
+    expect(client.ask("BF.MADD k 0 1")).toEqual([1, 1]);
+    const many = client.send(["BF.MADD", "k", ...numbered(40_000)]) as readonly Answer[];
     expect(many.at(-1)).toBe("-ERR the filter can not grow: it would take more than 64 MiB");
-    asked.ask("BF.RESERVE parts 0.5 1 EXPANSION 1");
-    const parts = asked.send(["BF.MADD", "parts", ...numbered(3000)]) as readonly Answer[];
+    client.ask("BF.RESERVE parts 0.5 1 EXPANSION 1");
+    const parts = client.send(["BF.MADD", "parts", ...numbered(3000)]) as readonly Answer[];
     expect(parts.at(-1)).toBe("-ERR the filter can not grow: it has 1000 parts");
-    expect(asked.ask("BF.INFO parts FILTERS")).toEqual([1000]);
+    expect(client.ask("BF.INFO parts FILTERS")).toEqual([1000]);
   });
 });

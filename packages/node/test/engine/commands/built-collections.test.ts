@@ -1,9 +1,9 @@
-/** Commands build large collections a page at a time, or member by member below that feature level. */
+/** Commands build large collections one B+ tree page at a time, or member by member below the feature level that introduced this. */
 import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
 import { checkedContent, payloadFooter } from "../../../src/engine/rdb/payload.ts";
-import { Asked, type Answer } from "./asked.ts";
+import { KeyspaceClient, type Answer } from "./keyspace-client.ts";
 import { SPILLS_ALL } from "./spill-all.ts";
 
 const NOW_MS = 1_800_000_000_000;
@@ -23,41 +23,41 @@ const STORES: readonly (readonly [store: string, read: string])[] = [
   ["RESTORE hash", "HGETALL to"],
 ];
 
-function filled(builds: boolean, members: readonly string[]): Asked {
-  const asked = new Asked({ nowMs: () => NOW_MS });
-  const { sets, sortedSets, hashes } = asked.evaluator.keyspace;
+function filled(builds: boolean, members: readonly string[]): KeyspaceClient {
+  const client = new KeyspaceClient({ nowMs: () => NOW_MS });
+  const { sets, sortedSets, hashes } = client.evaluator.keyspace;
   if (!builds) sets.build = sortedSets.build = hashes.build = () => false;
   for (const [at, member] of members.entries()) {
-    asked.send(["SADD", "set", member]);
-    if (at % 2 === 0) asked.send(["SADD", "half", member]);
-    asked.send(["ZADD", "zset", `${(at * 37) % 11}`, member]);
-    asked.send(["GEOADD", "places", `${(at % 350) - 175}`, `${(at % 160) - 80}`, member]);
-    asked.send(["HSET", "hash", member, `${at}`.repeat(at % 7)]);
-    if (at % 50 === 49) asked.send(["HPEXPIRE", "hash", `${at}`, "FIELDS", "1", member]);
+    client.send(["SADD", "set", member]);
+    if (at % 2 === 0) client.send(["SADD", "half", member]);
+    client.send(["ZADD", "zset", `${(at * 37) % 11}`, member]);
+    client.send(["GEOADD", "places", `${(at % 350) - 175}`, `${(at % 160) - 80}`, member]);
+    client.send(["HSET", "hash", member, `${at}`.repeat(at % 7)]);
+    if (at % 50 === 49) client.send(["HPEXPIRE", "hash", `${at}`, "FIELDS", "1", member]);
   }
-  return asked;
+  return client;
 }
 
-function store(asked: Asked, line: string): Answer {
+function store(client: KeyspaceClient, line: string): Answer {
   const [name, key] = line.split(" ");
-  if (name !== "RESTORE") return asked.ask(line);
-  const payload = Buffer.from(asked.ask(`DUMP ${key}`) as string, "latin1");
-  return asked.send(["RESTORE", "to", "0", payload, "REPLACE"]);
+  if (name !== "RESTORE") return client.ask(line);
+  const payload = Buffer.from(client.ask(`DUMP ${key}`) as string, "latin1");
+  return client.send(["RESTORE", "to", "0", payload, "REPLACE"]);
 }
 
 /** Everything that clients can see of each result, before and after some members are removed. */
 function seen(builds: boolean, members: readonly string[]): Answer[] {
-  const asked = filled(builds, members);
+  const client = filled(builds, members);
   const some = members.filter((_, at) => at % 3 === 0);
   return STORES.flatMap(([line, read]) => {
-    const replies = [store(asked, line), asked.ask("OBJECT ENCODING to"), asked.ask(read)];
-    asked.evaluator.keyspace.checkInvariants();
+    const replies = [store(client, line), client.ask("OBJECT ENCODING to"), client.ask(read)];
+    client.evaluator.keyspace.checkInvariants();
     if (read.startsWith("H")) {
-      replies.push(asked.send(["HPEXPIRETIME", "to", "FIELDS", `${members.length}`, ...members]));
+      replies.push(client.send(["HPEXPIRETIME", "to", "FIELDS", `${members.length}`, ...members]));
     }
-    replies.push(asked.send([read.startsWith("H") ? "HDEL" : `${read[0]}REM`, "to", ...some]));
-    asked.evaluator.keyspace.checkInvariants();
-    return [...replies, asked.ask(read)];
+    replies.push(client.send([read.startsWith("H") ? "HDEL" : `${read[0]}REM`, "to", ...some]));
+    client.evaluator.keyspace.checkInvariants();
+    return [...replies, client.ask(read)];
   });
 }
 
@@ -71,7 +71,7 @@ function expectSameBothWays(members: readonly string[]): void {
   expect(built).toEqual(seen(false, members));
 }
 
-describe("A collection built by pages looks to clients like one built member by member", () => {
+describe("A collection built page by page looks the same to clients as one built member by member", () => {
   it.each([1, 128, 129, 512, 513, 1500])("with %d members", (count) => {
     expectSameBothWays(named(count));
     expectSameBothWays(named(count, ""));
@@ -97,15 +97,15 @@ describe.each([
   const members = named(600);
 
   function prepared(builds: boolean): { content: Buffer; restore: (content: Buffer) => Answer[] } {
-    const asked = filled(builds, members);
-    const payload = Buffer.from(asked.ask(`DUMP ${key}`) as string, "latin1");
+    const client = filled(builds, members);
+    const payload = Buffer.from(client.ask(`DUMP ${key}`) as string, "latin1");
     const restore = (content: Buffer): Answer[] => {
-      asked.ask("SET to before");
+      client.ask("SET to before");
       const forged = Buffer.concat([content, payloadFooter(content)]);
-      const reply = asked.send(["RESTORE", "to", "0", forged, "REPLACE"]);
-      return [reply, asked.ask(reply === "OK" ? read : "GET to")];
+      const reply = client.send(["RESTORE", "to", "0", forged, "REPLACE"]);
+      return [reply, client.ask(reply === "OK" ? read : "GET to")];
     };
-    onTestFinished(() => asked.evaluator.keyspace.checkInvariants());
+    onTestFinished(() => client.evaluator.keyspace.checkInvariants());
     return { content: checkedContent(payload, true)!, restore };
   }
 
@@ -131,12 +131,12 @@ describe.each([
   });
 });
 
-// Members of two versions compare these hashes: another layout needs another feature level.
+// Members that run different versions compare these hashes, so a new layout needs a new feature level.
 it.skipIf(SPILLS_ALL)("The pages are laid out as in release 0.1.0", () => {
-  const asked = filled(true, named(2000));
+  const client = filled(true, named(2000));
   for (const [at, [line]] of STORES.entries()) {
-    store(asked, line);
-    asked.ask(`COPY to kept:${at}`);
+    store(client, line);
+    client.ask(`COPY to kept:${at}`);
   }
-  expect(asked.evaluator.keyspace.stateHash()).toBe("33e4049459bdd741576fed62e7fff00f");
+  expect(client.evaluator.keyspace.stateHash()).toBe("33e4049459bdd741576fed62e7fff00f");
 });

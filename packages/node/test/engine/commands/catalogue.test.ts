@@ -8,7 +8,7 @@ const table = createCommandTable();
 const catalogue = commandCatalogue(table);
 
 describe("the catalogue of commands", () => {
-  it("numbers every command and sub-command once, densely", () => {
+  it("gives every command and sub-command a unique number, without gaps", () => {
     const all = catalogue.commands.flatMap((command) => [command, ...command.subcommands]);
     expect(all.map(({ id }) => id).toSorted((a, b) => a - b)).toEqual(
       Array.from({ length: catalogue.size }, (_, id) => id),

@@ -22,7 +22,7 @@ const RELEASED = readFileSync(new URL("released-levels.txt", import.meta.url), "
   });
 const RELEASED_NAMES = new Set(RELEASED.map(({ name }) => name));
 
-/** The latest release refuses these in scripts. */
+/** The latest release refuses these commands in scripts. */
 const NEW_IN_SCRIPTS = ["channels", "numpat", "numsub", "shardchannels", "shardnumsub"].map(
   (name) => `pubsub|${name}`,
 );
@@ -46,7 +46,7 @@ describe("the feature level of a command", () => {
     expect(TABLE.byName(name)?.scriptsNeedLevel).toBeGreaterThan(RELEASED_LEVEL);
   });
 
-  it("also holds in ACL rules", () => {
+  it("is the same in the command catalogue that ACL rules use", () => {
     for (const { name, needsLevel = 0 } of COMMANDS)
       expect(CATALOGUE.find(name)?.needsLevel, name).toBe(needsLevel);
   });

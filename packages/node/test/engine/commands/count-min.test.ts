@@ -2,7 +2,7 @@
 import { array, assert, integer, property, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
-import { Asked, type Answer } from "./asked.ts";
+import { KeyspaceClient, type Answer } from "./keyspace-client.ts";
 
 const WRONG_TYPE = "-WRONGTYPE Operation against a key holding the wrong kind of value";
 
@@ -70,8 +70,8 @@ describe("CMS commands", () => {
   ];
 
   it("give the expected replies to a sequence of requests", () => {
-    const asked = new Asked();
-    for (const [line, reply] of lines) expect(asked.ask(line), line).toEqual(reply);
+    const client = new KeyspaceClient();
+    for (const [line, reply] of lines) expect(client.ask(line), line).toEqual(reply);
   });
 });
 
@@ -79,19 +79,19 @@ it("A count-min sketch never undercounts, and is exact if it is wide enough", as
   const step = tuple(integer({ min: 0, max: 30 }), integer({ min: 0, max: 1000 }));
   await assert(
     property(array(step, { maxLength: 100 }), (steps) => {
-      const asked = new Asked();
-      asked.ask("CMS.INITBYDIM narrow 5 2");
-      asked.ask("CMS.INITBYDIM wide 10000 5");
+      const client = new KeyspaceClient();
+      client.ask("CMS.INITBYDIM narrow 5 2");
+      client.ask("CMS.INITBYDIM wide 10000 5");
       const counts = new Map<number, number>();
       for (const [item, increment] of steps) {
-        for (const key of ["narrow", "wide"]) asked.ask(`CMS.INCRBY ${key} ${item} ${increment}`);
+        for (const key of ["narrow", "wide"]) client.ask(`CMS.INCRBY ${key} ${item} ${increment}`);
         counts.set(item, (counts.get(item) ?? 0) + increment);
       }
       for (const [item, count] of counts) {
-        expect((asked.ask(`CMS.QUERY narrow ${item}`) as number[])[0]).toBeGreaterThanOrEqual(
+        expect((client.ask(`CMS.QUERY narrow ${item}`) as number[])[0]).toBeGreaterThanOrEqual(
           count,
         );
-        expect(asked.ask(`CMS.QUERY wide ${item}`)).toEqual([count]);
+        expect(client.ask(`CMS.QUERY wide ${item}`)).toEqual([count]);
       }
     }),
     { numRuns: scaled(50) },

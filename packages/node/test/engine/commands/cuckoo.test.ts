@@ -2,7 +2,7 @@
 import { array, assert, boolean, constantFrom, integer, property, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
-import { Asked, type Answer } from "./asked.ts";
+import { KeyspaceClient, type Answer } from "./keyspace-client.ts";
 
 const WRONG_TYPE = "-WRONGTYPE Operation against a key holding the wrong kind of value";
 
@@ -10,8 +10,8 @@ function numbered(count: number): string[] {
   return Array.from({ length: count }, (_, index) => String(index));
 }
 
-function factOf(asked: Asked, key: string, name: string): Answer {
-  const info = asked.ask(`CF.INFO ${key}`) as readonly Answer[];
+function factOf(client: KeyspaceClient, key: string, name: string): Answer {
+  const info = client.ask(`CF.INFO ${key}`) as readonly Answer[];
   return info[info.indexOf(name) + 1];
 }
 
@@ -116,20 +116,20 @@ describe("CF commands", () => {
   ];
 
   it("give the expected replies to a sequence of requests", () => {
-    const asked = new Asked();
-    for (const [line, reply] of lines) expect(asked.ask(line), line).toEqual(reply);
+    const client = new KeyspaceClient();
+    for (const [line, reply] of lines) expect(client.ask(line), line).toEqual(reply);
   });
 
   it("reply with booleans in RESP3, except for CF.INSERTNX", () => {
-    const asked = new Asked();
-    asked.protocol = 3;
-    expect(asked.ask("CF.RESERVE k 4 EXPANSION 0")).toBe("OK");
-    expect(asked.ask("CF.ADD k 1")).toBe(true);
-    expect(asked.ask("CF.ADDNX k 1")).toBe(false);
-    expect(asked.ask("CF.INSERTNX k ITEMS 1 2")).toEqual([0, 1]);
-    expect(asked.ask("CF.INSERT k ITEMS 3 4 5")).toEqual([true, true, -1]);
-    expect(asked.ask("CF.DEL k 1")).toBe(true);
-    expect(asked.ask("CF.MEXISTS k 1 2")).toEqual([false, true]);
+    const client = new KeyspaceClient();
+    client.protocol = 3;
+    expect(client.ask("CF.RESERVE k 4 EXPANSION 0")).toBe("OK");
+    expect(client.ask("CF.ADD k 1")).toBe(true);
+    expect(client.ask("CF.ADDNX k 1")).toBe(false);
+    expect(client.ask("CF.INSERTNX k ITEMS 1 2")).toEqual([0, 1]);
+    expect(client.ask("CF.INSERT k ITEMS 3 4 5")).toEqual([true, true, -1]);
+    expect(client.ask("CF.DEL k 1")).toBe(true);
+    expect(client.ask("CF.MEXISTS k 1 2")).toEqual([false, true]);
   });
 });
 
@@ -141,21 +141,21 @@ describe("A cuckoo filter", () => {
     ["64 EXPANSION 2", 5],
     ["64 EXPANSION 4 MAXITERATIONS 500", 3],
   ])("with %s grows to %d sub-filters for 1000 items, like RedisBloom's", (options, parts) => {
-    const asked = new Asked();
-    asked.ask(`CF.RESERVE k ${options}`);
-    for (const item of numbered(1000)) expect(asked.ask(`CF.ADD k ${item}`)).toBe(1);
-    expect(factOf(asked, "k", "Number of filters")).toBe(parts);
-    expect(asked.send(["CF.MEXISTS", "k", ...numbered(1000)])).not.toContain(0);
+    const client = new KeyspaceClient();
+    client.ask(`CF.RESERVE k ${options}`);
+    for (const item of numbered(1000)) expect(client.ask(`CF.ADD k ${item}`)).toBe(1);
+    expect(factOf(client, "k", "Number of filters")).toBe(parts);
+    expect(client.send(["CF.MEXISTS", "k", ...numbered(1000)])).not.toContain(0);
   });
 
   it("refuses to grow beyond 32 sub-filters", () => {
-    const asked = new Asked();
-    asked.ask("CF.RESERVE k 4");
-    for (const item of numbered(124)) expect(asked.ask(`CF.ADD k ${item}`)).toBe(1);
-    expect(asked.ask("CF.ADD k 2048")).toBe("-Maximum expansions reached");
-    const once = asked.send(["CF.INSERT", "once", "CAPACITY", "4", "ITEMS", ...numbered(200)]);
+    const client = new KeyspaceClient();
+    client.ask("CF.RESERVE k 4");
+    for (const item of numbered(124)) expect(client.ask(`CF.ADD k ${item}`)).toBe(1);
+    expect(client.ask("CF.ADD k 2048")).toBe("-Maximum expansions reached");
+    const once = client.send(["CF.INSERT", "once", "CAPACITY", "4", "ITEMS", ...numbered(200)]);
     expect((once as readonly Answer[]).at(-1)).toBe(-1);
-    expect(factOf(asked, "once", "Number of filters")).toBe(32);
+    expect(factOf(client, "once", "Number of filters")).toBe(32);
   });
 
   it("never undercounts, after any additions and deletions", async () => {
@@ -165,22 +165,22 @@ describe("A cuckoo filter", () => {
         array(step, { maxLength: 200 }),
         constantFrom("4", "16 EXPANSION 2", "8 BUCKETSIZE 4 MAXITERATIONS 2"),
         (steps, options) => {
-          const asked = new Asked();
+          const client = new KeyspaceClient();
           const counts = new Map<number, number>();
-          asked.ask(`CF.RESERVE k ${options}`);
+          client.ask(`CF.RESERVE k ${options}`);
           for (const [isAdded, item] of steps) {
             const count = counts.get(item) ?? 0;
             // Deleting an item that was never added may delete another one.
             if (!isAdded && count === 0) continue;
-            const reply = asked.ask(`CF.${isAdded ? "ADD" : "DEL"} k ${item}`);
+            const reply = client.ask(`CF.${isAdded ? "ADD" : "DEL"} k ${item}`);
             if (reply !== 1) expect(reply).toMatch(/Maximum expansions|is full/);
             else counts.set(item, count + (isAdded ? 1 : -1));
           }
           for (const [item, count] of counts) {
-            expect(asked.ask(`CF.COUNT k ${item}`)).toBeGreaterThanOrEqual(count);
+            expect(client.ask(`CF.COUNT k ${item}`)).toBeGreaterThanOrEqual(count);
           }
           const all = [...counts.values()].reduce((sum, count) => sum + count, 0);
-          expect(factOf(asked, "k", "Number of items inserted")).toBe(all);
+          expect(factOf(client, "k", "Number of items inserted")).toBe(all);
         },
       ),
       { numRuns: scaled(50) },
@@ -188,34 +188,34 @@ describe("A cuckoo filter", () => {
   });
 
   it("shrinks when most items are deleted", () => {
-    const asked = new Asked();
-    asked.ask("CF.RESERVE k 64 EXPANSION 2");
-    for (const item of numbered(1000)) asked.ask(`CF.ADD k ${item}`);
-    for (const item of numbered(990)) expect(asked.ask(`CF.DEL k ${item}`)).toBe(1);
-    expect(factOf(asked, "k", "Number of filters")).toBe(1);
-    expect(factOf(asked, "k", "Size")).toBe(40 + 16 + 64);
+    const client = new KeyspaceClient();
+    client.ask("CF.RESERVE k 64 EXPANSION 2");
+    for (const item of numbered(1000)) client.ask(`CF.ADD k ${item}`);
+    for (const item of numbered(990)) expect(client.ask(`CF.DEL k ${item}`)).toBe(1);
+    expect(factOf(client, "k", "Number of filters")).toBe(1);
+    expect(factOf(client, "k", "Size")).toBe(40 + 16 + 64);
     const left = numbered(1000).slice(990);
-    expect(asked.send(["CF.MEXISTS", "k", ...left])).toEqual(left.map(() => 1));
+    expect(client.send(["CF.MEXISTS", "k", ...left])).toEqual(left.map(() => 1));
   });
 
   it("is the same after CF.SCANDUMP and CF.LOADCHUNK", () => {
-    const asked = new Asked();
-    asked.ask("CF.RESERVE k 64 EXPANSION 2");
-    for (const item of numbered(300)) asked.ask(`CF.ADD k ${item}`);
+    const client = new KeyspaceClient();
+    client.ask("CF.RESERVE k 64 EXPANSION 2");
+    for (const item of numbered(300)) client.ask(`CF.ADD k ${item}`);
     let iterator = 0;
     for (;;) {
-      const [next, piece] = asked.ask(`CF.SCANDUMP k ${iterator}`) as readonly [
+      const [next, piece] = client.ask(`CF.SCANDUMP k ${iterator}`) as readonly [
         number,
         string | null,
       ];
       if (next === 0 || piece === null) break;
       const bytes = Buffer.from(piece, "latin1");
-      expect(asked.send(["CF.LOADCHUNK", "copy", String(next), bytes])).toBe("OK");
+      expect(client.send(["CF.LOADCHUNK", "copy", String(next), bytes])).toBe("OK");
       iterator = next;
     }
-    expect(asked.ask("CF.INFO copy")).toEqual(asked.ask("CF.INFO k"));
-    expect(asked.send(["CF.MEXISTS", "copy", ...numbered(1000)])).toEqual(
-      asked.send(["CF.MEXISTS", "k", ...numbered(1000)]),
+    expect(client.ask("CF.INFO copy")).toEqual(client.ask("CF.INFO k"));
+    expect(client.send(["CF.MEXISTS", "copy", ...numbered(1000)])).toEqual(
+      client.send(["CF.MEXISTS", "k", ...numbered(1000)]),
     );
   });
 });

@@ -2,7 +2,7 @@ import { expect, it, vi } from "vitest";
 import { encodeWords } from "../../../../../test/compat/requests.ts";
 import { Evaluator } from "./evaluator.ts";
 
-it("a cross-database command that throws leaves its own database selected", () => {
+it("a cross-database command that throws leaves the original database selected", () => {
   const evaluator = new Evaluator({ nowMs: () => 1 });
   const { keyspace } = evaluator;
   keyspace.database = 1;

@@ -39,7 +39,7 @@ describe("docs/reference/commands.md", () => {
     }
   });
 
-  it("changes when a command is added, removed or marked as different", () => {
+  it("changes when a command is added, removed or marked as different from Redis", () => {
     const page = commandsMarkdown(table);
     const [first, ...others] = table.commands.filter((command) => command.kind !== "container");
     const renamed: CommandSpec = { ...first, name: "planted", differs: "says a|b" };

@@ -37,7 +37,7 @@ export interface EvaluatorOptions {
   readonly random?: () => number;
 }
 
-/** Reads through a function, because the keyspace can be replaced. */
+/** Takes a getter, because the evaluator's keyspace can be replaced. */
 function placeOf(keyspace: () => Keyspace): Pick<Keyspace, "database" | "journal"> {
   return {
     journal: keyspace().journal,
@@ -54,7 +54,7 @@ export class Evaluator {
   readonly reply = new RespReply();
   readonly computations = new Computations();
   readonly searchIndexes = new SearchIndexes(sha1);
-  /** The key prefixes that a write last asked access to. */
+  /** The key prefixes for which a write most recently checked access. */
   askedPrefixes: readonly string[] = [];
   changeNumber = 0;
   readonly lookups = { hits: 0, misses: 0 };

@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { asin, cos, sin } from "../../../src/engine/commands/geo/exact-trigonometry.ts";
 
-/** Correctly rounded from series computed to 60 digits. */
+/** The expected values were computed from series to 60 digits and then rounded correctly. */
 const KNOWN = [
   [0.1, 0.09983341664682815, 0.9950041652780258, 0.1001674211615598],
   [0.5, 0.479425538604203, 0.8775825618903728, 0.5235987755982989],

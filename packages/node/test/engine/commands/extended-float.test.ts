@@ -67,7 +67,7 @@ test("Huge exponents are refused without being computed", () => {
   expect(parseExtended(`0e${"9".repeat(4000)}`)?.mantissa).toBe(0n);
 });
 
-test("Infinities of the same sign add to infinity, and of opposite signs to NaN", () => {
+test("Adding infinities gives infinity if their signs match, and NaN otherwise", () => {
   const plus = parseExtended("inf")!;
   const minus = parseExtended("-inf")!;
   expect(addExtended(plus, plus)).toEqual(plus);

@@ -68,7 +68,7 @@ describe("locks", () => {
     expect(ask("EXTEND", "l", "ann", "1")).toBe("-DISTLOCK lock does not exist or has expired");
   });
 
-  test("expire", () => {
+  test("expire after their TTL", () => {
     ask("LOCK", "l", "ann", "1000");
     nowMs += 1001;
     expect(ask("EXTEND", "l", "ann", "1000")).toMatch(/has expired$/);
@@ -115,7 +115,7 @@ describe("RATELIMIT.ADD", () => {
     expect(add()).toBe("*4 $7 allowed :1 :9 :1000");
   });
 
-  test("refuses invalid arguments and a key with another value", () => {
+  test("refuses invalid arguments, and a key that holds something other than a rate limit", () => {
     for (const words of [
       ["0", "5"],
       ["x", "5"],
@@ -138,7 +138,7 @@ test("FERRICSTORE.KEY_INFO reports a key's type, size, TTL and storage status", 
   expect(ask("KEYINFO", "none")).toContain("$4 none $10 value_size $1 0 $6 ttl_ms $2 -2");
 });
 
-describe("computations", () => {
+describe("FETCH_OR_COMPUTE computations", () => {
   test("belong to one client until they time out or fail", () => {
     const computations = new Computations();
     expect(computations.begin("k", 0)).toBe(true);
@@ -154,7 +154,7 @@ describe("computations", () => {
     expect(copy.begin("k", COMPUTE_MS + 1)).toBe(false);
   });
 
-  test("are not deduplicated beyond COMPUTED_KEYS_BYTES_MAX", () => {
+  test("are not deduplicated once the tracked keys reach COMPUTED_KEYS_BYTES_MAX", () => {
     const computations = new Computations();
     const long = "x".repeat(COMPUTED_KEYS_BYTES_MAX);
     expect([computations.begin(long, 0), computations.begin(long, 0)]).toEqual([true, false]);

@@ -1,4 +1,7 @@
-/** A HyperLogLog draft holds the highest rank of each register, in sparse and dense form. */
+/**
+ * A draft is the working copy of a HyperLogLog that is being modified. It holds the highest rank of each register, in sparse or
+ * dense form.
+ */
 import { array, assert, integer, property, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
@@ -17,13 +20,13 @@ import {
   REGISTERS,
 } from "../../../src/engine/commands/hyperloglog/layout.ts";
 
-/** Registers are close together, so that runs are split and joined, and include the last one. */
+/** The register indexes are close together, so that runs are split and joined, and they include the last register. */
 const raises = array(tuple(integer({ min: 16_000, max: 16_383 }), integer({ min: 1, max: 6 })), {
   maxLength: 600,
 });
 
-describe("A draft of a HyperLogLog", () => {
-  it("stores each raised rank, and reports whether it changed the register", async () => {
+describe("A working copy (draft) of a HyperLogLog", () => {
+  it("stores the highest rank of each register, and reports whether an update changed the register", async () => {
     await assert(
       property(raises, (all) => {
         const draft = new HyperLogLogDraft();
@@ -47,7 +50,7 @@ describe("A draft of a HyperLogLog", () => {
     const draft = new HyperLogLogDraft();
     draft.sparseBytesMax = 24;
     draft.begin();
-    // An empty draft has 18 bytes, and each of these splits a run of zeros.
+    // An empty draft has 18 bytes. Each of these updates splits a run of zeros, which adds 3 bytes.
     draft.raise(1000, 1);
     draft.raise(2000, 1);
     expect(draft.length).toBe(24);
@@ -57,7 +60,7 @@ describe("A draft of a HyperLogLog", () => {
     expect(draft.length).toBe(DENSE_BYTES);
   });
 
-  it("has the same bytes with and without its cached position, for sorted and unsorted updates", async () => {
+  it("has the same bytes whether or not it caches the position of the last update, for sorted and unsorted updates", async () => {
     await assert(
       property(raises, (all) => {
         for (const order of [all, all.toSorted(([one], [other]) => one - other)]) {
@@ -81,7 +84,7 @@ describe("A draft of a HyperLogLog", () => {
   });
 });
 
-it("a union has the higher value of every pair of register values", () => {
+it("a union keeps the higher of the two values of each register", () => {
   const union = new RegisterUnion();
   const valuesOf = [
     (index: number) => (index >> 2) & 63,

@@ -1,15 +1,15 @@
 import { describe, expect, it } from "vitest";
 import { LEVEL_0_2, LEVEL_0_3, LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
 import { payloadFooter } from "../../../src/engine/rdb/payload.ts";
-import { Asked, type Answer } from "./asked.ts";
+import { KeyspaceClient, type Answer } from "./keyspace-client.ts";
 
 const DOCUMENT = '{"a":[1,2,3],"n":2,"s":"xy","t":true,"o":{"a":[],"n":1.5,"s":null}}';
 const NO_KEY = "-ERR could not perform this operation on a key that doesn't exist";
 
-function withDocument(text = DOCUMENT): Asked {
-  const asked = new Asked();
-  expect(asked.send(["JSON.SET", "k", "$", text])).toBe("OK");
-  return asked;
+function withDocument(text = DOCUMENT): KeyspaceClient {
+  const client = new KeyspaceClient();
+  expect(client.send(["JSON.SET", "k", "$", text])).toBe("OK");
+  return client;
 }
 
 /** A request and its reply, and for a write the parts of the document that it replaces. */
@@ -110,9 +110,9 @@ const CASES: readonly Case[] = [
 ];
 
 describe("the JSON commands", () => {
-  const asked = new Asked();
+  const client = new KeyspaceClient();
   const events: string[] = [];
-  asked.evaluator.changes.changeListener = {
+  client.evaluator.changes.changeListener = {
     listens: true,
     keyChanged: () => undefined,
     keyEvent: (_buffer, _start, _end, _kind, event) => events.push(event),
@@ -121,14 +121,14 @@ describe("the JSON commands", () => {
   };
 
   it.for(CASES)("JSON.%s", ([request, reply, ...changes]) => {
-    asked.ask(`JSON.SET k . ${DOCUMENT}`);
+    client.ask(`JSON.SET k . ${DOCUMENT}`);
     events.length = 0;
-    expect(asked.ask(`JSON.${request}`)).toEqual(reply);
+    expect(client.ask(`JSON.${request}`)).toEqual(reply);
     const expected = changes.reduce((text, [old, now]) => text.replace(old, now), DOCUMENT);
-    expect(asked.ask("JSON.GET k")).toBe(expected);
+    expect(client.ask("JSON.GET k")).toBe(expected);
     const event = `json.${request.split(" ")[0].toLowerCase().replace("forget", "del")}`;
     expect(events).toEqual(changes.length > 0 ? [event] : []);
-    expect(asked.ask("DBSIZE")).toBe(1);
+    expect(client.ask("DBSIZE")).toBe(1);
   });
 });
 
@@ -165,16 +165,16 @@ describe("a path that matches values inside other matches", () => {
     [OBJECTS, "TOGGLE k ..*", "false", OBJECTS.replace("true", "false")],
     [OBJECTS, 'STRAPPEND k ..* "y"', 2, OBJECTS.replace("x", "xy")],
   ])("in %s is edited by JSON.%s", (before, request, reply, after) => {
-    const asked = withDocument(before);
-    expect(asked.ask(`JSON.${request}`)).toEqual(reply);
-    expect(asked.ask("JSON.GET k")).toBe(after);
+    const client = withDocument(before);
+    expect(client.ask(`JSON.${request}`)).toEqual(reply);
+    expect(client.ask("JSON.GET k")).toBe(after);
   });
 
-  it("is edited as by release 0.2.0 until all members have the correction", () => {
-    const asked = withDocument('{"m":[[1],[2],[3]]}');
-    asked.evaluator.featureLevel = LEVEL_0_3 - 1;
-    asked.ask("JSON.ARRINSERT k $..* 0 0");
-    expect(asked.ask("JSON.GET k")).toBe('{"m":[0,[0,1],[0,2],[3]]}');
+  it("is edited as in release 0.2.0 until all members have the fix", () => {
+    const client = withDocument('{"m":[[1],[2],[3]]}');
+    client.evaluator.featureLevel = LEVEL_0_3 - 1;
+    client.ask("JSON.ARRINSERT k $..* 0 0");
+    expect(client.ask("JSON.GET k")).toBe('{"m":[0,[0,1],[0,2],[3]]}');
   });
 });
 
@@ -185,9 +185,9 @@ describe.each([
   ['{"a":1,}', "trailing comma"],
 ])("a JSON text with a common mistake (%#)", (text, cause) => {
   it.each(["SET", "MSET", "MERGE", "ARRAPPEND", "ARRINSERT", "ARRINDEX", "STRAPPEND", "NUMINCRBY"])(
-    "is refused with its cause by JSON.%s",
+    "is refused by JSON.%s with an error that names the mistake",
     (name) => {
-      const asked = withDocument();
+      const client = withDocument();
       const request = [
         `JSON.${name}`,
         "k",
@@ -196,47 +196,47 @@ describe.each([
         Buffer.from(text),
       ];
       const inScript = ["EVAL", "return redis.pcall(unpack(ARGV)).err", "0", ...request];
-      expect(asked.send(request)).toContain(cause);
-      expect(asked.send(inScript)).toContain(cause);
+      expect(client.send(request)).toContain(cause);
+      expect(client.send(inScript)).toContain(cause);
     },
   );
 });
 
 it("replies with numbers and nested types in RESP3", () => {
-  const asked = withDocument();
-  asked.protocol = 3;
-  expect(asked.ask("JSON.NUMINCRBY k $['n','s'] 1")).toEqual([3, null]);
-  expect(asked.ask("JSON.NUMMULTBY k o.n 3")).toEqual([",4.5"]);
-  expect(asked.ask("JSON.TYPE k $.n")).toEqual([["integer"]]);
-  expect(asked.ask("JSON.TYPE none")).toEqual([null]);
-  expect(asked.ask("JSON.GET k $.n")).toBe("[3]");
+  const client = withDocument();
+  client.protocol = 3;
+  expect(client.ask("JSON.NUMINCRBY k $['n','s'] 1")).toEqual([3, null]);
+  expect(client.ask("JSON.NUMMULTBY k o.n 3")).toEqual([",4.5"]);
+  expect(client.ask("JSON.TYPE k $.n")).toEqual([["integer"]]);
+  expect(client.ask("JSON.TYPE none")).toEqual([null]);
+  expect(client.ask("JSON.GET k $.n")).toBe("[3]");
 });
 
 it.each(["JSON.DEL k", "JSON.DEL k $", "JSON.DEL k $.*"])("%s deletes the key", (request) => {
-  const asked = withDocument('{"a":1}');
-  expect(asked.ask(request)).toBe(1);
-  expect(asked.ask("EXISTS k")).toBe(0);
+  const client = withDocument('{"a":1}');
+  expect(client.ask(request)).toBe(1);
+  expect(client.ask("EXISTS k")).toBe(0);
 });
 
-it("keeps the expiry, also when the root is replaced", () => {
-  const asked = withDocument();
-  asked.ask("EXPIRE k 100");
-  asked.ask(`JSON.SET k $ ["${"x".repeat(100_000)}"]`);
-  asked.ask("JSON.ARRPOP k");
-  expect([asked.ask("TTL k"), asked.ask("JSON.GET k")]).toEqual([100, "[]"]);
+it("a write keeps the key's expiry, even if it replaces the root", () => {
+  const client = withDocument();
+  client.ask("EXPIRE k 100");
+  client.ask(`JSON.SET k $ ["${"x".repeat(100_000)}"]`);
+  client.ask("JSON.ARRPOP k");
+  expect([client.ask("TTL k"), client.ask("JSON.GET k")]).toEqual([100, "[]"]);
 });
 
-it("does not mix with other types", () => {
-  const asked = withDocument();
-  asked.ask("SET string 1");
+it("JSON commands refuse keys of other types, and the reverse", () => {
+  const client = withDocument();
+  client.ask("SET string 1");
   for (const request of ["GET k", "JSON.GET string", "JSON.MSET k $ 1 string $ 1"]) {
-    expect(asked.ask(request)).toMatch(/^-WRONGTYPE Operation/);
+    expect(client.ask(request)).toMatch(/^-WRONGTYPE Operation/);
   }
-  expect(asked.ask("JSON.MGET k string n")).toEqual(["2", null]);
-  expect(asked.ask("SCAN 0 TYPE ReJSON-RL")).toEqual(["0", ["k"]]);
+  expect(client.ask("JSON.MGET k string n")).toEqual(["2", null]);
+  expect(client.ask("SCAN 0 TYPE ReJSON-RL")).toEqual(["0", ["k"]]);
 });
 
-it("runs in scripts", () => {
+it("JSON commands run in scripts", () => {
   const script = `redis.call('JSON.ARRAPPEND', KEYS[1], 'a', 4)
     return {redis.call('JSON.GET', KEYS[1], 'a'), redis.pcall('JSON.GET', KEYS[1], 'x').err}`;
   expect(withDocument().send(["EVAL", script, "1", "k"])).toEqual([
@@ -248,21 +248,21 @@ it("runs in scripts", () => {
 describe("limits", () => {
   const nested = (depth: number): string => "[".repeat(depth) + "]".repeat(depth);
 
-  it("count the depth at which a value is inserted", () => {
-    const asked = withDocument("[]");
-    expect(asked.ask(`JSON.ARRAPPEND k . ${nested(128)}`)).toMatch(/at most 128 levels/);
-    expect(asked.ask(`JSON.ARRAPPEND k . ${nested(127)}`)).toBe(1);
-    expect(asked.ask("JSON.GET k $ $.x")).toBe(`{"$":[${nested(128)}],"$.x":[]}`);
+  it("on nesting include the depth at which a value is inserted", () => {
+    const client = withDocument("[]");
+    expect(client.ask(`JSON.ARRAPPEND k . ${nested(128)}`)).toMatch(/at most 128 levels/);
+    expect(client.ask(`JSON.ARRAPPEND k . ${nested(127)}`)).toBe(1);
+    expect(client.ask("JSON.GET k $ $.x")).toBe(`{"$":[${nested(128)}],"$.x":[]}`);
   });
 
   it("refuse a document that grows beyond 64 MiB, and a member name that a path adds", () => {
     const text = JSON.stringify({ a: [0] });
-    const asked = withDocument(text);
+    const client = withDocument(text);
     expect(
-      asked.ask(`JSON.ARRAPPEND k $[${"'a',".repeat(63)}'a'] "${"x".repeat(2 ** 20)}"`),
+      client.ask(`JSON.ARRAPPEND k $[${"'a',".repeat(63)}'a'] "${"x".repeat(2 ** 20)}"`),
     ).toMatch(/limit of 64 MiB/);
-    expect(asked.ask(`JSON.SET k $.${"x".repeat(16_384)} 1`)).toMatch(/limit of 16383 bytes/);
-    expect(asked.ask("JSON.GET k")).toBe(text);
+    expect(client.ask(`JSON.SET k $.${"x".repeat(16_384)} 1`)).toMatch(/limit of 16383 bytes/);
+    expect(client.ask("JSON.GET k")).toBe(text);
   });
 
   it.each([
@@ -270,16 +270,16 @@ describe("limits", () => {
     `JSON.GET k $${"[0,0,0,0,0,0,0,0]".repeat(12)}`,
     `JSON.CLEAR k $${"..[?(@".repeat(12)}${")]".repeat(12)}`,
   ])("stop a path whose work multiplies: %s", (request) => {
-    const asked = withDocument(nested(100));
-    const { settings } = asked.evaluator;
+    const client = withDocument(nested(100));
+    const { settings } = client.evaluator;
     settings.current = { ...settings.current, workMsMax: 20 };
-    expect(asked.ask(request)).toMatch(/^-ERR the request exceeds the work limit/);
-    expect(asked.ask("JSON.GET k")).toBe(nested(100));
+    expect(client.ask(request)).toMatch(/^-ERR the request exceeds the work limit/);
+    expect(client.ask("JSON.GET k")).toBe(nested(100));
   });
 });
 
 describe("RESTORE", () => {
-  /** The module ID of ReJSON-RL, then the parts. */
+  /** The payload starts with the module ID of ReJSON-RL, which the given parts follow. */
   function payload(version: number, text: string, rest = "00"): Buffer {
     const value = Buffer.concat([
       Buffer.from(`078145e25238df912c0${version}05`, "hex"),
@@ -293,25 +293,25 @@ describe("RESTORE", () => {
   it.each([payload(3, "[1, 2.50]"), payload(2, "[1,2.5]", "020105016105016200")])(
     "reads RedisJSON's format, which DUMP writes (%#)",
     (bytes) => {
-      const asked = new Asked();
-      expect(asked.send(["RESTORE", "k", "0", bytes])).toBe("OK");
-      expect(asked.ask("DUMP k")).toBe(payload(3, "[1,2.5]").toString("latin1"));
+      const client = new KeyspaceClient();
+      expect(client.send(["RESTORE", "k", "0", bytes])).toBe("OK");
+      expect(client.ask("DUMP k")).toBe(payload(3, "[1,2.5]").toString("latin1"));
     },
   );
 
   it.each([payload(3, "[1,"), payload(0, "1"), payload(3, "1", "0200")])(
     "keeps the old value if the payload is invalid (%#)",
     (bytes) => {
-      const asked = withDocument();
-      expect(asked.send(["RESTORE", "k", "0", bytes, "REPLACE"])).toBe("-ERR Bad data format");
-      expect(asked.ask("JSON.GET k")).toBe(DOCUMENT);
+      const client = withDocument();
+      expect(client.send(["RESTORE", "k", "0", bytes, "REPLACE"])).toBe("-ERR Bad data format");
+      expect(client.ask("JSON.GET k")).toBe(DOCUMENT);
     },
   );
 
-  it("refuses a document until all members know the type", () => {
-    const asked = new Asked();
-    asked.evaluator.featureLevel = LEVEL_0_2 - 1;
-    expect(asked.send(["RESTORE", "k", "0", payload(3, "1")])).toBe("-ERR Bad data format");
+  it("refuses a JSON document until all members support the JSON type", () => {
+    const client = new KeyspaceClient();
+    client.evaluator.featureLevel = LEVEL_0_2 - 1;
+    expect(client.send(["RESTORE", "k", "0", payload(3, "1")])).toBe("-ERR Bad data format");
   });
 });
 
@@ -330,14 +330,14 @@ describe("a path that leads into a part of the document", () => {
     'MERGE {"n":null}',
   ];
 
-  const asked = new Asked();
+  const client = new KeyspaceClient();
 
   it.each(paths.split(/\s+/))("has the same effects as on the whole document: %s", (path) => {
     for (const [name, ...rest] of requests.map((request) => request.split(" "))) {
       const [inPart, inWhole] = [LEVEL_0_4, LEVEL_0_3].map((level) => {
-        asked.evaluator.featureLevel = level;
-        expect(asked.send(["JSON.SET", "k", "$", text])).toBe("OK");
-        return [asked.send([`JSON.${name}`, "k", path, ...rest]), asked.ask("JSON.GET k")];
+        client.evaluator.featureLevel = level;
+        expect(client.send(["JSON.SET", "k", "$", text])).toBe("OK");
+        return [client.send([`JSON.${name}`, "k", path, ...rest]), client.ask("JSON.GET k")];
       });
       expect(inPart, name).toEqual(inWhole);
     }

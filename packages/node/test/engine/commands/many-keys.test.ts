@@ -1,11 +1,14 @@
-/** A write is logged before it runs, so its stack and heap use per key affects every node and every restart. */
+/**
+ * A write is logged before it runs, so a write that overflows the stack or the heap would crash every node, and again at every
+ * restart.
+ */
 import type { SetReader } from "@ferrite/storage";
 import { expect, it } from "vitest";
 import { encodeWords } from "../../../../../test/compat/requests.ts";
 import { FIRST_OWN_READER, OWN_READERS_MAX } from "../../../src/engine/commands/set-readers.ts";
 import { Evaluator } from "./evaluator.ts";
 
-/** More than a JavaScript call accepts as arguments. */
+/** This is more keys than a JavaScript function call accepts as arguments. */
 const COUNT = 200_000;
 const named = (key: string): string[] => Array<string>(COUNT).fill(key);
 

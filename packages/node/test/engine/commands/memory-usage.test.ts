@@ -15,7 +15,7 @@ function usage(evaluator: Evaluator, key: string): number {
   return Number(reply.slice(1));
 }
 
-test("MEMORY USAGE grows with key, value and expiry and never falls below their bytes", () => {
+test("MEMORY USAGE grows with the key, value and expiry, and is never less than their size in bytes", () => {
   const evaluator = new Evaluator({ nowMs: () => NOW_MS });
   let before = 0;
   for (const length of [0, 1, 40, 1000, 16_000, 100_000, 2_000_000]) {
@@ -30,7 +30,7 @@ test("MEMORY USAGE grows with key, value and expiry and never falls below their 
   expect(usage(evaluator, "brief")).toBeGreaterThan(usage(evaluator, "lasts"));
 });
 
-test("MEMORY USAGE of a key does not depend on how many others there are", () => {
+test("MEMORY USAGE of a key does not depend on the number of other keys", () => {
   const evaluator = new Evaluator({ nowMs: () => NOW_MS });
   evaluator.run(request("SET", "key", "v"));
   const alone = usage(evaluator, "key");

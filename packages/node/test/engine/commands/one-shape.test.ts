@@ -11,7 +11,7 @@ function withParts(spec: CommandSpec): readonly CommandSpec[] {
   return [spec, ...spec.subcommands, ...(spec.bare === undefined ? [] : [spec.bare])];
 }
 
-it("all commands of the table have the same fields in the same order", () => {
+it("all entries of the command table have the same fields in the same order", () => {
   const all = createCommandTable().commands.flatMap(withParts);
   expect(all.length).toBeGreaterThan(400);
   expect(new Set(all.map((spec) => Object.keys(spec).join())).size).toBe(1);

@@ -1,4 +1,4 @@
-/** Scripts over a keyspace without a cluster, where the default user may do everything. */
+/** Runs scripts against a keyspace without a cluster. The default user has all permissions. */
 import type { UserTable } from "@ferrite/acl";
 import type { Keyspace } from "@ferrite/storage";
 import {

@@ -29,7 +29,7 @@ export function maskNode(node: ReplyNode): ReplyNode {
   return { ...node, items };
 }
 
-/** [version, what changed] for each change. */
+/** Each history item is a pair of a version and a description of the change. */
 function maskHistory(node: ReplyNode): ReplyNode {
   if (node.kind !== "aggregate" || node.items === null) return node;
   const items = node.items.map((change) => {

@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { partialSort } from "../../../src/engine/commands/algorithms/partial-sort.ts";
 
-test("The requested range matches a full sort, and no element is lost", async () => {
+test("A partial sort gives the same requested range as a full sort, and loses no element", async () => {
   const few = fc.array(fc.nat({ max: 20 }), { maxLength: 200, size: "max" });
   const many = fc.array(fc.integer(), { maxLength: 200, size: "max" });
   await fc.assert(

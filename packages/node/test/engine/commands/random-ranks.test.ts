@@ -38,7 +38,7 @@ describe("Randomly drawn ranks", () => {
     [10, 10],
     [50, 10],
     [3, 0],
-  ])("are %i of %i distinct ones, sorted and uniformly distributed", (count, length) => {
+  ])("can be %i distinct ranks out of %i, sorted and uniformly distributed", (count, length) => {
     const random = seeded();
     const times = Array.from({ length }, () => 0);
     const rounds = 1000;

@@ -1,13 +1,13 @@
 import { Keyspace } from "@ferrite/storage";
 import { beforeEach, describe, expect, it } from "vitest";
 import { snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
-import { Asked, type Answer } from "./asked.ts";
+import { KeyspaceClient, type Answer } from "./keyspace-client.ts";
 
 let nowMs: number;
-let node: Asked;
+let node: KeyspaceClient;
 beforeEach(() => {
   nowMs = 1_000_000;
-  node = new Asked({ nowMs: () => nowMs });
+  node = new KeyspaceClient({ nowMs: () => nowMs });
 });
 
 function info(name: string): Answer {
@@ -61,13 +61,13 @@ describe("An idempotent XADD", () => {
     expect(duplicates).toBeGreaterThan(50);
   });
 
-  it("frees the IDs of producers that never return", () => {
+  it("frees the idempotency IDs of producers that have stopped writing", () => {
     for (let step = 0; step < 300; step++, nowMs += 30_000)
       node.ask(`XADD s IDMP p${step} i MAXLEN 0 * n 1`);
     expect(node.ask("MEMORY USAGE s")).toBeLessThan(2000);
   });
 
-  it("derives the ID from the fields in any order", () => {
+  it("with IDMPAUTO derives the idempotency ID from the fields, whatever their order", () => {
     const first = node.ask("XADD s IDMPAUTO p * a 1 b 2");
     expect(node.ask("XADD s IDMPAUTO p * b 2 a 1")).toBe(first);
     for (const fields of ["a 2 b 1", "1 a 2 b", "a 1 a 1", "b 2 b 2", "ab c", "a bc"])
@@ -75,7 +75,7 @@ describe("An idempotent XADD", () => {
     expect(info("length")).toBe(7);
   });
 
-  it("keeps the stream's expiry, and remembers IDs separately in a copy of the stream", () => {
+  it("keeps the stream's expiry, and a copy of the stream has its own independent idempotency IDs", () => {
     node.ask("XADD s 1 n 0");
     node.ask("EXPIRE s 50");
     const first = node.ask("XADD s IDMP p i * n 1");
@@ -88,7 +88,7 @@ describe("An idempotent XADD", () => {
     expect(node.ask("XADD copy IDMP p i * n 1")).toBe(first);
   });
 
-  it("takes IDs of up to 1,024 bytes", () => {
+  it("accepts idempotency IDs of up to 1,024 bytes", () => {
     const id = "x".repeat(1024);
     for (const _ of [1, 2]) expect(node.ask(`XADD s IDMP ${id} ${id} * n 1`)).toBe("1000000-0");
     expect(node.ask(`XADD s IDMP p ${id}x * n 1`)).toBe(
@@ -100,7 +100,7 @@ describe("An idempotent XADD", () => {
   });
 });
 
-it("XREADGROUP CLAIM returns the longest idle entries, then new ones, and skips deleted ones", () => {
+it("XREADGROUP CLAIM returns the entries that have been idle longest, then new entries, and skips deleted entries", () => {
   for (const id of [1, 2, 3, 4, 5]) node.ask(`XADD s ${id} n ${id}`);
   node.ask("XGROUP CREATE s g 0");
   node.ask("XREADGROUP GROUP g first COUNT 3 STREAMS s >");
@@ -134,7 +134,7 @@ it.each([
   ["'BLMPOP', 0, 1, 'q', 'LEFT'", "not allowed from script"],
   ["'XREADGROUP', 'GROUP', 'g', 'c', 'BLOCK', 1, 'CLAIM', 1, 'STREAMS', 's', '>'", "syntax error"],
 ])("Below feature level 10, a script that calls %s fails", (words, error) => {
-  const old = new Asked();
+  const old = new KeyspaceClient();
   old.evaluator.featureLevel = 9;
   expect(old.send(["EVAL", `return redis.call(${words})`, "0"])).toContain(error);
 });

@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
 import { RestoredPending } from "../../../src/engine/commands/dump/restored-stream.ts";
 import { MEMORY_ROOM_BYTES_MIN } from "../../../src/engine/state-machine/budget/budget.ts";
-import { Asked } from "./asked.ts";
+import { KeyspaceClient } from "./keyspace-client.ts";
 
 const value = fc.oneof(
   { weight: 9, arbitrary: fc.nat().map((number) => `value:${number}`) },
@@ -14,21 +14,21 @@ const value = fc.oneof(
 const entry = fc.tuple(fc.constantFrom("usual", "usual", "usual", "other"), value);
 
 function payloadOf(entries: readonly (readonly string[])[]): Buffer {
-  const asked = new Asked();
-  for (const fields of entries) asked.send(["XADD", "stream", "*", ...fields]);
-  return Buffer.from(asked.ask("DUMP stream") as string, "latin1");
+  const client = new KeyspaceClient();
+  for (const fields of entries) client.send(["XADD", "stream", "*", ...fields]);
+  return Buffer.from(client.ask("DUMP stream") as string, "latin1");
 }
 
-function expectSameAsOneByOne(payload: Buffer, prepare: (asked: Asked) => void): unknown {
+function expectSameAsOneByOne(payload: Buffer, prepare: (client: KeyspaceClient) => void): unknown {
   const [buffered, oneByOne] = [false, true].map((isOneByOne) => {
-    const asked = new Asked();
-    const { keyspace } = asked.evaluator;
+    const client = new KeyspaceClient();
+    const { keyspace } = client.evaluator;
     const { rows } = keyspace.streams;
     if (isOneByOne) {
       rows.appendBuffered = (id, source, count) => rows.append(id, source, 0, count);
     }
-    prepare(asked);
-    const reply = asked.send(["RESTORE", "stream", "0", payload]);
+    prepare(client);
+    const reply = client.send(["RESTORE", "stream", "0", payload]);
     keyspace.checkInvariants();
     const { totalBytes, writtenBytes } = keyspace.sizes;
     return { reply, hash: keyspace.stateHash(), totalBytes, writtenBytes };
@@ -38,7 +38,7 @@ function expectSameAsOneByOne(payload: Buffer, prepare: (asked: Asked) => void):
 }
 
 describe("A restored stream", () => {
-  it("has the pages and sizes of one whose entries were appended one by one", async () => {
+  it("has the same pages and sizes as a stream whose entries were appended one by one", async () => {
     const entries = fc.array(entry, { minLength: 1, maxLength: 300, size: "max" });
     const property = fc.property(entries, fc.constantFrom(0, 100, 4096), (all, rowBytes) => {
       const reply = expectSameAsOneByOne(payloadOf(all), ({ evaluator }) => {
@@ -52,14 +52,14 @@ describe("A restored stream", () => {
   it("is refused and removed when memory runs out", () => {
     const payload = payloadOf(Array.from({ length: 900 }, () => ["field", "x".repeat(30)]));
     const replies = [3000, 50_000, 1_000_000].map((freeBytes) => {
-      const asked = new Asked();
-      const { keyspace } = asked.evaluator;
-      asked.evaluator.ceilingBytes = 0;
+      const client = new KeyspaceClient();
+      const { keyspace } = client.evaluator;
+      client.evaluator.ceilingBytes = 0;
       // Leaves only this much memory once a third of the entries are stored.
       vi.spyOn(keyspace.sizes, "extraBytes", "get").mockImplementation(() =>
         keyspace.streams.head.length < 300 ? 0 : MEMORY_ROOM_BYTES_MIN - freeBytes,
       );
-      const reply = asked.send(["RESTORE", "stream", "0", payload]);
+      const reply = client.send(["RESTORE", "stream", "0", payload]);
       keyspace.checkInvariants();
       expect(keyspace.size).toBe(reply === "OK" ? 1 : 0);
       return reply;

@@ -9,7 +9,7 @@ import {
 import { FEATURE_LEVEL_MAX, LEVEL_0_3 } from "../../../src/engine/feature-level.ts";
 import { DEFINITION_BYTES_MAX, FIELDS_MAX } from "../../../src/engine/search/definition-parser.ts";
 import { SearchedDocuments } from "../../search/document-index/searched-documents.ts";
-import type { Answer } from "./asked.ts";
+import type { Answer } from "./keyspace-client.ts";
 
 let node: SearchedDocuments;
 
@@ -29,7 +29,7 @@ function infoField(name: string, index = "i"): Answer {
   return info[info.indexOf(name) + 1];
 }
 
-describe("FT.CREATE below the level of ranked search", () => {
+describe("FT.CREATE below the feature level that adds ranked search", () => {
   it.each([
     ["SCHEMA a GEO", "field type 'GEO' is not supported; use one of TAG, TEXT, NUMERIC, VECTOR"],
     ["SCHEMA a TEXT WEIGHT GEO", "WEIGHT must be a non-negative number, not 'GEO'"],
@@ -41,12 +41,12 @@ describe("FT.CREATE below the level of ranked search", () => {
   it.each([
     ["LANGUAGE klingon SCHEMA a TEXT", "Invalid language 'klingon'"],
     ["ON JSON SCORE_FIELD $.[ SCHEMA $.a TEXT", "Invalid JSONPath '$.['"],
-  ])("accepts %s, which is refused later", (rest, reason) => {
+  ])("accepts %s, which the higher feature level refuses", (rest, reason) => {
     expect(askAsLegacy(`FT.CREATE i ${rest}`)).toBe("OK");
     expect(node.ask(`FT.CREATE j ${rest}`)).toContain(reason);
   });
 
-  it("reads the same options, except for the language", () => {
+  it("parses the same options as the higher feature level, except for the language", () => {
     const rest = "LANGUAGE German SCORE_FIELD rank NOFREQS NOFREQS SCHEMA a TEXT";
     askAsLegacy(`FT.CREATE old ${rest}`);
     node.ask(`FT.CREATE new ${rest}`);
@@ -76,8 +76,8 @@ describe("FT.CREATE below the level of ranked search", () => {
   });
 });
 
-describe("all definitions", () => {
-  it("have a total size limit, which the largest indexes that release 0.2.0 allows fit exactly", () => {
+describe("search index definitions", () => {
+  it("have a total size limit that exactly fits the largest set of indexes that release 0.2.0 allows", () => {
     const rest = " SCHEMA a TAG";
     const name = (at: number): string =>
       String(at).padEnd(DEFINITION_BYTES_MAX - rest.length - 1, "x");
@@ -89,7 +89,7 @@ describe("all definitions", () => {
     expect(node.ask(`FT.CREATE i${rest}`)).toBe("OK");
   });
 
-  it("are restored with their additions and aliases, and unchanged ones keep their identity", () => {
+  it("are restored with their added fields and aliases, and an unchanged definition stays the same object", () => {
     askAsLegacy("FT.CREATE plain SCHEMA a TAG");
     askAsLegacy("FT.CREATE old SCHEMA a TAG");
     node.ask("FT.CREATE new SCHEMA a GEO");
@@ -167,7 +167,7 @@ describe("FT.ALTER", () => {
     expect(node.evaluator.searchIndexes.record()).toEqual(before);
   });
 
-  it("keeps the whole definition within its limits", () => {
+  it("applies the size limits to the whole index definition", () => {
     const add = (name: string): Answer => node.ask(`FT.ALTER i SCHEMA ADD ${name} TAG`);
     expect(add("a".repeat(DEFINITION_BYTES_MAX / 2))).toBe("OK");
     expect(add("b".repeat(DEFINITION_BYTES_MAX / 2))).toContain("at most 65536 bytes");
@@ -224,7 +224,7 @@ describe("an alias", () => {
     expect(node.evaluator.searchIndexes.record()).toEqual(before);
   });
 
-  it("has limits on its length and number", () => {
+  it("is limited in length, and so is the number of aliases", () => {
     const longest = "a".repeat(ALIAS_BYTES_MAX);
     expect(node.ask(`FT.ALIASADD ${longest}a i`)).toContain("at most 256 bytes");
     expect(node.ask(`FT.ALIASADD ${longest} i`)).toBe("OK");

@@ -7,7 +7,7 @@ import {
 } from "../../../src/engine/search/definition-parser.ts";
 import { RETURNED_FIELDS_MAX } from "../../../src/engine/search/search-parser.ts";
 import { blob, SearchedDocuments } from "../../search/document-index/searched-documents.ts";
-import type { Answer } from "./asked.ts";
+import type { Answer } from "./keyspace-client.ts";
 
 const VECTOR = "VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2";
 
@@ -143,7 +143,7 @@ describe("an index", () => {
     expect(node.ask("FT._LIST")).toEqual([]);
   });
 
-  it("deletes its documents only with DD, and no other keys", () => {
+  it("deletes its documents only when it is dropped with DD, and never deletes other keys", () => {
     for (const key of ["a:1", "b:", "c:1", "a"]) node.ask(`HSET ${key} f x`);
     node.ask("SET a:string x");
     expect(node.ask("FT.DROPINDEX i KEEP")).toBe("-ERR syntax error");
@@ -154,7 +154,7 @@ describe("an index", () => {
     expect((node.ask("KEYS *") as string[]).toSorted()).toEqual(["a", "a:string", "c:1"]);
   });
 
-  it("keeps the keys that it could not index", () => {
+  it("does not delete the keys that it could not index when it is dropped with DD", () => {
     node.ask("FT.CREATE hashes PREFIX 1 h: SCHEMA n NUMERIC");
     node.ask("FT.CREATE json ON JSON PREFIX 1 j: SCHEMA $.n AS n NUMERIC");
     for (const [name, value] of [
@@ -168,7 +168,7 @@ describe("an index", () => {
     expect((node.ask("KEYS *") as string[]).toSorted()).toEqual(["h:invalid", "j:invalid"]);
   });
 
-  it("stays, with all its documents, if DD exceeds the budget", () => {
+  it("is kept, with all its documents, if dropping it with DD exceeds the request's budget", () => {
     for (let at = 0; at < 1000; at++) node.ask(`HSET a:${at} g x`);
     const { settings } = node.evaluator;
     settings.current = { ...settings.current, requestMemoryBytesMax: 50_000 };
@@ -176,7 +176,7 @@ describe("an index", () => {
     expect([node.ask("DBSIZE"), node.ask("FT._LIST")]).toEqual([1000, ["i"]]);
   });
 
-  it("cannot be used by scripts or by the commands that Ferrite lacks", () => {
+  it("cannot be used from scripts, or through FT commands that Ferrite does not implement", () => {
     for (const call of ["'FT.SEARCH', 'i', '*'", "'FT.INFO', 'i'", "'FT.DROPINDEX', 'i'"]) {
       expect(node.send(["EVAL", `return redis.call(${call})`, "0"])).toContain(
         "not allowed from script",
@@ -216,13 +216,13 @@ describe("FT.SEARCH on hashes", () => {
     expect(((await search("@n<2", "VERBATIM")) as readonly Answer[])[2]).toHaveLength(4004);
   });
 
-  it("sorts, pages and counts", async () => {
+  it("supports SORTBY, pagination with LIMIT, and counting with LIMIT 0 0", async () => {
     expect(await search("*", "NOCONTENT SORTBY n ASC TIMEOUT 5")).toEqual([2, "b", "a"]);
     expect(await search("*", "RETURN 0 SORTBY @n DESC LIMIT 1 10000")).toEqual([2, "b"]);
     expect(await search("*", "LIMIT 0 0")).toEqual([2]);
   });
 
-  it("returns distances by their names", async () => {
+  it("returns vector distances under the field names that the query gives them", async () => {
     const vector = blob([3, 4]).toString("latin1");
     expect(await search("*=>[KNN 1 @v $p]", "DIALECT 2")).toEqual([
       1,
@@ -305,7 +305,7 @@ describe("FT.SEARCH on JSON", () => {
     expect(await search("@n>9", "RETURN 1 $.list[")).toMatch(/^-ERR /);
   });
 
-  it("is dropped with its documents, but not with hashes", () => {
+  it("FT.DROPINDEX DD deletes the JSON documents, but not hashes", () => {
     node.ask("HSET h n 1");
     expect(node.ask("FT.DROPINDEX i DD")).toBe("OK");
     expect(node.ask("KEYS *")).toEqual(["h"]);

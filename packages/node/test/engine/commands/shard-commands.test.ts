@@ -34,7 +34,7 @@ function shard(id: number, ranges: SlotRanges): Shard {
   return { id, clusterId: `c${id}`, slots: ranges, ...rest };
 }
 
-/** The first shard has 1,000 slots too many. */
+/** The first shard owns 1,000 slots more than its even share. */
 function becomeSharded(moves: readonly SlotMove[] = []): void {
   slots.restore({
     id: 0,
@@ -73,7 +73,7 @@ describe("FERRITE.SHARD", () => {
     [["rebalance"], { kind: "rebalance" }],
     [["REMOVE", "255"], { kind: "remove", id: 255 }],
     [["CANCEL"], { kind: "cancel" }],
-  ])("%j asks the first shard and replies with its decision", async (words, change) => {
+  ])("%j is forwarded to the first shard, whose decision is the reply", async (words, change) => {
     expect(await ask(...words)).toBe("+OK");
     refusal = "REFUSED not now";
     expect(await ask(...words)).toBe("-REFUSED not now");
@@ -105,7 +105,7 @@ describe("FERRITE.SHARD", () => {
     expect(changes).toEqual([]);
   });
 
-  it("lists the map and this node's own slots, or nothing in an unsharded cluster", async () => {
+  it("lists the slot map and this node's own slots, or nothing in an unsharded cluster", async () => {
     expect(await ask("LIST")).toBe("$-1");
     expect(await client.ask("FERRITE.STATUS")).not.toContain("shard_id");
     becomeSharded([{ id: 1, from: 0, to: 1, slots: [[5, 5]] }]);

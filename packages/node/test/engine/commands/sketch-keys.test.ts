@@ -3,7 +3,7 @@ import { Keyspace } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
 import { snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
 import type { CommandSpec } from "../../../src/engine/commands/command.ts";
-import { Asked } from "./asked.ts";
+import { KeyspaceClient } from "./keyspace-client.ts";
 
 const STRUCTURES: readonly (readonly [type: string, make: string, read: string])[] = [
   ["MBbloom--", "BF.ADD k a", "BF.INFO k"],
@@ -19,61 +19,61 @@ const OVERWRITING = /^(set|setex|psetex|mset|delex|.*store)$/;
 describe.each(STRUCTURES)("A value of the type %s", (type, make, read) => {
   it("is copied, renamed, expired and deleted like other values", () => {
     let nowMs = 1_800_000_000_000;
-    const asked = new Asked({ nowMs: () => nowMs });
-    asked.ask(make);
-    const facts = asked.ask(read);
-    expect(asked.ask("TYPE k")).toBe(type);
-    expect(asked.ask(`SCAN 0 TYPE ${type}`)).toEqual(["0", ["k"]]);
-    expect(asked.ask("SCAN 0 TYPE string")).toEqual(["0", []]);
-    expect(asked.ask("MEMORY USAGE k")).toBeGreaterThan(100);
-    expect(asked.ask("COPY k other")).toBe(1);
-    expect(asked.ask("DEL k")).toBe(1);
-    expect(asked.ask("RENAME other k")).toBe("OK");
-    expect(asked.ask(read)).toEqual(facts);
-    expect(asked.ask("PEXPIRE k 100")).toBe(1);
-    expect(asked.ask("PTTL k")).toBe(100);
+    const client = new KeyspaceClient({ nowMs: () => nowMs });
+    client.ask(make);
+    const facts = client.ask(read);
+    expect(client.ask("TYPE k")).toBe(type);
+    expect(client.ask(`SCAN 0 TYPE ${type}`)).toEqual(["0", ["k"]]);
+    expect(client.ask("SCAN 0 TYPE string")).toEqual(["0", []]);
+    expect(client.ask("MEMORY USAGE k")).toBeGreaterThan(100);
+    expect(client.ask("COPY k other")).toBe(1);
+    expect(client.ask("DEL k")).toBe(1);
+    expect(client.ask("RENAME other k")).toBe("OK");
+    expect(client.ask(read)).toEqual(facts);
+    expect(client.ask("PEXPIRE k 100")).toBe(1);
+    expect(client.ask("PTTL k")).toBe(100);
     nowMs += 101;
-    expect(asked.ask("EXISTS k")).toBe(0);
-    asked.ask(make);
-    expect(asked.ask("TTL k")).toBe(-1);
+    expect(client.ask("EXISTS k")).toBe(0);
+    client.ask(make);
+    expect(client.ask("TTL k")).toBe(-1);
   });
 
   it("is refused by DUMP", () => {
-    const asked = new Asked();
-    asked.ask(make);
-    expect(asked.ask("DUMP k")).toBe(`-ERR DUMP can not pack a value of the type ${type}`);
+    const client = new KeyspaceClient();
+    client.ask(make);
+    expect(client.ask("DUMP k")).toBe(`-ERR DUMP can not pack a value of the type ${type}`);
   });
 
   it("is included in snapshots and in the state hash", () => {
-    const asked = new Asked();
-    asked.ask(make);
-    const { evaluator } = asked;
+    const client = new KeyspaceClient();
+    client.ask(make);
+    const { evaluator } = client;
     const restored = new Keyspace({ hashSeed: 0x5eed });
     const restoring = restored.restore();
     restoring.write(snapshotOf(evaluator.keyspace));
     restoring.end();
     restored.checkInvariants();
     expect(restored.stateHash()).toBe(evaluator.keyspace.stateHash());
-    const facts = asked.ask(read);
+    const facts = client.ask(read);
     evaluator.keyspace = restored;
-    expect(asked.ask(read)).toEqual(facts);
+    expect(client.ask(read)).toEqual(facts);
   });
 
   it("is refused by all commands for other types", () => {
-    const asked = new Asked();
-    const commands = asked.evaluator.table.commands.filter(isForOneType);
+    const client = new KeyspaceClient();
+    const commands = client.evaluator.table.commands.filter(isForOneType);
     expect(commands.length).toBeGreaterThan(100);
-    asked.ask(make);
-    const facts = asked.ask(read);
+    client.ask(make);
+    const facts = client.ask(read);
     const taken = commands.filter(({ name, arity, keySpecs }) => {
       const words = [name, ...Array.from({ length: Math.abs(arity) - 1 }, () => "1")];
       const search = keySpecs[0]?.beginSearch;
       if (search?.kind !== "index") return false;
       words[search.index] = "k";
-      return !/^-(WRONGTYPE|ERR)/.test(String(asked.send(words)));
+      return !/^-(WRONGTYPE|ERR)/.test(String(client.send(words)));
     });
     expect(taken.map(({ name }) => name)).toEqual(["json.mget", "mget", "msetnx", "setnx"]);
-    expect(asked.ask(read)).toEqual(facts);
+    expect(client.ask(read)).toEqual(facts);
   });
 });
 

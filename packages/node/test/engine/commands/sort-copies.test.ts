@@ -5,19 +5,19 @@ import {
   TOO_MUCH_TO_COPY,
 } from "../../../src/engine/commands/generic/sort-elements.ts";
 import { LEVEL_0_1 } from "../../../src/engine/feature-level.ts";
-import { Asked } from "./asked.ts";
+import { KeyspaceClient } from "./keyspace-client.ts";
 
 const FITTING = 256;
 const VALUE_BYTES = SORT_COPIES_BYTES_MAX / FITTING - COPY_OVERHEAD_BYTES;
 
 /** A list whose elements all refer to one long value. */
-function withElements(count: number, featureLevel: number = LEVEL_0_1): Asked {
-  const asked = new Asked();
-  asked.evaluator.featureLevel = featureLevel;
-  asked.send(["SET", "long:1", Buffer.alloc(VALUE_BYTES)]);
-  asked.send(["RPUSH", "list", ...Array<string>(count).fill("1")]);
-  asked.ask("SET to before");
-  return asked;
+function withElements(count: number, featureLevel: number = LEVEL_0_1): KeyspaceClient {
+  const client = new KeyspaceClient();
+  client.evaluator.featureLevel = featureLevel;
+  client.send(["SET", "long:1", Buffer.alloc(VALUE_BYTES)]);
+  client.send(["RPUSH", "list", ...Array<string>(count).fill("1")]);
+  client.ask("SET to before");
+  return client;
 }
 
 describe("The data that SORT copies for BY and GET (limit: SORT_COPIES_BYTES_MAX)", () => {
@@ -26,9 +26,9 @@ describe("The data that SORT copies for BY and GET (limit: SORT_COPIES_BYTES_MAX
     "SORT list BY long:* ALPHA LIMIT 0 1 STORE to",
     "SORT_RO list BY long:* ALPHA",
   ])("is refused beyond the limit, and nothing changes: %s", (line) => {
-    const asked = withElements(FITTING + 1);
-    expect(asked.ask(line)).toBe(`-${TOO_MUCH_TO_COPY}`);
-    expect(asked.ask("GET to")).toBe("before");
+    const client = withElements(FITTING + 1);
+    expect(client.ask(line)).toBe(`-${TOO_MUCH_TO_COPY}`);
+    expect(client.ask("GET to")).toBe("before");
   });
 
   it("may reach the limit, and counts only elements within LIMIT", () => {

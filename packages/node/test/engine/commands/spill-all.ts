@@ -16,9 +16,12 @@ function isSamePlace(one: ColdPlace, other: ColdPlace): boolean {
 }
 
 export class CheckedSegments implements ColdValues {
-  /** The reads of values that nothing had loaded. */
+  /** Counts the reads of on-disk values that had not been loaded beforehand. */
   blockingReads = 0;
-  /** The limit on the values that one search pins, and the most that one has loaded at a time. */
+  /**
+   * `pinnedBytesMax` limits the bytes that one search may pin. `loadedBytesMax` records the most that any search has loaded at a
+   * time.
+   */
   pinnedBytesMax: number = Infinity;
   loadedBytesMax = 0;
   readonly #attempts: ColdWaitPorts["attempts"] = { current: null };

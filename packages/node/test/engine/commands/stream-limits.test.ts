@@ -25,7 +25,7 @@ describe("A stream", () => {
       [8, 9],
     ])
       argv.push(start, end);
-    // Only the length of this argument is read.
+    // The command reads only the length of this argument, not its bytes.
     argv.push(9, 9 + STREAM_ENTRY_BYTES_MAX);
     const reply = new RespReply();
     const evaluator = new Evaluator({ nowMs: () => NOW_MS });
@@ -35,7 +35,7 @@ describe("A stream", () => {
     expect(keyspace.size).toBe(0);
   });
 
-  it("starts a new node after 64 MiB if the settings have no limit", () => {
+  it("starts a new stream node after 64 MiB if the settings give no node size limit", () => {
     const evaluator = new Evaluator({ nowMs: () => NOW_MS });
     evaluator.keyspace.limits.streamNodeBytesMax = 0;
     evaluator.keyspace.limits.streamNodeEntriesMax = 0;

@@ -1,6 +1,6 @@
-/** Stream values that share a prefix store it once, as a stem. */
+/** Stream values that share a prefix store that prefix only once. The shared prefix is called a stem. */
 import { expect, it } from "vitest";
-import { Asked } from "./asked.ts";
+import { KeyspaceClient } from "./keyspace-client.ts";
 import { SPILLS_ALL } from "./spill-all.ts";
 
 const ENTRIES = 1000;
@@ -10,35 +10,38 @@ function fieldsAt(at: number): string {
   return `order order:${100_000 + at} count ${at} by ${by}`;
 }
 
-/** Fills `added` by XADD, and `restored` by RESTORE. */
-function filled(): Asked {
-  const asked = new Asked({ nowMs: () => 1_800_000_000_000 });
+/** Fills the key `added` with XADD, and the key `restored` with RESTORE. */
+function filled(): KeyspaceClient {
+  const client = new KeyspaceClient({ nowMs: () => 1_800_000_000_000 });
   for (let at = 1; at <= ENTRIES; at++) {
-    asked.ask(`XADD added ${at}-0 ${fieldsAt(at)}`);
+    client.ask(`XADD added ${at}-0 ${fieldsAt(at)}`);
   }
-  asked.ask("XDEL added 1-0 101-0");
-  asked.send([
+  client.ask("XDEL added 1-0 101-0");
+  client.send([
     "RESTORE",
     "restored",
     "0",
-    Buffer.from(asked.ask("DUMP added") as string, "latin1"),
+    Buffer.from(client.ask("DUMP added") as string, "latin1"),
   ]);
-  asked.evaluator.keyspace.checkInvariants();
-  return asked;
+  client.evaluator.keyspace.checkInvariants();
+  return client;
 }
 
-it.each(["added", "restored"])("Stems are invisible to clients: %s", (key) => {
-  const asked = filled();
-  const entries = asked.ask(`XRANGE ${key} - +`) as [string, string[]][];
-  expect(entries).toHaveLength(ENTRIES - 2);
-  for (const [id, fields] of entries) {
-    const at = Number.parseInt(id);
-    expect(fields.join(" ")).toBe(fieldsAt(at));
-  }
-  expect(asked.ask(`XREVRANGE ${key} + -`)).toEqual(entries.toReversed());
-});
+it.each(["added", "restored"])(
+  "Shared prefixes of stream values are invisible to clients: %s",
+  (key) => {
+    const client = filled();
+    const entries = client.ask(`XRANGE ${key} - +`) as [string, string[]][];
+    expect(entries).toHaveLength(ENTRIES - 2);
+    for (const [id, fields] of entries) {
+      const at = Number.parseInt(id);
+      expect(fields.join(" ")).toBe(fieldsAt(at));
+    }
+    expect(client.ask(`XREVRANGE ${key} + -`)).toEqual(entries.toReversed());
+  },
+);
 
-// Members of two versions compare this hash: another layout needs another feature level.
-it.skipIf(SPILLS_ALL)("The rows are laid out as in release 0.1.0", () => {
+// Members that run different versions compare this hash, so a new layout needs a new feature level.
+it.skipIf(SPILLS_ALL)("Stream rows with shared prefixes are laid out as in release 0.1.0", () => {
   expect(filled().evaluator.keyspace.stateHash()).toBe("c57d392738a14a02b97a49745d5775ab");
 });

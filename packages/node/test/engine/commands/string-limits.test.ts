@@ -20,7 +20,7 @@ test("BITFIELD refuses to grow a string beyond 512 MiB, and applies none of its 
 test("PFADD accepts the longest possible sparse HyperLogLog, and refuses a longer one", () => {
   const ask = newClient();
   const header = Buffer.from("HYLL\x01\0\0\0\0\0\0\0\0\0\0\x80", "latin1");
-  // A run of one zero, in the long form.
+  // Each register is encoded as a run of one zero in the two-byte XZERO form, which gives the longest sparse encoding.
   const longest = Buffer.concat([header, Buffer.from("\x40\0".repeat(16_384))]);
   ask("SET", "longest", longest);
   expect(ask("PFADD", "longest", "a")).toBe(":1\r\n");

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { parseSyntax } from "../../../src/engine/commands/syntax.ts";
 
 describe("parseSyntax", () => {
-  it("gives keys their key specifications in order, unless one is named", () => {
+  it("assigns key specifications to key arguments in order, unless an argument names its specification with #", () => {
     const indexes = parseSyntax("key source:key key2:key#0 key:string").map((a) => a.keySpecIndex);
     expect(indexes).toEqual([0, 1, 0, undefined]);
   });

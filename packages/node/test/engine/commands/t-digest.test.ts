@@ -2,7 +2,7 @@
 import { assert, constantFrom, integer, property } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
-import { Asked, type Answer } from "./asked.ts";
+import { KeyspaceClient, type Answer } from "./keyspace-client.ts";
 
 const WRONG_TYPE = "-WRONGTYPE Operation against a key holding the wrong kind of value";
 const NO_KEY = "-ERR T-Digest: key does not exist";
@@ -100,17 +100,17 @@ describe("TDIGEST commands", () => {
   ];
 
   it("give the expected replies to a sequence of requests", () => {
-    const asked = new Asked();
-    for (const [line, reply] of lines) expect(asked.ask(line), line).toEqual(reply);
+    const client = new KeyspaceClient();
+    for (const [line, reply] of lines) expect(client.ask(line), line).toEqual(reply);
   });
 });
 
 describe("A t-digest", () => {
   it("merges as many nodes, and compresses as often, as RedisBloom's", () => {
-    const asked = new Asked();
-    asked.ask("TDIGEST.CREATE k");
-    for (const value of numbered(10_000)) asked.ask(`TDIGEST.ADD k ${value}`);
-    expect(asked.ask("TDIGEST.INFO k")).toEqual(
+    const client = new KeyspaceClient();
+    client.ask("TDIGEST.CREATE k");
+    for (const value of numbered(10_000)) client.ask(`TDIGEST.ADD k ${value}`);
+    expect(client.ask("TDIGEST.INFO k")).toEqual(
       [
         ["Compression", 100],
         ["Capacity", 610],
@@ -126,19 +126,19 @@ describe("A t-digest", () => {
   });
 
   it("is merged with the given compression, the destination's, or the largest of the sources", () => {
-    const asked = new Asked();
+    const client = new KeyspaceClient();
     const compressionOf = (key: string): Answer =>
-      (asked.ask(`TDIGEST.INFO ${key}`) as Answer[])[1];
-    const weightOf = (key: string): Answer => (asked.ask(`TDIGEST.INFO ${key}`) as Answer[])[13];
+      (client.ask(`TDIGEST.INFO ${key}`) as Answer[])[1];
+    const weightOf = (key: string): Answer => (client.ask(`TDIGEST.INFO ${key}`) as Answer[])[13];
     for (const [key, compression] of [
       ["to", 55],
       ["one", 100],
       ["two", 200],
     ] as const) {
-      asked.ask(`TDIGEST.CREATE ${key} COMPRESSION ${compression}`);
+      client.ask(`TDIGEST.CREATE ${key} COMPRESSION ${compression}`);
     }
-    asked.ask("TDIGEST.ADD one 1");
-    asked.send(["TDIGEST.ADD", "two", ...numbered(10)]);
+    client.ask("TDIGEST.ADD one 1");
+    client.send(["TDIGEST.ADD", "two", ...numbered(10)]);
     for (const [line, key, compression, weight] of [
       ["TDIGEST.MERGE new 2 one two", "new", 200, 11],
       ["TDIGEST.MERGE to 2 one two", "to", 55, 11],
@@ -146,16 +146,16 @@ describe("A t-digest", () => {
       ["TDIGEST.MERGE to 1 one COMPRESSION 500", "to", 500, 23],
       ["TDIGEST.MERGE to 2 one two OVERRIDE", "to", 200, 11],
     ] as const) {
-      expect(asked.ask(line)).toBe("OK");
+      expect(client.ask(line)).toBe("OK");
       expect([compressionOf(key), weightOf(key)], line).toEqual([compression, weight]);
     }
   });
 
   it("refuses a merge whose weight would overflow", () => {
-    const asked = new Asked();
-    asked.ask("TDIGEST.CREATE k");
-    asked.send(["TDIGEST.ADD", "k", ...numbered(100)]);
-    const replies = numbered(60).map(() => asked.ask("TDIGEST.MERGE k 1 k"));
+    const client = new KeyspaceClient();
+    client.ask("TDIGEST.CREATE k");
+    client.send(["TDIGEST.ADD", "k", ...numbered(100)]);
+    const replies = numbered(60).map(() => client.ask("TDIGEST.MERGE k 1 k"));
     expect(replies.at(0)).toBe("OK");
     expect(replies.at(-1)).toBe("-ERR T-Digest: overflow detected");
   });
@@ -175,13 +175,13 @@ describe("A t-digest", () => {
           state = (state * 48_271) % 2_147_483_647;
           values.push(shaped(state / 2_147_483_647));
         }
-        const asked = new Asked();
-        asked.ask("TDIGEST.CREATE k COMPRESSION 200");
-        asked.send(["TDIGEST.ADD", "k", ...values.map(String)]);
+        const client = new KeyspaceClient();
+        client.ask("TDIGEST.CREATE k COMPRESSION 200");
+        client.send(["TDIGEST.ADD", "k", ...values.map(String)]);
         const sorted = Float64Array.from(values).toSorted();
-        expect(numbersOf(asked.ask("TDIGEST.QUANTILE k 0 1"))).toEqual([sorted[0], sorted.at(-1)]);
+        expect(numbersOf(client.ask("TDIGEST.QUANTILE k 0 1"))).toEqual([sorted[0], sorted.at(-1)]);
         const shares = [0.01, 0.1, 0.25, 0.5, 0.75, 0.9, 0.99];
-        const found = numbersOf(asked.ask(`TDIGEST.QUANTILE k ${shares.join(" ")}`));
+        const found = numbersOf(client.ask(`TDIGEST.QUANTILE k ${shares.join(" ")}`));
         for (const [index, share] of shares.entries()) {
           const at = (each: number): number =>
             sorted[Math.min(sorted.length - 1, Math.max(0, Math.floor(each)))];
@@ -189,7 +189,7 @@ describe("A t-digest", () => {
           expect(found[index]).toBeGreaterThanOrEqual(at(share * sorted.length - tolerance));
           expect(found[index]).toBeLessThanOrEqual(at(share * sorted.length + tolerance));
         }
-        const [below] = numbersOf(asked.send(["TDIGEST.CDF", "k", String(found[3])]));
+        const [below] = numbersOf(client.send(["TDIGEST.CDF", "k", String(found[3])]));
         const less = sorted.filter((each) => each < found[3]).length;
         const tolerance = 2 / sorted.length + 0.05;
         expect(below).toBeGreaterThanOrEqual(less / sorted.length - tolerance);
@@ -200,28 +200,28 @@ describe("A t-digest", () => {
   });
 });
 
-describe("A digest of the largest numbers", () => {
+describe("A t-digest of numbers near the largest double", () => {
   const LARGE = 2 ** 1017;
 
   /** `k` has 101 numbers from -100 to 100 times `factor`, and `m` has each twice. */
-  function filled(factor: number): Asked {
-    const asked = new Asked();
-    asked.ask("TDIGEST.CREATE k COMPRESSION 1");
+  function filled(factor: number): KeyspaceClient {
+    const client = new KeyspaceClient();
+    client.ask("TDIGEST.CREATE k COMPRESSION 1");
     for (let at = 0; at <= 100; at++) {
-      asked.ask(`TDIGEST.ADD k ${(((at * 37) % 101) - 50) * 2 * factor}`);
+      client.ask(`TDIGEST.ADD k ${(((at * 37) % 101) - 50) * 2 * factor}`);
     }
-    asked.ask("TDIGEST.MERGE m 2 k k");
-    return asked;
+    client.ask("TDIGEST.MERGE m 2 k k");
+    return client;
   }
 
-  it.each(["k", "m"])("replies like a scaled digest of small numbers (%s)", (key) => {
+  it.each(["k", "m"])("replies like a t-digest of small numbers, scaled up (%s)", (key) => {
     const [small, large] = [1, LARGE].map((factor) => {
-      const asked = filled(factor);
+      const client = filled(factor);
       const values = ["QUANTILE @ 0 0.3 0.9 1", "BYRANK @ 0 7", "TRIMMED_MEAN @ 0.1 0.7"]
-        .flatMap((line) => asked.ask(`TDIGEST.${line.replace("@", key)}`))
+        .flatMap((line) => client.ask(`TDIGEST.${line.replace("@", key)}`))
         .map((value) => Number(value) / factor);
       const ranks = ["RANK", "REVRANK", "CDF"].map((name) =>
-        asked.ask(`TDIGEST.${name} ${key} ${-90 * factor} 0 ${60 * factor}`),
+        client.ask(`TDIGEST.${name} ${key} ${-90 * factor} 0 ${60 * factor}`),
       );
       return { values, ranks };
     });
@@ -229,14 +229,14 @@ describe("A digest of the largest numbers", () => {
   });
 });
 
-it("The smallest digest holds weights up to the overflow limit", () => {
-  const asked = new Asked();
-  asked.ask("TDIGEST.CREATE k COMPRESSION 1");
+it("A t-digest with COMPRESSION 1 holds weights up to the overflow limit", () => {
+  const client = new KeyspaceClient();
+  client.ask("TDIGEST.CREATE k COMPRESSION 1");
   for (let round = 1; round <= 51; round++) {
-    expect(asked.ask(`TDIGEST.ADD k -${round} ${round}`)).toBe("OK");
-    expect(asked.ask("TDIGEST.MERGE k 1 k")).toBe("OK");
+    expect(client.ask(`TDIGEST.ADD k -${round} ${round}`)).toBe("OK");
+    expect(client.ask("TDIGEST.MERGE k 1 k")).toBe("OK");
   }
-  expect(asked.ask("TDIGEST.RANK k 52")).toEqual([2 ** 53 - 4]);
-  expect(asked.ask("TDIGEST.QUANTILE k 0 1")).toEqual(["-51", "51"]);
-  expect(asked.ask("TDIGEST.MERGE k 1 k")).toBe("-ERR T-Digest: overflow detected");
+  expect(client.ask("TDIGEST.RANK k 52")).toEqual([2 ** 53 - 4]);
+  expect(client.ask("TDIGEST.QUANTILE k 0 1")).toEqual(["-51", "51"]);
+  expect(client.ask("TDIGEST.MERGE k 1 k")).toBe("-ERR T-Digest: overflow detected");
 });

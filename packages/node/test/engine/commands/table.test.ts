@@ -39,8 +39,8 @@ function readWith(facts: Partial<ReadCommand>): ReadCommand {
   };
 }
 
-describe("The table", () => {
-  test("finds every command in any case", () => {
+describe("The command table", () => {
+  test("finds every command in upper, lower and mixed case", () => {
     const all = table.commands.filter((command) => command.kind !== "container");
     expect(all.length).toBeGreaterThan(40);
     for (const command of all) {
@@ -57,7 +57,7 @@ describe("The table", () => {
     }
   });
 
-  test("finds sub-commands in any case, and by full name", () => {
+  test("finds sub-commands regardless of letter case, and by full name", () => {
     expect(table.lookup(toArgv("oBJect", "enCODing", "k"))?.name).toBe("object|encoding");
     expect(table.byName("OBJECT|Encoding")?.name).toBe("object|encoding");
     expect(table.byName("object")?.kind).toBe("container");
@@ -110,7 +110,7 @@ describe("The table", () => {
     expect(table.lookupWrite(toArgv("nothing"))).toBeNull();
   });
 
-  test("resolves a bare COMMAND to the container's own handler", () => {
+  test("resolves COMMAND without a sub-command to its own handler", () => {
     expect(table.lookup(toArgv("command"))?.kind).toBe("edge");
   });
 
@@ -120,7 +120,7 @@ describe("The table", () => {
     expect(table.refusal(new Argv())).toContain("unknown command ''");
   });
 
-  test("refuses to be built with one name twice, with capitals, or with a stray sub-command", () => {
+  test("refuses to be built with a duplicate name, an upper-case name, or a sub-command that is not named after its parent", () => {
     const one = readWith({ name: "one" });
     expect(() => new CommandTable([one, one])).toThrow("command one exists twice");
     expect(() => new CommandTable([readWith({ name: "One" })])).toThrow("not lower case");
@@ -145,7 +145,8 @@ describe("Every command of the table", () => {
       const isWrite = command.kind === "write";
       // Scripting commands go through the log even if they do not write.
       if (command.group !== "scripting") expect(command.flags.includes("write")).toBe(isWrite);
-      // An edge command has no keys, except for WATCH, which checks whether they exist.
+      // A command that runs on the connection's node (an edge command) has no keys. The exception is WATCH, which checks whether
+      // its keys exist.
       const keySpecs = command.keySpecs.filter(({ flags }) => !flags.includes("not_key"));
       if (command.kind !== "edge" || command.name === "watch") return;
       expect(keySpecs).toEqual([]);
@@ -153,12 +154,12 @@ describe("Every command of the table", () => {
   );
 });
 
-describe("Keys are found by specification", () => {
+describe("Key specifications locate the keys for", () => {
   function keysOf(command: ReadCommand, ...words: readonly string[]): readonly number[] | null {
     return extractKeys(command, toArgv(...words))?.map(({ index }) => index) ?? null;
   }
 
-  test("a range that counts from the end, with steps", () => {
+  test("a range whose end counts from the last argument, with a step", () => {
     const command = readWith({
       keySpecs: [
         {
@@ -171,7 +172,7 @@ describe("Keys are found by specification", () => {
     expect(keysOf(command, "x", "a", "1", "b", "2", "end")).toEqual([1, 3]);
   });
 
-  test("a keyword and the first half of what follows it", () => {
+  test("the first half of the arguments after a keyword", () => {
     const command = readWith({
       keySpecs: [
         {
@@ -216,7 +217,7 @@ describe("Keys are found by specification", () => {
     expect(keysOf(command, "eval", "s")).toBeNull();
   });
 
-  test("an argument flagged not_key is left out", () => {
+  test("an argument flagged not_key, which is left out", () => {
     const command = readWith({
       keySpecs: [
         {

@@ -2,7 +2,7 @@
 import { array, assert, integer, property } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
-import { Asked, type Answer } from "./asked.ts";
+import { KeyspaceClient, type Answer } from "./keyspace-client.ts";
 
 const WRONG_TYPE = "-WRONGTYPE Operation against a key holding the wrong kind of value";
 const WRONG_INCREMENT =
@@ -55,10 +55,10 @@ describe("TOPK commands", () => {
   ];
 
   it("give the expected replies to a sequence of requests", () => {
-    const asked = new Asked(noDecay);
+    const client = new KeyspaceClient(noDecay);
     for (const [line, reply] of lines) {
       // A new item may displace another, so only TOPK.LIST is compared exactly.
-      const actual = asked.ask(line);
+      const actual = client.ask(line);
       if (line.startsWith("TOPK.ADD d"))
         expect(actual, line).toHaveLength((reply as Answer[]).length);
       else expect(actual, line).toEqual(reply);
@@ -66,20 +66,20 @@ describe("TOPK commands", () => {
   });
 
   it("treat the empty item like any other", () => {
-    const asked = new Asked(noDecay);
-    asked.ask("TOPK.RESERVE k 3");
-    expect(asked.send(["TOPK.ADD", "k", ""])).toEqual([null]);
-    expect(asked.ask("TOPK.LIST k WITHCOUNT")).toEqual(["", 1]);
-    expect(asked.send(["TOPK.QUERY", "k", "", "a"])).toEqual([1, 0]);
-    asked.protocol = 3;
-    expect(asked.send(["TOPK.QUERY", "k", "", "a"])).toEqual([true, false]);
+    const client = new KeyspaceClient(noDecay);
+    client.ask("TOPK.RESERVE k 3");
+    expect(client.send(["TOPK.ADD", "k", ""])).toEqual([null]);
+    expect(client.ask("TOPK.LIST k WITHCOUNT")).toEqual(["", 1]);
+    expect(client.send(["TOPK.QUERY", "k", "", "a"])).toEqual([1, 0]);
+    client.protocol = 3;
+    expect(client.send(["TOPK.QUERY", "k", "", "a"])).toEqual([true, false]);
   });
 
   it("refuse an item that would take the structure beyond 64 MiB", () => {
-    const asked = new Asked();
-    asked.ask("TOPK.RESERVE k 1");
+    const client = new KeyspaceClient();
+    client.ask("TOPK.RESERVE k 1");
     const long = Buffer.alloc(64 * 1024 * 1024);
-    expect(asked.send(["TOPK.ADD", "k", long, "a"])).toEqual([
+    expect(client.send(["TOPK.ADD", "k", long, "a"])).toEqual([
       "-TopK: the item is too long: it would take more than 64 MiB",
       null,
     ]);
@@ -89,16 +89,16 @@ describe("TOPK commands", () => {
 it("With enough counters, the most frequent items are listed with exact counts", async () => {
   await assert(
     property(array(integer({ min: 0, max: 15 }), { minLength: 1, maxLength: 300 }), (seen) => {
-      const asked = new Asked(noDecay);
-      asked.ask("TOPK.RESERVE k 5 2000 4 0.9");
+      const client = new KeyspaceClient(noDecay);
+      client.ask("TOPK.RESERVE k 5 2000 4 0.9");
       const counts = new Map<string, number>();
       for (const each of seen) {
         // Items have different lengths, so that they move in memory when one is displaced.
         const item = "x".repeat(each);
-        asked.send(["TOPK.ADD", "k", item]);
+        client.send(["TOPK.ADD", "k", item]);
         counts.set(item, (counts.get(item) ?? 0) + 1);
       }
-      const listed = asked.ask("TOPK.LIST k WITHCOUNT") as readonly Answer[];
+      const listed = client.ask("TOPK.LIST k WITHCOUNT") as readonly Answer[];
       const numbers = listed.filter((_, index) => index % 2 === 1);
       const most = [...counts.values()].toSorted((one, other) => other - one).slice(0, 5);
       expect(numbers).toEqual(most);
@@ -116,10 +116,11 @@ it("Colliding counters decay randomly, and the most frequent item wins", () => {
     state = (state * 48_271) % 2_147_483_647;
     return state / 2_147_483_647;
   };
-  const asked = new Asked({ random });
-  asked.ask("TOPK.RESERVE k 1 2 2 0.9");
-  for (let round = 0; round < 300; round++) asked.ask(`TOPK.ADD k often often often rare:${round}`);
-  expect(asked.ask("TOPK.LIST k")).toEqual(["often"]);
+  const client = new KeyspaceClient({ random });
+  client.ask("TOPK.RESERVE k 1 2 2 0.9");
+  for (let round = 0; round < 300; round++)
+    client.ask(`TOPK.ADD k often often often rare:${round}`);
+  expect(client.ask("TOPK.LIST k")).toEqual(["often"]);
 });
 
 describe("A large increment", () => {
@@ -132,18 +133,18 @@ describe("A large increment", () => {
       state = (state * 48_271) % 2_147_483_647;
       return state / 2_147_483_647;
     };
-    const asked = new Asked({ random });
+    const client = new KeyspaceClient({ random });
     let sum = 0;
     for (let round = 0; round < rounds; round++) {
-      asked.ask(`TOPK.RESERVE ${round} 3 1 1 0.9`);
-      asked.ask(`TOPK.INCRBY ${round} a ${first} b ${second}`);
-      sum += (asked.ask(`TOPK.COUNT ${round} b`) as readonly number[])[0];
+      client.ask(`TOPK.RESERVE ${round} 3 1 1 0.9`);
+      client.ask(`TOPK.INCRBY ${round} a ${first} b ${second}`);
+      sum += (client.ask(`TOPK.COUNT ${round} b`) as readonly number[])[0];
     }
     return { mean: sum / rounds, draws: draws / rounds };
   }
 
-  it("loses as much to decay as single increments would", () => {
-    // A decrement from n takes 0.9^-n tries, and the last try counts for the new item.
+  it("loses as much to counter decay as the same number of single increments would", () => {
+    // Decrementing a counter from n takes 0.9^-n attempts on average, and the last attempt counts for the new item.
     const tries = (0.9 ** -10 - 1) * 10;
     expect(collide(10, 500, 3000).mean).toBeCloseTo(500 - tries + 1, 0);
   });

@@ -5,7 +5,7 @@ import { Evaluator } from "./evaluator.ts";
 import { comparableReply, escapeBytes, parseTranscript } from "./transcript.ts";
 
 const folder = fileURLToPath(new URL("transcripts/", import.meta.url));
-/** Any moment after the past times and before the future ones that the transcripts name. */
+/** The clock must be later than the past times that the transcripts use, and earlier than their future times. */
 const NOW_MS = 1_800_000_000_000;
 
 const files = readdirSync(folder).filter((name) => name.endsWith(".txt"));

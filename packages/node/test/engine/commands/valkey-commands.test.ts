@@ -18,12 +18,12 @@ function prepared(featureLevel = LEVEL_0_2): (line: string) => string {
   return run;
 }
 
-it("deletes a key only if it has the value", () => {
+it("DELIFEQ deletes a key only if it has the given value", () => {
   const replies = ["DELIFEQ a 2", "DELIFEQ a 1", "DELIFEQ a 1", "DELIFEQ z 1"].map(prepared());
   expect(replies).toEqual([":0", ":1", ":0", expect.stringMatching(/^-WRONGTYPE/)]);
 });
 
-it("scans without scores, shows a script and accepts capabilities", () => {
+it("supports ZSCAN NOSCORES, SCRIPT SHOW and CLIENT CAPA", () => {
   const run = prepared();
   expect(run("ZSCAN z 0 NOSCORES")).toBe("*2 $1 0 *1 $1 m");
   expect(run(`SCRIPT SHOW ${run("SCRIPT LOAD return").slice(4)}`)).toBe("$6 return");

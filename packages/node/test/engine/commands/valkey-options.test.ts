@@ -1,11 +1,11 @@
 /** Options that only Valkey has. The expected replies are those of valkey-server 9.1. */
 import { beforeEach, expect, it } from "vitest";
 import { LEVEL_0_3 } from "../../../src/engine/feature-level.ts";
-import { Asked } from "./asked.ts";
+import { KeyspaceClient } from "./keyspace-client.ts";
 
-let node: Asked;
+let node: KeyspaceClient;
 beforeEach(() => {
-  node = new Asked({ nowMs: () => 1_000_000 });
+  node = new KeyspaceClient({ nowMs: () => 1_000_000 });
 });
 
 const text = (request: string): string => JSON.stringify(node.ask(request));
@@ -62,6 +62,6 @@ it.each([
   ["CLIENT LIST NOT-DB 0", "CLIENT LIST NOT-DB is not supported"],
   ["SHUTDOWN SAFE", "SHUTDOWN SAFE is not supported"],
   ["BGSAVE CANCEL", "BGSAVE CANCEL is not supported"],
-])("refuses %s by name", (request, reason) => {
+])("refuses %s with an error that names the option", (request, reason) => {
   expect(text(request)).toContain(reason);
 });

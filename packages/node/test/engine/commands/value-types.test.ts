@@ -5,9 +5,9 @@ import { valueDigest } from "../../../src/server/commands/debug/content-digest.t
 import { VALUE_TYPES } from "../../../src/engine/commands/value-types.ts";
 import { isKnownValueType } from "../../../src/engine/rdb/value-reader.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";
-import { Asked } from "./asked.ts";
+import { KeyspaceClient } from "./keyspace-client.ts";
 
-/** Enough words for a collection to have pages. */
+/** Enough elements for a collection to be split into B+ tree pages. */
 const MANY = Array.from({ length: 3000 }, (_, index) => `${index} m${index}`).join(" ");
 
 const SAMPLES: Readonly<Record<ValueType, string>> = {
@@ -26,25 +26,25 @@ const SAMPLES: Readonly<Record<ValueType, string>> = {
   [ValueType.Json]: "JSON.SET k $ [1,2.0,{}]",
 };
 
-function digestOf({ evaluator: { keyspace } }: Asked, key: string): string {
+function digestOf({ evaluator: { keyspace } }: KeyspaceClient, key: string): string {
   return valueDigest(keyspace, keyspace.find(Buffer.from(key), 0, key.length, 0), 0, sha1);
 }
 
 describe.each(Object.entries(ValueType))("the value type %s", (_name, type) => {
   const { name } = VALUE_TYPES[type];
 
-  it("has a copy that outlives the original, and leaves no page behind", () => {
-    const asked = new Asked();
-    const { keyspace } = asked.evaluator;
-    asked.ask(SAMPLES[type]);
-    expect(String(asked.ask("TYPE k"))).toContain(name);
-    const digest = digestOf(asked, "k");
-    asked.ask("COPY k copy");
-    asked.ask("DEL k");
+  it("can be copied so that the copy outlives the original, and leaks no page", () => {
+    const client = new KeyspaceClient();
+    const { keyspace } = client.evaluator;
+    client.ask(SAMPLES[type]);
+    expect(String(client.ask("TYPE k"))).toContain(name);
+    const digest = digestOf(client, "k");
+    client.ask("COPY k copy");
+    client.ask("DEL k");
     keyspace.makeRoom();
     keyspace.checkInvariants();
-    expect(digestOf(asked, "copy")).toBe(digest);
-    asked.ask("DEL copy");
+    expect(digestOf(client, "copy")).toBe(digest);
+    client.ask("DEL copy");
     keyspace.makeRoom();
     expect(keyspace.size).toBe(0);
     // Throws if a page belongs to no collection.
@@ -54,13 +54,16 @@ describe.each(Object.entries(ValueType))("the value type %s", (_name, type) => {
 
 const DUMPABLE = Object.entries(ValueType).filter(([, type]) => VALUE_TYPES[type].rdb !== null);
 
-it.each(DUMPABLE)("%s is dumped in a declared form that RESTORE reads", (_name, type) => {
-  const asked = new Asked();
-  asked.ask(SAMPLES[type]);
-  const payload = Buffer.from(asked.ask("DUMP k") as string, "latin1");
-  const forms = Object.keys(VALUE_TYPES[type].rdb!.forms).map(Number);
-  expect(forms).toContain(payload[0]);
-  expect(forms.filter((form) => !isKnownValueType(form))).toEqual([]);
-  asked.send(["RESTORE", "restored", "0", payload]);
-  expect(digestOf(asked, "restored")).toBe(digestOf(asked, "k"));
-});
+it.each(DUMPABLE)(
+  "%s is dumped in one of its declared RDB types, which RESTORE reads",
+  (_name, type) => {
+    const client = new KeyspaceClient();
+    client.ask(SAMPLES[type]);
+    const payload = Buffer.from(client.ask("DUMP k") as string, "latin1");
+    const forms = Object.keys(VALUE_TYPES[type].rdb!.forms).map(Number);
+    expect(forms).toContain(payload[0]);
+    expect(forms.filter((form) => !isKnownValueType(form))).toEqual([]);
+    client.send(["RESTORE", "restored", "0", payload]);
+    expect(digestOf(client, "restored")).toBe(digestOf(client, "k"));
+  },
+);

@@ -1,11 +1,14 @@
-/** A value that is written at once must equal one that grew element by element, because logs of earlier releases built it that way. */
+/**
+ * A value that one command writes in bulk must equal a value that grew element by element, because logs of earlier releases built
+ * it that way.
+ */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { Asked } from "./asked.ts";
+import { KeyspaceClient } from "./keyspace-client.ts";
 import { SPILLS_ALL } from "./spill-all.ts";
 
-const asked = new Asked();
-const { evaluator } = asked;
+const client = new KeyspaceClient();
+const { evaluator } = client;
 const text = fc.oneof(
   { weight: 12, arbitrary: fc.nat(200).map(String) },
   { weight: 1, arbitrary: fc.constantFrom(64, 65, 244, 248, 950).map((n) => "x".repeat(n)) },
@@ -16,7 +19,7 @@ function outcomeOf(requests: readonly (readonly string[])[]): unknown {
   evaluator.clear();
   const { keyspace } = evaluator;
   const { writtenBytes } = keyspace.sizes;
-  for (const words of requests) asked.send(words);
+  for (const words of requests) client.send(words);
   keyspace.checkInvariants();
   return [keyspace.stateHash(), keyspace.sizes.writtenBytes - writtenBytes];
 }

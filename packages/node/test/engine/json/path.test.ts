@@ -67,7 +67,7 @@ describe("a path", () => {
     expect(select(`$.books[?(${filter})].id`)).toEqual(expected);
   });
 
-  it("is legacy unless it begins with the root", () => {
+  it("uses the legacy syntax unless it begins with the root `$`", () => {
     const paths = [".", "a", "..a", "$a", "$", "$.a", "$[0]"];
     expect(paths.filter((path) => parsePath(path).isLegacy)).toEqual(paths.slice(0, 4));
   });

@@ -66,7 +66,7 @@ describe("JSON text", () => {
     expect(() => compact(`[${"0.125,".repeat(20)}${number}]`)).toThrow(JsonError);
   });
 
-  it("has a size limit, as has a reply", () => {
+  it("has a size limit, and so does a JSON reply", () => {
     expect(() => parseJson(Buffer.alloc(DOCUMENT_BYTES_MAX + 1))).toThrow("limit of 64 MiB");
     const layout = { indent: "", space: "", newline: "x".repeat(2 ** 28) };
     expect(() => printReply([1], layout, () => undefined)).toThrow("limit of 256 MiB");

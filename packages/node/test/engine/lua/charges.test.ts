@@ -1,4 +1,4 @@
-/** The charges for a script decide whether it commits, so every release must charge the same. */
+/** The costs that a script is charged decide whether it commits, so every release must charge the same amounts. */
 import { expect, test } from "vitest";
 import { chunkFunction, compile } from "../../../src/engine/lua/index.ts";
 import { meter } from "../../../src/engine/lua/values/meter.ts";
@@ -10,7 +10,7 @@ const RECORDS = `local t = {} for i = 1, 300 do
 const META = `local m = {__lt = rawequal, __le = rawequal, __eq = rawequal, __add = type, __concat = type}
   m.__index = function(t, key) return key end local a, b = setmetatable({}, m), setmetatable({}, m)`;
 
-/** A name, a script, and its steps, nanoseconds of work and bytes. */
+/** Each case has a name, a script, and the expected charges in steps, nanoseconds of work and bytes. */
 const CHARGES: readonly (readonly [string, string, readonly number[]])[] = [
   ["cjson", `${RECORDS} cjson.decode(cjson.encode(t))`, [85_319, 3_788_250, 985_867]],
   ["cmsgpack", `${RECORDS} cmsgpack.unpack(cmsgpack.pack(t))`, [26_715, 1_886_250, 957_690]],
@@ -51,7 +51,7 @@ const CHARGES: readonly (readonly [string, string, readonly number[]])[] = [
   ],
 ];
 
-test.each(CHARGES)("the charges for %s stay the same", (_name, script, expected) => {
+test.each(CHARGES)("the costs charged for %s stay the same", (_name, script, expected) => {
   const budget = new LoadMeter(true);
   let stepsLeft = 0;
   const stopped = budget.stopped.bind(budget);

@@ -20,7 +20,7 @@ test("a string builder gives what concatenation gives", () => {
   }
 });
 
-test("a character is found at any distance", () => {
+test("a search for a character finds it at any distance", () => {
   const finder = new CharacterFinder(/[,;]/);
   for (let distance = 0; distance < 40; distance++) {
     const text = `,${"x".repeat(distance)}`;

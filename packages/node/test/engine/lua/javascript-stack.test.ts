@@ -46,12 +46,12 @@ function scriptOf(step: string, last: string): string {
     local function f(n) if n >= 196 then return (${last}) and 'reached' end return (${step}) end return f(1)`;
 }
 
-describe("JavaScript's stack is enough for the deepest scripts, with a sixth of it in use", () => {
+describe("The JavaScript stack suffices for the deepest scripts, even with a sixth of it already in use", () => {
   const used = Math.floor(deepest() / 6);
   const cases = Object.entries(STEPS).flatMap(([name, step]) =>
     Object.entries(ENDS).map(([end, last]) => [name, end, step, last] as const),
   );
-  test.each(cases)("%s, then %s", (_name, _end, step, last) => {
+  test.each(cases)("recursion through %s, ending in %s", (_name, _end, step, last) => {
     expect(descend(used, () => run(scriptOf(step, last))[0])).toBe("reached");
   });
 });

@@ -100,7 +100,7 @@ describe("limits that a script can catch", () => {
       "main function has more than 200 local variables",
     ],
     [`f(${"1, ".repeat(300)}1)`, "function or expression too complex near"],
-  ])("of the compiler: %#", (source, text) => {
+  ])("a limit of the compiler gives its error (case %#)", (source, text) => {
     expect(errorOf(source).value).toContain(text);
   });
 

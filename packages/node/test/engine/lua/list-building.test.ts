@@ -13,10 +13,10 @@ function seen(make: () => LuaTable): unknown {
   try {
     const table = make();
     const paid = [meter.stepsLeft, meter.bytesLeft];
-    const looks = [look(table)];
+    const looks = [visibleState(table)];
     for (const key of ["ok", 3, "later", 1, 70]) {
       table.set(key, `${key}`);
-      looks.push(look(table));
+      looks.push(visibleState(table));
     }
     return { paid, looks, paidAfterwards: [meter.stepsLeft, meter.bytesLeft] };
   } finally {
@@ -24,7 +24,7 @@ function seen(make: () => LuaTable): unknown {
   }
 }
 
-function look(table: LuaTable): unknown {
+function visibleState(table: LuaTable): unknown {
   const entries: unknown[] = [];
   for (let at = table.entryFrom(0); at >= 0; at = table.entryAfter(at)) {
     entries.push([table.keyAt(at), table.valueAt(at)]);

@@ -12,7 +12,7 @@ describe("recorded scripts", () => {
     }
   });
 
-  test("give the same results in any order, even where redis-server is not deterministic", () => {
+  test("give the same results whatever order they run in, even where redis-server is not deterministic", () => {
     const others = new ShownScripts();
     const texts = [
       ...recorded.filter((_, index) => index % 10 === 0).map(({ script }) => script),

@@ -55,7 +55,7 @@ export class ShownScripts {
   }
 }
 
-/** Masks the sign of NaN, which is meaningless, and addresses. */
+/** Masks memory addresses and the sign of NaN, which is meaningless. */
 export function comparable(text: string): string {
   return text
     .replaceAll(/-nan\b/g, "nan")

@@ -14,7 +14,7 @@ const NAMES = ["node1", "node2", "node3", "node4", "node5"];
 /** The timeout for pending changes to finish. A change whose joiner never comes is cancelled, as an operator would. */
 const CONVERGENCE_MS = 300_000;
 
-/** Mulberry32. */
+/** A seeded random generator (mulberry32). */
 function generator(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
@@ -126,11 +126,11 @@ class Churn {
     const at = this.pick(this.up());
     const { timers } = this.cluster;
     const pending = at.node.write(0, "SET", key, "v");
-    const look = (): void => {
+    const poll = (): void => {
       if (pending.outcome === "+OK\r\n") this.acknowledged.push(key);
-      else if (pending.outcome === null) timers.after(10, look);
+      else if (pending.outcome === null) timers.after(10, poll);
     };
-    look();
+    poll();
   }
 
   /** Checks that all nodes always report the same outcome for a change. */

@@ -7,7 +7,10 @@ import {
 import { pair, waitAt, type WaitingClient } from "../../cluster/replica/waiting-client.ts";
 import { change, MemberCluster, type MemberNode } from "./member-cluster.ts";
 
-/** Not a multiple of the network latency. Otherwise the last entries before the removal might hold no write of the departing member. */
+/**
+ * The interval must not be a multiple of the network latency. Otherwise the last entries before the removal might hold no write of
+ * the departing member.
+ */
 const JOB_INTERVAL_MS = 0.7;
 
 let cluster: MemberCluster;
@@ -34,7 +37,7 @@ it.each([
   ["remove", "follower"],
   ["remove", "leader"],
   ["replace", "follower"],
-] as const)("no job is lost: %s a %s", (kind, role) => {
+] as const)("no job is lost when a membership change of the kind %s removes a %s", (kind, role) => {
   const [staying, follower] = followers();
   const departing = role === "leader" ? cluster.leader() : follower;
   const newcomer = kind === "replace" ? cluster.newDisk("node4").name : null;
@@ -53,7 +56,7 @@ it.each([
 });
 
 /** Runs until a follower knows of its removal. `giveUp` aborts the change by taking away its quorum. */
-function giveNotice(): { readonly departing: MemberNode; readonly giveUp: () => void } {
+function beginRemoval(): { readonly departing: MemberNode; readonly giveUp: () => void } {
   const [departing, other] = followers();
   cluster.ask(change({ kind: "remove", name: departing.name }));
   cluster.timers.runUntil("the notice", () => departing.table.change?.phase === "changing");
@@ -68,7 +71,7 @@ function giveNotice(): { readonly departing: MemberNode; readonly giveUp: () => 
 it("blocked clients can time out during the removal, and are served if it is aborted", () => {
   const leader = cluster.leader();
   const early = blpop(followers()[0]);
-  const { departing, giveUp } = giveNotice();
+  const { departing, giveUp } = beginRemoval();
   const [late, hasty] = [blpop(departing), blpop(departing, 50)];
   cluster.timers.run(100);
   write(leader, "RPUSH", "q", "job", "job");
@@ -80,7 +83,7 @@ it("blocked clients can time out during the removal, and are served if it is abo
 
 it("a blocked client that lost its permission meanwhile gets NOPERM", () => {
   write(cluster.leader(), "RPUSH", "q", "job");
-  const { departing, giveUp } = giveNotice();
+  const { departing, giveUp } = beginRemoval();
   const worker = blpop(departing);
   cluster.leader().node.propose({ kind: "set", name: "default", rules: ["-blpop"] });
   cluster.timers.run(50);
@@ -88,7 +91,7 @@ it("a blocked client that lost its permission meanwhile gets NOPERM", () => {
   expect(worker.answer).toMatch(/^-NOPERM /);
 });
 
-/** Tracks the names of the members that hold writes back. */
+/** Tracks the names of the members that have paused their writes. */
 function watchPauses(): ReadonlySet<string> {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   const holding = new Set<string>();
@@ -101,27 +104,27 @@ function watchPauses(): ReadonlySet<string> {
   return holding;
 }
 
-it("only the departing member holds writes back, until the removal is aborted", () => {
+it("only the departing member pauses its writes, until the removal is aborted", () => {
   const holding = watchPauses();
-  const { departing, giveUp } = giveNotice();
+  const { departing, giveUp } = beginRemoval();
   expect([...holding]).toEqual([departing.name]);
   giveUp();
   expect([...holding]).toEqual([]);
 });
 
-it("writes stay held after the removal completes", () => {
+it("the departing member's writes stay paused after the removal completes", () => {
   const { members, service } = cluster.leader().node.replica;
   const holdWrites = vi.fn<(isHolding: boolean) => void>();
   // Uses the leader's table, because a member is not sent the entry that removes it.
   pauseAtDeparture({ nodeId: followers()[0].id, members, service }, { holdWrites });
-  giveNotice();
+  beginRemoval();
   expect(cluster.end(1)).toMatchObject({ phase: "done" });
   expect(holdWrites).toHaveBeenLastCalledWith(true);
 });
 
-it("a member that never learns the outcome accepts writes again (limit: DEPARTURE_PAUSE_MS)", () => {
+it("a member that never learns the outcome of its removal accepts writes again (limit: DEPARTURE_PAUSE_MS)", () => {
   const holding = watchPauses();
-  giveNotice();
+  beginRemoval();
   vi.advanceTimersByTime(DEPARTURE_PAUSE_MS - 1);
   expect(holding.size).toBe(1);
   vi.advanceTimersByTime(1);

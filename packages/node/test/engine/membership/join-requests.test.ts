@@ -69,7 +69,7 @@ function times(): number[] {
 }
 
 describe("a node that asks to join", () => {
-  it("needs no invitation with the join-token, and waits for one without it", () => {
+  it("needs no invitation if it has the join-token, and otherwise waits for an invitation", () => {
     anybody = false;
     requests.heard(request(8));
     requests.heard({ ...request(9), hasJoinToken: true });
@@ -137,7 +137,7 @@ describe("a node that asks to join", () => {
     expect(times()).toEqual([]);
   });
 
-  it("is one of at most JOIN_REQUESTS_MAX, and the least recently seen is dropped", () => {
+  it("is tracked in a list of at most JOIN_REQUESTS_MAX, from which the least recently seen node is dropped", () => {
     for (let number = 100; number <= 100 + JOIN_REQUESTS_MAX; number++) {
       there.add(uuid(number));
       requests.heard(request(number));

@@ -15,7 +15,7 @@ import type { ReplicaLimits } from "../../../src/cluster/replica/options.ts";
 import { TestCluster, type Pending, type TestNode } from "../../cluster/replica/cluster.ts";
 
 const SERVICE_TICK_MS = 100;
-const KNOCK_MS = 500;
+const JOIN_REQUEST_INTERVAL_MS = 500;
 
 /** A node with its membership service, and a record of that service's calls. */
 export class MemberNode {
@@ -134,7 +134,8 @@ export class MemberCluster {
       for (const other of this.nodes) {
         if (other.isUp && other.table.get(other.id) !== undefined) other.observe(request);
       }
-      if (node.table.get(node.id) === undefined) this.timers.after(KNOCK_MS, requestJoin);
+      if (node.table.get(node.id) === undefined)
+        this.timers.after(JOIN_REQUEST_INTERVAL_MS, requestJoin);
     };
     this.timers.after(1, requestJoin);
     return node;

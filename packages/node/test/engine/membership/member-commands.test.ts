@@ -119,7 +119,7 @@ describe("FERRITE.MEMBER", () => {
     expect(membership.asked).toEqual([]);
   });
 
-  it("LIST gives members, change, level and alarms", async () => {
+  it("LIST returns the members, the current change, the feature level and the alarms", async () => {
     membership.members = [
       {
         id: "0a1b2c3d-0000-4000-8000-00000000000a",

@@ -70,7 +70,7 @@ class FakeLeader {
     });
   }
 
-  /** Takes the step, as if it were committed and applied at once. */
+  /** Runs the driver's next step as if its write were committed and applied at once. */
   go(): DriverStep | null {
     const step = this.step();
     if (step?.step === "write") this.write(step.write);
@@ -158,7 +158,7 @@ beforeEach(() => {
 });
 
 describe("the feature level", () => {
-  it("is raised to that of the previous release after a wait for an unreachable member", () => {
+  it("is raised to the previous release's level, but only after a delay if a member is unreachable", () => {
     leader = new FakeLeader(3, LEVEL_0_1);
     leader.supportedLevel = FEATURE_LEVEL_MAX;
     leader.levels.set(2, FEATURE_LEVEL_MAX).set(3, null);
@@ -184,7 +184,7 @@ describe("the feature level", () => {
 });
 
 describe("a node that joins", () => {
-  it("becomes a learner, and a voter by joint consensus after a short enough catch-up round (4.2.1)", () => {
+  it("becomes a learner, and a voter by joint consensus after a short enough catch-up round (Raft thesis, section 4.2.1)", () => {
     leader.ask({ kind: "add", name: "n4" });
     expect(leader.go()).toMatchObject({ write: { from: "asked", to: "waiting" } });
     expect(leader.go()).toBeNull();
@@ -246,7 +246,7 @@ describe("a node that joins", () => {
     });
   });
 
-  it("is cancelled and removed after ABSENT_JOINER_MS of continuous absence", () => {
+  it("is cancelled and removed after it has been absent for ABSENT_JOINER_MS without interruption", () => {
     leader.ask({ kind: "add", name: "n4" });
     leader.joins(4, "n4");
     for (let step = 0; step < 3; step++) leader.go();
@@ -283,7 +283,7 @@ describe("a node that joins", () => {
   });
 });
 
-describe("an empty disk under an old name (O07)", () => {
+describe("a node that returns with an empty disk under a member's name (O07)", () => {
   it("waits until the old node is both inactive and disconnected", () => {
     leader.joins(9, "n3");
     leader.unlinked.add(3);
@@ -329,7 +329,7 @@ describe("an empty disk under an old name (O07)", () => {
     expect(leader.members.change).toMatchObject({ phase: "refused", target: uuid(9) });
   });
 
-  it("that an operator requested waits for the old node to stop, and gives that as the reason", () => {
+  it("waits for the old node to stop if an operator requested the replacement, and reports that as the reason", () => {
     leader.ask({ kind: "replace", name: "n3" });
     leader.go();
     leader.joins(9, "n3");
@@ -346,7 +346,7 @@ describe("an empty disk under an old name (O07)", () => {
   });
 });
 
-describe("a removal", () => {
+describe("the removal of a member", () => {
   it("is refused only if the remaining members would have no quorum", () => {
     leader = new FakeLeader(5);
     leader.silent.add(4).add(5);
@@ -394,7 +394,7 @@ describe("a removal", () => {
     expect(leader.step()).toMatchObject({ configuration: { voters: [2, 3].map(uuid) } });
   });
 
-  it("waits while a joint configuration is in force, and while its end is not applied", () => {
+  it("waits while a joint configuration is in force, and until the configuration that ends it is applied", () => {
     leader.ask({ kind: "remove", name: "n2" });
     leader.go();
     const before = leader.configuration;
@@ -405,7 +405,7 @@ describe("a removal", () => {
   });
 });
 
-describe("a promotion", () => {
+describe("the promotion of a learner", () => {
   it("is refused when the learner lacks more than PROMOTE_LAG_ENTRIES_MAX entries", () => {
     leader.configuration = {
       ...leader.configuration,

@@ -68,7 +68,7 @@ describe("members of a cluster", () => {
   });
 });
 
-describe("an empty disk under an old name", () => {
+describe("a node that returns with an empty disk under a member's name", () => {
   it("replaces the old disk in one joint change, and never votes before that (O07)", () => {
     formed(3);
     write(cluster.leader(), "k", "1");
@@ -149,7 +149,7 @@ describe("an empty disk under an old name", () => {
 });
 
 describe("a membership change", () => {
-  it("requested from a partitioned leader is not made there, and is applied fully or not at all after healing (R03)", () => {
+  it("requested from a partitioned leader is not made there, and is applied fully or not at all after the partition heals (R03)", () => {
     formed(3);
     const isolated = cluster.leader();
     const others = cluster.nodes.filter((node) => node !== isolated);
@@ -172,7 +172,7 @@ describe("a membership change", () => {
     );
   });
 
-  it("from two members to one needs both, so a lone member cannot remove the other (R03)", () => {
+  it("from two members to one needs both members, so a lone member cannot remove the other (R03)", () => {
     formed(2);
     const leader = cluster.leader();
     const other = cluster.nodes.find((node) => node !== leader)!;
@@ -187,7 +187,7 @@ describe("a membership change", () => {
     cluster.timers.runUntil("the end", () => leader.isUp && leader.table.change?.phase === "done");
   });
 
-  it("that would lose quorum is refused, and the removal of a dead member is not", () => {
+  it("is refused if it would lose quorum, but the removal of a dead member is accepted", () => {
     formed(3);
     const leader = cluster.leader();
     const [dead, alive] = cluster.nodes.filter((node) => node !== leader);
@@ -222,7 +222,7 @@ describe("a membership change", () => {
     }
   });
 
-  it("adds a learner that stays one, promotes it and demotes it again", () => {
+  it("adds a learner that stays a learner, then promotes it and demotes it again", () => {
     formed(3);
     cluster.answer(change({ kind: "add", name: "node4", asLearner: true }));
     cluster.newDisk("node4");
@@ -281,7 +281,7 @@ describe("a membership change", () => {
     });
     expect(cluster.leader()).not.toBe(leader);
     expect(cluster.voters()).not.toContain(leader.name);
-    // Only one election, which the old leader requested.
+    // There is only one election: the one that the old leader requested.
     expect(terms.size).toBe(2);
   });
 
@@ -298,7 +298,7 @@ describe("a membership change", () => {
     expect(cluster.outcome({ kind: "remove", name: "node1" })).toMatchObject({ phase: "done" });
   });
 
-  it("removes and adds a name again, and all can be started again afterwards (R31)", () => {
+  it("removes a member and adds its name again, and all nodes can be restarted afterwards (R31)", () => {
     formed(3);
     const first = cluster.named("node3");
     expect(cluster.outcome({ kind: "remove", name: "node3" })).toMatchObject({ phase: "done" });
@@ -317,7 +317,7 @@ describe("a membership change", () => {
 });
 
 describe("a node that was removed", () => {
-  it("as leader is recorded as removed by the new leader, and dropped from its links (R11)", () => {
+  it("while it was the leader is recorded as removed by the new leader, which drops its link (R11)", () => {
     formed(3);
     const leader = cluster.leader();
     cluster.answer(change({ kind: "remove", name: leader.name }));
@@ -354,7 +354,7 @@ describe("a node with the same CA and cluster token", () => {
     expect(cluster.leader().table.get(uninvited.id)?.record.name).toBe("node7");
   });
 
-  it("that joins from a different address than it was invited with waits, with the reason", () => {
+  it("that joins from an address other than the invited one has to wait, and the reason is reported", () => {
     formed(3);
     cluster.answer(change({ kind: "add", name: "node4", address: "right.test:16379" }));
     cluster.newDisk("node4");

@@ -69,8 +69,8 @@ function take(members: MembersTable, number: number): void {
   );
 }
 
-describe("a new table", () => {
-  it("has the founders, at feature level 0", () => {
+describe("a new member table", () => {
+  it("lists the founding members, at feature level 0", () => {
     const members = new MembersTable([]);
     expect([members.level, members.all(), members.change]).toEqual([0, [], null]);
     expect(
@@ -81,7 +81,7 @@ describe("a new table", () => {
   });
 });
 
-describe("an announcement", () => {
+describe("a member's announcement of itself", () => {
   it("updates addresses, but not the role, the name or another member's record (O05, R31)", () => {
     const members = table();
     const moved = record(2, { peerAddress: "elsewhere:9", clientAddress: "elsewhere:8" });
@@ -136,7 +136,7 @@ describe("a join request", () => {
     expect(byNonMember).toMatch(/only a member/);
   });
 
-  it("blocks others under the same name until it expires", () => {
+  it("blocks other requests under the same name until it expires", () => {
     const members = table();
     expect(join(members, record(9))).toBe("heard");
     expect(join(members, record(10, { name: "n9" }), JOINER_KEPT_MS - 1)).toMatch(/another new/);
@@ -152,12 +152,12 @@ describe("a join request", () => {
     expect(join(members, record(99))).toBe(
       `ERR ${JOINERS_MAX} nodes ask to join already; try again later`,
     );
-    // A repeated request needs no new slot.
+    // A repeated request takes no additional space in the list.
     expect(join(members, record(100))).toBe("heard");
   });
 });
 
-describe("a change", () => {
+describe("a membership change", () => {
   it("is refused if it conflicts with the current membership", () => {
     const members = table();
     const refusals = [
@@ -280,7 +280,7 @@ describe("a removed disk", () => {
     expect(members.removedIds()).toEqual([uuid(3), uuid(50), uuid(51), uuid(52), uuid(53)]);
   });
 
-  it("is remembered up to REMOVED_MEMBERS_MAX, and the oldest is reported as forgotten", () => {
+  it("is remembered in a list of at most REMOVED_MEMBERS_MAX, and the oldest is reported when it is dropped", () => {
     const members = table();
     const forgotten: string[] = [];
     for (let number = 0; number <= REMOVED_MEMBERS_MAX; number++) {

@@ -8,7 +8,7 @@ import {
   readMovedKeys,
   storeMovedKey,
 } from "../../../src/engine/state-machine/shards/moved-keys.ts";
-import { Asked } from "../commands/asked.ts";
+import { KeyspaceClient } from "../commands/keyspace-client.ts";
 
 const payloadOf = (version: number, content: readonly number[]): Buffer =>
   Buffer.concat([Buffer.from(content), footerOf(Buffer.from(content), version)]);
@@ -16,10 +16,10 @@ const HASH = [4, 1, 1, 0x61, 1, 0x62];
 const VALKEY_HASH = [22, ...HASH.slice(1), ...Buffer.alloc(8, 0xff)];
 const TEMPLATE_HASH = [31, 1, ...HASH.slice(1)];
 
-function askedAt(level: number): Asked {
-  const asked = new Asked();
-  asked.evaluator.featureLevel = level;
-  return asked;
+function askedAt(level: number): KeyspaceClient {
+  const client = new KeyspaceClient();
+  client.evaluator.featureLevel = level;
+  return client;
 }
 
 it.each([
@@ -47,40 +47,40 @@ it.each([
     expect(askedAt(level).send(["RESTORE", "h", "0", payload])).toMatch(/^-ERR/);
 });
 
-function dumpedStream(asked: Asked): Buffer {
-  return Buffer.from(asked.ask("DUMP s") as string, "latin1");
+function dumpedStream(client: KeyspaceClient): Buffer {
+  return Buffer.from(client.ask("DUMP s") as string, "latin1");
 }
 
-it("carries the idempotent IDs of a stream in order, with its limits and counters", () => {
-  const asked = new Asked();
-  asked.ask("XADD s 1-1 f v");
-  asked.ask("XCFGSET s IDMP-MAXSIZE 2");
-  const add = (key: string, ids: string): unknown => asked.ask(`XADD ${key} IDMP ${ids} * f v`);
+it("DUMP and RESTORE keep a stream's idempotency IDs in order, with their limits and counters", () => {
+  const client = new KeyspaceClient();
+  client.ask("XADD s 1-1 f v");
+  client.ask("XCFGSET s IDMP-MAXSIZE 2");
+  const add = (key: string, ids: string): unknown => client.ask(`XADD ${key} IDMP ${ids} * f v`);
   const entryIds = ["p 1", "q 1", "p 2", "p 3", "q 1"].map((ids) => add("s", ids));
-  expect(asked.send(["RESTORE", "copy", "0", dumpedStream(asked)])).toBe("OK");
-  expect(asked.ask("XINFO STREAM copy")).toEqual(asked.ask("XINFO STREAM s"));
+  expect(client.send(["RESTORE", "copy", "0", dumpedStream(client)])).toBe("OK");
+  expect(client.ask("XINFO STREAM copy")).toEqual(client.ask("XINFO STREAM s"));
   expect(add("copy", "q 1")).toBe(entryIds[1]);
   add("copy", "p 4");
   expect(add("copy", "p 3")).toBe(entryIds[3]);
   expect(add("copy", "p 2")).not.toBe(entryIds[2]);
-  asked.evaluator.keyspace.makeRoom();
-  asked.evaluator.keyspace.checkInvariants();
+  client.evaluator.keyspace.makeRoom();
+  client.evaluator.keyspace.checkInvariants();
 });
 
-it("dumps a stream in the form of Redis 7.0 below level 12, and once its IDs have expired", () => {
+it("dumps a stream in the format of Redis 7.0 below feature level 12, and also once its idempotency IDs have expired", () => {
   let nowMs = 1_800_000_000_000;
-  const asked = new Asked({ nowMs: () => nowMs });
-  asked.ask("XADD s IDMP p 1 * f v");
-  expect(dumpedStream(asked)[0]).toBe(26);
-  asked.evaluator.featureLevel = LEVEL_0_4 - 1;
-  expect(dumpedStream(asked)[0]).toBe(19);
-  asked.evaluator.featureLevel = LEVEL_0_4;
+  const client = new KeyspaceClient({ nowMs: () => nowMs });
+  client.ask("XADD s IDMP p 1 * f v");
+  expect(dumpedStream(client)[0]).toBe(26);
+  client.evaluator.featureLevel = LEVEL_0_4 - 1;
+  expect(dumpedStream(client)[0]).toBe(19);
+  client.evaluator.featureLevel = LEVEL_0_4;
   nowMs += 101_000;
-  expect(dumpedStream(asked)[0]).toBe(19);
+  expect(dumpedStream(client)[0]).toBe(19);
 });
 
-it("moves a stream with released entries to another shard with each idempotent ID once", () => {
-  const [source, target] = [new Asked(), new Asked()];
+it("moves a stream with XNACK-released entries to another shard without duplicating its idempotency IDs", () => {
+  const [source, target] = [new KeyspaceClient(), new KeyspaceClient()];
   for (const line of ["XADD s 1-1 f v", "XCFGSET s IDMP-MAXSIZE 5", "XGROUP CREATE s g 0"])
     source.ask(line);
   const entryId = source.ask("XADD s IDMP p 1 * f v");

@@ -8,7 +8,7 @@ const STREAM = Buffer.from(
     "d91c62a7a2010000010000000000000001000000000000000140644064000000",
   "hex",
 );
-/** The state of idempotent writes, which follows the groups. */
+/** The state of idempotent XADD, which follows the consumer groups in the payload. */
 const PRODUCERS_BYTES = 7;
 
 it("reads the same contents from the stream formats of Redis 7.2, 8.6 and 8.8", () => {

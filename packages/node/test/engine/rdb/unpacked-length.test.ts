@@ -61,7 +61,7 @@ describe("The upper bound of a payload's decompressed length", () => {
     expect(unpackedLengthMax(Buffer.from(hex, "hex"))).toBe(hex.length / 2);
   });
 
-  it("is 88 times the payload's length if it has more than HEADS_MAX compression headers", () => {
+  it("is 88 times the payload's length (LZF's maximum ratio) if the payload has more than HEADS_MAX compression headers", () => {
     const lengths = [HEADS_MAX, HEADS_MAX + 1].map((count) =>
       unpackedLengthMax(Buffer.alloc(count, 0xc3)),
     );

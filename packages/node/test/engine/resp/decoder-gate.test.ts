@@ -27,7 +27,7 @@ function encode(...words: readonly string[]): string {
   return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;
 }
 
-interface Fed {
+interface FeedResult {
   /** The names of complete requests and the errors of refused ones, in order. */
   readonly answers: readonly string[];
   /** The most bytes that were buffered between two pieces. */
@@ -36,7 +36,7 @@ interface Fed {
 }
 
 /** Feeds pieces as a connection does, moving the unconsumed bytes to a new buffer each time. */
-function feed(decoder: Decoder, pieces: readonly string[]): Fed {
+function feed(decoder: Decoder, pieces: readonly string[]): FeedResult {
   const argv = new Argv();
   const answers: string[] = [];
   let pending = Buffer.alloc(0);
@@ -80,7 +80,7 @@ function gated(): { decoder: Decoder; gate: NameGate } {
   return { decoder, gate };
 }
 
-describe("A large request that is refused by its name (S20, S23)", () => {
+describe("A large request that is refused because of its command name (S20, S23)", () => {
   const value = "v".repeat(40 * LARGE);
 
   it("gets its error at once and is skipped without buffering, and the next request is decoded", () => {
@@ -110,7 +110,7 @@ describe("A large request that is refused by its name (S20, S23)", () => {
     expect(fed.keptBytesMax).toBeLessThan(LARGE + 4_096);
   });
 
-  it("whose first argument alone is large is refused without a name", () => {
+  it("whose first argument alone is large is refused without a command name", () => {
     const { decoder, gate } = gated();
     const text = encode("n".repeat(LARGE * 3)) + encode("ping");
     expect(feed(decoder, cut(text, [5_000])).answers).toEqual(["no name", "ping"]);
@@ -131,7 +131,7 @@ describe("A large request that is refused by its name (S20, S23)", () => {
   });
 });
 
-describe("The gate does not check a request", () => {
+describe("The decoder's early check of the command name skips a request", () => {
   it("that is small, however it is split", () => {
     const { decoder, gate } = gated();
     const text = encode("xset", "key", "v".repeat(LARGE - 100)) + encode("ping");
@@ -145,14 +145,14 @@ describe("The gate does not check a request", () => {
     expect(gate.asked).toEqual([]);
   });
 
-  it("again once it has been accepted", () => {
+  it("that it has already accepted", () => {
     const { decoder, gate } = gated();
     const text = encode("set", "key", "v".repeat(LARGE * 4)) + encode("xset", "k", "v");
     expect(feed(decoder, cut(text, [1_000])).answers).toEqual(["set", "xset"]);
     expect(gate.asked).toEqual(["set key of 3"]);
   });
 
-  it("if no gate is set", () => {
+  it("if no check is configured", () => {
     const fed = feed(new Decoder(), cut(encode("xset", "key", "v".repeat(LARGE * 4)), [1_000]));
     expect(fed.answers).toEqual(["xset"]);
   });

@@ -19,7 +19,7 @@ function decoderWith(limits: Partial<DecoderLimits>, authenticated = true): Deco
 describe("A line may have inlineBytesMax bytes and not one more", () => {
   const limit = DEFAULT_LIMITS.inlineBytesMax;
 
-  test("inline, with and without its line ending", () => {
+  test("for an inline request, with and without its line ending", () => {
     expect(decodeWhole(`${"a".repeat(limit)}\r\n`).error).toBe(
       "ERR Protocol error: too big inline request",
     );
@@ -30,14 +30,14 @@ describe("A line may have inlineBytesMax bytes and not one more", () => {
     );
   });
 
-  test("the count of arguments", () => {
+  test("for the line with the argument count", () => {
     expect(decodeWhole(`*${"1".repeat(limit - 1)}`).error).toBeNull();
     expect(decodeWhole(`*${"1".repeat(limit)}`).error).toBe(
       "ERR Protocol error: too big mbulk count string",
     );
   });
 
-  test("the length of an argument", () => {
+  test("for the line with an argument's length", () => {
     expect(decodeWhole(`*1\r\n$${"1".repeat(limit - 1)}`).error).toBeNull();
     expect(decodeWhole(`*1\r\n$${"1".repeat(limit)}`).error).toBe(
       "ERR Protocol error: too big bulk count string",
@@ -109,7 +109,7 @@ describe("The decoder reports the minimum size of a pending request", () => {
     expect(required(`${head}abc`)).toBe(head.length + 1_000_000 + 2);
   });
 
-  test("as one more byte than it has, if the size is unknown", () => {
+  test("as one byte more than it has received, if the size is unknown", () => {
     expect(required("*")).toBe(2);
     expect(required("*2\r\n")).toBe(5);
     expect(required("PIN")).toBe(4);
@@ -139,11 +139,11 @@ test("A request of a hundred thousand arguments in small pieces is read in linea
   }
   expect(end).toBe(bytes.length);
   expect(argv.count).toBe(count);
-  // About twice the bytes, plus a type byte per call. Rescanning from the start would take 10^10 reads.
+  // The bound allows about two reads per byte, plus a type byte per call. Rescanning from the start would take 10^10 reads.
   expect(reads).toBeLessThan(bytes.length * 4);
 });
 
-test("A count of 64 KiB of digits is refused also when it arrives in pieces", () => {
+test("An argument count that consists of 64 KiB of digits is refused even if it arrives in pieces", () => {
   const text = `*${"1".repeat(DEFAULT_LIMITS.inlineBytesMax)}`;
   const pieces = Array.from({ length: 64 }, (_, index) =>
     Buffer.from(text.slice(index * 1024, (index + 1) * 1024)),

@@ -47,7 +47,7 @@ export function decodePieces(pieces: readonly Buffer[], decoder: Decoder): Outco
         requests.push(Array.from({ length: argv.count }, (_, index) => argv.latin1(index)));
       }
       from = end;
-      // The decoder must not depend on what another connection left in the shared arguments.
+      // Resets the argument object, which connections share, to check that the decoder does not depend on its earlier contents.
       argv.reset(buffer);
     }
     pending = buffer.subarray(from);

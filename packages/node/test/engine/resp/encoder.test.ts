@@ -140,7 +140,7 @@ describe("The output buffer", () => {
     expect(reply.takePending().length).toBe(4 + "$3145728\r\n".length + value.length + 2);
   });
 
-  test("is handed over completely, and later replies go to a new one", () => {
+  test("is handed over completely, and later replies go to a new buffer", () => {
     const reply = new RespReply();
     reply.ok();
     const first = reply.takePending();
@@ -160,7 +160,7 @@ describe("The output buffer", () => {
     expect(reply.takePending().buffer).toBe(first.buffer);
   });
 
-  test("drops the replies since a mark", () => {
+  test("can drop the replies written since a marked position", () => {
     const reply = new RespReply();
     reply.ok();
     const mark = reply.mark();
@@ -169,7 +169,7 @@ describe("The output buffer", () => {
     expect(reply.takePending().toString()).toBe("+OK\r\n");
   });
 
-  test("returns its chunk when everything is dropped", () => {
+  test("returns its chunk to the pool when all replies are dropped", () => {
     const pool = new ChunkPool();
     const reply = new RespReply(pool);
     reply.bulk(Buffer.alloc(100_000));
@@ -235,7 +235,7 @@ test("A reused chunk returns each reply with its own length", () => {
   }
 });
 
-test("A silent reply accepts every reply type and reports RESP2", () => {
+test("SilentReply, which discards its output, accepts every reply type and reports RESP2", () => {
   const reply = new SilentReply();
   for (const [, write] of cases) write(reply);
   expect(reply.protocol).toBe(2);

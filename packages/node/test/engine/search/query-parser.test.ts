@@ -94,7 +94,7 @@ describe("a query of dialect 1", () => {
     '@u:""',
     "-x y=>[KNN 1 @v $vec]",
   ])(
-    "%s is valid only in dialect 2, in which it is parsed if the client names no dialect",
+    "%s is valid only in dialect 2, and is parsed in that dialect if the client names none",
     (text) => {
       expect(() => parse(text, 1)).toThrow("this query needs DIALECT 2");
       expect(parse(text, 1, true)).toEqual(parse(text));
@@ -174,7 +174,7 @@ describe("a query of dialect 2", () => {
     ],
     ["(@t:the)=>[KNN 0 @v $vec HYBRID_POLICY BATCHES]", "all", 0, 0, "__v_score"],
     ["(*)=>[KNN 1 @v $vec]=>{$ef_runtime: $five; $yield_distance_as: d}", "all", 1, 5, "d"],
-  ])("%s asks for the nearest vectors", (text, filter, count, explored, distanceName) => {
+  ])("%s is parsed as a nearest-neighbour query", (text, filter, count, explored, distanceName) => {
     const query = parse(text);
     expect(shown(query.filter)).toBe(filter);
     const vector = Float32Array.of(1, 2);

@@ -1,4 +1,4 @@
-/** The cases of a repair that the simulator's matrix does not reach. */
+/** Tests the cases of slot map repair (after a shard is restored or replaced) that the simulator's scenarios do not reach. */
 import { expect, it } from "vitest";
 import {
   firstMap,
@@ -94,7 +94,7 @@ function unevenPlan(level = 11): SlotMap {
   return accepted(withChange(map, { kind: "rebalance" }));
 }
 
-it("moves between different pairs of shards run together, unless a shard is at level 10", () => {
+it("slot moves between different pairs of shards run concurrently, unless a shard is at feature level 10", () => {
   const map = unevenPlan();
   const [one, other] = runningMoves(map);
   expect(new Set([one.from, one.to, other.from, other.to]).size).toBe(4);
@@ -107,7 +107,7 @@ it("moves between different pairs of shards run together, unless a shard is at l
   expect(runningMoves(unevenPlan(10))).toHaveLength(1);
 });
 
-it("a failed move and a replaced shard stop the plan, but not the move of another pair", () => {
+it("a failed move or a replaced shard stops the rebalancing plan, but not a running move between two other shards", () => {
   const map = unevenPlan();
   const [one, other] = runningMoves(map);
   const failed = withEndedMove(map, one.id, "no memory");
@@ -119,13 +119,13 @@ it("a failed move and a replaced shard stop the plan, but not the move of anothe
   );
 });
 
-it("if two restored shards own the same slot, the one with the later epoch gets it", () => {
+it("if two restored shards own the same slot, the shard with the later epoch gets it", () => {
   const map = rejoined(withRestoredFirst(balanced(2), ALL_SLOTS, 4), 1, HIGH, { isRestored: true });
   expect(slotsOf(claimed(map, 1, HIGH, { epoch: 5 }))).toEqual([LOW, HIGH]);
   expect(slotsOf(claimed(map, 1, HIGH, { epoch: 3 }))).toEqual([ALL_SLOTS, []]);
 });
 
-it("claims of an earlier repair are ignored", () => {
+it("slot claims from an earlier repair are ignored", () => {
   const map = rejoined(balanced(2), 1, HIGH, { isRestored: true });
   const claims = {
     repairId: "other",
@@ -136,7 +136,7 @@ it("claims of an earlier repair are ignored", () => {
   expect(withClaims(map, 1, claims)).toBe(map);
 });
 
-it("a restored first shard waits for a shard that only a survivor knows", () => {
+it("a restored first shard waits for a shard that is missing from its own slot map but known to a surviving shard", () => {
   const known = { nextMoveId: 99, shards: [0, 1, 2].map((id) => ({ id, names: [`node${id}`] })) };
   const map = claimed(rejoined(withRestoredFirst(balanced(2), LOW), 1, HIGH, { known }), 1, HIGH);
   expect(silentShards(map)).toMatchObject([{ id: 2, invited: ["node2"] }]);
@@ -150,7 +150,7 @@ it("a shard with an intact log gets its slots back after a repair has ended with
   expect([isRepairing(map), slotsOf(map)]).toEqual([false, [LOW, HIGH]]);
 });
 
-it("a shard with slots is only given up by the operator, at the revision that showed the loss", () => {
+it("only the operator can give up on a lost shard that owns slots, and must name the slot map revision that showed the loss", () => {
   const map = withRestoredFirst(balanced(2), LOW);
   expect(withoutEmptyParticipants(map)).toBe(map);
   expect(withChange(map, { kind: "rebalance" })).toMatch(/not settled/);
@@ -160,7 +160,7 @@ it("a shard with slots is only given up by the operator, at the revision that sh
   expect(slotsOf(moved(repaired))).toEqual([ALL_SLOTS]);
 });
 
-it("an empty group that replaces a shard leaves only that shard's slots without an owner", () => {
+it("an empty Raft group that replaces a shard leaves only that shard's slots without an owner", () => {
   const empty = { ...group(1), clusterId: "new" };
   const map = claimed(accepted(withGroup(balanced(2), empty, true)), 1, []);
   expect([isRepairing(map), lostSlots(map)]).toEqual([false, HIGH]);

@@ -81,7 +81,7 @@ describe("slots", () => {
     expect(slotOf(Buffer.from(`{${key}}`), 1, key.length + 1)).toBe(slot);
   });
 
-  it("sets of ranges behave as sets", async () => {
+  it("sets of slot ranges behave like mathematical sets", async () => {
     const range = fc
       .tuple(fc.nat(30), fc.nat(5))
       .map(([first, more]): SlotRanges => [[first, first + more]]);
@@ -101,14 +101,14 @@ describe("slots", () => {
   });
 });
 
-describe("plans", () => {
+describe("rebalancing plans", () => {
   it.each([2, 3, 10, 50, SHARDS_MAX])("%i shards get equally many slots", (count) => {
     const map = balanced(count);
     expectEven(map);
     expect(accepted(withChange(map, { kind: "rebalance" })).moves).toEqual([]);
   });
 
-  it("a third shard gets its slots from both others, and no other slot moves", () => {
+  it("a third shard gets its slots from both existing shards, and no other slot moves", () => {
     const planned = accepted(withChange(joined(3, balanced(2)), { kind: "rebalance" }));
     expect(planned.plannedSlots).toBe(5461);
     expect(new Set(planned.moves.map(({ to }) => to))).toEqual(new Set([2]));
@@ -116,7 +116,7 @@ describe("plans", () => {
     expectEven(moved(planned));
   });
 
-  it("a removed shard leaves the map after its slots, and cannot join again", () => {
+  it("a removed shard leaves the slot map once its slots have moved, and cannot join again", () => {
     const map = moved(withChange(balanced(3), { kind: "remove", id: 1 }));
     expect(map.shards.map(({ id }) => id)).toEqual([0, 2]);
     expectEven(map);
@@ -124,7 +124,7 @@ describe("plans", () => {
     expect(withChange(map, { kind: "remove", id: 0 })).toMatch(/cannot be removed/);
   });
 
-  it("a failed or cancelled plan keeps the finished moves and the shard that was to leave", () => {
+  it("a failed or cancelled plan keeps its finished moves, and keeps the shard that was to be removed", () => {
     const planned = accepted(withChange(balanced(3), { kind: "remove", id: 1 }));
     const [{ id, slots }] = planned.moves;
     const failed = withEndedMove(planned, id, "no memory");
@@ -147,7 +147,7 @@ describe("plans", () => {
   });
 });
 
-describe("joining", () => {
+describe("a Raft group that joins as a shard", () => {
   const map = balanced(2);
   const own = { lineage: map.lineage, owned: map.shards[1].slots, clusterId: "restored" };
 
@@ -171,11 +171,11 @@ describe("joining", () => {
     expect(withGroup(map, report, isInvited)).toMatch(error);
   });
 
-  it("an invited group with the shard's slots replaces it", () => {
+  it("an invited group that owns the shard's slots replaces that shard", () => {
     expect(accepted(withGroup(map, group(1, own), true)).shards[1].clusterId).toBe("restored");
   });
 
-  it("only a later report changes a shard's members", () => {
+  it("a report changes a shard's members only if it is newer than the last report", () => {
     const { members } = group(7);
     expect(withGroup(map, group(1, { members }), false)).toBe(map);
     expect(
@@ -194,7 +194,7 @@ describe("joining", () => {
     expect(withChange(restored, { kind: "rebalance" })).toMatch(/has not joined again/);
   });
 
-  it("an invitation has limits", () => {
+  it("an invitation is limited in its number of nodes and in its shard ID", () => {
     const names = Array.from({ length: SHARD_NAMES_MAX + 1 }, (_, index) => `n${index}`);
     expect(withChange(map, { kind: "add", id: 2, names })).toMatch(/between 1 and 64 nodes/);
     expect(withChange(map, { kind: "add", id: SHARDS_MAX, names: ["n"] })).toMatch(

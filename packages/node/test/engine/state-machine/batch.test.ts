@@ -45,7 +45,7 @@ describe("a batch of writes", () => {
     expect(recordsOf(builder.seal(ORIGIN))).toEqual(expected);
   });
 
-  it("returns its records, origin and stamp", () => {
+  it("returns its records, its origin node, and the leader's time and seed", () => {
     const batch = batchOf("one", "", "three");
     stamp(batch, { timeMs: 1_700_000_000_123, seed: 0xdeadbeef });
     const reader = new BatchReader();
@@ -70,7 +70,7 @@ describe("a batch of writes", () => {
     expect(builder.seal(ORIGIN)).toHaveLength(BATCH_HEADER_BYTES + 8 + 5);
   });
 
-  it("can be renumbered", () => {
+  it("can be given a new sequence number", () => {
     const batch = batchOf("one");
     renumber(batch, { incarnation: 70_000, sequence: 1 });
     const reader = new BatchReader();

@@ -45,7 +45,7 @@ function fed() {
 
 const script = (text: string) => encodeRequest(["EVAL", text, "0"]);
 
-it("sends absolute times, generated IDs and popped members, and nothing for a write without effect", () => {
+it("the replication stream has absolute times, generated IDs and popped members, and nothing for a write without effect", () => {
   const { effectsOf } = fed();
   expect(effectsOf("SET a 1 EX 5", "SET a 2 NX", "XADD s * f v", "SADD m x y", "DEL none")).toEqual(
     ["SET a 1 PXAT 6000", "XADD s 1000-0 f v", "SADD m x y"],
@@ -65,7 +65,7 @@ it("wraps the effects of one request in MULTI, and ends each entry in database 0
   ]);
 });
 
-it("sends nothing of a request that was undone", () => {
+it("sends nothing to Redis replicas for a request that was rolled back", () => {
   const { node, effectsOf } = fed();
   node.machine.settings.change(["request-work-limit", "5"]);
   const stopped = script("redis.call('SELECT', 2); redis.call('SET', 'a', 1); while true do end");
@@ -88,7 +88,7 @@ it("sends the removal of expired and evicted keys and of expired fields", () => 
   expect(lines).toEqual(["UNLINK a", "HDEL h f", "UNLINK b"]);
 });
 
-it("reports a value that Redis has no form for, and removes the key that it replaces", () => {
+it("reports a value that Redis cannot represent, and sends a deletion of the key that this value replaces", () => {
   const { effectsOf } = fed();
   expect(effectsOf("BF.ADD filter x", "RENAME filter other")).toEqual([
     "UNLINK other",
@@ -112,7 +112,7 @@ it("sends JSON commands in a new stream once repl-json is set", () => {
   expect(effectsOf(renew("second"), "JSON.SET doc $ [1]")).toEqual(["PING", "JSON.SET doc $ [1]"]);
 });
 
-it("ends the stream when no node has renewed it for an hour, and begins another with a new ID", () => {
+it("ends the replication stream when no node has renewed it for an hour, and begins another with a new ID", () => {
   const { node, effectsOf } = fed();
   node.timeMs += FEED_IDLE_MS;
   expect(effectsOf(renew("ignored"))).toEqual(["PING"]);
@@ -123,7 +123,7 @@ it("ends the stream when no node has renewed it for an hour, and begins another 
   expect(node.machine.header().feed).toMatchObject({ id: "second", offset: 14 });
 });
 
-it("ends the stream instead of holding the effects of an entry that exceeds the limit", () => {
+it("ends the replication stream instead of buffering the effects of an entry that exceeds the limit", () => {
   const { node, effectsOf } = fed();
   const times = ENTRY_EFFECT_BYTES_MAX / 2 ** 22 + 1;
   effectsOf("SETRANGE a 4194303 x");
@@ -134,7 +134,7 @@ it("ends the stream instead of holding the effects of an entry that exceeds the 
 });
 
 it.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12])(
-  "produces the same bytes on a node without the client, with cold values and after restarts (seed %d)",
+  "produces the same bytes on a node without the writing client, with values on disk and after restarts (seed %d)",
   (seed) => {
     const [own, other] = [fed(), fed()];
     for (const { node } of [own, other]) node.machine.settings.change(["request-work-limit", "5"]);
@@ -156,7 +156,7 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12])(
   },
 );
 
-it("keeps a backlog whose bytes can be read across its blocks", () => {
+it("keeps a replication backlog that can be read across the boundaries of its blocks", () => {
   const backlog = new FeedBacklog();
   const bytes = Buffer.from(
     Array.from({ length: 2 * BACKLOG_BLOCK_BYTES + 9 }, (_, at) => at % 251),

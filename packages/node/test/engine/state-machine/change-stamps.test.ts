@@ -6,7 +6,7 @@ const key = (text: string): [Buffer, number, number] => {
   return [bytes, 2, bytes.length];
 };
 
-test("a changed key is found, wherever its bytes are in the buffer", () => {
+test("the table of changed keys finds a changed key at any offset in a buffer", () => {
   const stamps = new ChangeStamps();
   stamps.note(...key("before"));
   const since = stamps.count;
@@ -17,18 +17,18 @@ test("a changed key is found, wherever its bytes are in the buffer", () => {
   expect(stamps.hasChangedSince(stamps.count, ...key("stock"))).toBe(false);
 });
 
-test("false positives are rare", () => {
+test("an unchanged key is rarely reported as changed", () => {
   const stamps = new ChangeStamps();
   for (let at = 0; at < 1000; at++) stamps.note(...key(`written:${at}`));
   let mistaken = 0;
   for (let at = 0; at < 10_000; at++) {
     if (stamps.hasChangedSince(0, ...key(`watched:${at}`))) mistaken++;
   }
-  // Each half of the table is 3% full, so both match for about 9 of 10,000 keys.
+  // A false positive needs a match in both halves of the table. Each half is 3% full, so this happens for about 9 of 10,000 keys.
   expect(mistaken).toBeLessThan(30);
 });
 
-test("a restored copy gives the same results, and the record's size depends on the number of changes", () => {
+test("a restored table gives the same results, and the size of its serialized form depends on the number of changes", () => {
   const stamps = new ChangeStamps();
   for (let at = 0; at < 100; at++) stamps.note(...key(`k${at}`));
   const since = stamps.count;
@@ -49,19 +49,19 @@ test("a restored copy gives the same results, and the record's size depends on t
   expect(copy.digest()).not.toBe(stamps.digest());
 });
 
-test("changes too old for a record are forgotten on all nodes alike", () => {
+test("changes that are too old for the serialized form are forgotten identically on all nodes", () => {
   const stamps = new ChangeStamps();
   stamps.restore({ count: 0xffffffff, ages: Buffer.from([1, 0, 0xfe, 0xff, 0xff, 0xff]) });
   expect(stamps.record().ages).toHaveLength(6);
   stamps.note(...key("a"));
   stamps.note(...key("b"));
-  // The oldest stamp is dropped, so a query from before it reports every key as changed.
+  // The oldest change is dropped, so a query for an earlier time reports every key as changed.
   expect(stamps.record().ages).toHaveLength(4 * 6);
   expect(stamps.hasChangedSince(0, ...key("never written"))).toBe(true);
   expect(stamps.hasChangedSince(3, ...key("never written"))).toBe(false);
 });
 
-test("a malformed record is refused", () => {
+test("a malformed serialized table is refused", () => {
   const stamps = new ChangeStamps();
   for (const [count, ages] of [
     [1.5, Buffer.alloc(0)],
@@ -72,7 +72,7 @@ test("a malformed record is refused", () => {
   }
 });
 
-test("after a restore, counts on from beyond a lost history of up to 2,000 changes per millisecond", () => {
+test("after a restore from a backup, the change counter skips past any lost history of up to 2,000 changes per millisecond", () => {
   const [lost, restored] = [new ChangeStamps(), new ChangeStamps()];
   const timeMs = Date.UTC(2111, 0);
   lost.skipLostHistory(timeMs);

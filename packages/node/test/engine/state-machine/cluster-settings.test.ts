@@ -56,7 +56,7 @@ describe("cluster-wide settings", () => {
     expect(() => settings.restore({ revision: 3, values: { [wrong[0]]: "?" } })).toThrow(/agree/);
   });
 
-  it("come from the first node in a new cluster, and are the defaults in one that already has keys", () => {
+  it("come from the first node's configuration in a new cluster, and are the defaults in a cluster that already has keys", () => {
     const { settings } = fresh();
     settings.begin(["set-max-intset-entries", "9"], false);
     settings.begin(["set-max-intset-entries", "10"], false);
@@ -66,7 +66,7 @@ describe("cluster-wide settings", () => {
     expect([existing.current, existing.revision]).toEqual([OLD_DEFAULTS, 1]);
   });
 
-  it("have lease reads in a new cluster, also if it got keys and a snapshot before its first settings", () => {
+  it("default to lease reads in a new cluster, even if it got keys and a snapshot before its initial settings", () => {
     const [before, after] = [fresh().settings, fresh().settings];
     before.adoptNewDefaults();
     after.restore(before.record());
@@ -75,7 +75,7 @@ describe("cluster-wide settings", () => {
     expect(after.current).toEqual({ ...defaultAgreedSettings(), isolatedShards: "unset" });
   });
 
-  it("let isolated shards serve once sharding is turned on at level 11, unless the operator has chosen", () => {
+  it("default acl-isolated-shards to serve once sharding is turned on at feature level 11, unless the operator has set it", () => {
     const [untouched, chosen] = [0, 1].map(() => fresh().settings);
     chosen.change(["acl-isolated-shards", "refuse"]);
     for (const settings of [untouched, chosen]) settings.adoptIsolationDefault();
@@ -85,7 +85,7 @@ describe("cluster-wide settings", () => {
     ]);
   });
 
-  it("keep session reads in a cluster that has its first settings already", () => {
+  it("keep session reads as the default in a cluster that already has its initial settings", () => {
     const { settings } = fresh();
     settings.begin([], false);
     settings.adoptNewDefaults();
@@ -93,7 +93,7 @@ describe("cluster-wide settings", () => {
     expect(settings.record()!.values).not.toHaveProperty("default-read-consistency");
   });
 
-  it("replace session reads at feature level 12, and remember whether the log had an operator's choice", () => {
+  it("change the default from session to lease reads at feature level 12, and remember whether an operator had chosen session", () => {
     const [inherited, chosen] = [fresh().settings, fresh().settings];
     inherited.begin([], false);
     chosen.begin(["default-read-consistency", "session"], false);
@@ -107,7 +107,7 @@ describe("cluster-wide settings", () => {
     expect(chosen.replacedSession).toBeNull();
   });
 
-  it("record the same settings as release 0.3.0, whose members compare the state hash", () => {
+  it("are stored with the same names as in release 0.3.0, because members of that release compare the state hash", () => {
     const { settings } = fresh();
     settings.begin([], false);
     expect(Object.keys(settings.record()!.values).toSorted()).toEqual([

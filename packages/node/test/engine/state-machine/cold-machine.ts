@@ -1,4 +1,4 @@
-/** A state machine whose values can be moved to segments. It notes the reads that `NeededValues` has not foreseen. */
+/** A state machine whose values can be moved to segment files on disk. It counts the disk reads that `NeededValues` did not predict. */
 import { EntryKind, type Entry } from "@ferrite/raft";
 import type { ColdPlace, ColdValues, PageRange } from "@ferrite/storage";
 import {
@@ -78,7 +78,10 @@ export class ColdMachine {
   timeMs = 1000;
   /** The node that proposes the next entries. */
   origin = 1;
-  /** The reads of the last entry that would have blocked, unless it has announced that it may read more. */
+  /**
+   * Counts the last entry's unpredicted disk reads, which would have blocked. They do not count if the prediction was marked as
+   * incomplete.
+   */
   unforeseenReads = 0;
   /** See `WriteClient.rehearsesTransaction`. */
   rehearses = false;
@@ -92,7 +95,7 @@ export class ColdMachine {
     prefetch: (places) => this.#values.prefetch?.(places),
   };
   #needed: NeededValues | null = null;
-  /** Segments from this one on are sealed by the running entry, so a node has them in memory. */
+  /** Segments with this ID or a higher one were created by the running entry, so a node still has them in memory. */
   #openId = 1;
 
   constructor(values: ColdValues = new CheckedValues(), level = FEATURE_LEVEL_MAX) {
@@ -107,7 +110,10 @@ export class ColdMachine {
     return this.#apply(this.entry(BatchKind.Commands, bytes), hasClient);
   }
 
-  /** Moves the values of these keys, or `range` of their pages. A compaction also moves all cold pages. */
+  /**
+   * Moves the values of these keys, or a `range` of their pages, to disk. A compaction also rewrites all pages that are already on
+   * disk.
+   */
   spill(
     keys: readonly string[],
     more: Partial<SpillParameters> = {},
@@ -233,7 +239,7 @@ export class ColdMachine {
       membersChanged: () => undefined,
     };
     this.#needed = this.needed(entry);
-    // Nothing foresees which pages a command will read.
+    // Page reads are never predicted, because the pages that a command will read are not known in advance.
     this.#needed.places.push(...this.#coldPages().values());
     this.#openId = this.machine.keyspace.cold.segments.openId;
     this.unforeseenReads = 0;

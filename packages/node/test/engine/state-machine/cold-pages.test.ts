@@ -1,4 +1,7 @@
-/** Collections whose leaves are on disk: what they cost in stubs and reads, and which of them the leader chooses. */
+/**
+ * Tests collections whose B+ tree leaves are on disk: how many in-memory references (stubs) and reads they need, and which leaves
+ * the leader chooses to move.
+ */
 import { KeyspaceError, type ColdPlace, type Keyspace } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
 import {
@@ -57,14 +60,14 @@ const LARGE = [
 ];
 const LARGE_KEYS = ["list", "hash", "set", "sorted", "stream"];
 
-describe("a small collection", () => {
+describe("a small collection on disk", () => {
   it.each([
     [`HSET k user 1 cart ${KILOBYTE.repeat(4)} more ${KILOBYTE}`, "HGETALL k"],
     [`HSETEX k EX 999 FIELDS 2 code 1 cart ${KILOBYTE.repeat(4)}`, "HGETALL k"],
     [`RPUSH k ${words(10, () => KILOBYTE)}`, "LRANGE k 0 -1"],
     [`SADD k ${words(10, (at) => KILOBYTE + at)}`, "SMEMBERS k"],
     [`XADD k 1 body ${KILOBYTE}`, "XRANGE k - +"],
-  ])("costs one stub and one read (%#)", (write, read) => {
+  ])("needs one in-memory reference and one disk read (%#)", (write, read) => {
     const { node, run, keyspace } = start(write);
     const [reply] = run(read);
     node.moveToDisk("k");
@@ -74,7 +77,7 @@ describe("a small collection", () => {
     keyspace.checkInvariants();
   });
 
-  it("has one stub again after a push", () => {
+  it("is back to a single in-memory reference when it moves to disk again after a push", () => {
     const { node, keyspace } = start(`RPUSH k ${words(4, () => KILOBYTE)}`);
     node.moveToDisk("k");
     node.apply([`RPUSH k ${KILOBYTE}`]);
@@ -91,7 +94,7 @@ describe("a small collection", () => {
   });
 });
 
-describe("a large collection", () => {
+describe("a large collection on disk", () => {
   it("keeps less than 2% in memory, and is read page by page", () => {
     const { node, run, keyspace } = start(...LARGE);
     const hotBytes = keyspace.dataBytes;
@@ -109,7 +112,7 @@ describe("a large collection", () => {
     keyspace.checkInvariants();
   });
 
-  it("is counted, measured, renamed, restored and deleted without a read", () => {
+  it("is counted, measured, renamed, restored and deleted without a disk read", () => {
     const { node, run, values } = start(...LARGE);
     node.moveToDisk(...LARGE_KEYS);
     values.isFailing = true;
@@ -131,7 +134,7 @@ describe("a large collection", () => {
     expect(keyspace.cold.segments.sealed.size).toBe(0);
   });
 
-  it("is trimmed without reading the leaves that it loses", () => {
+  it("is trimmed without reading the leaves that are removed", () => {
     const { node, run } = start(...LARGE);
     node.moveToDisk("list", "stream");
     expect(run("LTRIM list 1901 -1")).toEqual(["+OK\r\n", 1]);
@@ -147,7 +150,7 @@ describe("a large collection", () => {
     expect(placesOf(keyspace, "set").length).toBeGreaterThan(5000 / MERGED_ELEMENTS_MAX);
   });
 
-  it("moves no more than maxdisk allows", () => {
+  it("moves no more data to disk than maxdisk allows", () => {
     const { node, keyspace } = start(LARGE[0]);
     node.machine.settings.change(["maxdisk", "100000"]);
     node.spill(["list"]);
@@ -156,7 +159,7 @@ describe("a large collection", () => {
   });
 
   it.each(["forward", "backward"])(
-    "names the leaves that a %s walk will read next",
+    "lists the leaves that a %s traversal will read next",
     (direction) => {
       const { node, keyspace, values } = start(LARGE[0]);
       node.moveToDisk("list");
@@ -184,7 +187,7 @@ function placesOf(keyspace: Keyspace, key: string): ColdPlace[] {
   return places;
 }
 
-describe("the leader's candidates", () => {
+describe("the leader's candidates for moving to disk", () => {
   /** Moves every candidate until there are too few, and returns them in order. */
   function drain(node: ColdMachine, runBytes = 100_000): Candidate[] {
     const candidates = new SpillCandidates();
@@ -214,7 +217,7 @@ describe("the leader's candidates", () => {
     expect(drain(node)).toEqual([]);
   });
 
-  it("rank a queue's backlog first, but not QUEUE_END_BYTES at its ends", () => {
+  it("rank the middle of a queue first, but not the QUEUE_END_BYTES at each end", () => {
     const stream = LARGE.filter((line) => line.startsWith("XADD"));
     const { node } = start(LARGE[0], LARGE[0], ...stream);
     const backlog = drain(node).filter(({ rank }) => rank === BACKLOG_RANK);
@@ -231,7 +234,7 @@ describe("the leader's candidates", () => {
     const { node, keyspace } = start(
       ...Array.from({ length: count }, (_, at) => `ZADD z${at} 1 ${KILOBYTE}`),
     );
-    // Runs of one page make each sorted set, which has two trees, count as large.
+    // With a run length of one page, each sorted set counts as large, because it has two trees.
     expect(drain(node, 1).length).toBeGreaterThanOrEqual(2 * count);
     expect(keyspace.cold.pages.count).toBe(2 * count);
   });

@@ -113,7 +113,7 @@ const lines = fc
     return [name, ...given].join(" ");
   });
 
-/** A script also returns the replies of reads, which the log otherwise leaves to the client's node. */
+/** Wraps the command in a script, so that every node produces a reply. Outside a script, only the client's node runs a read. */
 function script(line: string): Buffer {
   const keys = [String(KEYS.length), ...KEYS];
   return encodeRequest(["EVAL", "return redis.pcall(unpack(ARGV))", ...keys, ...line.split(" ")]);
@@ -143,7 +143,7 @@ const steps = fc.record({
 const FILL = KEYS.map((key) => COMMANDS[key.slice(0, -1)][0].replace(" A ", ` ${key} `));
 const DUMPS = [0, 1].flatMap((at) => KEYS.map((key) => inDatabase(at, script(`DUMP ${key}`))));
 
-it("gives the same replies with values in memory or on disk, and reads only the cold values that it predicted", async () => {
+it("gives the same replies with values in memory or on disk, and reads from disk only the values that it predicted", async () => {
   let [coldSteps, pageSteps] = [0, 0];
   const property = fc.property(fc.array(steps, { minLength: 10, maxLength: 30 }), (all) => {
     const [plain, tiered, follower] = [new ColdMachine(), new WaitingMachine(), new ColdMachine()];

@@ -22,12 +22,12 @@ function withStrings(lengths: Readonly<Record<string, number>>, level?: number):
   return node;
 }
 
-function foreseen(node: ColdMachine, line: string): [count: number, isIncomplete: boolean] {
+function predictedReads(node: ColdMachine, line: string): [count: number, isIncomplete: boolean] {
   const { places, isIncomplete } = node.needed(node.entry(BatchKind.Commands, [request(line)]));
   return [places.length, isIncomplete];
 }
 
-/** The number of cold reads that the request was charged for, if they outweigh all else. */
+/** Returns the number of disk reads that the request was charged for, assuming that its other costs are negligible. */
 function chargedReads(node: ColdMachine, record: string | Buffer): number {
   expect(node.apply([record])).not.toMatch(/^-/);
   return Math.floor(node.machine.budget.workNs / COLD_READ_NS);
@@ -37,8 +37,8 @@ function script(text: string, ...keys: string[]): Buffer {
   return encodeRequest(["EVAL", text, String(keys.length), ...keys]);
 }
 
-describe("a Spill entry", () => {
-  it("moves no value beyond maxdisk, and a new quota ends the exhaustion", () => {
+describe("a log entry that moves values to disk (Spill)", () => {
+  it("moves no value beyond maxdisk, and raising maxdisk clears the exhausted flag", () => {
     const node = new ColdMachine();
     const { settings, keyspace } = node.machine;
     settings.change(["maxdisk", "600"]);
@@ -58,20 +58,20 @@ describe("a Spill entry", () => {
   });
 });
 
-describe("the values that are loaded for an entry", () => {
-  it("omit those that it replaces, deletes or only describes", () => {
+describe("the values that are loaded from disk before an entry is applied", () => {
+  it("omit values that the entry replaces or deletes, or whose metadata is all that it needs", () => {
     const node = withStrings({ a: 300, b: 300 });
     for (const line of ["SET a x", "MSET a x b y", "DEL a b", "EXPIRE a 5", "SETNX a x"]) {
-      expect(foreseen(node, line), line).toEqual([0, false]);
+      expect(predictedReads(node, line), line).toEqual([0, false]);
     }
-    expect(foreseen(node, "RENAME a b")).toEqual([0, true]);
+    expect(predictedReads(node, "RENAME a b")).toEqual([0, true]);
   });
 
   it("are limited to NEEDED_BYTES_MAX in total, which only the first value may exceed", () => {
     const node = withStrings({ large: NEEDED_BYTES_MAX + 1, small: 300 });
-    expect(foreseen(node, "BITOP OR to large small")).toEqual([1, true]);
-    expect(foreseen(node, "BITOP OR to small large")).toEqual([1, true]);
-    expect(foreseen(node, "BITOP OR to small small")).toEqual([2, false]);
+    expect(predictedReads(node, "BITOP OR to large small")).toEqual([1, true]);
+    expect(predictedReads(node, "BITOP OR to small large")).toEqual([1, true]);
+    expect(predictedReads(node, "BITOP OR to small small")).toEqual([2, false]);
   });
 
   it.each(["ZRANGEBYSCORE sorted 0 5", "GEOSEARCH sorted FROMLONLAT 0 0 BYRADIUS 1 km"])(
@@ -108,11 +108,11 @@ describe("the values that are loaded for an entry", () => {
     const keys = Array.from({ length: FORESEEN_WAITERS_MAX + 1 }, (_, at) => `to${at}`);
     node.apply(keys.flatMap((key) => [`RPUSH ${key} ${LONG}`, `BLMOVE from ${key} LEFT LEFT 0`]));
     node.moveToDisk(...keys);
-    expect(foreseen(node, "RPUSH from job")).toEqual([FORESEEN_WAITERS_MAX, false]);
+    expect(predictedReads(node, "RPUSH from job")).toEqual([FORESEEN_WAITERS_MAX, false]);
   });
 });
 
-describe("the budget", () => {
+describe("the cost budget for values on disk", () => {
   const reads = (...keys: string[]): string =>
     `for i = 1, 10 do ${keys.map((key) => `redis.call('GETBIT', '${key}', 0)`).join(" ")} end`;
 
@@ -127,16 +127,16 @@ describe("the budget", () => {
     expect(readsOf(count) - readsOf(FREE_KEYS_MAX)).toBeGreaterThan(1000);
   });
 
-  it("below level 12, charges a script once for a small undeclared value, and never for a declared one", () => {
+  it("below feature level 12, charges a script once for a small undeclared value, and never for a declared one", () => {
     const node = withStrings({ a: 300, b: 300 }, 11);
     const base = chargedReads(node, script(reads("a", "b"), "a", "b"));
     expect(base).toBeLessThan(2);
     expect(chargedReads(node, script(reads("a", "b"))) - base).toBeOneOf([1, 2]);
   });
 
-  it("below level 12, charges again for a value that is too large to stay in the cache", () => {
+  it("below feature level 12, charges for every read of a value that is too large to stay in the cache", () => {
     const node = withStrings({ large: 1_000_000, declared: 300 }, 11);
-    // Each read of a megabyte costs 21 times the base price.
+    // Each read of a megabyte costs 21 times as much as the smallest disk read.
     expect(chargedReads(node, script(reads("large", "declared"), "declared"))).toBeGreaterThan(200);
   });
 
@@ -146,7 +146,7 @@ describe("the budget", () => {
     expect(chargedReads(node, script(text, "first", "second"))).toBeGreaterThan(200);
   });
 
-  it("charges SORT for each cold key that a pattern names", () => {
+  it("charges SORT for each on-disk key that a pattern names", () => {
     const node = withStrings({ "w:1": 300 });
     node.apply([`RPUSH ids${" 1".repeat(10)} 2`]);
     expect(chargedReads(node, "SORT ids BY nosort GET w:* STORE to")).toBe(10);

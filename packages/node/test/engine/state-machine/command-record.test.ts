@@ -53,7 +53,7 @@ describe("reading a command out of a batch", () => {
     }
   });
 
-  it("survives any bytes", async () => {
+  it("does not crash on arbitrary bytes", async () => {
     await test(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const buffer = Buffer.from(bytes);
@@ -84,7 +84,7 @@ describe("the subscriber counts in a record", () => {
     expect(audience.receivers({ isShard: false, channel })).toBe(0);
   });
 
-  it("make a truncated record unreadable", () => {
+  it("make the record unreadable if it is truncated at any byte", () => {
     const argv = new Argv();
     const audience = new Audience(argv);
     for (let length = 0; length < record.length; length++) {

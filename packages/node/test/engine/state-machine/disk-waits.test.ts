@@ -62,7 +62,7 @@ class Twins {
     return one.reply;
   }
 
-  /** The pauses of apply, and the reads that have blocked. */
+  /** The number of times that apply has paused, and the number of reads that have blocked. */
   get counts(): [pauses: number, blockingReads: number] {
     return [this.waiting.pauses, this.waiting.cold.tier.blockingReads];
   }
@@ -98,7 +98,7 @@ describe("apply pauses for the disk", () => {
     expect(twins.counts).toEqual([1, 0]);
   });
 
-  it("while it returns the element of a disconnected client", () => {
+  it("while it pushes back the element of a disconnected client", () => {
     const twins = new Twins([`RPUSH list ${LONG}`], ["list"]);
     expect(twins.apply(encodeGiveBack(["LPUSH", "list", "job"], 0), "LLEN list")).toMatch(/^:1/);
     expect(twins.apply("LPOP list")).toBe("$3\r\njob\r\n");
@@ -117,7 +117,7 @@ describe("apply pauses for the disk", () => {
     expect(twins.counts[1]).toBe(0);
   });
 
-  it("for the effects that Redis replicas get, which then hold each write once", () => {
+  it("while it builds the stream for Redis replicas, which still contains each write once", () => {
     const twins = new Twins([LARGE_HASH, `SET a ${LONG}`], ["hash", "a"]);
     const streams = [twins.waiting, twins.cached].map(({ machine }) => {
       const parts: string[] = [];
@@ -134,7 +134,7 @@ describe("apply pauses for the disk", () => {
     expect(twins.counts[1]).toBe(0);
   });
 
-  it("and opens no journal for a plain write that cannot read from disk", () => {
+  it("but opens no undo journal for a plain write that cannot need a disk read", () => {
     const twins = new Twins([`SET cold ${LONG}`, "HSET hot f 1"], ["cold"]);
     const { journal } = twins.cached.machine.keyspace;
     let begun = 0;
@@ -152,7 +152,7 @@ describe("read-ahead", () => {
   const fill = keys.map((key) => `SET ${key} ${LONG}`);
 
   it.each(["#redis.call('GET', key)", "redis.call('APPEND', key, '')"])(
-    "lets a script with %s on many undeclared keys wait twice",
+    "makes a script that runs %s on many undeclared keys wait for the disk only twice",
     (length) => {
       const twins = new Twins(fill, keys);
       const text = `local n = 0 for i = 1, 1000 do local key = 'k' .. i .. 'x' n = n + ${length} end return n`;
@@ -204,20 +204,23 @@ describe("read-ahead", () => {
     ["a transaction", transaction(...fields.map((field) => `HDEL hash ${field}`))],
     ["a script", script("for i = 1, 2000 do redis.call('HDEL', 'hash', i) end")],
     ["COPY", "COPY hash copy"],
-  ])("lets %s wait a few times for all pages of a collection", (_name, record) => {
-    const twins = withCollections();
-    expect(twins.apply(record)).not.toMatch(/^-ERR/);
-    expect(twins.counts[0]).toBeLessThan(5);
-    expect(twins.counts[1]).toBe(0);
-  });
+  ])(
+    "makes %s wait for the disk only a few times to read all pages of a collection",
+    (_name, record) => {
+      const twins = withCollections();
+      expect(twins.apply(record)).not.toMatch(/^-ERR/);
+      expect(twins.counts[0]).toBeLessThan(5);
+      expect(twins.counts[1]).toBe(0);
+    },
+  );
 
-  it("lets SORT wait once for all keys of a pattern", () => {
+  it("makes SORT wait for the disk only once for all keys of a pattern", () => {
     const twins = new Twins([...fill, `RPUSH ids ${names(1000, String).join(" ")}`], keys);
     expect(twins.apply("SORT ids GET k*x STORE to")).toBe(":1000\r\n");
     expect(twins.counts).toEqual([1, 0]);
   });
 
-  it("lets a walk over 400 pages wait a few times, and a lookup read one page", () => {
+  it("makes a traversal of 400 pages wait only a few times, while a single lookup reads one page", () => {
     const twins = new Twins([LONG_LIST, LARGE_HASH], ["list", "hash"]);
     const { store } = twins.waiting.cold;
     expect(twins.apply(script("return #redis.call('HGET', 'hash', 77)"))).toBe(":300\r\n");
@@ -227,7 +230,7 @@ describe("read-ahead", () => {
     expect(twins.counts[1]).toBe(0);
   });
 
-  it("follows a consumer through a list over many requests", () => {
+  it("keeps prefetching ahead of a consumer that works through a list over many requests", () => {
     const twins = new Twins([LONG_LIST], ["list"], true);
     for (let count = 0; count < 200; count++) twins.waiting.apply(["LPOP list 100"]);
     expect(twins.waiting.machine.keyspace.size).toBe(0);
@@ -240,14 +243,14 @@ describe("read-ahead", () => {
     expect(twins.counts).toEqual([1, 0]);
   });
 
-  it("rehearses REHEARSED_RECORDS_MAX writes of an entry at a time", () => {
+  it("runs REHEARSED_RECORDS_MAX writes of an entry speculatively at a time, to find the pages that they need", () => {
     const twins = new Twins([LARGE_HASH], ["hash"], true);
     const repeated = names(REHEARSED_RECORDS_MAX, () => "HSET hash 1 new");
     twins.apply(...repeated, "HSET hash 700 new", "HSET hash 1400 new", "HSET hash 2000 new");
     expect(twins.counts).toEqual([2, 0]);
   });
 
-  it("forgets a walk after WALKS_MAX misses of other pages", () => {
+  it("forgets a sequential traversal after WALKS_MAX misses of other pages", () => {
     const place = (offsetBytes: number) =>
       ({ segmentId: 1, offsetBytes, lengthBytes: 16_000 }) as ColdPlace;
     const placesAfter = ({ offsetBytes }: ColdPlace): ColdPlace[] =>
@@ -295,8 +298,8 @@ describe("read-ahead", () => {
   });
 });
 
-describe("a request blocks for its remaining values", () => {
-  it("after WAITS_MAX waits", () => {
+describe("a request falls back to blocking reads for its remaining values", () => {
+  it("after it has waited for the disk WAITS_MAX times", () => {
     const keys = names(WAITS_MAX + 10, (at) => `k${at}x`);
     const twins = new Twins(
       keys.map((key, at) => `SET ${key} k${at + 2}x,${LONG}`),
@@ -324,7 +327,7 @@ describe("a request blocks for its remaining values", () => {
   });
 });
 
-describe("an entry that is stored and not applied", () => {
+describe("an entry that is in the log but not applied yet", () => {
   function withUpcoming(...records: (string | Buffer)[]) {
     const { waiting: node } = new Twins([`SET cold ${LONG}`, "SET hot 1"], ["cold"], true);
     node.cold.store.finish();
@@ -337,7 +340,7 @@ describe("an entry that is stored and not applied", () => {
     return { node, cold, entry, spares };
   }
 
-  it("has its values read before it is committed", () => {
+  it("has its values read from disk before it is committed", () => {
     const { node, cold, entry } = withUpcoming("APPEND cold w");
     cold.store.finish();
     expect([cold.tiering.gate.admits(entry, node.machine), cold.store.readCount]).toEqual([
@@ -346,7 +349,7 @@ describe("an entry that is stored and not applied", () => {
     ]);
   });
 
-  it("holds up only the lease reads of keys that it names", () => {
+  it("delays only the lease reads of keys that it names", () => {
     const { spares } = withUpcoming("APPEND cold w", transaction("GET hot", "RENAME a b"));
     expect(["hot", "cold", "a", "b"].map(spares)).toEqual([true, false, false, false]);
   });
@@ -356,11 +359,11 @@ describe("an entry that is stored and not applied", () => {
     ["a flush", "FLUSHALL"],
     ["a swap in a transaction", transaction("SWAPDB 0 1")],
     ["an internal write", encodeGiveBack(["LPUSH", "list", "job"], 0)],
-  ])("holds up all reads if it has %s", (_name, record) => {
+  ])("delays all reads if it has %s", (_name, record) => {
     expect(withUpcoming(record).spares("hot")).toBe(false);
   });
 
-  it("holds up all reads without a lease, or if the entries up to the read index are not known", () => {
+  it("delays all reads if the node has no lease, or if the entries up to the read index are not known", () => {
     const { cold, entry, spares } = withUpcoming("APPEND cold w");
     for (cold.readIndex of [Infinity, entry.index + 1]) expect(spares("hot")).toBe(false);
     cold.readIndex = entry.index;
@@ -372,7 +375,7 @@ describe("an entry that is stored and not applied", () => {
     }
   });
 
-  it("holds up the reads of a key that a blocked client may change", () => {
+  it("delays the reads of a key that a blocked client may change", () => {
     const { node, cold } = withUpcoming("APPEND cold w");
     node.apply(["BLMOVE from to LEFT LEFT 0"]);
     const entry = node.entry(BatchKind.Commands, [request("RPUSH from job")]);

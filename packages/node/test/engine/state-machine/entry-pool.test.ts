@@ -25,7 +25,7 @@ function adopted(records: readonly Buffer[], kind: BatchKind = BatchKind.Command
   return batch;
 }
 
-test("a buffer is reused only after its last reference has ended", () => {
+test("a buffer is reused only after its last reference is released", () => {
   const batch = adopted([command()]);
   expect(pool.retain(batch)).toBe(true);
   pool.release(batch);
@@ -34,7 +34,7 @@ test("a buffer is reused only after its last reference has ended", () => {
   expect(pool.take(batch.length).buffer).toBe(batch.buffer);
 });
 
-test("a buffer that was not adopted is never reused", () => {
+test("a buffer that was taken but never registered with the pool is not reused", () => {
   const bytes = pool.take(POOLED_BYTES_MIN);
   expect(pool.retain(bytes)).toBe(false);
   pool.release(bytes);
@@ -55,7 +55,7 @@ test("only a single plain command within the size limits is pooled", () => {
   expect(pool.isPooled(adopted([command(POOLED_BYTES_MAX - 72)]))).toBe(true);
 });
 
-test("a spare buffer serves only a request of about its size", () => {
+test("a free buffer is reused only for a request of about its size", () => {
   const batch = adopted([command(10 * POOLED_BYTES_MIN - 72)]);
   pool.release(batch);
   const lengthMin = batch.length / OVERSIZE_FACTOR_MAX;
@@ -64,7 +64,7 @@ test("a spare buffer serves only a request of about its size", () => {
   expect(pool.take(lengthMin).buffer).toBe(batch.buffer);
 });
 
-test("the oldest spare buffers are dropped beyond the limit, and clear also forgets those in use", () => {
+test("the oldest free buffers are dropped beyond the limit, and clear() also forgets the buffers in use", () => {
   const [first, second, third] = [1, 2, 3].map(() => adopted([command()]));
   pool.spareBytesMax = first.buffer.byteLength;
   pool.release(first);

@@ -1,4 +1,4 @@
-/** The runtime throws these errors itself, so that a change of their wording in a new version is noticed. */
+/** These tests make the JavaScript runtime throw the real errors, so that they notice if a new version changes the wording. */
 import { expect, it } from "vitest";
 import { ownMemoryError } from "../../../src/engine/state-machine/errors.ts";
 
@@ -34,6 +34,6 @@ it.each<[string, () => unknown]>([
   ["memory for a buffer", () => Buffer.allocUnsafeSlow(2 ** 52)],
   ["shared memory", () => new SharedArrayBuffer(2 ** 52)],
   ["stack", () => deepen(0)],
-])("a node that lacks %s stops", (_what, work) => {
+])("a node that runs out of %s stops", (_what, work) => {
   expect(ownMemoryError("set", thrownBy(work))?.code).toBe("OWN_MEMORY");
 });

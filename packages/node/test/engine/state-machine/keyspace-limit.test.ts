@@ -54,7 +54,7 @@ function apply(machines: readonly StateMachine[], ...words: readonly string[]): 
   for (const each of machines) each.apply(entry, NO_CLIENTS);
 }
 
-/** The same state as on a node that has caught up from a snapshot. */
+/** Returns a copy of the state, as on a node that has caught up from a snapshot. */
 function restoredFrom(source: StateMachine): StateMachine {
   const copy = machine();
   const restore = copy.keyspace.restore();
@@ -72,7 +72,7 @@ function restoredFrom(source: StateMachine): StateMachine {
 }
 
 describe("members with different memory fragmentation", () => {
-  it("apply the same writes, up to the last that a leader admits", () => {
+  it("apply the same writes, up to the last write that a leader would admit", () => {
     const fragmented = machine();
     let count = 0;
     while (fragmented.keyspace.reservedBytes < (CHUNKS_MAX - 1) * MEBIBYTE) {

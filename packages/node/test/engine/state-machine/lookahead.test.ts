@@ -26,7 +26,7 @@ class RecordingPrefetcher {
 
   readonly current = { set: vi.fn<(...known: unknown[]) => void>(), forget: vi.fn<() => void>() };
 
-  /** The hash is the key's length. */
+  /** As a simple stand-in, a key's hash is its length. */
   add(key: Uint8Array, start: number, end: number): number {
     this.ranges.push([start, end]);
     this.#added.push(Buffer.from(key.subarray(start, end)).toString());

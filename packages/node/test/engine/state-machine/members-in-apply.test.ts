@@ -153,12 +153,12 @@ describe("the feature level in the log (O13)", () => {
     expect(machine.members.level).toBe(1);
   });
 
-  it("stops a version without feature levels", () => {
+  it("stops a node whose version predates feature levels", () => {
     machine = newMachine(0);
     expect(() => raise(1)).toThrow(/levels up to 0; run version 7\.8\.9 or later/);
   });
 
-  it("also stops such a node when it comes in a snapshot", () => {
+  it("also stops a node that does not support it when it arrives in a snapshot", () => {
     const later = newMachine(50);
     later.members.raise(50, "9.9.9");
     const body = encodeHeader(later.header());
@@ -177,7 +177,7 @@ describe("the feature level in the log (O13)", () => {
     expect(() => newMachine(FEATURE_LEVEL_MAX).restoreHeader(header, at)).toThrow(advice);
   });
 
-  it("never goes back", () => {
+  it("never decreases", () => {
     machine = newMachine(30);
     raise(30, "3.0.0");
     raise(20, "2.0.0");
@@ -211,7 +211,7 @@ describe("the feature level in the log (O13)", () => {
 describe("permissions for membership writes", () => {
   beforeEach(() => raise(1));
 
-  it("leader writes are in entries that no node can forward", () => {
+  it("writes that only a leader may make use entry kinds that no node can forward", () => {
     const word = memberWriteText({ write: "drop", id: uuid(2) });
     expect(isWholeBatch(leaderEntry(BatchKind.Leader, InternalWrite.LeadMembers, word))).toBe(
       false,
@@ -219,7 +219,7 @@ describe("permissions for membership writes", () => {
     expect(isWholeBatch(leaderEntry(BatchKind.Raise, InternalWrite.RaiseLevel, "1", ""))).toBe(
       false,
     );
-    // In a node's ordinary batch they have no effect.
+    // In a node's ordinary batch, such writes have no effect.
     const record = encodeInternalWrite(InternalWrite.RaiseLevel, ["1", "x"]);
     apply(batch(1, record));
     expect(machine.members.levelVersion).toBe("7.8.9");
@@ -268,7 +268,7 @@ function newMachineAt(level: number): StateMachine {
 }
 
 describe("a member that is removed", () => {
-  it("loses its anchor and its session at that log position, and its late writes are never applied (R12)", () => {
+  it("loses its audit log anchor and its session at that log position, and its late writes are never applied (R12)", () => {
     raise(1);
     const set = Buffer.from("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\n1\r\n");
     const first = batch(3, set);

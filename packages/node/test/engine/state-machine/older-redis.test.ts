@@ -1,4 +1,4 @@
-/** Records of earlier releases must store what they stored then, and records at level 12 follow Redis 8.8. */
+/** Log records of earlier releases must still store what they stored then. Records at feature level 12 behave as in Redis 8.8. */
 import { expect, it } from "vitest";
 import { encodeWords } from "../../../../../test/compat/requests.ts";
 import { LEVEL_0_1, LEVEL_0_3, LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
@@ -68,7 +68,7 @@ it.each([
   expect(ask(nodeAt(LEVEL_0_4), "EVAL", script, "0")).toContain(current);
 });
 
-it("marks only the affected records of a cluster that has older members", () => {
+it("marks a record with the Redis version to emulate only if its command is affected and the cluster has older members", () => {
   const mark = versionMarkFor(LEVEL_0_3, "scripting");
   expect(olderRedisOf(LEVEL_0_3, mark)).toMatchObject({ version: "8.6.0", hasLongDoubles: false });
   expect(olderRedisOf(LEVEL_0_4, mark)).toBeUndefined();
@@ -77,7 +77,7 @@ it("marks only the affected records of a cluster that has older members", () => 
   expect(versionMarkFor(LEVEL_0_4, "scripting")).toBe(0);
 });
 
-it("loads a library again when the level rises, as a restarted node does", () => {
+it("reloads a function library when the feature level rises, as a restarted node does", () => {
   const library =
     "#!lua name=l\nlocal version = redis.REDIS_VERSION redis.register_function('f', function() return version end)";
   const node = nodeAt(LEVEL_0_3);
@@ -89,7 +89,7 @@ it("loads a library again when the level rises, as a restarted node does", () =>
   for (const each of [node, restarted]) expect(ask(each, "FCALL", "f", "0")).toBe("$5 8.8.0 ");
 });
 
-it("lets a library use the name server from level 12 on", () => {
+it("lets a function library use the global name `server` from feature level 12 on", () => {
   const library =
     "#!lua name=l\nserver.register_function('f', function() return server.call('INCR', 'n') end)";
   expect(ask(nodeAt(LEVEL_0_3), "FUNCTION", "LOAD", library)).toContain("nonexistent global");

@@ -16,7 +16,7 @@ const DEADLINES_MS = [START_MS + 3000, START_MS + 60_000];
 const TRIES_MAX = 10;
 const LONG_TEXTS = [70, 300, 17_000].map((length) => "w".repeat(length));
 
-/** Scripts and imports are left out, because they cannot be part of a script. */
+/** Script and import commands are left out, because they cannot be called from a script. */
 export const WRITES: readonly RunnableCommand[] = TABLE.commands
   .filter(({ name }) => name !== "ferrite.import")
   .flatMap((spec) => (spec.kind === "container" ? [...spec.subcommands] : [spec]))
@@ -54,7 +54,7 @@ export function encodeWords(words: readonly string[]): Buffer {
   return encodeRequest(words.map((word) => Buffer.from(word, "latin1")));
 }
 
-/** Runs the same entries on all `nodes`. Only the first has the clients. */
+/** Runs the same entries on all `nodes`. Only the first node has the clients. */
 export class RandomWorkload {
   readonly nodes: ColdMachine[];
   /** The commands that have replied without an error. */
@@ -139,7 +139,7 @@ export class RandomWorkload {
     const growth = count === 0 ? [] : (GROWTH[family]?.(count) ?? []);
     const lines = ["del @", ...VALUES[family], ...growth];
     if (family === "hash") {
-      // Without a deadline, a small hash stays packed.
+      // A small hash keeps its packed encoding only if none of its fields has an expiry.
       lines.splice(
         2,
         1,

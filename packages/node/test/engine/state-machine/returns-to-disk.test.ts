@@ -7,7 +7,7 @@ import { ColdMachine, transaction } from "./cold-machine.ts";
 
 const MIB = 1024 * 1024;
 const MAX_MEMORY_BYTES = 16 * MIB;
-/** With no free disk quota, the limit in apply is a sixteenth below `maxmemory`. */
+/** With no free disk quota, the memory limit that apply uses is one sixteenth below `maxmemory`. */
 const LIMIT_BYTES = 15 * MIB;
 const KEYS = Array.from({ length: 20 }, (_, at) => `k${at}`);
 const LONG = "x".repeat(3000);
@@ -17,7 +17,7 @@ const words = (count: number, word: (at: number) => string): string =>
 const member = (at: number): string => String(at).padEnd(100, "m");
 const script = (text: string, key: string): Buffer => encodeRequest(["EVAL", text, "0", key]);
 
-/** All of `KEYS` are cold, `maxdisk` is 0, and hot data leaves `freeBytes` below the limit. */
+/** The values of all `KEYS` are on disk, `maxdisk` is 0, and the data in memory leaves `freeBytes` below the limit. */
 function coldMachine(create: (key: string) => string, freeBytes: number): ColdMachine {
   const cold = new ColdMachine();
   const { keyspace, settings } = cold.machine;
@@ -40,7 +40,7 @@ const session = (key: string): string => `HSET ${key} a 1 b 2 cart ${LONG}`;
 const list = (key: string): string => `RPUSH ${key} ${words(400, member)}`;
 const set = (key: string): string => `SADD ${key} ${words(400, member)}`;
 
-describe("at the memory limit, a write leaves a cold value on disk", () => {
+describe("at the memory limit, a write to a value on disk leaves that value on disk", () => {
   it.each<[string, (key: string) => string, (key: string) => string | Buffer]>([
     ["HDEL of a packed hash", packedHash, (key) => `HDEL ${key} f1`],
     ["HDEL of a page", session, (key) => `HDEL ${key} a`],
@@ -87,7 +87,7 @@ describe("at the memory limit, a write leaves a cold value on disk", () => {
   });
 });
 
-it("values stay in memory until the limit is reached", () => {
+it("modified values stay in memory until the limit is reached", () => {
   const cold = coldMachine(session, 16_000);
   cold.apply(KEYS.map((key) => `HDEL ${key} a`));
   const { keyspace } = cold.machine;
@@ -95,21 +95,21 @@ it("values stay in memory until the limit is reached", () => {
   expect(keyspace.sizes.totalBytes).toBeLessThanOrEqual(LIMIT_BYTES);
 });
 
-it("values stay in memory beyond the limit while the leader can move others", () => {
+it("modified values stay in memory beyond the limit while the leader has disk quota to move other values", () => {
   const cold = coldMachine(session, -MIB);
   cold.machine.settings.change(["maxdisk", String(MIB)]);
   cold.apply(KEYS.map((key) => `HDEL ${key} a`));
   expect(cold.machine.keyspace.cold.segments.count).toBe(0);
 });
 
-it("a cold queue can be drained at the limit", () => {
+it("a queue on disk can be drained at the memory limit", () => {
   const cold = coldMachine(list, -MIB);
   for (let at = 0; at < 400; at++)
     expect(cold.apply(["LPOP k0"])).toBe(`$100\r\n${member(at)}\r\n`);
   expect(cold.apply(["DEL k0"])).toBe(":0\r\n");
 });
 
-it("a large hot value does not move beyond the quota because it replaces a cold one", () => {
+it("a large in-memory value that replaces an on-disk value does not move to disk beyond the quota", () => {
   const cold = coldMachine(packedHash, -MIB);
   cold.apply(["RENAME filler k0"]);
   expect(cold.machine.keyspace.cold.segments.liveBytes).toBeLessThan(MIB);
@@ -130,7 +130,7 @@ it("a hash stays on disk when one of its fields expires, although memory is free
   expect(keyspace.cold.segments.count).toBe(KEYS.length);
 });
 
-describe("a request that would bring back far more than the limit is stopped and undone", () => {
+describe("a request that would load far more data from disk than the memory limit allows is stopped and rolled back", () => {
   const keys = Array.from({ length: 80 }, (_, at) => `big${at}`);
   it.each([
     ["a script", script("for i = 0, 79 do redis.call('JSON.DEL', ARGV[1] .. i, '$.a') end", "big")],

@@ -1,6 +1,6 @@
 /**
- * Scripts and transactions of random writes are stopped at a random step. One node sees them, a second sees them between restarts
- * from its snapshots, and a third never does. All three must have the same state throughout.
+ * Scripts and transactions of random writes are stopped at a random step. One node applies them, a second applies them between
+ * restarts from its snapshots, and a third never sees them. All three must have the same state throughout.
  */
 import { hash } from "node:crypto";
 import { Keyspace, type ValueExport } from "@ferrite/storage";
@@ -37,7 +37,7 @@ const SCRIPT = `
   if ARGV[1] == 'work' then while true do string.find(string.rep('x', 100000), 'y', 1, true) end end
   if ARGV[1] == 'memory' then return string.rep('x', 1e8) end`;
 const SCRIPT_HASH = hash("sha1", SCRIPT);
-/** Only transactions can contain these. */
+/** These commands can appear in transactions but not in scripts. */
 const NOT_FOR_SCRIPTS = [
   ["SCRIPT", "LOAD", "return 1"],
   ["FUNCTION", "LOAD", "REPLACE", "#!lua name=x\nredis.register_function('f', function() end)"],
@@ -214,7 +214,7 @@ const DEFECTS: readonly (readonly [string, family: string, RegExp, () => void])[
   ],
 ];
 
-it.each(DEFECTS)("finds the planted defect that %s", (_name, family, message, plant) => {
+it.each(DEFECTS)("detects a deliberate bug that %s", (_name, family, message, plant) => {
   plant();
   expect(() => {
     for (let seed = 0; seed < 20; seed++) run(family, new Prng(seed));

@@ -22,7 +22,7 @@ function nodeAfter(...scripts: readonly string[]): ColdMachine {
   return node;
 }
 
-describe("the memory of the journal", () => {
+describe("the memory of the undo journal", () => {
   const MANY_KEYS = "for i = 1, 3000 do redis.call('SET', i, string.rep('v', 1000)) end";
 
   it("counts against request-memory-limit", () => {
@@ -103,7 +103,7 @@ describe("the memory of the journal", () => {
 });
 
 describe("a script", () => {
-  it("keeps its writes after an error of its own", () => {
+  it("keeps its writes after an error that the script itself raises", () => {
     const node = new ColdMachine();
     expect(evaluate(node, "redis.call('SET', 'k', 1) redis.call('LPOP', 'k')")).toMatch(
       /^-WRONGTYPE/,
@@ -118,7 +118,7 @@ describe("a script", () => {
     expect(node.machine.scripts.cache.byText("redis.abort('no')")).toBeDefined();
   });
 
-  it("truncates a long message of redis.abort, and accepts none", () => {
+  it("truncates a long message of redis.abort, and may call redis.abort without a message", () => {
     const node = new ColdMachine();
     expect(evaluate(node, "redis.abort(string.rep('x', 70000))")).toMatch(/: x{65536} script/);
     expect(evaluate(node, "redis.abort(redis.error_reply('NO funds'))")).toContain(
@@ -186,7 +186,7 @@ it.each([
 it.each([
   [12, true],
   [11, false],
-])("at feature level %i, a renamed cold value stays on disk: %s", (level, staysCold) => {
+])("at feature level %i, a renamed on-disk value stays on disk: %s", (level, staysCold) => {
   const node = new ColdMachine(undefined, level);
   node.apply([`SET from ${"v".repeat(300)} PX 5000`]);
   node.moveToDisk("from");
@@ -199,7 +199,7 @@ it.each([
   keyspace.checkInvariants();
 });
 
-it("leaves no entry behind when a copy cannot read its cold value", () => {
+it("leaves no key behind when COPY cannot read its source value from disk", () => {
   const values = new CheckedValues();
   const node = new ColdMachine(values);
   node.apply([`SET from ${"v".repeat(300)} PX 5000`]);

@@ -25,7 +25,7 @@ describe("replicated sessions", () => {
     expect(sessions.advance("a", 7, 3)).toBe("next");
   });
 
-  it("begins an incarnation with its first batch only", () => {
+  it("accepts a new incarnation of a node only if it starts with its first batch", () => {
     const sessions = new Sessions();
     expect(sessions.advance("a", 7, 2)).toBe("gap");
     expect(sessions.advance("a", 7, 1)).toBe("next");
@@ -38,7 +38,7 @@ describe("replicated sessions", () => {
     expect(sessions.advance("a", 7, 2)).toBe("ended");
   });
 
-  it("keeps the streams of different nodes apart", () => {
+  it("tracks the batches of different nodes separately", () => {
     const sessions = new Sessions();
     sessions.advance("a", 7, 1);
     expect(sessions.advance("b", 1, 1)).toBe("next");

@@ -101,7 +101,7 @@ function has(target: StateMachine, key: string): boolean {
 describe("the replicated state machine", () => {
   it("gives the replies to the node that has the clients, and the same state to all", () => {
     const here = machine();
-    const there = machine();
+    const otherMachine = machine();
     const applied = entry(1, {
       commands: [
         ["SET", "n", "41"],
@@ -113,8 +113,8 @@ describe("the replicated state machine", () => {
     expect(repliesTo(here, applied)).toBe(
       "+OK\r\n:42\r\n:3\r\n-ERR value is not an integer or out of range\r\n",
     );
-    there.apply(applied, NO_CLIENTS);
-    expect(there.stateHash()).toBe(here.stateHash());
+    otherMachine.apply(applied, NO_CLIENTS);
+    expect(otherMachine.stateHash()).toBe(here.stateHash());
   });
 
   it("R12, R01: applies a batch only once if it is in the log twice", () => {
@@ -259,7 +259,7 @@ describe("the replicated state machine", () => {
     expect(text).toMatch(/^-ERR Protocol error.*\r\n-ERR unknown write command.*\r\n\+OK\r\n$/);
   });
 
-  it("uses only existing databases, whatever a record names", () => {
+  it("writes only to existing databases, whatever database number a record names", () => {
     const target = machine();
     target.members.raise(LEVEL_0_1, "1.2.3");
     const push = ["RPUSH", "q", "a"];
@@ -327,7 +327,7 @@ describe("the replicated state machine", () => {
   });
 });
 
-describe("the lookahead of apply", () => {
+describe("key prefetching during apply", () => {
   it("changes neither the replies nor the state", async () => {
     const [ahead, plain] = [machine(), machine()];
     Object.defineProperty(plain.keyspace.prefetcher, "isOfUse", { value: false });

@@ -50,7 +50,7 @@ function run(family: string, random: Prng, plant?: (node: ColdMachine) => void):
 
 afterEach(() => vi.restoreAllMocks());
 
-it("loads every state that random commands leave, hot and cold", () => {
+it("loads every state that random commands leave, with values in memory and on disk", () => {
   for (let round = 0; round < RUNS_PER_FAMILY * FAMILIES.length; round++) {
     const family = FAMILIES[round % FAMILIES.length];
     try {
@@ -92,7 +92,7 @@ const DEFECTS: readonly (readonly [string, family: string, RegExp, (node: ColdMa
     ],
   ];
 
-it.each(DEFECTS)("finds the planted defect that %s", (_name, family, message, plant) => {
+it.each(DEFECTS)("detects a deliberate bug that %s", (_name, family, message, plant) => {
   expect(() => {
     for (let seed = 0; seed < 10; seed++) run(family, new Prng(seed), plant);
   }).toThrow(message);

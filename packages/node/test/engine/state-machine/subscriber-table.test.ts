@@ -33,7 +33,7 @@ function filled(): SubscriberTable {
   return table;
 }
 
-it("a message counts the receivers of all shards, and PUBSUB those of this one", () => {
+it("a published message counts the subscribers of all shards, and PUBSUB counts only those of this shard", () => {
   const table = filled();
   expect([table.receivers(NEWS), table.receivers(NEWS, "b")]).toEqual([13, 11]);
   expect(table.receivers({ ...NEWS, isShard: true })).toBe(7);
@@ -41,7 +41,7 @@ it("a message counts the receivers of all shards, and PUBSUB those of this one",
   expect(table.names("channel", null)).toEqual(["alpha", "news"]);
 });
 
-it("an update needs its base version, and an empty version removes the source", () => {
+it("an update must name the version that it builds on, and an empty version removes that sender's counts", () => {
   const table = filled();
   expect(table.apply(["b", "0", "2", "channel", "news", "0"])).toMatch(/^ERR/);
   expect(table.apply(["b", "1", "2", "channel", "news", "0"])).toBe(0);
@@ -50,7 +50,7 @@ it("an update needs its base version, and an empty version removes the source", 
   expect(table.record()).toBeNull();
 });
 
-it("a restored table has the same digest, counts and charges", () => {
+it("a restored subscriber table has the same digest, counts and cost estimates", () => {
   const [table, restored] = [filled(), new SubscriberTable()];
   restored.restore(table.record());
   const facts = (of: SubscriberTable): unknown[] => [
@@ -100,7 +100,7 @@ it("large updates are split, and names beyond the limits are left out", () => {
   expect(table.names("channel", null)).toHaveLength(count - 1);
 });
 
-it("a node sends its counts again after the leader has removed them", () => {
+it("a node sends its subscriber counts again after the leader has removed them", () => {
   const { table, feed, commit } = feedOf(["news"]);
   commit();
   table.drop("a");
@@ -109,7 +109,7 @@ it("a node sends its counts again after the leader has removed them", () => {
   expect(table.receivers(NEWS)).toBe(1);
 });
 
-it(`a confirmation waits for a slow log for at most ${COUNT_WAIT_TICKS} ticks`, () => {
+it(`if the log is slow, the wait for the subscriber counts to be committed ends after ${COUNT_WAIT_TICKS} ticks`, () => {
   const { feed } = feedOf(["news"]);
   let [ticks, releasedAt] = [0, 0];
   feed.whenCurrent(() => (releasedAt = ticks));

@@ -112,7 +112,7 @@ function apply(machine: StateMachine, records: readonly Buffer[], timeMs?: numbe
 }
 
 describe("a transaction in apply", () => {
-  it("runs all of its commands despite errors, and leaves reads to its client's node", () => {
+  it("runs all of its commands despite errors, and runs its reads only on its client's node", () => {
     const machine = newMachine();
     const answer = apply(machine, [
       record({
@@ -187,7 +187,7 @@ describe("a transaction in apply", () => {
     }
   });
 
-  it("checks watched keys alike after a log replay and after a snapshot", () => {
+  it("checks watched keys the same way after a log replay and after a snapshot", () => {
     const machine = newMachine();
     for (let at = 0; at < 50; at++) apply(machine, [request(`SET k${at} v`)]);
     const changes = machine.changes.stamps.count;
@@ -272,13 +272,13 @@ describe("a transaction in apply", () => {
     expect(apply(machine, [whole])).toMatch(/^\*2\r\n\+OK\r\n\+here GET \d+\r\n$/);
   });
 
-  it("counts no changes in a log of the first release", () => {
+  it("does not track changed keys in a log of the first release", () => {
     const machine = newMachine(LEVEL_FIRST_RELEASE);
     apply(machine, [request("SET a 1")]);
     expect(machine.changes.stamps.count).toBe(0);
   });
 
-  it("has renamed commands translated to their names in the log", () => {
+  it("is logged with the original names of renamed commands", () => {
     const watched = [{ key: "k", wasThere: false }];
     const typed = record({ commands: ["PUT k 1", "GET k"], watched });
     const own = renameInTransaction(typed, (argv) =>

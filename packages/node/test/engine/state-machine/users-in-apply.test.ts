@@ -165,7 +165,7 @@ describe("a write at its position in the log", () => {
     expect(replies).toBe(`+OK\r\n:1\r\n${GONE}`);
   });
 
-  it("does not pass from a deleted user to a new one of its name (S03)", () => {
+  it("of a deleted user is not attributed to a new user of the same name (S03)", () => {
     const bob = makeBob();
     const before = machine.users.revision;
     apply([change({ kind: "delete", names: ["bob"] })]);
@@ -175,7 +175,7 @@ describe("a write at its position in the log", () => {
     expect(apply([command(next, "SET", "k", "v")], { revision: before })).toBe("+OK\r\n");
   });
 
-  it("gets Redis' error if the rules were narrowed meanwhile, and runs if they still allow it", () => {
+  it("gets Redis' error if the user's permissions were reduced meanwhile, and runs if they still allow it", () => {
     const bob = makeBob("+append");
     apply([change({ kind: "set", name: "eve", rules: ["on"] })]);
     const replies = apply(
@@ -207,17 +207,21 @@ describe("a write at its position in the log", () => {
   it("is allowed or denied alike on every node", () => {
     const bob = makeBob();
     apply([change({ kind: "set", name: "bob", rules: ["off"] })]);
-    const there = newMachine();
-    there.restoreHeader(machine.header(), { index: 2, term: 1, configuration: CONFIGURATION });
+    const otherMachine = newMachine();
+    otherMachine.restoreHeader(machine.header(), {
+      index: 2,
+      term: 1,
+      configuration: CONFIGURATION,
+    });
     const next = entry([command(bob, "SET", "k", "v"), command(0, "INCR", "n")], { revision: 1 });
     machine.apply(next, { ...listener, batch: () => null });
-    there.apply(next, { ...listener, batch: () => null });
-    expect(there.stateHash()).toBe(machine.stateHash());
+    otherMachine.apply(next, { ...listener, batch: () => null });
+    expect(otherMachine.stateHash()).toBe(machine.stateHash());
     expect(machine.keyspace.size).toBe(1);
   });
 });
 
-describe("a change of the users in the log", () => {
+describe("an ACL change in the log", () => {
   it("returns the user table's result, and notifies listeners before anything later runs", () => {
     const order: string[] = [];
     const reply = new RespReply();
@@ -245,7 +249,7 @@ describe("a change of the users in the log", () => {
     );
   });
 
-  it("needs an actor that still has the permission when it is applied (S03)", () => {
+  it("is applied only if the requesting user still has the permission at that point (S03)", () => {
     apply([change({ kind: "set", name: "admin", rules: ["on", "+acl|setuser"] })]);
     const admin = machine.users.get("admin")!.id;
     const setEve = change({ kind: "set", name: "eve", rules: ["on"] }, admin);
@@ -257,7 +261,7 @@ describe("a change of the users in the log", () => {
     expect(apply([setEve], { revision: 1 })).toBe(GONE);
   });
 
-  it("is seeded once, by the first node, and never by a user", () => {
+  it("that sets the initial users is applied once, from the first node to propose it, and never from a user", () => {
     expect(apply([change({ kind: "seed", lines: [DEFAULT_LINE, "user bob on"] }, 0)])).toBe(
       "-NOPERM only a node itself may write this\r\n",
     );
@@ -308,7 +312,7 @@ describe("a change of the users in the log", () => {
   });
 });
 
-describe("audit log anchors", () => {
+describe("audit log anchors (checkpoints of each node's audit log)", () => {
   const anchor = (sequence: number, head: string): Record => ({
     bytes: encodeAnchor({ sequence, head }),
     userId: NODE_ACTOR_ID,
@@ -358,7 +362,7 @@ describe("a snapshot's header", () => {
     return copy;
   }
 
-  it("carries the users and the anchors", () => {
+  it("carries the users and the audit log anchors", () => {
     makeBob("expire-at=77");
     apply([{ bytes: encodeAnchor({ sequence: 3, head: "ab" }), userId: NODE_ACTOR_ID }]);
     const copy = read(encodeHeader(machine.header()));
@@ -370,12 +374,12 @@ describe("a snapshot's header", () => {
   it("makes the state hash depend on the users", () => {
     const empty = machine.stateHash();
     apply([change({ kind: "set", name: "bob", rules: [] })]);
-    const there = newMachine();
-    there.restoreHeader(
+    const otherMachine = newMachine();
+    otherMachine.restoreHeader(
       { ...machine.header(), users: newMachine().users.record() },
       { index: 1, term: 1, configuration: CONFIGURATION },
     );
-    expect(new Set([empty, machine.stateHash(), there.stateHash()]).size).toBe(3);
+    expect(new Set([empty, machine.stateHash(), otherMachine.stateHash()]).size).toBe(3);
   });
 
   it("is refused if its users or anchors are missing or malformed", () => {
@@ -394,7 +398,7 @@ describe("a snapshot's header", () => {
     }
   });
 
-  it("fits the largest user table that apply accepts, which doubles in size if it is not ASCII", () => {
+  it("has space for the largest user table that apply accepts, even if non-ASCII text doubles its size", () => {
     const { tableBytesMax } = DEFAULT_ACL_LIMITS;
     const record = machine.users.record();
     const pattern = "\xff".repeat(64 * 1024);
@@ -441,7 +445,7 @@ describe("search indexes", () => {
     },
   );
 
-  it("are dropped only by a user who may read their keys, and with DD also write them", () => {
+  it("can be dropped only by a user who may read their keys, and with DD only by one who may also write them", () => {
     create(0, "a:");
     ask(0, "HSET a:1 g x");
     expect(ask(makeBob("+@search"), "FT.DROPINDEX i")).toMatch(/^-NOPERM/);

@@ -1,4 +1,4 @@
-/** A state machine over a real cold tier, which waits for its disk as a node does. */
+/** A state machine with the real code for values on disk. It waits for its disk as a node does. */
 import type { Entry } from "@ferrite/raft";
 import type { ApplyListener } from "../../../src/engine/state-machine/apply-listener.ts";
 import { isSpill } from "../../../src/engine/state-machine/batch.ts";
@@ -13,7 +13,7 @@ export class WaitingMachine extends ColdMachine {
   /** Called while apply is paused. */
   onPause: () => void = () => undefined;
 
-  /** Without a cache, and without the gate's loads for named keys, every read of a cold value is a miss. */
+  /** Without a cache, and without preloading the keys that an entry names, every read of an on-disk value is a miss. */
   constructor(hasCache = false) {
     let machine: (() => StateMachine) | null = null;
     const cold = new TestTier(() => machine!());
@@ -29,7 +29,7 @@ export class WaitingMachine extends ColdMachine {
     const { gate } = tiering;
     const waiting = { ...listener, awaitsValues: true, diskWait: gate.wait };
     store.finish();
-    // Compaction cannot be undone, so only the gate keeps it from blocking.
+    // A compaction cannot be rolled back and retried, so its values must be loaded before it is applied.
     if (isSpill(entry.data)) while (!gate.admits(entry, this.machine)) store.finish();
     for (this.machine.apply(entry, waiting); this.machine.isWithinEntry;) {
       this.pauses++;

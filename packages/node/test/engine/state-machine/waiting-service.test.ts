@@ -35,7 +35,7 @@ class WaitQueues {
     configuration: { voters: ["a"], votersOutgoing: [], learners: [], learnersNext: [] },
     members: [],
   });
-  /** Ids of waiters. */
+  /** The IDs of blocked clients. */
   readonly served: number[] = [];
   readonly offered: number[] = [];
   timeMs = 1000;
@@ -87,28 +87,31 @@ it.each([
   ["BLPOP l 0", "RPUSH l x"],
   ["BZPOPMIN z 0", "ZADD z 0 #"],
   ["XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >", "XADD s * f v"],
-])("a burst for many clients blocked in %s takes a few lookups each", (take, give) => {
-  const ids = Array.from({ length: 300 }, (_, at) => at + 1);
-  const queues = new WaitQueues();
-  queues.apply(NODES[0], [CREATE]);
-  for (const id of ids) queues.apply(NODES[id % 3], [take]);
-  const lookups = vi.spyOn(queues.machine.keyspace, "find");
-  queues.apply(
-    NODES[0],
-    ids.map((id) => give.replace("#", `${id}`)),
-  );
-  expect(queues.offered).toEqual(ids.filter((id) => id % 3 !== 0));
-  for (const node of NODES.slice(1)) {
+])(
+  "a burst of writes for many clients blocked in %s takes only a few key lookups per client",
+  (take, give) => {
+    const ids = Array.from({ length: 300 }, (_, at) => at + 1);
+    const queues = new WaitQueues();
+    queues.apply(NODES[0], [CREATE]);
+    for (const id of ids) queues.apply(NODES[id % 3], [take]);
+    const lookups = vi.spyOn(queues.machine.keyspace, "find");
     queues.apply(
-      node,
-      queues.of(node).map((waiter) => encodeClaim(waiter, 0)),
+      NODES[0],
+      ids.map((id) => give.replace("#", `${id}`)),
     );
-  }
-  expect(queues.served).toEqual(ids);
-  expect(lookups.mock.calls.length).toBeLessThan(20 * ids.length);
-});
+    expect(queues.offered).toEqual(ids.filter((id) => id % 3 !== 0));
+    for (const node of NODES.slice(1)) {
+      queues.apply(
+        node,
+        queues.of(node).map((waiter) => encodeClaim(waiter, 0)),
+      );
+    }
+    expect(queues.served).toEqual(ids);
+    expect(lookups.mock.calls.length).toBeLessThan(20 * ids.length);
+  },
+);
 
-it("a burst for many groups of one stream takes a few lookups each", () => {
+it("a burst of writes for many consumer groups of one stream takes only a few key lookups per group", () => {
   const ids = Array.from({ length: 200 }, (_, at) => at + 1);
   const queues = new WaitQueues();
   const takes = ids.map((id) => `XREADGROUP GROUP ${id} c COUNT 1 BLOCK 0 STREAMS s >`);
@@ -130,7 +133,7 @@ it("a burst for many groups of one stream takes a few lookups each", () => {
   expect(lookups.mock.calls.length).toBeLessThan(20 * ids.length);
 });
 
-it("many clients that one command wakes are served in several slices, before the next command", () => {
+it("many clients that one command wakes are served in several time slices, before the next command", () => {
   const ids = Array.from({ length: 2 * SERVED_AT_ONCE_MIN + 1 }, (_, at) => at + 1);
   for (const behind of [[], ["DEL l"]]) {
     const queues = new WaitQueues();
@@ -161,7 +164,7 @@ const MIXED = [
   "XREADGROUP GROUP h c BLOCK 0 STREAMS s >",
   "XREADGROUP GROUP h c COUNT 5 BLOCK 0 STREAMS s >",
 ];
-const SELDOM = [
+const RARE_COMMANDS = [
   "DEL s l m",
   "XGROUP SETID s g 0",
   "XGROUP SETID s h 0",
@@ -173,7 +176,8 @@ const SELDOM = [
   "PEXPIRE s 50",
 ];
 
-// The hash is from the release with feature level 7. Serving differently changes the state, so it needs a new level.
+// The expected hash comes from the release with feature level 7. Serving clients differently changes the state, so it needs a new
+// level.
 it("a random workload serves, notifies and marks as present the same clients as at feature level 7", () => {
   let draws = 0;
   const draw = (count: number): number => mixedNumber(++draws) % count;
@@ -183,7 +187,7 @@ it("a random workload serves, notifies and marks as present the same clients as 
     const node = NODES[draw(3)];
     const own = queues.of(node);
     const records = Array.from({ length: 1 + draw(30) }, () => {
-      if (draw(60) === 0) return SELDOM[draw(SELDOM.length)];
+      if (draw(60) === 0) return RARE_COMMANDS[draw(RARE_COMMANDS.length)];
       if (own.length === 0 || draw(6) > 0) return MIXED[draw(MIXED.length)];
       const waiter = own[draw(own.length)];
       return draw(2) === 0 ? encodeCancel(waiter.id) : encodeClaim(waiter, 0);

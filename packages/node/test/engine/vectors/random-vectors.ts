@@ -25,7 +25,7 @@ export class RandomVectors {
     );
   }
 
-  /** From 0 to 1; mulberry32. */
+  /** Returns a number from 0 to 1, using the mulberry32 generator. */
   #number(): number {
     this.#state = (this.#state + 0x6d2b79f5) >>> 0;
     let mixed = this.#state;

@@ -5,14 +5,14 @@ import type { EventLoop } from "../../../src/platform/os/event-loop.ts";
 import { DocumentIndexes } from "../../../src/search/document-index/document-indexes.ts";
 import type { DocumentIndexLimits } from "../../../src/search/document-index/limits.ts";
 import { KeyEvents } from "../../../src/server/redis/key-events.ts";
-import { answerOf, Asked, type Answer } from "../../engine/commands/asked.ts";
+import { answerOf, KeyspaceClient, type Answer } from "../../engine/commands/keyspace-client.ts";
 import { readReply } from "../../engine/commands/reply-tree.ts";
 import { countedLoop } from "../../platform/os/counted-loops.ts";
 import { LocalVectors } from "../worker/local-vectors.ts";
 
 export type Words = readonly (string | Buffer)[];
 
-export class SearchedDocuments extends Asked {
+export class SearchedDocuments extends KeyspaceClient {
   readonly clock: { nowMs: number };
   readonly indexes: DocumentIndexes;
   /** Stands in for the vector thread. */

@@ -13,7 +13,7 @@ export interface Convergence {
 }
 
 const TIMEOUT_MS = 120_000;
-/** The wait for the intervals to reach their maximum, and the period over which traffic is averaged. */
+/** The time that the gossip intervals need to reach their maximum. Traffic is averaged over a period of the same length. */
 const SETTLE_MS = 600_000;
 const QUIET_MS = 600_000;
 

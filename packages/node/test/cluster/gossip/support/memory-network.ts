@@ -27,17 +27,17 @@ import type { VirtualClock } from "./virtual-clock.ts";
 const { D = 0, Dlo = 0, Dhi = 0, Dlazy = 0 } = GOSSIPSUB_OPTIONS;
 const HEARTBEAT_MS = 1000;
 /** gossipsub's defaults: the number of heartbeats for which messages are advertised and cached. */
-const TOLD_HEARTBEATS = 3;
-const KEPT_HEARTBEATS = 5;
+const ADVERTISED_HEARTBEATS = 3;
+const CACHED_HEARTBEATS = 5;
 const GOSSIP_FACTOR = 0.25;
 const BACKOFF_MS = 60_000;
 
 /** TCP, Noise, yamux and identify take a few round trips. */
 const HANDSHAKE_TRIPS = 10;
 const REDIAL_MS = 200;
-const DEAF_MS = 3000;
+const SILENT_LINK_TIMEOUT_MS = 3000;
 
-/** Author, sequence number, signature and key of a signed message, and its tags and lengths. */
+/** The overhead of a signed message: author, sequence number, signature and key, plus their protobuf tags and lengths. */
 const SIGNED_BYTES: number = 38 + 8 + 64 + 36 + 16;
 const ID_BYTES = 18;
 const ENTRY_BYTES = 4;
@@ -118,7 +118,7 @@ export class MemoryNetwork implements GossipNetwork {
   };
   readonly #backoff = new Map<string, number>();
   readonly #seen = new Set<string>();
-  /** The last heartbeats' messages, newest first. */
+  /** The messages of the last few heartbeat intervals, newest first. */
   #history: Map<string, Wire>[] = [new Map()];
   #group: GossipGroup = { speakers: new Set(), neighbours: [] };
   readonly #punished = new Map<string, number>();
@@ -171,7 +171,7 @@ export class MemoryNetwork implements GossipNetwork {
     if (link === undefined) return;
     link.isHearing = false;
     for (const peers of Object.values(this.#mesh)) peers.delete(key);
-    this.#hub.clock.after(DEAF_MS, () => {
+    this.#hub.clock.after(SILENT_LINK_TIMEOUT_MS, () => {
       if (this.#links.get(key) !== link) return;
       this.counters.deafEnded++;
       this.cut(key);
@@ -331,7 +331,7 @@ export class MemoryNetwork implements GossipNetwork {
         others.filter((key) => !mesh.has(key)),
       );
     }
-    this.#history = [new Map<string, Wire>(), ...this.#history].slice(0, KEPT_HEARTBEATS);
+    this.#history = [new Map<string, Wire>(), ...this.#history].slice(0, CACHED_HEARTBEATS);
     this.#hub.clock.after(HEARTBEAT_MS, () => this.#beat());
   }
 
@@ -344,7 +344,9 @@ export class MemoryNetwork implements GossipNetwork {
   }
 
   #toldIds(topic: GossipTopic): readonly string[] {
-    const wires = this.#history.slice(0, TOLD_HEARTBEATS).flatMap((kept) => [...kept.values()]);
+    const wires = this.#history
+      .slice(0, ADVERTISED_HEARTBEATS)
+      .flatMap((kept) => [...kept.values()]);
     return wires.filter(({ message }) => message.topic === topic).map(({ id }) => id);
   }
 

@@ -56,7 +56,7 @@ export class Listener implements NetworkEvents {
 }
 
 /** Connects all listeners to each other. */
-export function acquaint(...listeners: readonly Listener[]): void {
+export function connectAll(...listeners: readonly Listener[]): void {
   for (const each of listeners) each.follow(listeners.filter((other) => other !== each));
 }
 
@@ -84,7 +84,7 @@ export function describeNetwork(name: string, newWorld: () => NetworkWorld): voi
 
     async function connected(count: number): Promise<readonly Listener[]> {
       const all = await listeners(count);
-      acquaint(...all);
+      connectAll(...all);
       await heardBy(all, count - 1);
       return all;
     }
@@ -137,7 +137,7 @@ export function describeNetwork(name: string, newWorld: () => NetworkWorld): voi
 
     it("(S37) refuses connections from a non-member and sends it nothing", async () => {
       const [first, second, outsider] = await listeners(3);
-      acquaint(first, second);
+      connectAll(first, second);
       // The outsider knows the members, but they do not know it.
       outsider.network.follow({
         speakers: new Set([first, second].map(({ network }) => network.key)),
@@ -158,7 +158,7 @@ export function describeNetwork(name: string, newWorld: () => NetworkWorld): voi
 
     it("disconnects a removed member", async () => {
       const [first, second, removed] = await connected(3);
-      acquaint(first, second);
+      connectAll(first, second);
       await heardBy([first, second], 1);
       expect(await world.until(() => removed.network.hearing === 0)).toBe(true);
       first.say("secret");
@@ -171,7 +171,7 @@ export function describeNetwork(name: string, newWorld: () => NetworkWorld): voi
     it("disconnects a flooding member and stays connected to the others", async () => {
       const [first, second, flooder] = await connected(3);
       first.takes = () => false;
-      // A node that forwarded everything would count as flooding too.
+      // If a node forwarded the whole flood, its neighbours would treat it as flooding too.
       second.takes = () => second.texts.length <= AUTHOR_MESSAGES.burst;
       const flood = 700;
       for (let at = 0; at < flood; at++) flooder.say(`${at}`);

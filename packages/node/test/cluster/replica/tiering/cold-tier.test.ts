@@ -29,7 +29,7 @@ import { TestTier } from "./test-tier.ts";
 const MIB = 1024 * 1024;
 const SWEEP_MS = 250;
 
-/** The value of each key is in its own file, and the first has the segment ID 1. */
+/** Puts the value of each key into its own segment file. The first file has the segment ID 1. */
 function withFiles(
   lengths: Readonly<Record<string, number>>,
   scrubPosition?: ColdTierPorts["scrubPosition"],
@@ -48,8 +48,8 @@ function withFiles(
   return { test, node, keyspace, sweep, seal, tier, tiering, store, sent, proposals };
 }
 
-describe("the files of segments", () => {
-  it("are deleted by the second sweep that finds them unneeded, unless a snapshot or a hold refers to them", () => {
+describe("the segment files that hold values on disk", () => {
+  it("are deleted by the second cleanup pass that finds them unneeded, unless a snapshot refers to them or they are explicitly retained", () => {
     const { tier, store, keyspace, sweep } = withFiles({ a: 300, saved: 300, held: 300, b: 300 });
     const [, saved, held] = tier.segments();
     tier.files.snapshotSaved([saved]);
@@ -65,7 +65,7 @@ describe("the files of segments", () => {
     expect([...store.files.keys()]).toEqual([4]);
   });
 
-  it("stay for PEER_HOLD_MS after a peer has read", () => {
+  it("are kept for PEER_HOLD_MS after a peer's last read", () => {
     const { tier, store, keyspace, sweep } = withFiles({ a: 300 });
     tier.peerHolds.snapshotRead(1);
     removeText(keyspace, "a");
@@ -88,7 +88,7 @@ describe("the files of segments", () => {
     expect([...store.files.keys()]).toEqual([1]);
   });
 
-  it("stay while a peer reads further segments, but not while it repeats a read", () => {
+  it("are kept while a peer reads further segments, but not while it repeats the same read", () => {
     const { tier, store, keyspace, sweep } = withFiles({ a: 300, b: 300, gone: 300 });
     const [a, b] = tier.segments();
     const filesAfterReading = (segment: typeof a): number => {
@@ -106,7 +106,7 @@ describe("the files of segments", () => {
     expect([a, b, b].map(filesAfterReading)).toEqual([3, 3, 2]);
   });
 
-  it("stay for at most PEER_HOLDS_MAX transfers", () => {
+  it("are kept for at most PEER_HOLDS_MAX transfers to peers at a time", () => {
     const { tier, store, keyspace, sweep } = withFiles({ a: 300 });
     const filesAfterTransfer = (index: number): number => {
       tier.peerHolds.snapshotRead(index);
@@ -131,7 +131,7 @@ describe("the files of segments", () => {
     expect(saved).toEqual([3, 1]);
   });
 
-  it("trigger a snapshot once it would free enough disk space", () => {
+  it("trigger a snapshot once a new snapshot would free enough disk space", () => {
     const { tier, tiering, keyspace, sweep } = withFiles({ small: 60_000, large: 2 * MIB });
     tier.files.snapshotSaved(tier.segments());
     const wanted = ["small", "large"].map((key) => {
@@ -201,7 +201,7 @@ describe("the files of segments", () => {
     ]);
   });
 
-  it("are swept less often when SWEPT_FILES_PER_MS cannot cover them", () => {
+  it("are checked for deletion less often when there are too many for the rate SWEPT_FILES_PER_MS", () => {
     const names = Array.from({ length: 2 * SWEEP_MS * SWEPT_FILES_PER_MS }, (_, at) => `k${at}`);
     const { tier, sweep } = withFiles(Object.fromEntries(names.map((name) => [name, 300])));
     const sweeps = vi.spyOn(tier.files, "sweep");
@@ -209,7 +209,7 @@ describe("the files of segments", () => {
     expect(sweeps).toHaveBeenCalledTimes(2);
   });
 
-  it("are compared with the directory once in SWEEPS_PER_LISTING sweeps", () => {
+  it("are compared with the directory listing once every SWEEPS_PER_LISTING cleanup passes", () => {
     const { store, sweep } = withFiles({ a: 300 });
     const listings = vi.spyOn(store, "dropVanished");
     sweep(SWEEPS_PER_LISTING - 1);
@@ -218,7 +218,7 @@ describe("the files of segments", () => {
     expect(listings).toHaveBeenCalledTimes(1);
   });
 
-  it("are requested for a snapshot in parts of OBTAINED_AT_ONCE", () => {
+  it("that a snapshot needs are requested in groups of OBTAINED_AT_ONCE", () => {
     const { tier } = withFiles({});
     const fetches = vi.spyOn(tier.fetcher, "fetch").mockImplementation(() => undefined);
     const segments = Array.from({ length: OBTAINED_AT_ONCE + 1 }, (_, at) => ({
@@ -235,7 +235,7 @@ describe("the files of segments", () => {
     expect(outcomes).toEqual([null]);
   });
 
-  it("are read for peers up to SERVED_READS_MAX at once, and never beyond a chunk or their end", () => {
+  it("are served to peers with at most SERVED_READS_MAX concurrent reads, each limited to one chunk and to the end of the file", () => {
     const { tier, store, sent } = withFiles({ a: 2 * MIB });
     const ask = (offsetBytes: number, lengthBytes: number): void => {
       const range = { ...tier.segments()[0], offsetBytes, lengthBytes };
@@ -250,7 +250,7 @@ describe("the files of segments", () => {
   });
 });
 
-/** Simulates a request that misses the key's cold value and loads it. Returns the request's wait. */
+/** Simulates a request that finds the key's value on disk and loads it. Returns the object that represents the request's wait. */
 function loaded({ tier, tiering, store }: TestTier, key: string): ColdWait {
   const { keyspace } = tier.owner.machine();
   const wait = tiering.newWait();
@@ -264,7 +264,7 @@ function loaded({ tier, tiering, store }: TestTier, key: string): ColdWait {
   return wait;
 }
 
-describe("a loaded value", () => {
+describe("a value that was loaded from disk", () => {
   it("is unpinned after PINNED_MS_MAX if no request has claimed it", () => {
     const { test, store, tiering } = withFiles({ large: MIB });
     tiering.loadKeys(["large"], true, () => undefined);
@@ -301,7 +301,7 @@ describe("apply", () => {
     }
   });
 
-  it("waits for the cold values of an entry, and a leader transfers leadership after LEADER_WAIT_MS_MAX", () => {
+  it("waits for the on-disk values of an entry, and a leader that has waited LEADER_WAIT_MS_MAX transfers leadership", () => {
     const { test, node, store, tiering } = withFiles({ a: 300 });
     const entry = node.entry(BatchKind.Commands, [request("APPEND a w")]);
     expect(tiering.gate.admits(entry, node.machine)).toBe(false);
@@ -313,7 +313,7 @@ describe("apply", () => {
     expect(tiering.gate.admits(entry, node.machine)).toBe(true);
   });
 
-  it("waits before a Spill entry while UNWRITTEN_SEGMENTS_MAX segments are not on disk", () => {
+  it("waits before an entry that moves values to disk while UNWRITTEN_SEGMENTS_MAX segments are still unwritten", () => {
     const { test, node, store, tiering, seal } = withFiles({});
     const parameters = spillRecord({ segmentBytes: 4096, compacts: false, isExhausted: false });
     const admits = (): boolean =>
@@ -328,7 +328,7 @@ describe("apply", () => {
   });
 });
 
-it("apply waits for the disk while the values that writes send back to it are backlogged", () => {
+it("apply pauses while modified values that must return to disk are still waiting to be written", () => {
   const { test, node } = withFiles({ long: MIB });
   const entry = (): ReturnType<ColdMachine["entry"]> =>
     node.entry(BatchKind.Commands, [request("DEL other")]);

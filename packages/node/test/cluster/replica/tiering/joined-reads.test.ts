@@ -36,8 +36,8 @@ function readsFor(offsets: number[], file: Buffer | Error = SEGMENT): string[] {
   return seen;
 }
 
-describe("reads of neighbouring cold values", () => {
-  it("are joined in any order, up to a gap of GAP_BYTES_MAX", () => {
+describe("reads of values that are adjacent on disk", () => {
+  it("are merged into one read in any order, across gaps of up to GAP_BYTES_MAX", () => {
     const near = VALUE_BYTES + GAP_BYTES_MAX;
     expect(readsFor([near, 2 * near + 1, 0])).toEqual([
       `range 0+${near + VALUE_BYTES}`,

@@ -70,7 +70,7 @@ describe("the fetcher of segments", () => {
     expect(outcomes).toEqual([null]);
   });
 
-  it("runs FETCHES_MAX fetches at once, and starts none while the disk is behind", () => {
+  it("runs FETCHES_MAX fetches at once, and starts none while disk writes are backlogged", () => {
     const { fetcher, state, asked, outcomes, fetch, reply } = setUp();
     for (let id = 1; id <= FETCHES_MAX + 1; id++) fetch(id);
     expect(asked).toHaveLength(FETCHES_MAX);

@@ -39,7 +39,7 @@ function withSegments(...segments: readonly (readonly number[])[]) {
 }
 
 describe("the repair of a segment without an intact copy", () => {
-  it("counts all lost values, names LOST_KEYS_NAMED_MAX of them, and forgets a deleted key", () => {
+  it("counts all lost values, lists LOST_KEYS_NAMED_MAX of their keys, and forgets a deleted key", () => {
     const lengths = Array.from({ length: LOST_KEYS_NAMED_MAX + 2 }, () => 300);
     const { tier, store, keyspace, pass } = withSegments(lengths);
     store.files.get(1)!.bytes.fill(0, 300);
@@ -90,7 +90,7 @@ describe("the repair of a segment without an intact copy", () => {
     expect(fetches).toHaveBeenCalled();
   });
 
-  it("collects the stubs of at most SCANNED_BYTES_MAX in one scan", () => {
+  it("looks for lost values in at most SCANNED_BYTES_MAX of segments per scan", () => {
     const half = SCANNED_BYTES_MAX / 2;
     const { tier, store, pass } = withSegments([half], [half], [300]);
     store.files.clear();
@@ -104,7 +104,7 @@ describe("the repair of a segment without an intact copy", () => {
 describe("a command whose value is lost", () => {
   const place = { index: 7, command: 2 };
 
-  /** `judge` takes the time and the state that the other member reports, if it replies. */
+  /** `judge` takes the current time and, if the other member replies, the state that this member reports. */
   function setUp(recoveredIndex: number) {
     let nowMs = 0;
     const ports = { nodeId: "a", save: () => true, send: () => undefined };
@@ -122,7 +122,7 @@ describe("a command whose value is lost", () => {
     return judge;
   }
 
-  it("gets this node's vote after LOST_VALUE_WAIT_MS", () => {
+  it("gets this node's vote to be skipped after LOST_VALUE_WAIT_MS", () => {
     const judge = setUp(6);
     expect(judge(LOST_VALUE_WAIT_MS - 1, "pending")).toBe("waiting pending");
     expect(judge(LOST_VALUE_WAIT_MS, "pending")).toBe("waiting voted");

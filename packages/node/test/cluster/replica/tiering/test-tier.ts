@@ -1,4 +1,4 @@
-/** A real cold tier over a disk and a network that a test operates by hand. */
+/** The real code for values on disk (the cold tier), with a fake disk and network that the test controls. */
 import type { ColdSegment, ColdStore, SegmentRange } from "@ferrite/storage";
 import { ColdTier, type ColdTierPorts } from "../../../../src/cluster/replica/tiering/cold-tier.ts";
 import { Tiering } from "../../../../src/cluster/replica/tiering/tiering.ts";
@@ -71,7 +71,7 @@ export class TestTier {
   nowMs = 0;
   readIndex: number = Infinity;
   transferCount = 0;
-  /** With 16 MiB, the cache and the limit on pinned values have 1 MiB each. */
+  /** With a memory limit of 16 MiB, the cache and the pinned values may each take 1 MiB. */
   maxMemoryBytes: number = 16 * 1024 * 1024;
 
   constructor(machine: () => StateMachine, scrubPosition?: ColdTierPorts["scrubPosition"]) {

@@ -33,8 +33,8 @@ function setUp() {
   return { loader, reads, limits, finish, has, load };
 }
 
-describe("the loader of cold values", () => {
-  it("has at most READS_PER_LOAD_MAX reads of a load in flight, and continues after an error", () => {
+describe("the loader of values on disk", () => {
+  it("has at most READS_PER_LOAD_MAX disk reads in flight per load, and continues after an error", () => {
     const { reads, finish, load } = setUp();
     const loading = load(Array.from({ length: 3 * READS_PER_LOAD_MAX }, (_, id) => placeOf(id)));
     reads.shift()!();
@@ -45,7 +45,7 @@ describe("the loader of cold values", () => {
     expect(loading).toMatchObject({ isDone: true, error: { message: "unreadable" } });
   });
 
-  it("keeps a value that exceeds the cache until its last load is released", () => {
+  it("keeps a value that is larger than the cache until the last load that uses it is released", () => {
     const { finish, has, load } = setUp();
     const first = load([placeOf(1, CACHE_BYTES)]);
     finish();
@@ -69,7 +69,7 @@ describe("the loader of cold values", () => {
     expect(loads.map(({ isDone }) => isDone)).toEqual([true, true, true, false]);
   });
 
-  it("drops the values that were used least recently, and all if the limit falls", () => {
+  it("evicts the least recently used values, and all values if the limit is lowered far enough", () => {
     const { loader, limits, finish, has, load } = setUp();
     for (let id = 1; id <= 20; id++) {
       const loading = load([placeOf(id)]);

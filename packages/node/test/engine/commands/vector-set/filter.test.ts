@@ -25,26 +25,26 @@ test("Filters match the same elements as in redis-server 8, and give the same er
   }
 });
 
-describe("An expression has limits:", () => {
+describe("A filter expression is limited in", () => {
   const SHORT_ERROR = /^ERR FILTER expression /;
 
-  test("its bytes", () => {
+  test("its length in bytes", () => {
     const longest = `.a == 1${" ".repeat(EXPRESSION_BYTES_MAX - 7)}`;
     expect(matches(longest, { a: 1 })).toBe(true);
     expect(matches(`${longest} `, { a: 1 })).toMatch(SHORT_ERROR);
   });
 
-  test("its values and operators", () => {
+  test("its number of values and operators", () => {
     const longest = `!${".a + ".repeat(STEPS_MAX / 2 - 1)}1`;
     expect(matches(longest, { a: 1 })).toBe(true);
     expect(matches(`!(${longest}`, { a: 1 })).toMatch(SHORT_ERROR);
   });
 
-  test("a run of opening brackets of the maximum length", () => {
+  test("its nesting: a maximum-length run of opening brackets is refused", () => {
     expect(matches("(".repeat(EXPRESSION_BYTES_MAX), {})).toMatch(SHORT_ERROR);
   });
 
-  test("its fields", () => {
+  test("its number of fields", () => {
     const names = Array.from({ length: FIELDS_MAX + 1 }, (_, index) => `f${index}`);
     const attribute = Object.fromEntries(names.map((name) => [name, 1]));
     const sum = (count: number): string =>
@@ -87,7 +87,7 @@ test("A substring search matches String.includes", async () => {
   );
 });
 
-test("Powers are within one unit in the last place", async () => {
+test("The power operator is accurate to one unit in the last place", async () => {
   const magnitude = double({ min: 1e-300, max: 1e300, noNaN: true });
   await assert(
     property(magnitude, double({ min: -40, max: 40, noNaN: true }), (x, y) => {

@@ -4,7 +4,7 @@ import { pickCandidates } from "../../../../src/engine/commands/vector-set/neare
 import { COST_MAX, scanCost } from "../../../../src/engine/commands/vector-set/scan-cost.ts";
 import type { VectorDistance } from "../../../../src/engine/commands/vector-set/vector-distance.ts";
 
-test("In a transaction or script, a set is scanned up to a size limit and refused beyond it", () => {
+test("In a transaction or script, VSIM scans a vector set up to a size limit and refuses a larger one", () => {
   const options = {
     withScores: false,
     withAttributes: false,

@@ -5,7 +5,7 @@ import { compileFilter } from "../../../../src/engine/commands/vector-set/filter
 
 export const RECORDING: string = fileURLToPath(new URL("recorded-filters.txt", import.meta.url));
 
-/** As latin1. Some are invalid JSON. */
+/** The attributes as latin1 strings. Some of them are invalid JSON. */
 export const ATTRIBUTES: readonly string[] = [
   '{"year":1984,"title":"The Matrix","genres":["action","sci-fi"],"rating":8.7,"ok":true,"none":null}',
   '{ "year" : 1999 , "title" : "a\\"b\\\\c\\nd\\te\\u0041", "genres" : [ ] , "rating" : -0.5e+1 , "ok" : false }',

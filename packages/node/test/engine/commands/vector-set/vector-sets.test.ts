@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { valueDigest } from "../../../../src/server/commands/debug/content-digest.ts";
 import { footerOf, REDIS_7_0 } from "../../../../src/engine/rdb/payload.ts";
-import { Asked } from "../asked.ts";
+import { KeyspaceClient } from "../keyspace-client.ts";
 import { sha1 } from "../../../../src/platform/os/sha1.ts";
 
 const NO_VECTOR = "-ERR invalid vector specification";
@@ -13,12 +13,12 @@ function floats(...numbers: readonly number[]): Buffer {
 }
 
 /** The reply of DUMP, as bytes. */
-function dumped(asked: Asked, key: string): Buffer {
-  return Buffer.from(asked.ask(`DUMP ${key}`) as string, "latin1");
+function dumped(client: KeyspaceClient, key: string): Buffer {
+  return Buffer.from(client.ask(`DUMP ${key}`) as string, "latin1");
 }
 
 /** The digest that DEBUG DIGEST-VALUE returns. */
-function digestOf({ evaluator: { keyspace } }: Asked, key: string): string {
+function digestOf({ evaluator: { keyspace } }: KeyspaceClient, key: string): string {
   return valueDigest(keyspace, keyspace.find(Buffer.from(key), 0, key.length, 0), 0, sha1);
 }
 
@@ -29,120 +29,130 @@ function withFooter(content: Buffer, version = REDIS_7_0): Buffer {
 
 describe("VADD refuses, and leaves the set as it was", () => {
   it("vectors with non-finite components, or whose norm overflows", () => {
-    const asked = new Asked();
-    asked.ask("VADD v VALUES 2 1 2 a");
+    const client = new KeyspaceClient();
+    client.ask("VADD v VALUES 2 1 2 a");
     for (const numbers of [
       [NaN, 1],
       [Infinity, 1],
       [1, -Infinity],
       [1e20, 1e20],
     ]) {
-      expect(asked.send(["VADD", "v", "FP32", floats(...numbers), "a"])).toBe(NO_VECTOR);
-      expect(asked.send(["VADD", "new", "FP32", floats(...numbers), "a"])).toBe(NO_VECTOR);
+      expect(client.send(["VADD", "v", "FP32", floats(...numbers), "a"])).toBe(NO_VECTOR);
+      expect(client.send(["VADD", "new", "FP32", floats(...numbers), "a"])).toBe(NO_VECTOR);
     }
-    expect(asked.ask("VADD v VALUES 2 inf 1 a")).toBe(NO_VECTOR);
-    expect(asked.ask("VADD v VALUES 2 1e300 1 a")).toBe(NO_VECTOR);
-    expect(asked.ask("VEMB v a")).toEqual(["0.992125928401947", "2"]);
-    expect(asked.ask("EXISTS new")).toBe(0);
+    expect(client.ask("VADD v VALUES 2 inf 1 a")).toBe(NO_VECTOR);
+    expect(client.ask("VADD v VALUES 2 1e300 1 a")).toBe(NO_VECTOR);
+    expect(client.ask("VEMB v a")).toEqual(["0.992125928401947", "2"]);
+    expect(client.ask("EXISTS new")).toBe(0);
   });
 
-  it("more than 65,536 numbers, names of more than 64 KiB, attributes of more than 1 MiB", () => {
-    const asked = new Asked();
+  it("more than 65,536 dimensions, names of more than 64 KiB, or attributes of more than 1 MiB", () => {
+    const client = new KeyspaceClient();
     const most = Array.from({ length: 65_536 }, () => 1);
-    expect(asked.send(["VADD", "most", "FP32", floats(...most), "a"])).toBe(1);
-    expect(asked.ask("VDIM most")).toBe(65_536);
-    expect(asked.send(["VADD", "more", "FP32", floats(...most, 1), "a"])).toBe(NO_VECTOR);
-    expect(asked.ask("VADD more REDUCE 65537 VALUES 1 1 a")).toBe(NO_VECTOR);
+    expect(client.send(["VADD", "most", "FP32", floats(...most), "a"])).toBe(1);
+    expect(client.ask("VDIM most")).toBe(65_536);
+    expect(client.send(["VADD", "more", "FP32", floats(...most, 1), "a"])).toBe(NO_VECTOR);
+    expect(client.ask("VADD more REDUCE 65537 VALUES 1 1 a")).toBe(NO_VECTOR);
     const add = (name: string, attribute: string): unknown =>
-      asked.send(["VADD", "v", "VALUES", "1", "1", name, "SETATTR", attribute]);
+      client.send(["VADD", "v", "VALUES", "1", "1", name, "SETATTR", attribute]);
     expect(add("n".repeat(65_536), "x".repeat(1_048_576))).toBe(1);
     expect(add("n".repeat(65_537), "x")).toBe(
       "-ERR the name of an element is longer than 65536 bytes",
     );
     const tooLong = "-ERR an attribute is longer than 1048576 bytes";
     expect(add("a", "x".repeat(1_048_577))).toBe(tooLong);
-    expect(asked.send(["VSETATTR", "v", "a", "x".repeat(1_048_577)])).toBe(tooLong);
-    expect(asked.ask("VCARD v")).toBe(1);
+    expect(client.send(["VSETATTR", "v", "a", "x".repeat(1_048_577)])).toBe(tooLong);
+    expect(client.ask("VCARD v")).toBe(1);
   });
 });
 
 describe("A vector set", () => {
-  function filled(): Asked {
-    const asked = new Asked();
+  function filled(): KeyspaceClient {
+    const client = new KeyspaceClient();
     for (let number = 0; number < 40; number++) {
       const vector = ["VALUES", "3", String(number), "1", String(40 - number)];
       const attribute = number % 2 === 0 ? ["SETATTR", `{"n":${number}}`] : [];
-      asked.send(["VADD", "v", ...vector, `element ${number}`, ...attribute]);
-      asked.send(["VADD", "r", "REDUCE", "2", ...vector, `element ${number}`, "NOQUANT", "M", "5"]);
-      asked.send(["VADD", "b", ...vector, `element ${number}`, "BIN"]);
+      client.send(["VADD", "v", ...vector, `element ${number}`, ...attribute]);
+      client.send([
+        "VADD",
+        "r",
+        "REDUCE",
+        "2",
+        ...vector,
+        `element ${number}`,
+        "NOQUANT",
+        "M",
+        "5",
+      ]);
+      client.send(["VADD", "b", ...vector, `element ${number}`, "BIN"]);
     }
-    return asked;
+    return client;
   }
 
   it("is fully preserved by COPY, and by DUMP and RESTORE", () => {
-    const asked = filled();
+    const client = filled();
     const search = ["VALUES", "3", "1", "2", "3", "WITHSCORES", "WITHATTRIBS", "COUNT", "100"];
     const factsOf = (key: string): readonly unknown[] => {
-      const info = asked.ask(`VINFO ${key}`) as readonly unknown[];
+      const info = client.ask(`VINFO ${key}`) as readonly unknown[];
       return info.filter((_, at) => ![14, 15].includes(at));
     };
     for (const key of ["v", "r", "b"]) {
-      const found = asked.send(["VSIM", key, ...search]);
+      const found = client.send(["VSIM", key, ...search]);
       expect(found).toHaveLength(120);
-      expect(asked.ask(`COPY ${key} copy`)).toBe(1);
-      expect(asked.send(["RESTORE", "restored", "0", dumped(asked, key)])).toBe("OK");
+      expect(client.ask(`COPY ${key} copy`)).toBe(1);
+      expect(client.send(["RESTORE", "restored", "0", dumped(client, key)])).toBe("OK");
       for (const other of ["copy", "restored"]) {
-        expect(asked.send(["VSIM", other, ...search])).toEqual(found);
+        expect(client.send(["VSIM", other, ...search])).toEqual(found);
         expect(factsOf(other)).toEqual(factsOf(key));
-        expect(digestOf(asked, other)).toBe(digestOf(asked, key));
-        expect(asked.ask(`DEL ${other}`)).toBe(1);
+        expect(digestOf(client, other)).toBe(digestOf(client, key));
+        expect(client.ask(`DEL ${other}`)).toBe(1);
       }
     }
-    asked.evaluator.keyspace.checkInvariants();
+    client.evaluator.keyspace.checkInvariants();
   });
 
   it("has the same digest as in redis-server 8.6.2", () => {
-    const asked = new Asked();
-    asked.send(["VADD", "v", "VALUES", "3", "1", "2", "3", "a", "SETATTR", '{"n":1}']);
-    asked.ask("VADD v VALUES 3 3 2 -1 b");
-    asked.ask("VADD v VALUES 3 0 0 0 12");
-    asked.ask("VADD b VALUES 3 1 -2 3 a BIN");
-    expect(digestOf(asked, "v")).toBe("424e50f691434e44fa64a622e541f572733e0196");
-    expect(digestOf(asked, "b")).toBe("26d748a6397982f6c7a2cd1a4d3791308a41a3a2");
+    const client = new KeyspaceClient();
+    client.send(["VADD", "v", "VALUES", "3", "1", "2", "3", "a", "SETATTR", '{"n":1}']);
+    client.ask("VADD v VALUES 3 3 2 -1 b");
+    client.ask("VADD v VALUES 3 0 0 0 12");
+    client.ask("VADD b VALUES 3 1 -2 3 a BIN");
+    expect(digestOf(client, "v")).toBe("424e50f691434e44fa64a622e541f572733e0196");
+    expect(digestOf(client, "b")).toBe("26d748a6397982f6c7a2cd1a4d3791308a41a3a2");
   });
 
   it("is restored whatever Redis wrote in the field that only 8-bit vectors use", () => {
-    const asked = new Asked();
+    const client = new KeyspaceClient();
     const noNumber = Buffer.from("7fc00000", "hex");
     for (const form of ["NOQUANT", "BIN"]) {
-      asked.ask(`VADD v VALUES 2 1 2 a ${form}`);
+      client.ask(`VADD v VALUES 2 1 2 a ${form}`);
       // The content ends with the marker for a 32-bit number, the vector's norm and an end byte.
-      const content = dumped(asked, "v").subarray(0, -10);
+      const content = dumped(client, "v").subarray(0, -10);
       expect(content.at(-6)).toBe(0x80);
       const wide = [content.subarray(0, -6), Buffer.of(0x81), noNumber, content.subarray(-5)];
-      expect(asked.send(["RESTORE", "w", "0", withFooter(Buffer.concat(wide))])).toBe("OK");
-      expect(digestOf(asked, "w")).toBe(digestOf(asked, "v"));
-      expect(dumped(asked, "w")).toEqual(dumped(asked, "v"));
-      asked.ask("DEL v w");
+      expect(client.send(["RESTORE", "w", "0", withFooter(Buffer.concat(wide))])).toBe("OK");
+      expect(digestOf(client, "w")).toBe(digestOf(client, "v"));
+      expect(dumped(client, "w")).toEqual(dumped(client, "v"));
+      client.ask("DEL v w");
     }
   });
 
   it("with any corrupt payload byte is restored or refused, and the keyspace stays intact", () => {
-    const asked = filled();
-    const payload = dumped(asked, "r");
+    const client = filled();
+    const payload = dumped(client, "r");
     for (let at = 0; at < payload.length - 10; at += 7) {
       const bytes = Buffer.from(payload.subarray(0, -10));
       bytes[at] ^= 0x55;
-      const reply = asked.send(["RESTORE", "v", "0", withFooter(bytes), "REPLACE"]);
+      const reply = client.send(["RESTORE", "v", "0", withFooter(bytes), "REPLACE"]);
       if (reply !== "OK") expect(reply).toBe(BAD_FORMAT);
-      asked.evaluator.keyspace.checkInvariants();
+      client.evaluator.keyspace.checkInvariants();
     }
-    expect(asked.ask("VCARD b")).toBe(40);
+    expect(client.ask("VCARD b")).toBe(40);
   });
 
-  it("finds an element's neighbours without itself", () => {
-    const asked = filled();
-    const [neighbours] = asked.send([
+  it("replies to VLINKS with an element's neighbours, not including the element itself", () => {
+    const client = filled();
+    const [neighbours] = client.send([
       "VLINKS",
       "v",
       "element 20",
@@ -150,30 +160,30 @@ describe("A vector set", () => {
     expect(neighbours).toHaveLength(32);
     expect(neighbours).not.toContain("element 20");
     expect(neighbours.slice(0, 2).toSorted()).toEqual(["element 19", "element 21"]);
-    const scored = asked.send(["VLINKS", "v", "element 20", "WITHSCORES"]) as readonly string[][];
+    const scored = client.send(["VLINKS", "v", "element 20", "WITHSCORES"]) as readonly string[][];
     expect(scored[0]).toHaveLength(64);
     expect(Number(scored[0]?.[1])).toBeGreaterThan(0.99);
   });
 
   it("returns distinct random elements for a positive count", () => {
-    const asked = filled();
+    const client = filled();
     for (const count of [5, 30, 40, 100]) {
-      const picked = asked.ask(`VRANDMEMBER v ${count}`) as readonly string[];
+      const picked = client.ask(`VRANDMEMBER v ${count}`) as readonly string[];
       expect(new Set(picked).size).toBe(Math.min(count, 40));
     }
-    expect(asked.ask("VRANDMEMBER v -50")).toHaveLength(50);
-    expect(asked.ask("VRANDMEMBER v -1048577")).toBe("-ERR value is out of range");
+    expect(client.ask("VRANDMEMBER v -50")).toHaveLength(50);
+    expect(client.ask("VRANDMEMBER v -1048577")).toBe("-ERR value is out of range");
   });
 });
 
 describe("RESTORE", () => {
   it("accepts vector sets and the payload version of Redis 8.6", () => {
-    const asked = new Asked();
-    asked.ask("VADD v VALUES 2 1 2 a");
-    const payload = dumped(asked, "v");
+    const client = new KeyspaceClient();
+    client.ask("VADD v VALUES 2 1 2 a");
+    const payload = dumped(client, "v");
     const newer = withFooter(Buffer.from("\0\x01x", "latin1"), 13);
-    expect(asked.send(["RESTORE", "w", "0", newer])).toBe("OK");
-    expect(asked.send(["RESTORE", "w", "0", payload, "REPLACE"])).toBe("OK");
-    expect(asked.ask("VEMB w a")).toEqual(["0.992125928401947", "2"]);
+    expect(client.send(["RESTORE", "w", "0", newer])).toBe("OK");
+    expect(client.send(["RESTORE", "w", "0", payload, "REPLACE"])).toBe("OK");
+    expect(client.ask("VEMB w a")).toEqual(["0.992125928401947", "2"]);
   });
 });

@@ -31,7 +31,7 @@ const library = (name: string, top: string): string =>
   `#!lua name=${name}\n${top}\nredis.register_function('${name}', function() return #kept end)`;
 
 describe("A command", () => {
-  it("is refused above the work limit and changes nothing, but runs below the feature level", () => {
+  it("is refused above the work limit and changes nothing, but runs below the feature level that introduced the limit", () => {
     const { node, run } = prepared({ workMsMax: 2 });
     const before = node.keyspace.stateHash();
     expect(run("SUNIONSTORE", "l", "s", "s")).toMatch(TOO_MUCH_WORK);
@@ -40,7 +40,7 @@ describe("A command", () => {
     expect(run("SUNIONSTORE", "l", "s", "s")).toBe(":5000\r\n");
   });
 
-  it("pays for the part of a large key that it reads", () => {
+  it("is charged only for the part of a large key that it reads", () => {
     const { run, limit } = prepared();
     run("ZUNIONSTORE", "z", "1", "s");
     limit({ workMsMax: 2 });
@@ -61,7 +61,7 @@ describe("A command", () => {
     [LEVEL_0_2, 0, 5000, 5000],
     [LEVEL_0_2, -1, 5000, 5000],
   ])(
-    "at level %i with busy-reply-threshold %i and request-work-limit %i may take %i ms",
+    "at feature level %i with busy-reply-threshold %i and request-work-limit %i may take %i ms",
     (level, busyReplyThresholdMs, workMsMax, limitMs) => {
       const { node, run } = prepared({ busyReplyThresholdMs, workMsMax });
       node.featureLevel = level;
@@ -71,7 +71,7 @@ describe("A command", () => {
     },
   );
 
-  it("is refused for the values that it looks up", () => {
+  it("is refused if the values that it looks up by pattern exceed request-memory-limit", () => {
     const { run } = prepared({ requestMemoryBytesMax: MIB });
     run("SET", "v1", "x".repeat(1000));
     expect(run("SORT", "l", "GET", "v*", "STORE", "s")).toMatch(
@@ -109,7 +109,7 @@ describe("A command", () => {
 });
 
 describe("A script", () => {
-  it("cannot catch the end of its budget, and keeps its writes", () => {
+  it("cannot catch the work limit error with pcall, and keeps its earlier writes", () => {
     const { run } = prepared({ workMsMax: 2 });
     const script =
       "redis.call('SET', 'k', 1) while true do pcall(function() while true do end end) end";
@@ -123,7 +123,7 @@ describe("A script", () => {
     expect(run("EVAL", "while true do end", "0")).toMatch(/the work limit of 2 ms/);
   });
 
-  it("is charged for a command before that runs", () => {
+  it("is charged for a command before that command runs", () => {
     const { run } = prepared({ workMsMax: 2 });
     expect(run("EVAL", "redis.pcall('SUNIONSTORE', 'k', 's', 's')", "0")).toContain(
       "(request-work-limit)",
@@ -154,7 +154,7 @@ describe("A script", () => {
     );
   });
 
-  it("stops growing the data before the cluster would refuse all writes", () => {
+  it("is stopped before its writes grow the data so far that the cluster would refuse all writes", () => {
     const { node, run } = prepared();
     node.ceilingBytes = writeCeiling(32 * MIB, { processBytes: Infinity, heapBytes: 0 });
     const script = "local s = ('x'):rep(1e5) for i = 1, 1e9 do redis.call('SET', i, s) end";
@@ -181,18 +181,21 @@ describe("The first script of a process", () => {
     [LEVEL_0_3, false],
     [LEVEL_0_3, true],
     [LEVEL_0_2, true],
-  ])("costs as much as the next at level %i (from a snapshot: %s)", (level, isRestored) => {
-    const [first, second] = firstRuns(level, isRestored);
-    expect(first).toEqual(second);
-  });
+  ])(
+    "costs as much as the second script at feature level %i (from a snapshot: %s)",
+    (level, isRestored) => {
+      const [first, second] = firstRuns(level, isRestored);
+      expect(first).toEqual(second);
+    },
+  );
 
-  it("costs more when the whole log of release 0.2.0 is replayed, as it did then", () => {
+  it("costs more than the second script when a whole log of release 0.2.0 is replayed, as it did in that release", () => {
     const [first, second] = firstRuns(LEVEL_0_2, false);
     expect(first.workNs).toBeGreaterThan(second.workNs);
   });
 });
 
-describe("A library", () => {
+describe("A function library", () => {
   it.each(["local kept = { 1 }", "local kept = ('x'):rep(1e6):sub(1, 20)"])(
     "costs the same after a snapshot: %s",
     (top) => {
@@ -214,7 +217,7 @@ describe("A library", () => {
     expect(prepared().run("FUNCTION", "LOAD", code)).toContain("lua-memory-limit");
   });
 
-  it("counts as data when there is much code", () => {
+  it("counts towards the data size if its code is large", () => {
     const { node, run } = prepared();
     const { dataBytes } = node.keyspace;
     run("FUNCTION", "LOAD", library("small", ""));

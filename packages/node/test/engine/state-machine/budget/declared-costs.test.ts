@@ -5,7 +5,10 @@ import { expect, it } from "vitest";
 import { createCommandTable } from "../../../../src/server/commands/all-commands.ts";
 import type { Finding } from "./measure-costs.ts";
 
-/** CPU time varies between machines and with their load. A missing term in a cost shows as a factor of hundreds. */
+/**
+ * The allowed factor is generous, because CPU time varies between machines and with their load. A missing term in a cost formula
+ * shows as a factor of hundreds.
+ */
 const TIME_FACTOR_MAX = 10;
 const MEMORY_FACTOR_MAX = 3;
 const REQUESTS_EACH = 10;
@@ -27,7 +30,7 @@ it("keeps the CPU time and memory of every command within a constant factor of i
     findings.filter(({ succeeded }) => succeeded > 0).map(({ name }) => name),
   );
   const unmeasured = createCommandTable()
-    // An import is charged for the commands that it runs, and a generated request names no running import.
+    // FERRITE.IMPORT is left out: it is charged for the commands that it runs, and a generated request names no running import.
     .commands.filter(({ name }) => name !== "ferrite.import")
     .flatMap((spec) => (spec.kind === "container" ? spec.subcommands : [spec]))
     .filter(({ kind, name }) => (kind === "read" || kind === "write") && !measured.has(name));

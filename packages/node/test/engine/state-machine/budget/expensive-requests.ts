@@ -7,7 +7,10 @@ const each = (count: number, words: string): string => `for i = 1, ${count} do c
 const GROUP =
   "call('XGROUP', 'CREATE', key, 'g', 0) call('XREADGROUP', 'GROUP', 'g', 'c', 'COUNT', 20000, 'STREAMS', key, '>')";
 
-/** Many short elements; a few long ones among them, which sampling misses; and elements with a long common prefix. */
+/**
+ * The shapes of the test data: many short elements; a few long elements among short ones, which sampling misses; and elements with
+ * a long common prefix.
+ */
 function collections(add: (element: string) => string): string[] {
   return [
     each(MANY, add("i")),
@@ -78,7 +81,7 @@ const INTEGERS = ["0", "0", "1", "1", "-1", "-1", "10", "3000", "50000", "-50000
 const DOUBLES = ["0", "0.001", "0.5", "1", "1", "50000"];
 const VECTOR = "AAA1".repeat(64);
 
-/** Values that the type of an argument does not reveal, by `command argument` or by the argument's name alone. */
+/** Argument values that cannot be derived from the argument's type, keyed by `command argument` or by the argument's name alone. */
 const VALUES: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^x.* group(name)?$/, ["g"]],
   [/ consumer(name)?$/, ["c"]],
@@ -110,7 +113,7 @@ export class RequestMaker {
   #optionChance = 0;
   #isDistinct = false;
 
-  /** `given`: values that come from the node, such as payloads, by `command argument` or by argument name. */
+  /** `given` holds values that come from the node, such as payloads, keyed by `command argument` or by argument name. */
   constructor(random: () => number, given: Readonly<Record<string, readonly string[]>>) {
     this.#random = random;
     this.#given = given;
@@ -246,7 +249,7 @@ const keep = (value: string, before = ""): string =>
   `${before} local t = {} for i = 1, 1e9 do t[i] = ${value} end`;
 const repeat = (body: string, before = ""): string => `${before} for i = 1, 1e9 do ${body} end`;
 
-/** Each runs until its budget stops it. */
+/** Each of these scripts runs until its budget stops it. */
 export const ENDLESS_SCRIPTS: readonly string[] = [
   ...[
     "i + 0.5",

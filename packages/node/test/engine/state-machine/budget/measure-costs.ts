@@ -39,7 +39,7 @@ const NOW_MS = 1_800_000_000_000;
 const MIB = 1024 * 1024;
 /** Smaller amounts are indistinguishable from JIT compilation and garbage collection. */
 const NOISE = { ns: 1e6, bytes: 4 * MIB };
-/** A ratio above this is measured again, and the lowest counts. */
+/** A request whose ratio of measured to declared cost exceeds this is measured again, and the lowest ratio counts. */
 const SUSPICIOUS_RATIO = 1.5;
 const REPLY_BYTES_MAX = 32 * MIB;
 
@@ -158,7 +158,7 @@ function estimateOf(
 
 let collectedBytes = 0;
 
-/** A script whose garbage was refunded has been charged up to its limit, whatever its charge is at the end. */
+/** Records a script's peak memory charge. The final charge would understate it, because collected garbage is refunded. */
 class RefundNotingBudget extends Budget {
   peakBytes = 0;
 
@@ -206,7 +206,8 @@ function measure(command: ReadCommand | WriteCommand, words: readonly string[], 
       ({ afterGC: { heapStatistics: heap } }) => heap.usedHeapSize + heap.externalMemory,
     );
   const usedBytes = peaks.reduce((peak, bytes) => Math.max(peak, bytes), bytesAfter) - bytesBefore;
-  // A node meters the reply while it is written, and `maxmemory` has admitted the request itself.
+  // These bytes are not part of the declared cost: a node meters the reply while it is written, and `maxmemory` has admitted the
+  // request itself.
   const ownBytes =
     (reply.hasOverflowed ? REPLY_BYTES_MAX : reply.pendingBytes) * 4 + request.length + copiedBytes;
   const workNs = isRefused ? settings.current.workMsMax * 1e6 : budget.workNs;

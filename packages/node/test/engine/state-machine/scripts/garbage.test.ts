@@ -50,14 +50,14 @@ describe.each([
   });
 });
 
-describe("Garbage", () => {
-  it("still counts in the logs of release 0.3.0", () => {
+describe("A script's garbage", () => {
+  it("still counts towards the memory limit in logs of release 0.3.0", () => {
     const { node, evaluate } = prepared();
     node.featureLevel = LEVEL_0_4 - 1;
     expect(evaluate(JOIN)).toContain(OUT_OF_MEMORY);
   });
 
-  it("does not count in a read-only script", () => {
+  it("does not count towards the memory limit in a read-only script", () => {
     expect(prepared().run("EVAL_RO", JOIN, "0")).toBe(":1024000\r\n");
   });
 
@@ -92,7 +92,7 @@ describe("Garbage", () => {
       "local s, t = text(500, 1), {} for i = 1, 100 do t[i] = s end waste(20)",
     ],
     ["a long linked list", "local l for i = 1, 12000 do l = { l } end waste(20)"],
-  ])("is not mistaken for held memory: %s", (_, script) => {
+  ])("is not mistaken for live memory: %s", (_, script) => {
     expect(prepared(4 * MIB).evaluate(`${script} return 1`)).toBe(":1\r\n");
   });
 
@@ -155,7 +155,7 @@ describe("A script gets the memory error if it holds too much", () => {
     expect(prepared(4 * MIB).evaluate(`waste(6); ${script} return 1`)).toContain(OUT_OF_MEMORY);
   });
 
-  it("after few collections, although it grows slowly", () => {
+  it("after only a few garbage collections, even if its memory grows slowly", () => {
     const { node, evaluate } = prepared(16 * MIB);
     const script = "local t for i = 1, 1e9 do t = { t } local a, b, c = {}, {}, {} end";
     expect(evaluate(script)).toContain(OUT_OF_MEMORY);
@@ -171,7 +171,7 @@ describe("A script gets the memory error if it holds too much", () => {
   });
 });
 
-describe("A collection", () => {
+describe("A garbage collection", () => {
   it("changes no value, wherever it interrupts the script", () => {
     const script = `local list, sum = {}, 0
       for i = 1, 300 do list[i] = text(0, 1e14 - i) end

@@ -18,7 +18,7 @@ function bulk(...lines: readonly string[]): string {
   return `$${text.length}\r\n${text}\r\n`;
 }
 
-it("INFO in a script returns exactly these bytes at this level, in every later version", () => {
+it("INFO in a script returns exactly these bytes at this feature level, in every later version", () => {
   const run = nodeAt(LEVEL_0_1);
   run("SET", "a", "1");
   run("SET", "b", "1", "EX", "100");
@@ -37,7 +37,7 @@ it("INFO in a script returns exactly these bytes at this level, in every later v
 it.each([
   ["EVAL_RO", SCRIPT],
   ["EVAL", `#!lua flags=no-writes\n${SCRIPT}`],
-])("INFO in a read-only script has no role (%s)", (command, script) => {
+])("INFO in a read-only script does not report the node's role (%s)", (command, script) => {
   const run = nodeAt(LEVEL_0_1);
   expect(run(command, script, "0", "replication")).toBe(bulk("# Replication"));
 });

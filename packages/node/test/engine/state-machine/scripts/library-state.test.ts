@@ -28,7 +28,11 @@ it.each([
   ["a list that grows", "local t = {0}", "table.insert(t, 5) return #t - 1"],
   ["an empty table", "local t = {}", "t[#t + 1] = 5 t.n = (t.n or 0) + 1 return t.n * #t"],
   ["a field that is removed", "local t = {n = 1}", "local n = t.n t.n = nil t.m = 2 return n"],
-  ["a table in itself", "local t = {a = {n = 0}} t.t = t", "t.a.n = t.t.a.n + 1 return t.a.n"],
+  [
+    "a table that contains itself",
+    "local t = {a = {n = 0}} t.t = t",
+    "t.a.n = t.t.a.n + 1 return t.a.n",
+  ],
   [
     "a table that is a key",
     "local t = {[{0}] = 1}",
@@ -41,7 +45,7 @@ it.each([
   ],
   ["a module", "local M, n = {}, 0 function M.up() n = n + 1 return n end", "return M.up()"],
   ["a variable before an error", "local n = 0", "n = n + 1 error('at ' .. n)"],
-])("a change of %s fails, and the library is not reloaded", (_what, around, body) => {
+])("a function that changes %s fails, and the library is not reloaded", (_what, around, body) => {
   expect(callThrice(around, body)).toEqual({ replies: [REFUSED], loads: 0 });
 });
 
@@ -54,7 +58,7 @@ it.each([
   expect(callThrice(around, body)).toEqual({ replies: [":1\r\n"], loads: 0 });
 });
 
-it("a call that changes its library leaves its state as it was", () => {
+it("a call that tries to modify its library's state is refused, and the state stays unchanged", () => {
   const run = load(`local n, t = 0, {0}
 redis.register_function('up', function() n = 1 t[1] = 1 end)
 redis.register_function('get', function() return n + t[1] end)`);
@@ -69,9 +73,12 @@ it.each([
     "local t = {} for i = 1, 5000 do t[i] = i end",
     "return table.remove(t, 1)",
   ],
-])("a change of %s fails, although the library is loaded for each call", (_what, around, body) => {
-  expect(callThrice(around, body)).toEqual({ replies: [REFUSED], loads: 3 });
-});
+])(
+  "a function that changes %s fails, although the library is loaded for each call",
+  (_what, around, body) => {
+    expect(callThrice(around, body)).toEqual({ replies: [REFUSED], loads: 3 });
+  },
+);
 
 it.each([
   ["a large table", "local t = {} for i = 1, 5000 do t[i] = i end", "return t[1]"],

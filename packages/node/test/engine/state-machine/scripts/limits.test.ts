@@ -12,7 +12,8 @@ import { sha1 } from "../../../../src/platform/os/sha1.ts";
 import { LEVEL_0_2 } from "../../../../src/engine/feature-level.ts";
 import { Evaluator } from "../../commands/evaluator.ts";
 
-const STEPS_ENDED = /^-ERR the script has reached its limit \(interpreter steps\) and was ended/;
+const STEP_LIMIT_ERROR =
+  /^-ERR the script has reached its limit \(interpreter steps\) and was ended/;
 
 /** Old log entries are replayed with these limits. The tests of the budget are in `../budget`. */
 function withoutBudget(): Evaluator {
@@ -38,20 +39,20 @@ describe("A script that never terminates", () => {
   it("is stopped by the step limit, and keeps its writes", () => {
     const run = prepared();
     const script = "redis.call('SET', 'k', 'written') while true do end";
-    expect(run("EVAL", script, "0")).toMatch(STEPS_ENDED);
+    expect(run("EVAL", script, "0")).toMatch(STEP_LIMIT_ERROR);
     expect(run("GET", "k")).toBe("$7\r\nwritten\r\n");
   });
 
   it("cannot catch the step limit", () => {
     const script = "while true do pcall(function() while true do end end) end";
-    expect(prepared()("EVAL", script, "0")).toMatch(STEPS_ENDED);
+    expect(prepared()("EVAL", script, "0")).toMatch(STEP_LIMIT_ERROR);
   });
 
   it("is charged for the elements that its commands read", () => {
     const run = prepared();
     run("EVAL", "for i = 1, 1000 do redis.call('RPUSH', 'l', i) end", "0");
     const script = "while true do redis.call('INCR', 'n') redis.call('SORT', 'l') end";
-    expect(run("EVAL", script, "0")).toMatch(STEPS_ENDED);
+    expect(run("EVAL", script, "0")).toMatch(STEP_LIMIT_ERROR);
     const sorted = Number(run("GET", "n").split("\r\n")[1]);
     expect(sorted).toBeGreaterThan(40);
     expect(sorted).toBeLessThan(100);
@@ -66,7 +67,7 @@ describe("A script that never terminates", () => {
       const script = `while true do
         redis.call('SELECT', 2) redis.call('SET', 'k', 1) redis.call('${command}')
         redis.call('SELECT', 1) redis.call('INCR', '${command}') end`;
-      expect(run("EVAL", script, "0")).toMatch(STEPS_ENDED);
+      expect(run("EVAL", script, "0")).toMatch(STEP_LIMIT_ERROR);
       const read = `redis.call('SELECT', 1) return redis.call('GET', '${command}')`;
       const calls = Number(run("EVAL", read, "0").split("\r\n")[1]);
       expect(calls).toBeGreaterThan(40);
@@ -80,14 +81,14 @@ describe("A script that never terminates", () => {
       const evaluator = withoutBudget();
       const script = `local long = string.rep('k', 1e6) for i = 1, 400 do redis.${call} end return 1`;
       const run = (): string => evaluator.run(encodeWords(["EVAL", script, "0"])).toString();
-      expect(run()).toMatch(STEPS_ENDED);
+      expect(run()).toMatch(STEP_LIMIT_ERROR);
     },
   );
 
   it("is charged for SWAPDB", () => {
     const run = prepared();
     const script = "while true do redis.call('SWAPDB', 2, 3) redis.call('INCR', 'calls') end";
-    expect(run("EVAL", script, "0")).toMatch(STEPS_ENDED);
+    expect(run("EVAL", script, "0")).toMatch(STEP_LIMIT_ERROR);
     const calls = Number(run("GET", "calls").split("\r\n")[1]);
     expect(calls).toBeGreaterThan(100);
     expect(calls).toBeLessThan(10_000);
@@ -101,7 +102,7 @@ describe("A script that never terminates", () => {
     for (const words of ["'SCAN'", "'HSCAN', 'h'", "'SSCAN', 's'", "'ZSCAN', 'z'"]) {
       const script = `redis.call('SET', 'calls', 0) while true do redis.call('INCR', 'calls')
         redis.call(${words}, 0, 'MATCH', 'no*', 'COUNT', 1000000) end`;
-      expect(run("EVAL", script, "0")).toMatch(STEPS_ENDED);
+      expect(run("EVAL", script, "0")).toMatch(STEP_LIMIT_ERROR);
       const calls = Number(run("GET", "calls").split("\r\n")[1]);
       expect(calls).toBeGreaterThan(40);
       expect(calls).toBeLessThan(1000);
@@ -116,7 +117,7 @@ describe("A script that never terminates", () => {
 
 describe("Closures that a script creates", () => {
   const names = Array.from({ length: 60 }, (_, at) => `v${at}`).join(", ");
-  /** 50,000 of them are charged as 170 MB, and take a few hundred thousand steps. */
+  /** 50,000 closures are charged as 170 MB, but take only a few hundred thousand steps to create. */
   const closures = (count: number): string =>
     `for i = 1, ${count} do local ${names} local f = function() return ${names} end end`;
   const library = `#!lua name=l\n${closures(50_000)} redis.register_function('f', function() return 7 end)`;
@@ -127,13 +128,13 @@ describe("Closures that a script creates", () => {
     expect(run("EVAL", closures(50_000), "0")).toContain("its limit (lua-memory-limit)");
   });
 
-  it("count while a library is loaded", () => {
+  it("count towards memory while a library is being loaded", () => {
     expect(prepared()("FUNCTION", "LOAD", library)).toMatch(/^-ERR .*lua-memory-limit/);
   });
 });
 
 describe("The script cache", () => {
-  it("evicts the least recently used EVAL scripts, and never a loaded one", () => {
+  it("evicts the least recently used EVAL scripts, and never a script from SCRIPT LOAD", () => {
     const run = prepared();
     const scripts = Array.from({ length: EVALUATED_SCRIPTS_MAX + 1 }, (_, at) => `return ${at}`);
     run("SCRIPT", "LOAD", "return 'loaded'");

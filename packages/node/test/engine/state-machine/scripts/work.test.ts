@@ -8,7 +8,7 @@ import { Evaluator } from "../../commands/evaluator.ts";
 
 const ENDED =
   /^-ERR the script has reached its limit \((?:interpreter steps|lua-memory-limit)\) and was ended/;
-/** Allows work of 3.2 million steps. */
+/** The work limit is WORK_PER_STEP (32) times the step limit, so this allows 3.2 million units of work. */
 const STEPS_MAX = 100_000;
 
 function newNode(): Evaluator {
@@ -32,8 +32,8 @@ const LONG = "local s = string.rep('a', 1e6)";
 const EMPTIED = "local t = {} for i = 1, 1e4 do t[i] = 1 end for i = 1, 1e4 do t[i] = nil end";
 const FAILING = `local f = loadstring('local b, t = ... return function() ' .. string.rep('b=t ', 2000) .. 'return t.x end')`;
 
-/** A description, the setup code, a repeat count and the repeated code. */
-const OF_LUA: readonly (readonly [string, string, number, string])[] = [
+/** Each case has a description, the setup code, a repeat count and the repeated code. */
+const LUA_CASES: readonly (readonly [string, string, number, string])[] = [
   ["empty slots of a table", EMPTIED, 2000, "next(t)"],
   ["long strings that are equal", `${LONG} local u = string.rep('a', 1e6)`, 500, "rawequal(s, u)"],
   [
@@ -50,7 +50,12 @@ const OF_LUA: readonly (readonly [string, string, number, string])[] = [
     "string.rep('a', 400):find(p)",
   ],
   ["a long replacement", "local r = string.rep('%1', 1e4)", 100, "string.gsub('', '(b?)', r)"],
-  ["a format of escapes", "local f = string.rep('%%', 1e4)", 20, "string.format(f)"],
+  [
+    "a format string full of escaped percent signs",
+    "local f = string.rep('%%', 1e4)",
+    20,
+    "string.format(f)",
+  ],
   ["a piece of a long string", LONG, 300, "string.format('%.1s', s)"],
   ["an unterminated string", "local s = string.rep('a', 2e6)", 210, "pcall(struct.unpack, 's', s)"],
   [
@@ -96,7 +101,7 @@ const OF_LUA: readonly (readonly [string, string, number, string])[] = [
 ];
 
 describe("A script is charged for", () => {
-  it.each(OF_LUA)("%s", (_, first, count, repeated) => {
+  it.each(LUA_CASES)("%s", (_, first, count, repeated) => {
     const script = `${first} for i = 1, ${count} do ${repeated} end return 1`;
     expect(run(limited(newNode(), LEVEL_0_1), "EVAL", script, "0")).toMatch(ENDED);
   });
@@ -107,8 +112,8 @@ const big = (words: string): string => `${LONG} call(${words})`;
 const PENDING = `${many(5000, "'XADD', 'k', i, 'f', i")} call('XGROUP', 'CREATE', 'k', 'g', 0)
   call('XREADGROUP', 'GROUP', 'g', 'c', 'STREAMS', 'k', '>')`;
 
-/** A description, the code that stores the data, and the repeated commands. */
-const OF_COMMANDS: readonly (readonly [string, string, string])[] = [
+/** Each case has a description, the code that stores the data, and the repeated commands. */
+const COMMAND_CASES: readonly (readonly [string, string, string])[] = [
   ["a hash that is copied", many(20_000, "'HSET', 'k', i, i"), "COPY k c REPLACE"],
   [
     "one long element among many",
@@ -158,10 +163,10 @@ const OF_COMMANDS: readonly (readonly [string, string, string])[] = [
   ["numbers of thousands of digits", "", "INCRBYFLOAT k 1e4900, INCRBYFLOAT k 1e4900, DEL k"],
   ["a keyspace that is flushed", "", "FLUSHALL, FLUSHALL, FLUSHALL"],
 ];
-/** The step limit alone would allow more rounds. */
+/** The step limit alone would allow more iterations. */
 const ROUNDS = 100;
 
-describe.each(OF_COMMANDS)("A script's commands are charged for %s", (_, stored, repeated) => {
+describe.each(COMMAND_CASES)("A script's commands are charged for %s", (_, stored, repeated) => {
   const calls = repeated
     .split(", ")
     .map((words) => `redis.pcall('${words.replaceAll(" ", "', '")}')`);
@@ -172,7 +177,7 @@ describe.each(OF_COMMANDS)("A script's commands are charged for %s", (_, stored,
     return node;
   }
 
-  it("and stop it at the same point on a node restored from a snapshot", () => {
+  it("and the script stops at the same point on a node restored from a snapshot", () => {
     const [old, young] = [filled(), newNode()];
     young.keyspace = restored(snapshotOf(old.keyspace));
     for (const node of [old, young]) {
@@ -187,7 +192,7 @@ describe("A library", () => {
     local s = ('\\0'):rep(5e6) for i = 1, 5000 do local first = ('%.1s'):format(s) end
     redis.register_function('f', function() return 7 end)`;
 
-  it("is refused if loading it is too much work", () => {
+  it("is refused if loading it exceeds the work limit", () => {
     expect(run(newNode(), "FUNCTION", "LOAD", library)).toMatch(/^-ERR .*interpreter steps/);
   });
 });
@@ -216,12 +221,12 @@ describe.each([LEVEL_0_1])("At feature level %i", (level) => {
     ["double = 2", "$1\r\n2\r\n"],
     ["big_number = '2'", "$1\r\n2\r\n"],
     ["verbatim_string = { format = 'txt', string = 'x' }", "$1\r\nx\r\n"],
-  ])("a table with %s is converted by that field alone", (field, reply) => {
+  ])("a table with %s is converted to a reply from that field alone", (field, reply) => {
     const script = `local t = {} t[1] = t t[2] = t return { ${field}, map = { t }, t }`;
     expect(evaluated(script)).toBe(reply);
   });
 
-  it("table fields that are not part of the reply do not count", () => {
+  it("table fields that are not part of the reply are ignored, even if they are cyclic", () => {
     expect(evaluated("local t = { 1 } t.a = t t.b = t return { t, t }")).toBe(
       "*2\r\n*1\r\n:1\r\n*1\r\n:1\r\n",
     );

@@ -51,7 +51,7 @@ describe("a transfer of leadership", () => {
     expect(leader.replica.leadership.isHandingOver()).toBe(false);
   });
 
-  it("holds writes at all nodes meanwhile, and fails none (R51)", () => {
+  it("delays writes on all nodes until it is complete, and fails none of them (R51)", () => {
     const { cluster, leader, followers } = settled();
     const writes: Pending<string>[] = [];
     const started = cluster.nowMs;
@@ -71,7 +71,7 @@ describe("a transfer of leadership", () => {
     );
     expect(new Set(writes.map(({ outcome }) => outcome))).toEqual(new Set(["+OK\r\n"]));
     expect(cluster.leader()).not.toBe(leader);
-    // Bounds how long the last write was held.
+    // This check limits how long the transfer may have delayed the last write.
     expect(Math.max(...writes.map(({ endedAtMs }) => endedAtMs)) - started).toBeLessThan(600);
   });
 
@@ -127,7 +127,7 @@ describe("a transfer of leadership", () => {
     expect(leader.replica.leadership.isHandingOver()).toBe(false);
   });
 
-  it("is refused while another one is under way, and can be cancelled", () => {
+  it("is refused while another transfer is under way, and can be cancelled", () => {
     const { cluster, leader, followers } = settled();
     cluster.drops = (_from, _to, payload) =>
       payload.kind === "raft" && payload.message.kind === "timeoutNow";
@@ -178,7 +178,7 @@ describe("a transfer of leadership", () => {
   });
 });
 
-it("a leader that is asked to step down does so at once, and another one is elected", () => {
+it("a leader that is asked to step down does so at once, and another node is elected", () => {
   const { cluster, leader, followers } = settled();
   const { term } = leader.replica.core.status();
   const pending = ask(cluster, followers[0], { kind: "stepDown" }, { until: "accepted" });

@@ -92,14 +92,14 @@ describe("an expired key", () => {
     given("SET k v PX 10", "SET other v");
     nowMs += 11;
     run(request);
-    // A write that leaves the key in place leaves its removal to the leader.
+    // If the write does not replace the expired key, the key stays until the leader removes it.
     expect(reported).toEqual(then === null ? [] : ["changed k", "expired k", ...then]);
     expect(sweep("k")).toBe(then === null ? 1 : 0);
   });
 });
 
 describe("expired hash fields", () => {
-  it("are reported, and so is the key's deletion with the last of them", () => {
+  it("are reported, and so is the key's deletion when its last field expires", () => {
     given("HSET some a 1 b 2", "HPEXPIRE some 10 FIELDS 1 a");
     given("HSET all a 1 b 2", "HPEXPIRE all 10 FIELDS 2 a b");
     nowMs += 11;

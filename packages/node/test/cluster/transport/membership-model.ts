@@ -4,20 +4,20 @@
  */
 
 /** A node id with its name. */
-export interface Seat {
+export interface MemberIdentity {
   readonly id: string;
   readonly name: string;
 }
 
 export interface Configuration {
-  readonly voters: readonly Seat[];
-  readonly learners: readonly Seat[];
+  readonly voters: readonly MemberIdentity[];
+  readonly learners: readonly MemberIdentity[];
 }
 
-export class AgreedMembers {
+export class MembershipModel {
   readonly #configurations: Configuration[];
 
-  constructor(founders: readonly Seat[]) {
+  constructor(founders: readonly MemberIdentity[]) {
     this.#configurations = [{ voters: founders.map(identityOf), learners: [] }];
   }
 
@@ -29,8 +29,8 @@ export class AgreedMembers {
     return this.#configurations[this.version];
   }
 
-  /** The members as of a version. If two ids share a name, the newer one counts. */
-  membersAt(version: number): readonly Seat[] {
+  /** Returns the members in a version of the configuration. If two IDs share a name, the newer ID counts. */
+  membersAt(version: number): readonly MemberIdentity[] {
     const { voters, learners } = this.#configurations[version];
     const joining = new Set(learners.map(({ name }) => name));
     return [...voters.filter(({ name }) => !joining.has(name)), ...learners];
@@ -43,7 +43,7 @@ export class AgreedMembers {
   }
 
   /** Adds a learner. Returns false without a reachable quorum. */
-  admit(newcomer: Seat, reachable: ReadonlySet<string>): boolean {
+  admit(newcomer: MemberIdentity, reachable: ReadonlySet<string>): boolean {
     if (!this.isMajority(reachable)) return false;
     const { voters, learners } = this.latest;
     const others = learners.filter(({ name }) => name !== newcomer.name);
@@ -52,7 +52,7 @@ export class AgreedMembers {
   }
 
   /** Promotes a learner, replacing the older id of its name (O07). It needs a quorum of both configurations. */
-  promote(learner: Seat, reachable: ReadonlySet<string>): boolean {
+  promote(learner: MemberIdentity, reachable: ReadonlySet<string>): boolean {
     const { voters, learners } = this.latest;
     if (!learners.some(({ id }) => id === learner.id)) return false;
     const next: Configuration = {
@@ -65,6 +65,6 @@ export class AgreedMembers {
   }
 }
 
-function identityOf({ id, name }: Seat): Seat {
+function identityOf({ id, name }: MemberIdentity): MemberIdentity {
   return { id, name };
 }

@@ -3,7 +3,7 @@ import { pino } from "pino";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { withStartupProbes } from "../../../src/app/startup/wiring/node-http.ts";
 
-/** The delay before the probe port opens. */
+/** A starting node opens the health probe port after this delay. */
 const PROBES_AFTER_MS = 1_000;
 let events: string[];
 

@@ -26,19 +26,20 @@ function write(...words: string[]): string | null {
 
 const abandon = (request: string): void =>
   waitAt(cluster, node, request.split(" ")).request.leave();
-const allBack = (): void => cluster.runUntil("nothing owed", () => !node.replica.mayOweElements);
+const runUntilPushedBack = (): void =>
+  cluster.runUntil("nothing owed", () => !node.replica.mayOweElements);
 const listOf = (words: readonly string[]): string => encodeRequest(words).toString();
 
-/** Small elements that fill several portions, and one element that is larger than a portion. */
+/** Small elements that need several writes to be pushed back, and one element that exceeds the size limit of such a write. */
 const LARGE = Array.from({ length: 40 }, (_, at) =>
   String(at).padEnd(at === 17 ? PORTION_BYTES_MAX + 1 : PORTION_BYTES_MAX / 10, "."),
 );
 
-it("a returned member keeps a score that was written after the pop", () => {
+it("a sorted set member that is pushed back keeps a score that was written after the pop", () => {
   write("ZADD", "q", "1", "moved", "2", "other");
   abandon("BZMPOP 0 1 q MIN COUNT 2");
   write("ZADD", "q", "9", "moved");
-  allBack();
+  runUntilPushedBack();
   expect(write("ZPOPMIN", "q", "2")).toBe(listOf(["other", "2", "moved", "9"]));
 });
 
@@ -51,7 +52,7 @@ it.each([0, 0.5, 1.5])(
       abandon(`${pop} q 0`);
       cluster.run(apartMs);
     }
-    allBack();
+    runUntilPushedBack();
     expect(write("LPOP", "q", "100")).toBe(listOf(jobs));
   },
 );
@@ -61,11 +62,11 @@ it("a list regains its order when blocked clients disconnect", () => {
   cluster.run(100);
   node.write(DEFAULT_USER_ID, "RPUSH", "q", "a", "b", "c", "d");
   for (const { request } of workers) request.leave();
-  allBack();
+  runUntilPushedBack();
   expect(write("LPOP", "q", "100")).toBe(listOf(["a", "b", "c", "d"]));
 });
 
-it("a stream of disconnects delays returned elements only briefly (limit: GIVE_BACK_GATHER_MS)", () => {
+it("a stream of disconnects delays the pushing back of elements only briefly (limit: GIVE_BACK_GATHER_MS)", () => {
   write("RPUSH", "q", "a");
   abandon("BLPOP q 0");
   const next = waitAt(cluster, node, ["BLPOP", "q", "0"]);
@@ -77,7 +78,7 @@ it("a stream of disconnects delays returned elements only briefly (limit: GIVE_B
 });
 
 it.each(["LEFT", "RIGHT"])(
-  "more elements than fit in one write are returned to the %s, even after a full disk (limit: PORTION_BYTES_MAX)",
+  "elements that do not fit into one write are all pushed back to the %s, even after a full disk (limit: PORTION_BYTES_MAX)",
   (end) => {
     for (const element of LARGE) write("RPUSH", "q", element);
     abandon(`BLMPOP 0 1 q ${end} COUNT 39`);
@@ -86,27 +87,27 @@ it.each(["LEFT", "RIGHT"])(
     cluster.run(500);
     expect(node.replica.mayOweElements).toBe(true);
     node.replica.service.shortage = null;
-    allBack();
+    runUntilPushedBack();
     expect(write("LPOP", "q", "100")?.replaceAll(/\.+/g, "")).toBe(
       listOf(LARGE).replaceAll(/\.+/g, ""),
     );
   },
 );
 
-it("more members than fit in one write are returned with their scores", () => {
+it("sorted set members that do not fit into one write are all pushed back with their scores", () => {
   for (const [at, member] of LARGE.entries()) write("ZADD", "q", String(at), member);
   abandon("BZMPOP 0 1 q MAX COUNT 40");
-  allBack();
+  runUntilPushedBack();
   const scores = LARGE.map((member) => write("ZADD", "q", "XX", "INCR", "0", member));
   expect(scores).toEqual(LARGE.map((_, at) => `$${String(at).length}\r\n${at}\r\n`));
 });
 
-it("an element that cannot be returned is reported, and the others are returned", () => {
+it("an element that cannot be pushed back is reported, and the other elements are pushed back", () => {
   write("RPUSH", "q", "a");
   write("RPUSH", "q", ".".repeat(COMMAND_BYTES_MAX - 40));
   write("RPUSH", "q", "b");
   abandon("BLMPOP 0 1 q LEFT COUNT 3");
-  allBack();
+  runUntilPushedBack();
   expect(node.failedGiveBacks).toEqual([expect.stringContaining("the limit for a write")]);
   expect(write("LPOP", "q", "100")).toBe(listOf(["a", "b"]));
 });

@@ -45,7 +45,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-it("SAVE writes a snapshot before it replies, BGSAVE soon after, and LASTSAVE does not go back", async () => {
+it("SAVE writes a snapshot before it replies, BGSAVE writes one soon after it replies, and LASTSAVE never decreases", async () => {
   await start();
   await client.ask("SET", "k", "v");
   const before = Number((await client.ask("LASTSAVE")).slice(1));
@@ -113,7 +113,7 @@ it("ROLE, SLOWLOG, command statistics and LATENCY report real values", async () 
   const startedAtMs = performance.now();
   expect(await client.ask("LATENCY", "RESET")).toMatch(/^:\d+\r\n$/);
   await client.ask("DEBUG", "SLEEP", "0.02");
-  // A busy machine may oversleep, but no command took longer than the total.
+  // A busy machine may sleep longer than requested, but no command can take longer than the total elapsed time.
   const tookMs = performance.now() - startedAtMs;
   const history = await client.ask("LATENCY", "HISTORY", "command");
   const slowestMs = Number(/:\d{10}\r\n:(\d+)\r\n$/.exec(history)?.[1]);
@@ -198,7 +198,7 @@ it("SHUTDOWN SAVE writes a snapshot and stops the node without an error", async 
   await other.closed;
 });
 
-it("SHUTDOWN can be aborted during the shutdown delay, which NOW skips", async () => {
+it("SHUTDOWN can be aborted during the shutdown delay, and SHUTDOWN NOW skips the delay", async () => {
   await start({ "shutdown-delay-ms": "60000" });
   const other = await connect();
   client.send("SHUTDOWN");

@@ -35,7 +35,7 @@ function command(...words: readonly string[]): Buffer {
 
 const append = (text: string): Buffer => command("APPEND", "key", text);
 
-/** Written at second `index`, by a node that has just started. */
+/** Builds an entry with a timestamp of `index` seconds, from a node that has just started. */
 function batch(index: number, records: readonly Buffer[], userId = 0): Entry {
   const builder = new BatchBuilder(BatchKind.Commands);
   for (const record of records) builder.add(record, 0, record.length, userId);
@@ -69,7 +69,7 @@ it.each([
   [3, 3, "abcd", 1],
   [4, 1, "abcde", 0],
 ])(
-  "replaying up to entry %i, command %i gives %s, with %i later writes",
+  "a replay that stops before entry %i, command %i leaves the value %s and reports %i later writes",
   (index, at, value, behind) => {
     const place = { index, command: at };
     const machine = emptyState(CLUSTER, CONFIGURATION);
@@ -137,7 +137,7 @@ it.each([
 });
 
 describe("A command that takes too long", () => {
-  /** Longer than a busy machine stalls. */
+  /** The timeout is longer than any stall of a busy test machine. */
   const TIMEOUT_MS = 3000;
   const sleep = (durationMs: number): Buffer => command("SLEEP", `${durationMs}`);
 
@@ -163,7 +163,7 @@ describe("A command that takes too long", () => {
     });
   }
 
-  it("is found in the middle of an entry, after commands that only exceed the timeout in total", () => {
+  it("is identified in the middle of an entry, although the commands before it together also exceed the timeout", () => {
     const slowish = Array.from({ length: 8 }, () => sleep(TIMEOUT_MS / 7));
     const entries = [...LOG, batch(6, [...slowish, append("g"), sleep(Infinity), append("h")])];
     const machine = machineThatSleeps();

@@ -36,7 +36,7 @@ describe("the leader's capacity check before an append", () => {
     expect(capacity.isFor(32, 0)).toBe(false);
   });
 
-  it("fails on a new leader with a mostly full keyspace until it has applied earlier leaders' entries", () => {
+  it("fails on a new leader with a mostly full keyspace until that leader has applied the entries of earlier terms", () => {
     capacity.leaderChanged(9);
     blockBytes = MAX / 4;
     expect(capacity.isFor(1, 0)).toBe(true);

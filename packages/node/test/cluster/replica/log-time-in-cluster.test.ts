@@ -10,7 +10,7 @@ function confirmTime(cluster: TestCluster, node: TestNode): string | null {
   return results[0];
 }
 
-it("any node can advance the log's time to the present", () => {
+it("any node can advance the time in the log to the current time", () => {
   const cluster = new TestCluster(3);
   cluster.settle();
   for (const node of [cluster.leader(), ...cluster.followers()]) {
@@ -22,7 +22,7 @@ it("any node can advance the log's time to the present", () => {
   }
 });
 
-it("a partitioned node cannot confirm the time, and its error refers to a read", () => {
+it("a partitioned node cannot confirm that a key has expired, and replies CLUSTERDOWN with a message about the read", () => {
   const cluster = new TestCluster(3);
   cluster.settle();
   const [alone] = cluster.followers();

@@ -5,7 +5,7 @@ import { readReply, type ReplyNode } from "./reply-tree.ts";
 
 export type Answer = string | number | boolean | null | readonly Answer[];
 
-export class Asked {
+export class KeyspaceClient {
   readonly evaluator: Evaluator;
   protocol: 2 | 3 = 2;
 

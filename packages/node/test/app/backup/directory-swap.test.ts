@@ -7,7 +7,7 @@ import { finishSwap } from "../../../src/app/backup/recover-survivor.ts";
 import { isHalfRecovered } from "../../../src/app/startup/identity/identity.ts";
 
 const PARTS = ["genesis.json", "identity.json", "log", "snapshots", "votes"];
-/** Two renames per part (old one out, new one in), and one that moves `repair` aside. */
+/** A swap renames each part twice (the old copy out, the new copy in), and moves the `repair` directory aside once. */
 const RENAMES = 2 * PARTS.length + 1;
 
 class CrashingFileSystem extends NodeFileSystem {
@@ -34,7 +34,7 @@ function filesIn(directory: string): readonly string[] {
 }
 
 it.each(Array.from({ length: RENAMES }, (_, count) => count))(
-  "resumes a swap that crashed after %i renames",
+  "resumes the swap of a recovered data directory after a crash that followed %i renames",
   (count) => {
     const directory = mkdtempSync(join(tmpdir(), "ferrite-exchange-"));
     onTestFinished(() => rmSync(directory, { recursive: true }));
@@ -54,7 +54,7 @@ it.each(Array.from({ length: RENAMES }, (_, count) => count))(
 );
 
 it.each(Array.from({ length: 2 * PARTS.length + 1 }, (_, count) => count))(
-  "segments that only the new node has stay in place when the swap resumes after %i renames",
+  "keeps cold segments that exist only in the recovered directory when the swap resumes after %i renames",
   (count) => {
     const directory = mkdtempSync(join(tmpdir(), "ferrite-exchange-"));
     onTestFinished(() => rmSync(directory, { recursive: true }));

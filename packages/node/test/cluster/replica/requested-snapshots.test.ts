@@ -36,7 +36,7 @@ it("a requested snapshot is durable when it is reported, and is reused if nothin
   expect(ask()).toEqual([result]);
 });
 
-it("a request during a snapshot gets the next one, which includes all earlier writes", () => {
+it("a snapshot request during a running snapshot gets the next snapshot, which includes all earlier writes", () => {
   write("a");
   const early = ask();
   write("b");
@@ -47,7 +47,7 @@ it("a request during a snapshot gets the next one, which includes all earlier wr
   expect(late[0].ok && late[0].snapshot.meta.index).toBeGreaterThanOrEqual(index);
 });
 
-it("a pending request fails when the node stops", () => {
+it("a pending snapshot request fails when the node stops", () => {
   write("a");
   const results = ask();
   node.replica.stop();

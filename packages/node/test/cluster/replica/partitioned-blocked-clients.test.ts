@@ -45,7 +45,7 @@ it("CLIENT UNBLOCK gets one reply, and an element that was popped meanwhile is p
   expect([replies, popped.outcome]).toEqual([[false], "$3\r\njob\r\n"]);
 });
 
-it("on timeout a pop, which can be undone, gets NOSPACE, and a move gets UNKNOWNOUTCOME", () => {
+it("on timeout, a blocking pop gets NOSPACE because it can be undone, and a blocking move gets UNKNOWNOUTCOME", () => {
   cluster.drops = () => false;
   const [pops, moves] = [
     ["BLPOP", "jobs", "0"],

@@ -18,7 +18,7 @@ function pack(...fields: readonly unknown[]): Uint8Array {
   return packr.pack([STAMP.incarnation, STAMP.sequence, ...fields]);
 }
 
-/** The fields of facts in the codec's order. `changes` overrides them by index. */
+/** The fields of a `facts` message, in the codec's order. `changes` overrides them by index. */
 function factFields(changes: Readonly<Record<number, unknown>> = {}): readonly unknown[] {
   const fields = ["n1", "0.1.0", 2, "leader", 5, [1, 2, 3], 30, ["h:1", null, "h:2", null]];
   return fields.map((field, at) => (at in changes ? changes[at] : field));
@@ -62,7 +62,7 @@ describe("encoded gossip updates", () => {
     });
   });
 
-  it("may have more elements than this version knows", () => {
+  it("may have more fields than this version knows", () => {
     expect(decodeGossipUpdate("facts", pack(...factFields(), "later", [1]))).not.toBeNull();
     expect(decodeGossipUpdate("announcements", pack("leaving", "later"))).not.toBeNull();
   });
@@ -85,7 +85,7 @@ describe("encoded gossip updates", () => {
     expect(decodeGossipUpdate("facts", pack(...factFields(changes)))).toBeNull();
   });
 
-  it("are rejected if a suspicion is malformed or there are too many", () => {
+  it("are rejected if they have a malformed suspicion or too many suspicions", () => {
     const id = Buffer.alloc(16);
     const suspects = (list: unknown): unknown => decodeGossipUpdate("suspicions", pack(list));
     expect(suspects([[id, 1]])).not.toBeNull();

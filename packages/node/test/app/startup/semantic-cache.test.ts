@@ -39,7 +39,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-it("loads the index after a restart, before the first query", async () => {
+it("loads the semantic cache's index after a restart, before the first query", async () => {
   const client = await RawClient.connect(Number(node.addresses.resp[0].split(":").at(-1)));
   const value = replyBytes([1, 0]).toString("latin1");
   const words = ["SET", "answer:gpt-4:::1", value];

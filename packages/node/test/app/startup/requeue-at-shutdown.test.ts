@@ -7,12 +7,12 @@ import {
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-function owing(refusal: string | null = null) {
+function replicaWithPoppedElements(refusal: string | null = null) {
   return { mayOweElements: true, service: { writeRefusal: () => refusal } };
 }
 
 it("a stopping node waits until the elements popped for disconnected clients are pushed back", async () => {
-  const replica = owing();
+  const replica = replicaWithPoppedElements();
   const areBack = waitForReturnedElements(replica);
   await vi.advanceTimersByTimeAsync(GIVE_BACK_TIMEOUT_MS - 100);
   replica.mayOweElements = false;
@@ -20,12 +20,14 @@ it("a stopping node waits until the elements popped for disconnected clients are
   expect(await areBack).toBe(true);
 });
 
-it("gives up after GIVE_BACK_TIMEOUT_MS", async () => {
-  const areBack = waitForReturnedElements(owing());
+it("a stopping node gives up pushing elements back after GIVE_BACK_TIMEOUT_MS", async () => {
+  const areBack = waitForReturnedElements(replicaWithPoppedElements());
   await vi.advanceTimersByTimeAsync(GIVE_BACK_TIMEOUT_MS + 10);
   expect(await areBack).toBe(false);
 });
 
-it("does not wait if it cannot write", async () => {
-  expect(await waitForReturnedElements(owing("CLUSTERDOWN no leader"))).toBe(false);
+it("a stopping node that cannot write does not wait to push elements back", async () => {
+  expect(await waitForReturnedElements(replicaWithPoppedElements("CLUSTERDOWN no leader"))).toBe(
+    false,
+  );
 });

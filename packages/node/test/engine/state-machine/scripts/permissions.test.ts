@@ -34,7 +34,7 @@ describe("A script", () => {
     );
   });
 
-  it("can check them with redis.acl_check_cmd", () => {
+  it("can check its permissions with redis.acl_check_cmd", () => {
     const allowed = (...words: string[]): string =>
       asked(`return redis.acl_check_cmd('${words.join("','")}')`);
     expect(allowed("GET", "open:1")).toBe(":1");

@@ -1,4 +1,4 @@
-/** Replies that are written a row at a time (storage's `string-rows.ts`) match what was stored. */
+/** Replies that are written in bulk from storage's rows (`string-rows.ts`) must match what was stored. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -7,7 +7,7 @@ import { Decoder } from "../../../src/engine/resp/decoder.ts";
 import { RespReply } from "../../../src/engine/resp/encoder.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import type { ReadCommand } from "../../../src/engine/commands/command.ts";
-import { Asked } from "./asked.ts";
+import { KeyspaceClient } from "./keyspace-client.ts";
 
 const digits = fc.string({ unit: fc.constantFrom(..."0123456789-.:,+".split("")), maxLength: 22 });
 /** Lengths around each threshold at which storage or reply encoding changes, also for members with their scores. */
@@ -30,10 +30,10 @@ const RUNS = { numRuns: scaled(60) };
 test("LRANGE returns the elements of any range", async () => {
   await fc.assert(
     fc.property(elements, fc.nat(400), fc.nat(400), (pushed, start, stop) => {
-      const asked = new Asked();
-      asked.send(["RPUSH", "list", ...pushed]);
-      expect(asked.ask("LRANGE list 0 -1")).toEqual(pushed);
-      expect(asked.ask(`LRANGE list ${start} ${stop}`)).toEqual(pushed.slice(start, stop + 1));
+      const client = new KeyspaceClient();
+      client.send(["RPUSH", "list", ...pushed]);
+      expect(client.ask("LRANGE list 0 -1")).toEqual(pushed);
+      expect(client.ask(`LRANGE list ${start} ${stop}`)).toEqual(pushed.slice(start, stop + 1));
     }),
     RUNS,
   );
@@ -43,11 +43,11 @@ test("ZRANGE returns the members of any range, in both directions", async () => 
   await fc.assert(
     fc.property(elements, fc.nat(400), fc.nat(400), (added, start, stop) => {
       const members = [...new Set(added)];
-      const asked = new Asked();
-      asked.send(["ZADD", "zset", ...members.flatMap((member, rank) => [String(rank), member])]);
-      expect(asked.ask("ZRANGE zset 0 -1")).toEqual(members);
-      expect(asked.ask(`ZRANGE zset ${start} ${stop}`)).toEqual(members.slice(start, stop + 1));
-      expect(asked.ask("ZRANGE zset 0 -1 REV")).toEqual(members.toReversed());
+      const client = new KeyspaceClient();
+      client.send(["ZADD", "zset", ...members.flatMap((member, rank) => [String(rank), member])]);
+      expect(client.ask("ZRANGE zset 0 -1")).toEqual(members);
+      expect(client.ask(`ZRANGE zset ${start} ${stop}`)).toEqual(members.slice(start, stop + 1));
+      expect(client.ask("ZRANGE zset 0 -1 REV")).toEqual(members.toReversed());
     }),
     RUNS,
   );
@@ -63,22 +63,22 @@ test("HGETALL of a packed hash returns its fields and values in insertion order"
   });
   await fc.assert(
     fc.property(pairs, (fields) => {
-      const asked = new Asked();
-      asked.send(["HSET", "hash", ...fields.flat()]);
-      expect(asked.ask("HGETALL hash")).toEqual(fields.flat());
+      const client = new KeyspaceClient();
+      client.send(["HSET", "hash", ...fields.flat()]);
+      expect(client.ask("HGETALL hash")).toEqual(fields.flat());
     }),
     RUNS,
   );
 });
 
 test("a reply beyond the client's output limit overflows, and no more of it is buffered", () => {
-  const asked = new Asked();
-  asked.send(["RPUSH", "list", ...Array.from({ length: 20_000 }, (_, at) => `element ${at}.`)]);
+  const client = new KeyspaceClient();
+  client.send(["RPUSH", "list", ...Array.from({ length: 20_000 }, (_, at) => `element ${at}.`)]);
   const request = encodeRequest(["LRANGE", "list", "0", "-1"]);
   const argv = new Argv();
   new Decoder().decode(request, 0, request.length, argv);
   const reply = new RespReply(undefined, () => 10_000);
-  const { evaluator } = asked;
+  const { evaluator } = client;
   (evaluator.table.lookup(argv) as ReadCommand).run({ ...evaluator.context(), argv, reply });
   expect(reply.hasOverflowed).toBe(true);
   expect(reply.pendingBytes).toBeLessThan(10_000);

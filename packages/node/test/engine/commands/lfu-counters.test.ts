@@ -17,7 +17,7 @@ it.each([
   ["RENAME over another key", ["SET key v", ...READ_THRICE, "RENAME from key"], 9],
   ["RENAMENX", [...READ_THRICE, "RENAMENX from key"], 9],
   ["COPY", [...READ_THRICE, "COPY from key"], 5],
-])("the LFU counter after %s", (_, requests, frequency) => {
+])("the LFU counter has the expected value after %s", (_, requests, frequency) => {
   const evaluator = new Evaluator({ nowMs: () => NOW_MS });
   const keyspace = new Keyspace({ hashSeed: 1, useCounting: { logFactor: 0, decayMinutes: 0 } });
   keyspace.countsUses = true;

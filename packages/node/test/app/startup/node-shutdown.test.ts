@@ -54,7 +54,7 @@ describe("a node that is asked to stop", () => {
     expect(await node.ended).toBeNull();
   });
 
-  it("skips the rest of the delay if it fails meanwhile", async () => {
+  it("skips the rest of the shutdown delay if the node fails meanwhile", async () => {
     const node = ending(DELAY_MS);
     const stopped = node.stop();
     const error = new Error("the disk is gone");

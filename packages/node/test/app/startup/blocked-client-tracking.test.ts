@@ -18,7 +18,7 @@ it("a blocked client gets the invalidation of its tracked key before its reply",
   await writer.ask("RPUSH", "l", "x");
   expect(await taker.reply()).toBe(">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nl\r\n");
   expect(await taker.reply()).toBe("*2\r\n$1\r\nl\r\n$1\r\nx\r\n");
-  // NOLOOP does not suppress it, because another client made the change.
+  // NOLOOP does not suppress the invalidation, because another client made the change.
   await taker.ask("CLIENT", "TRACKING", "OFF");
   await taker.ask("CLIENT", "TRACKING", "ON", "NOLOOP");
   taker.send("LLEN l", "BLPOP l 0");

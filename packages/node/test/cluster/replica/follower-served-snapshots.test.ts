@@ -30,7 +30,10 @@ interface Scene {
   readonly sent: Map<string, number>;
 }
 
-/** One of three nodes is still partitioned, and so far behind that it needs a snapshot. `takers` have taken one. */
+/**
+ * Returns a cluster of three in which one node is still partitioned, and so far behind that it needs a snapshot. The nodes in
+ * `takers` have taken a snapshot.
+ */
 function lagBehind(takers: "both" | "the leader" | "nobody" = "both"): Scene {
   const cluster = new TestCluster(3, LIMITS);
   cluster.settle();
@@ -59,7 +62,7 @@ function kindOf(payload: PeerPayload): string {
   return payload.kind === "raft" ? payload.message.kind : payload.kind;
 }
 
-/** Drops the selected payloads, and still counts all. */
+/** Drops the selected payloads. Dropped payloads are still counted. */
 function dropping({ cluster }: Scene, drops: TestCluster["drops"]): void {
   const count = cluster.drops;
   cluster.drops = (from, to, payload) => {
@@ -79,7 +82,7 @@ function caughtUp({ cluster, leader, lagging }: Scene): void {
 }
 
 describe("a follower that lags behind", () => {
-  it("gets a snapshot from another follower, and nothing of it from the leader", () => {
+  it("gets a snapshot from another follower, and no snapshot data from the leader", () => {
     const scene = lagBehind();
     scene.cluster.heal();
     caughtUp(scene);
@@ -108,7 +111,7 @@ describe("a follower that lags behind", () => {
     expect(scene.other.replica.snapshots.latestIndex).toBe(latestIndex);
   });
 
-  it("gets the leader's snapshot if the other follower never finishes its own", () => {
+  it("gets the leader's snapshot if the other follower never finishes taking a snapshot", () => {
     const scene = lagBehind("nobody");
     scene.other.disk.keepsSnapshots = false;
     scene.cluster.heal();
@@ -229,7 +232,7 @@ const META: SnapshotMeta = {
   sizeBytes: READ_BYTES_MAX * 2,
 };
 
-describe("the snapshot server", () => {
+describe("a follower that serves snapshots", () => {
   let newest = META;
   beforeEach(() => {
     newest = META;
@@ -267,7 +270,7 @@ describe("the snapshot server", () => {
   } as const;
   const nothing = { kind: "chunkBytes", requestId: 1, data: new Uint8Array(0) };
 
-  it("offers its newest snapshot if that is recent enough, and otherwise takes one for the leader", () => {
+  it("offers its newest snapshot if that is recent enough, and otherwise takes a new one at the leader's request", () => {
     const { server: made, responses } = snapshotServer();
     made.asked("a", { ...ask, minimumIndex: 10 });
     made.asked("a", { ...ask, minimumIndex: 10, mayTake: true });

@@ -30,7 +30,7 @@ describe("a node whose event loop stalls", () => {
     expect(JSON.stringify(node.lines)).toContain("on this node's own work");
   });
 
-  it("blames the operating system if it used little CPU time during the stall, however busy it was before", () => {
+  it("attributes a stall to the operating system if the process used little CPU time during it, however busy it was before", () => {
     const node = watched();
     for (let tick = 0; tick < 100; tick++) node.ring(0, 10);
     node.ring(400, 10);

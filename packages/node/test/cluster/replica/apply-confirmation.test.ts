@@ -89,7 +89,7 @@ describe("the leader's confirmation that all members have applied a change", () 
     expect(confirmations).toHaveLength(0);
   });
 
-  it("skips the requesting node, which has applied the change itself", () => {
+  it("does not wait for the requesting node, which has applied the change itself", () => {
     add("b", { requestId: 1, index: 7 });
     expect(asked()).toEqual(["c 7"]);
     applied("c", 7);
@@ -163,7 +163,7 @@ describe("the leader's confirmation that all members have applied a change", () 
     expect(answered).toEqual([]);
   });
 
-  it("keeps a limited number of queries, for a limited time", () => {
+  it("keeps a limited number of pending requests, for a limited time", () => {
     for (let requestId = 0; requestId <= SETTLEMENTS_MAX; requestId++) {
       settlements.add("b", { requestId, index: 7 });
     }
@@ -178,7 +178,7 @@ describe("the leader's confirmation that all members have applied a change", () 
 });
 
 describe("a member that is queried for an applied index", () => {
-  it("responds once to each requester, as soon as it has applied that index", () => {
+  it("responds once to each requester, as soon as it has applied the requested index", () => {
     const reported: string[] = [];
     const reports = new AppliedReports((to, index) => void reported.push(`${to} ${index}`));
     reports.asked("a", 7);
@@ -222,7 +222,7 @@ describe("a node that waits for all members to apply a change", () => {
     );
   });
 
-  it("queries the leader until it responds, and a new leader at once", () => {
+  it("repeats its query until the leader responds, and queries a new leader at once", () => {
     add(7);
     nowMs = 199;
     waiters.tick();
@@ -247,7 +247,7 @@ describe("a node that waits for all members to apply a change", () => {
     expect(queries).toEqual(["c 50 7"]);
   });
 
-  it("stops waiting at the deadline, when members that lack the change reject all credentials", () => {
+  it("stops waiting at the deadline, because by then any member that lacks the change rejects all credentials", () => {
     add(7, 300);
     nowMs = 300;
     waiters.tick();

@@ -1,4 +1,4 @@
-/** A follower whose keys and those of a received snapshot would together exceed maxmemory. */
+/** Tests a follower whose current keys and the keys of a received snapshot would together exceed maxmemory. */
 import { describe, expect, it } from "vitest";
 import type { SnapshotCallback } from "../../../src/cluster/replica/snapshots/saves.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
@@ -65,15 +65,15 @@ function expectServing({ cluster, leader, follower }: Scene): void {
 
 describe("while a received snapshot is loaded", () => {
   it.each([
-    ["there is no limit", 0],
-    ["both fit", 2.5],
+    ["there is no memory limit", 0],
+    ["old and new keys fit into memory together", 2.5],
   ])("the old keys are served if %s", (_, limitFactor) => {
     const scene = received(limitFactor);
     expect(countKeys(scene.follower)).toBe(`:${OLD_KEYS}`);
     expectServing(scene);
   });
 
-  it("the old keys are discarded if both do not fit, and clients get LOADING", () => {
+  it("the old keys are discarded if old and new keys do not fit into memory together, and clients get LOADING", () => {
     const scene = received(2.1);
     const { replica } = scene.follower;
     expect(replica.keyspace.size).toBe(0);
@@ -83,7 +83,7 @@ describe("while a received snapshot is loaded", () => {
     expectServing(scene);
   });
 
-  it("a snapshot request gets the received snapshot, not one of the emptied keyspace", () => {
+  it("a snapshot request gets the received snapshot, not a snapshot of the emptied keyspace", () => {
     const scene = received(1.5);
     const { snapshots } = scene.follower.replica;
     const results: SnapshotCallback[] = [];
@@ -111,7 +111,7 @@ describe("while a received snapshot is loaded", () => {
 });
 
 it.each([0, 1.5])(
-  "a local snapshot that a received one supersedes is not reported as running (%d)",
+  "a local snapshot is no longer reported as running once a received snapshot supersedes it (memory limit factor %d)",
   (limitFactor) => {
     const scene = behind(limitFactor);
     const { disk, replica } = scene.follower;

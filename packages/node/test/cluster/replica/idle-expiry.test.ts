@@ -1,0 +1,40 @@
+import { expect, it } from "vitest";
+import { EXPIRY_KEYS_PER_CYCLE } from "../../../src/cluster/replica/writes/expiry-cycle.ts";
+import { TestCluster } from "./cluster.ts";
+
+const CYCLES = 20;
+const LIFE_MS = 5000;
+
+it.each([1, 3])(
+  "an idle cluster of %i nodes removes many expired keys as fast as a busy cluster does",
+  (size) => {
+    // A tick fires before the next scan is due, like a real timer that is slightly early.
+    const cluster = new TestCluster(size, { tickMs: 5 });
+    cluster.settle();
+    const leader = cluster.leader();
+    const count = 4 * CYCLES * EXPIRY_KEYS_PER_CYCLE;
+    const script = `for n = 1, ${count} do redis.call('SET', 'k' .. n, 'v', 'PX', ${LIFE_MS}) end`;
+    const written = leader.write(0, "EVAL", script, "0");
+    cluster.runUntil("the keys", () => written.outcome !== null);
+    expect(leader.replica.keyspace.size).toBe(count);
+    // The first scan may take 100 ms to start. Later scans follow every 10 or 20 ms instead of every 100 ms.
+    cluster.run(LIFE_MS + 100 + CYCLES * 20);
+    for (const { replica } of cluster.nodes) expect(replica.keyspace.size).toBe(0);
+    for (const { replica } of cluster.nodes) replica.stop();
+  },
+);
+
+it("expired keys do not pile up even if more keys expire per scan than one expiry entry can remove", () => {
+  const cluster = new TestCluster(1, { tickMs: 10 });
+  cluster.settle();
+  const leader = cluster.leader();
+  const perCycle = 3 * EXPIRY_KEYS_PER_CYCLE;
+  const script = `for n = 1, ${perCycle} do redis.call('SET', ARGV[1] .. n, 'v', 'PX', 15) end`;
+  for (let cycle = 0; cycle < 3 * CYCLES; cycle++) {
+    leader.write(0, "EVAL", script, "0", `${cycle}:`);
+    cluster.run(10);
+  }
+  expect(leader.replica.keyspace.size).toBeGreaterThanOrEqual(perCycle);
+  expect(leader.replica.keyspace.size).toBeLessThan(5 * perCycle);
+  leader.replica.stop();
+});
