@@ -62,7 +62,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/node/test/cluster/shards/pending-keys",
     "test/sim/{simulator,canaries,restored-state,shards/{every-step,stopped-moves,independence}}",
     "test/sim/{shards/{pipelines,move-cost},tiering/{every-step,corrupt-values,popular-values}}",
-    "test/compat/{leaving,moving,cluster-tools,libraries/{bullmq,other-languages}}",
+    "test/compat/{export-vector-sets,import-from-redis,cluster-tools,libraries/{bullmq,other-languages}}",
     "test/compat/{export-targets,current-servers}",
     "packages/cli/test/import/dry-run",
     "test/compat/migration/{cluster,failover,replay,under-load}",

@@ -2,8 +2,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { BenchSettings } from "./settings.ts";
 
 /**
- * Pauses when the load switches to another peer. Ferrite collects its garbage some seconds after a load ends, which
- * must not count against the next peer.
+ * Pauses when the load switches to another peer (a measured server or cluster). Ferrite collects its garbage some seconds after a
+ * load ends, which must not count against the next peer.
  */
 export class PeerSwitch {
   readonly #pauseMs: number;

@@ -15,7 +15,7 @@ export const CANARIES: Readonly<Record<string, Canary | undefined>> = {
   "lost-write": async (machines, history) => {
     const { key, call } = lastAppend(history);
     const token = call.kind === "append" ? `${call.token},` : "";
-    // Read through a write, because a read might not wait for entries that the node lacks.
+    // Read the value with GETSET, a write, because a read might not wait for entries that the node lacks.
     const value = await ask(machines, "GETSET", key, "");
     await ask(machines, "SET", key, value.replace(token, ""));
     return `the acknowledged token ${token} is removed from ${key}`;

@@ -12,7 +12,7 @@ const MAIN = fileURLToPath(new URL("main.ts", import.meta.url));
 const CONDITIONS = ["--conditions=@ferrite/source", "--disable-warning=ExperimentalWarning"];
 const MINUTES = process.env["FERRITE_CHAOS_MINUTES"] ?? "1.2";
 const CANARY_MINUTES = "0.1";
-/** A run that exceeds its requested duration by this much is stuck. The test prints diagnostics and kills it. */
+/** A run counts as stuck once it exceeds its requested duration by this much. The test then prints diagnostics and kills it. */
 const STUCK_AFTER_MS = 150_000;
 const DUMP_MS = 5000;
 const SUMMARY_LINE_CHARACTERS_MAX = 200;

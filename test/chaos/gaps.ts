@@ -1,7 +1,7 @@
 /**
- * Unavailability windows during a fault: the longest time between two acknowledged writes, for each probe on a node
- * that the fault did not hit. If the fault leaves no quorum, the window is the time from its end to each probe's first
- * acknowledged write.
+ * Unavailability windows during a fault: the longest time between two acknowledged writes, for each probe (a continuously writing
+ * client) on a node that the fault did not hit. If the fault leaves no quorum, the window is the time from its end to each probe's
+ * first acknowledged write.
  */
 import { minorityOf } from "./faults/fault.ts";
 import type { MadeFault } from "./nemesis.ts";

@@ -10,7 +10,7 @@ import { SmallDisk } from "../e2e/harness/small-disk.ts";
 import type { ChaosNetwork } from "./network/chaos-network.ts";
 import { ShiftedClock } from "./shifted-clock.ts";
 
-/** Small enough to fill at once, and large enough for a run's writes between two snapshots. */
+/** The size of a disk that faults can fill: small enough to fill at once, and large enough for a run's writes between two snapshots. */
 const SMALL_DISK_BYTES = 96 * 1024 ** 2;
 const STOP_TIMEOUT_MS = 60_000;
 /** A node that does not report its role in time counts as a non-leader. */
@@ -40,7 +40,7 @@ export class Machines {
   /** Prepares everything and starts all nodes, without waiting for them. */
   static async start(network: ChaosNetwork, options: MachinesOptions): Promise<Machines> {
     const smallDisks = mountSmallDisks(options.smallDisks);
-    // Filled once the cluster has its directory, and read only when the first node starts.
+    // This array is filled once the cluster has its directory, and is not read before the first node starts.
     const environments: Record<string, string>[] = [];
     const cluster = await TestCluster.prepare({
       ...network.clusterOptions,

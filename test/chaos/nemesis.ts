@@ -38,7 +38,7 @@ export interface NemesisPorts {
 }
 
 export class Nemesis {
-  /** Overlapping faults share a round. */
+  /** The injected faults, grouped into rounds. Overlapping faults share a round. */
   readonly rounds: MadeFault[][] = [];
   readonly #ports: NemesisPorts;
 

@@ -94,7 +94,7 @@ function canaryNamed(name: string | undefined): Canary | null {
   throw new ChaosError("badArgument", `no canary is called "${name}"; there are ${known}`);
 }
 
-/** Short enough to be typed. */
+/** The default seed is short enough to be typed. */
 function drawSeed(): number {
   return Math.floor(Math.random() * 1_000_000);
 }

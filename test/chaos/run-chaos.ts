@@ -101,7 +101,7 @@ export class ChaosRun {
     return new ProxyNetwork(() => random.next());
   }
 
-  /** Only a minority, so that the other nodes sync to a real disk. */
+  /** Returns the nodes that get a small disk. They are a minority, so that the other nodes sync to a real disk. */
   #smallDisks(): number[] {
     if (!SmallDisk.isPossible()) return [];
     return Array.from({ length: minorityOf(this.#options.nodes) }, (_, index) => index);

@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** Searched directly and in their multiarch subfolders. */
+/** The library is searched for in these folders and in their multiarch subfolders. */
 const LIBRARY_FOLDERS = ["/usr/lib", "/usr/lib64", "/usr/local/lib"];
 const LIBRARY = join("faketime", "libfaketimeMT.so.1");
 /** How often the library rereads its file. */

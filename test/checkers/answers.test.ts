@@ -83,7 +83,7 @@ function invalidate(
   return operation(times, input, { output: { ended }, ...more });
 }
 
-/** The kinds of the anomalies, which precede the colon in each message. */
+/** Returns the kind of each anomaly that the checker reports. The kind precedes the colon in the message. */
 function kindsIn(operations: readonly AnswerOperation[]): string[] {
   return checkAnswers(operations).map((sentence) => /^answers, ([^:]+)/.exec(sentence)![1]);
 }
@@ -141,11 +141,14 @@ describe("the semantic cache checker", () => {
     ["a deletion on another node", remove([2, 3], "x", { ...elsewhere, output: {} }), ["missed"]],
     ["an invalidation on another node", invalidate([2, 3], [], elsewhere), ["missed"]],
     ["a search on another node, which may lag", search([2, 3], null, elsewhere), []],
-  ])("reports a miss only if the operation had to see the entry: %s", (_how, asked, kinds) => {
-    expect(kindsIn([insert([0, 1], answer("x")), asked])).toEqual(kinds);
-  });
+  ])(
+    "reports a cache miss as an anomaly only if the operation was guaranteed to see the entry: %s",
+    (_how, asked, kinds) => {
+      expect(kindsIn([insert([0, 1], answer("x")), asked])).toEqual(kinds);
+    },
+  );
 
-  it("reports a miss of an expiring entry only while the node still holds it", () => {
+  it("reports a cache miss of an entry with a TTL as an anomaly only if the node still stores the entry", () => {
     const kept = insert([0, 1], answer("x", { lifeMs: 10 }));
     const held = { output: { held: new Set(["x"]) } };
     expect(kindsIn([kept, search([2, 3], null, held)])).toEqual(["missed"]);

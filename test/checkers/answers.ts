@@ -18,7 +18,7 @@ import type { Outcome } from "./history.ts";
 import { isCloser, isSame, mayMatch, similarityOf, surelyMatches } from "./answer-matching.ts";
 
 export interface KeptAnswer {
-  /** Unique among all entries. */
+  /** The entry's text, which is unique among all entries. */
   readonly text: string;
   readonly place: string;
   readonly question: string;
@@ -36,7 +36,7 @@ export interface SearchInput extends Asked {
   readonly kind: "search";
   /** The namespaces, in the order in which they are searched. */
   readonly places: readonly string[];
-  /** If it is empty, only the vector is matched. */
+  /** The question's text. If it is empty, only the vector is matched. */
   readonly question: string;
 }
 

@@ -62,7 +62,7 @@ export class DependencyGraph {
     return null;
   }
 
-  /** Breadth first. */
+  /** Finds the shortest path by breadth-first search. */
   #shortestPath(
     from: number,
     to: number,

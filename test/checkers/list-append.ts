@@ -29,7 +29,7 @@ export type ListAnomalyKind =
 export interface ListAnomaly {
   readonly kind: ListAnomalyKind;
   readonly sentence: string;
-  /** Positions in the history. */
+  /** The positions in the history of the transactions involved. */
   readonly transactions: readonly number[];
 }
 

@@ -41,8 +41,8 @@ export type AppendOutput = { readonly elements: readonly string[] } | { readonly
 export type AppendModel = Model<number, AppendInput, AppendOutput>;
 
 /**
- * A list whose order is known from the longest read. An element that is not in `order` comes after all reads. Without
- * it, the search would try every order of concurrent appends.
+ * A list whose order is known from the longest read. An element that is not in `order` comes after all reads. Without `order`, the
+ * search would try every order of concurrent appends.
  */
 export function appendModel(order: readonly string[]): AppendModel {
   const positions = new Map(order.map((element, position) => [element, position]));

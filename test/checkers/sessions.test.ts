@@ -40,7 +40,7 @@ describe("the checker of session guarantees", () => {
     expect(brokenBy(append("x", { outcome: "fail" }), read(2))).toEqual([]);
   });
 
-  it("rejects a read that shows less than an earlier one", () => {
+  it("rejects a read that returns older data than an earlier read of the connection", () => {
     expect(brokenBy(read(3), read(2))).toEqual(["monotonic reads"]);
   });
 
@@ -60,7 +60,7 @@ describe("the checker of session guarantees", () => {
     ]);
   });
 
-  it("requires nothing across connections", () => {
+  it("imposes no guarantee between different connections", () => {
     expect(brokenBy(append("c"), read(4), read(1, 2), append("b", { connection: 2 }))).toEqual([]);
   });
 });

@@ -85,7 +85,7 @@ describe.skipIf(missing !== null)("ACL replies match redis-server's:", () => {
   test("the commands in each category, among those that both servers have", async () => {
     const [theirList, ourList] = (await ask("COMMAND", "LIST")).map((reply) => texts(reply));
     const common = new Set(theirList.filter((name) => ourList.includes(name)));
-    // Ferrite has no arrays.
+    // Skip the category "array", because Ferrite does not have Redis's array data type.
     const categories = texts((await ask("ACL", "CAT"))[0]).filter((name) => name !== "array");
     expect(categories.length).toBeGreaterThan(20);
     for (const category of categories) {

@@ -103,7 +103,7 @@ function hideClients(reply: ReplyNode): ReplyNode {
   });
 }
 
-/** Maps every text in a reply. `map` also receives its RESP type. */
+/** Maps every text in a reply. `map` also receives the text's RESP type. */
 function mapTexts(node: ReplyNode, map: (text: string, type: string) => string): ReplyNode {
   if (node.kind === "aggregate") {
     return node.items === null

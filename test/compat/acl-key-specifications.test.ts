@@ -192,7 +192,7 @@ describe.skipIf(missing !== null)("With redis-server's own key specifications", 
     await redis.stop();
   });
 
-  test("our extraction finds the keys that redis-server finds, for all its commands (S01, S07, F40, F48)", async () => {
+  test("Ferrite's key extraction finds the same keys as redis-server, for all Redis commands (S01, S07, F40, F48)", async () => {
     const [reply] = await session.exchange([encodeWords(["COMMAND"])]);
     const all = items(readReply(reply)!.node).flatMap(commandsOf);
     const keyed = all.filter(({ keySpecs }) => keySpecs.length > 0);

@@ -117,7 +117,7 @@ const WRONG_RULES: readonly Maker[] = [
   (random) => random.pick(["(nopass)", "(reset)", "(() +get)"]),
 ];
 
-/** Never nested in another selector, where Redis would find a quote without a following space. */
+/** Selectors with quotes. They are never nested in another selector, where Redis would find a quote without a following space. */
 const QUOTED_SELECTORS = ['(~a "+get")', "(~a '+get')", '("~\\x61" +get)', '(~a"b")'];
 
 const PASSWORD_RULES: readonly Maker[] = [

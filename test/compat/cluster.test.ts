@@ -201,13 +201,13 @@ describe.skipIf(missing !== null)("A cluster replies as redis-server does", () =
     });
   });
 
-  test("The list of unsupported commands is exact, and each is refused as unknown", async () => {
+  test("The list of unsupported commands matches the Redis commands that Ferrite lacks, and each is refused as unknown", async () => {
     const theirs = await redis.target.open(2);
     const ours = await node(0).open(2);
     const table = createCommandTable();
     const [list] = await theirs.exchange([encodeWords(["COMMAND", "LIST"])]);
     const absent = textsOf(list).filter((name) => table.byName(name) === null);
-    // ACL rules may name any of them.
+    // ACL rules may name an unsupported command too.
     expect(UNSUPPORTED_COMMANDS.map(([name]) => name)).toEqual(
       [...absent, ...REFUSED_OF_VALKEY].toSorted(),
     );
@@ -323,7 +323,7 @@ function allArities(): string[][] {
 
 /**
  * Commands whose replies differ: they are specific to Ferrite, random, about a file that only one server has, or help texts that list
- * fewer subcommands. acl-conversations.test.ts compares the ACL commands, and watching.test.ts those that monitor or shut down a
+ * fewer subcommands. acl-conversations.test.ts compares the ACL commands, and monitoring-commands.test.ts those that monitor or shut down a
  * server.
  */
 const DIFFERENT_REPLIES: ReadonlySet<string> = new Set([
@@ -355,23 +355,23 @@ const DIFFERENT_REPLIES: ReadonlySet<string> = new Set([
   "monitor",
   "readonly",
   "readwrite",
-  // Given a host and a port, redis-server would start to replicate.
+  // Skipped because redis-server would start to replicate when given a host and a port.
   "replicaof",
   "role",
   "save",
-  // Redis refuses it within a pipeline.
+  // Skipped because Redis refuses SCRIPT DEBUG within a pipeline.
   "script|debug",
   "shutdown",
   "slaveof",
   "slowlog|get",
   "slowlog|len",
-  // Ferrite serves it only to `redis-cli --rdb`.
+  // Skipped because Ferrite serves SYNC only to `redis-cli --rdb`.
   "sync",
   "memory|help",
   "object|help",
 ]);
 
-/** Redis 8.8 omits this error while earlier replies are pending. acl-conversations.test.ts compares it. */
+/** Removes WRONGPASS errors, which Redis 8.8 omits while earlier replies are pending. acl-conversations.test.ts compares them. */
 function withoutWrongPass(text: string): string {
   return text.replaceAll(/-WRONGPASS [^\r]*\r\n/g, "");
 }

@@ -17,8 +17,8 @@ import { TYPE_REQUESTS } from "./type-requests.ts";
 export type Profile = keyof typeof PROFILES;
 
 /**
- * These commands keep their argument count. A very negative count gives an endless reply, and SPOP without one leaves
- * different sets.
+ * These commands never get an argument added or removed. A very negative count would give an endless reply, and SPOP without a
+ * count would leave different sets on the two servers.
  */
 const DRAWING = /RANDFIELD|RANDMEMBER|POP/i;
 /**

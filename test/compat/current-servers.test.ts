@@ -18,178 +18,188 @@ const SIZES = [
   ["large", 1000],
 ] as const;
 
-describe.skipIf(missingRedisOrValkey() !== null)("data of current servers", () => {
-  let node: OneNode;
-  let ours: NodeSession;
+describe.skipIf(missingRedisOrValkey() !== null)(
+  "importing data from Redis 8.8 and Valkey 9",
+  () => {
+    let node: OneNode;
+    let ours: NodeSession;
 
-  beforeAll(async () => {
-    node = await OneNode.start();
-    ours = openSession(Number(node.port));
-  });
-  afterAll(async () => {
-    ours.close();
-    await node.stop();
-  });
-  beforeEach(async () => void (await ours.askOne("FLUSHALL")));
-
-  async function start(binary: string, port: number, options: string[] = []): Promise<NodeSession> {
-    const server = await startRedis(port, null, options, binary);
-    const session = openSession(port);
-    onTestFinished(async () => {
-      session.close();
-      await server.stop();
+    beforeAll(async () => {
+      node = await OneNode.start();
+      ours = openSession(Number(node.port));
     });
-    return session;
-  }
+    afterAll(async () => {
+      ours.close();
+      await node.stop();
+    });
+    beforeEach(async () => void (await ours.askOne("FLUSHALL")));
 
-  const source = async (binary: string): Promise<NodeSession> =>
-    start(binary, (await freePorts(1))[0]);
+    async function start(
+      binary: string,
+      port: number,
+      options: string[] = [],
+    ): Promise<NodeSession> {
+      const server = await startRedis(port, null, options, binary);
+      const session = openSession(port);
+      onTestFinished(async () => {
+        session.close();
+        await server.stop();
+      });
+      return session;
+    }
 
-  /** Returns the report, which the dry run must predict. */
-  async function importFile(theirs: NodeSession): Promise<unknown> {
-    await theirs.askOne("SAVE");
-    const [, directory] = (await theirs.askOne("CONFIG", "GET", "dir")) as string[];
-    const words = ["import", join(directory, "dump.rdb"), "--port", node.port, "--json"];
-    const dry = await node.run([...words, "--dry-run"]);
-    expect(dry).toMatchObject({ code: 0, errors: "" });
-    expect(await node.run(words)).toEqual(dry);
-    return JSON.parse(dry.printed[0]);
-  }
+    const source = async (binary: string): Promise<NodeSession> =>
+      start(binary, (await freePorts(1))[0]);
 
-  async function restore(from: NodeSession, to: NodeSession, key: string): Promise<void> {
-    const payload = Buffer.from(await from.askText("DUMP", key), "latin1");
-    expect(await to.askOne("RESTORE", key, "0", payload, "REPLACE")).toBe("OK");
-  }
+    /** Imports the file and returns the import's report. A dry run must predict that report. */
+    async function importFile(theirs: NodeSession): Promise<unknown> {
+      await theirs.askOne("SAVE");
+      const [, directory] = (await theirs.askOne("CONFIG", "GET", "dir")) as string[];
+      const words = ["import", join(directory, "dump.rdb"), "--port", node.port, "--json"];
+      const dry = await node.run([...words, "--dry-run"]);
+      expect(dry).toMatchObject({ code: 0, errors: "" });
+      expect(await node.run(words)).toEqual(dry);
+      return JSON.parse(dry.printed[0]);
+    }
 
-  test.each(SIZES)("a %s hash of Valkey keeps the expiry of its fields", async (_, count) => {
-    const theirs = await source(VALKEY_SERVER);
-    await theirs.ask(Array.from({ length: count }, (__, at) => ["HSET", "h", `f${at}`, long()]));
-    await theirs.askOne("HPEXPIREAT", "h", `${LATER_MS}`, "FIELDS", "1", "f1");
-    const reads = requests("HLEN h", "HGET h f1");
-    const expected = [[-1, LATER_MS], ...(await theirs.ask(reads))];
-    const state = (): Promise<unknown> =>
-      ours.ask([...requests("HPEXPIRETIME h FIELDS 2 f0 f1"), ...reads]);
-    await importFile(theirs);
-    expect(await state()).toEqual(expected);
-    await restore(theirs, ours, "h");
-    expect(await state()).toEqual(expected);
-  });
+    async function restore(from: NodeSession, to: NodeSession, key: string): Promise<void> {
+      const payload = Buffer.from(await from.askText("DUMP", key), "latin1");
+      expect(await to.askOne("RESTORE", key, "0", payload, "REPLACE")).toBe("OK");
+    }
 
-  test.each(SIZES)("a %s stream keeps released entries and idempotent IDs", async (_, count) => {
-    const theirs = await source(REDIS_SERVER);
-    await theirs.ask(
-      Array.from({ length: count }, (__, at) => ["XADD", "s", `${at + 1}-1`, "f", long()]),
+    test.each(SIZES)("a %s hash of Valkey keeps the expiry of its fields", async (_, count) => {
+      const theirs = await source(VALKEY_SERVER);
+      await theirs.ask(Array.from({ length: count }, (__, at) => ["HSET", "h", `f${at}`, long()]));
+      await theirs.askOne("HPEXPIREAT", "h", `${LATER_MS}`, "FIELDS", "1", "f1");
+      const reads = requests("HLEN h", "HGET h f1");
+      const expected = [[-1, LATER_MS], ...(await theirs.ask(reads))];
+      const state = (): Promise<unknown> =>
+        ours.ask([...requests("HPEXPIRETIME h FIELDS 2 f0 f1"), ...reads]);
+      await importFile(theirs);
+      expect(await state()).toEqual(expected);
+      await restore(theirs, ours, "h");
+      expect(await state()).toEqual(expected);
+    });
+
+    test.each(SIZES)(
+      "a %s stream keeps the entries released by XNACK and the idempotency IDs of XADD IDMP",
+      async (_, count) => {
+        const theirs = await source(REDIS_SERVER);
+        await theirs.ask(
+          Array.from({ length: count }, (__, at) => ["XADD", "s", `${at + 1}-1`, "f", long()]),
+        );
+        const repeated = requests("XADD s IDMP shop 17 * f v", "XADD s IDMP bank 17 * f v");
+        await theirs.ask([
+          ...requests(
+            "XCFGSET s IDMP-DURATION 3600",
+            "XGROUP CREATE s g 0",
+            "XGROUP CREATECONSUMER s g idle",
+            "XREADGROUP GROUP g busy COUNT 3 STREAMS s >",
+            "XNACK s g FAIL IDS 2 3-1 1-1",
+          ),
+          ...repeated,
+        ]);
+        const state = async (session: NodeSession): Promise<unknown> => {
+          const [info, ...rest] = await session.ask([
+            ...requests("XINFO STREAM s FULL COUNT 3", "XPENDING s g"),
+            ...repeated,
+          ]);
+          return [
+            JSON.stringify(info).replaceAll(/"(?:radix-tree-\w+|iids-duplicates)",\d+/gu, ""),
+            rest,
+          ];
+        };
+        const expected = await state(theirs);
+        await importFile(theirs);
+        expect(await state(ours)).toEqual(expected);
+        await restore(theirs, ours, "s");
+        expect(await state(ours)).toEqual(expected);
+        await restore(ours, theirs, "s");
+        expect(await state(theirs)).toEqual(expected);
+      },
     );
-    const repeated = requests("XADD s IDMP shop 17 * f v", "XADD s IDMP bank 17 * f v");
-    await theirs.ask([
-      ...requests(
-        "XCFGSET s IDMP-DURATION 3600",
-        "XGROUP CREATE s g 0",
-        "XGROUP CREATECONSUMER s g idle",
-        "XREADGROUP GROUP g busy COUNT 3 STREAMS s >",
-        "XNACK s g FAIL IDS 2 3-1 1-1",
-      ),
-      ...repeated,
-    ]);
-    const state = async (session: NodeSession): Promise<unknown> => {
-      const [info, ...rest] = await session.ask([
-        ...requests("XINFO STREAM s FULL COUNT 3", "XPENDING s g"),
-        ...repeated,
-      ]);
-      return [
-        JSON.stringify(info).replaceAll(/"(?:radix-tree-\w+|iids-duplicates)",\d+/gu, ""),
-        rest,
-      ];
-    };
-    const expected = await state(theirs);
-    await importFile(theirs);
-    expect(await state(ours)).toEqual(expected);
-    await restore(theirs, ours, "s");
-    expect(await state(ours)).toEqual(expected);
-    await restore(ours, theirs, "s");
-    expect(await state(theirs)).toEqual(expected);
-  });
 
-  test.each([
-    ["Redis", REDIS_SERVER],
-    ["Valkey", VALKEY_SERVER],
-  ])("RESTORE and FUNCTION RESTORE accept the payloads of %s", async (_, binary) => {
-    const theirs = await source(binary);
-    await theirs.ask(
-      requests(
-        "SET a 1",
-        "RPUSH b x y",
-        "SADD c 1",
-        "ZADD d 1.5 x",
-        "HSET e f v",
-        "XADD f 1-1 f v",
-      ),
-    );
-    for (const key of "abcdef") await restore(theirs, ours, key);
-    const reads = requests(
-      "GET a",
-      "LRANGE b 0 -1",
-      "SMEMBERS c",
-      "ZSCORE d x",
-      "HGETALL e",
-      "XRANGE f - +",
-      "FCALL one 0",
-    );
-    await theirs.askOne(
-      "FUNCTION",
-      "LOAD",
-      "#!lua name=a\nredis.register_function('one', function() return 1 end)",
-    );
-    const functions = Buffer.from(await theirs.askText("FUNCTION", "DUMP"), "latin1");
-    await ours.askOne("FUNCTION", "RESTORE", functions, "FLUSH");
-    expect(await ours.ask(reads)).toEqual(await theirs.ask(reads));
-  });
-
-  test("a string above 64 MiB is imported with default settings", async () => {
-    const theirs = await source(REDIS_SERVER);
-    const offsets = [0, 1_048_570, 33_333_333, 70_000_000];
-    await theirs.ask([
-      ...offsets.map((at) => ["SETRANGE", "big", `${at}`, `mark at ${at}`]),
-      ["PEXPIREAT", "big", `${LATER_MS}`],
-    ]);
-    await importFile(theirs);
-    const reads = requests(
-      "STRLEN big",
-      "BITCOUNT big",
-      "PEXPIRETIME big",
-      ...offsets.map((at) => `GETRANGE big ${at} ${at + 30}`),
-    );
-    expect(await ours.ask(reads)).toEqual(await theirs.ask(reads));
-  });
-
-  test("snapshots from both sides of Valkey's atomic slot migration give the owner's values", async () => {
-    const [fromPort, fromBus, toPort, toBus] = await freePorts(4);
-    const member = (port: number, bus: number): Promise<NodeSession> =>
-      start(
-        VALKEY_SERVER,
-        port,
-        `--cluster-enabled yes --cluster-port ${bus} --enable-debug-command local`.split(" "),
+    test.each([
+      ["Redis", REDIS_SERVER],
+      ["Valkey", VALKEY_SERVER],
+    ])("RESTORE and FUNCTION RESTORE accept the payloads of %s", async (_, binary) => {
+      const theirs = await source(binary);
+      await theirs.ask(
+        requests(
+          "SET a 1",
+          "RPUSH b x y",
+          "SADD c 1",
+          "ZADD d 1.5 x",
+          "HSET e f v",
+          "XADD f 1-1 f v",
+        ),
       );
-    const [from, to] = [await member(fromPort, fromBus), await member(toPort, toBus)];
-    await from.askOne("CLUSTER", "ADDSLOTSRANGE", "0", "8191");
-    await to.askOne("CLUSTER", "ADDSLOTSRANGE", "8192", "16383");
-    await from.askOne("CLUSTER", "MEET", "127.0.0.1", `${toPort}`, `${toBus}`);
-    await eventually(() =>
-      Promise.all([from.askOne("SET", "b", "moving"), to.askOne("SET", "a", "stays")]),
-    );
-    await from.askOne("DEBUG", "SLOTMIGRATION", "PREVENT-PAUSE", "1");
-    const id = await to.askText("CLUSTER", "MYID");
-    await from.askOne("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "4000", "NODE", id);
-    await eventually(async () =>
-      expect(JSON.stringify(await to.askOne("CLUSTER", "GETSLOTMIGRATIONS"))).toContain(
-        "waiting-for-paused",
-      ),
-    );
-    expect(await importFile(to)).toMatchObject({
-      written: 1,
-      leftOut: [{ reason: "importing", keys: ['"b"'] }],
+      for (const key of "abcdef") await restore(theirs, ours, key);
+      const reads = requests(
+        "GET a",
+        "LRANGE b 0 -1",
+        "SMEMBERS c",
+        "ZSCORE d x",
+        "HGETALL e",
+        "XRANGE f - +",
+        "FCALL one 0",
+      );
+      await theirs.askOne(
+        "FUNCTION",
+        "LOAD",
+        "#!lua name=a\nredis.register_function('one', function() return 1 end)",
+      );
+      const functions = Buffer.from(await theirs.askText("FUNCTION", "DUMP"), "latin1");
+      await ours.askOne("FUNCTION", "RESTORE", functions, "FLUSH");
+      expect(await ours.ask(reads)).toEqual(await theirs.ask(reads));
     });
-    expect(await importFile(from)).toMatchObject({ written: 1, leftOut: [] });
-    expect(await ours.askOne("MGET", "a", "b")).toEqual(["stays", "moving"]);
-  });
-});
+
+    test("a string above 64 MiB is imported with default settings", async () => {
+      const theirs = await source(REDIS_SERVER);
+      const offsets = [0, 1_048_570, 33_333_333, 70_000_000];
+      await theirs.ask([
+        ...offsets.map((at) => ["SETRANGE", "big", `${at}`, `mark at ${at}`]),
+        ["PEXPIREAT", "big", `${LATER_MS}`],
+      ]);
+      await importFile(theirs);
+      const reads = requests(
+        "STRLEN big",
+        "BITCOUNT big",
+        "PEXPIRETIME big",
+        ...offsets.map((at) => `GETRANGE big ${at} ${at + 30}`),
+      );
+      expect(await ours.ask(reads)).toEqual(await theirs.ask(reads));
+    });
+
+    test("importing snapshots of both nodes during Valkey's atomic slot migration gives the values of the slot's owner", async () => {
+      const [fromPort, fromBus, toPort, toBus] = await freePorts(4);
+      const member = (port: number, bus: number): Promise<NodeSession> =>
+        start(
+          VALKEY_SERVER,
+          port,
+          `--cluster-enabled yes --cluster-port ${bus} --enable-debug-command local`.split(" "),
+        );
+      const [from, to] = [await member(fromPort, fromBus), await member(toPort, toBus)];
+      await from.askOne("CLUSTER", "ADDSLOTSRANGE", "0", "8191");
+      await to.askOne("CLUSTER", "ADDSLOTSRANGE", "8192", "16383");
+      await from.askOne("CLUSTER", "MEET", "127.0.0.1", `${toPort}`, `${toBus}`);
+      await eventually(() =>
+        Promise.all([from.askOne("SET", "b", "moving"), to.askOne("SET", "a", "stays")]),
+      );
+      await from.askOne("DEBUG", "SLOTMIGRATION", "PREVENT-PAUSE", "1");
+      const id = await to.askText("CLUSTER", "MYID");
+      await from.askOne("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "4000", "NODE", id);
+      await eventually(async () =>
+        expect(JSON.stringify(await to.askOne("CLUSTER", "GETSLOTMIGRATIONS"))).toContain(
+          "waiting-for-paused",
+        ),
+      );
+      expect(await importFile(to)).toMatchObject({
+        written: 1,
+        leftOut: [{ reason: "importing", keys: ['"b"'] }],
+      });
+      expect(await importFile(from)).toMatchObject({ written: 1, leftOut: [] });
+      expect(await ours.askOne("MGET", "a", "b")).toEqual(["stays", "moving"]);
+    });
+  },
+);

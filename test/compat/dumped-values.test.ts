@@ -82,13 +82,16 @@ describe.skipIf(missing !== null)("A DUMP payload", () => {
     await redis.stop();
   });
 
-  test.each(PROFILES)("is restored by the other server: %s", async (profile) => {
-    for (let seed = SEED; seed < SEED + ROUNDS; seed++) {
-      const generator = new CommandGenerator(new Prng(seed), profile);
-      const requests = Array.from({ length: REQUESTS }, () => generator.next());
-      await compare(requests, `seed ${seed}`);
-    }
-  });
+  test.each(PROFILES)(
+    "from Ferrite is restored by redis-server, and vice versa: %s",
+    async (profile) => {
+      for (let seed = SEED; seed < SEED + ROUNDS; seed++) {
+        const generator = new CommandGenerator(new Prng(seed), profile);
+        const requests = Array.from({ length: REQUESTS }, () => generator.next());
+        await compare(requests, `seed ${seed}`);
+      }
+    },
+  );
 
   test("keeps the expiry times of hash fields", async () => {
     const soon = String(Date.now() + 500_000);
@@ -109,7 +112,8 @@ describe.skipIf(missing !== null)("A DUMP payload", () => {
     ]);
   });
 
-  test("is restored by the other server: large collections", () => compare(LARGE, "large"));
+  test("from Ferrite is restored by redis-server, and vice versa: large collections", () =>
+    compare(LARGE, "large"));
 
   /** Runs the requests on one server and restores each resulting key on the other, in both directions. */
   async function compare(requests: readonly (readonly string[])[], what: string): Promise<void> {

@@ -100,7 +100,7 @@ describe("An event log with two workers of one group at different nodes", () => 
     }
   });
 
-  test("lets a worker claim the pending events of a disconnected one", async () => {
+  test("lets a worker claim the pending events of a disconnected worker", async () => {
     for (const number of [1, 2, 3]) await producer.xadd(STREAM, "*", "number", number);
     const left = connectIoRedis(0);
     await left.xreadgroup("GROUP", GROUP, "gone", "STREAMS", STREAM, ">");

@@ -1,4 +1,7 @@
-/** Checks the limits of explanations that would hide defects if they matched more. */
+/**
+ * `explainDifference` accepts known differences between the replies of Redis and Ferrite. These tests check that it accepts no
+ * others, which would hide defects.
+ */
 import { describe, expect, test } from "vitest";
 import { explainDifference } from "./explained.ts";
 
@@ -9,7 +12,7 @@ const step = (cursor: string, ...members: string[]): Buffer =>
 describe("an SSCAN reply", () => {
   const words = ["SSCAN", "set", "0", "COUNT", "1"];
 
-  test("may be the whole set where Redis returns a part", () => {
+  test("is an accepted difference if Ferrite returns the whole set and Redis only a part", () => {
     expect(explainDifference(words, step("4", "b"), step("0", "a", "b"))).toContain("COUNT");
   });
 
@@ -33,7 +36,7 @@ describe("a nil from MEMORY USAGE where Redis reports a size", () => {
     );
 
   test.each([[["SET key v PXAT 1"]], [["set key v exat 1 XX", "GET other"]]])(
-    "is explained after %j",
+    "is an accepted difference after %j",
     (earlier) => expect(explain(earlier)).toContain("expired"),
   );
 
@@ -58,7 +61,10 @@ test.each([
   ["ZUNION 1 z WEIGHTS -1 WITHSCORES", "a 1", "a -1", false],
   ["ZRANGE z 0 -1 WITHSCORES", "a 0", "a -0", false],
   ["ZRANGE z 0 -1 WITHSCORES", "a -0", "a 0 b 1", false],
-])("%s: %s and %s differ only by a stored -0: %s", (request, redis, ferrite, isExplained) => {
-  const reason = explainDifference(request.split(" "), row(redis), row(ferrite));
-  expect(reason).toBe(isExplained ? "0 and -0 are one score" : null);
-});
+])(
+  "%s: the replies %s and %s are accepted as differing only in the sign of a zero score: %s",
+  (request, redis, ferrite, isExplained) => {
+    const reason = explainDifference(request.split(" "), row(redis), row(ferrite));
+    expect(reason).toBe(isExplained ? "0 and -0 are one score" : null);
+  },
+);

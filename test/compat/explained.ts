@@ -161,19 +161,19 @@ function itemCount(node: ReplyNode): number {
 }
 
 /**
- * Compares element by element, because a member may also be named "-0". `isTurned` also allows Ferrite's zero to be the
- * negative one.
+ * Compares element by element, because a member may also be named "-0". With `allowsEitherSign`, Ferrite may also have -0 where Redis has
+ * 0.
  */
-function isSameButZeros(theirs: ReplyNode, ours: ReplyNode, isTurned: boolean): boolean {
+function isSameButZeros(theirs: ReplyNode, ours: ReplyNode, allowsEitherSign: boolean): boolean {
   if (theirs.kind === "aggregate" && ours.kind === "aggregate") {
     if (theirs.type !== ours.type || theirs.items?.length !== ours.items?.length) return false;
     return (theirs.items ?? []).every((item, at) =>
-      isSameButZeros(item, ours.items![at], isTurned),
+      isSameButZeros(item, ours.items![at], allowsEitherSign),
     );
   }
   const [redis, ferrite] = [theirs, ours].map((node) => Buffer.from(printReply(node), "latin1"));
   if (redis.equals(ferrite) || withoutSignOfZero(redis).equals(ferrite)) return true;
-  return isTurned && withoutSignOfZero(ferrite).equals(redis);
+  return allowsEitherSign && withoutSignOfZero(ferrite).equals(redis);
 }
 
 /** A negative weight turns Redis's stored -0 into 0, and Ferrite's 0 into -0. */

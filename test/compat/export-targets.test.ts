@@ -101,7 +101,7 @@ describe.skipIf(missingRedisOrValkey() !== null)("an exported file", () => {
       "last-delivered-id": "3-1",
       "entries-read": 3,
     });
-    // Only the released entry can be claimed without waiting.
+    // Only the entry that XNACK released can be claimed without waiting.
     expect(
       await theirs.askOne("XAUTOCLAIM", "jobs", "workers", "next", "3600000", "0", "JUSTID"),
     ).toEqual(["0-0", ["2-1"], []]);
@@ -126,7 +126,7 @@ describe.skipIf(missingRedisOrValkey() !== null)("an exported file", () => {
   }
 
   test.each([[[]], [["--for", "8.8"]]])(
-    "gives Redis 8.8 everything, with the options %j",
+    "loads completely into Redis 8.8, with the export options %j",
     async (options) => {
       const { code, summary, theirs } = await exportTo(REDIS_SERVER, ...options);
       expect(summary).toMatch(/3 keys and 1 function library .* for Redis 8\.8 and later/);
@@ -135,7 +135,7 @@ describe.skipIf(missingRedisOrValkey() !== null)("an exported file", () => {
     },
   );
 
-  test("from redis-cli --rdb has the same contents", async () => {
+  test("has the same contents when it is downloaded with redis-cli --rdb", async () => {
     const path = join(node.directory, "downloaded.rdb");
     await promisify(execFile)(join(dirname(REDIS_SERVER), "redis-cli"), [
       "-p",
@@ -146,7 +146,7 @@ describe.skipIf(missingRedisOrValkey() !== null)("an exported file", () => {
     await expectEverything(await load(REDIS_SERVER, path));
   });
 
-  test("gives Valkey 9 its own form of expiring fields, and reports the parts of streams that it lacks", async () => {
+  test("for Valkey 9 has expiring hash fields in Valkey's format, and the export reports the stream data that Valkey cannot store", async () => {
     const { code, summary, theirs } = await exportTo(VALKEY_SERVER, "--for", "valkey-9.0");
     expect(code).toBe(2);
     for (const part of [
@@ -169,14 +169,14 @@ describe.skipIf(missingRedisOrValkey() !== null)("an exported file", () => {
     await expectStream(theirs);
   });
 
-  test("gives Redis 7.0 the streams and functions, but no hash with expiring fields", async () => {
+  test("for Redis 7.0 has the streams and functions, but no hash with expiring fields", async () => {
     const { code, summary, theirs } = await exportTo(OLDER_REDIS_SERVER, "--for", "7.0");
     expect([code, summary]).toEqual([2, expect.stringContaining("1 hash with expiring fields")]);
     expect(await theirs.ask(requests("EXISTS session", "FCALL one 0"))).toEqual([0, 1]);
     await expectStream(theirs);
   });
 
-  test("for Redis 6.2 has streams in their first form, and no functions", async () => {
+  test("for Redis 6.2 has streams in the oldest RDB encoding, and no functions", async () => {
     const { summary, theirs } = await exportTo(OLDER_REDIS_SERVER, "--for", "6.2");
     expect(summary).toMatch(/for Redis 5\.0 and later; left out: .*1 function library/);
     expect(await theirs.askOne("XPENDING", "jobs", "workers")).toMatchObject({ 0: 3 });
@@ -187,7 +187,7 @@ describe.skipIf(missingRedisOrValkey() !== null)("an exported file", () => {
     ["7.0", OLDER_REDIS_SERVER],
     ["valkey-9.1", VALKEY_SERVER],
   ])(
-    "comes with users that %s loads, with no more permissions than in Ferrite",
+    "comes with an ACL file that %s loads, whose users have no more permissions than in Ferrite",
     async (target, binary) => {
       await ours.ask(
         requests(
@@ -238,7 +238,7 @@ describe.skipIf(missingRedisOrValkey() !== null)("an exported file", () => {
         commands.filter((_, at) => JSON.stringify(infos[at]).includes("movablekeys")),
       );
       const gained = probes.filter(([, , , command], at) => {
-        // A denial is a string, and an error is about the number of arguments.
+        // ACL DRYRUN reports a denial as a string. An error reply only means that the number of arguments is wrong.
         const denial = here[at];
         if (there[at] !== "OK" || typeof denial !== "string" || denial === "OK") return false;
         // Redis 7.0 and Valkey check no key of a PFMERGE without sources, whatever the rules are.
@@ -270,7 +270,7 @@ describe.skipIf(missingRedisOrValkey() !== null)("an exported file", () => {
     },
   );
 
-  test("has a library that registers through Valkey's `server` only if it is for Valkey", async () => {
+  test("includes a function library that uses Valkey's `server` API only if the export is for Valkey", async () => {
     await ours.ask([library("two", "server")]);
     const redis = await exportTo(REDIS_SERVER);
     expect([redis.code, redis.summary]).toEqual([

@@ -9,7 +9,10 @@ import { encodeWords } from "./requests.ts";
 
 const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(5));
 const REQUESTS_PER_SEED = 100;
-/** The minimum average. A lower one means that replies diverge so early that the test compares almost nothing. */
+/**
+ * The minimum average number of compared requests per seed. Fewer would mean that replies diverge so early that the test compares
+ * almost nothing.
+ */
 const COMPARED_PER_SEED_MIN = 5;
 const PROFILES: readonly Profile[] = [
   "mixed",
@@ -24,7 +27,7 @@ const PROFILES: readonly Profile[] = [
   "streams",
   "types",
 ];
-/** Redis counts each of their keys twice. */
+/** Redis counts each key of these commands twice. */
 const COUNTED_TWICE: ReadonlySet<string> = new Set(["XREAD", "XREADGROUP"]);
 /** Redis also counts its internal lookups: the type of each scanned key, and a set that is popped entirely. */
 const NOT_COMPARED: ReadonlySet<string> = new Set(["SCAN", "SPOP"]);

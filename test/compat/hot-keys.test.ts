@@ -41,7 +41,7 @@ async function expectSame(protocol: string, lines: readonly string[]): Promise<v
   expect(await replies(ferrite, protocol, lines)).toEqual(await replies(redis, protocol, lines));
 }
 
-/** Tries each of these arguments of START, and shows what it has started. */
+/** Returns requests that run HOTKEYS START with each of these argument lists, read the session's state and reset it. */
 function starts(prefix: string, endings: readonly string[]): string[] {
   return endings.flatMap((ending) => [`${prefix} ${ending}`.trim(), ...RESULTS, "HOTKEYS RESET"]);
 }
@@ -83,11 +83,11 @@ describe.skipIf(missing !== null)("without shards", () => {
     });
 
     test("a session starts, stops and is reset", async () => {
-      const look = ["HOTKEYS GET", "INFO hotkeys"];
+      const inspection = ["HOTKEYS GET", "INFO hotkeys"];
       const wrong = ["HOTKEYS", "HOTKEYS X", "HOTKEYS GET X", "HOTKEYS STOP X", "HOTKEYS RESET X"];
       await expectSame(protocol, [
         ...wrong,
-        ...look,
+        ...inspection,
         "HOTKEYS STOP",
         "HOTKEYS RESET",
         START,
@@ -95,12 +95,12 @@ describe.skipIf(missing !== null)("without shards", () => {
         "HOTKEYS START X",
         "HOTKEYS RESET",
         "CONFIG RESETSTAT",
-        ...look,
+        ...inspection,
         "HOTKEYS STOP",
         "HOTKEYS STOP",
-        ...look,
+        ...inspection,
         "HOTKEYS RESET",
-        ...look,
+        ...inspection,
       ]);
     });
 
@@ -157,19 +157,22 @@ describe.skipIf(missing !== null)("without shards", () => {
   test.each([
     { waits: ["BLPOP", "k", "0"], feeds: ["RPUSH", "k", "element"] },
     { waits: ["XREAD", "BLOCK", "0", "STREAMS", "k", "0"], feeds: ["XADD", "k", "1-1", "f", "v"] },
-  ])("a blocked $waits.0 counts once, with its reply", async ({ waits, feeds }) => {
-    await replies(ports[1], "2", ["DEL k", START]);
-    const [waiter, feeder] = [await connect(ports[1]), await connect(ports[1])];
-    const served = waiter.ask(...waits);
-    await until("the client is blocked", async () =>
-      (await feeder.ask("INFO", "clients")).includes("blocked_clients:1"),
-    );
-    const replied = (await feeder.ask(...feeds)) + (await served);
-    const bytes = request(...waits).length + request(...feeds).length + replied.length;
-    expect(await feeder.ask("HOTKEYS", "GET")).toContain(`*2\r\n$1\r\nk\r\n:${bytes}\r\n`);
-  });
+  ])(
+    "a $waits.0 that blocks is counted once, including the bytes of its reply",
+    async ({ waits, feeds }) => {
+      await replies(ports[1], "2", ["DEL k", START]);
+      const [waiter, feeder] = [await connect(ports[1]), await connect(ports[1])];
+      const served = waiter.ask(...waits);
+      await until("the client is blocked", async () =>
+        (await feeder.ask("INFO", "clients")).includes("blocked_clients:1"),
+      );
+      const replied = (await feeder.ask(...feeds)) + (await served);
+      const bytes = request(...waits).length + request(...feeds).length + replied.length;
+      expect(await feeder.ask("HOTKEYS", "GET")).toContain(`*2\r\n$1\r\nk\r\n:${bytes}\r\n`);
+    },
+  );
 
-  test("the key of the slowest command leads by CPU time", async () => {
+  test("the key of the slowest command ranks first by CPU time", async () => {
     const lines = ["GET a", "EVAL for\ti=1,3e6\tdo\tend 1 slow", "SET b 1"];
     const keys = await keysByCpu(ports[1], lines);
     expect(keys[0]).toBe("slow");
@@ -185,7 +188,7 @@ describe.skipIf(missing !== null)("without shards", () => {
     expect(fields.slice(-2)).toEqual(["by-net-bytes", []]);
   });
 
-  test("scripts and users without @admin are refused", async () => {
+  test("HOTKEYS is refused in scripts and for users without @admin", async () => {
     const [fromScript, , , denied, , , , granted] = await replies(ports[1], "2", [
       "EVAL return(redis.call('HOTKEYS','GET')) 0",
       "ACL SETUSER app on nopass +@all -@admin",

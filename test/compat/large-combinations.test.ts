@@ -26,7 +26,7 @@ function requestsOf(prng: Prng): string[][] {
     Array.from({ length: 1 + prng.below(3) }, () => prng.pick(keys));
   const some = (keys: readonly string[]): string[] =>
     prng.oneIn(4)
-      ? // Sources beyond OWN_READERS_MAX share their readers.
+      ? // Name more source keys than OWN_READERS_MAX, because the sources beyond that limit share their readers.
         [...Array<string>(OWN_READERS_MAX - 1).fill(prng.pick(keys)), ...few(keys), ...few(keys)]
       : few(keys);
   const requests = [

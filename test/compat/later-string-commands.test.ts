@@ -17,7 +17,7 @@ const several = (make: () => string[]): string[][] =>
   Array.from({ length: 1 + random.below(3) }, make);
 
 function condition(): string[] {
-  // The first two are the digest of "1".
+  // The first two values are the correct digest of "1", in lower and upper case.
   const digest = random.pick(["65cd25028f98f158", "65CD25028F98F158", "0123456789abcdef"]);
   return random.pick([
     [],

@@ -18,7 +18,7 @@ const TRANSCRIPT = new URL(
 );
 
 let cluster: TestCluster;
-/** Both are followers. */
+/** `plain` and `announcing` are the indexes of two followers. */
 let plain: number;
 let announcing: number;
 

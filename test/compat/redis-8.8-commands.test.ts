@@ -62,7 +62,7 @@ function combinationRequests(): string[][] {
 }
 
 const id = (): string => `${1 + random.below(12)}-0`;
-/** Only released entries are idle for this long, so the replies do not depend on the clock. */
+/** Only entries that XNACK has released are idle for this long, so the replies do not depend on the clock. */
 const HOUR_MS = "3600000";
 const NEW_STREAM = [
   ["DEL", "s"],
@@ -103,7 +103,7 @@ function streamRequests(): string[][] {
   ];
 }
 
-/** A released entry has been idle since 1970. */
+/** An entry that XNACK has released counts as idle since 1970. */
 const withoutTimes = (reply: Buffer): string =>
   reply.toString("latin1").replaceAll(/:\d{13}\r/g, ":time\r");
 
@@ -131,7 +131,7 @@ describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
     expect(actual[at], history.join("; ")).toBe(expected[at]);
   });
 
-  test("restore each other's streams with released entries in the same order", async () => {
+  test("restore each other's streams with the XNACK-released entries in the same order", async () => {
     const [theirs, ours] = [await redis.target.open(2), await new TableTarget().open(2)];
     const claim = ["XREADGROUP", "GROUP", "g", "c", "CLAIM", HOUR_MS, "STREAMS", "s", ">"];
     for (const [from, to] of [

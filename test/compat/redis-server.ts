@@ -12,9 +12,9 @@ const CACHE = process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache");
 /** The reference server. The default is where `.ci/tools` installs it. */
 export const REDIS_SERVER: string =
   process.env["REDIS_SERVER"] ?? join(CACHE, "ferrite-ci-redis-8.8/bin/redis-server");
-/** Debian's Redis 7.0, which is only a peer for import and export. */
+/** Debian's Redis 7.0. It is not a reference for replies, only a source and target of imports and exports. */
 export const OLDER_REDIS_SERVER = "redis-server";
-/** Valkey 9, which is also only a peer. */
+/** Valkey 9, which is not a reference for replies either. */
 export const VALKEY_SERVER: string =
   process.env["VALKEY_SERVER"] ?? join(CACHE, "ferrite-ci-valkey-9.1/bin/valkey-server");
 const READY_TIMEOUT_MS = 100_000;

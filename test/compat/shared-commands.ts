@@ -1,7 +1,7 @@
 /** The commands that both servers have. */
 import { createCommandTable } from "@ferrite/node/simulation";
 
-/** Redis has these only in modules, if at all. */
+/** The command groups that Redis has only in modules, if at all. */
 const OTHER_GROUPS: ReadonlySet<string> = new Set([
   "ferrite",
   "probabilistic",

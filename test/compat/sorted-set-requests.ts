@@ -148,7 +148,7 @@ function key(g: RequestWords): string {
   return g.oneIn(15) ? g.word(OTHERS) : g.word([...KEYS, ...KEYS, SMALL, NAMES]);
 }
 
-/** A key that may receive any scores and members. */
+/** Returns a key that may receive any scores and members. */
 function changed(g: RequestWords): string {
   return g.oneIn(15) ? "text" : g.word(KEYS);
 }

@@ -10,7 +10,7 @@ export class TableTarget implements Target {
     return {
       async exchange(requests) {
         const replies = requests.map((request) => evaluator.run(request, protocol));
-        // Corruption may not show in any reply, but only in the next snapshot.
+        // Check the keyspace's invariants, because corruption may not show in any reply, but only in the next snapshot.
         evaluator.keyspace.checkInvariants();
         return replies;
       },

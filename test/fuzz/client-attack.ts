@@ -6,12 +6,12 @@ import { RespClient } from "../e2e/harness/resp-client.ts";
 const ANSWER_TIMEOUT_MS = 60_000;
 
 /** A well-behaved client that increments a counter and verifies each reply. */
-export class Witness {
+export class WellBehavedClient {
   readonly #client: RespClient;
   #count = 0;
 
-  static async connect(port: number): Promise<Witness> {
-    return new Witness(await RespClient.connect(port));
+  static async connect(port: number): Promise<WellBehavedClient> {
+    return new WellBehavedClient(await RespClient.connect(port));
   }
 
   private constructor(client: RespClient) {
@@ -47,10 +47,10 @@ export interface Attack {
   readonly connections: readonly (readonly Buffer[])[];
 }
 
-/** Interleaves the chunks of all connections, and then checks the witness. */
+/** Interleaves the chunks of all connections, and then checks that the well-behaved client is still served. */
 export async function attack(
   port: number,
-  witness: Witness,
+  wellBehaved: WellBehavedClient,
   { connections }: Attack,
 ): Promise<{ readonly answered: number; readonly closed: number }> {
   const clients = await Promise.all(connections.map(() => RawClient.connect(port)));
@@ -63,10 +63,10 @@ export async function attack(
     // Yield, so that the chunks are not coalesced.
     if (turn % 50 === 0) await new Promise((resolve) => setImmediate(resolve));
   }
-  await witness.check();
+  await wellBehaved.check();
   const answered = clients.filter((client) => client.receivedBytes > 0).length;
   const closed = clients.filter((client) => client.isClosed).length;
   for (const client of clients) client.close();
-  await witness.check();
+  await wellBehaved.check();
   return { answered, closed };
 }

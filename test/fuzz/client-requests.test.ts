@@ -10,7 +10,7 @@ import { CommandGenerator } from "../compat/command-generator.ts";
 import type { Prng } from "../compat/prng.ts";
 import { encodeWords } from "../compat/requests.ts";
 import { report, TestCluster, until } from "../e2e/harness/cluster.ts";
-import { attack, Witness } from "./client-attack.ts";
+import { attack, WellBehavedClient } from "./client-attack.ts";
 import type { Attack } from "./client-attack.ts";
 import { announceSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";
 import { mutateStream, piecesOf, randomBytes } from "./mutate.ts";
@@ -88,18 +88,18 @@ function attackOf(random: Prng): Attack {
 
 describe("A node that receives malformed requests", () => {
   let cluster: TestCluster;
-  let witness: Witness;
+  let wellBehaved: WellBehavedClient;
   let startRssBytes: number;
 
   beforeAll(async () => {
     announceSeed("client requests");
     cluster = await TestCluster.start({ nodes: 1 });
-    witness = await Witness.connect(cluster.nodes[0].port);
-    await witness.check();
+    wellBehaved = await WellBehavedClient.connect(cluster.nodes[0].port);
+    await wellBehaved.check();
     startRssBytes = rssBytes();
   });
   afterAll(async () => {
-    witness.close();
+    wellBehaved.close();
     await cluster.close();
   });
 
@@ -113,7 +113,7 @@ describe("A node that receives malformed requests", () => {
     let answered = 0;
     let closed = 0;
     for (let round = 1; round <= ROUNDS; round++) {
-      const done = await attack(port, witness, attackOf(roundRandom(round))).catch((error) => {
+      const done = await attack(port, wellBehaved, attackOf(roundRandom(round))).catch((error) => {
         throw new Error(`${roundName(round)}: ${String(error)}\n${cluster.log(0).slice(-2000)}`);
       });
       answered += done.answered;
@@ -142,9 +142,10 @@ describe("A node that receives malformed requests", () => {
     const broken: Attack = { connections: [...one.connections, [Buffer.from("*-9\r\n")]] };
     const expectFound = async (defect: Defect, words: RegExp): Promise<void> => {
       const server = await startDefective(defect);
-      const other = await Witness.connect(server.port);
+      const other = await WellBehavedClient.connect(server.port);
       await other.check();
-      // Sockets are not served in the order of the writes, so the witness may be served before the first attack takes effect.
+      // Send the malformed request twice. Sockets are not served in the order of the writes, so the well-behaved client may be
+      // served before the first one takes effect.
       const attackTwice = async (): Promise<unknown> => {
         await attack(server.port, other, broken);
         return attack(server.port, other, broken);
@@ -160,7 +161,7 @@ describe("A node that receives malformed requests", () => {
 
 type Defect = "dies" | "mixes";
 
-/** A server that replies correctly to the witness until any client sends a negative array length. */
+/** Starts a server that replies correctly to the well-behaved client until any client sends a negative array length. */
 async function startDefective(defect: Defect): Promise<{ port: number; close(): void }> {
   const sockets = new Set<Socket>();
   let isBroken = false;

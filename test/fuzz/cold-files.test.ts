@@ -1,6 +1,7 @@
 /**
- * A real directory of cold values, corrupted: every read either fails with an error that names the file, or returns as many bytes as
- * were requested. An encrypted file returns only the bytes that were stored; for a plain one, the caller compares checksums.
+ * Corrupts a real directory of values that tiering has moved to disk. Every read must either fail with an error that names the
+ * file, or return as many bytes as were requested. An encrypted file returns only the bytes that were stored; for an unencrypted
+ * file, the caller compares checksums.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -26,7 +26,7 @@ export class CommandLaws {
   /** Names of the commands that have succeeded at least once. */
   readonly succeeded: Set<string> = new Set();
   readonly node: Evaluator = new Evaluator({ nowMs: () => this.#nowMs });
-  /** Restores a snapshot of `node` and applies the later writes. */
+  /** A second keyspace, which restores a snapshot of `node` and then applies the later writes. */
   readonly #follower = new Evaluator({ nowMs: () => this.#nowMs });
   readonly #heard = new RecordedKeyEvents();
   readonly #filler = new AccessRequestFiller(commandCatalogue(this.node.table));
@@ -37,7 +37,10 @@ export class CommandLaws {
     this.node.changes.changeListener = this.#heard;
   }
 
-  /** Runs both lists from an empty keyspace and returns the violated properties. A snapshot is open during `second`. */
+  /**
+   * Runs both lists of requests from an empty keyspace and returns the violated properties. A snapshot is in progress during
+   * `second`.
+   */
   brokenBy(first: readonly LawfulRequest[], second: readonly LawfulRequest[]): string[] {
     const { node } = this;
     const follower = this.#follower;

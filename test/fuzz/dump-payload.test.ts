@@ -15,7 +15,10 @@ import { threadMs } from "./thread-time.ts";
 const ROUNDS = rounds(2000);
 const FOOTER_BYTES = 10;
 const RESTORE_MS_MAX = 1000;
-/** Allows for LZF's highest expansion with a tree entry per one-byte element, plus one slab per block size. */
+/**
+ * The bytes that a restore may allocate per payload byte. It allows for LZF's highest expansion with a tree entry per one-byte element, plus one
+ * slab per block size.
+ */
 const GROWTH_MAX = 200;
 const GROWTH_SLACK_BYTES = 1024 * 1024;
 

@@ -96,7 +96,7 @@ test("canary: detects a parser that accepts too much or too little, or returns t
   expect(() => checkText(Buffer.from("1"), () => 2, "canary")).toThrow("canary");
 });
 
-test("a path selects only values of the document, charges the budget for each and changes nothing", () => {
+test("a JSON path selects only values of the document, counts each against the work budget and changes nothing", () => {
   const root = parseJson(Buffer.from(TEXTS[0]));
   const before = printJson(root);
   const parts = new Set(valuesIn(root));

@@ -41,7 +41,7 @@ function exampleSnapshot(random: Prng): Buffer {
   return snapshotOf(keyspace);
 }
 
-/** A snapshot that consists mostly of the stubs of cold values and their headers. */
+/** Returns a snapshot that consists mostly of stubs (references to values on disk) and their headers. */
 function coldSnapshot(random: Prng): { bytes: Buffer; record: ColdRecord } {
   const keyspace = new Keyspace({ hashSeed: 7 });
   for (let at = 0; at < 12; at++) {
@@ -116,7 +116,7 @@ describe("A mutated keyspace snapshot", () => {
     expect(refused).toBeLessThan(ROUNDS);
   });
 
-  test("is refused or consistent if its stubs or its table of segments were changed", () => {
+  test("is refused or gives a consistent keyspace if its references to values on disk or its table of segment files were changed", () => {
     let refused = 0;
     for (let round = 1; round <= ROUNDS; round++) {
       const random = roundRandom(round);

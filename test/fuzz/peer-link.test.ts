@@ -44,7 +44,10 @@ const ROUNDS = rounds(120);
 /** The node that the test impersonates. */
 const IMPERSONATED = 2;
 const HEADER_BYTES = 20;
-/** Above the incarnations of that node's first start and below those of its second (INCARNATIONS_PER_START). */
+/**
+ * The incarnation (process run number) that the test claims. It lies between those of the impersonated node's first and second
+ * start (INCARNATIONS_PER_START).
+ */
 const OWN_INCARNATION = 2 ** 30 + 1000;
 const NO_CONFIGURATION = { voters: [], votersOutgoing: [], learners: [], learnersNext: [] };
 const COUNTER = "counted";
@@ -170,7 +173,7 @@ describe("A node that receives malformed frames from a peer with a valid certifi
     refused += peer.refusals.length;
   }
 
-  test("closes the link and stays up if they arrive before the handshake", async () => {
+  test("closes the link and stays up if the frames arrive before the handshake", async () => {
     const writer = new FrameWriter();
     writeHello(writer, hello(), 1);
     const intact = Buffer.concat(writer.take());
@@ -186,7 +189,7 @@ describe("A node that receives malformed frames from a peer with a valid certifi
     expect(refused).toBeGreaterThan(ROUNDS / 4);
   });
 
-  test("closes the link and stays up if they arrive after the handshake", async () => {
+  test("closes the link and stays up if the frames arrive after the handshake", async () => {
     refused = 0;
     for (let round = 1; round <= ROUNDS; round++) {
       const random = roundRandom(1000 + round);

@@ -68,7 +68,7 @@ describe("Mutated RDB files", () => {
   beforeAll(() => announceSeed("rdb files"));
 
   test("are read to the end, or refused with an offset inside the file", async () => {
-    let readWhole = 0;
+    let readToEndCount = 0;
     for (let round = 0; round < ROUNDS; round++) {
       const random = roundRandom(round);
       const bytes = withRightChecksum(damageFile(random.pick(FILES), random));
@@ -76,11 +76,11 @@ describe("Mutated RDB files", () => {
       const outcome = await read(bytes);
       expect(problemOf(outcome, bytes), roundName(round)).toBeNull();
       expect(threadMs() - began, roundName(round)).toBeLessThan(READ_MS_MAX);
-      if (outcome.error === null) readWhole++;
+      if (outcome.error === null) readToEndCount++;
     }
     // Both cases must occur: corruption that is detected, and corruption that only changes a value.
-    expect(readWhole).toBeGreaterThan(ROUNDS / 100);
-    expect(readWhole).toBeLessThan(ROUNDS);
+    expect(readToEndCount).toBeGreaterThan(ROUNDS / 100);
+    expect(readToEndCount).toBeLessThan(ROUNDS);
   });
 
   test("canary: detects an unexpected exception, an offset outside the file and excessive output", () => {

@@ -7,7 +7,7 @@ import { freePortBase } from "../bench/peers/free-ports.ts";
 import { until } from "../e2e/harness/cluster.ts";
 import { clientOffsets, clusterOffsets, HTTP_OFFSET } from "../e2e/harness/dev-ports.ts";
 
-/** Long enough for a busy machine. */
+/** The start timeout, which is long enough for a busy machine. */
 const READY_TIMEOUT_MS = 150_000;
 const STOP_TIMEOUT_MS = 100_000;
 

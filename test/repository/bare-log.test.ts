@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { expect, it, onTestFinished } from "vitest";
 import { BareLog } from "../bench/bare/log.ts";
 
-it("the benchmark's bare node syncs once per batch, and not for a round without a batch", async () => {
+it("the benchmark's minimal reference node syncs its log once per batch, and not when there is no new batch", async () => {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-bare-"));
   const path = join(folder, "log");
   const durableCounts: number[] = [];

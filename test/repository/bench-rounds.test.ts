@@ -27,7 +27,7 @@ it("the benchmark waits for one server to become idle before it measures the oth
   expect(steps).toEqual(["ferrite", 30, "etcd", "etcd", 30, "ferrite"]);
 });
 
-it("the benchmark's settling time is long enough for an idle node to start garbage collection", () => {
-  // The interval in which the load stops does not count as idle.
+it("the benchmark pauses between measurements long enough for an idle node to start garbage collection", () => {
+  // Add one interval, because the interval in which the load stops does not count as idle.
   expect(fullSettings.settleMs).toBeGreaterThan((REST_MOMENTS + 1) * MOMENT_MS);
 });

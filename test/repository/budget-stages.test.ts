@@ -4,7 +4,7 @@ import { listFiles } from "../../scripts/source-files.ts";
 import { STAGES, stageOf } from "../bench/budget/stages.ts";
 import { repository } from "./planted-tree.ts";
 
-test("Every stage of `pnpm bench cpu-time` has source files, also after folders have moved", () => {
+test("Every stage that `pnpm bench cpu-time` reports still matches source files", () => {
   const compiled = listFiles(repository, "packages", [".ts"])
     .filter((file) => file.startsWith("packages/node/src/"))
     .map((file) => file.replace("/src/", "/dist/"));

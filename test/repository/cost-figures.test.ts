@@ -6,11 +6,11 @@ import { WORKLOADS } from "../bench/cost/workloads.ts";
 
 const RECORDED = { instructions: 1000, allocatedBytes: 100 };
 
-it("accepts a lower cost, and a rise of 3%", () => {
+it("the cost check accepts a lower cost, and a rise of 3%", () => {
   expect(rises(RECORDED, { instructions: 1030, allocatedBytes: 50 })).toEqual([]);
 });
 
-it("reports each cost that has risen by more than 3%, and a workload without recorded figures", () => {
+it("the cost check reports each cost that has risen by more than 3%, and a workload without recorded figures", () => {
   expect(rises(RECORDED, { instructions: 1031, allocatedBytes: 104 })).toEqual([
     "instructions rose from 1000 to 1031",
     "allocatedBytes rose from 100 to 104",
@@ -18,7 +18,7 @@ it("reports each cost that has risen by more than 3%, and a workload without rec
   expect(rises(undefined, RECORDED)).toEqual(["no figures are recorded"]);
 });
 
-it("has figures for every workload, on the Node.js of the toolchain", () => {
+it("every workload has cost figures, recorded with the toolchain's Node.js version", () => {
   const figures: Figures = JSON.parse(readFileSync(FIGURES_FILE, "utf8"));
   const toolchain = JSON.parse(readFileSync(`${root}/toolchain/package.json`, "utf8"));
   expect(Object.keys(figures.workloads).toSorted()).toEqual(Object.keys(WORKLOADS).toSorted());

@@ -87,13 +87,16 @@ const SEARCH_TERMS = {
   "network partition": "concepts/overview.md",
 };
 
-test.each(Object.entries(SEARCH_TERMS))("a search for '%s' leads to %s", (term, page) => {
-  const linesOf = (path: string): string[] => (readPage(path) ?? "").toLowerCase().split("\n");
-  const inIndex = linesOf("docs/README.md").filter((line) => line.includes(term));
-  expect(inIndex.flatMap(linksOf)).toEqual([page]);
-  const headings = linesOf(`docs/${page}`).filter((line) => /^#+ /.test(line));
-  expect(headings).toContainEqual(expect.stringContaining(term));
-});
+test.each(Object.entries(SEARCH_TERMS))(
+  "a search of the manual for '%s' leads to %s",
+  (term, page) => {
+    const linesOf = (path: string): string[] => (readPage(path) ?? "").toLowerCase().split("\n");
+    const inIndex = linesOf("docs/README.md").filter((line) => line.includes(term));
+    expect(inIndex.flatMap(linksOf)).toEqual([page]);
+    const headings = linesOf(`docs/${page}`).filter((line) => /^#+ /.test(line));
+    expect(headings).toContainEqual(expect.stringContaining(term));
+  },
+);
 
 test("the index of the manual lists every page", () => {
   const listed = linksOf(readPage("docs/README.md") ?? "").map((link) => `docs/${link}`);

@@ -24,7 +24,7 @@ test("every id in use is explained", () => {
   expect(unknown).toEqual([]);
 });
 
-test("every explained id is named by a test or listed as waiting", () => {
+test("every explained id is named by a test or listed as not yet tested", () => {
   const inTests = new Set([...used].flatMap(([path, ids]) => (isTest(path) ? ids : [])));
   expect(shown.length).toBeGreaterThan(200);
   expect(shown.filter((id) => !inTests.has(id))).toEqual([]);

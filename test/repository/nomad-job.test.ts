@@ -233,7 +233,7 @@ describe("The scripts for Vault and volumes", () => {
   );
 
   it.each(["ferrite-1", "ferrite-s1-0", "ferrite-west-0"])(
-    "refuse a client named like the node %s",
+    "refuse a client name that could be mistaken for a node's: %s",
     async (name) => {
       const environment = { VAULT_ADDR: "https://vault.example.org:8200" };
       const { exitCode, errorOutput } = await runProgram(SCRIPTS[0], [name], { environment });

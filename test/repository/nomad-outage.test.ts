@@ -177,7 +177,7 @@ describe.skipIf(canNotRun)("Real Nomad agents", () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  test("a further shard gets the first shard's names and addresses", async () => {
+  test("the second shard is given the names and addresses of the first shard's nodes", async () => {
     const words = ["job", "run", "-output", "-var", "shards=2", join(DEPLOY, "ferrite.nomad.hcl")];
     const { Job } = JSON.parse((await runProgram("nomad", words)).output) as {
       Job: {

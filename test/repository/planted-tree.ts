@@ -10,7 +10,7 @@ import { folderRules } from "../../scripts/boundaries/rules.ts";
 /** The repository's root folder. */
 export const repository = fileURLToPath(new URL("../..", import.meta.url));
 
-/** The checks' real configuration files, which are copied into every planted tree. */
+/** The checks' real configuration files, which are copied into every `PlantedTree`. */
 const CONFIGURATION = [".oxlintrc.json", ".oxfmtrc.json", "tsconfig.base.json", "knip.jsonc"];
 
 const planted: string[] = [];

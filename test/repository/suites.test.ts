@@ -12,7 +12,7 @@ import { PlantedTree, repository } from "./planted-tree.ts";
 
 const quiet = { abort: new AbortController().signal, print: () => undefined };
 
-/** Runs test files in a planted tree the way `npm test` runs a suite. */
+/** Runs test files in a temporary source tree the way `npm test` runs a suite. */
 async function runSuite(files: Readonly<Record<string, string>>) {
   const tree = new PlantedTree();
   tree.write("package.json", `{ "type": "module" }`);
@@ -44,7 +44,7 @@ describe("A vitest suite", () => {
     expect(describeResults([result])).toMatch(/a\.test\.ts: b\n.*expected 1 to be 2/);
   });
 
-  test("says where long values differ, and at which line of the test", async () => {
+  test("reports where long values differ, and at which line of the test", async () => {
     const { failures } = await runSuite({
       "a.test.ts": `const long = Array.from({ length: 50 }, (_, at) => at);\ntest("a", () => expect(long.with(37, 1000)).toEqual(long));\n`,
     });
@@ -106,7 +106,7 @@ describe("A program", () => {
   });
 });
 
-test("A step runs with its niceness added to the runner's, and its result counts as usual", async () => {
+test("A step's nice value is added to the runner's, and the step's result counts as usual", async () => {
   const tree = new PlantedTree();
   const { root } = tree;
   // Compare with the parent's current priority, which may have changed since the test began.

@@ -9,7 +9,7 @@ const all = ["packages", "test"].flatMap((folder) => listFiles(repository, folde
 
 function filesOfTier(tier: string): string[] {
   const steps = tiers.get(tier)!.flat(2);
-  // The steps with other names repeat a suite in another mode.
+  // Steps that are not named after a suite repeat a suite in another mode, so they are left out.
   return steps
     .filter(({ kind, name }) => kind === "vitest" && name in SUITES)
     .flatMap(({ name }) => testFiles(name as SuiteName, tier));

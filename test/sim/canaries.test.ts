@@ -6,7 +6,10 @@ import { simulate } from "./world/world.ts";
 /** Each planted defect must be caught within this many seeds. */
 const SEEDS_MAX = 400;
 
-/** Seeds to try first, which saves minutes. `pnpm sim --canary NAME` finds one. If it misses, all seeds are tried. */
+/**
+ * For each planted defect, a seed that is known to catch it, which saves minutes. `pnpm sim --canary NAME` finds one. If that seed
+ * fails to catch the defect, all seeds are tried.
+ */
 const KNOWN_SEEDS: Readonly<Record<string, number | undefined>> = {
   "commit-old-term": 20,
   "lose-vote": 14,

@@ -71,7 +71,7 @@ describe("the invariant of one membership change at a time", () => {
 });
 
 describe("the invariant that limits voting", () => {
-  it("accepts votes from founders and from voters of a logged configuration", () => {
+  it("accepts votes from the initial members and from voters of a configuration in the log", () => {
     const invariant = new VotesInBounds([ID("a")]);
     const granted = vote("voteResponse", { granted: true });
     invariant.sent(ID("a"), ID("b"), granted, null);
@@ -87,7 +87,7 @@ describe("the invariant that limits voting", () => {
     expect(() => invariant.sent(ID("n"), ID("a"), granted, null)).toThrow(Violation);
   });
 
-  it("rejects a vote for a candidate whose log is behind the voter's log before corruption (R58)", () => {
+  it("rejects a vote for a candidate whose log is behind the log that the voter had before disk corruption (R58)", () => {
     const invariant = new VotesInBounds([ID("a")]);
     const granted = vote("voteResponse", { granted: true });
     invariant.delivered(ID("b"), ID("a"), vote("voteRequest", { lastIndex: 9, lastTerm: 2 }));

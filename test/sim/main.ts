@@ -17,7 +17,7 @@ import {
   TIERING_FAULTS,
   TIERING_FAULTS_WITHIN_SEEDS,
 } from "./fault-kinds.ts";
-import { keptSeeds } from "./kept-seeds.ts";
+import { keptSeeds } from "./regression-seeds.ts";
 import { isTieredMove, simulateTieredMove } from "./shards/tiered-move.ts";
 import { shrink } from "./shrink.ts";
 import { newTally, runInProcesses, type Tally } from "./parallel-runs.ts";

@@ -29,8 +29,8 @@ export function addTally(sum: Tally, part: Tally): void {
 }
 
 /**
- * Seeds per process. JIT warm-up takes the first fifty, and much larger chunks would leave one process running alone at
- * the end.
+ * The number of seeds per process. JIT warm-up takes the first fifty, and much larger chunks would leave one process running alone
+ * at the end.
  */
 const PIECE_SEEDS_MAX = 250;
 

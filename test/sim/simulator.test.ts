@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { COMMON_FAULTS } from "./fault-kinds.ts";
-import { keptSeeds } from "./kept-seeds.ts";
+import { keptSeeds } from "./regression-seeds.ts";
 import type { SimulationResult } from "./world/simulation.ts";
 import { simulate } from "./world/world.ts";
 

@@ -1,7 +1,7 @@
 /** The semantic cache load: 50 clients insert entries, and one client queries. */
 import { LatencyHistogram } from "../load/latency-histogram.ts";
 import { HttpConnection, postRequest } from "./http-connection.ts";
-import { embeddingAt, type Embeddings } from "./made-embeddings.ts";
+import { embeddingAt, type Embeddings } from "./synthetic-embeddings.ts";
 
 const INSERTING_CLIENTS = 50;
 /**

@@ -1,4 +1,4 @@
-/** The distance from a development node's RESP port to its HTTP port. */
+/** The offset from a development node's RESP port to its HTTP port. */
 const HTTP_OFFSET = 1701;
 
 export function httpPortOf(port: number): number {

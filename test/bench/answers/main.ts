@@ -16,7 +16,7 @@ import { infoField } from "../peers/peer.ts";
 import { untilServersIdle } from "../peers/until-idle.ts";
 import { askAnswers, insertAnswers, type Hits } from "./answer-load.ts";
 import { answersMetric, httpPortOf } from "./http-port.ts";
-import { makeEmbeddings, type Embeddings } from "./made-embeddings.ts";
+import { makeEmbeddings, type Embeddings } from "./synthetic-embeddings.ts";
 import { trueNearest } from "./true-nearest.ts";
 import { measureLibraries, type LibraryResult } from "./vector-libraries.ts";
 
@@ -60,7 +60,7 @@ async function measureFerrite(
     const before = await cacheBytes(port);
     await insertAnswers(http, stored, { first: 0, end: FEW });
     const few = await askAnswers(http, queries, nearest.few);
-    // V8 compiles during the first half.
+    // Insert in two halves, because V8 is still compiling the hot code during the first.
     const half = Math.ceil((FEW + stored.count) / 2);
     const firstPerSecond = await insertAnswers(http, stored, { first: FEW, end: half });
     const laterPerSecond = await insertAnswers(http, stored, { first: half, end: stored.count });

@@ -20,9 +20,9 @@ import { watchStolenTime } from "../machine.ts";
 import { waitUntil, type Peer } from "../peers/peer.ts";
 import { startSingleFerrite } from "../peers/single-ferrite.ts";
 import { askAnswers, MODEL } from "./answer-load.ts";
-import { fillForGets, gets, compareGets } from "./gets-beside.ts";
+import { fillForGets, gets, compareGets } from "./get-throughput.ts";
 import { answersMetric, httpPortOf } from "./http-port.ts";
-import { embeddingAt, makeEmbeddings } from "./made-embeddings.ts";
+import { embeddingAt, makeEmbeddings } from "./synthetic-embeddings.ts";
 
 const DIMENSIONS = 384;
 const PIPELINE = 100;

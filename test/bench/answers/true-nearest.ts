@@ -1,4 +1,4 @@
-import { embeddingAt, type Embeddings } from "./made-embeddings.ts";
+import { embeddingAt, type Embeddings } from "./synthetic-embeddings.ts";
 
 /** The index of the most similar embedding for each query, by a full scan. All vectors have unit length. */
 export function trueNearest(stored: Embeddings, queries: Embeddings): readonly number[] {

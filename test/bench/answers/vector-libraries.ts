@@ -22,7 +22,7 @@ export interface LibraryResult {
   readonly name: string;
   readonly few: Hits;
   readonly all: Hits;
-  /** Based on the CPU time of one thread. */
+  /** The insert rate, per second of one thread's CPU time. */
   readonly addedPerSecond: number;
   readonly bytesEach: number;
 }

@@ -1,4 +1,4 @@
-/** The client side of a bare node. Requests are counted instead of parsed, and all replies are prepared. */
+/** The client-facing side of a bare node (see node-main.ts). It counts requests instead of parsing them, and sends prebuilt replies. */
 import { createServer } from "node:net";
 import {
   directSocket,
@@ -6,7 +6,7 @@ import {
 } from "../../../packages/node/src/server/redis/sockets/byte-stream.ts";
 import { readIntoStaticBuffer } from "../../../packages/node/src/server/redis/sockets/client-reader.ts";
 import { fullSettings } from "../settings.ts";
-import { Takers } from "./takers.ts";
+import { BlockedPops } from "./blocked-pops.ts";
 
 const READ_BUFFER_BYTES = 256 * 1024;
 const REPLIES_MAX = 64;
@@ -25,7 +25,7 @@ const VALUES = repeated(
 );
 const PUSHED = Buffer.from(":1\r\n");
 
-const takers = new Takers();
+const blockedPops = new BlockedPops();
 const ignore = (): void => undefined;
 
 /** A client and the number of replies that it is owed. */
@@ -34,15 +34,15 @@ export interface Waiting {
   readonly count: number;
   /** The key of an LPUSH or BLPOP. */
   readonly key: string | null;
-  readonly isTaker: boolean;
+  readonly isBlockingPop: boolean;
 }
 
 export function answerWrites(waiting: readonly Waiting[]): void {
-  for (const { client, count, key, isTaker } of waiting) {
+  for (const { client, count, key, isBlockingPop } of waiting) {
     if (key === null) client.write(OKS[count], ignore);
-    else if (isTaker) takers.take(key, client);
+    else if (isBlockingPop) blockedPops.take(key, client);
     else {
-      takers.give(key);
+      blockedPops.give(key);
       client.write(PUSHED, ignore);
     }
   }
@@ -62,9 +62,9 @@ export function serveClients(
   const server = createServer({ noDelay: true, pauseOnConnect: true }, (accepted) => {
     const socket = readIntoStaticBuffer(accepted, bytes, (_, length) => {
       const initial = initialOf(bytes);
-      const isTaker = initial === "B";
-      const key = isTaker || initial === "L" ? keyOf(bytes) : null;
-      const waiting = { client, count: countRequests(bytes, length), key, isTaker };
+      const isBlockingPop = initial === "B";
+      const key = isBlockingPop || initial === "L" ? keyOf(bytes) : null;
+      const waiting = { client, count: countRequests(bytes, length), key, isBlockingPop };
       if (bytes[1] === WRITE_WORDS) onWrites(waiting, bytes, length);
       // Reply to all readers together, as Redis does, so that the load generator finds many replies per wake-up.
       else if (readers.push(waiting) === 1) setImmediate(replyToReads);

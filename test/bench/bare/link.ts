@@ -1,4 +1,7 @@
-/** Frames between two bare nodes: a kind and a number. For a batch, the number is the length of the bytes that follow. */
+/**
+ * Frames between two bare nodes (see node-main.ts). A frame is a kind and a number. For a batch, the number is the length of the
+ * bytes that follow.
+ */
 import type { TLSSocket } from "node:tls";
 import { readTlsIntoStaticBuffer } from "../../../packages/node/src/platform/os/tls-static-read.ts";
 
@@ -12,12 +15,12 @@ export const Frame = {
 } as const;
 
 const HEADER_BYTES = 5;
-/** Far more than the benchmark has in flight. */
+/** The buffer's size, which is far more than the benchmark ever has in flight. */
 const BUFFER_BYTES = 4 * 1024 * 1024;
 const READ_BYTES = 64 * 1024;
 
 export interface FrameListener {
-  /** `bytes` are valid until it returns. */
+  /** `bytes` are valid only until this callback returns. */
   batch(bytes: Buffer, isOwn: boolean): void;
   count(kind: number, count: number): void;
 }

@@ -1,10 +1,10 @@
 /**
- * Batches the writes of a bare node's clients by Ferrite's rule: a batch is sealed when it has as many clients as are
- * in flight.
+ * Batches the writes of a bare node's clients by Ferrite's rule: a batch is sent once it has at least as many clients as the
+ * batches in flight have together.
  */
 import { answerWrites, type Waiting } from "./clients.ts";
 
-/** Far more than the benchmark has in flight. */
+/** The maximum size of a batch, which is far more than the benchmark ever has in flight. */
 const GATHERED_BYTES_MAX = 4 * 1024 * 1024;
 
 export class OwnWrites {

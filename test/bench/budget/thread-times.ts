@@ -1,10 +1,10 @@
 /** The CPU time of a process's threads, from Linux's proc(5). */
 import { readdirSync, readFileSync } from "node:fs";
 
-/** "others" covers the garbage collector, the compiler, snapshots and gossip. */
+/** The kinds of thread. "others" covers the garbage collector, the compiler, snapshots and gossip. */
 export type Thread = "main" | "log" | "others";
 
-/** In microseconds. */
+/** Returns the CPU time of each kind of thread, in microseconds. */
 export function threadTimes(processId: number): ReadonlyMap<Thread, number> {
   const fileOf = (thread: string, name: string): string =>
     readFileSync(`/proc/${processId}/task/${thread}/${name}`, "utf8");

@@ -20,7 +20,7 @@ export interface CountOptions {
   readonly folder: string;
   /** The clients' read consistency, or `default`. */
   readonly level: string;
-  /** Further options of Node.js. */
+  /** Additional Node.js options. */
   readonly nodeOptions: readonly string[];
 }
 

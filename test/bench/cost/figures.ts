@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { Cost } from "./callgrind.ts";
 
 export interface Figures {
-  /** The counts depend on V8's version and on the instruction set. */
+  /** The runtime on which the figures were recorded. The counts depend on V8's version and on the instruction set. */
   readonly runtime: string;
   readonly workloads: Record<string, Cost | undefined>;
 }
@@ -11,7 +11,7 @@ export interface Figures {
 export const FIGURES_FILE: string = join(import.meta.dirname, "figures.json");
 const RISE_MAX = 0.03;
 
-/** One sentence for each figure that has risen by more than `RISE_MAX`. */
+/** Returns one message for each figure that has risen by more than `RISE_MAX`. */
 export function rises(recorded: Cost | undefined, measured: Cost): string[] {
   if (recorded === undefined) return ["no figures are recorded"];
   return (["instructions", "allocatedBytes"] as const)

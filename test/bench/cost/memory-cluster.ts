@@ -52,7 +52,10 @@ function unused(): never {
   throw new BenchError("the nodes in memory have no snapshots and cannot read their log");
 }
 
-/** A recorder without its thread, which would run at unpredictable times. Its cost on the apply path remains. */
+/**
+ * The crash loop detector's progress recorder, without its thread, which would run at unpredictable times. Its cost on the apply
+ * path remains.
+ */
 async function progressRecorder(): Promise<ProgressRecorder> {
   const dataDir = mkdtempSync(join(tmpdir(), "ferrite-cost-"));
   const directory = { fileSystem: new NodeFileSystem(), dataDir, clusterId: GENESIS.clusterId };
@@ -162,7 +165,7 @@ class MemoryNode {
 export class MemoryClient implements ByteStream {
   readonly writableLength = 0;
   receivedBytes = 0;
-  /** Valid until the server sends more. */
+  /** The received bytes are valid until the server sends more. */
   lastReply: Uint8Array = new Uint8Array(0);
   readonly #connection: ReturnType<RespServer["acceptor"]["attach"]>;
 
@@ -226,7 +229,7 @@ export class MemoryCluster {
     );
   }
 
-  /** A client of the leader. */
+  /** Opens a client connection to the leader. */
   connect(): MemoryClient {
     return new MemoryClient(this.#leader.edge.server);
   }

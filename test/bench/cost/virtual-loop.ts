@@ -14,7 +14,7 @@ interface Timer {
 export class VirtualLoop {
   #nowMs = 0.5;
   readonly #events: (() => void)[] = [];
-  /** The earliest comes first. */
+  /** The pending timers, earliest first. */
   #timers: Timer[] = [];
 
   constructor() {

@@ -4,7 +4,7 @@ import type { LoadJob } from "../load/job.ts";
 
 export interface Workload {
   readonly job: LoadJob;
-  /** Sent once, before the keys are written. */
+  /** A command that is sent once, before the keys are written. */
   readonly prepare?: readonly string[];
   /** The command that creates each key. The default is a SET. */
   readonly fill?: readonly string[];

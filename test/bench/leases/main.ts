@@ -26,17 +26,17 @@ const LOAD = {
   durationMs: 1000,
   seed: 1,
 };
-/** The harness changes these two from their defaults. */
+/** The test harness changes these two settings from their production defaults. */
 const DEFAULTS = { "gossip-port": "auto", "disk-stall-timeout-ms": "0" };
 const SESSION = { ...DEFAULTS, "read-consistency": "session", "lease-reads": "no" };
 const READ_INTERVAL_MS = 20;
-/** Long enough for a follower to get a lease. */
+/** A wait that is long enough for a follower to get a lease. */
 const LEASE_WAIT_MS = 300;
-/** A node loads more code after it is ready. */
+/** The wait after a start, because a node loads more code after it is ready. */
 const SETTLE_MS = 2000;
 const WRITES_AFTER_STOP = 32;
 
-/** The distance from the leader's index. */
+/** Nodes are identified by their offset from the leader's index. */
 const LEADER = 0;
 const FOLLOWER = 1;
 
@@ -68,7 +68,7 @@ if (!rows.every((row) => Object.hasOwn(ROWS, row))) {
   throw new BenchError(`--rows takes a comma-separated list of: ${Object.keys(ROWS).join(", ")}`);
 }
 
-/** The `session` cluster, then the one with default settings. */
+/** The two clusters: first the one with `session` reads, then the one with default settings. */
 const clusters: TestCluster[] = [];
 let counters = 0;
 

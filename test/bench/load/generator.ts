@@ -21,8 +21,8 @@ export class LoadError extends Error {
 }
 
 /**
- * A closed-loop load, like redis-benchmark's: each connection sends a unit, waits for its replies and sends the next. A
- * slow server therefore gets fewer requests.
+ * A closed-loop load, like redis-benchmark's: each connection sends a unit (a command or a pipeline), waits for its replies and
+ * sends the next. A slow server therefore gets fewer requests.
  */
 export class Generator {
   readonly #job: LoadJob;
@@ -34,7 +34,7 @@ export class Generator {
   #measuring = false;
   #stopping = false;
   #operations = 0;
-  /** Units whose WAIT returned 0. */
+  /** The number of pipelines whose WAIT returned 0, because no replica acknowledged in time. */
   #unreplicated = 0;
   #busyLanes = 0;
   #finish: (error?: Error) => void = () => {};

@@ -18,7 +18,7 @@ export interface LoadJob {
   readonly kind: LoadKind;
   /** The arguments of a custom command. `{n}` is replaced by the twelve digits of the drawn key. */
   readonly command?: readonly string[];
-  /** Replaces every second command of a pipeline. */
+  /** If set, this command replaces every second command of a pipeline. */
   readonly alternate?: readonly string[];
   /** Ports on 127.0.0.1; the connections are spread over them evenly. */
   readonly ports: readonly number[];
@@ -38,7 +38,7 @@ export interface LoadJob {
   readonly durationMs: number;
   /** The same seed gives the same sequence of keys. */
   readonly seed: number;
-  /** Without it, connections use the default user. */
+  /** The credentials to log in with. Without them, connections use the default user. */
   readonly login?: Login;
   /** The certificate is not verified, because the measurement starts after the handshakes. */
   readonly tls?: boolean;

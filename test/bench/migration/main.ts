@@ -16,5 +16,5 @@ const { values } = parseArgs({
 });
 const result = await runMigration(Number(values.elements), Number(values.writes), console.log);
 console.log(JSON.stringify(result));
-// A BullMQ worker keeps reconnecting to the servers that are gone.
+// Exit explicitly, because a BullMQ worker keeps reconnecting to the stopped servers.
 process.exit(0);

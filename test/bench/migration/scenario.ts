@@ -54,7 +54,7 @@ export async function runMigration(
   const children: ChildProcess[] = [];
   const clients: Redis[] = [];
   const load = { isWanted: true, writes: 0, jobs: 0 };
-  // Every client loses its connection at some point.
+  // Errors are ignored, because every client loses its connection at some point.
   const ignore = (): void => undefined;
   const connect = (options: object): Redis => {
     const client = new Redis({ host: HOST, maxRetriesPerRequest: null, ...options }).on(

@@ -17,10 +17,10 @@ const PORT_OFFSETS = [0, TLS_OFFSET, 10_000, 1701];
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 
 interface Run {
-  /** The default is the bundle of this checkout. */
+  /** The program to run. The default is the bundle of this checkout. */
   readonly program?: string;
   readonly environment?: Readonly<Record<string, string>>;
-  /** Default: all three. */
+  /** The number of nodes to start. The default is all three. */
   readonly nodeCount?: 1 | 3;
 }
 

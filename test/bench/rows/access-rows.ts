@@ -9,8 +9,8 @@ const CONNECTIONS = 50;
 /** The request rate of a flood. */
 const HOSTILE_PER_SECOND = 10_000;
 /**
- * Each connection has one password waiting to be hashed. This many overflow the queue, so the rest are rejected at
- * once.
+ * The number of flooding connections. Each has one password waiting to be hashed, so this many overflow the hashing queue and the
+ * rest are rejected at once.
  */
 const GUESSING_CONNECTIONS = 500;
 /** The flood starts before the measured time and ends after it. */
@@ -25,7 +25,7 @@ const RESTRICTED: AccessUser = {
   name: "restricted",
   rules: ["~key:*", "+@all", "-@dangerous"],
 };
-/** The matching pattern is the last of ten. */
+/** The user has ten key patterns, and only the last one matches. */
 const MANY_PATTERNS: AccessUser = {
   name: "patterns",
   rules: [

@@ -10,11 +10,11 @@ const CONNECTIONS = 50;
 /** Elements per command when a collection is filled. */
 const FILL_PART = 1000;
 /**
- * Large enough that duplicates are rare. Adding an existing element changes nothing, so Redis would reply without a
- * sync.
+ * The range of random elements, large enough that duplicates are rare. Adding an existing element changes nothing, so Redis would
+ * reply without a sync.
  */
 const NEW_ELEMENTS = 1_000_000_000;
-/** More than even a fast machine pops per millisecond. */
+/** An upper bound on the elements that even a fast machine pops per millisecond. */
 const POPPED_PER_MS = 60;
 const SCRIPT =
   "local old = redis.call('GET', KEYS[1]) redis.call('SET', KEYS[1], ARGV[1]) return old";

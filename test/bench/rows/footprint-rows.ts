@@ -8,7 +8,10 @@ import type { PeerName } from "../peers/peer-set.ts";
 import type { Measurement, Round, Row, Side } from "./row.ts";
 
 const FILL_BOUND_MS = 300_000;
-/** Two minutes in a full run: V8 may take that long to shrink the heap of an idle node. Redis needs one period. */
+/**
+ * How many settling periods an idle Ferrite node gets: two minutes in a full run, because V8 may take that long to shrink its heap.
+ * Redis needs only one period.
+ */
 const NODE_SETTLE_PERIODS = 30;
 const UNIT_BYTES = { MiB: 1024 * 1024, MB: 1_000_000 } as const;
 
@@ -70,7 +73,7 @@ function residentRow(id: string, title: string, unit: Unit, hasKeys: boolean, go
   };
 }
 
-/** The goals are 75 MiB against 3 MiB for Redis, and 280 MB against 217 MB. */
+/** The target ratios to Redis correspond to 75 MiB against 3 MiB when empty, and 280 MB against 217 MB with keys. */
 export const footprintRows: readonly Row[] = [
   residentRow("resident-idle", "private memory (RssAnon), idle and empty", "MiB", false, 25),
   residentRow("resident-keys", "resident memory, idle after loading small keys", "MB", true, 1.3),

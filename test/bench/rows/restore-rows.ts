@@ -8,7 +8,7 @@ const QUICK_ELEMENTS = 3000;
 
 const LIST = "for n = 1, ARGV[1] do redis.call('RPUSH', KEYS[1], 'element:' .. n) end";
 const STREAM = "for n = 1, ARGV[1] do redis.call('XADD', KEYS[1], '*', 'field', 'value:' .. n) end";
-/** Three consumers read in turn, and acknowledge nothing. */
+/** A stream with pending entries: three consumers read in turn, and acknowledge nothing. */
 const PENDING = `${STREAM}
   redis.call('XGROUP', 'CREATE', KEYS[1], 'group', 0)
   for n = 1, 30 do

@@ -22,7 +22,7 @@ export interface Side {
   measure(round: Round): Promise<Measurement>;
 }
 
-/** A row of the results table: ours against theirs, in the same run. */
+/** A row of the results table, which compares Ferrite ("ours") with another server ("theirs") in the same run. */
 export interface Row {
   readonly id: string;
   readonly title: string;
@@ -34,7 +34,7 @@ export interface Row {
   readonly goal: number;
   /** False for memory and latencies, where less is better. */
   readonly moreIsBetter: boolean;
-  /** Measured only once, because it starts from empty servers and takes long. */
+  /** Whether the row is measured only once, because it starts from empty servers and takes long. */
   readonly once: boolean;
   /** Returns a reason why the row fails regardless of its ratio, or null. */
   readonly fault?: (ours: Measurement) => string | null;

@@ -5,12 +5,12 @@ import { fillAndKill, restartedFerrite, restartedRedis, timeRestart } from "../s
 import type { Restarted } from "../scale/restart.ts";
 import type { Measurement, Round, Row, Side } from "./row.ts";
 
-/** The load of the first seconds is measured for this part of the usual duration. */
+/** The first load after a start is measured for this fraction of the usual duration. */
 const FIRST_PART = 0.5;
 /** A cluster counts as warm after this many times the usual warm-up. */
 const WARM_FACTOR = 8;
 
-/** `peer` only determines which program must be installed; the side starts its own server. */
+/** `peer` only determines which program must be installed; the measurement starts its own server. */
 function restartSide(
   label: string,
   peer: PeerName,

@@ -24,7 +24,7 @@ export interface Restarted {
   readonly start: () => ServerProcess;
 }
 
-/** Medians in ms, by the name of the server. */
+/** Returns the median restart time in ms, by server name. */
 export async function measureRestarts(
   folder: string,
   keyCount: number,

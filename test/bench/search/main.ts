@@ -9,7 +9,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { embeddingAt, makeEmbeddings } from "../answers/made-embeddings.ts";
+import { embeddingAt, makeEmbeddings } from "../answers/synthetic-embeddings.ts";
 import { startSingleFerrite } from "../peers/single-ferrite.ts";
 import { untilServersIdle } from "../peers/until-idle.ts";
 import { bytesOf, SearchedSet, vsim, type Words } from "../vector-sets/searched-set.ts";
@@ -108,7 +108,7 @@ async function measureFilters(port: number, count: number): Promise<void> {
   const sizes = MATCHES.filter((matches) => matches <= count);
   const index = await SearchedIndex.at(port);
   await index.load(count, (at) => {
-    // The prime scatters the matches of a query over the documents.
+    // Multiplying by a prime scatters the matches of a query over the documents.
     const rank = (at * 7919) % count;
     const tags = sizes.filter((matches) => rank < matches).map((matches) => `top${matches}`);
     return ["rank", String(rank), "tags", [`g${at % GROUPS}`, ...tags].join(",")];

@@ -5,7 +5,7 @@ import { pause } from "../../e2e/harness/cluster.ts";
 import type { ShardedCluster } from "../../e2e/harness/sharded-cluster.ts";
 import { BenchError } from "../errors.ts";
 
-/** The first shard has their slot. */
+/** The hash tag {b} puts both keys into a slot of the first shard. */
 const LIST = "{b}list";
 const STRING = "{b}string";
 const ELEMENTS_AT_ONCE = 20_000;

@@ -198,7 +198,7 @@ function cpuTimeUs(shard: TestCluster): number {
     .reduce((sum, timeUs) => sum + timeUs);
 }
 
-/** The last shard gets the load, and its three nodes count. The other shard is idle meanwhile. */
+/** Returns the CPU time per write of the last shard's three nodes, which get the load. Any other shard is idle meanwhile. */
 async function cpuPerWriteUs(cluster: ShardedCluster, pipeline: number): Promise<number> {
   const shard = cluster.shards.at(-1)!;
   const ports = [shard.nodes[await shard.leader()].port];

@@ -68,7 +68,7 @@ export class RegionNetwork {
     this.#line = line;
   }
 
-  /** While the links are down, the eastern nodes vanish without closing their connections. */
+  /** Switches the links of the region "east" on or off. While they are down, its nodes vanish without closing their connections. */
   async setEast(state: "up" | "down"): Promise<void> {
     const ports = NODES.filter(isEast).map((index) => `${namespaceOf(index)}-port`);
     await Promise.all(ports.map((port) => run("ip", "link", "set", port, state)));

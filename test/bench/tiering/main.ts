@@ -38,7 +38,7 @@ const PARTS =
 const RESTARTS = 3;
 const TIMEOUT_MS = 1_800_000;
 const RESTART_POLL_MS = 20;
-/** The churn writes this many times the sessions, and every second pipeline expires. */
+/** The `churn` part writes `turnovers` times as many sessions as the data set has, and the keys of every second pipeline expire. */
 const CHURN = { turnovers: 2, expiryMs: 2000, sampleMs: 250 };
 
 const { values, positionals } = parseArgs({
@@ -140,7 +140,7 @@ async function timeStart(cluster: TestCluster, index: number): Promise<number> {
 const followerOf = async (cluster: TestCluster): Promise<number> =>
   ((await cluster.leader()) + 1) % cluster.nodes.length;
 
-/** Returns the median in ms. The page cache stays as it is. */
+/** Returns the median restart time in ms. The page cache is not dropped between restarts. */
 async function restart(cluster: TestCluster, name: string): Promise<number> {
   const follower = await followerOf(cluster);
   const timesMs: number[] = [];
@@ -188,7 +188,7 @@ async function catchUp(cluster: TestCluster): Promise<void> {
   if (parts.includes("verify")) await verify(cluster, wiped);
 }
 
-/** Live data is the length of the cold values. The resident values are left out, which makes the ratio larger. */
+/** Compares the disk usage with the total length of the values on disk. Values in memory are left out, which makes the ratio larger. */
 async function churn(cluster: TestCluster): Promise<void> {
   const port = await leaderPort(cluster);
   const drawn = keysDrawn(keyCount, 2);
@@ -280,7 +280,7 @@ async function measureTiered(
   }
   reportPeak();
   if (parts.includes("catch-up")) await catchUp(cluster);
-  // These come last, because they remove data.
+  // The remaining parts run last, because they remove data.
   if (parts.includes("drain")) {
     compare(await drain(cluster, "tiered"), "jobsPerSecond", "target: at least 0.5");
   }

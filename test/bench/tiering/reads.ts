@@ -1,4 +1,4 @@
-/** The latency of cold reads against Kvrocks, and the effect of cold reads on hot ones. */
+/** Measures the latency of cold reads (of values on disk) against Kvrocks, and their effect on hot reads (of values in memory). */
 import { join } from "node:path";
 import type { TestCluster } from "../../e2e/harness/cluster.ts";
 import { BenchError } from "../errors.ts";
@@ -20,7 +20,7 @@ import {
 const FILL_TIMEOUT_MS = 60_000;
 const ROUNDS = 3;
 const READS_PER_ROUND_MAX = 2000;
-/** A prime, so that consecutive reads are far apart and no key is read twice. */
+/** The step between the keys that are read. It is a prime, so that consecutive reads are far apart and no key is read twice. */
 const STRIDE = 1_000_003;
 /** Below this share of cache misses, a measurement is not one of cold reads. */
 const MISS_SHARE_MIN = 0.8;

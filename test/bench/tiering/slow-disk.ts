@@ -1,4 +1,4 @@
-/** Runs a cluster for a while with a delay in each read of a segment (slow-reads.c). */
+/** Runs a cluster for a while with a delay in each read of a tiering segment file (slow-reads.c). */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import type { TestCluster } from "../../e2e/harness/cluster.ts";
@@ -8,7 +8,7 @@ export class SlowDisk {
   /** The additional environment for nodes that start from now on. */
   environment: Readonly<Record<string, string>> = {};
 
-  /** Restarts all nodes before and after `work`, so that no other measurement pays for the library. */
+  /** Restarts all nodes before and after `work`, so that the preloaded delay library affects no other measurement. */
   async during(cluster: TestCluster, delayMs: number, work: () => Promise<void>): Promise<void> {
     if (versionOf("gcc") === null) return console.log("skipped: the slow disk, which needs gcc.");
     const library = join(cluster.directory, "slow-reads.so");

@@ -11,7 +11,10 @@ import { ReplyCounter } from "../load/reply-counter.ts";
 
 export const VALUE_BYTES = 4096;
 const KEY_BYTES = 20;
-/** Far larger than a compressor's window, so that two values within a window hardly ever overlap. */
+/**
+ * The size of the random block. It is far larger than a compressor's window, so that two values within a window hardly ever
+ * overlap.
+ */
 const POOL_BYTES = 64 * 1024 * 1024;
 const POOL = createCipheriv("aes-128-ctr", Buffer.alloc(16), Buffer.alloc(16)).update(
   Buffer.alloc(POOL_BYTES + VALUE_BYTES),

@@ -11,7 +11,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { makeEmbeddings, type Embeddings } from "../answers/made-embeddings.ts";
+import { makeEmbeddings, type Embeddings } from "../answers/synthetic-embeddings.ts";
 import { freePortBase } from "../peers/free-ports.ts";
 import { waitUntil } from "../peers/peer.ts";
 import { respCall } from "../peers/resp-call.ts";

@@ -1,7 +1,7 @@
 /** Fills and searches a vector set over one connection. Elements are named by their index. */
 import { encodeRequest } from "../../../packages/node/src/engine/resp/multibulk.ts";
 import { RawClient } from "../../../packages/node/test/server/redis/support/raw-client.ts";
-import { embeddingAt, type Embeddings } from "../answers/made-embeddings.ts";
+import { embeddingAt, type Embeddings } from "../answers/synthetic-embeddings.ts";
 import { infoField } from "../peers/peer.ts";
 
 const KEY = "vectors";

@@ -1,4 +1,4 @@
-import { embeddingAt, type Embeddings } from "../answers/made-embeddings.ts";
+import { embeddingAt, type Embeddings } from "../answers/synthetic-embeddings.ts";
 
 const COUNT = 10;
 

@@ -11,9 +11,12 @@ export interface Workload {
   readonly fill?: (size: number) => Iterable<Words>;
   /** The commands of step number `n`. */
   readonly step: (size: number, n: number) => readonly Words[];
-  /** Redis then gets a `WAIT 1` after each pipeline. */
+  /** Whether the workload writes. Redis then gets a `WAIT 1` after each pipeline. */
   readonly writes?: true;
-  /** A step's time grows with the size, so pipelines are shorter. Its value is the size that counts as one element. */
+  /**
+   * Set if a step's time grows with the input size, so that pipelines must be shorter. The value is the input size that counts as
+   * one element.
+   */
   readonly grows?: number;
 }
 
@@ -256,7 +259,10 @@ const vector = (n: number): Words => [
   ...times(16, (at) => drawn(n * 16 + at, 1009) / 1009),
 ];
 
-/** The Redis server of the tests has no modules, so these report how their time grows. The large size is ten times the small one. */
+/**
+ * The tests' Redis server has no modules, so these workloads only report how Ferrite's time grows from the small input to one ten
+ * times as large.
+ */
 export const GROWTH_WORKLOADS: readonly Workload[] = [
   whole(read("json-get", [100, 1000], documentOf, () => ["JSON.GET", "j", "$.items[7].name"])),
   whole(

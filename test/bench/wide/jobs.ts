@@ -21,7 +21,7 @@ export interface JobRun {
   readonly port: number;
   readonly isFerrite: boolean;
   readonly peers: PeerSet;
-  /** 1, or less for a short run. */
+  /** The factor on the job's size: 1, or less for a short run. */
   readonly scale: number;
 }
 
@@ -83,7 +83,7 @@ const bullmq: Job = async ({ port, scale }) => {
   }
 };
 
-/** The keys expire at one moment after the load, whose time is estimated with a first one. */
+/** All keys expire at one moment just after they are loaded. A first load measures how long loading takes. */
 const massExpiry: Job = async ({ port, scale }) => {
   const count = EXPIRING_KEYS * scale;
   const loadMs = 1000 / (await perSecond(1, () => fill(port, strings(count))));
@@ -119,7 +119,7 @@ const importing: Job = async ({ port, isFerrite, peers, scale }) => {
   return await perSecond(count, () => ferrite(port, "import", file));
 };
 
-/** One node of each kind. */
+/** Restarts a single node of Ferrite or of Redis. */
 const restart: Job = async ({ isFerrite, peers, scale }) => {
   const folder = peers.newFolder("restart");
   const server = await (isFerrite ? restartedFerrite(folder) : restartedRedis(folder, "redis", []));
@@ -165,7 +165,7 @@ export const JOBS: ReadonlyMap<string, Job> = new Map([
   ["restart", restart],
 ]);
 
-/** Queries among 500 entries of 384 dimensions, times `scale`. */
+/** Queries the semantic cache over HTTP. It holds 500 times `scale` entries of 384 dimensions. */
 const httpCache: Job = async ({ port, scale }) => {
   const post = async (path: string, entry: number, more: object): Promise<void> => {
     const embedding = Array.from({ length: 384 }, (_, at) => Math.sin((entry + 1) * (at + 1)));
@@ -197,7 +197,7 @@ const embedded: Job = ({ scale }) =>
     }
   });
 
-/** Redis has no counterpart, so these run at two scales. */
+/** Redis has no counterpart of these jobs, so each is compared with itself at two scales. */
 export const GROWTH_JOBS: ReadonlyMap<string, Job> = new Map([
   ["http-cache", httpCache],
   ["embedded", embedded],

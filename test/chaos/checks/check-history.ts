@@ -29,7 +29,7 @@ export function checkHistory(operations: readonly Operation[]): Verdict[] {
   ];
 }
 
-/** Session reads may be stale, so only a session's writes are checked for linearizability. */
+/** Reads with `session` consistency may be stale, so only the writes of such connections are checked for linearizability. */
 function isFresh(operation: Operation): boolean {
   return operation.consistency === "linearizable" || isWrite(operation);
 }

@@ -10,7 +10,7 @@ const CHECKER = "same state";
 const TIMEOUT_MS = 60_000;
 const RECHECK_MS = 200;
 
-/** No client may write meanwhile. */
+/** Compares the states of all nodes. No client may write meanwhile. */
 export async function sameState(machines: Machines): Promise<Verdict> {
   const deadlineMs = performance.now() + TIMEOUT_MS;
   let applied: number[];

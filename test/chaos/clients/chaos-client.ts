@@ -20,7 +20,10 @@ const REPLY_TIMEOUT_MS = 20_000;
 const RECONNECT_MIN_MS = 20;
 const RECONNECT_MAX_MS = 200;
 const WAIT_TIMEOUT_MS = 500;
-/** A session client reconnects after this share of its requests, so that a run has many first reads. */
+/**
+ * A client with `session` consistency reconnects after this share of its requests, because the first read of a connection has a
+ * stronger guarantee that must be tested often.
+ */
 const SESSION_END_RATE = 0.03;
 
 const OUTCOMES: Readonly<Record<Outcome, OperationOutcome>> = {

@@ -11,7 +11,7 @@ export type Call =
   | { readonly kind: "swap"; readonly value: string }
   /** APPEND of a token and a comma. */
   | { readonly kind: "append"; readonly token: string }
-  /** INCR */
+  /** INCR of a counter. */
   | { readonly kind: "increment" }
   /** SET of a key whose name is the element. */
   | { readonly kind: "add" };

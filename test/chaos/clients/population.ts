@@ -14,7 +14,7 @@ export interface PopulationOptions {
   readonly reads: Consistency | null;
 }
 
-/** Short compared with any unavailability window of interest. */
+/** The pause between a probe client's writes. It is short compared with any unavailability window of interest. */
 const PROBE_THINK_MS = 5;
 
 export class Population {

@@ -8,11 +8,11 @@ import { Repetition } from "./repetition.ts";
 
 const SHORT_MS = 2_000;
 const LONG_MS = 8_000;
-/** From far below the election timeout to about as long. */
+/** The range of the added latency: from far below the election timeout to about as long. */
 const DELAY_MIN_MS = 10;
 const DELAY_MAX_MS = 400;
-const THIN_MIN_BYTES_PER_MS = 20;
-const THIN_MAX_BYTES_PER_MS = 500;
+const BANDWIDTH_MIN_BYTES_PER_MS = 20;
+const BANDWIDTH_MAX_BYTES_PER_MS = 500;
 const RESET_MIN_MS = 30;
 const RESET_MAX_MS = 600;
 
@@ -34,7 +34,7 @@ export const badLinks: readonly FaultKind[] = [
     missing: ({ network }) =>
       network.can.has("rate") ? null : "this network cannot limit bandwidth",
     aim: (aim) => {
-      const bytesPerMs = aim.random.between(THIN_MIN_BYTES_PER_MS, THIN_MAX_BYTES_PER_MS);
+      const bytesPerMs = aim.random.between(BANDWIDTH_MIN_BYTES_PER_MS, BANDWIDTH_MAX_BYTES_PER_MS);
       return badLink(aim, `limited to ${bytesPerMs} kB/s`, { bytesPerMs });
     },
   },

@@ -7,7 +7,7 @@ import { always, drawMs, type FaultKind } from "./fault.ts";
 const DOWN_MIN_MS = 200;
 const DOWN_MAX_MS = 3_000;
 const FLIPS_MAX = 4;
-/** The rest of the data directory is small and written once. */
+/** The folders to corrupt. The rest of the data directory is small and written only once. */
 const FOLDERS = ["log", "snapshots"];
 
 export const damage: readonly FaultKind[] = [

@@ -1,6 +1,6 @@
 /**
- * The interface between faults and the nemesis. A kind of fault picks its targets, and the resulting fault begins and
- * ends.
+ * The interface between faults and the nemesis, which schedules them. A kind of fault picks its targets, and the resulting fault
+ * begins and ends.
  */
 import type { Prng } from "../../sim/world/prng.ts";
 import type { Machines } from "../machines.ts";

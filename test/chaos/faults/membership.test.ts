@@ -34,7 +34,7 @@ function aimed(name: string, node: number): AimedFault {
   return kind.aim({ machines, random: new Prng(1), free: [node], leader: null })!;
 }
 
-it("waits for a removal that a hung disk delays, and then adds the node back", async () => {
+it("a membership fault waits for a removal that a hung disk delays, and then adds the node back", async () => {
   const [removed, hung] = followers;
   const pidBefore = machines.cluster.pid(removed);
   const fault = aimed("member-removed", removed);
@@ -47,7 +47,7 @@ it("waits for a removal that a hung disk delays, and then adds the node back", a
   expect(machines.unexpectedEnds).toEqual([]);
 });
 
-it("does not restart a demoted node that another fault has killed", async () => {
+it("a membership fault does not restart a demoted node that another fault has killed", async () => {
   const [demoted] = followers;
   const fault = aimed("member-demoted", demoted);
   await fault.begin();

@@ -70,7 +70,7 @@ export const partitions: readonly FaultKind[] = [
     const lines = cuts.map(({ from, to }) => `${machines.name(from)}→${machines.name(to)}`);
     return {
       about: `cut: ${lines.join(", ") || "nothing"}`,
-      // Which nodes keep a quorum depends on the elections.
+      // All nodes count as affected, because which of them keep a quorum depends on the elections.
       hit: machines.nodeIndexes,
       keepsMajority: false,
       cuts,

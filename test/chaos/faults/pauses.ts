@@ -3,7 +3,7 @@ import type { Machines } from "../machines.ts";
 import { always, drawMs, minorityOf, sample, type AimedFault, type FaultKind } from "./fault.ts";
 import { names } from "./partitions.ts";
 
-/** Shorter than the election timeout of a run. */
+/** The range of a short pause, which stays below the run's election timeout. */
 const SHORT_MAX_MS = 400;
 const LONG_MIN_MS = 1_500;
 const LONG_MAX_MS = 8_000;

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 
 export interface ProcessCost {
   readonly processorMs: number;
-  /** Voluntary context switches. */
+  /** The number of wake-ups, counted as voluntary context switches. */
   readonly wakes: number;
 }
 

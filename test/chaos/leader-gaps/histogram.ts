@@ -1,7 +1,7 @@
 /** Renders unavailability windows as a text histogram. */
 import { statisticsOf } from "../gaps.ts";
 
-/** Upper bounds. Longer windows get a bucket of their own. */
+/** The upper bounds of the buckets. Longer windows get a bucket of their own. */
 const BUCKETS_MS = [5, 10, 20, 35, 50, 75, 100, 150, 250, 400, 600, 800, 1200, 2000, 5000];
 
 export function renderHistogram(gapsMs: readonly number[]): string {

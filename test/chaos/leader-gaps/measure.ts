@@ -13,11 +13,11 @@ export type End = (typeof ENDS)[number];
 export interface GapOptions {
   readonly end: End;
   readonly rounds: number;
-  /** Connections to each of the other nodes. */
+  /** The number of client connections to each node other than the leader. */
   readonly clientsPerNode: number;
   /** The pause before each round. A restarted node loads code for another second after it is ready. */
   readonly restMs: number;
-  /** Applied to every node, with the names of the configuration file. */
+  /** Settings for every node, named as in the configuration file. */
   readonly settings: Readonly<Record<string, string>>;
 }
 

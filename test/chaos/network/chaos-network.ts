@@ -2,11 +2,11 @@
 import type { TestCluster, TestClusterOptions } from "../../e2e/harness/cluster.ts";
 import type { Heal, LinkChange } from "./link-conditions.ts";
 
-/** Not every network supports all of these. */
+/** The kinds of link fault. Not every network supports all of them. */
 export type LinkFault = "cut" | "delay" | "rate" | "reset";
 
 export interface ChaosNetwork {
-  /** Shown in the report. */
+  /** The network's name, which is shown in the report. */
   readonly description: string;
   readonly can: ReadonlySet<LinkFault>;
   /** Cluster options that route the peer links through this network. */

@@ -83,7 +83,7 @@ async function connected(node: number): Promise<ChildProcess> {
   return child;
 }
 
-it("passes bytes in both directions", async () => {
+it("the proxy passes bytes in both directions", async () => {
   const child = await connected(1);
   child.send("hello");
   await until("the bytes arrive", () => received === "hello");
@@ -91,7 +91,7 @@ it("passes bytes in both directions", async () => {
   await reports(1, "heard well");
 });
 
-it("holds the bytes of a cut direction, and delivers them when the cut heals", async () => {
+it("the proxy buffers the bytes of a partitioned direction, and delivers them when the partition heals", async () => {
   const child = await connected(1);
   const heal = await network.impair([{ from: 1, to: 0, isCut: true }]);
   child.send("lost?");
@@ -102,7 +102,7 @@ it("holds the bytes of a cut direction, and delivers them when the cut heals", a
   await until("it is delivered late", () => received === "lost?");
 });
 
-it("identifies the dialing node, so cutting one node's link does not affect another's", async () => {
+it("the proxy identifies the dialing node, so partitioning one node does not affect another node's link", async () => {
   const first = await connected(1);
   const second = await connected(2);
   await network.impair([{ from: 1, to: 0, isCut: true }]);
@@ -111,7 +111,7 @@ it("identifies the dialing node, so cutting one node's link does not affect anot
   await until("the second node's bytes arrive", () => received === "two");
 });
 
-it("leaves a connection half-open until the cut heals if the peer dies during the cut", async () => {
+it("the proxy leaves a connection half-open until the partition heals if the peer dies during the partition", async () => {
   const child = await connected(1);
   const heal = await network.impair([
     { from: 1, to: 0, isCut: true },
@@ -126,7 +126,7 @@ it("leaves a connection half-open until the cut heals if the peer dies during th
   await closed;
 });
 
-it("combines overlapping faults, and healing one leaves the other in effect", async () => {
+it("the proxy combines overlapping faults, and healing one fault leaves the other in effect", async () => {
   const child = await connected(1);
   const healFirst = await network.impair([{ from: 1, to: 0, isCut: true }]);
   const healSecond = await network.impair([{ from: 1, to: 0, isCut: true, delayMs: 10 }]);
@@ -139,7 +139,7 @@ it("combines overlapping faults, and healing one leaves the other in effect", as
   await until("the bytes arrive", () => received === "x");
 });
 
-it("delays bytes without reordering them", async () => {
+it("the proxy delays bytes without reordering them", async () => {
   const child = await connected(1);
   await network.impair([{ from: 1, to: 0, delayMs: 300 }]);
   const sentMs = performance.now();
@@ -148,7 +148,7 @@ it("delays bytes without reordering them", async () => {
   expect(performance.now() - sentMs).toBeGreaterThanOrEqual(300);
 });
 
-it("resets only the connections between the two given nodes", async () => {
+it("the proxy resets only the connections between the two given nodes", async () => {
   await connected(1);
   const second = await connected(2);
   network.reset(0, 1);
@@ -158,7 +158,7 @@ it("resets only the connections between the two given nodes", async () => {
   await until("the second node's bytes arrive", () => received === "there");
 });
 
-it("refuses connections to a stopped node, but stays silent while its link is cut", async () => {
+it("the proxy refuses connections to a stopped node, but does not respond while that node is partitioned", async () => {
   listener.close();
   await network.nodeEnded(0);
   dial(1);
@@ -171,7 +171,7 @@ it("refuses connections to a stopped node, but stays silent while its link is cu
   await reports(2, "closed");
 });
 
-it("closes a connection from a process that is not a node", async () => {
+it("the proxy closes a connection from a process that is not a node", async () => {
   const child = dial(1);
   children.delete(1);
   await reports(1, "closed");

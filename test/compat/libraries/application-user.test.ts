@@ -28,11 +28,11 @@ beforeAll(async () => {
   admin.disconnect();
 });
 
-it("is the same on every page", () => {
+it("the manual recommends the same application user on every page", () => {
   expect(new Set(PAGES.map(recommendedRules)).size).toBe(1);
 });
 
-it("runs a BullMQ job", async () => {
+it("the recommended application user can run a BullMQ job", async () => {
   const options = (node: number) => ({
     prefix: "shop",
     connection: { ...address(node), ...LOGIN },
@@ -51,7 +51,7 @@ it("runs a BullMQ job", async () => {
   expect(errors).toEqual([]);
 });
 
-it("uses cluster mode, transactions and pub/sub, but only with its own keys and channels", async () => {
+it("the recommended application user can use cluster mode, transactions and pub/sub, but only with its own keys and channels", async () => {
   const client = new Cluster([address(1)], { redisOptions: LOGIN });
   onTestFinished(() => client.disconnect());
   expect(await client.multi().set("shop:a", "1").publish("shop:a", "set").exec()).toEqual([

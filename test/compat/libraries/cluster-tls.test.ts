@@ -38,7 +38,7 @@ it("ioredis and node-redis learn the TLS ports from a follower, and fail over", 
     defaults: { socket: { tls: true, ca } },
   });
   onTestFinished(() => nodeRedis.destroy());
-  // Both report the connection to the killed node.
+  // Ignore the error events that both clients emit when their node is killed.
   ioredis.on("error", () => undefined);
   nodeRedis.on("error", () => undefined);
   await nodeRedis.connect();

@@ -8,7 +8,10 @@ import { useServers } from "./servers.ts";
 const servers = useServers();
 const PROGRAMS = 6;
 const TURNS = 25;
-/** Longer than the lock holder's node is down, so that its delayed requests still run while it holds the lock. */
+/**
+ * The lock's TTL. It exceeds the downtime of the lock holder's node, so that the holder's delayed requests still run under the
+ * lock.
+ */
 const LOCKED_MS = 40_000;
 /** The TTL of a lock that is extended automatically. On a busy machine, an extension may be seconds late. */
 const SHORT_MS = 4000;

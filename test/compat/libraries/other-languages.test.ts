@@ -33,7 +33,7 @@ describe.skipIf(!canRun && process.env["CI"] !== "true")("with default options",
   }, 2 * INSTALL_TIMEOUT_MS);
   afterAll(() => rmSync(installed, { recursive: true, force: true }));
 
-  /** Starts a program, and returns the function that has it run a round. */
+  /** Starts a client program, and returns a function that makes the program run one round. */
   function start(program: string, ...words: readonly string[]): (value: string) => Promise<void> {
     const env = { ...process.env, PYTHONPATH: installed };
     const child = spawn(program, words, { cwd: SOURCES, env });

@@ -22,7 +22,7 @@ async function chat(
   key: string,
 ): Promise<{ server: Server; url: string }> {
   const [publisher, subscriber] = [connect(), connect()];
-  // Both report the connections that break when the leader is killed.
+  // Ignore the error events that both Redis clients emit when the leader is killed.
   for (const client of [publisher, subscriber]) client.on("error", () => undefined);
   // The adapter does not wait until it has unsubscribed. The reply to QUIT comes after that.
   cleanups.push(

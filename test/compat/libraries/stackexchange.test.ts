@@ -39,7 +39,7 @@ async function autoConfigure(client: RespClient, user: string): Promise<Record<s
   };
 }
 
-it("a follower is a standalone primary, also without dangerous commands and after the leader is killed", async () => {
+it("the handshake identifies a follower as a standalone primary, even for a user without @dangerous and after the leader is killed", async () => {
   const cluster = await TestCluster.start();
   onTestFinished(() => cluster.close());
   for (const [user, rules] of Object.entries(USERS)) {

@@ -128,7 +128,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import from a Redis Cluster", 
     report(`--compare of ${size} keys: ${Math.round(performance.now() - comparedFrom)} ms`);
   });
 
-  test("follows CLUSTER FLUSHSLOT", async ({ skip }) => {
+  test("follows the deletion of a slot's keys by CLUSTER FLUSHSLOT", async ({ skip }) => {
     const [source, { target, to }] = await Promise.all([RedisCluster.start(false), startTarget()]);
     const [, , owner] = source.servers;
     await source.write([

@@ -31,7 +31,7 @@ async function apply(server: Server, requests: readonly Request[]): Promise<void
 
 const element = (at: number): string => String(at).padEnd(600, ".");
 
-/** One key of each type. With 2500 elements they are compared in pages. */
+/** Creates one key of each type. Collections of 2500 elements are compared page by page. */
 function values(count: number): Request[] {
   const stream = (key: string): Request[] => [
     ...numbered(count, (at) => ["XADD", key, `1-${at}`, "field", element(at)]),
@@ -79,7 +79,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --compare", () => {
     expect(JSON.parse(lines[0])).toMatchObject({ differences: [{ kind: "value", count: 9 }] });
   });
 
-  test("names the keys that differ, safely and up to --names", async () => {
+  test("lists at most --names differing keys, and escapes control characters in their names", async () => {
     const { source, target, sides } = await startSides();
     await apply(source, [
       ["SET", Buffer.from("\u001b[2J\n\u00ff", "latin1"), "1"],
@@ -188,7 +188,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --cutover", () => {
     await writing;
   });
 
-  test("reports a write that slips through after the verification, and does not copy it", async () => {
+  test("reports a write that reaches the source after the verification, and does not copy it", async () => {
     const { source, target, sides } = await startSides();
     const signal = join(temporaryFolder(), "now");
     const job = startImport([...sides, "--cutover-when", signal]);
@@ -205,7 +205,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --cutover", () => {
     expect(await target.call("EXISTS", "late")).toBe(0);
   });
 
-  test("does not pause a source that differs already", async () => {
+  test("does not pause a source whose data already differs from the copy", async () => {
     const { source, target, sides } = await startSides();
     await source.call("MSET", "a", "1", "b", "1");
     const signal = join(temporaryFolder(), "now");
@@ -244,7 +244,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --cutover", () => {
     return { source, proxy, job };
   }
 
-  test("fails when the pause runs out", async () => {
+  test("fails when the source's write pause expires", async () => {
     const { source, proxy, job } = await stalledCutover("--pause-timeout", "1000");
     await source.call("SET", "a", "waits for the end of the pause");
     proxy.pass();
@@ -263,7 +263,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --cutover", () => {
     expect(job.world.errors).toContain("no cutover: the source accepted writes during the pause");
   });
 
-  test("fails, and lifts the pause, when the primary changes during it", async () => {
+  test("fails and lifts the pause when the source fails over during the pause", async () => {
     const { source, proxy, job } = await stalledCutover(...LONG_PAUSE);
     const other = await Server.start();
     await other.call("CONFIG", "SET", "requirepass", "refuses-replicas");
@@ -285,7 +285,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --cutover", () => {
     );
   });
 
-  test("refuses a replica, whose pause would stop no writer", async () => {
+  test("refuses a replica as the source, because pausing a replica stops no writer", async () => {
     const [primary, { to }] = await Promise.all([Server.start(), startTarget()]);
     const replica = await Server.start([`replicaof 127.0.0.1 ${primary.port}`]);
     await replica.hasInfo("master_link_status:up");

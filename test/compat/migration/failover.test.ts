@@ -1,4 +1,4 @@
-/** An import that follows a primary through Sentinel, and one whose source breaks. */
+/** Tests an import that finds its primary through Sentinel, and imports whose source fails. */
 import { join } from "node:path";
 import { Redis } from "ioredis";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -41,7 +41,7 @@ async function startMonitored() {
     FERRITE_FROM_PASSWORD: "data-secret",
     FERRITE_FROM_SENTINEL_PASSWORD: "sentinel-secret",
   };
-  // Nothing listens at the first address.
+  // The first Sentinel address is dead, so the import must try the second.
   const gone = await Server.start();
   await gone.kill();
   const sentinels = [gone, sentinel].flatMap(({ url }) => ["--from-sentinel", url]);
@@ -92,7 +92,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     expect(await target.call("INFO", "keyspace")).toMatch(/db0:keys=4,.*\s+db2:keys=1,\S*\s*$/);
   });
 
-  test("keeps the source paused beyond Sentinel's timeout, until the manual's recipe has moved its clients", async () => {
+  test("keeps the source paused beyond Sentinel's timeout, until the steps in the manual have moved the clients to Ferrite", async () => {
     const { primary, replica, sentinel, world, from } = await startMonitored();
     const { target, to } = await startTarget();
     await target.call("CONFIG", "SET", "requirepass", "data-secret");
@@ -162,7 +162,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     expect(world.printed).toContain("1 key compared, no differences");
   });
 
-  test("explains a Sentinel in --from and an unknown name", async () => {
+  test("explains the mistake if --from names a Sentinel, or if the Sentinel does not know the primary's name", async () => {
     const sentinel = await Server.start([
       `sentinel monitor Shop 127.0.0.1 ${(await Server.start()).port} 1`,
     ]);
@@ -201,7 +201,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     expect(await target.call("DBSIZE")).toBe(1000 + own.length);
   });
 
-  test("keeps the copy when the source restarts without its data", async () => {
+  test("fails and keeps the copied data when the source restarts empty", async () => {
     const [source, { target, to }] = await Promise.all([Server.start(), startTarget()]);
     await source.call("SET", "a", "1");
     const following = startImport(["--from", source.url, ...to, "--follow"]);
@@ -213,7 +213,9 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     expect(await target.call("GET", "a")).toBe("1");
   });
 
-  test("copies or reports a hash with an expiring field in the snapshot", async ({ skip }) => {
+  test("either copies a hash with an expiring field from the snapshot, or reports it as not copied", async ({
+    skip,
+  }) => {
     const [source, { target, to }] = await Promise.all([Server.start(), startTarget()]);
     const [, reply] = await source.ask([
       ["SET", "plain", "1"],

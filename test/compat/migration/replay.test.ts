@@ -58,7 +58,7 @@ async function editingProxy(
 }
 
 describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
-  test("replays the forms that only a primary sends, and reads no value", async () => {
+  test("replays the rewritten commands of a primary's replication stream without reading values from the source", async () => {
     const [source, { target, to }] = await Promise.all([
       Server.start(["rename-command LPUSH secret"]),
       startTarget(),
@@ -110,7 +110,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     expect([lost, ...(await target.ask(split("GET count", "LLEN list")))]).toEqual([3, "1", 1]);
   });
 
-  test("keeps a key and a field whose renewal arrives after their expiry time", async () => {
+  test("keeps a key and a hash field whose TTL extension reaches the import after their old expiry time", async () => {
     const [source, { target, to }] = await Promise.all([Server.start(), startTarget()]);
     const proxy = await GatedProxy.before(source.port);
     onTestFinished(() => proxy.close());
@@ -146,7 +146,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     await eventually(async () => expect(await target.call("DBSIZE")).toBe(3));
   });
 
-  test("copies a busy key once after a write across slots, and never shows it half built", async () => {
+  test("re-copies a frequently written key once after a cross-slot write, and never exposes a partial copy", async () => {
     const [source, target] = await Promise.all([Server.start(), ShardedCluster.start()]);
     onTestFinished(() => target.close());
     const to = ["--port", String(target.nodes[0].port)];
@@ -168,7 +168,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     await expectSame(source, to);
   });
 
-  test("stops at a renamed FLUSHDB without showing its name, and mentions settings that differ", async () => {
+  test("stops at a renamed FLUSHDB without printing the secret name, and warns of settings that differ", async () => {
     const settings = [
       "rename-command FLUSHDB secret",
       "maxmemory-policy allkeys-lru",
@@ -185,7 +185,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     expect(job.world.errors).not.toContain("secret");
   });
 
-  test("keeps the later writes when the source restarts from an older snapshot", async () => {
+  test("fails and keeps the newer copy when the source restarts from an older snapshot", async () => {
     const folder = [`dir ${temporaryFolder()}`];
     const [source, { target, to }] = await Promise.all([Server.start(folder), startTarget()]);
     const job = startImport(["--from", source.url, ...to, "--follow"]);
@@ -200,7 +200,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     expect(await target.call("DBSIZE")).toBe(2);
   });
 
-  test("follows and compares a replica in the database that its stream has selected", async () => {
+  test("follows a replica whose replication stream has already selected a database other than 0", async () => {
     const [primary, { target, to }] = await Promise.all([Server.start(), startTarget()]);
     const replica = await Server.start([`replicaof 127.0.0.1 ${primary.port}`]);
     await replica.hasInfo("master_link_status:up");
@@ -319,7 +319,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import of an append-only file"
   });
 });
 
-test("FERRITE.IMPORT checks the permissions of every command, and undoes a request with a failure", async () => {
+test("FERRITE.IMPORT checks the permissions of every command, and rolls back a request in which a command fails", async () => {
   const { target } = await startTarget();
   const replies = await target.ask(
     split(

@@ -24,7 +24,7 @@ const DATA_SETTINGS = [
   'save ""',
   "repl-diskless-sync-delay 0",
   "repl-backlog-size 32mb",
-  // Before its first ping, a primary has the offset 0, with which a cluster replica refuses a failover.
+  // Ping often: before its first ping, a primary has the replication offset 0, with which a cluster replica refuses a failover.
   "repl-ping-replica-period 1",
 ];
 
@@ -166,7 +166,7 @@ export class RedisCluster {
 export interface Import {
   readonly world: FakeWorld;
   readonly exited: Promise<number>;
-  /** Waits for a notice, and fails if the import ends without it. */
+  /** Waits until the import prints this text to standard error, and fails if the import ends without it. */
   says(text: string): Promise<void>;
   /** Like `says`, for standard output. */
   prints(text: string): Promise<void>;

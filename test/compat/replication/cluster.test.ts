@@ -38,7 +38,7 @@ describe.skipIf(missing)("a replica of a cluster with values on disk", () => {
   });
   afterAll(() => cluster?.close());
 
-  test("resumes at another node without a full copy, after each node that it follows is killed", async () => {
+  test("resumes from another node without a full resynchronization each time its source node is killed", async () => {
     const writer = at(0);
     for (let key = 0; key < 1000; key += 50) {
       const requests = Array.from({ length: 50 }, (_, more) => [
@@ -81,7 +81,7 @@ describe.skipIf(missing)("a replica of a cluster with values on disk", () => {
     expect(new Set(offsets.map((info) => info["master_replid"])).size).toBe(1);
   });
 
-  test("resumes after a restart of the whole cluster, and Redis 7.0 can follow too", async () => {
+  test("resumes after a restart of the whole cluster, even if the replica is Redis 7.0", async () => {
     await call("FLUSHALL");
     await call("FUNCTION FLUSH");
     const replica = await follow(cluster.nodes[1].port, [], OLDER_REDIS_SERVER);
@@ -109,7 +109,7 @@ describe.skipIf(missing)("a replica of a cluster with values on disk", () => {
     await call("DEL seen top");
   });
 
-  test("needs the permissions of a backup, is audited, and is disconnected when it loses them", async () => {
+  test("needs the same permissions as a backup, appears in the audit log, and is disconnected when its user loses the permissions", async () => {
     await call("ACL SETUSER copier on >secret +ping +ferrite.backup %R~some:*");
     const login = ["--masteruser", "copier", "--masterauth", "secret"];
     const replica = await follow(cluster.nodes[0].port, login);
@@ -168,7 +168,7 @@ describe.skipIf(missing)("a replica of a cluster with values on disk", () => {
 });
 
 test.skipIf(missing)(
-  "each shard feeds its own Redis replica, which takes a new copy when slots move",
+  "each shard replicates to its own Redis replica, which does a full resynchronization when slots move",
   async () => {
     const cluster = await ShardedCluster.start({ shards: 1, nodes: 1 });
     onTestFinished(() => cluster.close());

@@ -52,11 +52,12 @@ describe.skipIf(missingRedisOrValkey() !== null).each([
   test("has the same data after random commands of every kind", async () => {
     for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++)
       await write(seed, (label) => expectEqualData(source, replica.session, { label }));
-    // A few rare commands, such as COPY of a vector set, need a new copy. Many copies would hide wrong effects.
+    // A few rare commands, such as COPY of a vector set, force a full resynchronization. Frequent ones would hide errors in the
+    // replicated commands.
     expect(Number((await infoOf(source))["sync_full"])).toBeLessThan(2 + SEEDS / 10);
   });
 
-  test("has the same data if it takes its copy during random commands", async () => {
+  test("has the same data if its full synchronization happens during random commands", async () => {
     for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS / 5; seed++) {
       await write(seed, async (label) => {
         if (label.endsWith("batch 1")) {

@@ -114,7 +114,7 @@ const OTHERS: readonly Maker[] = [
     g.oneIn(3) ? ["FUNCTION", "DELETE", g.word(["one", "two"])] : ["FCALL", "f", "1", g.key()],
 ];
 
-/** Only Redis 8 has these. */
+/** Requests that only Redis 8 supports. */
 const REDIS_8: readonly Maker[] = [
   (g) => ["XNACK", "s", "g", g.word(["SILENT", "FAIL"]), "IDS", "2", "9-0", "9-1", "FORCE"],
   (g) => ["XADD", "t", "IDMP", "producer", g.word(["1", "2", "3"]), "*", "a", "b"],

@@ -1,4 +1,4 @@
-/** Data moves in from one Redis and out to another, while the first keeps changing. */
+/** Data is imported from one Redis and replicated to a second Redis, while the first keeps changing. */
 import { expect, onTestFinished, test } from "vitest";
 import { OneNode } from "../../../packages/cli/test/user/one-node.ts";
 import { openSession } from "../key-contents.ts";
@@ -7,7 +7,7 @@ import { missingRedis } from "../redis-server.ts";
 import { expectEqualData, startReplica } from "./replica.ts";
 
 test.skipIf(missingRedis() !== null)(
-  "a replica receives what an import replays into values on disk, and the manual's switch verifies it",
+  "writes imported from one Redis reach a second Redis through a node with tiering, and the manual's cutover steps verify them",
   async () => {
     const node = await OneNode.start(() => Promise.resolve({ maxmemory: "16mb", maxdisk: "1gb" }));
     onTestFinished(() => node.stop());

@@ -151,7 +151,7 @@ it.skipIf(missingRedis() !== null)(
   },
 );
 
-it("disconnects its clients and names no master until it has a quorum again", async () => {
+it("disconnects its clients without a quorum, and reports no master until the quorum is back", async () => {
   const { cluster, links } = sentinels;
   await sentinels.leadFromFirst();
   expect(cluster.log(1).split("a Redis Sentinel monitors").length).toBeLessThanOrEqual(2);
@@ -173,6 +173,6 @@ it("disconnects its clients and names no master until it has a quorum again", as
   const later = await connect(0);
   await expect.poll(() => later.call(...ADDRESS), { timeout: 30_000 }).toHaveLength(2);
   await cluster.ready(0);
-  // A confirmation that was requested during the partition may expire just after it made the node ready.
+  // Poll, because a quorum confirmation that was requested during the partition may expire just after it made the node ready.
   await expect.poll(() => cluster.call(0, "INCR", "key"), { timeout: 30_000 }).toBe(1);
 });

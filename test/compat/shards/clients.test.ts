@@ -1,6 +1,7 @@
 /**
- * Cluster clients and redis-cli against two shards. Each client checks its commands once. Then it counts up keys in rounds, and checks
- * every reply, while all slots move. The clients in other languages need SENTINEL_CLIENTS: see ../sentinel/clients/install.sh.
+ * Runs cluster clients and redis-cli against two shards. Each client first tests its commands once. Then it increments keys in
+ * rounds and checks every reply, while all slots move. The clients in other languages need SENTINEL_CLIENTS: see
+ * ../sentinel/clients/install.sh.
  */
 import { execFile } from "node:child_process";
 import { join } from "node:path";

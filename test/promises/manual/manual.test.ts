@@ -58,7 +58,7 @@ describe.skipIf(!canHaveMachine())("The manual", () => {
     expect(problems, problems.join("\n")).toEqual([]);
   });
 
-  it("canary: the errors on a planted page are reported", async () => {
+  it("canary: the mistakes on a deliberately wrong page are reported", async () => {
     const page = [
       "# Planted",
       "```sh",
@@ -110,12 +110,15 @@ describe.skipIf(!canHaveMachine())("The manual", () => {
     ]);
   });
 
-  it.each(PAGES)("shows its shard commands in code blocks that this test runs: %s", (page) => {
-    const text = readFileSync(join(ROOT, page), "utf8");
-    const run = shownCommands(text).map((command) => command.text);
-    const shown = text.match(/(?<=^ *)ferrite (?:shard |.*--shard).*?(?= +#|$)/gm) ?? [];
-    expect(shown.filter((line) => !run.some((command) => command.includes(line)))).toEqual([]);
-  });
+  it.each(PAGES)(
+    "has the shard commands of a page in code blocks that this test runs: %s",
+    (page) => {
+      const text = readFileSync(join(ROOT, page), "utf8");
+      const run = shownCommands(text).map((command) => command.text);
+      const shown = text.match(/(?<=^ *)ferrite (?:shard |.*--shard).*?(?= +#|$)/gm) ?? [];
+      expect(shown.filter((line) => !run.some((command) => command.includes(line)))).toEqual([]);
+    },
+  );
 
   it("has every page that READERS lists", () => {
     expect(Object.keys(READERS).filter((page) => !PAGES.includes(page))).toEqual([]);

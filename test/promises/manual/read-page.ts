@@ -26,9 +26,9 @@ export interface Reader {
   readonly needsPackage?: boolean;
   /** A setup script for the page's prerequisites. */
   readonly has?: string;
-  /** Unavailable programs, each with the reason. A command that starts with one runs only if it has a scene. */
+  /** Unavailable programs, each with the reason. A command that starts with one of them runs only if `scenes` has an entry for it. */
   readonly lacks?: Readonly<Record<string, string>>;
-  /** Scenes by command text. */
+  /** The context of individual commands, by command text. */
   readonly scenes?: Readonly<Record<string, Scene>>;
 }
 

@@ -243,10 +243,10 @@ POLICY`]: NO_VAULT,
       mkdir -p /etc/ferrite && cp .ferrite/node2.conf /etc/ferrite/ferrite.conf
       redis-cli acl setuser shop on nopass '~shop:*' +@read +@write`,
     scenes: {
-      // The test cluster needs no authentication, which the check reports.
+      // The test cluster does not require authentication, so the security check fails.
       "ferrite doctor --security": { isRefused: true },
       "ferrite start --config .ferrite/node3.conf": {
-        // The page is about a node that does not run.
+        // Kill the node first, because the page is about a node that is down.
         before: `node3=$(cut -d ' ' -f 1 .ferrite/node3/lock) && kill -9 "$node3" &&
           while kill -0 "$node3" 2> /dev/null; do sleep 0.1; done`,
         printsWhenBegun: NODE_IS_UP,
@@ -294,7 +294,7 @@ done`]: { notRun: NO_KUBERNETES },
       [`kubectl -n ferrite exec ferrite-0 -- ferrite shard remove 2 &&
   kubectl -n ferrite delete statefulset,pvc -l app.kubernetes.io/name=ferrite-s2,app.kubernetes.io/instance=ferrite &&
   helm upgrade ferrite deploy/helm/ferrite --namespace ferrite --reuse-values --set shards=2`]: {
-        // Nothing is deleted after a failure. deploy/kubernetes/try runs the recipe where it succeeds.
+        // With a failing kubectl, the commands must delete nothing. deploy/kubernetes/try runs them against a real cluster.
         before: 'kubectl() { echo "$*" >> calls; false; }',
         isRefused: true,
         after: "! grep delete calls",
@@ -305,7 +305,7 @@ done`]: { notRun: NO_KUBERNETES },
     has: `${CLUSTER}${JOIN}`,
     scenes: {
       "ferrite member add node4": { before: "join node4 6679" },
-      // It is refused because the members are not named like pods.
+      // This command is refused, because the test's members are not named like pods.
       "ferrite member shrink 3": { isRefused: true },
       "ferrite member replace node2 --by node5": { before: "join node5 6779" },
       "ferrite member cancel": { before: "ferrite member add node6 --no-wait" },

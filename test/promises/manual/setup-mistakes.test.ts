@@ -94,7 +94,7 @@ describe.skipIf(!canHaveMachine())("A cluster with TLS and users", { timeout: TI
     return commands;
   }
 
-  it("is repaired by the doctor's commands in the folder of ferrite init", async () => {
+  it("is repaired by the commands that `ferrite doctor` suggests when run in the folder of `ferrite init`", async () => {
     await succeeds("ferrite user delete rescue");
     const checks = ["users-administrators", "users-applications", "brakes", "new-commands"];
     const commands = await followAdvice("--security", checks);
@@ -102,7 +102,7 @@ describe.skipIf(!canHaveMachine())("A cluster with TLS and users", { timeout: TI
     expect(commands.filter((command) => command.includes("acl-new-commands"))).toHaveLength(1);
   });
 
-  it("is repaired by the doctor's commands in another folder", async () => {
+  it("is repaired by the commands that `ferrite doctor` suggests when run in another folder", async () => {
     await succeeds("export FERRITE_PASSWORD=$(cat secrets/admin.password); cd certs");
     const login =
       "--user admin --cacert ca.pem --cert client-admin/cert.pem --key client-admin/key.pem";
@@ -110,7 +110,7 @@ describe.skipIf(!canHaveMachine())("A cluster with TLS and users", { timeout: TI
     await succeeds("unset FERRITE_PASSWORD; cd");
   });
 
-  it("says why a new node does not join, and completes the change afterwards", async () => {
+  it("reports why a new node does not join, and completes the membership change once that is fixed", async () => {
     const add = "ferrite member add w1 w2 --learner --wait-timeout 60";
     expect(await fails(`${add} --wait-timeout 2`)).toContain(
       "w1: it has not contacted the cluster",
@@ -128,7 +128,7 @@ describe.skipIf(!canHaveMachine())("A cluster with TLS and users", { timeout: TI
     expect(text).toMatch(/w2 is a member, but .* cannot connect to it at 10\.1\.0\.2:16379 /);
   });
 
-  it("gets no advice from the doctor to start a running member that cannot be dialed", async () => {
+  it("gets no advice from `ferrite doctor` to start a member that is running but unreachable", async () => {
     await succeeds(`stop 10.1.0.2; start w2 10.1.0.2 --node-address ""`);
     await expect
       .poll(async () => (await doctor()).filter(({ state }) => state === "error"), {
@@ -148,7 +148,7 @@ describe.skipIf(!canHaveMachine())("A cluster with TLS and users", { timeout: TI
     expect(await succeeds("ferrite member add w1 w2 --learner")).toContain("add w2: done");
   });
 
-  it("gets a report from the doctor if a standby's certificate lacks its address", async () => {
+  it("gets a report from `ferrite doctor` if a standby's certificate lacks its address", async () => {
     const uncovered = async (options = ""): Promise<Finding[]> =>
       (await doctor(options)).filter(({ check }) => check === "certificate-address");
     const expected = [{ symptom: expect.stringContaining("of w1 does not cover 10.1.0.1") }];
@@ -174,7 +174,7 @@ describe.skipIf(!canHaveMachine())("A cluster with TLS and users", { timeout: TI
     await expect.poll(() => uncovered(), { timeout: 60_000 }).toEqual([]);
   });
 
-  it("says that the certificate of a new node is refused", async () => {
+  it("reports that the certificate of a new node is refused", async () => {
     await succeeds(`mkdir other && (cd other && ferrite init w3=10.1.0.3) && cp w1/seeds other/w3/
       for file in peer-ca.pem peer-ca.crl; do cat w1/$file >> other/w3/$file; done
       start other/w3 10.1.0.3 --seeds-file other/w3/seeds`);

@@ -48,7 +48,7 @@ describe.skipIf(!canRun)("Programs of the latest release", () => {
     today = { surface, printed: await runOnNewCluster(folder, FERRITE) };
   });
 
-  it("find every command, option, setting, variable, route, metric and export that they had", () => {
+  it("still find every command, option, setting, variable, route, metric and export of that release", () => {
     const losses = lossesSince(recorded.surface, today.surface).filter(
       (loss) => !REPLICA_FIELD.test(loss),
     );

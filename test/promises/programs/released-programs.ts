@@ -8,7 +8,7 @@ import { RespClient } from "../../e2e/harness/resp-client.ts";
 import { pathWithFerrite } from "../ferrite-command.ts";
 import { freeClusterPorts, type Ports } from "../launch.ts";
 
-/** An operator's script starts `ferrite` twenty times. */
+/** The timeout is long, because an operator's script starts `ferrite` twenty times. */
 const TIMEOUT_MS = 200_000;
 
 /** Each program's output lines, by file name. */
@@ -64,7 +64,7 @@ function lastWritten(directory: string): string {
   return last === undefined ? "" : `${last}: ${readFileSync(join(directory, last), "utf8")}`;
 }
 
-/** Fixes the leader, because output can depend on it: `WAIT 1` returns 1 on a follower and may return 2 on the leader. */
+/** Makes a fixed node the leader, because output can depend on it: `WAIT 1` returns 1 on a follower and may return 2 on the leader. */
 async function lead(name: string, port: number): Promise<void> {
   const client = await RespClient.connect(port);
   try {

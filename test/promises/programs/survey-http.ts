@@ -40,7 +40,8 @@ function factsOf({ parameters = [], requestBody = {}, responses }: Operation): F
   return {
     parameters: parameters.map(({ name }) => name),
     fields: Object.keys(requestSchema?.properties ?? {}),
-    // A string, not a list, because an additional required field would break old programs.
+    // Record the required fields as a string. A list would be allowed to grow, but an additional required field breaks old
+    // programs.
     "required fields": (requestSchema?.required ?? []).toSorted().join(" "),
     statuses: Object.keys(responses),
     types: Object.keys(responseContent),

@@ -9,7 +9,7 @@ it.for([
   { source: "the log", settings: {}, command: ["PING"] },
   { source: "the configuration", settings: { [SETTING]: "session" }, command: ["SAVE"] },
 ])(
-  "keeps session reads that were chosen in $source",
+  "an upgrade keeps the read consistency `session` if it was chosen in $source",
   { timeout: 300_000 },
   async ({ settings, command }) => {
     let program = releasedProgram(LATEST_RELEASE);

@@ -9,7 +9,7 @@ import { releasedProgram } from "./released-program.ts";
 
 const MEMBERS = 300_000;
 const MEMBERS_PER_COMMAND = 1000;
-/** A command that runs this long is the hanging one. */
+/** A command that has run for this long is taken to be the command that hangs. */
 const HANG_MS = 2000;
 const TIMEOUT_MS = 600_000;
 
@@ -111,50 +111,56 @@ function startAll(): void {
   for (const { index } of cluster.nodes) cluster.spawn(index);
 }
 
-it("recovers a single node with every acknowledged write", { timeout: TIMEOUT_MS }, async () => {
-  await hangOldRelease(1);
-  startAll();
-  const { position, kills } = await reachSafeMode();
-  expect(kills).toBe(2);
-  await cluster.says(0, `"position":"${position}","user":"reports","command":"zunionstore"`);
-  const { port, dataDir } = cluster.nodes[0];
-  writeFileSync(join(cluster.directory, "node.conf"), `dir ${dataDir}\n`);
-  for (const way of [
-    ["--port", `${port}`],
-    ["--config", "node.conf"],
-  ]) {
-    const { exitCode, output } = await ferrite("doctor", "--json", ...way);
-    expect(output).toContain("ZUNIONSTORE of user reports");
-    expect(output).toContain(`ferrite safe-mode skip ${position}`);
-    expect(exitCode).toBe(1);
-  }
-  expect((await operate(0, "skip", "1.1")).errorOutput).toContain(`stopped at ${position}`);
+it(
+  "safe mode recovers a single node with every acknowledged write",
+  { timeout: TIMEOUT_MS },
+  async () => {
+    await hangOldRelease(1);
+    startAll();
+    const { position, kills } = await reachSafeMode();
+    expect(kills).toBe(2);
+    await cluster.says(0, `"position":"${position}","user":"reports","command":"zunionstore"`);
+    const { port, dataDir } = cluster.nodes[0];
+    writeFileSync(join(cluster.directory, "node.conf"), `dir ${dataDir}\n`);
+    for (const way of [
+      ["--port", `${port}`],
+      ["--config", "node.conf"],
+    ]) {
+      const { exitCode, output } = await ferrite("doctor", "--json", ...way);
+      expect(output).toContain("ZUNIONSTORE of user reports");
+      expect(output).toContain(`ferrite safe-mode skip ${position}`);
+      expect(exitCode).toBe(1);
+    }
+    expect((await operate(0, "skip", "1.1")).errorOutput).toContain(`stopped at ${position}`);
 
-  expect(await operate(0, "retry", position)).toMatchObject({ exitCode: 0 });
-  await until("the retry", async () => !(await readyz(0)).includes("safe mode"));
-  expect(await reachSafeMode()).toMatchObject({ position, kills: 1 });
+    expect(await operate(0, "retry", position)).toMatchObject({ exitCode: 0 });
+    await until("the retry", async () => !(await readyz(0)).includes("safe mode"));
+    expect(await reachSafeMode()).toMatchObject({ position, kills: 1 });
 
-  expect(await operate(0, "skip", position)).toMatchObject({ exitCode: 0 });
-  await expectAllWrites();
-  expect((await operate(0, "skip", position)).errorOutput).toContain("no node is running in safe");
-  for (const action of ["entered", "retry-requested", "skip-requested", "skipped"]) {
-    expect(auditLog(0)).toContain(`"safe-mode.${action}"`);
-  }
-  expect(await ferrite("audit", "verify", join(dataDir, "audit"))).toMatchObject({ exitCode: 0 });
-  expect(auditLog(0) + cluster.log(0)).not.toContain("scores");
+    expect(await operate(0, "skip", position)).toMatchObject({ exitCode: 0 });
+    await expectAllWrites();
+    expect((await operate(0, "skip", position)).errorOutput).toContain(
+      "no node is running in safe",
+    );
+    for (const action of ["entered", "retry-requested", "skip-requested", "skipped"]) {
+      expect(auditLog(0)).toContain(`"safe-mode.${action}"`);
+    }
+    expect(await ferrite("audit", "verify", join(dataDir, "audit"))).toMatchObject({ exitCode: 0 });
+    expect(auditLog(0) + cluster.log(0)).not.toContain("scores");
 
-  // A restart and a disaster recovery both read the original entry from the disk.
-  await cluster.endAll();
-  startAll();
-  await expectAllWrites();
-  await cluster.endAll();
-  expect((await ferrite("recover", "--from-survivor", "--dir", dataDir)).output).toContain(
-    "3 keys",
-  );
-});
+    // A restart and a disaster recovery both read the original entry from the disk.
+    await cluster.endAll();
+    startAll();
+    await expectAllWrites();
+    await cluster.endAll();
+    expect((await ferrite("recover", "--from-survivor", "--dir", dataDir)).output).toContain(
+      "3 keys",
+    );
+  },
+);
 
 it(
-  "recovers three nodes, but refuses to skip the command while one is down",
+  "safe mode recovers three nodes, but refuses to skip the hanging command while a node is down",
   { timeout: TIMEOUT_MS },
   async () => {
     await hangOldRelease(3);

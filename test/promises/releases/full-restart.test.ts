@@ -25,7 +25,7 @@ it.for(Object.entries(RELEASE_LEVELS).filter(([, level]) => level < RELEASED_LEV
     const programs = [released, released, released];
     const cluster = await TestCluster.start({
       programOf: (index) => programs[index],
-      // The first release has no gossip.
+      // The first release does not know the setting gossip-port.
       settingsUnknownTo: (index) =>
         programs[index] === released && level === 1 ? ["gossip-port"] : [],
     });

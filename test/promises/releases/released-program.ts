@@ -10,7 +10,7 @@ const TOOLCHAIN = "toolchain/node_modules";
 const BUILD_TIMEOUT_MS = 240_000;
 const ARCHIVE_BYTES_MAX = 256 * 1024 ** 2;
 
-/** Release 0.3.0. */
+/** The commit of release 0.3.0. */
 export const LATEST_RELEASE = "efd6799";
 
 /** The feature level of each release by its commit, oldest first. */

@@ -15,7 +15,7 @@ import { programsOf, Rollout, switchConsistency, type Version } from "./rollout.
 
 const LONG_SCRIPT = "for i = 1, 20000 do redis.call('INCR', 'steps') end return 1";
 
-/** Both versions must apply these with the same result. */
+/** The old and the new version must apply these writes with the same result. */
 const WRITES: readonly (readonly string[])[] = [
   ["HSETEX", "expiring", "EX", "100000", "FIELDS", "1", "field", "value"],
   ["RPUSH", "list", "a", "b"],

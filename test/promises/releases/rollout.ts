@@ -10,7 +10,7 @@ import {
 import type { RespValue } from "../../e2e/harness/resp-client.ts";
 import { Load } from "../../e2e/load/load.ts";
 
-/** Acknowledged writes that every connection must see in each state of the cluster. */
+/** The number of acknowledged writes that every connection must see in each state of the cluster. */
 const WRITES = 64;
 
 export type Version = "released" | "today's";
@@ -81,7 +81,10 @@ export class Rollout {
     return new Load(this.cluster, { name: `${this.#keyPrefix}load:${this.#loadCount++}`, nodes });
   }
 
-  /** Replaces the program of one node while clients write through the others. Then that node leads, and then another. */
+  /**
+   * Replaces the program of one node while clients write through the others. Then that node becomes the leader, and afterwards
+   * another node does.
+   */
   async exchange(index: number, version: Version, otherLoads: readonly Load[] = []): Promise<void> {
     const { cluster } = this;
     const others = cluster.nodes.map((node) => node.index).filter((other) => other !== index);

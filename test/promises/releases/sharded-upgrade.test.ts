@@ -6,7 +6,7 @@ import { JOIN_TOKEN, ShardedCluster } from "../../e2e/harness/sharded-cluster.ts
 import { LATEST_RELEASE, releasedProgram } from "./released-program.ts";
 import { programsOf, Rollout, switchConsistency, type Version } from "./rollout.ts";
 
-/** A hash tag of each shard. */
+/** Two hash tags, one for each shard. */
 const TAGS = ["{b}", "{a}"];
 /** The nodes of each shard that are upgraded and then rolled back. */
 const ROLLED_BACK = [0, 1];
@@ -93,14 +93,14 @@ describe("Two shards of the latest release", () => {
   );
 
   it(
-    "survive an upgrade of the first shard before the other, and simultaneous restarts in both",
+    "survive an upgrade of the first shard before the second, and simultaneous restarts in both shards",
     { timeout: TIMEOUT_MS },
     async () => {
       for (const index of [0, 1, 2]) await exchange(0, index, "today's");
       await cluster.shards[0].newestLevel();
       await expectOneCluster();
 
-      // Slots move only to a shard that can store all that the source can.
+      // Slots move only to a shard whose version can store every kind of data that the source shard can.
       await cluster.call("SET", "{b}kept", "value");
       const target = (await cluster.shards[1].call(0, "CLUSTER", "MYID")) as string;
       const slot = String(Number(await cluster.call("CLUSTER", "KEYSLOT", "{b}")));

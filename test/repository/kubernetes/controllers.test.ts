@@ -8,7 +8,7 @@ import { canNotRun, renderChart } from "./programs.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const CHART = "deploy/helm/ferrite";
-/** Release 0.1.0. */
+/** The commit of release 0.1.0. */
 const RELEASE = "3a89860";
 const WAIT = { timeout: 60_000, interval: 100 };
 
@@ -72,7 +72,7 @@ class Release {
     }, WAIT);
   }
 
-  /** Waits until the controller reports that the guard has kept it from deleting the pod. */
+  /** Waits until the controller reports that the rollout guard, an admission policy, has kept it from deleting the pod. */
   async expectRefusal(ordinal: number): Promise<void> {
     await vi.waitFor(async () => {
       const events = await list<{ message: string }>(this.#namespace, "events");
@@ -118,7 +118,7 @@ describe.skipIf(canNotRun)("Kubernetes controllers", () => {
   });
   afterAll(() => server.close());
 
-  test("canary: without a guard, the controller deletes a ready pod while another is down", async () => {
+  test("canary: without the rollout guard, the controller deletes a ready pod while another is down", async () => {
     const release = new Release("unguarded");
     await release.install(ROOT, "rolloutGuard.enabled=false");
     await server.call("PATCH", "/apis/apps/v1/namespaces/unguarded/statefulsets/ferrite", {
@@ -131,7 +131,7 @@ describe.skipIf(canNotRun)("Kubernetes controllers", () => {
     await expect.poll(readyPods, WAIT).toBe(1);
   });
 
-  test("Helm refuses to roll the previous release while a pod is down, and its advice works", async () => {
+  test("Helm refuses a rolling upgrade from release 0.1.0 while a pod is down, and the suggested OnDelete procedure works", async () => {
     const { root } = new PlantedTree();
     const input = execFileSync("git", ["archive", RELEASE, CHART, "deploy/prometheus"], {
       cwd: ROOT,
@@ -157,7 +157,7 @@ describe.skipIf(canNotRun)("Kubernetes controllers", () => {
     await release.upgrade("updateStrategy=OnDelete");
   });
 
-  test("the guard pauses a rollout whenever a pod is down, but allows repairs and scaling", async () => {
+  test("the rollout guard pauses a rollout whenever a pod is down, but allows repairs and scaling", async () => {
     await guarded.upgrade("image.tag=new");
     await guarded.expectRefusal(2);
     await guarded.expectTags("old", "old", "old");
@@ -181,7 +181,7 @@ describe.skipIf(canNotRun)("Kubernetes controllers", () => {
     await guarded.expectTags();
   });
 
-  test("the guard pauses a rollout while an evicted pod still counts as ready", async () => {
+  test("the rollout guard pauses a rollout while an evicted pod still counts as ready", async () => {
     const set = (): Promise<unknown> =>
       server.call("GET", "/apis/apps/v1/namespaces/evicted/statefulsets/ferrite");
     await evicted.setReady(0);
@@ -227,7 +227,7 @@ describe.skipIf(canNotRun)("Kubernetes controllers", () => {
     expect(JSON.stringify(job)).toContain("rediss://default@ferrite-s1:6380");
   });
 
-  test("a release that has joined a cluster cannot be made to form one", async () => {
+  test("a Helm release that has joined an existing cluster cannot be changed to form a new cluster", async () => {
     const release = new Release("joined");
     await release.install(ROOT, "updateStrategy=OnDelete", "region=east", "join=ferrite");
     await expect(release.upgrade("join=")).rejects.toThrow("keep join=ferrite");

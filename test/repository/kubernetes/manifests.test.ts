@@ -182,7 +182,7 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     });
   });
 
-  test("the password is fixed when a container starts, so the guide restarts the pods", () => {
+  test("a container reads the password only at startup, so the guide restarts the pods after a password change", () => {
     expect(containerOf(renderChart()).env).toContainEqual({
       name: "FERRITE_PASSWORD",
       valueFrom: { secretKeyRef: { name: "ferrite-auth", key: "password" } },
@@ -212,7 +212,7 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     expect(JSON.stringify(spec)).not.toContain("ferrite-auth");
   });
 
-  test("the backup job writes plaintext of an encrypted cluster only on request", () => {
+  test("the backup job writes an unencrypted backup of an encrypted cluster only on request", () => {
     const jobOf = (...values: string[]) => JSON.stringify(backupPodOf(renderChart(...values)));
     expect(jobOf(...COMPLETE)).not.toContain("--allow-plaintext");
     expect(jobOf(...COMPLETE, "backup.allowPlaintext=true")).toContain("--allow-plaintext");
@@ -349,7 +349,7 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     expect(() => renderChart(value)).toThrow(name);
   });
 
-  test("another region is admitted, and the certificate covers the announced name", () => {
+  test("the network policies admit another region, and the certificate covers the announced DNS name", () => {
     const byName = comparable(renderChart(OTHER_REGION, "region=east,join=ferrite"));
     const from = expect.arrayContaining([{ ipBlock: { cidr: "10.1.0.0/16" } }]);
     const domain = "ferrite-nodes.ferrite.svc.cluster.local";
@@ -395,7 +395,8 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
             },
           },
           [`Service ${name}`]: { spec: { selector: matchLabels } },
-          // A further shard is not ready before it has found its peers and the first shard.
+          // A shard other than the first becomes ready only after it has found its peers and the first shard, so unready pods need
+          // DNS names.
           [`Service ${name}-nodes`]: {
             spec: { selector: matchLabels, publishNotReadyAddresses: true },
           },

@@ -28,7 +28,7 @@ const regionValues = (region: string, other: string): string =>
   `region=${region},join=ferrite,otherRegions[0].name=${other},otherRegions[0].domain=other.local,otherRegions[0].cidr=10.0.0.0/8`;
 
 test.skipIf(canNotRun)(
-  "a standby release waits for its invitation, is promoted, and takes the first release as its standby",
+  "a standby Helm release waits to be added, is promoted, and then takes the former primary release as its standby",
   { timeout: 600_000 },
   async () => {
     const directory = mkdtempSync(join(tmpdir(), "ferrite-releases-"));

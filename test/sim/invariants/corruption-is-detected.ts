@@ -28,7 +28,7 @@ const FLIPS = 4;
 /** Salt for segments that recovery creates. It can be constant because nothing is appended to them. */
 const SALT = 1;
 
-/** `cuts` plants the canary: it zeroes the rest of the file instead of flipping a bit. */
+/** `cuts` plants a defect that the check must detect: it zeroes the rest of the file instead of flipping a bit. */
 export function undetectedCorruption(node: StoppedNode, prng: Prng, cuts: boolean): string[] {
   const whole = recovered(node, node.disk.copy());
   return Array.from({ length: FLIPS }, () => {

@@ -1,6 +1,6 @@
 /**
- * A subscriber that stays connected has no gap. It receives every acknowledged message that was sent after its subscription was confirmed,
- * and it never receives a message while it lacks the previous one of the same connection.
+ * Checks that a subscriber that stays connected misses no message. It receives every acknowledged message that was sent after its
+ * subscription was confirmed, and it never receives a message while it lacks the previous one of the same publisher connection.
  */
 import { Violation } from "./observer.ts";
 

@@ -47,7 +47,7 @@ export interface Invariant {
   /** Called when a node has restarted from its disk. */
   restarted?(node: NodeFacts): void;
   becameLeader?(node: NodeFacts, log: LogMirror): void;
-  /** Called before the entries are added to the mirror. */
+  /** Called before the entries are added to the simulator's copy of the node's log (mirror.ts). */
   logWritten?(
     node: NodeFacts,
     log: LogMirror,

@@ -35,7 +35,7 @@ const loaded = mutation === undefined ? null : loadMutation(mutation);
 const { runOf } = await import("./runs.ts");
 loaded?.checkLoaded();
 
-/** The limit is CPU time, because a hunt has the lowest priority and may mostly wait while other suites run. */
+/** The limit is CPU time, because this process has the lowest priority and may mostly wait while other suites run. */
 function processorSeconds(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1e6;

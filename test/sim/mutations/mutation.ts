@@ -30,7 +30,7 @@ export interface Mutation {
   /** The original bug report, or the rule that the defect breaks. */
   readonly source: string;
   readonly patches: readonly Patch[];
-  /** The hunts are tried in this order. */
+  /** The runs that should catch the defect, in the order in which they are tried. */
   readonly hunts: readonly Hunt[];
 }
 

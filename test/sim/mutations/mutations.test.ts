@@ -14,7 +14,7 @@ import { runOf } from "./runs.ts";
 import { SCENARIOS } from "./scenarios/all.ts";
 
 const explained = readExplainedIds();
-/** The R ids, which stand for bugs of other systems. */
+/** The ids that start with R, which stand for known bugs of other systems. */
 const KNOWN_BUGS = [...explained.shown, ...explained.waiting].filter((id) => id.startsWith("R"));
 
 function hunt(name: string, hunts: readonly Hunt[]): ReturnType<typeof spawnSync> {
@@ -75,7 +75,7 @@ describe("the process that runs one mutation", () => {
     expect(caught?.check).toBe("history: applied once");
   });
 
-  it("reports no catch if all runs pass", () => {
+  it("reports that the mutation was not caught if all runs pass", () => {
     const child = hunt("none", [inScenario("sent-twice", 2)]);
     expect(JSON.parse(String(child.stdout))).toMatchObject({ caught: null, runs: 2 });
   });

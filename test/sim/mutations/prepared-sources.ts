@@ -1,5 +1,5 @@
 /**
- * Resolving the simulator's modules and stripping their types takes longer than most hunts. One process does it and
+ * Resolving the simulator's modules and stripping their types takes longer than catching most mutations. One process does it and
  * caches the result in a file for the others.
  */
 import { readFileSync, writeFileSync } from "node:fs";

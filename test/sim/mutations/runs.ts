@@ -1,4 +1,7 @@
-/** The kinds of seeded run: random simulations, bootstraps, promotions, shard simulations, crashes at every step of a segment, and scripted scenarios. */
+/**
+ * The kinds of seeded run: random simulations, bootstraps, promotions, shard simulations, crashes at every step of writing a
+ * tiering segment, and scripted scenarios.
+ */
 import { simulateMove, simulateRevocation } from "../shards/move-run.ts";
 import { simulatePromotions } from "../standby/promotion-run.ts";
 import { crashAtEveryStep } from "../tiering/step-crashes.ts";

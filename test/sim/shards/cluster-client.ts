@@ -34,7 +34,7 @@ export class ClusterClient {
     this.#prng = shards.prng.fork();
   }
 
-  /** The second word is the key. */
+  /** Sends a command, and routes it by its second word, which is the key. */
   send(words: readonly string[], done: (answer: Answer) => void, redirects = 0): void {
     const { nodes, scheduler } = this.#shards;
     const slot = slotOf(Buffer.from(words[1]));

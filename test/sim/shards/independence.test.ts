@@ -43,7 +43,7 @@ function firstService(shards: SimShards): ShardService {
 }
 
 it.each(SCENARIOS)(
-  "no shard accepts a user after the acknowledged deletion: %s",
+  "no shard authenticates a user once the user's deletion is acknowledged: %s",
   (scenario) => {
     const rounds = scenario.endsWith("at random") ? 8 : 1;
     for (let round = 0; round < rounds; round++) {
@@ -56,7 +56,7 @@ it.each(SCENARIOS)(
 it("the other shards serve without interruption when the first shard stops replying", () => {
   const shards = startCluster(11);
   isolate(shards, 0);
-  for (let look = 0; look < 200; look++) {
+  for (let check = 0; check < 200; check++) {
     shards.run(STALENESS_MS / 50);
     expect([servingNodes(shards, 1), servingNodes(shards, 2)]).toEqual([3, 3]);
   }
@@ -91,7 +91,7 @@ it("when two shards are partitioned, the first shard keeps serving and the secon
   ]);
 });
 
-it("a restored first shard serves its slots only after its isolated former group has stopped", () => {
+it("a first shard restored from a backup serves its slots only after the isolated group that it replaces has stopped", () => {
   const shards = startCluster(14);
   const former = shards.groups[0];
   const backup = saveState(former.leader.replica!.machine);
@@ -118,7 +118,7 @@ it("a restored first shard serves its slots only after its isolated former group
   expect(others.map((node) => servesKeys(shards, node))).toEqual([false, false]);
 });
 
-it("a restored first shard takes no write while a shard that was empty at its backup is absent", () => {
+it("a restored first shard accepts no write while a shard that owned no slots at the time of the backup is unreachable", () => {
   const shards = startCluster(15, 2);
   const move = (slots: SimShards["groups"][number]["owned"], to: number): void => {
     changeMap(shards, { kind: "move", slots, to });
@@ -140,12 +140,12 @@ it("a restored first shard takes no write while a shard that was empty at its ba
   expect(saveState(shards.groups[1].leader.replica!.machine).keys.has("{a}old")).toBe(true);
 });
 
-it("a shard that a repair has given up regains its slots only after an operator adds it again", () => {
+it("a shard that a repair has dropped from the slot map regains its slots only after an operator adds it again", () => {
   const shards = startCluster(16);
   const [first, , absent] = shards.groups;
   const backup = saveState(first.leader.replica!.machine);
   for (const node of [...first.nodes, ...absent.nodes]) node.kill();
-  // Its log still owns the slots that it is about to lose.
+  // The absent shard's own log still says that it owns the slots that the repair takes away.
   const slots = absent.owned;
   absent.owned = [];
   shards.groups.pop();
@@ -209,7 +209,7 @@ it("with the isolation rule serve, a group that was replaced while isolated stop
   expect(refusals()).toEqual(["CLUSTERDOWN", "CLUSTERDOWN"]);
 });
 
-it("a restored first shard that does not know a majority of the shards yet does not stop them", () => {
+it("a restored first shard whose slot map lacks a majority of the shards does not stop those shards", () => {
   const shards = startCluster(10);
   const [first, second] = shards.groups;
   const state = saveState(first.leader.replica!.machine);
@@ -220,7 +220,7 @@ it("a restored first shard that does not know a majority of the shards yet does 
   shards.replace(first, { ...state, header: { ...state.header, shard: { ...record, map } } });
   const service = shards.services.get(second.leader)!;
   shards.until("the refusal", () => service.problem?.includes("has not invited") === true);
-  for (let look = 0; look < 20; look++) {
+  for (let check = 0; check < 20; check++) {
     shards.run(STALENESS_MS / 10);
     expect(service.problem).toContain("has not invited");
   }
@@ -265,7 +265,7 @@ it("with the isolation rule serve, an ACL change waits only briefly for an isola
   expect(shards.groups[2].leader.acceptedUsers()).toHaveLength(1);
 });
 
-it("the first shard remembers across a restart which shards stop when isolated", () => {
+it("the first shard remembers across a restart which shards stop serving when isolated", () => {
   const shards = startCluster(4);
   shards.run(STALENESS_MS);
   isolate(shards, 2);
@@ -275,7 +275,7 @@ it("the first shard remembers across a restart which shards stop when isolated",
   expect(servingNodes(shards, 2)).toBe(0);
 });
 
-it("a replaced group that returns serves no client, even after another restart without the first shard", () => {
+it("a shard's former Raft group serves no client when it returns after being replaced, even after a restart without the first shard", () => {
   const shards = startCluster(5);
   const [first, , former] = shards.groups;
   const backup = saveState(former.leader.replica!.machine);
@@ -305,7 +305,7 @@ it("a removed shard stops serving, and reports the refusal although other nodes 
   first.nodes.find((node) => node !== first.leader)!.kill();
   shards.run(2 * STALENESS_MS);
   expect(servingNodes(shards, 2)).toBe(0);
-  for (let look = 0; look < 20; look++) {
+  for (let check = 0; check < 20; check++) {
     shards.run(70);
     expect(shards.services.get(removed.leader)!.problem).toMatch(
       /^EXCLUDED this shard was removed/,

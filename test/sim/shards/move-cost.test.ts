@@ -28,7 +28,7 @@ function keysRead(otherKeys: number): number {
 it.each([10, 20_000])(
   "a slot move reads only the keys of its slot, with %i other keys on the shard",
   (otherKeys) => {
-    // Once to copy each key, and once to delete it.
+    // Each key is read twice: once to copy it, and once to delete it.
     expect(keysRead(otherKeys)).toBe(2 * MOVED_KEYS);
   },
 );

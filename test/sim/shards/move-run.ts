@@ -74,7 +74,7 @@ export function runMove(
   checkStates(shards);
 }
 
-/** See revocation-run.ts. */
+/** Simulates the deletion of a user while shards are partitioned (see revocation-run.ts). */
 export function simulateRevocation(seed: number): readonly string[] {
   return problemsOf(() => runRevocation(seed));
 }

@@ -83,7 +83,7 @@ export class MoveWorkload {
     const client = new ClusterClient(this.#shards);
     for (const key of this.#keys("stored", STORED_KEYS))
       client.ask("SET", key, key.padEnd(STORED_BYTES, "x"));
-    // Changes count towards fencing tokens, so the source is far ahead of the target.
+    // Every change advances a shard's fencing tokens, so these writes put the source's tokens far ahead of the target's.
     const pairs = this.#keys("counted", 1).flatMap((key) =>
       Array.from({ length: 2000 }, () => [key, ""]).flat(),
     );
@@ -190,7 +190,10 @@ export class MoveWorkload {
     this.#aliveMax = Math.min(this.#aliveMax, Math.max(EXPIRING_KEYS - expired, 0));
   }
 
-  /** Each shard's part of a search is what KEYS finds there, as FT.SEARCH and the semantic cache skip hidden keys. */
+  /**
+   * Each shard's part of a search result is what KEYS finds there, because KEYS, FT.SEARCH and the semantic cache all skip the keys
+   * that a move hides.
+   */
   static serveSearches(node: SimNode, service: ShardService): void {
     const replica = node.replica!;
     service.calls.serve("keys", (_body, reply) =>

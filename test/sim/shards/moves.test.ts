@@ -8,12 +8,15 @@ it.each([
   ["source leader crashes", "give"],
   ["target loses power", "prepare"],
   ["first is recovered", "give"],
-] as const)("a move under load ends correctly after the fault %s at the step %s", (fault, step) => {
-  expect(simulateMove(seedOf(fault, step))).toEqual([]);
-});
+] as const)(
+  "a slot move under load ends correctly after the fault %s at the step %s",
+  (fault, step) => {
+    expect(simulateMove(seedOf(fault, step))).toEqual([]);
+  },
+);
 
 it.each(SCENARIOS.slice(0, 5))(
-  "no shard accepts a user after the acknowledged deletion: %s",
+  "no shard authenticates a user once the user's deletion is acknowledged: %s",
   (scenario) => {
     expect(simulateRevocation(seedOfScenario(scenario))).toEqual([]);
   },

@@ -10,7 +10,7 @@ import { checkStates, DEFAULT_USER, isLeaderIdle, startCluster } from "./sim-clu
 const SLOT = slotOf(Buffer.from("{b}"));
 const MOVED = expect.stringMatching(/^MOVED 3300 10\.0\.1\./) as unknown;
 const OVERTAKEN = expect.stringMatching(/^ERR the request did not run, because a later/) as unknown;
-/** The source learns the target's reply to its last batch this much later. */
+/** The delay after which the source shard receives the target's reply to its last batch. */
 const DECISION_MS = 120;
 
 function plain(reply: SimReply): unknown {
@@ -106,7 +106,7 @@ it("pipelined requests run in order if the slot move is abandoned", () => {
   });
 });
 
-it("all requests for the slot are redirected if it moves", () => {
+it("all pipelined requests for a slot are redirected if the slot move completes", () => {
   const transactions = ["OK", "QUEUED", "QUEUED", MOVED, "OK", "QUEUED", MOVED];
   expect(run({ isAbandoned: false, ...PIPELINE })).toEqual({
     replies: [MOVED, MOVED, "OK", ...transactions, MOVED, MOVED, MOVED, "other"],
@@ -117,12 +117,15 @@ it("all requests for the slot are redirected if it moves", () => {
 it.each([
   [true, [["{b}", "0"], 1], ["1"]],
   [false, [MOVED, MOVED], ["0"]],
-])("a blocking pop is not overtaken (abandoned: %s)", (isAbandoned, replies, list) => {
-  const scene = { isAbandoned, early: ["BLPOP {b} 0"], late: ["RPUSH {b} 1"] };
-  expect(run(scene)).toEqual({ replies, list });
-});
+])(
+  "a later request does not overtake a blocking pop (move abandoned: %s)",
+  (isAbandoned, replies, list) => {
+    const scene = { isAbandoned, early: ["BLPOP {b} 0"], late: ["RPUSH {b} 1"] };
+    expect(run(scene)).toEqual({ replies, list });
+  },
+);
 
-it("a write fails definitely if its node forwards a later write before it learns that the slot is frozen", () => {
+it("a write is refused without effect if its node forwards a later write before learning that the slot is frozen", () => {
   const requests = { early: ["RPUSH {b} 1"], late: ["RPUSH {b} 2"] };
   expect(run({ isAbandoned: true, ...requests, deafMs: 900 })).toEqual({
     replies: [OVERTAKEN, 2],

@@ -132,7 +132,10 @@ export function runRevocation(seed: number): void {
   shards.until("the deletion everywhere", () => isLeaderIdle(shards) && accepting() === 0);
 }
 
-/** `lacking` names the shards that the reply must list. It is null for OK, and undefined for any reply. */
+/**
+ * `lacking` names the shards that the reply must report as not having the deletion. It is null if the reply must be OK, and
+ * undefined if any reply is allowed.
+ */
 function deleteUser(shards: SimShards, lacking: string | null | undefined): void {
   const { replica } = shards.prng.pick(shards.groups[0].nodes);
   const reply = replyOf(shards, (done) =>

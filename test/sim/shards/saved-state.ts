@@ -5,7 +5,7 @@ export interface SavedState {
   readonly header: ReturnType<StateMachine["header"]>;
   /** Alternating keys and values. */
   readonly pairs: readonly Buffer[];
-  /** All key names, including hidden keys, for the checks. */
+  /** All key names, including those that a slot move hides from clients, for the checks. */
   readonly keys: ReadonlySet<string>;
 }
 

@@ -112,12 +112,12 @@ export class SimShards {
   until(what: string, isSo: () => boolean, withinMs = 20_000): void {
     const { scheduler } = this;
     const endMs = scheduler.nowMs + withinMs;
-    for (let looksAtMs = 0; scheduler.nowMs < endMs && scheduler.step();) {
+    for (let nextCheckMs = 0; scheduler.nowMs < endMs && scheduler.step();) {
       for (const watch of this.#watches) watch.stepped(scheduler.nowMs);
-      if (scheduler.nowMs < looksAtMs) continue;
+      if (scheduler.nowMs < nextCheckMs) continue;
       this.checkDeletedUsers();
       if (isSo()) return;
-      looksAtMs = scheduler.nowMs + 1;
+      nextCheckMs = scheduler.nowMs + 1;
     }
     throw new Violation("liveness", `${what} took more than ${withinMs} ms: ${this.#describe()}`);
   }
@@ -206,7 +206,7 @@ export class SimShards {
       heartbeatIntervalMs: 50,
       tickMs: 25,
       aclMaxStalenessMs: STALENESS_MS,
-      // With the small limits, restarted nodes load snapshots of the middle of a move.
+      // With the small limits, restarted nodes load snapshots that were taken in the middle of a move.
       snapshotLogBytes: prng.pick([64 * 1024, 64 * 1024 * 1024]),
       logCacheBytesMax: prng.pick([64 * 1024, 1024 * 1024]),
       maxMemoryBytes: this.#tiering?.maxMemoryBytes ?? 0,
@@ -331,7 +331,7 @@ export class SimShards {
         watch.each((invariant) => invariant.applied?.(facts, index, mark));
         if (index <= group.appliedIndex) return;
         group.appliedIndex = index;
-        // A restored group serves no slot until its ownership is settled.
+        // A restored group serves no slot until the repair has decided which slots it owns.
         const { record } = node.replica!.machine.shards;
         const isSettled = record?.clusterId === clusterId && record.repair?.isRestored !== true;
         this.#noteOwnership(group, isSettled ? record.owned : []);

@@ -1,4 +1,4 @@
-/** Moves that cannot proceed. Each stops with a reason, and the source keeps its keys. */
+/** Tests slot moves that cannot proceed. Each stops with a reason, and the source shard keeps its keys. */
 import { slotOf, type ShardChange, type SlotRanges } from "@ferrite/node/simulation";
 import { expect, it } from "vitest";
 import { commandBytes } from "../world/command-bytes.ts";
@@ -136,7 +136,7 @@ it("a move can be cancelled while its target is down", () => {
   expect(move()).toEqual(stopped(/cancelled/));
 });
 
-it("a move can be cancelled while its source is down, unless the target is prepared", () => {
+it("a move can be cancelled while its source is down, but waits for the source if the target is ready to take the slots", () => {
   for (const step of ["open", "give"] as const) {
     const { shards, service, once } = scene();
     const [, source, target] = shards.groups;

@@ -1,4 +1,7 @@
-/** The seeds with tiering that have shards: the slots that move hold cold values and pages, and do not fit into the target's memory. */
+/**
+ * The simulation for seeds that have both tiering and shards. The moving slots hold values and collection pages on disk, and do not
+ * fit into the target's memory.
+ */
 import { hash } from "node:crypto";
 import { Prng } from "../world/prng.ts";
 import { TIERING_SEEDS_FROM, type SimulationResult } from "../world/simulation.ts";

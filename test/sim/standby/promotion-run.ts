@@ -30,7 +30,7 @@ export async function simulatePromotions(seed: number): Promise<readonly string[
 class PromotionRun {
   readonly #prng: Prng;
   readonly #world: StandbyWorld;
-  /** The nodes that an operator has given up. They stay down until the faults end. */
+  /** The nodes that an operator has declared lost. They stay down until the faults end. */
   readonly #givenUp = new Set<StandbyNode>();
   #commands = 0;
 
@@ -58,7 +58,10 @@ class PromotionRun {
     }
   }
 
-  /** Completes the promotion without the primary region. Then all nodes return, and the command runs on those given up. */
+  /**
+   * Completes the promotion without the primary region. Then all nodes return, and the command runs on those that were declared
+   * lost.
+   */
   async heal(): Promise<void> {
     const world = this.#world;
     world.lossRate = 0;
@@ -112,7 +115,10 @@ class PromotionRun {
     if (!this.#givenUp.has(node)) this.#world.start(node);
   }
 
-  /** No protocol can stop a node that has been promoted in isolation, so the operator does not give one up. */
+  /**
+   * Declares a node lost. The operator never does so for a promoted node, because no protocol can stop a node that has been
+   * promoted in isolation.
+   */
   #giveUp(node: StandbyNode): void {
     if (node.running === null && node.former === null) this.#givenUp.add(node);
   }

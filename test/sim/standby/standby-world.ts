@@ -28,7 +28,7 @@ export interface StandbyNode {
   isSuperseded: boolean;
   /** Null while the node is down. */
   running: { readonly promotion: Promotion; handler?: RequestHandler } | null;
-  /** Nodes reach each other if their sides are equal. */
+  /** The node's side of the network partition. Nodes reach each other if their sides are equal. */
   side: number;
 }
 

@@ -1,4 +1,7 @@
-/** Values and pages that are read often return to memory. The clients read on a follower, unless a test says otherwise. */
+/**
+ * Values and collection pages that tiering has moved to disk return to memory when they are read often. The clients read on a
+ * follower, unless a test says otherwise.
+ */
 import { describe, expect, it } from "vitest";
 import { playScenario } from "../mutations/scenarios/scenario.ts";
 import type { Stage } from "../mutations/scenarios/stage.ts";
@@ -95,7 +98,7 @@ function play(script: (cluster: Cluster) => void): void {
   expect(playScenario(scenario, 1)).toEqual([]);
 }
 
-describe("a frequently read cold value returns to memory", () => {
+describe("a frequently read value on disk returns to memory", () => {
   const element = (n: number): string => String(n).padEnd(500, "e");
   it.each<[string, Words[], Words[]]>([
     ["strings", sets(300), gets(0, 30)],
@@ -163,7 +166,7 @@ it("a working set larger than memory causes few moves to disk", () => {
   });
 });
 
-it("with maxdisk 0, values return only into free memory, and no key is evicted for them", () => {
+it("with maxdisk 0, values return from disk only into free memory, and no key is evicted for them", () => {
   play((cluster) => {
     cluster.ask(sets(300));
     cluster.stage.run(100);

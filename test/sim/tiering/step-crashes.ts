@@ -1,6 +1,6 @@
 /**
- * Crashes after every file system operation of the work on segments. Each run repeats the same seeded script and crashes
- * one operation later than the previous run, until the work ends before the crash.
+ * Crashes a node after each file system operation on tiering segment files. Each run repeats the same seeded script and crashes one
+ * operation later than the previous run, until the work ends before the crash.
  */
 import { playScenario } from "../mutations/scenarios/scenario.ts";
 import type { Stage } from "../mutations/scenarios/stage.ts";
@@ -36,9 +36,9 @@ function hasOnlyLiveFiles({ cold }: SimNode): boolean {
   return cold.store.list().length === cold.tier.segments().length;
 }
 
-/** Takes the snapshot that frees the files which the previous one names, and waits for their deletion. */
+/** Takes a new snapshot, which frees the segment files that only the previous snapshot references, and waits for their deletion. */
 function reclaim({ stage, data, leader, until }: Scene): void {
-  // Three sweeps pass, which must delete nothing that the previous snapshot names.
+  // Let the cleanup of unused files run three times. It must delete nothing that the previous snapshot references.
   stage.run(800);
   data.snapshot(leader);
   until("the deletion", () => hasOnlyLiveFiles(leader));
@@ -89,7 +89,7 @@ const ACTIVITIES: readonly Activity[] = [
         .segments()
         .map((one) => data.keysIn(leader, one));
       arm(leader);
-      // A replay of these writes reads the segment that they empty.
+      // Replaying these writes must read the old values from the segment that the writes leave without live values.
       for (const key of modified) data.append(leader, key);
       data.delete(leader, deleted);
       reclaim(scene);

@@ -26,7 +26,10 @@ export function keyRange(from: number, to: number): string[] {
 
 export class TieredData {
   readonly #stage: Stage;
-  /** The empty string stands for a missing key. A write without a reply leaves two values. */
+  /**
+   * The possible values of each key. The empty string stands for a missing key, and a write without a reply leaves two possible
+   * values.
+   */
   readonly #values = new Map<string, readonly string[]>();
   #writes = 0;
 
@@ -62,7 +65,7 @@ export class TieredData {
     });
   }
 
-  /** `through` precedes the command, for a script that runs it. */
+  /** `through` holds words to put before the command, such as those of a script that runs it. */
   append(node: SimNode, key: string, through: Words = []): string[] {
     return this.#write(node, [...through, "APPEND", key, "+"], [key], (value) => `${value}+`);
   }

@@ -12,7 +12,7 @@ export interface ClusterShape {
   readonly shortLivedLeaders: boolean;
   /** If false, a lagging follower cannot catch up while clients write. */
   readonly keepsUp: boolean;
-  /** At most four entries are in flight, which with a slow disk only matches the clients' write rate. */
+  /** Whether at most four entries are in flight. With a slow disk, a follower then only just matches the clients' write rate. */
   readonly barelyKeepsUp: boolean;
   /** The next three flags enable continual membership changes, disk data loss and mixed versions. */
   readonly churns: boolean;
@@ -20,7 +20,7 @@ export interface ClusterShape {
   readonly mixesVersions: boolean;
   /** Maximum relative error of a monotonic clock's rate. */
   readonly clockDrift: number;
-  /** A follower may need one snapshot after another while clients write. */
+  /** Whether a follower may need one snapshot after another while clients write. */
   readonly chasesSnapshots: boolean;
 }
 

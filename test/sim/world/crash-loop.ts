@@ -30,7 +30,7 @@ export class CrashLoop {
   /** A command that contains this text kills the process, unless the node is immune. */
   poison: string | null = null;
   isImmune = false;
-  /** Whether the poisoned command has killed the current process. */
+  /** Whether the command that contains the fatal text has killed the current process. */
   hasDied = false;
   heldAt: CommandPosition | null = null;
   safeMode!: SafeMode;
@@ -105,7 +105,10 @@ export class CrashLoop {
     this.#progress = { ...this.#progress, running: null };
   }
 
-  /** The checksum by which invariants compare entries. Copies may differ in the poisoned command, and in nothing else. */
+  /**
+   * The checksum by which invariants compare entries. Copies of an entry may differ in the command that kills the node, and in
+   * nothing else.
+   */
   readonly checksum = (entry: Entry): number => {
     const command = this.#poisonIn(entry);
     return crc32((command === null ? entry : withoutCommand(entry, command)).data, entry.kind);

@@ -1,7 +1,7 @@
 /** Adds the final disk contents to the trace, checks them for plaintext, and tests that bit flips are detected. */
 import { crc32 } from "node:zlib";
 import { undetectedCorruption } from "../invariants/corruption-is-detected.ts";
-import { valuesInTheClear } from "../invariants/nothing-in-the-clear.ts";
+import { valuesInTheClear } from "../invariants/no-plaintext-on-disk.ts";
 import type { Canary } from "./canary.ts";
 import type { Prng } from "./prng.ts";
 import type { SimNode } from "./sim-node.ts";

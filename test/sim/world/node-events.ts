@@ -31,7 +31,7 @@ export function nodeEvents(
   const parts = (): Listeners => (found ??= find());
   const failed = (node: SimNode, error: Error): void => {
     if (error instanceof Violation) throw error;
-    // This also catches a canary whose corruption a node detects in its own files.
+    // This also catches a planted defect whose corruption a node detects in its own files.
     problem(`${node.member.name} stopped: ${error.stack ?? error.message}`);
   };
   return {

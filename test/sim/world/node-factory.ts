@@ -31,7 +31,7 @@ export interface NodeFactoryOptions {
   readonly featureLevel: (name: string) => number;
 }
 
-/** Founders' ids end in 1 to 9. */
+/** The IDs of later nodes start here, because those of the founding members end in 1 to 9. */
 const LATER_IDS = 0x10;
 
 export class NodeFactory {

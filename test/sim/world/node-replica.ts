@@ -39,7 +39,7 @@ export interface ReplicaLife {
   readonly server: () => { flush(): void; readonly flushRound: { isBehind: boolean } } | undefined;
 }
 
-/** Small, so that most entries take several rounds. */
+/** The number of writes that a replica applies per round. It is small, so that most entries take several rounds. */
 const RECORDS_PER_ROUND = 3;
 
 export function replicaLimits(options: SimNodeOptions): ReplicaLimits {

@@ -7,7 +7,7 @@ import type { Scheduler } from "./scheduler.ts";
 import type { SimNode } from "./sim-node.ts";
 
 const CHANNEL = "news";
-/** A SET publishes its key here, if keyspace notifications are on. */
+/** A SET publishes its key to this channel, if keyspace notifications are on. */
 const EVENTS = "__keyevent@0__:set";
 const SCRIPT =
   "redis.call('SET', 'published', 1) return redis.call('PUBLISH', 'ne' .. 'ws', ARGV[1])";

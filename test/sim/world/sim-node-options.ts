@@ -28,7 +28,7 @@ export interface SimNodeEvents {
   touched?(node: SimNode): void;
   logWritten(node: SimNode, entries: readonly Entry[], marks: readonly EntryMark[]): void;
   becameLeader(node: SimNode): void;
-  /** A leader has suspended a slow lease holder. */
+  /** A leader has stopped granting read leases to a slow follower. */
   leaseSuspended?(): void;
   applied(
     node: SimNode,

@@ -325,7 +325,7 @@ export class SimNode {
     if (life > 1) events.restarted(this);
     const ticking = tickingOf(replica, (count) => {
       replica.tick(count);
-      this.#lookAtRepair(replica);
+      this.#checkRepair(replica);
     });
     schedule.after(prng.next() * tickMs, () => ticker.start(ticking));
   }
@@ -372,7 +372,7 @@ export class SimNode {
     return this.#featureLevel;
   }
 
-  #lookAtRepair(replica: Replica): void {
+  #checkRepair(replica: Replica): void {
     if (!this.#isRepairing || replica.core.floor() !== null) return;
     this.#isRepairing = false;
     repairIsOver(this.disk, this.places);

@@ -14,7 +14,7 @@ import { USER_KEYS } from "./user-admin.ts";
 const PAUSE_MS_MAX = 400;
 const PIPELINE_MAX = 3;
 /** Interval of the check that no node accepts a deleted user. */
-const LOOK_MS = 20;
+const POLL_MS = 20;
 
 export class UserWriters {
   readonly #nodes: readonly SimNode[];
@@ -96,7 +96,7 @@ export class UserWriters {
   }
 
   #checkLater(): void {
-    this.#scheduler.after(LOOK_MS, () => {
+    this.#scheduler.after(POLL_MS, () => {
       this.#oracle.check({
         nowMs: this.#scheduler.nowMs,
         nodes: this.#nodes,

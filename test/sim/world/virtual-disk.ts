@@ -13,7 +13,7 @@ class Inode {
   current: Buffer = Buffer.alloc(0);
   /** The contents after a crash that loses all unsynced writes. */
   durable: Buffer = Buffer.alloc(0);
-  /** Sectors that differ between the two. */
+  /** The sectors in which the current and the durable contents differ. */
   readonly dirty: Set<number> = new Set();
 
   write(bytes: Uint8Array, position: number): void {
@@ -254,7 +254,7 @@ export class VirtualDisk implements FileSystem {
     return copy;
   }
 
-  #takeRoom(growthBytes: number, path: string): void {
+  #reserveSpace(growthBytes: number, path: string): void {
     if (!this.#isFull || growthBytes <= 0) return;
     if (growthBytes > this.#freedBytes) throw systemError("ENOSPC", path);
     this.#freedBytes -= growthBytes;
@@ -273,7 +273,7 @@ export class VirtualDisk implements FileSystem {
           this.failNextWriteTo = null;
           throw systemError("EIO", path);
         }
-        this.#takeRoom(position + bytes.length - inode.current.length, path);
+        this.#reserveSpace(position + bytes.length - inode.current.length, path);
         inode.write(bytes, position);
         this.onWrite(path, bytes, position);
       },
@@ -298,13 +298,13 @@ export class VirtualDisk implements FileSystem {
       reserve: (sizeBytes) => {
         begin("write");
         if (inode.current.length < sizeBytes) {
-          this.#takeRoom(sizeBytes - inode.current.length, path);
+          this.#reserveSpace(sizeBytes - inode.current.length, path);
           inode.write(Buffer.alloc(sizeBytes - inode.current.length), inode.current.length);
         }
       },
       allocate: (startBytes, endBytes) => {
         begin("write");
-        this.#takeRoom(endBytes - inode.current.length, path);
+        this.#reserveSpace(endBytes - inode.current.length, path);
         inode.write(Buffer.alloc(endBytes - startBytes), startBytes);
         return true;
       },

@@ -125,11 +125,11 @@ export class VirtualLogWriter implements KeyedLogWriter {
       }
       let isKept = false;
       const kept = this.#canary.loseVote ? { term, vote: null } : { term, vote };
-      const isRoom = this.#hasRoom(() => {
+      const hadSpace = this.#tryWithSpace(() => {
         isKept = this.#log.keepVote(kept);
       });
       if (isKept && !this.#dead) onKept();
-      else if (!isRoom && !this.#dead) {
+      else if (!hadSpace && !this.#dead) {
         this.#scheduler.after(SPACE_RETRY_MS, () => this.keepVote({ term, vote }, onKept));
       }
     });
@@ -199,7 +199,7 @@ export class VirtualLogWriter implements KeyedLogWriter {
     this.#busy = true;
     const { low, high } = this.#speed.syncMs;
     const workMs = low + this.#prng.next() * (high - low);
-    this.#hasRoom(() => {
+    this.#tryWithSpace(() => {
       for (const task of group) task.take();
     });
     this.#workOff(group, workMs);
@@ -218,7 +218,7 @@ export class VirtualLogWriter implements KeyedLogWriter {
 
   #finish(group: readonly Task[]): void {
     if (this.#dead) return;
-    const durable = this.#hasRoom(() => {
+    const durable = this.#tryWithSpace(() => {
       this.#log.compact(this.#compactIndex);
       const [first] = group;
       if (first.finish === null) this.#log.sync();
@@ -240,15 +240,15 @@ export class VirtualLogWriter implements KeyedLogWriter {
 
   /** Preallocates the next segment, and retries while the disk is full. */
   #prepare(): void {
-    const room = this.#hasRoom(() => {
+    const isPreallocated = this.#tryWithSpace(() => {
       while (this.#log.prepare()) continue;
     });
     if (this.#dead) return;
-    this.#noteSpace(!room);
+    this.#noteSpace(!isPreallocated);
     if (!this.#log.isRolling) {
       for (const onRolled of this.#rolls.splice(0)) this.#scheduler.after(0, onRolled);
     }
-    if (room || this.#retryPlanned) return;
+    if (isPreallocated || this.#retryPlanned) return;
     this.#retryPlanned = true;
     this.#scheduler.after(SPACE_RETRY_MS, () => {
       this.#retryPlanned = false;
@@ -263,7 +263,7 @@ export class VirtualLogWriter implements KeyedLogWriter {
   }
 
   /** Returns false if `run` fails. A full disk can be retried, and any other error fails the log. */
-  #hasRoom(run: () => void): boolean {
+  #tryWithSpace(run: () => void): boolean {
     try {
       run();
       return true;

@@ -32,7 +32,10 @@ interface Endpoint {
   readonly timeMs: () => number;
 }
 
-/** Even the smallest batch is pooled, so that every workload uses the pool. Heartbeats are shorter. */
+/**
+ * The size from which entries use pooled buffers. It covers even the smallest batch, so that every workload uses the pool.
+ * Heartbeats are shorter.
+ */
 const POOLED_BYTES_MIN = 72;
 
 /** A node's pool, and the writer that retains its buffers. */
@@ -168,7 +171,7 @@ export class VirtualNetwork {
 
   protected encode(from: string, payload: PeerPayload): PendingFrame {
     const { pool, writer } = this.#memoryOf(from);
-    // Check here, because the leader would silently ignore a poisoned batch.
+    // Check here that the batch's buffer was not released and overwritten, because the leader would silently ignore such a batch.
     if (payload.kind === "forward" && !new BatchReader().open(payload.batch)) {
       throw new Violation("buffer reuse", `${from} forwards a batch that it has released`);
     }

@@ -15,7 +15,14 @@ import { Evictions } from "./evictions.ts";
 import { Faults } from "./faults/faults.ts";
 import { Prng } from "./prng.ts";
 import { lateReplies } from "./late-replies.ts";
-import { differences, hasConverged, hasLeader, isCaughtUp, isWhole, statesOf } from "./progress.ts";
+import {
+  differences,
+  hasConverged,
+  hasLeader,
+  isCaughtUp,
+  isFullyRecovered,
+  statesOf,
+} from "./progress.ts";
 import { PubSubWorkload } from "./pubsub-clients.ts";
 import { QueueWorkers } from "./queue-workers.ts";
 import { ReadLevels } from "./read-levels.ts";
@@ -49,17 +56,17 @@ const SAFETY_MS = { low: 5000, high: 20_000 };
 const CLIENTS = 4;
 /** A healed cluster must finish all requests and converge within this time. */
 const LIVENESS_MS = 60_000;
-const LOOK_MS = 20;
+const POLL_MS = 20;
 /** A rejected node retries its join after up to a minute. */
 const MEMBERSHIP_MS = 180_000;
 /**
- * After the faults, the cluster counts as recovered once all nodes have kept up for WELL_MS, or after SETTLE_MS at the
- * latest. Service is then observed for SERVICE_MS, and each reply is due within ANSWER_MS.
+ * After the faults, the cluster counts as recovered once all nodes have kept up for CAUGHT_UP_MS, or after SETTLE_MS at the
+ * latest. Service is then observed for SERVICE_MS, and each reply is due within REPLY_MS.
  */
-const WELL_MS = 500;
+const CAUGHT_UP_MS = 500;
 const SETTLE_MS = 5000;
 const SERVICE_MS = 1600;
-const ANSWER_MS = 1000;
+const REPLY_MS = 1000;
 
 /** Separate random streams, so that one workload's draws do not affect the others. */
 const AT_REST_STREAM = 0x5ea1;
@@ -186,7 +193,10 @@ class World {
       prng: this.#prng.fork(),
       shortLivedLeaders: this.#shape.shortLivedLeaders,
       dataLoss: this.#shape.losesData
-        ? { voters: () => this.#membership.voters(), isWhole: () => this.#isWhole() }
+        ? {
+            voters: () => this.#membership.voters(),
+            isFullyRecovered: () => this.#isFullyRecovered(),
+          }
         : null,
       killed: (node) => this.#nodeDied(node),
       note: (line) => this.#tracer.line(line),
@@ -247,7 +257,7 @@ class World {
       for (const node of this.#nodes) node.start();
       for (const client of this.#clients) client.start();
       this.#workload.start();
-      // Runs with short-lived leaders test leftover log tails, which more writes would overwrite.
+      // Runs with short-lived leaders get no user workload: they test leftover log tails, which more writes would overwrite.
       if (!this.#shape.shortLivedLeaders) this.#users.start();
       this.#atRest.start();
       this.#membership.start();
@@ -319,8 +329,8 @@ class World {
   }
 
   /** Whether no node lacks data and the membership could be changed. */
-  #isWhole(): boolean {
-    return this.#membership.isReady && this.#membership.isSettled && isWhole(this.#nodes);
+  #isFullyRecovered(): boolean {
+    return this.#membership.isReady && this.#membership.isSettled && isFullyRecovered(this.#nodes);
   }
 
   #setClocks(): void {
@@ -330,13 +340,13 @@ class World {
     for (const node of this.#nodes) node.clock.rate = 1 + clockDrift * (this.#prng.next() * 2 - 1);
   }
 
-  /** Runs until `endMs`, a problem, or `done`, which is polled every `LOOK_MS`. */
+  /** Runs until `endMs`, a problem, or `done`, which is polled every `POLL_MS`. */
   async #runUntil(endMs: number, done: () => boolean): Promise<void> {
-    let looksAtMs = 0;
+    let nextPollMs = 0;
     while (this.#scheduler.nowMs < endMs) {
-      if (this.#scheduler.nowMs >= looksAtMs) {
+      if (this.#scheduler.nowMs >= nextPollMs) {
         if (done()) return;
-        looksAtMs = this.#scheduler.nowMs + LOOK_MS;
+        nextPollMs = this.#scheduler.nowMs + POLL_MS;
       }
       if (!this.#scheduler.step()) return;
       if (this.#answers.turns.isDue) await this.#answers.turns.turn();
@@ -395,8 +405,8 @@ class World {
     this.#users.allInContact = true;
     const fromMs = this.#scheduler.nowMs;
     await this.#runUntil(fromMs + SERVICE_MS, () => false);
-    const untilMs = fromMs + SERVICE_MS - ANSWER_MS;
-    this.#problems.push(...this.#users.overdue({ fromMs, untilMs, answerMs: ANSWER_MS }));
+    const untilMs = fromMs + SERVICE_MS - REPLY_MS;
+    this.#problems.push(...this.#users.overdue({ fromMs, untilMs, answerMs: REPLY_MS }));
     this.#checkAnswers(fromMs, "long after the faults");
   }
 
@@ -419,7 +429,7 @@ class World {
   }
 
   #checkAnswers(fromMs: number, when: string): void {
-    const time = { fromMs, untilMs: fromMs + SERVICE_MS - ANSWER_MS, answerMs: ANSWER_MS };
+    const time = { fromMs, untilMs: fromMs + SERVICE_MS - REPLY_MS, answerMs: REPLY_MS };
     for (const late of lateReplies(this.#record, time)) {
       this.#problems.push(`liveness: ${when}, ${late}, ${statesOf(this.#nodes)}`);
     }
@@ -440,7 +450,7 @@ class World {
       const { nowMs } = this.#scheduler;
       const isForming = nodes.some((node) => node.replica?.machine.members.awaitsRaise === true);
       if (isForming || !hasLeader(nodes) || !isCaughtUp(nodes)) sinceMs = nowMs;
-      return nowMs - sinceMs >= WELL_MS;
+      return nowMs - sinceMs >= CAUGHT_UP_MS;
     });
   }
 

@@ -1,4 +1,4 @@
-/** Skipping a command in safe mode. */
+/** Defects in how safe mode skips a command that crashes the nodes. */
 import { inScenario, type Mutation } from "../mutation.ts";
 
 const REPLICA = "packages/node/src/cluster/replica";

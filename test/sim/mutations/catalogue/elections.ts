@@ -104,7 +104,7 @@ export const elections: readonly Mutation[] = [
         replace: "  state.outbox.send(response);",
       },
     ],
-    // Needs more seeds: power must fail before either copy of the vote is on disk.
+    // This defect needs more seeds, because power must fail before either copy of the vote is on disk.
     hunts: [inScenario("two-candidates", 60)],
   },
   {

@@ -15,7 +15,7 @@ const REPAIRS = "packages/node/src/cluster/replica/tiering/segment-repairs.ts";
 const SPILLER = "packages/node/src/cluster/replica/eviction/spiller.ts";
 const SPILLS = "packages/node/src/engine/state-machine/spills.ts";
 const TIER = "packages/node/src/cluster/replica/tiering/cold-tier.ts";
-/** Every read of a value that is not in memory blocks. */
+/** With this patch, every read of a value on disk blocks the event loop instead of waiting asynchronously. */
 const NO_WAITS = {
   file: "packages/node/src/cluster/replica/tiering/cold-wait.ts",
   find: "export const WAITS_MAX = 256;",

@@ -186,13 +186,13 @@ const strangers: Scenario = {
   about: "a node outside the configuration sends random requests, responses and votes",
   members: 3,
   play(stage) {
-    const stranger = "99999999-0000-4000-8000-000000000009";
+    const nonMemberId = "99999999-0000-4000-8000-000000000009";
     const disturb = (): void => {
       for (const node of stage.nodes) {
         const term = node.replica!.core.term();
-        const ends = { from: stranger, to: node.member.id, term };
+        const ends = { from: nonMemberId, to: node.member.id, term };
         for (const message of stage.prng.chance(0.5) ? strayResponses(ends) : strayRequests(ends)) {
-          node.replica!.onPayload(stranger, { kind: "raft", message }, 0);
+          node.replica!.onPayload(nonMemberId, { kind: "raft", message }, 0);
         }
       }
     };

@@ -1,4 +1,4 @@
-/** Scenarios in which single cold values are corrupt on several members at once. */
+/** Scenarios in which individual cold values (values that tiering has moved to disk) are corrupt on several members at once. */
 import type { ColdPlace } from "@ferrite/storage";
 import { forgetLog } from "../../tiering/step-crashes.ts";
 import { keyRange, TIERED, TieredData } from "../../tiering/tiered-data.ts";
@@ -132,7 +132,7 @@ const valuesCorruptEverywhere: Scenario = {
       stage.until("the report of the lost key", () => named() === lost);
     }
 
-    // A standby prepares its promotion in this way, when the leader is gone.
+    // Restart with empty caches, as a standby does when it prepares its promotion after the leader is gone.
     data.rest();
     emptyCaches(stage, data, [late, third]);
     stage.write(stage.servingLeader());

@@ -8,7 +8,7 @@ import type { Stage } from "./stage.ts";
 const SUPERVISOR_MS = 20;
 const SUPERVISED_MS_MAX = 30_000;
 
-/** Writes one batch with a poisoned command in its middle. The commands before it are acknowledged. */
+/** Writes one batch with a command in its middle that crashes the node. The commands before it are acknowledged. */
 function poison(stage: Stage, origin: SimNode): AppendRecord {
   stage.write(origin);
   stage.run(100);

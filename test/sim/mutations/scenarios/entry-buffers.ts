@@ -1,4 +1,4 @@
-/** Holders of pooled entry buffers that are slower than the log's cache. */
+/** Scenarios in which a component still holds a pooled entry buffer after the log's cache has released it. */
 import { bringsEntries } from "./message-of.ts";
 import type { Scenario } from "./scenario.ts";
 

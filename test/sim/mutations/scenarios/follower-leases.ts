@@ -11,7 +11,7 @@ interface Roles {
   readonly other: SimNode;
 }
 
-/** The holder's clock is a tenth slower than the others, which is the most that leases tolerate. */
+/** The lease holder's clock runs 10% slower than the others, which is the most that leases tolerate. */
 const SLOW_CLOCK_RATE = 0.9;
 
 function scenario(
@@ -81,7 +81,8 @@ export const followerLeaseScenarios: readonly Scenario[] = [
       stage.isolate(holder);
       writeThenRead(stage, leader, holder);
     },
-    // The margin only matters for a grant of the full length, which the leader's own lease would cut short.
+    // Use short follower leases. The safety margin only matters for a lease of the full length, and the leader's own lease would
+    // cut a longer one short.
     { followerLeaseMsMax: 150 },
   ),
   scenario(

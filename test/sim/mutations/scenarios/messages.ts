@@ -65,7 +65,8 @@ const toldOfAWrite: Scenario = {
     });
     const publish = talk(stage, near, () => undefined);
     listen("SUBSCRIBE", "c");
-    // Only a session's later reads could miss the write, because all others are confirmed.
+    // Use a later read of a `session` connection: only such a read could miss the write, because all other reads are confirmed with
+    // the leader.
     expected.push(-1, 0);
     read("FERRITE.CONSISTENCY", "session");
     read("GET", "k");

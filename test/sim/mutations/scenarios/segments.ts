@@ -1,4 +1,7 @@
-/** Scenarios in which files of cold values are corrupt, lost, unreadable or cannot be written. */
+/**
+ * Scenarios in which segments (the files of values that tiering has moved to disk) are corrupt, lost, unreadable or cannot be
+ * written.
+ */
 import { forgetLog } from "../../tiering/step-crashes.ts";
 import { keyRange, TIERED, TieredData } from "../../tiering/tiered-data.ts";
 import type { SimNode } from "../../world/sim-node.ts";
@@ -140,7 +143,7 @@ const coldValuesModified: Scenario = {
   },
 };
 
-/** A snapshot visits this many keys in several rounds. */
+/** With this many keys, taking a snapshot spans several rounds of the replica's loop. */
 const SMALL_KEYS = 3000;
 
 const spillDuringSnapshot: Scenario = {
@@ -154,7 +157,7 @@ const spillDuringSnapshot: Scenario = {
     data.ask(leader, ["MSET", ...keyRange(0, SMALL_KEYS).flatMap((key) => [`small${key}`, "1"])]);
     data.set(leader, keyRange(0, 130));
     data.rest();
-    // The entry that moves values follows the write, and is applied in the round after its commit.
+    // The log entry that moves values to disk follows the write, and is applied in the round after its commit.
     const isDue = (): boolean => leader.facts()!.commitIndex > leader.facts()!.appliedIndex;
     const key = keyRange(130, 150).find((one) => data.set(leader, [one]) && stage.wait(isDue, 10));
     if (key === undefined) stage.violated("liveness", "no value has moved");
@@ -240,7 +243,8 @@ const segmentPeerSilent: Scenario = {
       kind === "segmentRead" && to === third.member.id ? "drop" : "pass",
     );
     follower.start();
-    // This allows one timeout. Twelve segments, four at a time, would otherwise take three.
+    // The time limit allows for one fetch timeout. Fetching twelve segments, four at a time, from an unresponsive node would take
+    // three timeouts.
     const { latestIndex } = leader.replica!.snapshots;
     stage.until("the transfer", () => (follower.facts()?.appliedIndex ?? 0) >= latestIndex, 7000);
     data.verify();

@@ -182,7 +182,8 @@ const noRoomForBoth: Scenario = {
   members: 3,
   stepMs: 2,
   play(stage) {
-    // A write before the feature level is first raised would turn the raise into an upgrade, after which every node has a snapshot.
+    // Wait for the first rise of the feature level. A write before it would turn the rise into an upgrade, after which every node
+    // has a snapshot.
     const { members } = stage.servingLeader().replica!.machine;
     stage.until("raising the feature level", () => !members.awaitsRaise);
     const { follower } = lagBehind(stage);

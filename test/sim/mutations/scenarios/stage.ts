@@ -55,7 +55,7 @@ export class Stage {
   elections = 0;
   /** Undefined unless the scenario moves values to disk. */
   tiering: NodeTiering | undefined;
-  /** The situations that the cold values have reached so far. */
+  /** The notable tiering situations that this run has reached so far. */
   readonly situations: Set<string> = new Set();
   readonly #scheduler: Scheduler = new Scheduler();
   readonly #invariants: readonly Invariant[] = [

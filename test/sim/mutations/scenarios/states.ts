@@ -196,7 +196,7 @@ const twoAreBusy: Scenario = {
     fill(stage);
     onlyTheseStop(stage, []);
     const leader = stage.servingLeader();
-    // An open snapshot walk stands for a long-running snapshot of a large keyspace.
+    // Keep a snapshot's iteration over the keys open, to imitate a long-running snapshot of a large keyspace.
     const walks = stage.others(leader).map(({ replica }) => {
       return replica!.machine.keyspace.beginSnapshot();
     });

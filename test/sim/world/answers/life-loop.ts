@@ -2,7 +2,7 @@
 import type { EventLoop, LoopTimer } from "@ferrite/node/simulation";
 
 /** Each clock read advances time by this much. Otherwise no time slice would ever end. */
-const LOOK_MS = 0.02;
+const CLOCK_READ_MS = 0.02;
 
 export interface LifeTime {
   readonly monotonicMs: () => number;
@@ -13,14 +13,14 @@ export interface LifeTime {
 
 export class LifeLoop implements EventLoop {
   readonly #time: LifeTime;
-  #looks = 0;
+  #clockReads = 0;
 
   constructor(time: LifeTime) {
     this.#time = time;
   }
 
   nowMs(): number {
-    return this.#time.monotonicMs() + ++this.#looks * LOOK_MS;
+    return this.#time.monotonicMs() + ++this.#clockReads * CLOCK_READ_MS;
   }
 
   soon(run: () => void): void {

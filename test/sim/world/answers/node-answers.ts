@@ -31,8 +31,11 @@ export const ASKERS: readonly CacheCaller[] = [
   },
 ];
 
-/** See RESTARTS in packages/node/src/search/worker/limits.ts. */
-const LOSSES_WAITED_FOR = 2;
+/**
+ * The number of worker crashes that one process may get. After more, the restart delay (RESTARTS in
+ * packages/node/src/search/worker/limits.ts) would outlast the run.
+ */
+const WORKER_CRASHES_MAX = 2;
 
 export class NodeSemanticCache {
   readonly index: SemanticCacheIndex;
@@ -43,7 +46,7 @@ export class NodeSemanticCache {
   readonly isLoading: () => boolean;
   readonly #prng: Prng;
   #thread: VirtualVectors | null = null;
-  #lossesLeft = LOSSES_WAITED_FOR;
+  #crashesLeft = WORKER_CRASHES_MAX;
 
   constructor(server: RespServer, state: LiveReplicaView, time: LifeTime, prng: Prng) {
     this.#prng = prng;
@@ -79,9 +82,9 @@ export class NodeSemanticCache {
    * run.
    */
   loseThread(): boolean {
-    if (this.#lossesLeft === 0) return false;
+    if (this.#crashesLeft === 0) return false;
     const thread = this.#thread;
-    if (thread !== null) this.#lossesLeft--;
+    if (thread !== null) this.#crashesLeft--;
     this.#thread = null;
     thread?.lose();
     return thread !== null;

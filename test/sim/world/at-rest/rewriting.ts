@@ -52,7 +52,7 @@ export class SimRewriting {
   readonly #parts: RewritingParts;
   #state: "idle" | "running" | "stopped" = "idle";
   #hasNewKeys = false;
-  /** The last entry that may be in a segment from before the last roll. */
+  /** The index of the last entry that may be in a log segment from before the last switch to a new segment. */
   #rolledAt = 0;
   /** Index of the snapshot up to which compaction was last requested. */
   #compactedAt = 0;
@@ -179,7 +179,7 @@ export class SimRewriting {
     }
     const isSnapshot = ({ path }: AtRestFile): boolean => path.startsWith(this.#snapshotDirectory);
     if (this.#compactedAt === latest.index && !plain.every(isSnapshot)) {
-      // A plaintext segment holds overwritten entries whose indexes exceed the last index at the roll.
+      // A plaintext segment may hold overwritten entries whose indexes exceed the last index at the switch to a new segment.
       if (machine.appliedIndex > latest.index) replica.snapshots.takeNow();
     }
     log.compact(latest.index);

@@ -13,12 +13,12 @@ export interface DataLossOptions {
   /** The current voters, or none while the configuration is unsettled. */
   readonly voters: () => readonly SimNode[];
   /** Whether all nodes are members, caught up and not repairing. */
-  readonly isWhole: () => boolean;
+  readonly isFullyRecovered: () => boolean;
 }
 
-const LOOK_MS = 200;
+const POLL_MS = 200;
 const WAIT_MS = 4000;
-/** With fewer voters, the quorum cannot spare one. */
+/** The minimum number of voters for data loss. With fewer, the quorum cannot spare a voter. */
 const VOTERS_MIN = 3;
 const BACK_WITHIN_MS = [5, 500, 3000];
 
@@ -49,10 +49,10 @@ export class DataLoss {
   strike(withinMs: number = WAIT_MS): void {
     if (this.#affected !== null) return;
     const voters = this.#options.voters();
-    if (voters.length < VOTERS_MIN || !this.#options.isWhole()) {
+    if (voters.length < VOTERS_MIN || !this.#options.isFullyRecovered()) {
       if (withinMs <= 0) return;
-      this.#scene.scheduler.after(LOOK_MS, () => {
-        if (!this.#scene.isHealed) this.strike(withinMs - LOOK_MS);
+      this.#scene.scheduler.after(POLL_MS, () => {
+        if (!this.#scene.isHealed) this.strike(withinMs - POLL_MS);
       });
       return;
     }
@@ -138,8 +138,8 @@ export class DataLoss {
 
   /** Polls until the cluster has recovered from the fault. */
   #pollRecovery(): void {
-    this.#scene.scheduler.after(LOOK_MS, () => {
-      if (this.#options.isWhole()) this.#affected = null;
+    this.#scene.scheduler.after(POLL_MS, () => {
+      if (this.#options.isFullyRecovered()) this.#affected = null;
       else this.#pollRecovery();
     });
   }

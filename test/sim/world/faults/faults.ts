@@ -99,8 +99,8 @@ export class Faults {
   #abandon(voters: readonly SimNode[]): void {
     const { prng, abandoned } = this.scene;
     const most = Math.ceil(voters.length / 2) - 1;
-    const isWhole = this.#dataLoss?.isOver ?? true;
-    if (most < 1 || !isWhole || !prng.chance(MINORITY_STAYS_RATE)) return;
+    const isDataIntact = this.#dataLoss?.isOver ?? true;
+    if (most < 1 || !isDataIntact || !prng.chance(MINORITY_STAYS_RATE)) return;
     const count = prng.between(1, most + 1);
     const left = [...voters];
     for (let turn = 0; turn < count; turn++) {

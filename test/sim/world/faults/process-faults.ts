@@ -88,7 +88,8 @@ export class ProcessFaults {
 
   pause(node: SimNode): void {
     if (!node.isUp || node.isPaused) return;
-    // Alternate instead of drawing, because an extra random number would change the regression seeds.
+    // Alternate between a process pause and a machine suspension instead of drawing one, because an extra random number would
+    // change the regression seeds.
     this.#isNextAsleep = !this.#isNextAsleep;
     this.#scene.count(this.#isNextAsleep ? "suspended machine" : "pause");
     node.pause(this.#isNextAsleep);

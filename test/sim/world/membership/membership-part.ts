@@ -34,7 +34,7 @@ export class MembershipPart {
   readonly #nodes: SimNode[];
   #names: number;
   #isHealed = false;
-  /** Last change that was counted. */
+  /** Identifies the last membership change that was counted in the statistics. */
   #counted = 0;
 
   constructor(options: MembershipPartOptions) {
@@ -75,8 +75,8 @@ export class MembershipPart {
     const { machine } = newest.replica!;
     const { voters, votersOutgoing } = machine.configuration;
     const nodes = this.#nodes.filter(({ member }) => voters.includes(member.id));
-    const isWhole = nodes.length === voters.length && votersOutgoing.length === 0;
-    return isWhole && underWay(machine.members.change) === null ? nodes : [];
+    const hasAllVoters = nodes.length === voters.length && votersOutgoing.length === 0;
+    return hasAllVoters && underWay(machine.members.change) === null ? nodes : [];
   }
 
   /** Whether no change is in progress and every node lists exactly the nodes in service as members. */

@@ -11,7 +11,7 @@ import type {
 import type { Scheduler } from "../scheduler.ts";
 import type { VirtualNetwork } from "../virtual-network.ts";
 
-const LOOK_MS = 250;
+const POLL_MS = 250;
 
 /** One process of a node. */
 export interface LinkedLife {
@@ -37,11 +37,11 @@ export class SimLinks {
   attach(life: LinkedLife): MemberLinks {
     const own = new Life(life, (peer) => this.levelOf(life.nodeId, peer));
     this.#lives.set(life.nodeId, own);
-    const look = (): void => {
-      this.#look(own);
-      life.schedule.after(LOOK_MS, look);
+    const poll = (): void => {
+      this.#poll(own);
+      life.schedule.after(POLL_MS, poll);
     };
-    life.schedule.after(LOOK_MS, look);
+    life.schedule.after(POLL_MS, poll);
     return own;
   }
 
@@ -61,7 +61,7 @@ export class SimLinks {
     return !isRemoved(left, right) && !isRemoved(right, left);
   }
 
-  #look(own: Life): void {
+  #poll(own: Life): void {
     const { nodeId, isMember, self } = own.life;
     const { priority: _own, ...record } = self();
     const request = { ...record, region: "", hasJoinToken: false };

@@ -14,7 +14,7 @@ import type { ColdReports } from "./cold-watch.ts";
 const CLIENTS = 4;
 const KEYS_PER_CLIENT = 50;
 const PAUSE_MS_MAX = 60;
-/** A client creates its keys in pipelines of this length. */
+/** A client creates its keys in pipelines of this many commands. */
 const FILLED_AT_ONCE = 10;
 /** The longest strings exceed a segment. */
 const ITEMS = { low: 6, high: 30 };
@@ -111,7 +111,7 @@ export class ColdClients {
         this.#next(connection, keys);
       };
       this.#busy++;
-      // This also connects, so that a node that is down does not retire keys.
+      // Selecting the level also opens the connection, so that no key gets an unknown value merely because its node is down.
       connection.ask([["FERRITE.CONSISTENCY", "linearizable"]], (chosen) => {
         if (chosen?.[0].kind !== "text") return connection.forget(ended);
         const requests = this.#requests(keys);
@@ -204,7 +204,7 @@ export class ColdClients {
     );
   }
 
-  /** The padding is what the check for plaintext on encrypted disks finds. */
+  /** The items are padded with text that the check for plaintext on encrypted disks searches for. */
   #items(type: ColdType, count: number): string[] {
     const bytes = this.#options.prng.between(40, type.itemBytesMax);
     const item = (): string =>

@@ -7,7 +7,7 @@ type Words = readonly string[];
 export interface ColdType {
   /** Items end in a semicolon. */
   readonly itemBytesMax: number;
-  /** A value with more items is deleted. */
+  /** The workload deletes a value that has more items than this. */
   readonly itemsMax: number;
   /** Creates the key. It replaces an existing value, unless it is the same function as `add`. */
   create(key: string, items: Words): Words;
@@ -18,7 +18,10 @@ export interface ColdType {
   itemsIn(reply: SimReply): Words;
 }
 
-/** PACKED collections stay packed. SMALL ones have a few pages, which move together, and LARGE ones have many. */
+/**
+ * PACKED collections stay in the packed encoding. SMALL ones have a few B+ tree pages, which move to disk together, and LARGE ones
+ * have many.
+ */
 const PACKED = { itemBytesMax: 60, itemsMax: 60 };
 const SMALL = { itemBytesMax: 200, itemsMax: 60 };
 const LARGE = { itemBytesMax: 400, itemsMax: 200 };

@@ -1,6 +1,6 @@
 /**
- * The invariants of cold values. It keeps the bytes of every segment that any node has sealed, and compares each file
- * and each read with them. It also counts the situations that a run reaches.
+ * The invariants of cold values, which tiering has moved to segment files on disk. It keeps the bytes of every segment that any
+ * node has sealed, and compares each file and each read with them. It also counts the situations that a run reaches.
  */
 import {
   BatchKind,
@@ -23,7 +23,10 @@ export interface ColdReports {
 export class ColdWatch {
   readonly count: (kind: string) => void;
   clientReads = 0;
-  /** A read that runs later than its dispatch, such as behind a pipelined write, blocks if its value has moved meanwhile. */
+  /**
+   * The number of client reads that blocked the event loop. A read that runs later than its dispatch, such as behind a pipelined
+   * write, blocks if its value has moved to disk meanwhile.
+   */
   blockingClientReads = 0;
   /** The largest total length that the cold values have had. */
   liveBytesMax = 0;
@@ -37,7 +40,10 @@ export class ColdWatch {
     this.#problem = problem;
   }
 
-  /** Checks what passes between a state machine and its tier. While `isPeeking`, reads do not reach the tier. */
+  /**
+   * Checks what passes between a state machine and its disk tier. While `isPeeking` (the simulator itself is reading), reads do not
+   * reach the tier.
+   */
   observe(node: SimNode, tier: ColdTier, isPeeking: () => boolean): ColdValues {
     this.#nodes.add(node);
     return {

@@ -1,4 +1,7 @@
-/** The cold tier of a simulated node, wired as packages/node/src/app/startup/boot/open-replica.ts does. */
+/**
+ * The cold tier (the on-disk store of values) of a simulated node, wired as packages/node/src/app/startup/boot/open-replica.ts
+ * does.
+ */
 import {
   ColdTier,
   distrustState,

@@ -1,4 +1,4 @@
-/** Faults of the files of cold values. */
+/** Faults of segment files, which hold the values that tiering has moved to disk. */
 import type { ColdPlace, ColdSegment } from "@ferrite/storage";
 import type { Prng } from "../prng.ts";
 import type { SimNode } from "../sim-node.ts";

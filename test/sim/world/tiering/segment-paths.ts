@@ -1,4 +1,4 @@
-/** Where a simulated node keeps the files of cold values. */
+/** Where a simulated node keeps its segment files, which hold the values that tiering has moved to disk. */
 import type { ColdSegment } from "@ferrite/storage";
 
 export const COLD_DIRECTORY = "data/cold";

@@ -1,9 +1,12 @@
-/** The conditions that a node's files of cold values must meet once the faults and the writes have ended. */
+/** The conditions that a node's tiering segment files must meet once the faults and the writes have ended. */
 import type { SimNode } from "../sim-node.ts";
 import type { ColdWatch } from "./cold-watch.ts";
 import { COLD_DIRECTORY, segmentPath } from "./segment-paths.ts";
 
-/** A node takes no snapshot only to free less than this, plus half the size of the snapshot. */
+/**
+ * A node does not take a snapshot merely to free disk space unless that frees at least this many bytes plus half the snapshot's
+ * size.
+ */
 const SUPERSEDED_BYTES = 64 * 1024;
 
 export class SettledFiles {
@@ -31,7 +34,7 @@ export class SettledFiles {
       tier.readSegment(segment, (error) => {
         if (error === null && this.#watch.isIntact(node, segment)) reads.set(segment.id, true);
         else {
-          // A file that is open stays readable after its header was corrupted or its name was lost.
+          // Close the files first, because an open file stays readable after its header was corrupted or its name was lost.
           node.cold.store.close();
           reads.delete(segment.id);
         }

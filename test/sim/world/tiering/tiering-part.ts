@@ -12,7 +12,10 @@ const CHECK_INTERVAL_MS = 250;
 const FAULT_PAUSE_MS_MAX = 2000;
 /** The quota counts as reached when a value of this length would not fit. */
 const VALUE_BYTES_MAX = 24 * 1024;
-/** This many reads of clients may block, plus this share. See `ColdWatch.blockingClientReads`. */
+/**
+ * The tolerated number of client reads that block the event loop: this minimum plus the share below. See
+ * `ColdWatch.blockingClientReads`.
+ */
 const BLOCKING_READS_MIN = 5;
 const BLOCKING_PART_MAX = 0.05;
 

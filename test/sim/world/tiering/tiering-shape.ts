@@ -6,7 +6,7 @@ import { ColdWatch, type ColdReports } from "./cold-watch.ts";
 import type { NodeTiering } from "./node-cold.ts";
 
 const KIB = 1024;
-/** No run reaches this quota. */
+/** A disk quota that no run reaches. */
 export const ROOMY_DISK_BYTES: number = 64 * KIB * KIB;
 
 export interface TieringShape {
@@ -32,7 +32,7 @@ export function drawTiering(
   const limits = {
     ...drawn.limits,
     maxMemoryBytes,
-    // The snapshots and the write rate are many times those of other runs.
+    // Runs with tiering have many times the snapshot size and write rate of other runs.
     snapshotLogBytes: prng.pick([32, 128, 1024]) * KIB,
     snapshotChunkBytes: prng.pick([16, 1024]) * KIB,
     inflightMessagesMax: 64,
@@ -45,7 +45,8 @@ export function drawTiering(
       barelyKeepsUp: false,
       chasesSnapshots: false,
       mixesVersions: false,
-      // The victim may have to drop its state, and three nodes survive only one such loss at a time.
+      // The node with faulty segment files may have to drop its state, and three nodes survive only one such loss at a time, so
+      // membership changes are off.
       churns: drawn.churns && !hasVictim,
       losesData: drawn.losesData && !hasVictim,
     },

@@ -101,7 +101,7 @@ async function expectNoErrorsOnOthers(): Promise<void> {
 }
 
 it.skipIf(!canMount)(
-  "serves local reads while its data and log disks are full, and recovers when space is freed",
+  "a node serves local reads while its data and log disks are full, and recovers when space is freed",
   async () => {
     data.fill();
     logs.fill();
@@ -129,7 +129,7 @@ it.skipIf(!canMount)(
 );
 
 it.skipIf(!canMount)(
-  "keeps appending to its Raft log when clients have used up all file descriptors",
+  "a node keeps appending to its Raft log when clients have used up all file descriptors",
   async () => {
     const { port, httpPort } = cluster.nodes[TROUBLED];
     for (let at = 0; at < DESCRIPTORS_MAX; at++) {
@@ -158,7 +158,7 @@ it.skipIf(!canMount)(
 );
 
 it.skipIf(!canMount)(
-  "rejects a user who was deleted while the node was paused for a minute",
+  "a node that was paused for a minute rejects a user who was deleted during the pause",
   async () => {
     const administrator = await cluster.client(OTHERS[0]);
     expect(
@@ -166,7 +166,7 @@ it.skipIf(!canMount)(
     ).toBe("OK");
     await administrator.call("SET", "greeting", "old");
     const guest = await cluster.client(TROUBLED);
-    // Both writes went to another node, so this one may lag.
+    // Retry, because the user was created through another node and this node may lag.
     await until("the guest is known", async () => {
       return (await guest.call("AUTH", "guest", "secret")) === "OK";
     });

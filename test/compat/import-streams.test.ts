@@ -33,7 +33,7 @@ describe.skipIf(missing !== null)("ferrite import copies the streams of Redis 8"
     );
     await session.close();
     await theirs.ask([
-      // Idempotent entries, whose duplicates are recognized by producer and ID.
+      // XADD with IDMP is idempotent: the server recognizes a duplicate by its producer name and idempotency ID.
       ["XADD", "produced", "IDMP", "producer", "first", "1-1", "k", "v"],
       ["XADD", "produced", "IDMP", "producer", "second", "2-1", "k", "v"],
       ["XGROUP", "CREATE", "produced", "group", "0"],

@@ -9,7 +9,7 @@ const ELEMENT = Buffer.from("*2\r\n$3\r\nkey\r\n$7\r\nelement\r\n");
 const ignore = (): void => undefined;
 
 /** Holds at most one blocked client or one element per key. */
-export class Takers {
+export class BlockedPops {
   readonly #waiting = new Map<string, ByteStream>();
   readonly #given = new Set<string>();
 

@@ -1,13 +1,13 @@
 /** Generates steps in which clients push to, pop from, change and block on a few keys. */
 import type { Prng } from "./prng.ts";
-import type { Step } from "./waiting-conversation.ts";
+import type { Step } from "./blocking-conversation.ts";
 
 const KEYS: readonly string[] = ["a", "b", "c"];
 const DATABASES: readonly string[] = ["0", "0", "1"];
 const READ_GROUP: readonly string[] = ["XREADGROUP", "GROUP", "g", "worker", "BLOCK", "0"];
 const SIDES: readonly string[] = ["LEFT", "RIGHT"];
 
-/** Writes to two databases. */
+/** A script that writes to two databases. */
 const SCRIPT =
   "redis.pcall('RPUSH', KEYS[1], ARGV[3]) redis.call('SELECT', ARGV[1]) redis.pcall('ZADD', ARGV[2], 1, ARGV[3])";
 

@@ -52,8 +52,8 @@ export class Conversation {
   }
 
   /**
-   * Runs a step and returns its replies. `awaited` lists the clients that must get one, if the other server has shown
-   * that.
+   * Runs a step and returns its replies. `awaited` lists the clients that must get a reply, if that is known from running the step
+   * on the other server.
    */
   async play(step: Step, awaited: readonly number[] | null): Promise<Answers> {
     const { client, words } = step;

@@ -10,7 +10,7 @@ import { median } from "../statistics.ts";
 const GETS = { connections: 50, pipeline: 1, keyCount: 1000, valueBytes: 64, seed: 1 } as const;
 const WARMUP_MS = 1000;
 const GETS_MS = 5000;
-/** Single rounds deviate from the median by up to a fifth. */
+/** The number of rounds. Several are needed, because a single round deviates from the median by up to a fifth. */
 const ROUNDS = 25;
 const ROUND_MS = 2000;
 

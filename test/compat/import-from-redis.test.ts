@@ -17,7 +17,7 @@ const missing = missingRedis();
 const ROUNDS = 10;
 const REQUESTS_PER_ROUND = 100;
 const PROFILES = ["mixed", "hashes", "sets", "sortedSets", "streams"] as const;
-/** The last one stays selected for the rest of the test. */
+/** The databases that the test fills. The last one stays selected for the rest of the test. */
 const DATABASES = ["1", "15", "0"];
 /** Enough members that the collection is imported in parts. */
 const LARGE = Array.from({ length: 60_000 }, (_, at) => `member:${at}`);

@@ -8,8 +8,8 @@ import { TestCluster } from "../e2e/harness/cluster.ts";
 import { Prng } from "./prng.ts";
 import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
 import { SocketTarget } from "./socket-target.ts";
-import { Conversation, type Answers, type Step } from "./waiting-conversation.ts";
-import { WaitingSteps } from "./waiting-steps.ts";
+import { Conversation, type Answers, type Step } from "./blocking-conversation.ts";
+import { WaitingSteps } from "./blocking-steps.ts";
 
 const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(8));
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);

@@ -31,7 +31,7 @@ describe.skipIf(missing !== null)("The file of ferrite export", () => {
   beforeAll(async () => {
     node = await OneNode.start();
     ours = openSession(Number(node.port));
-    // A new cluster accepts this command only once its feature level has risen.
+    // Retry, because a new cluster accepts BF.ADD only once its feature level has risen.
     await eventually(async () => expect(await ours.askOne("BF.ADD", "seen", "a")).toBe(1));
     await ours.ask([
       ["SET", "text", "1"],
@@ -118,7 +118,7 @@ describe.skipIf(missing !== null)("The file of ferrite export", () => {
     expect(await theirs.askOne("VCARD", name)).toBe(ELEMENTS - 299);
   }
 
-  test("targets an older Redis on request, and reports what it leaves out", async () => {
+  test("is compatible with an older Redis on request, and the export reports what it leaves out", async () => {
     const exported = await exportFile("--for", "7.0");
     expect(exported).toMatchObject({
       keys: 1,
