@@ -40,7 +40,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/cli/test/{late-loading,member/change-membership,shard/shard-command}",
     "packages/node/test/{app/startup/node-access,platform/tls/presented-chain}",
     "packages/node/test/cluster/gossip/{libp2p-network,hostile-member}",
-    "packages/node/test/server/{http/request-pace,redis/reply-uptake}",
+    "packages/node/test/server/{http/request-throttle,redis/slow-readers}",
     "packages/node/test/engine/{lua/javascript-stack,state-machine/errors}",
     "packages/node/test/app/startup/progress-recorder",
     "packages/storage/test/disk/worker-log-writer",

@@ -36,7 +36,7 @@ describe("the settings of encryption at rest", () => {
     expect(parse({}).config).toMatchObject({ atRestEncryption: false, atRestKeyFile: null });
   });
 
-  it("need exactly one source for the key-encryption key (S40)", () => {
+  it("require exactly one source for the key-encryption key (S40)", () => {
     expect(problemsOf({ "at-rest-encryption": "yes" })).toMatch(
       /needs a key-encryption key: set one of at-rest-key-file, at-rest-key or at-rest-vault-address/,
     );

@@ -55,7 +55,7 @@ describe("seeds", () => {
     );
   });
 
-  it("are limited to 16, and seeds-dns-servers to 8 IP addresses", () => {
+  it("are limited to 16, and seeds-dns-servers is limited to 8 IP addresses", () => {
     const list = (count: number): string =>
       Array.from({ length: count }, (_, i) => `10.0.0.${i}:1`).join(",");
     expect(configOf({ seeds: list(16) }).seeds).toHaveLength(16);
@@ -65,14 +65,14 @@ describe("seeds", () => {
     expect(refusalOf({ "seeds-dns-servers": "dns.example.org:53" })).toContain("not an IP address");
   });
 
-  it("need certificates, as peers do", () => {
+  it("require peer certificates, as the peers setting does", () => {
     expect(refusalOf({ seeds: "a:1", "peer-tls-cert-file": "" })).toMatch(
       /^--seeds: seeds: are set, and nodes connect to each other only over mutual TLS/,
     );
   });
 });
 
-describe("the set of founders", () => {
+describe("the set of founding members of a cluster", () => {
   const foundersWith = (values: Readonly<Record<string, string>>) => foundersOf(configOf(values));
   const seeds = "ferrite.example.org:16379";
 
@@ -93,16 +93,19 @@ describe("the set of founders", () => {
     ["ferrite-1.ferrite.shop.svc", [0, 1, 2].map((i) => `ferrite-${i}.ferrite.shop.svc`)],
     ["db10", ["db0", "db1", "db2"]],
     ["db02", ["db00", "db01", "db02"]],
-  ])("is derived from a member count and the node's name: %s", (name, founders) => {
-    expect(foundersWith({ "node-name": name, seeds, "expected-members": "3" })).toEqual(founders);
-  });
+  ])(
+    "is derived from the count in expected-members and the ordinal in the node's name: %s",
+    (name, founders) => {
+      expect(foundersWith({ "node-name": name, seeds, "expected-members": "3" })).toEqual(founders);
+    },
+  );
 
   it("is the list in expected-members, regardless of peers", () => {
     const named = { "expected-members": "oslo,bergen", peers: "tromso=h:1" };
     expect(foundersWith(named)).toEqual(["bergen", "oslo"]);
   });
 
-  it("is refused if the nodes could disagree on it or could not find each other", () => {
+  it("is refused if the nodes could derive different sets, or could not find each other", () => {
     expect(refusalOf({ "node-name": "oslo", seeds, "expected-members": "3" })).toMatch(
       /"oslo" does not end in an ordinal: list the names/,
     );
@@ -121,7 +124,7 @@ describe("the set of founders", () => {
 describe("join-token", () => {
   const TOKEN = "0123456789abcdef";
 
-  it("needs at least 16 characters, and appears in no reply or error", async () => {
+  it("must have at least 16 characters, and never appears in a reply or an error", async () => {
     expect(refusalOf({ "join-token": TOKEN.slice(1) })).toMatch(/at least 16 characters/);
     expect(refusalOf({ "join-token": TOKEN.slice(1) })).not.toContain(TOKEN.slice(1));
     const settings = new Settings(configOf({ "join-token": TOKEN }));

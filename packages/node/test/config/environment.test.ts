@@ -6,19 +6,22 @@ import { configOf, file, flags, refusalOf, warningsOf } from "./support/given.ts
 const TLS = "tls-cert-file /c\ntls-key-file /k\ntls-ca-cert-file /a\n";
 
 describe("an empty value", () => {
-  it.each(["", " ", "\r\n", '""', "''", '" "'])("counts as unset in a variable: %j", (empty) => {
-    const names = SETTING_FIELDS.map((field) => environmentName(SETTINGS[field].name));
-    const environment = Object.fromEntries(
-      [...names, "TLS_CERT_FILE"].map((name) => [name, empty]),
-    );
-    const content = `requirepass from-the-file\nport 7000\n${TLS}`;
-    expect(configOf({ environment, file: file(content) })).toEqual(
-      configOf({ file: file(content) }),
-    );
-    expect(plainVariable(environment, "TLS_CERT_FILE")).toBeUndefined();
-  });
+  it.each(["", " ", "\r\n", '""', "''", '" "'])(
+    "counts as unset in an environment variable: %j",
+    (empty) => {
+      const names = SETTING_FIELDS.map((field) => environmentName(SETTINGS[field].name));
+      const environment = Object.fromEntries(
+        [...names, "TLS_CERT_FILE"].map((name) => [name, empty]),
+      );
+      const content = `requirepass from-the-file\nport 7000\n${TLS}`;
+      expect(configOf({ environment, file: file(content) })).toEqual(
+        configOf({ file: file(content) }),
+      );
+      expect(plainVariable(environment, "TLS_CERT_FILE")).toBeUndefined();
+    },
+  );
 
-  it("is refused in a flag if it would erase a security setting from the file", () => {
+  it("is refused in a command-line flag if it would erase a security setting of the configuration file", () => {
     const given = file(`requirepass x\n${TLS}aclfile users.acl`);
     for (const name of ["requirepass", "tls-cert-file", "tls-ca-cert-file", "aclfile"]) {
       expect(refusalOf({ file: given, flags: flags({ [name]: "" }) })).toContain(
@@ -39,7 +42,7 @@ describe("quotes and whitespace that env files and shells leave in a variable", 
     ["FERRITE_AUTH_TOKEN", "token\n", { authToken: "token" }],
     ["FERRITE_CLUSTER_TOKEN", '"token"\n', { clusterToken: '"token"' }],
     ["FERRITE_SLAVE_SERVE_STALE_DATA", "no", { replicaServeStaleData: false }],
-  ])("%s=%j", (variable, text, config) => {
+  ])("are handled in %s=%j", (variable, text, config) => {
     expect(configOf({ environment: { [variable]: text } })).toMatchObject(config);
   });
 
@@ -66,9 +69,9 @@ describe("quotes and whitespace that env files and shells leave in a variable", 
   });
 });
 
-describe("a variable whose name resembles a Ferrite setting", () => {
+describe("an environment variable whose name resembles a Ferrite setting", () => {
   it.each(["ferrite_requirepass", "\ufeffFERRITE_REQUIREPASS", "FERRITE-REQUIREPASS"])(
-    "%j fails the start, because a password was intended",
+    "%j prevents startup, because the user meant to set a password",
     (variable) => {
       expect(refusalOf({ environment: { [variable]: "x" } })).toBe(
         "FERRITE_REQUIREPASS: is spelled differently in the environment, so it would be ignored",
@@ -80,7 +83,7 @@ describe("a variable whose name resembles a Ferrite setting", () => {
     expect(configOf({ environment: { ferrite_home: "/opt" } })).toEqual(configOf({}));
   });
 
-  it("may be a Redis setting, which is handled as in a file", () => {
+  it("is handled like the same directive in a file if it names a Redis setting", () => {
     expect(warningsOf({ environment: { FERRITE_APPENDONLY: "no" } })).toContain(
       "FERRITE_APPENDONLY: appendonly stays yes",
     );

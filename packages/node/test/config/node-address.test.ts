@@ -10,7 +10,7 @@ function configOf(content: string, exists = (_path: string) => false) {
 }
 
 describe("node-address", () => {
-  it("opens the peer and TLS ports, and leaves the unencrypted ones on loopback", () => {
+  it("exposes the peer and TLS ports to the network, and leaves the unencrypted ports on loopback", () => {
     expect(configOf(`node-address 10.0.0.1\n${TLS}`)).toMatchObject({
       peerAnnounce: "10.0.0.1:16379",
       clientAnnounce: "10.0.0.1:6380",
@@ -20,7 +20,7 @@ describe("node-address", () => {
     });
   });
 
-  it("is announced with the plaintext port only if that is open", () => {
+  it("is announced to clients with the plaintext port only if that port listens beyond loopback", () => {
     expect(configOf("node-address db1").clientAnnounce).toBe("127.0.0.1:6379");
     expect(configOf(`node-address db1\nbind 0.0.0.0\n${TLS}`)).toMatchObject({
       clientAnnounce: "db1:6379",
@@ -28,7 +28,7 @@ describe("node-address", () => {
     });
   });
 
-  it("is overridden by the specific settings", () => {
+  it("is overridden by the more specific bind and announce settings", () => {
     const specific = "tls-bind 10.2.0.1\nclient-announce nat:7000\npeer-announce nat:7001";
     expect(configOf(`node-address 10.0.0.1\n${TLS}${specific}`)).toMatchObject({
       peerAnnounce: "nat:7001",
@@ -42,7 +42,7 @@ describe("node-address", () => {
   });
 });
 
-it("finds a relative path beside the configuration file if it is nowhere else", () => {
+it("a relative path is resolved against the configuration file's directory if the file exists nowhere else", () => {
   const config = configOf(TLS, (path) => path.startsWith("/etc/") || path === "/srv/k.pem");
   expect(config).toMatchObject({ tlsCertFile: "/etc/ferrite/c.pem", tlsKeyFile: "/srv/k.pem" });
 });

@@ -43,7 +43,7 @@ const TLS = {
 };
 
 describe("sources of settings", () => {
-  it("a flag beats the environment, which beats the file, which beats the default", () => {
+  it("a flag overrides the environment, which overrides the file, which overrides the default", () => {
     const all = {
       flags: flags({ maxclients: "4" }),
       environment: { FERRITE_MAXCLIENTS: "3" },
@@ -222,7 +222,7 @@ describe("errors name the setting's source and the fix", () => {
 });
 
 describe("settings that depend on each other", () => {
-  it("a node without peers needs nothing else", () => {
+  it("a node without peers needs no other settings", () => {
     const { config, warnings } = parse({});
     expect(config).toMatchObject({
       nodeName: "box",
@@ -243,7 +243,7 @@ describe("settings that depend on each other", () => {
     );
   });
 
-  it("peers with only some of the files are refused and the missing one is named", () => {
+  it("peers are refused if only some of the certificate files are set, and the error names the missing setting", () => {
     const { "peer-tls-key-file": _key, ...partial } = TLS;
     expect(errorOf({ flags: flags({ peers: "n2=h:1", ...partial }) })).toContain(
       "missing: peer-tls-key-file.",
@@ -302,7 +302,7 @@ describe("settings that depend on each other", () => {
     expect(errorOf({ flags: flags(users) })).toContain("needs client certificates");
   });
 
-  it("the peer port is derived from the port, also for an ephemeral port", () => {
+  it("the peer port is derived from the client port, even if the client port is ephemeral", () => {
     expect(parse({ flags: flags({ port: "7000" }) }).config.peerPort).toBe(17000);
     expect(parse({ flags: flags({ port: "0" }) }).config.peerPort).toBe(0);
     expect(parse({ flags: flags({ port: "60000" }) }).config.peerPort).toBe(0);
@@ -320,7 +320,7 @@ describe("settings that depend on each other", () => {
     expect(parse({ flags: flags({}) }).config.peerAnnounce).toBe("127.0.0.1:16379");
   });
 
-  it("a wildcard is never announced", () => {
+  it("a wildcard address is never announced", () => {
     const { config, warnings } = parse({ flags: flags({ bind: "* ::*", "peer-bind": "*" }) });
     expect(config.bind).toEqual(["0.0.0.0", "::"]);
     expect(config.clientAnnounce).toBe("box:6379");
@@ -390,7 +390,7 @@ describe("settings that depend on each other", () => {
     );
   });
 
-  it("a host name that is not a valid node name is replaced", () => {
+  it("the host name is not used as the node name if it is not a valid node name", () => {
     expect(parse({}, { ...HOST, hostname: "my machine" }).config.nodeName).toBe("ferrite");
   });
 

@@ -10,7 +10,10 @@ function hostWith(...files: readonly string[]): HostFacts {
   return { ...AT_HOME, exists: (path) => files.includes(path) };
 }
 
-/** Set on its own, a setting may be refused for other reasons too, but its path is still checked. */
+/**
+ * The name and field of each path setting. A setting that is set alone may be refused for other reasons too, but its path is still
+ * checked.
+ */
 const NAMES = PATH_FIELDS.map((field) => [SETTINGS[field].name, field] as const);
 
 describe("every setting that names a file", () => {
@@ -40,11 +43,11 @@ describe("a path", () => {
     ["~", "/users/ada"],
     ["./~x", "/srv/node/~x"],
     ["/srv/a$b", "/srv/a$b"],
-  ])("%j is %s", (text, path) => {
+  ])("%j resolves to %s", (text, path) => {
     expect(configOf({ flags: flags({ dir: text }) }, AT_HOME).dataDir).toBe(path);
   });
 
-  it("from a file is relative to dir, as in Redis, and falls back to the working directory", () => {
+  it("in a configuration file is relative to `dir`, as in Redis, and falls back to the working directory", () => {
     const given = { file: file("dir data\naclfile users.acl\nunixsocket s") };
     expect(configOf(given)).toMatchObject({
       dataDir: "/srv/node/data",
@@ -56,7 +59,7 @@ describe("a path", () => {
     expect(configOf(given, both).aclFile).toBe("/srv/node/data/users.acl");
   });
 
-  it("from a flag or variable is relative to the working directory, and falls back to dir", () => {
+  it("in a flag or environment variable is relative to the working directory, and falls back to `dir`", () => {
     const given = {
       file: file("dir data"),
       flags: flags({ aclfile: "users.acl" }),

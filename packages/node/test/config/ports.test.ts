@@ -33,11 +33,11 @@ describe("a port", () => {
     expect(configOf({ flags: flags(given) })).toMatchObject(ports);
   });
 
-  it("for peers is ephemeral for 0", () => {
+  it("for peers is ephemeral if it is set to 0", () => {
     expect(configOf({ flags: flags({ "peer-port": "0", ...PEER_TLS }) }).peerPort).toBe(0);
   });
 
-  it("for peers is disabled by no, which is refused on a node with peers", () => {
+  it("for peers is disabled by the value `no`, which is refused on a node that has peers", () => {
     const alone = configOf({ flags: flags({ "peer-port": "no", ...PEER_TLS }) });
     expect(alone.peerPort).toBeNull();
     expect(peerTlsFiles(alone)).toBeNull();
@@ -47,7 +47,7 @@ describe("a port", () => {
     );
   });
 
-  it("that is disabled conflicts with no other", () => {
+  it("that is disabled does not conflict with any other port", () => {
     const none = { port: "0", "http-port": "no", "peer-port": "no", unixsocket: "/s" };
     expect(configOf({ flags: flags(none) }).port).toBeNull();
   });
@@ -58,7 +58,7 @@ describe("a port", () => {
       { port: "0", "tls-port": "6380", "http-port": "no" },
     ],
     [{ port: "auto" }, { port: "auto", "tls-port": "no", "http-port": "8080" }],
-  ])("%j is shown as %j", (given, shown) => {
+  ])("configured as %j is shown by CONFIG GET as %j", (given, shown) => {
     const settings = new Settings(configOf({ flags: flags(given) }));
     expect(Object.fromEntries(settings.match(Object.keys(shown)))).toEqual(shown);
   });

@@ -6,8 +6,8 @@ import { configOf, file, flags, HOST, refusalOf } from "./support/given.ts";
 
 const running = (): Settings => new Settings(configOf({ file: file("answers-port 3000") }));
 
-describe.each(["semantic-cache-port", "answers-port"])("%s", (name) => {
-  it("is read from a file, a flag and a variable", () => {
+describe.each(["semantic-cache-port", "answers-port"])("the setting name %s", (name) => {
+  it("is read from a file, a flag and an environment variable", () => {
     const sources = [
       { file: file(`${name} 3000`) },
       { flags: flags({ [name]: "3000" }) },
@@ -33,12 +33,12 @@ describe.each(["semantic-cache-port", "answers-port"])("%s", (name) => {
   });
 });
 
-it("the preferred variable wins if both are set", () => {
+it("the environment variable with the preferred name wins if both names are set", () => {
   const environment = { FERRITE_SEMANTIC_CACHE_PORT: "3001", FERRITE_ANSWERS_PORT: "3000" };
   expect(configOf({ environment }).answersPort).toBe(3001);
 });
 
-it("the preferred name is suggested for a typing error", () => {
+it("the preferred name is suggested for a misspelt name", () => {
   expect(refusalOf({ file: file("semantic-cach-port 3000") })).toContain(
     'did you mean "semantic-cache-port"?',
   );

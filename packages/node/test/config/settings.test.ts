@@ -179,7 +179,7 @@ describe("CONFIG SET replies as Redis 7.0 does", () => {
     );
   });
 
-  it("fixed Redis settings accept their current value, and explain why others are refused", () => {
+  it("a Redis setting that is fixed in Ferrite accepts its current value, and the error explains why other values are refused", () => {
     const settings = new Settings(configWith());
     expect(
       settings.set([
@@ -198,8 +198,8 @@ describe("CONFIG SET replies as Redis 7.0 does", () => {
   });
 });
 
-describe("live changes", () => {
-  it("listeners get the new configuration and the changed fields once, and nothing if no value changed", () => {
+describe("changes of settings at runtime", () => {
+  it("notify each listener once with the new configuration and the changed fields, and not at all if no value changed", () => {
     const settings = new Settings(configWith());
     const seen: [number, string[]][] = [];
     const stop = settings.onChange((config, changed) =>
@@ -265,14 +265,14 @@ describe("CONFIG GET", () => {
     );
   });
 
-  it("returns an exact name once in the requested spelling, and omits unknown names", () => {
+  it("returns a setting that is requested by name once, in the requested spelling, and omits unknown names", () => {
     const settings = new Settings(configWith());
     expect(settings.match(["MaxClients", "maxclients", "nosuch", "maxclient?"])).toEqual([
       ["MaxClients", "10000"],
     ]);
   });
 
-  it("patterns match as Redis' do", () => {
+  it("matches glob patterns as Redis does", () => {
     const settings = new Settings(configWith());
     expect(settings.match(["por[t]", "MAXM*"]).map(([name]) => name)).toEqual([
       "port",
@@ -298,7 +298,7 @@ describe("CONFIG GET", () => {
 });
 
 describe("the settings logged at start", () => {
-  it("are the non-default and derived ones", () => {
+  it("are those that differ from their default or were derived from other settings", () => {
     expect(changedSettings(configWith({ port: "7000", maxmemory: "1gb", timeout: "0" }))).toEqual({
       "node-name": "box",
       dir: "/w/ferrite-data",
@@ -329,7 +329,7 @@ describe("glob patterns", () => {
     [String.raw`[\]]`, "]", true],
     ["**a**", "bab", true],
     ["", "a", false],
-  ])("%s on %s is %s", (pattern, name, matches) => {
+  ])("matching %s against %s returns %s", (pattern, name, matches) => {
     expect(nameMatcher(pattern)(name)).toBe(matches);
   });
 
@@ -345,7 +345,7 @@ describe("glob patterns", () => {
 describe("A setting with an asynchronous check", () => {
   const tls = { "tls-cert-file": "/a.crt", "tls-key-file": "/a.key" };
 
-  it("is checked against the new configuration before it changes", async () => {
+  it("has its check run against the new configuration before the value changes", async () => {
     const settings = new Settings(configWith(tls));
     const asked: unknown[] = [];
     settings.checkBefore(["tlsCertFile"], (next, changed) => {
@@ -363,7 +363,7 @@ describe("A setting with an asynchronous check", () => {
     expect(settings.get("tls-cert-file")).toBe("/a.crt");
   });
 
-  it("skips the check if it is unchanged, or another or an unknown setting is set", () => {
+  it("is not checked if its value is unchanged, or if a different or unknown setting is set", () => {
     const settings = new Settings(configWith(tls));
     settings.checkBefore(["tlsCertFile"], () => Promise.resolve("never asked"));
     expect(settings.prepare([["maxclients", "7"]])).toBeNull();

@@ -59,7 +59,7 @@ describe("the redis.conf syntax", () => {
     );
   });
 
-  it("words round-trip, whether escaped byte by byte or written by joinWords", async () => {
+  it("words are read back unchanged, whether they were escaped byte by byte or written by joinWords", async () => {
     const escape = (word: string): string => {
       const bytes = [...Buffer.from(word, "utf8")];
       return `"${bytes.map((byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("")}"`;

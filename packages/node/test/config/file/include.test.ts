@@ -42,7 +42,7 @@ describe("include", () => {
     expect(read()).toMatchObject({ port: 2, idleTimeoutSeconds: 3 });
   });
 
-  it("includes the files that match a pattern in name order, and accepts no matches", () => {
+  it("includes the files that match a pattern in name order, and accepts a pattern that matches no file", () => {
     write({
       "main.conf": "include conf.d/*.conf\ninclude nothing/*.conf\ninclude conf.d/[!a-c]*",
       "conf.d/b.conf": "port 2",
@@ -55,7 +55,7 @@ describe("include", () => {
     expect(read()).toMatchObject({ port: 2, idleTimeoutSeconds: 7 });
   });
 
-  it("searches dir once it is set, as Redis does, then the working directory and the including file's directory", () => {
+  it("looks for a relative path in `dir` once that is set, as Redis does, then in the working directory and the including file's directory", () => {
     write({
       "etc/main.conf":
         "include a.conf\ndir data\ninclude a.conf\ninclude beside.conf\ninclude ~/h.conf",
@@ -94,7 +94,7 @@ describe("include", () => {
       { "main.conf": "include a.conf b.conf" },
       "include: takes one path, got 2",
     ],
-  ])("fails the start if the file %s", (_name, files, words) => {
+  ])("prevents startup if the included file %s", (_name, files, words) => {
     write(files);
     expect(refused()).toContain(words);
   });
@@ -128,7 +128,7 @@ describe("the configuration file", () => {
     expect(read("utf8.conf")).toMatchObject({ maxClients: 777, requirepass: "schön" });
   });
 
-  it("is refused with its name if it is missing or in a legacy encoding", () => {
+  it("is refused with an error that names it if it is missing or in a legacy encoding", () => {
     write({ "main.conf": Buffer.from("requirepass sch\u00f6n-hush", "latin1") });
     expect(() => read("none.conf")).toThrow(ConfigError);
     expect(() => read("none.conf")).toThrow(/^none\.conf: configuration file: .*does not exist/);

@@ -15,7 +15,7 @@ describe("a comment after a value", () => {
     ["requirepass #a", { requirepass: "#a" }],
     ["requirepass a#b", { requirepass: "a#b" }],
     ['cluster-token "#a"', { clusterToken: "#a" }],
-  ])("%j", (content, config) => {
+  ])("is distinguished from a # that belongs to the value: %j", (content, config) => {
     expect(configOf({ file: file(content) })).toMatchObject(config);
   });
 
@@ -34,8 +34,8 @@ describe("a comment after a value", () => {
   });
 });
 
-describe("a directive on several lines", () => {
-  it("accumulates where it does in Redis: each client class keeps its limit", () => {
+describe("a directive that is repeated on several lines", () => {
+  it("accumulates if it does so in Redis: each client class keeps its own output buffer limit", () => {
     const content =
       "client-output-buffer-limit normal 11mb 5mb 9\nclient-output-buffer-limit replica 222mb 64mb 60\n" +
       "client-output-buffer-limit pubsub 33mb 8mb 60\nclient-output-buffer-limit normal 12mb 6mb 10\n";
@@ -50,7 +50,7 @@ describe("a directive on several lines", () => {
     );
   });
 
-  it("otherwise uses the last line, and warns if that replaces a list", () => {
+  it("takes its value from the last line if it does not accumulate, and causes a warning if that replaces a list", () => {
     expect(warningsOf({ file: file("bind 127.0.0.1\nport 1\nport 2\nbind ::1") })).toBe(
       "ferrite.conf:4: bind replaces the value from ferrite.conf:1 instead of adding to it",
     );
@@ -72,7 +72,7 @@ describe("a line mangled by a word processor or a web page", () => {
     expect(refusal).not.toContain("hush");
   });
 
-  it("is accepted literally in quotes", () => {
+  it("is accepted unchanged if the value is in quotes", () => {
     expect(configOf({ file: file('requirepass "a\u00a0b"') }).requirepass).toBe("a\u00a0b");
   });
 });
@@ -93,7 +93,7 @@ describe("a secret that is an unexpanded variable reference", () => {
 });
 
 describe("an empty configuration file", () => {
-  it("causes a warning, because a password may be missing", () => {
+  it("causes a warning, because the intended password may be missing", () => {
     expect(warningsOf({ file: file("\n\n") })).toContain(
       "ferrite.conf: the configuration file is empty",
     );
@@ -114,11 +114,11 @@ describe("names with spaces in tls-auth-clients-user-map", () => {
   it.each([
     `${TLS}tls-auth-clients-user-map "Ada King=ada"`,
     `${TLS}tls-auth-clients-user-map 'Ada King=ada' # the first`,
-  ])("%j", (content) => {
+  ])("are parsed from %j", (content) => {
     expect(configOf({ file: file(content) })).toMatchObject(users);
   });
 
-  it("are parsed and printed the same way for CONFIG SET and variables", () => {
+  it("are parsed and printed the same way for CONFIG SET and environment variables", () => {
     const text = '"Ada King=ada" "O=x y *=ops" a=b';
     const parsed = certificateUserMap.parse(text);
     expect(parsed.ok && certificateUserMap.print(parsed.value)).toBe(text);
@@ -131,7 +131,7 @@ describe("names with spaces in tls-auth-clients-user-map", () => {
     expect(configOf({ file: file(content) }).tlsAuthClientsUserMap).toHaveLength(2);
   });
 
-  it("do not change the meaning of a list in one pair of quotes", () => {
+  it("do not change how a list that is wholly inside one pair of quotes is split", () => {
     const content = 'tls-auth-clients-user-map "a=b c*=d"';
     expect(configOf({ file: file(content) }).tlsAuthClientsUserMap).toEqual([
       { name: "a", isPrefix: false, user: "b" },
@@ -142,7 +142,7 @@ describe("names with spaces in tls-auth-clients-user-map", () => {
 
 describe("an address to listen on", () => {
   it.each(["bind", "tls-bind", "peer-bind", "http-bind"])(
-    "%s refuses an address with a port",
+    "is refused in %s if it includes a port",
     (name) => {
       for (const [text, host] of [
         ["127.0.0.1:6379", "127.0.0.1"],
@@ -157,7 +157,7 @@ describe("an address to listen on", () => {
   );
 
   it.each(["0", "127.1", "10.0.0", "256.0.0.1", "0x7f000001", "a b"])(
-    "refuses %s, although the operating system might accept it",
+    "is refused if it is %s, although the operating system might accept it",
     (text) => {
       expect(refusalOf({ file: file(`http-bind "${text}"`) })).toContain(
         "not an address to listen on",
@@ -166,7 +166,7 @@ describe("an address to listen on", () => {
   );
 
   it.each(["127.0.0.1", "::1", "fe80::1%eth0", "localhost", "db-1.example.org"])(
-    "accepts %s",
+    "may be %s",
     (text) => {
       expect(configOf({ file: file(`http-bind ${text}`) }).httpBind).toBe(text);
     },

@@ -88,7 +88,10 @@ logfile /var/log/redis/redis-server.log
 dir /var/lib/redis
 `;
 
-/** `CONFIG GET *` of an unconfigured Redis 7.0.15, without the directives in SHIPPED. It must load as a file too. */
+/**
+ * The output of `CONFIG GET *` of an unconfigured Redis 7.0.15, without the directives in SHIPPED. It must also load as a
+ * configuration file.
+ */
 const DEFAULTS = `
 acl-pubsub-default resetchannels|active-defrag-cycle-max 25|active-defrag-cycle-min 1
 active-defrag-ignore-bytes 104857600|active-defrag-max-scan-fields 1000|active-expire-effort 1
@@ -153,7 +156,7 @@ describe("a stock redis.conf", () => {
     );
   });
 
-  it("warns once of each ignored directive, and names Ferrite's equivalent", () => {
+  it("causes one warning for each ignored directive, which names Ferrite's equivalent", () => {
     const warnings = warningsOf({ file: file(SHIPPED + DEBIAN + SHIPPED) });
     for (const name of ["pidfile", "hz", "daemonize", "appendonly", "tcp-backlog"]) {
       expect(warnings.match(new RegExp(`(?<![\\w-])${name}(?![\\w-])`, "g")), name).toHaveLength(1);
@@ -163,10 +166,13 @@ describe("a stock redis.conf", () => {
     expect(warnings).not.toContain("client-output-buffer-limit");
   });
 
-  it.runIf(existsSync("/etc/redis/redis.conf"))("loads as installed on this machine", () => {
-    const content = readFileSync("/etc/redis/redis.conf", "utf8");
-    expect(configOf({ file: file(content) }).port).toBe(6379);
-  });
+  it.runIf(existsSync("/etc/redis/redis.conf"))(
+    "loads in the version that is installed on this machine",
+    () => {
+      const content = readFileSync("/etc/redis/redis.conf", "utf8");
+      expect(configOf({ file: file(content) }).port).toBe(6379);
+    },
+  );
 });
 
 describe("a customized redis.conf", () => {
@@ -221,13 +227,13 @@ unixsocketperm 0770`;
     expect(refusal).not.toContain("hush");
   });
 
-  it("warns of Redis data files in the data directory", () => {
+  it("causes a warning if the data directory holds Redis data files", () => {
     const host = { ...HOST, exists: (path: string) => path === "/var/lib/redis/dump.rdb" };
     const warnings = warningsOf({ file: file(SHIPPED + DEBIAN) }, host);
     expect(warnings).toContain("/var/lib/redis/dump.rdb is a Redis data file and is not loaded");
   });
 
-  it("accepts min-replicas-to-write only if the quorum satisfies it", () => {
+  it("may set min-replicas-to-write only to a number that every quorum satisfies", () => {
     const peers = {
       peers: "b=b:1,c=c:1",
       "peer-tls-cert-file": "/c",

@@ -40,11 +40,11 @@ function found(results: readonly CheckResult[], check: string): CheckResult {
   return result;
 }
 
-describe("memory", () => {
+describe("the memory check", () => {
   const container = { bytes: 4 * GIBIBYTE, isOfGroup: true };
   const heap = GIBIBYTE;
 
-  it("is an error if maxmemory lets the node grow until the kernel kills it", () => {
+  it("reports an error if maxmemory lets the node grow until the kernel kills it", () => {
     expect(memoryCheck(running({ maxmemory: "4gb" }), container, heap)).toMatchObject({
       state: "error",
       command: "redis-cli config set maxmemory 3056mb",
@@ -52,7 +52,7 @@ describe("memory", () => {
     expect(memoryCheck(running({ maxmemory: "3712mb" }), container, heap).state).toBe("good");
   });
 
-  it("asks for maxmemory in a container, and outside one only if much memory is used", () => {
+  it("warns of a missing maxmemory in a container, and outside a container only if much memory is used", () => {
     expect(memoryCheck(running(), container, heap).state).toBe("warning");
     const machine = { ...container, isOfGroup: false };
     expect(memoryCheck(running(), machine, heap).state).toBe("good");
@@ -73,13 +73,13 @@ describe("memory", () => {
     });
   });
 
-  it("warns of a heap that may grow beyond the container", () => {
+  it("warns if the heap may grow beyond the container's memory limit", () => {
     const result = memoryCheck(running({ maxmemory: "1gb" }), container, 8 * GIBIBYTE);
     expect(result).toMatchObject({ state: "warning", cause: expect.stringContaining("8.0 GiB") });
   });
 });
 
-it("open files: an error near the limit, and a warning if the limit constrains maxclients", () => {
+it("the open files check reports an error near the limit, and a warning if the limit constrains maxclients", () => {
   const node = running({ maxclients: "100" });
   expect(openFilesCheck(node, { max: 4096, count: 60 }).state).toBe("good");
   expect(openFilesCheck(node, { max: 238, count: 60 }).state).toBe("warning");
@@ -87,7 +87,7 @@ it("open files: an error near the limit, and a warning if the limit constrains m
   expect(openFilesCheck(node, { max: null, count: null }).state).toBe("unknown");
 });
 
-it("reports conflicting settings with the fix", () => {
+it("reports conflicting settings, and how to fix them", () => {
   expect(settingChecks(running())).toMatchObject([{ state: "good" }]);
   const slow = running({ "election-timeout-ms": "5000", "acl-max-staleness-ms": "6000" });
   expect(settingChecks(slow).map(({ command }) => command)).toEqual([
@@ -150,7 +150,7 @@ it.each([
   expect(results.find(({ check }) => check === "cluster-time")?.symptom).toBe(symptom);
 });
 
-it("reports the semantic cache only if it cannot search, as an error", () => {
+it("reports on the semantic cache only if it cannot search, and then as an error", () => {
   expect(serviceChecks(running()).filter(({ check }) => check === "answers")).toEqual([]);
   const results = serviceChecks(running({}, { answersRefusal: "the thread was lost 3 times" }));
   expect(found(results, "answers")).toMatchObject({
@@ -159,7 +159,7 @@ it("reports the semantic cache only if it cannot search, as an error", () => {
   });
 });
 
-it("checks that need a running node are unknown for a stopped one, never good", async () => {
+it("checks that need a running node have the state `unknown`, never `good`, if the node is stopped", async () => {
   const results = await checkNode(
     stopped({ dir: join(tmpdir(), "not", "there", "yet") }),
     "health",
@@ -171,7 +171,7 @@ it("checks that need a running node are unknown for a stopped one, never good", 
 });
 
 describe("the checklist for production", () => {
-  it("has an error for each kind of unprotected access", async () => {
+  it("reports an error for each kind of unprotected access", async () => {
     const node = running(
       {
         bind: "0.0.0.0",
@@ -228,7 +228,7 @@ describe("the checklist for production", () => {
     const settings = { "acl-new-commands": "deny", "audit-stdout": "yes", dir: "/srv/ferrite" };
     const results = await checkNode(running(settings, { users }), "security");
     const open = results.filter(({ state }) => state === "warning" || state === "error");
-    // The tests may run as root.
+    // The tests may run as root, in which case the doctor also reports the process's user.
     const expected = process.getuid?.() === 0 ? ["at-rest", "process-user"] : ["at-rest"];
     expect(open.map(({ check }) => check)).toEqual(expected);
     expect(results.filter(({ state }) => state === "manual").map(({ check }) => check)).toEqual([

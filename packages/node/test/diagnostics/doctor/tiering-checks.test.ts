@@ -1,4 +1,4 @@
-/** Tests the doctor's reports about `maxdisk` and the segments of cold values. */
+/** Tests the doctor's reports about `maxdisk` and the segment files that hold cold values (values moved to disk). */
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
 import type { CheckedNode, LiveNode } from "../../../src/diagnostics/doctor/checked-node.ts";
@@ -16,12 +16,12 @@ function tiered(facts: Partial<LiveNode["tiering"]>, hasEvictable = false): Chec
   return running(SETTINGS, { tiering, hasEvictable });
 }
 
-test("a cluster without maxdisk has no results, whatever this node's configuration says", () => {
+test("no tiering check is reported for a cluster without maxdisk, whatever this node's own configuration says", () => {
   expect(tieringChecks(running({ maxdisk: "1gb" }), LARGE)).toEqual([]);
   expect(tieringChecks(stopped(), LARGE)).toEqual([]);
 });
 
-test("hot, cold and reclaimable bytes and the hit rate are shown, also after maxdisk 0", () => {
+test("shows the bytes in memory, on disk and reclaimable, and the hit rate, even after maxdisk was set to 0", () => {
   const facts = { hotBytes: 2048, coldBytes: GIBIBYTE, coldKeys: 5, reclaimableBytes: 100 };
   const figures = "2.0 KiB are hot, 1.0 GiB cold and 100 bytes reclaimable; the hit rate is 97.5%";
   expect(tieringChecks(tiered(facts), LARGE)).toMatchObject([
@@ -33,14 +33,14 @@ test("hot, cold and reclaimable bytes and the hit rate are shown, also after max
   ]);
 });
 
-test("maxdisk without maxmemory is a warning", () => {
+test("warns if maxdisk is set without maxmemory", () => {
   expect(tieringChecks(stopped({ maxdisk: "1gb" }), LARGE)[0]).toMatchObject({
     state: "warning",
     symptom: "maxdisk is 1.0 GiB, but maxmemory is not set",
   });
 });
 
-test("more than 90% of the quota is a warning, unless keys can be evicted", () => {
+test("warns if more than 90% of maxdisk is used, unless keys can be evicted", () => {
   const coldBytes = 9 * GIBIBYTE + 1;
   expect(tieringChecks(tiered({ coldBytes }), LARGE)[0]).toMatchObject({
     state: "warning",
@@ -50,14 +50,14 @@ test("more than 90% of the quota is a warning, unless keys can be evicted", () =
   expect(tieringChecks(tiered({ coldBytes }, true), LARGE)[0].state).toBe("good");
 });
 
-test("memory that is full of data that cannot move needs more maxmemory, not more maxdisk", () => {
+test("advises raising maxmemory, not maxdisk, if memory is full of data that cannot be moved to disk", () => {
   expect(tieringChecks(tiered({ isExhausted: true }), LARGE)[0]).toMatchObject({
     state: "warning",
     command: expect.stringContaining("config set maxmemory"),
   });
 });
 
-test("the volume must hold 1.5 times the quota and twice maxmemory", () => {
+test("warns unless the volume has space for 1.5 times maxdisk plus twice maxmemory", () => {
   const node = tiered({ diskBytes: 3 * GIBIBYTE });
   const withFree = (freeBytes: number): unknown => tieringChecks(node, { ...LARGE, freeBytes })[1];
   expect(withFree(14 * GIBIBYTE)).toMatchObject({ state: "good" });
@@ -69,7 +69,7 @@ test("the volume must hold 1.5 times the quota and twice maxmemory", () => {
   expect(tieringChecks(notStarted, LARGE)[1].state).toBe("warning");
 });
 
-test("lost values are an error that names their keys, without control characters", async () => {
+test("reports lost values as an error that names their keys, with control characters removed", async () => {
   const lostKeys = [
     { key: Buffer.from('a"\u001B'), database: 0 },
     { key: Buffer.alloc(257, "k"), database: 2 },
@@ -81,7 +81,7 @@ test("lost values are an error that names their keys, without control characters
   ]);
 });
 
-test("missing segments are an error, and the disk is then not called free of corruption", async () => {
+test("reports missing segment files as an error, and does not also report the disk as free of corruption", async () => {
   const results = await diskChecks(tiered({ missingSegments: 2 }));
   expect(results.filter(({ check }) => check === "disk-damage")).toMatchObject([
     { state: "error", symptom: expect.stringContaining("2 segments") },

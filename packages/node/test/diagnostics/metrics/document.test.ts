@@ -74,7 +74,7 @@ function table(metrics: readonly Described[]): string {
 }
 
 function metricsMarkdown(): string {
-  // A source is read only during a scrape, and this page does not scrape.
+  // The metrics need no real data sources: a source is read only during a scrape, and generating the page does not scrape.
   const unread = {} as never;
   const optional = {
     elements: unread,

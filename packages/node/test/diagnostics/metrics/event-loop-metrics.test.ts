@@ -4,7 +4,10 @@ import { registerEventLoopMetrics } from "../../../src/diagnostics/metrics/event
 import { registerProcessMetrics } from "../../../src/diagnostics/metrics/process-metrics.ts";
 
 const BLOCKED_MS = 80;
-/** The next sample is due at some point before or while the loop is blocked. */
+/**
+ * The least lag that must be reported. It is below BLOCKED_MS because the next sample may fall due while the loop is already
+ * blocked.
+ */
 const FOUND_MS_MIN = 40;
 
 async function lags(registry: Registry): Promise<ReadonlyMap<string, number>> {
@@ -30,7 +33,7 @@ it("reports the event loop lag since the last scrape", async () => {
   const p99S = found.get("ferrite_nodejs_eventloop_lag_p99_seconds") ?? 0;
   expect(p99S / maxS).toBeCloseTo(1, 2);
   expect(found.get("ferrite_nodejs_eventloop_lag_seconds")).toBeLessThanOrEqual(tookS);
-  // A busy machine may stall the loop too, but not before every scrape.
+  // The maximum resets with each scrape. This polls because a busy machine may stall the loop too, though not before every scrape.
   await expect
     .poll(async () => (await lags(registry)).get("ferrite_nodejs_eventloop_lag_max_seconds"))
     .toBeLessThan(maxS);

@@ -64,7 +64,7 @@ it("reports gossip's status, traffic and suspected members", async () => {
   );
 });
 
-it("reports gossip as down without a port, or if no peer receives its messages", async () => {
+it("reports gossip as down if it has no port, or if no peer receives its messages", async () => {
   const closed = await scrape({ ...WORKING, address: null, report: null });
   expect(closed).toContain("ferrite_gossip_up 0");
   expect(closed).toContain("ferrite_gossip_received_messages_total 0");

@@ -46,7 +46,7 @@ it("reports free disk space, and whether it is too low for the log", async () =>
 it.each([
   ["returns an error", () => Promise.reject(new Error("EIO"))],
   ["hangs", () => new Promise<never>(() => undefined)],
-])("shows the other metrics when the disk %s", async (_what, space) => {
+])("still shows the other metrics when the query for free disk space %s", async (_what, space) => {
   const text = await scrapeDisk(space);
   expect(text).toContain("\nferrite_disk_short 0");
   expect(text).not.toMatch(/^ferrite_disk_(free|size)_bytes /m);

@@ -77,7 +77,7 @@ describe("Refuses binary files and ambiguous encodings, and names the cause", ()
   });
 });
 
-test("An empty file is an empty text", () => {
+test("An empty file is decoded as an empty string", () => {
   expect(decodeText(Buffer.alloc(0), FILE)).toBe("");
 });
 

@@ -65,7 +65,7 @@ describe("A read error names the file, the reason and the fix", () => {
     );
   });
 
-  test("a file to whose name Notepad added .txt", async () => {
+  test("a file that Notepad saved with an extra .txt extension", async () => {
     const path = file("node.conf.txt", "").replace(/\.txt$/, "");
     expect(await refusal(path)).toContain(`${path}.txt is there: rename it`);
   });
@@ -74,7 +74,7 @@ describe("A read error names the file, the reason and the fix", () => {
     expect(await refusal(directory)).toContain("it is a directory");
   });
 
-  test("more bytes than the limit", async () => {
+  test("a file that is larger than the limit", async () => {
     expect(await refusal(file("c", "x".repeat(101)))).toContain(
       "cannot be read: it has more than 100 bytes",
     );
@@ -86,7 +86,7 @@ describe("A read error names the file, the reason and the fix", () => {
     expect(await refusal(pipe)).toContain("it is not a regular file");
   });
 
-  test("the error uses the caller's name for the file", async () => {
+  test("the error describes the file in the words that the caller passed", async () => {
     const path = join(directory, "none");
     const name = `tls-cert-file ${path}`;
     expect(await refusal(path, { ...OPTIONS, name })).toContain(`${name} cannot be read`);

@@ -33,7 +33,7 @@ function withReadOnlyDisk(directory: string, script: string): string | null {
 }
 
 describe("Replacing a file", () => {
-  test("(F50) creates it with owner-only permissions, and leaves no temporary file", async () => {
+  test("(F50) creates a missing file with owner-only permissions, and leaves no temporary file", async () => {
     const directory = temporaryDirectory();
     const path = join(directory, "acl.conf");
     await replaceFile(path, Buffer.from("one"));
@@ -42,7 +42,7 @@ describe("Replacing a file", () => {
     expect(readdirSync(directory)).toEqual(["acl.conf"]);
   });
 
-  test("(F50) overwrites it, and drops the old file's wider permissions", async () => {
+  test("(F50) overwrites an existing file, and drops its wider permissions", async () => {
     const path = join(temporaryDirectory(), "acl.conf");
     writeFileSync(path, "something longer");
     chmodSync(path, 0o666);
@@ -83,7 +83,7 @@ describe("Replacing a file", () => {
     expect(readFileSync(target, "utf8")).toBe("old");
   });
 
-  test("(F50) nothing is left behind when it fails", async () => {
+  test("(F50) leaves no temporary file if it fails", async () => {
     const directory = temporaryDirectory();
     const path = join(directory, "acl.conf");
     mkdirSync(path);

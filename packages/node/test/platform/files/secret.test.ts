@@ -28,7 +28,7 @@ test("A secret may begin with the magic bytes of an archive or document", () => 
 
 describe("A file that holds no secret is refused", () => {
   test.each([
-    ["an empty one", "", "is empty"],
+    ["an empty file", "", "is empty"],
     ["a line end only", "\r\n", "is empty"],
     ["an empty first line", `\n${SECRET}\n`, "more than one line"],
     ["whitespace", " \t \n", "only whitespace"],
@@ -44,10 +44,10 @@ describe("A file that holds no secret is refused", () => {
 describe("A likely mistake is refused in a new secret, and causes a warning in an existing one", () => {
   test.each([
     ["quotes", `"${SECRET}"`, "quotes"],
-    ["quotes of a word processor", `\u201c${SECRET}\u201d`, "quotes"],
+    ["curly quotes from a word processor", `\u201c${SECRET}\u201d`, "quotes"],
     ["the trailing space from `echo secret > file`", `${SECRET} `, "space"],
-    ["a tab of a spreadsheet", `bob\t${SECRET}`, "tab"],
-    ["an escape of a terminal", `\x1b[200~${SECRET}`, "control character"],
+    ["a tab copied from a spreadsheet", `bob\t${SECRET}`, "tab"],
+    ["a terminal escape sequence", `\x1b[200~${SECRET}`, "control character"],
     ["a zero-width space of a web page", `s3cret\u200bwörd`, "invisible"],
   ])("%s", (_form, text, reason) => {
     const { text: kept, doubt } = readSecret(Buffer.from(`${text}\n`), FILE);

@@ -22,7 +22,7 @@ import {
 
 const LINE = `${"x".repeat(1023)}\n`;
 const PIPE_BYTES = 64 * 1024;
-/** Allows for a busy machine. */
+/** Polling options that are generous enough for a busy machine. */
 const SOON = { timeout: 60_000 };
 
 let directory: string;
@@ -86,7 +86,7 @@ describe("log lines", () => {
     expect(lostLogLines()).toBe(lostBefore);
   });
 
-  it("are dropped when the queue is full, and a notice marks the gap", async () => {
+  it("are dropped when the queue is full, and a notice marks where lines are missing", async () => {
     const count = (LINE_QUEUE_BYTES_MAX + PIPE_BYTES) / LINE.length;
     for (let line = 0; line < count + 10; line++) output.write(LINE);
     const lost = lostLogLines() - lostBefore;
@@ -101,7 +101,7 @@ describe("log lines", () => {
     }, SOON);
   });
 
-  it("are dropped and counted without a reader, and resume with the next reader", async () => {
+  it("are dropped and counted while the pipe has no reader, and are written again once it has one", async () => {
     closeReader();
     for (let line = 0; line < 3; line++) output.write("nobody hears this\n");
     expect(lostLogLines()).toBe(lostBefore + 3);
@@ -160,7 +160,7 @@ describe("log lines to a file", () => {
   });
 });
 
-it("does not break module resolution through symlinks when the output is a pipe", () => {
+it("logging to a pipe does not break module resolution through symlinks", () => {
   const folder = realpathSync(directory);
   const source = new URL("../../../src/platform/logging/line-output.ts", import.meta.url).href;
   writeFileSync(join(folder, "real.mjs"), "");

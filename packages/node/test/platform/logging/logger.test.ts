@@ -7,7 +7,7 @@ function capture(): { lines: string[]; write(line: string): void } {
 }
 
 describe("the logger", () => {
-  it("writes one JSON object per line, with level as a word, time and the node's name", () => {
+  it("writes one JSON object per line, with the level's name, the time and the node's name", () => {
     const destination = capture();
     createLogger({ level: "info", nodeName: "n1", destination }).info({ port: 1 }, "listening");
     const line = JSON.parse(destination.lines[0] ?? "") as Record<string, unknown>;
@@ -21,7 +21,7 @@ describe("the logger", () => {
     expect(destination.lines).toEqual([]);
   });
 
-  it("hides secrets, also one level down and in child loggers", () => {
+  it("redacts secrets, including those in nested objects and in child loggers", () => {
     const destination = capture();
     const logger = createLogger({ level: "info", nodeName: "n1", destination });
     logger.info({ requirepass: "hush", settings: { "cluster-token": "hush", port: 5 } }, "start");

@@ -5,7 +5,10 @@ import {
   machineTime,
 } from "../../../src/platform/os/continuous-clock.ts";
 
-/** The error in measuring the first suspension: both readings of the boot clock are rounded down. */
+/**
+ * The largest error in measuring the first system suspension. It is two steps because both readings of the boot clock are rounded
+ * down.
+ */
 const LOST_MS_MAX = 2 * BOOT_CLOCK_STEP_MS;
 const MINUTE_MS = 60_000;
 
@@ -36,9 +39,9 @@ beforeEach(() => {
   bootClockReads = 0;
 });
 
-describe("the continuous clock", () => {
+describe("the continuous clock (monotonic time that includes system suspensions)", () => {
   it("follows the monotonic clock while the machine is awake, and never reads the boot clock", () => {
-    for (let look = 0; look < 1000; look++) {
+    for (let check = 0; check < 1000; check++) {
       runningMs += 7.3;
       expect(clock.checkedMs()).toBe(runningMs);
       expect(clock.monotonicMs()).toBe(runningMs);

@@ -4,11 +4,11 @@ import { collectGarbage } from "../../../src/platform/os/full-gc.ts";
 
 const { header } = process.report.getReport() as { header: { glibcVersionRuntime?: string } };
 const BUFFERS = 4096;
-/** Too small for glibc to map it separately. */
+/** The size of a buffer. It is too small for glibc to give each buffer its own memory mapping. */
 const BUFFER_BYTES = 32 * 1024;
 
 it.runIf(header.glibcVersionRuntime !== undefined)(
-  "releases the pages of freed buffers that lie between live ones",
+  "returns the memory pages of freed buffers to the operating system, even between live buffers",
   () => {
     const buffers = Array.from({ length: BUFFERS }, (): Buffer | null =>
       Buffer.alloc(BUFFER_BYTES, 1),

@@ -23,11 +23,11 @@ function collections(
 const steady = (bytes: number, count: number): number[] => Array<number>(count).fill(bytes);
 
 describe("An idle garbage collection", () => {
-  it("runs two idle intervals after the overhead grew, and only once if it frees nothing", () => {
+  it("runs two idle intervals after the memory overhead grew, and only once if it frees nothing", () => {
     expect(collections(steady(GARBAGE, 20))).toEqual([2]);
   });
 
-  it("does not run below the garbage threshold", () => {
+  it("does not run while the amount of garbage is below the threshold", () => {
     expect(collections(steady(GARBAGE - 1, 20))).toEqual([]);
   });
 

@@ -35,7 +35,7 @@ function wanted(port: number, ...hosts: string[]): Parameters<typeof listenProbl
   return { port, hosts, optionalHosts: [], ipv6Only: true };
 }
 
-describe("A test bind", () => {
+describe("A trial bind that checks whether a port is available", () => {
   it("succeeds repeatedly on a free port", async () => {
     const port = await listening({ host: OWN_ADDRESS });
     await cleanups.pop()?.();
@@ -45,7 +45,7 @@ describe("A test bind", () => {
   });
 
   // Uses an address that no other process uses: a port that is free on ::1 may be in use on 127.0.0.1.
-  it.each([OWN_ADDRESS, "::1"])("reports the address in use: %s", async (host) => {
+  it.each([OWN_ADDRESS, "::1"])("reports which address is already in use: %s", async (host) => {
     const port = await listening({ host });
     const problem = await listenProblem(wanted(port, OWN_ADDRESS, "::1"));
     expect(problem).toMatchObject({ code: "EADDRINUSE", host, port });
@@ -53,7 +53,7 @@ describe("A test bind", () => {
     expect(free).toBeGreaterThan(port + 1);
   });
 
-  it("tolerates only optional addresses being unavailable", async () => {
+  it("tolerates an unavailable address only if that address is optional", async () => {
     expect(mayLack("::1", "EADDRNOTAVAIL", false)).toBe(true);
     expect(mayLack("192.0.2.1", "EADDRNOTAVAIL", true)).toBe(true);
     expect(mayLack("::1", "EADDRINUSE", true)).toBe(false);
@@ -69,7 +69,7 @@ describe("A test bind", () => {
 });
 
 describe("The path of a Unix socket", () => {
-  it("is reported as free, or as in use", async () => {
+  it("is reported as free or as in use, depending on whether a server listens there", async () => {
     const path = join(folder(), "a socket");
     expect(await socketPathState(path)).toBe("free");
     await listening({ path });

@@ -27,7 +27,7 @@ describe("periodic work", () => {
     expect(calls).toBe(3);
   });
 
-  it("still runs if an earlier caller used fake timers", async () => {
+  it("still runs if an earlier caller scheduled work under fake timers", async () => {
     vi.useFakeTimers();
     const endEarlier = everyInterval(7, () => {});
     vi.useRealTimers();

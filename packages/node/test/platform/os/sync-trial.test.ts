@@ -20,12 +20,12 @@ it("measures the disk's sync latency, and leaves no files", async () => {
   expect(readdirSync(directory)).toEqual([]);
 });
 
-it("gives up at its timeout, and fails if it cannot create a file", async () => {
+it("the sync measurement gives up at its timeout, and fails if it cannot create a file", async () => {
   expect(await trySync(temporaryDirectory(), 0)).toBeNull();
   await expect(trySync("/proc/ferrite")).rejects.toMatchObject({ code: "ENOENT" });
 });
 
-it("measures wall clock steps, and ignores suspensions and small read delays", () => {
+it("the clock check measures wall clock steps, and ignores system suspensions and small delays between clock readings", () => {
   const time = { wall: 1_700_000_000_000, boot: 50_000 };
   const steps = new ClockSteps({ wallMs: () => time.wall, sinceBootMs: () => time.boot });
   const pass = (durationMs: number): void => {

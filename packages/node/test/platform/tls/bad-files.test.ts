@@ -17,16 +17,16 @@ async function failureOf(work: Promise<unknown>): Promise<CertificateError> {
   throw new Error(`no CertificateError but ${String(error)}`);
 }
 
-describe("A start (S33)", () => {
+describe("Startup with invalid TLS files (S33)", () => {
   it.each(MATRIX)(
     "fails with $what, and reports the cause",
-    async ({ code, says, spoil, files }) => {
+    async ({ code, expectedMessage, corrupt, files }) => {
       const world = new CredentialWorld();
       const given = files?.(world) ?? world.files;
-      spoil(world);
+      corrupt(world);
       const error = await failureOf(world.open("peers", { files: given }));
       expect(error.code).toBe(code);
-      expect(error.message).toMatch(says);
+      expect(error.message).toMatch(expectedMessage);
       // The message names the setting and the file.
       expect(error.message).toMatch(/peer-tls-[a-z-]+ /);
       expect(error.message).toContain(world.directory);
@@ -45,31 +45,34 @@ describe("A start (S33)", () => {
   });
 });
 
-describe("A reload (S33)", () => {
-  // This path is invalid from the start, so no reload can be tested with it.
+describe("A reload of invalid TLS files (S33)", () => {
+  // One case is skipped: its path is invalid from startup, so the credentials never open and cannot be reloaded.
   const reloadable = MATRIX.filter(({ what }) => !what.startsWith("a file where a directory"));
 
-  it.each(reloadable)("keeps the old pair with $what, and raises the alarm once", async (bad) => {
-    const world = new CredentialWorld();
-    const files = bad.files?.(world) ?? world.files;
-    if (files.crlFile !== null) world.write("list.crl", makeList(world.authority));
-    const credentials = await world.open("peers", { files });
-    const before = credentials.current();
-    bad.spoil(world);
+  it.each(reloadable)(
+    "keeps the old certificate and key with $what, and reports the failure once",
+    async (bad) => {
+      const world = new CredentialWorld();
+      const files = bad.files?.(world) ?? world.files;
+      if (files.crlFile !== null) world.write("list.crl", makeList(world.authority));
+      const credentials = await world.open("peers", { files });
+      const before = credentials.current();
+      bad.corrupt(world);
 
-    const outcome = await skipPauses(world, credentials.reload("file"));
-    expect(outcome).toMatchObject({ result: "refused" });
-    expect(credentials.current()).toBe(before);
-    const { refused, reloads } = credentials.health();
-    expect(refused?.text).toMatch(bad.says);
-    expect(reloads.refused).toBe(1);
-    expect(world.eventsOf("refused")).toHaveLength(1);
-    expect(world.alarms).toHaveLength(1);
+      const outcome = await skipPauses(world, credentials.reload("file"));
+      expect(outcome).toMatchObject({ result: "refused" });
+      expect(credentials.current()).toBe(before);
+      const { refused, reloads } = credentials.health();
+      expect(refused?.text).toMatch(bad.expectedMessage);
+      expect(reloads.refused).toBe(1);
+      expect(world.eventsOf("refused")).toHaveLength(1);
+      expect(world.alarms).toHaveLength(1);
 
-    await skipPauses(world, credentials.reload("interval"));
-    expect(world.eventsOf("refused")).toHaveLength(1);
-    expect(world.alarms).toHaveLength(1);
-  });
+      await skipPauses(world, credentials.reload("interval"));
+      expect(world.eventsOf("refused")).toHaveLength(1);
+      expect(world.alarms).toHaveLength(1);
+    },
+  );
 });
 
 /** Advances the clock past each retry pause as soon as it begins. */

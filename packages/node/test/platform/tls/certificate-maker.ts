@@ -66,7 +66,7 @@ export interface CertificateOptions {
   /** If absent, the extension is omitted. */
   readonly usages?: readonly string[];
   readonly dnsNames?: readonly string[];
-  /** The whole content of the extension, instead of `dnsNames`. */
+  /** The raw content of the subject alternative name extension. It replaces `dnsNames`. */
   readonly alternativeNames?: Buffer;
   /** If absent, the certificate is not a CA. */
   readonly authority?: { readonly pathLength?: number; readonly keyUsage?: number };
@@ -145,10 +145,10 @@ export function extension(id: string, value: Buffer, isCritical = false): Buffer
 
 export interface ListOptions {
   readonly revoked?: readonly (bigint | { readonly serial: bigint; readonly extensions: Buffer })[];
-  /** Encoded entries, instead of `revoked`. */
+  /** Revocation entries that are already DER-encoded. They replace `revoked`. */
   readonly entries?: Buffer;
   readonly thisUpdateMs?: number;
-  /** Null omits the field. */
+  /** If null, the list has no nextUpdate field. */
   readonly nextUpdateMs?: number | null;
   readonly number?: number | bigint;
   readonly extensions?: readonly Buffer[];
@@ -184,7 +184,7 @@ export function makeListDer(authority: Made, options: ListOptions = {}): Buffer 
     integer(1),
     algorithm.identifier,
     options.issuerName ?? authority.subject,
-    // Backdated, because a test's clock stands at the test's start.
+    // The date is in the past, because a test's manual clock stays at the time when the test started.
     time(options.thisUpdateMs ?? nowMs - DAY_MS / 24),
     ...(nextUpdateMs === null ? [] : [time(nextUpdateMs ?? nowMs + 7 * DAY_MS)]),
     ...(entries.length === 0 ? [] : [sequence(entries)]),
@@ -208,7 +208,7 @@ export function manyEntries(count: number, extensions: Buffer | null): Buffer {
   return entries;
 }
 
-/** The reason of an entry (RFC 5280, 5.3.1). */
+/** Encodes the reason code extension of a revocation entry (RFC 5280, 5.3.1). */
 export function reasonCode(code: number): Buffer {
   return extension("2.5.29.21", der(0x0a, Buffer.from([code])));
 }

@@ -33,7 +33,7 @@ function namesOfAlternatives(...names: readonly Buffer[]): ReturnType<typeof cer
 }
 
 describe("The names of a certificate (S30)", () => {
-  it("are read from its DER, in order within each kind", () => {
+  it("are read from its DER encoding, in their original order within each kind of name", () => {
     const made = makeCertificate({
       subject: sequence(
         set(attribute(ORGANIZATION, utf8("Ferrite"))),
@@ -112,11 +112,11 @@ describe("The names of a certificate (S30)", () => {
     ["too many bytes", utf8("a".repeat(NAME_BYTES_MAX + 1))],
     ["a value that is not a string", der(0x02, Buffer.from([1]))],
   ];
-  it.each(refused)("are malformed with %s in the common name", (_what, value) => {
+  it.each(refused)("are reported as malformed if the common name contains %s", (_what, value) => {
     expect(namesOfValue(value)).toMatchObject({ malformed: true });
   });
 
-  it("may reach the limits of length and count", () => {
+  it("are accepted at exactly the maximum length and count", () => {
     expect(namesOfValue(utf8("a".repeat(NAME_BYTES_MAX)))).toMatchObject({
       commonNames: ["a".repeat(NAME_BYTES_MAX)],
     });
@@ -126,7 +126,7 @@ describe("The names of a certificate (S30)", () => {
     expect(many(NAMES_MAX + 1)).toMatchObject({ malformed: true });
   });
 
-  it("are malformed if the common name is part of a multi-valued RDN (CVE-2021-44533)", () => {
+  it("are reported as malformed if the common name is part of a multi-valued RDN (CVE-2021-44533)", () => {
     const shared = namesOfSubject(
       set(attribute(COMMON_NAME, utf8("app")), attribute(ORGANIZATION, utf8("x"))),
     );
@@ -137,7 +137,7 @@ describe("The names of a certificate (S30)", () => {
     expect(twoInOne).toMatchObject({ malformed: true });
   });
 
-  it("allow a multi-valued RDN without a common name", () => {
+  it("are read although the subject has a multi-valued RDN, if that RDN has no common name", () => {
     const names = namesOfSubject(
       set(attribute(ORGANIZATION, utf8("x")), attribute("2.5.4.11", utf8("y"))),
       set(attribute(COMMON_NAME, utf8("app"))),
@@ -152,11 +152,14 @@ describe("The names of a certificate (S30)", () => {
     ["a line end", uri("spiffe://a\r\nb")],
     ["too many bytes", email("a".repeat(NAME_BYTES_MAX + 1))],
   ];
-  it.each(badAlternatives)("are malformed with %s in an alternative name", (_what, name) => {
-    expect(namesOfAlternatives(name)).toMatchObject({ malformed: true });
-  });
+  it.each(badAlternatives)(
+    "are reported as malformed if an alternative name contains %s",
+    (_what, name) => {
+      expect(namesOfAlternatives(name)).toMatchObject({ malformed: true });
+    },
+  );
 
-  it("are malformed if the SAN extension is duplicated or is not a sequence", () => {
+  it("are reported as malformed if the SAN extension is duplicated or is not a sequence", () => {
     const names = sequence(dnsName("a.example"));
     const twice = makeCertificate({
       alternativeNames: names,

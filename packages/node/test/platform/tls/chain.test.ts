@@ -40,7 +40,7 @@ function client(issuer: Made, usages: readonly string[] | undefined = [CLIENT_AU
   return makeCertificate({ subject, issuer, ...(usages === undefined ? {} : { usages }) });
 }
 
-describe("A chain", () => {
+describe("A certificate chain", () => {
   it("is valid if it leads to a trusted CA, directly or through intermediates in any order", () => {
     const middle = makeAuthority("Middle", { issuer: root });
     const low = makeAuthority("Low", { issuer: middle });
@@ -83,7 +83,7 @@ describe("A chain", () => {
     expect(verify([])).toMatchObject({ reason: "missing" });
   });
 
-  it("is refused without a trusted CA, or with an impostor of the same name", () => {
+  it("is refused if no trusted CA signed it, even if its CA has the name of a trusted one", () => {
     const impostor = makeAuthority("Root");
     expect(verify([client(impostor)])).toMatchObject({ reason: "untrusted" });
     expect(verify([client(impostor), impostor])).toMatchObject({ reason: "untrusted" });
@@ -170,7 +170,7 @@ describe("A chain", () => {
     expect(verify([leaf, servers], [root], "client")).toMatchObject({ reason: "wrongUse" });
   });
 
-  it("is malformed with a duplicate extension", () => {
+  it("is reported as malformed if a certificate has a duplicate extension", () => {
     const twice = makeCertificate({
       issuer: root,
       dnsNames: ["a"],

@@ -21,8 +21,8 @@ import { makeAuthority, makeNode, type Made } from "./certificate-maker.ts";
 export const NODE_NAME = "n1";
 
 /**
- * Stays at its creation time until advanced. A certificate that should have expired must be dated by this clock, not
- * the real one.
+ * A clock that stays at its creation time until a test advances it. A certificate that should have expired must be dated by this
+ * clock, not the real one.
  */
 export class TestClock {
   #nowMs = Date.now();

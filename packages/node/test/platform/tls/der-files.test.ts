@@ -3,7 +3,7 @@ import { derBlocks } from "../../../src/platform/tls/pem.ts";
 import { octets, sequence } from "./der-maker.ts";
 
 it.each(["", "\n", "\r\n", "\x1a"])(
-  "reads complete blocks followed by %j, whatever their last byte is",
+  "reads complete DER blocks that are followed by %j, whatever the last byte of a block is",
   (trailer) => {
     for (let last = 0; last < 256; last++) {
       const block = sequence(octets(Buffer.of(last, last)));

@@ -53,7 +53,7 @@ const NAMES: readonly (readonly Buffer[])[] = [
     sequence(set(attribute(COMMON_NAME, printable("b")), attribute(ORGANIZATION, ia5("a")))),
   ],
   [parts([DOMAIN, ia5("example")], [DOMAIN, ia5("org")])],
-  // A value that contains the separator of the comparable form.
+  // This value contains the separator that the normalized form of a name uses.
   [common(utf8('A",550403="B'))],
   [parts([COMMON_NAME, utf8("A")], [COMMON_NAME, utf8("B")])],
 ];
@@ -66,7 +66,7 @@ describe("Two distinguished names", () => {
     return { name, index, made, certificate: new X509Certificate(made.der) };
   });
 
-  it("are equal exactly if they are in the same group", () => {
+  it("are equal if and only if the test table lists them in the same group", () => {
     for (const one of all) {
       for (const other of all) {
         const isSame = comparableName(one.name) === comparableName(other.name);

@@ -13,7 +13,7 @@ import { extension, makeAuthority, makeNode } from "./certificate-maker.ts";
 import { octets } from "./der-maker.ts";
 
 export interface HandshakeLoad {
-  /** Handshakes before the first measurement, in which memory reaches its steady state. */
+  /** The number of handshakes before the first measurement, during which memory use reaches its steady state. */
   readonly warmUp: number;
   readonly count: number;
   /** Approximate size of the intermediate certificate, at most 100 KiB. A larger one makes a leak show sooner. */
@@ -27,7 +27,7 @@ interface Target {
 }
 
 const AT_ONCE = 8;
-/** Collect often, because uncollected certificates would permanently grow the process. */
+/** Collects garbage often, because uncollected certificates would permanently grow the process. */
 const COLLECTED_EVERY = 50;
 
 /** Resident bytes that `count` handshakes have added to the server. */
@@ -85,7 +85,7 @@ function serve({ warmUp, count, certificateBytes }: HandshakeLoad): void {
   });
 }
 
-/** Measured after a garbage collection. */
+/** Memory is measured after a garbage collection. */
 function residentBytes(): number {
   globalThis.gc?.();
   return process.memoryUsage().rss;
@@ -107,6 +107,6 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const [, , side, options = ""] = process.argv;
   if (side === "server") serve(JSON.parse(options) as HandshakeLoad);
   else dial(JSON.parse(options) as Target);
-  // Exit with the parent.
+  // Exits when the parent process exits.
   process.on("disconnect", () => process.exit());
 }

@@ -14,7 +14,7 @@ import { CredentialWorld, NODE_NAME } from "./credential-world.ts";
 
 const PASSPHRASE = "pässword with spaces ";
 
-describe("A key", () => {
+describe("A private key", () => {
   const forms: readonly (readonly [string, () => Keys, "pkcs1" | "pkcs8" | "sec1"])[] = [
     ["of ECDSA in PKCS #8", ecKeys, "pkcs8"],
     ["of ECDSA in SEC 1", ecKeys, "sec1"],
@@ -83,7 +83,7 @@ describe("CA certificates", () => {
     expect(credentials.health().authoritiesUntilMs).toHaveLength(4);
   });
 
-  it("are all loaded from a PEM file that begins with 0, as DER does", async () => {
+  it("are all loaded from a PEM file whose first character is 0, which is also the first byte of DER", async () => {
     const world = new CredentialWorld();
     const other = makeAuthority("Other");
     world.write("ca.crt", `0 s:CN = Other\n${other.pem}1 s:CN = Ours\n${world.authority.pem}`);
@@ -97,7 +97,7 @@ describe("CA certificates", () => {
     const files = { ...world.files, caFile: null, caDirectory: world.path("authorities") };
     const leaf = makeCertificate();
     world.write("authorities/snakeoil.pem", leaf.pem);
-    // Without any CA, clients would not be asked for a certificate.
+    // A directory without any CA must be refused, because clients would then not be asked for a certificate.
     await expect(world.open("clients", { files })).rejects.toMatchObject({
       code: "badAuthority",
       message: expect.stringContaining("snakeoil.pem") as string,
@@ -121,7 +121,7 @@ describe("CA certificates", () => {
     await expect(world.open("peers", { files })).rejects.toThrow(/authorities\/bad.pem/);
   });
 
-  it("are refused if the directory is missing, empty, too large or a file", async () => {
+  it("are refused if their directory is missing, is empty, is too large or is not a directory", async () => {
     const world = new CredentialWorld();
     const files = { ...world.files, caDirectory: world.path("authorities") };
     await expect(world.open("peers", { files })).rejects.toMatchObject({ code: "missingFile" });
@@ -137,7 +137,7 @@ describe("CA certificates", () => {
     });
   });
 
-  it("may number in the hundreds", async () => {
+  it("are loaded even if there are hundreds", async () => {
     const world = new CredentialWorld();
     const keys = ecKeys();
     const many = Array.from({ length: 300 }, (_, i) => makeAuthority(`Authority ${i}`, { keys }));

@@ -32,7 +32,7 @@ function verify(chain: readonly Made[]): string | null {
 }
 
 describe("The limits on TLS files", () => {
-  it("are specific to CA files and revocation lists", async () => {
+  it("include separate maximum sizes for CA files and revocation lists", async () => {
     const world = new CredentialWorld();
     const crlFile = world.write("list.crl", "x");
     const source = world.source("peers", { files: { ...world.files, crlFile } });
@@ -89,7 +89,7 @@ describe("The limits on presented chains", () => {
     expect(verify([leaf, ...noise, middle])).toBe("untrusted");
   });
 
-  it("stop the path search among many CAs of the same name", () => {
+  it("bound the search for a certification path among many CAs of the same name", () => {
     const keys = root.keys;
     const crowd = Array.from({ length: PRESENTED_MAX - 2 }, () =>
       makeAuthority("Crowd", { issuer: makeAuthority("Crowd", { keys }), keys }),
@@ -119,7 +119,7 @@ describe("The limits on presented chains", () => {
   });
 });
 
-describe("The test handshake for a certificate (S33)", () => {
+describe("The trial handshake that validates a certificate before it is used (S33)", () => {
   const node = makeNode("n1", root);
   const contextOptions = { cert: node.pem, key: node.keyPem, ca: root.pem };
 
@@ -129,7 +129,7 @@ describe("The test handshake for a certificate (S33)", () => {
     expect(await proveByHandshake({ ...proof, isMutual: false })).toBeNull();
   });
 
-  it("fails for another certificate, an untrusted one, or a mismatched key", async () => {
+  it("fails if a different or untrusted certificate is presented, or if the key does not match", async () => {
     const certificate = x509(makeNode("n1", root));
     expect(await proveByHandshake({ contextOptions, certificate, isMutual: false })).toBe(
       "another certificate than the one in the file was presented",

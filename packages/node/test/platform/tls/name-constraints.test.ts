@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 import { ChainCache } from "../../../src/platform/tls/chain-cache.ts";
 import { TrustAnchors, verifyChain } from "../../../src/platform/tls/chain.ts";
 import { RevocationLists } from "../../../src/platform/tls/revocation-lists.ts";
-import { temporaryDirectory } from "../../security/audit/trail-world.ts";
+import { temporaryDirectory } from "../../security/audit/audit-trail-world.ts";
 import { CLIENT_AUTH, extension, makeAuthority, makeCertificate } from "./certificate-maker.ts";
 import { attribute, COMMON_NAME, der, nameOf, sequence, set, utf8 } from "./der-maker.ts";
 

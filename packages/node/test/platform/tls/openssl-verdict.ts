@@ -10,7 +10,7 @@ if (!hasOpenssl && process.env["CI"] === "true") {
   throw new Error("openssl is not installed, and CI must not skip what it verifies");
 }
 
-/** The number of a revocation list. */
+/** Encodes the CRL number extension of a revocation list. */
 export function opensslListNumber(list: string): bigint {
   const words = ["crl", "-noout", "-crlnumber"];
   const { stdout } = spawnSync("openssl", words, { encoding: "utf8", input: list });

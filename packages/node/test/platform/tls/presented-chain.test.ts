@@ -16,7 +16,7 @@ import { memoryOfHandshakes } from "./handshake-memory.ts";
 
 describe("The chain that a client presented", () => {
   it.each(["TLSv1.2", "TLSv1.3"] as const)(
-    "is verified on a resumed %s session too, through an intermediate CA (S35)",
+    "is verified through an intermediate CA on a resumed %s session too (S35)",
     async (version) => {
       const world = new CredentialWorld();
       const crlFile = world.write("list.crl", makeList(world.authority));
@@ -91,9 +91,10 @@ describe("The chain that a client presented", () => {
     for (const socket of [first, second]) socket.destroy();
   });
 
-  it("is not leaked after the connection closes", async () => {
+  it("does not leak memory after the connection closes", async () => {
     const [count, certificateBytes] = [100, 80_000];
-    // A leaked certificate always takes six times its size. A process sometimes grows that much by itself, hence the retries.
+    // A leaked certificate always takes six times its size in memory. The measurement is retried because a process sometimes grows
+    // that much without a leak.
     const limitBytes = count * certificateBytes * 2;
     const grownBytes: number[] = [];
     while (grownBytes.length < 4 && !grownBytes.some((bytes) => bytes < limitBytes)) {
@@ -109,7 +110,10 @@ function evaluate(socket: TLSSocket, credentials: LiveCredentials): VerifiedChai
   );
 }
 
-/** Returns the server side of connections whose client presented `client` and `above`. */
+/**
+ * Returns the server-side sockets of connections whose client presented the certificate `client` and the CA certificates in
+ * `above`.
+ */
 async function acceptedSockets(
   credentials: LiveCredentials,
   client: Made,

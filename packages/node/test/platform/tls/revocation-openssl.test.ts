@@ -44,7 +44,7 @@ function withEntry(extensions: Buffer): string {
   return makeList(root, { revoked: [{ serial: leaf.serial, extensions }] });
 }
 
-/** The verdict of a node that has only this list, and refuses certificates without a usable list (tls-crl-stale). */
+/** Returns the verdict of a node that has only this list and that refuses certificates without a usable list (tls-crl-stale). */
 async function verdict(list: string | Buffer): Promise<ListVerdict> {
   const world = new CredentialWorld(root);
   const files = { ...world.files, crlFile: world.write("ca.crl", list) };
@@ -120,13 +120,16 @@ const NUMBERS: readonly bigint[] = [
 ];
 
 describe("A revocation list from another tool (S35)", () => {
-  it.each(CASES)("%s: %s", async (_name, expected, list) => {
+  it.each(CASES)("%s: Ferrite's verdict is %s", async (_name, expected, list) => {
     expect(await verdict(list)).toBe(expected);
   });
 
-  it.skipIf(!hasOpenssl).each(CASES)("%s: %s in OpenSSL too", (_name, expected, list) => {
-    expect(opensslVerdict(root, leaf, list)).toBe(expected);
-  });
+  it.skipIf(!hasOpenssl).each(CASES)(
+    "%s: the verdict of OpenSSL is also %s",
+    (_name, expected, list) => {
+      expect(opensslVerdict(root, leaf, list)).toBe(expected);
+    },
+  );
 
   it("is refused if it is a delta list, even if that is not marked critical", async () => {
     expect(await verdict(UNMARKED_CHANGES)).toBe("refused");
@@ -145,7 +148,7 @@ describe("A revocation list from another tool (S35)", () => {
     if (hasOpenssl) expect(opensslListNumber(list)).toBe(number);
   });
 
-  it("wins over a list of the same date by its higher number, also beyond 64 bits", async () => {
+  it("supersedes a list of the same date if its CRL number is higher, even for numbers beyond 64 bits", async () => {
     const thisUpdateMs = Date.now() - DAY_MS;
     const [before, after] = [2n ** 64n, 2n ** 64n + 1n];
     const lists = [

@@ -84,7 +84,7 @@ describe("A revocation list (S35)", () => {
     expect(check(list, [leaf, middle])).toMatchObject({ reason: "revoked" });
   });
 
-  it("applies even if its CA is only presented by the client", () => {
+  it("applies even if the node knows its CA only from the chain that the client presented", () => {
     const middle = makeAuthority("Middle", { issuer: root });
     const leaf = makeNode("leaf", middle);
     const list = makeList(middle, { revoked: [leaf.serial] });
@@ -107,7 +107,7 @@ describe("A revocation list (S35)", () => {
     expect(check(otherKind, [leaf])).toBeNull();
   });
 
-  it("is verified for every kind of key", () => {
+  it("has its signature verified for every type of CA key", () => {
     for (const keys of [ecKeys(), rsaKeys(2048), edKeys()]) {
       const authority = makeAuthority("Any", { keys });
       const leaf = makeNode("leaf", authority);
@@ -189,7 +189,7 @@ describe("A revocation list (S35)", () => {
     expect(refusalOf(makeList(old, { algorithm: ALGORITHMS.rsaSha1 }))).toMatch(/SHA-1/);
   });
 
-  it("is refused if it is truncated, corrupt, not a list, or one of too many", () => {
+  it("is refused if it is truncated, corrupt or not a revocation list, or if there are too many lists", () => {
     const list = makeList(root, { revoked: [1n] });
     const whole = makeListDer(root, { revoked: [1n] });
     expect(refusalOf(list.slice(0, -30))).toMatch(/^badRevocationList: .*truncated/);
@@ -231,7 +231,7 @@ describe("The revocation lists of a node (S35)", () => {
     });
   });
 
-  it("cause a health warning if stale or missing, and report their expiry once", async () => {
+  it("cause a health warning if they are stale or missing, and their expiry is reported once", async () => {
     const world = new CredentialWorld();
     const other = makeAuthority("Other");
     world.write("ca.crt", world.authority.pem + other.pem);

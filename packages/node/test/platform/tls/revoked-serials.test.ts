@@ -30,7 +30,7 @@ describe("The serial numbers of a revocation list", () => {
     }
   });
 
-  it("may be empty", () => {
+  it("are an empty set if the list has no entries", () => {
     const serials = readRevokedSerials(Buffer.alloc(0));
     expect([serials.count, isRevoked(serials, "\x01"), isRevoked(serials, "")]).toEqual([
       0,

@@ -42,16 +42,16 @@ describe("a pattern of peer-allowed-san", () => {
     ["spiffe://example.org/ferrite/*", dns("spiffe://example.org/ferrite/a"), false],
     ["spiffe://*.org/{name}", uri("spiffe://example.org/node-1"), true],
     ["spiffe://*.org/{name}", uri("spiffe://example.org/node-2"), false],
-  ])("%s and %o: %s", (pattern, name, expected) => {
+  ])("matching %s against the name %o returns %s", (pattern, name, expected) => {
     expect(matches(pattern, name)).toBe(expected);
   });
 
-  it("does not match a wildcard in the certificate, which would fit every node (S31)", () => {
+  it("does not match a wildcard name in a certificate, because that certificate would be valid for every node (S31)", () => {
     expect(matches("*.ferrite.local", dns("*.ferrite.local"))).toBe(false);
     expect(matches("spiffe://example.org/*", uri("spiffe://example.org/*"))).toBe(false);
   });
 
-  it("is not widened by a node name that a peer chooses (S32)", () => {
+  it("does not match more certificates if a peer puts special characters in its node name (S32)", () => {
     for (const name of ["*", "*.ferrite", "", "a/b", "a b", "$&", "{name}"]) {
       expect(matches("{name}.ferrite.local", dns("node-2.ferrite.local"), name)).toBe(false);
     }

@@ -1,4 +1,4 @@
-/** Certificate files as editors, mail programs, shells and container tools save them. */
+/** Tests certificate files in the forms in which editors, mail programs, shells and container tools save them. */
 import { describe, expect, it } from "vitest";
 import { CertificateError } from "../../../src/platform/tls/errors.ts";
 import { der, identifier, integer, octets, sequence } from "./der-maker.ts";
@@ -51,7 +51,7 @@ describe("Certificates, keys, CAs and revocation lists are accepted", () => {
     expect(world.alarms).toEqual([]);
   });
 
-  it("in DER, also several in one file", async () => {
+  it("in DER, even if one file holds several", async () => {
     const world = new CredentialWorld();
     const other = makeAuthority("Another");
     const made = makeNode(NODE_NAME, world.authority);
@@ -64,7 +64,7 @@ describe("Certificates, keys, CAs and revocation lists are accepted", () => {
     expect(credentials.health().authoritiesUntilMs).toHaveLength(2);
   });
 
-  it.each(["pkcs1", "sec1"] as const)("with a key in DER of %s", async (type) => {
+  it.each(["pkcs1", "sec1"] as const)("with a DER key in the format %s", async (type) => {
     const world = new CredentialWorld();
     const keys = type === "pkcs1" ? rsaKeys(2048) : ecKeys();
     world.writePair(makeNode(NODE_NAME, world.authority, { keys }));
@@ -82,7 +82,7 @@ describe("Certificates, keys, CAs and revocation lists are accepted", () => {
   });
 });
 
-describe("A TRUSTED CERTIFICATE of OpenSSL", () => {
+describe("A certificate in OpenSSL's TRUSTED CERTIFICATE format", () => {
   const aux = (...settings: readonly Buffer[]): Buffer => sequence(...settings);
   const alias = der(0x0c, Buffer.from("our authority"));
 
@@ -114,7 +114,7 @@ describe("A TRUSTED CERTIFICATE of OpenSSL", () => {
   });
 });
 
-describe("A file of the wrong type is identified, with the command that converts it", () => {
+describe("A file of the wrong type causes an error that names its type and the command that converts it", () => {
   const pkcs7 = sequence(identifier("1.2.840.113549.1.7.2"), der(0xa0, sequence()));
   const padding = octets(Buffer.alloc(300));
   const pkcs12 = sequence(integer(3), sequence(identifier("1.2.840.113549.1.7.1"), padding));
@@ -133,7 +133,12 @@ describe("A file of the wrong type is identified, with the command that converts
     ["PKCS#7 in DER", "node.crt", pkcs7, /pkcs7\): .*openssl pkcs7 -inform der -in/],
     ["a Java key store", "node.crt", jks, /Java key store .*keytool -importkeystore/],
     ["a request", "node.crt", block("CERTIFICATE REQUEST", request), /request\): .* the CA issued/],
-    ["a request in DER", "node.crt", request, /certificate request\): .* the CA issued/],
+    [
+      "a certificate signing request in DER",
+      "node.crt",
+      request,
+      /certificate request\): .* the CA issued/,
+    ],
     ["a zip archive", "ca.crt", Buffer.from("504b030400", "hex"), /is not a text file/],
     [
       "a web page",
@@ -155,12 +160,12 @@ describe("A file of the wrong type is identified, with the command that converts
       makeAuthority("x").pem.replaceAll("--", "\u2013"),
       /truncated or corrupt/,
     ],
-  ])("%s", async (_what, name, content, says) => {
+  ])("%s", async (_what, name, content, expectedMessage) => {
     const world = new CredentialWorld();
     world.write(name, content);
     const error: unknown = await world.open().catch((reason: unknown) => reason);
     expect(error).toBeInstanceOf(CertificateError);
-    expect(String(error)).toMatch(says);
+    expect(String(error)).toMatch(expectedMessage);
     expect(String(error)).toContain(world.path(name));
   });
 
@@ -174,7 +179,7 @@ describe("A file of the wrong type is identified, with the command that converts
     ]);
   });
 
-  it("a PKCS#7 bundle among CAs, whose certificates would be skipped", async () => {
+  it("a PKCS#7 bundle among the CA files, whose certificates would otherwise be skipped", async () => {
     const world = new CredentialWorld();
     world.write("ca.crt", world.authority.pem + block("PKCS7", pkcs7));
     await expect(world.open()).rejects.toThrow(/openssl pkcs7/);
@@ -182,7 +187,7 @@ describe("A file of the wrong type is identified, with the command that converts
 });
 
 describe("A passphrase", () => {
-  it("that is wrong and in quotes gives a hint, and is not revealed", async () => {
+  it("that is wrong and in quotes causes a hint about the quotes, and is not revealed", async () => {
     const world = new CredentialWorld();
     const made = makeNode(NODE_NAME, world.authority);
     const passphrase = "correct horse";

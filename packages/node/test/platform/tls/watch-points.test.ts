@@ -32,7 +32,7 @@ function pointsOf(...paths: readonly string[]): Record<string, readonly string[]
   return Object.fromEntries(points) as Record<string, readonly string[] | "all">;
 }
 
-/** Writes a secret in the kubelet's layout. */
+/** Writes a Kubernetes secret in the directory layout that the kubelet uses. */
 function kubernetesSecret(files: Readonly<Record<string, string>>, generation: string): void {
   mkdirSync(join(root, generation));
   for (const [name, text] of Object.entries(files))
@@ -41,14 +41,14 @@ function kubernetesSecret(files: Readonly<Record<string, string>>, generation: s
   renameSync(join(root, "..data_tmp"), join(root, "..data"));
 }
 
-describe("The watch points of a path", () => {
-  it("are its nearest existing directory, also for a file that does not exist yet", () => {
+describe("The directory entries that are watched for changes to a path", () => {
+  it("are in its nearest existing directory, even if the file does not exist yet", () => {
     writeFileSync(join(root, "a.crt"), "");
     expect(pointsOf(join(root, "a.crt"), join(root, "b.key"))).toEqual({ "": ["a.crt", "b.key"] });
     expect(pointsOf(join(root, "later", "a.crt"))).toEqual({ "": ["later"] });
   });
 
-  it("include every symlink on the way, because Kubernetes swaps them", () => {
+  it("include every symlink along the path, because Kubernetes replaces symlinks to update files", () => {
     kubernetesSecret({ "tls.crt": "" }, "..2026_01");
     symlinkSync("..data/tls.crt", join(root, "tls.crt"));
     expect(pointsOf(join(root, "tls.crt"))).toEqual({

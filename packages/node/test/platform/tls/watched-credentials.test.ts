@@ -46,7 +46,7 @@ describe("Certificates that change while the node runs (S33)", () => {
     expect(world.eventsOf("reloaded")).toMatchObject([{ cause: "file", use: "peers" }]);
   });
 
-  it("are reloaded at every interval without a notification", async () => {
+  it("are reloaded at every reload interval, even without a file change notification", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     for (const _round of [1, 2]) {
@@ -76,7 +76,7 @@ describe("Certificates that change while the node runs (S33)", () => {
     expect(world.events).toEqual([]);
   });
 
-  it("are retried while only one of the two files is new", async () => {
+  it("are read again later if only one of the certificate and key files has been replaced so far", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     const before = serialOf(credentials);
@@ -93,7 +93,7 @@ describe("Certificates that change while the node runs (S33)", () => {
     expect(world.eventsOf("refused")).toEqual([]);
   });
 
-  it("clear the alarm as soon as the files are valid again", async () => {
+  it("are no longer reported as refused once the files are valid again", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     const expired = makeNode(NODE_NAME, world.authority, { untilMs: world.clock.nowMs() - 1000 });
@@ -108,7 +108,7 @@ describe("Certificates that change while the node runs (S33)", () => {
     expect(credentials.health().refused).toBeNull();
   });
 
-  it("raise a new alarm for another reason, and keep the time of the first", async () => {
+  it("are reported again if they are refused for a different reason, and the time of the first refusal is kept", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     world.writePair(makeNode(NODE_NAME, world.authority, { untilMs: world.clock.nowMs() - 1000 }));
@@ -158,7 +158,7 @@ describe("Certificates that change while the node runs (S33)", () => {
     expect(verdict(renewed)).toBeNull();
   });
 
-  it("are no longer watched after close", async () => {
+  it("are no longer watched after the credentials are closed", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     world.write("node.crt", rotated(world).pem);
@@ -195,7 +195,7 @@ describe("CONFIG SET of TLS files", () => {
     expect(await credentials.reload("signal")).toMatchObject({ result: "refused" });
   });
 
-  it("uses the validated files at once", async () => {
+  it("starts using the new files as soon as they are validated", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     const made = rotated(world);
@@ -231,16 +231,16 @@ describe("CONFIG SET of TLS files", () => {
   });
 });
 
-/** The start of validity of a certificate that is renewed yearly. */
+/** The start of the validity period of a certificate that is renewed yearly. */
 const LAST_YEAR_MS = Date.now() - 330 * DAY_MS;
 
 describe("Expiring certificates", () => {
-  it("are reported once at each threshold, and on expiry", async () => {
+  it("are reported once at each warning threshold of days left, and again when they expire", async () => {
     const world = new CredentialWorld();
     world.writePair(
       makeNode(NODE_NAME, world.authority, {
         fromMs: LAST_YEAR_MS,
-        // Expires between two checks, because a check with exactly 30 days left would report 30.
+        // The certificate expires between two checks, because a check with exactly 30 days left would report 30 days.
         untilMs: world.clock.nowMs() + 40 * DAY_MS + 2000,
       }),
     );
@@ -261,7 +261,7 @@ describe("Expiring certificates", () => {
     expect(credentials.current().generation).toBe(1);
   });
 
-  it("are reported only for the nearest threshold at startup, and again after renewal", async () => {
+  it("are reported at startup only for the nearest warning threshold, and are reported again after a renewal", async () => {
     const world = new CredentialWorld();
     world.writePair(
       makeNode(NODE_NAME, world.authority, {
@@ -295,7 +295,7 @@ describe("Expiring certificates", () => {
     expect(credentials.health().endsSoon).toBe(true);
   });
 
-  it("include CA certificates", async () => {
+  it("are reported for CA certificates too", async () => {
     const world = new CredentialWorld();
     const ending = makeAuthority("Ending", {
       fromMs: LAST_YEAR_MS,
@@ -309,7 +309,7 @@ describe("Expiring certificates", () => {
     expect(credentials.health().authoritiesUntilMs).toHaveLength(2);
   });
 
-  it("are reported only on expiry if there are no thresholds", async () => {
+  it("are reported only when they expire if no warning thresholds are set", async () => {
     const world = new CredentialWorld();
     const untilMs = Date.now() + DAY_MS;
     world.writePair(makeNode(NODE_NAME, world.authority, { fromMs: LAST_YEAR_MS, untilMs }));
@@ -322,8 +322,8 @@ describe("Expiring certificates", () => {
   });
 });
 
-describe("The certificate for clients", () => {
-  it("may come from another CA than the clients', with a warning", async () => {
+describe("The certificate that a node presents to clients", () => {
+  it("may be signed by a different CA than the client certificates, which causes a warning", async () => {
     const world = new CredentialWorld();
     world.writePair(makeNode(NODE_NAME, makeAuthority("Public authority")));
     const credentials = await world.open("clients");

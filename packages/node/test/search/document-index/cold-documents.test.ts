@@ -1,4 +1,7 @@
-/** The limits within which indexes and searches load cold values. `SPILL_ALL=1` runs the search tests on cold documents. */
+/**
+ * Tests the limits within which indexes and searches load cold values (values moved to disk). `SPILL_ALL=1` runs all search tests
+ * on cold documents.
+ */
 import { describe, expect, it } from "vitest";
 import { findText, setText } from "../../../../storage/test/keyspace/keyspace-model.ts";
 import { GROUP_KEYS_MAX, RETRY_MS } from "../../../src/search/follower/cold-backlog.ts";
@@ -9,7 +12,7 @@ import { SlowLoop } from "../../platform/os/counted-loops.ts";
 import { until } from "../../server/redis/support/until.ts";
 import { blob, SearchedDocuments } from "./searched-documents.ts";
 
-/** A KeyFollower that has begun to scan cold keys, one per step. */
+/** Returns a KeyFollower that has begun to scan keys whose values are on disk, one key per step. */
 function following(count: number, valueBytes = 300) {
   const test: TestTier = new TestTier(() => node.machine);
   const node: ColdMachine = new ColdMachine(test.tier);
@@ -40,11 +43,11 @@ function following(count: number, valueBytes = 300) {
   return { test, follower, loop, keys, read, load };
 }
 
-describe("an index", () => {
+describe("an index over documents on disk", () => {
   it.each([
     ["GROUP_KEYS_MAX keys", GROUP_KEYS_MAX, 300],
     ["4 MiB", 4, 1024 * 1024],
-  ])("loads %s at a time, and unpins them afterwards", async (_name, count, valueBytes) => {
+  ])("loads %s at a time, and then releases them from memory", async (_name, count, valueBytes) => {
     const { test, follower, keys, read, load } = following(count + 1, valueBytes);
     await load();
     expect(test.store.readCount).toBe(count);
@@ -54,7 +57,7 @@ describe("an index", () => {
     expect(keys.filter((key) => test.tiering.lackingBytes(key) === 0)).toEqual([]);
   });
 
-  it("stays behind while a value is unreadable, and tries again after RETRY_MS", async () => {
+  it("reports that it is behind while a value is unreadable, and retries the value after RETRY_MS", async () => {
     const { test, follower, loop, read, load } = following(2);
     const file = test.store.files.get(1)!;
     test.store.files.delete(1);
@@ -69,7 +72,7 @@ describe("an index", () => {
   });
 });
 
-describe("a search", () => {
+describe("a search of documents on disk", () => {
   it.each([
     "FT.SEARCH i fox RETURN 1 other SORTBY n LIMIT 2 3",
     "FT.SEARCH i fox WITHSCORES",
@@ -79,26 +82,29 @@ describe("a search", () => {
     "FT.AGGREGATE i * SORTBY 2 @n DESC MAX 4 LOAD 1 @other APPLY @other+1 AS next",
     "FT.HYBRID i SEARCH fox VSIM @v $q LOAD 1 @other APPLY @other+1 AS next",
     "FT.HYBRID i SEARCH fox VSIM @v $q LOAD 1 @other GROUPBY 0 REDUCE SUM 1 @other AS sum",
-  ])("loads the documents of %s first, and replies as if they were in memory", async (line) => {
-    const node = new SearchedDocuments();
-    const { keyspace, segments } = node.evaluator;
-    node.ask(
-      "FT.CREATE i SCHEMA t TEXT n NUMERIC v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2",
-    );
-    const keys = Array.from({ length: 8 }, (_, at) => `d${at}`);
-    keys.forEach((key, at) =>
-      node.send(["HSET", key, "t", "fox", "n", `${at}`, "other", `${at}`, "v", blob([at])]),
-    );
-    const given = line.split(" ").map((word) => word.replaceAll("~", " "));
-    const words = [...given, "PARAMS", "2", "q", blob([2])];
-    const expected = await node.awaited(...words);
-    expect(expected).toBeInstanceOf(Array);
-    for (const key of keys) keyspace.cold.spill(findText(keyspace, key, 0), 1);
-    expect(await node.awaited(...words)).toEqual(expected);
-    expect(segments.blockingReads).toBe(0);
-  });
+  ])(
+    "first loads the documents that %s needs, and replies as if they had been in memory",
+    async (line) => {
+      const node = new SearchedDocuments();
+      const { keyspace, segments } = node.evaluator;
+      node.ask(
+        "FT.CREATE i SCHEMA t TEXT n NUMERIC v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2",
+      );
+      const keys = Array.from({ length: 8 }, (_, at) => `d${at}`);
+      keys.forEach((key, at) =>
+        node.send(["HSET", key, "t", "fox", "n", `${at}`, "other", `${at}`, "v", blob([at])]),
+      );
+      const given = line.split(" ").map((word) => word.replaceAll("~", " "));
+      const words = [...given, "PARAMS", "2", "q", blob([2])];
+      const expected = await node.awaited(...words);
+      expect(expected).toBeInstanceOf(Array);
+      for (const key of keys) keyspace.cold.spill(findText(keyspace, key, 0), 1);
+      expect(await node.awaited(...words)).toEqual(expected);
+      expect(segments.blockingReads).toBe(0);
+    },
+  );
 
-  /** A search may pin about 10 of these 100 documents. */
+  /** A search may keep (pin) about 10 of these 100 documents in memory at a time. */
   async function withLargeDocuments() {
     const node = new SearchedDocuments();
     const { keyspace, segments } = node.evaluator;
@@ -114,7 +120,7 @@ describe("a search", () => {
     return { node, segments, moveToDisk };
   }
 
-  it("aggregates more documents than it may pin without blocking, and is charged as in memory", async () => {
+  it("aggregates more documents than it may keep in memory without blocking reads, and uses the same work budget as in memory", async () => {
     const { node, segments, moveToDisk } = await withLargeDocuments();
     const words =
       "FT.AGGREGATE i * LOAD 3 $.kind AS k GROUPBY 1 @k REDUCE SUM 1 @n AS sum SORTBY 1 @k";
@@ -125,11 +131,11 @@ describe("a search", () => {
     expect(JSON.stringify(expected)).toContain("1683");
     expect(segments.blockingReads).toBe(0);
     expect(segments.loadedBytesMax).toBeLessThanOrEqual(25_000);
-    // The pipeline charges in steps of 0.1 ms.
+    // The aggregation pipeline charges the work budget in steps of 0.1 ms, so the totals may differ by less than one step.
     expect(Math.abs(node.evaluator.budget.workNs - workNs)).toBeLessThan(100_000);
   });
 
-  it("blocks for the rest of a reply that needs more documents than it may pin", async () => {
+  it("falls back to blocking reads if its reply needs more documents than it may keep in memory", async () => {
     const { node, segments, moveToDisk } = await withLargeDocuments();
     const words = "i * SORTBY n LIMIT 0 30".split(" ");
     const expected = await node.search(...words);

@@ -194,7 +194,7 @@ function change(
   }
 }
 
-it("FT.SEARCH returns the same as testing every document", async () => {
+it("FT.SEARCH returns the same results as a model that tests every document", async () => {
   let threadSearches = 0;
   const property = fc.property(
     fc.constantFrom<Metric>("COSINE", "IP", "L2"),
@@ -220,7 +220,7 @@ it("FT.SEARCH returns the same as testing every document", async () => {
         const { text } = next.filter;
         const query = next.nearest === null ? text : `(${text})=>[KNN ${next.nearest} @v $v]`;
         const words = ["i", query, "NOCONTENT", "PARAMS", "2", "v", blob(next.vector)];
-        // Ordering by score is covered by the ranking model.
+        // Ordering by score is tested in ranking.property.test.ts.
         if (next.nearest === null) words.push("SCORER", "DOCSCORE");
         if (next.order !== null) words.push("SORTBY", "n", next.order);
         words.push("LIMIT", String(next.limit === 0 ? 0 : next.offset), String(next.limit));

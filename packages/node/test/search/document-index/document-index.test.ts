@@ -18,7 +18,7 @@ const factsOf = (node: SearchedDocuments) =>
   node.indexes.facts(node.evaluator.context(), node.evaluator.searchIndexes.get("i")!);
 
 describe("An index that is being built", () => {
-  it("makes a search wait for all documents", async () => {
+  it("makes a search wait until all documents are indexed", async () => {
     const node = indexed("SCHEMA n NUMERIC");
     fill(node, 2000);
     expect(await node.keys("*", "LIMIT", "0", "0")).toEqual([2000]);
@@ -34,7 +34,7 @@ describe("An index that is being built", () => {
     expect(await search).toMatch(/^-TRYAGAIN this node is still building the index \(\d+% done\)/);
   });
 
-  it("gives an error to a search that cannot wait, unless the database is small", () => {
+  it("returns TRYAGAIN to a search that cannot wait, unless the database is small enough to index at once", () => {
     const node = indexed("SCHEMA n NUMERIC", { inlineBuildKeysMax: 500 });
     fill(node, 501);
     expect(node.ask("FT.SEARCH i * LIMIT 0 0")).toMatch(/^-TRYAGAIN/);
@@ -49,7 +49,7 @@ describe("An index that is being built", () => {
     expect(node.ask("FT.SEARCH i * LIMIT 0 0")).toMatch(/^-TRYAGAIN.*501 changed keys left/);
   });
 
-  it("reports that it was dropped while a search waited", async () => {
+  it("returns an error to a waiting search if the index is dropped", async () => {
     const node = indexed("SCHEMA n NUMERIC");
     fill(node, 2000);
     const search = node.keys("*");
@@ -81,7 +81,7 @@ describe("FT.INFO", () => {
     expect(await infoOf(node, "num_docs")).toBe(3000);
   });
 
-  it("reports the progress of a new index only after a long wait, and never that of a rebuild", async () => {
+  it("reports a new index as still indexing only after a long wait, and never reports a rebuild as indexing", async () => {
     const loop = new SlowLoop();
     const node = new SearchedDocuments({ inlineBuildKeysMax: 500 }, loop);
     onTestFinished(() => node.indexes.close());
@@ -98,7 +98,7 @@ describe("FT.INFO", () => {
     expect(await late).toMatch(/^-TRYAGAIN/);
   });
 
-  it("waits for an index that the node finds at its start, and never reports too few documents", async () => {
+  it("waits for an index that already existed when the node started, and never reports too few documents", async () => {
     const loop = new SlowLoop();
     const node = indexed("SCHEMA n NUMERIC", {}, loop);
     fill(node, 11_000);
@@ -109,7 +109,7 @@ describe("FT.INFO", () => {
   });
 });
 
-describe("A document is left out and reported", () => {
+describe("A document is not indexed, and the failure is reported,", () => {
   const vector = "VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2";
   it.each([
     ["SCHEMA f NUMERIC", "HSET d f seven", /field f is not a number: 'seven'$/],
@@ -119,7 +119,7 @@ describe("A document is left out and reported", () => {
     ["ON JSON SCHEMA $.f AS f TAG", 'JSON.SET d $ {"f":{}}', /field f is not a string.*: '\{\}'$/],
     ["SCHEMA f TEXT", `HSET d f ${"x".repeat(101)}`, /larger than 100 bytes/],
     ["ON JSON SCHEMA $..f AS f TAG", `JSON.SET d $ [${"[],".repeat(99)}[]]`, /more than 50 steps/],
-  ])("with %s after %s", async (schema, write, reason) => {
+  ])("with the schema %s after the write %s", async (schema, write, reason) => {
     const node = indexed(schema, { documentBytesMax: 100, pathStepsMax: 50 });
     node.ask(write);
     expect(await node.keys("*")).toEqual([0]);
@@ -141,7 +141,7 @@ describe("A search", () => {
     expect(await node.keys("*")).toEqual([0]);
   });
 
-  it("counts positions across fields, with a gap only between the values of one field", async () => {
+  it("counts word positions across fields, and leaves a gap only between the values of one field", async () => {
     const node = indexed("ON JSON SCHEMA $.t AS t TEXT $.u[*] AS u TEXT");
     node.ask('JSON.SET d $ {"t":"red","u":["ripe","apple"]}');
     expect(await node.keys('"red ripe"')).toEqual([1, "d"]);
@@ -160,14 +160,14 @@ describe("A search", () => {
     }
   });
 
-  it("finds a suffix after many postings of other terms", async () => {
+  it("finds a term by its suffix after many postings were added for other terms", async () => {
     const node = indexed("SCHEMA t TAG");
     for (let n = 0; n < 300; n++) node.ask(`HSET d:${n} t ${["ant", "bee", "cat"][n % 3]}`);
     expect(await node.keys("@t:{*ee}", "LIMIT", "0", "0")).toEqual([100]);
     expect(await node.keys("@t:{*at}", "LIMIT", "0", "0")).toEqual([100]);
   });
 
-  it("is charged for its matches, not for the size of the index, and stops at the work limit", async () => {
+  it("uses work budget in proportion to its matches, not to the size of the index, and stops at the work limit", async () => {
     const node = indexed("SCHEMA n NUMERIC t TAG");
     fill(node, 5000);
     node.evaluator.settings.current = { ...node.evaluator.settings.current, workMsMax: 1 };
@@ -175,7 +175,7 @@ describe("A search", () => {
     expect(await node.keys("-@t:{tag12}")).toMatch(/^-ERR the request exceeds the work limit/);
   });
 
-  it("follows a database that is swapped in", async () => {
+  it("finds the documents of the new database after SWAPDB", async () => {
     const node = indexed("SCHEMA n NUMERIC");
     fill(node, 3);
     node.ask("MOVE d:1 1");
@@ -185,7 +185,7 @@ describe("A search", () => {
   });
 });
 
-it("A write reaches exactly the indexes that have a prefix of its key", async () => {
+it("A write updates exactly the indexes that have a prefix matching its key", async () => {
   const texts = ["", "a", "ab", "abb", "abd", "ac", "b", "ba"];
   const node = indexed("PREFIX 2 a ab SCHEMA n NUMERIC");
   for (const prefix of texts) {
@@ -272,17 +272,20 @@ describe("A large vector field", () => {
     ["HNSW", "COSINE"],
     ["HNSW", "IP"],
     ["FLAT", "L2"],
-  ])("of %s and %s is searched through the thread", async (algorithm, metric) => {
-    const node = await filled(algorithm, metric);
-    for (let round = 0; round < 5; round++) {
-      await expectExact(node, "*");
-      await expectExact(node, "@n:[0 300]");
-      await expectExact(node, "(-@n:[20 +inf])");
-    }
-    expect(node.vectors.searches).toBeGreaterThanOrEqual(15);
-  });
+  ])(
+    "with the algorithm %s and the metric %s is searched in the worker thread",
+    async (algorithm, metric) => {
+      const node = await filled(algorithm, metric);
+      for (let round = 0; round < 5; round++) {
+        await expectExact(node, "*");
+        await expectExact(node, "@n:[0 300]");
+        await expectExact(node, "(-@n:[20 +inf])");
+      }
+      expect(node.vectors.searches).toBeGreaterThanOrEqual(15);
+    },
+  );
 
-  it("finds documents with several vectors, which the thread does not hold", async () => {
+  it("finds documents that have several vectors, although the worker thread does not hold those documents", async () => {
     const options = "HNSW 6 TYPE FLOAT64 DIM 2 DISTANCE_METRIC COSINE";
     const node = indexed(`ON JSON SCHEMA $.v AS v VECTOR ${options}`, { scannedNumbersMax: 20 });
     for (let n = 0; n < 500; n++) node.ask(`JSON.SET d:${n} $ {"v":[1,${n + 1}]}`);
@@ -296,13 +299,13 @@ describe("A large vector field", () => {
     expect(node.vectors.searches).toBeGreaterThan(0);
   });
 
-  it("is searched completely while the thread lags behind", async () => {
+  it("returns exact results while the worker thread has not received all vectors yet", async () => {
     const node = await filled("HNSW", "COSINE", 1000);
     await expectExact(node, "*");
     expect(node.vectors.spaces.sizeOf(1)).toBeLessThan(COUNT);
   });
 
-  it("is searched completely when the thread is lost, and is sent again", async () => {
+  it("returns exact results after the worker thread has exited, and its vectors are sent to the new thread", async () => {
     const node = await filled("HNSW", "COSINE");
     const lost = node.vectors;
     lost.isHeld = true;
@@ -315,7 +318,7 @@ describe("A large vector field", () => {
     await expectExact(node, "*");
   });
 
-  it("omits a document that was deleted while the thread was searching", async () => {
+  it("omits a document that was deleted while the worker thread was searching", async () => {
     const node = await filled("HNSW", "COSINE");
     const vector = randomVector();
     node.send(["HSET", "nearest", "v", vector]);

@@ -1,4 +1,4 @@
-/** The request budget covers expensive queries, and does not overcharge ordinary ones. */
+/** Tests that a request's work and memory budget stops expensive queries, and does not overcharge ordinary ones. */
 import { expect, it, onTestFinished, vi } from "vitest";
 import { FEATURE_LEVEL_MAX, LEVEL_0_3 } from "../../../src/engine/feature-level.ts";
 import { parseDefinition } from "../../../src/engine/search/definition-parser.ts";
@@ -39,7 +39,7 @@ it("stems the words of a document once, however many operands need their positio
   expect(stemOf).toHaveBeenCalledTimes(2);
 });
 
-it("charges a phrase for the memory of the largest text only", async () => {
+it("charges a phrase query only for the memory of the largest text", async () => {
   const node = indexed(Array.from({ length: 10 }, () => "x y ".repeat(5000)));
   limitMemory(node, 1_000_000);
   expect(await node.keys('"x y"', "LIMIT", "0", "0")).toEqual([10]);
@@ -47,14 +47,14 @@ it("charges a phrase for the memory of the largest text only", async () => {
   expect(await node.keys('"x y"')).toContain("request-memory-limit");
 });
 
-it("does not charge a prefix for memory in each pass of its merge", async () => {
+it("does not charge a prefix query for the same memory again in each merge pass", async () => {
   const words = Array.from({ length: 300 }, (_, at) => `w${at}`).join(" ");
   const node = indexed(Array.from({ length: 100 }, () => words));
   limitMemory(node, 1_200_000);
   expect(await node.keys("w*", "LIMIT", "0", "0")).toEqual([100]);
 });
 
-it("intersects INFIELDS with a list of fields once for all its words", () => {
+it("intersects INFIELDS with a clause's field list once, and shares the result among the clause's words", () => {
   const index = parseDefinition("i SCHEMA t TEXT u TEXT v TEXT".split(" "));
   const options = { dialect: 2, parameters: new Map(), fields: [1, 2] };
   const { filter } = parseQuery("@t|u:(x y)", index, options);
@@ -64,14 +64,14 @@ it("intersects INFIELDS with a list of fields once for all its words", () => {
   expect(lists[0]).toBe(lists[1]);
 });
 
-it("applies NOOFFSETS and NOFIELDS to an index of release 0.2.0 too", async () => {
+it("applies NOOFFSETS and NOFIELDS to an index that was created by release 0.2.0 too", async () => {
   const definition = "NOOFFSETS NOFIELDS SCHEMA t TEXT u TEXT";
   const node = indexed(["x y", "y x"], definition, LEVEL_0_3 - 1);
   expect(await node.keys('"x y"')).toEqual([2, "d0", "d1"]);
   expect(await node.keys("@u:x")).toEqual([2, "d0", "d1"]);
 });
 
-it("charges for comparing the fields of a word with a long list of fields", async () => {
+it("charges the work budget for comparing the fields in which a word occurs with a long field list", async () => {
   const names = Array.from({ length: 256 }, (_, at) => `f${at}`);
   const node = indexed([], `SCHEMA ${names.map((name) => `${name} TEXT`).join(" ")}`);
   const fields = names.slice(0, 128).flatMap((name) => [name, "x"]);
@@ -83,7 +83,7 @@ it("charges for comparing the fields of a word with a long list of fields", asyn
   expect(await node.keys(`@${names.slice(128).join("|")}:x`)).toMatch(/^-.*work/);
 });
 
-it("charges for the memory of each hit's distances", async () => {
+it("charges the memory budget for the vector distances of each hit", async () => {
   const node = indexed([], "SCHEMA v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2");
   for (let at = 0; at < 200; at++) node.send(["HSET", `d${at}`, "v", blob([0])]);
   const ranges = Array.from(

@@ -48,7 +48,10 @@ const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) 
 const lengthOf = (one: Document): number =>
   sum(FIELDS.map((field) => one[field].length * WEIGHTS[field]));
 
-/** Okapi BM25 for the words that pass `test`. A stem counts a fifth of its field's weight, but at least 1. */
+/**
+ * Computes the Okapi BM25 score for the words that pass `test`. A match by stem counts a fifth of its field's weight, but at least
+ * 1.
+ */
 function bm25(test: (word: string) => boolean, share = 1): Rate {
   const countIn = (one: Document, field: Field): number => one[field].filter(test).length;
   return (one, { all, fields }) => {
@@ -170,7 +173,7 @@ const leaf: fc.Arbitrary<Clause> = fc.oneof(
     })),
 );
 
-/** Joins bracketed clauses with operators, and gives the text the meaning that it has in the dialect. */
+/** Generates bracketed clauses joined by operators, each with the meaning that its text has in the given dialect. */
 function clauseOf(dialect: number): fc.Arbitrary<Clause> {
   return fc.letrec<{ clause: Clause }>((tie) => {
     const shaped = (make: (a: Clause, b: Clause, c: Clause) => readonly [string, Rate, Rate?]) =>
@@ -217,7 +220,7 @@ const search = fc
   .chain((dialect) =>
     fc.tuple(fc.constant(dialect), clauseOf(dialect), fc.integer({ min: 1, max: 5 })),
   );
-/** Null deletes the key. */
+/** A null document deletes the key. */
 const writes = fc.array(fc.tuple(fc.nat(79), fc.option(document)), { maxLength: 150, size: "max" });
 
 it("FT.SEARCH matches and ranks like a model that scores every document", async () => {

@@ -24,7 +24,7 @@ function indexed(schema: string, ...documents: readonly (string | Record<string,
       ...options.split(" ").filter(Boolean),
       ...more,
     )) as string[];
-  /** The keys, in their order. */
+  /** Returns the keys that the search finds, in reply order. */
   const found = async (query: string, options = "", ...more: Buffer[]) => {
     const reply = await search(query, `NOCONTENT ${options}`, ...more);
     return Array.isArray(reply) ? reply.slice(1).join(" ") : reply;
@@ -35,7 +35,7 @@ function indexed(schema: string, ...documents: readonly (string | Record<string,
 describe("A query without DIALECT", () => {
   const documents = [{ t: "red apple" }, { t: "red", u: "apple" }];
 
-  it("is dialect 1, unless the setting says otherwise", async () => {
+  it("uses dialect 1, unless the default dialect setting names another", async () => {
     const { node, found } = indexed("SCHEMA t TEXT u TEXT", ...documents);
     expect(await found("@t:red apple")).toBe("d0");
     expect(await found("(@t:'apple red')")).toBe("d0");
@@ -65,18 +65,18 @@ describe("Words", () => {
     expect(await german.found("hauses", "LANGUAGE finnish")).toBe("");
   });
 
-  it("have a stemmer for every language, which skips very long words and invalid UTF-8", () => {
+  it("are stemmed in every language, unless they are very long or invalid UTF-8", () => {
     for (const language of LANGUAGES) expect(stemmerOf(language)("\u00ffing")).toBe("\u00ffing");
     const long = `${"a".repeat(124)}ning`;
     expect([long, `a${long}`].map(stemmerOf("english"))).toEqual([long.slice(0, -3), `a${long}`]);
   });
 
-  it("keep their stems when there are more than the cache holds", () => {
+  it("are still stemmed correctly when there are more words than the stem cache holds", () => {
     const stems = Array.from({ length: 20_001 }, (_, at) => `${at}walk`);
     expect(stems.map((stem) => stemmerOf("english")(`${stem}ing`))).toEqual(stems);
   });
 
-  it("match fuzzy terms and wildcards by characters", async () => {
+  it("match fuzzy terms and wildcards by characters, not bytes", async () => {
     const { found } = indexed(
       "SCHEMA t TEXT g TAG",
       { t: "café shoes", g: "a*b" },
@@ -128,12 +128,12 @@ describe("A score", () => {
     ["BM25STD.NORM", 1],
     ["BM25STD", expect.closeTo(0.2292, 4)],
     ["BM25STD.TANH", expect.closeTo(Math.tanh(0.2292 / 4), 4)],
-  ])("by %s is %s", async (scorer, score) => {
+  ])("with the scorer %s is %s", async (scorer, score) => {
     const { search } = indexed("SCHEMA t TEXT", ...texts.map((t) => ({ t })));
     expect(Number((await search("quick", `WITHSCORES SCORER ${scorer}`))[2])).toEqual(score);
   });
 
-  it("by TFIDF falls with the distance between the words", async () => {
+  it("with the scorer TFIDF falls as the distance between the words grows", async () => {
     const { search } = indexed("SCHEMA t TEXT", { t: "x q q2 y" }, { t: "x y" });
     expect(await search("x y", "NOCONTENT WITHSCORES SCORER TFIDF")).toEqual([
       2,
@@ -144,7 +144,7 @@ describe("A score", () => {
     ]);
   });
 
-  it("follows field weights, also beyond one byte", async () => {
+  it("reflects field weights, even weights that do not fit in one byte", async () => {
     const { found } = indexed(
       "SCHEMA title TEXT WEIGHT 300 body TEXT",
       { title: "tools", body: "kettle" },
@@ -154,7 +154,7 @@ describe("A score", () => {
     expect(await found("@title:kettle")).toBe("d1");
   });
 
-  it("is multiplied by SCORE or SCORE_FIELD, also for a tag", async () => {
+  it("is multiplied by SCORE or SCORE_FIELD, also for a tag query", async () => {
     const { search } = indexed(
       "ON JSON SCORE 0.5 SCORE_FIELD $.s SCHEMA $.g AS g TAG",
       '{"g":"x"}',
@@ -166,7 +166,7 @@ describe("A score", () => {
     expect(Number(high) / Number(low)).toBeCloseTo(1.5);
   });
 
-  it("counts the first 200 tags of a pattern, and the others still match", async () => {
+  it("is 0 for tags beyond the first 200 that a pattern expands to, although their documents still match", async () => {
     const tags = Array.from({ length: 203 }, (_, at) => ({ g: `tag${1000 + at}` }));
     const { search } = indexed("SCHEMA g TAG", ...tags);
     const reply = await search("@g:{tag*}", "NOCONTENT WITHSCORES LIMIT 199 10");
@@ -174,7 +174,7 @@ describe("A score", () => {
     expect(Number(reply[2])).toBeGreaterThan(0);
   });
 
-  it("is a double in RESP3, beside the sort key", async () => {
+  it("is returned as a double in RESP3, together with the sort key", async () => {
     const { node, search } = indexed("SCHEMA n NUMERIC", { n: "1.5" });
     node.protocol = 3;
     const reply = await search("*", "NOCONTENT WITHSCORES WITHSORTKEYS SORTBY n");
@@ -182,7 +182,7 @@ describe("A score", () => {
   });
 });
 
-describe("An option", () => {
+describe("An index or query option", () => {
   const documents = [
     { t: "x y", u: "z", n: "1", at: "13.4,52.52" },
     { t: "y q x x", n: "2", at: "2.35 48.85" },
@@ -202,18 +202,21 @@ describe("An option", () => {
     ["NOFIELDS", "@t:z", "", "d0"],
     ["", "x", "", "d1 d0"],
     ["NOFREQS", "x", "", "d0 d1"],
-  ])("has its effect: index %j, query %s, options %j", async (ofIndex, query, options, keys) => {
-    expect(await indexed(`${ofIndex} ${schema}`.trim(), ...documents).found(query, options)).toBe(
-      keys,
-    );
-  });
+  ])(
+    "changes the results as expected: index options %j, query %s, query options %j",
+    async (ofIndex, query, options, keys) => {
+      expect(await indexed(`${ofIndex} ${schema}`.trim(), ...documents).found(query, options)).toBe(
+        keys,
+      );
+    },
+  );
 
   it("NOINDEX makes a field match nothing", async () => {
     const { found } = indexed("SCHEMA t TEXT NOINDEX n NUMERIC NOINDEX", ...documents);
     expect([await found("@t:x"), await found("x"), await found("@n:[0 9]")]).toEqual(["", "", ""]);
   });
 
-  it("SORTBY ignores case only for SORTABLE without UNF in a hash", async () => {
+  it("SORTBY ignores case only for a hash field that is SORTABLE without UNF", async () => {
     const both = ["ant", "Bee"].map((text) => ({ s: text, t: text, u: text }));
     const { found } = indexed("SCHEMA s TEXT SORTABLE t TEXT SORTABLE UNF u TEXT", ...both);
     expect(await found("*", "SORTBY s")).toBe("d0 d1");
@@ -226,7 +229,7 @@ describe("An option", () => {
     expect(await json.found("*", "SORTBY s")).toBe("d1 d0");
   });
 
-  it("DIALECT 3 returns all matches of a path", async () => {
+  it("DIALECT 3 returns all values that a JSON path matches", async () => {
     const { search } = indexed("ON JSON SCHEMA $.g[*] AS g TAG", '{"g":["x","y"]}');
     expect(await search("*", "RETURN 2 g $ DIALECT 3")).toEqual([
       1,
@@ -237,7 +240,7 @@ describe("An option", () => {
 });
 
 describe("A vector field", () => {
-  it("finds a document by the nearest of its vectors", async () => {
+  it("ranks a document that has several vectors by the nearest one", async () => {
     const vector = "VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2";
     for (const path of ["$.c[*]", "$.c"]) {
       const { search } = indexed(

@@ -15,7 +15,7 @@ export type Words = readonly (string | Buffer)[];
 export class SearchedDocuments extends KeyspaceClient {
   readonly clock: { nowMs: number };
   readonly indexes: DocumentIndexes;
-  /** Stands in for the vector thread. */
+  /** A fake of the worker thread that searches vectors. */
   vectors = new LocalVectors();
   ceilingBytes = Infinity;
 
@@ -41,12 +41,15 @@ export class SearchedDocuments extends KeyspaceClient {
       loop,
       startWorker: () => (this.vectors = new LocalVectors()).worker,
     });
-    // A stopped clock makes replies comparable.
+    // The clock is stopped so that replies can be compared.
     this.indexes.monotonicMs = () => 0;
     evaluator.documents = this.indexes;
   }
 
-  /** Runs FT.SEARCH as a client that may wait. `send` runs it without waiting, as in a transaction. */
+  /**
+   * Runs FT.SEARCH as a client that may wait for the index. In contrast, `send` runs a command without waiting, as in a
+   * transaction.
+   */
   search(...words: Words): Promise<Answer> {
     return this.awaited("FT.SEARCH", ...words);
   }
@@ -63,7 +66,7 @@ export class SearchedDocuments extends KeyspaceClient {
     return answerOf(readReply(reply)!.node);
   }
 
-  /** The total, followed by the keys. */
+  /** Returns the total number of results, followed by the keys. */
   keys(query: string, ...words: Words): Promise<Answer> {
     return this.search("i", query, "NOCONTENT", ...words, "DIALECT", "2");
   }

@@ -16,7 +16,7 @@ import { countedLoop } from "../../platform/os/counted-loops.ts";
 
 export interface CacheOptions {
   readonly limits?: Partial<SemanticCacheLimits>;
-  /** Defaults to the real worker thread. */
+  /** The worker to use. It defaults to the real worker thread. */
   readonly startWorker?: () => Worker;
   readonly loop?: EventLoop;
 }
@@ -35,7 +35,7 @@ export class IndexedCache {
       state: this,
       keyEvents: this.keyEvents,
       logger: { ...silentLogger, warn: note, error: note },
-      // Send even small namespaces to the worker, unless a test overrides this.
+      // Even small namespaces go to the worker, unless a test overrides this limit.
       limits: { nearNumbersMax: 0, ...limits },
       loop: countedLoop(),
       ...others,

@@ -40,7 +40,7 @@ function fill(cache: IndexedCache, place: CacheNamespace, count: number): void {
   for (let at = 0; at < count; at++) write(cache, place, [Math.cos(at / 100), Math.sin(at / 100)]);
 }
 
-it("reports each entry's similarity to the nearest different entry, and ignores expired ones", async () => {
+it("reports each entry's similarity to its nearest different entry, and ignores expired entries", async () => {
   const cache = open();
   write(cache, SHOP, [1, 0], { question: "How long?" });
   write(cache, SHOP, [1, 0], { question: " how LONG? " });
@@ -57,7 +57,7 @@ it("reports each entry's similarity to the nearest different entry, and ignores 
   expect(await cache.index.nearestOthers([{ ...SHOP, model: "none" }])).toEqual([]);
 });
 
-it("compares a bounded sample that includes small namespaces", async () => {
+it("compares only a bounded sample of entries, which includes entries of small namespaces", async () => {
   const cache = open({ comparedMax: 20 });
   fill(cache, SHOP, 300);
   expect((await cache.index.nearestOthers([SHOP])).length).toBeLessThanOrEqual(20);
@@ -69,13 +69,13 @@ it("compares a bounded sample that includes small namespaces", async () => {
   expect(found.length).toBeGreaterThan(15);
 });
 
-it("stops at its time limit", async () => {
+it("stops comparing entries at its time limit", async () => {
   const cache = open({ comparingMsMax: 0 });
   fill(cache, SHOP, 10);
   expect(await cache.index.nearestOthers([SHOP])).toEqual([]);
 });
 
-it("serves one caller at a time", async () => {
+it("runs only one comparison at a time", async () => {
   const cache = open();
   fill(cache, SHOP, 10);
   const first = cache.index.nearestOthers([SHOP]);
@@ -84,18 +84,21 @@ it("serves one caller at a time", async () => {
   expect(await cache.index.nearestOthers([SHOP])).toHaveLength(10);
 });
 
-it.each([0, 10_000])("yields to the event loop, with nearNumbersMax %i", async (nearNumbersMax) => {
-  const cache = open({ nearNumbersMax });
-  fill(cache, SHOP, 100);
-  await cache.index.ready();
-  let isDone = false;
-  let turns = 0;
-  const turn = (): void => {
-    turns++;
-    if (!isDone) setImmediate(turn);
-  };
-  setImmediate(turn);
-  expect(await cache.index.nearestOthers([SHOP])).toHaveLength(100);
-  isDone = true;
-  expect(turns).toBeGreaterThan(20);
-});
+it.each([0, 10_000])(
+  "yields to the event loop while it compares entries, with nearNumbersMax %i",
+  async (nearNumbersMax) => {
+    const cache = open({ nearNumbersMax });
+    fill(cache, SHOP, 100);
+    await cache.index.ready();
+    let isDone = false;
+    let turns = 0;
+    const turn = (): void => {
+      turns++;
+      if (!isDone) setImmediate(turn);
+    };
+    setImmediate(turn);
+    expect(await cache.index.nearestOthers([SHOP])).toHaveLength(100);
+    isDone = true;
+    expect(turns).toBeGreaterThan(20);
+  },
+);

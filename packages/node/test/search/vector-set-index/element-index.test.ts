@@ -62,7 +62,7 @@ describe("A search of a large vector set", () => {
     expect(namesIn(await search)).toEqual(["e100", "e101", "e299", "e102", "e298"]);
   });
 
-  test("finds all that match a filter, however few", async () => {
+  test("finds all elements that match a filter, however few they are", async () => {
     sets = new SearchedSets();
     fill(400, (position) => `{"isRare":${position % 150 === 149}}`);
     await nearestToRight();
@@ -70,7 +70,7 @@ describe("A search of a large vector set", () => {
     expect(namesIn(found)).toEqual(["e299", "e149"]);
   });
 
-  test("scans every element for TRUTH and for a zero vector", async () => {
+  test("scans every element if the TRUTH option is given or the query is a zero vector", async () => {
     sets = new SearchedSets();
     fill(400);
     expect(namesIn(await nearestToRight("COUNT", "3", "TRUTH"))).toEqual(toRight);
@@ -89,7 +89,7 @@ describe("A search of a large vector set", () => {
     expect(namesIn(sets.run("VSIM", "set", "ELE", "e0", "COUNT", "3"))).toEqual(toRight);
   });
 
-  test("restarts if its key is replaced or deleted meanwhile", async () => {
+  test("restarts if its key is replaced or deleted during the search", async () => {
     sets = new SearchedSets();
     fill(400);
     const first = nearestToRight();
@@ -106,8 +106,8 @@ describe("A search of a large vector set", () => {
   });
 });
 
-describe("The index follows the keyspace", () => {
-  test("and sends new elements to the thread without another search", async () => {
+describe("The vector set index", () => {
+  test("sends new elements to the worker thread without waiting for another search", async () => {
     sets = new SearchedSets();
     fill(40);
     await nearestToRight();
@@ -117,7 +117,7 @@ describe("The index follows the keyspace", () => {
     expect(sets.vectors.searches).toBe(1);
   });
 
-  test("only while a set is indexed", async () => {
+  test("listens for key changes only while at least one set is indexed", async () => {
     sets = new SearchedSets({ missingMsMax: 0 });
     for (const remove of [() => sets.run("DEL", "set"), () => sets.replaceState()]) {
       fill(40);
@@ -132,18 +132,18 @@ describe("The index follows the keyspace", () => {
 });
 
 describe("The limits of the vector set index", () => {
-  test("`sliceMs`: a linear scan yields and resumes", async () => {
+  test("`sliceMs`: a linear scan yields to the event loop after each time slice, and then resumes", async () => {
     const loop = new SlowLoop();
     sets = new SearchedSets({ sliceMs: 2 }, loop);
     fill(400);
     const searches = [nearestToRight("TRUTH", "COUNT", "3"), nearestToRight("TRUTH")];
     expect(namesIn(await searches[0])).toEqual(toRight);
     expect(await searches[1]).toContain("e399");
-    // About 30 elements of one search per event loop tick.
+    // One search scans about 30 elements per event loop tick.
     expect(loop.turns).toBeGreaterThan(20);
   });
 
-  test("`sliceMs`: a scan sees changes between two slices", async () => {
+  test("`sliceMs`: a scan sees changes that are made between two time slices", async () => {
     sets = new SearchedSets({ sliceMs: 2 }, new SlowLoop());
     fill(400);
     const search = nearestToRight("TRUTH", "COUNT", "3");
@@ -152,14 +152,14 @@ describe("The limits of the vector set index", () => {
     expect(namesIn(await search)).toEqual(["e0", "e399", "e398"]);
   });
 
-  test("`setsMax`: further sets are scanned linearly", async () => {
+  test("`setsMax`: sets beyond the limit are scanned linearly instead of being indexed", async () => {
     sets = new SearchedSets({ setsMax: 0 });
     fill(400);
     expect(namesIn(await nearestToRight("COUNT", "3"))).toEqual(toRight);
     expect(sets.vectors.searches).toBe(0);
   });
 
-  test("`missingMsMax`, `idleMsMax`: a deleted or unsearched set releases its vectors", async () => {
+  test("`missingMsMax`, `idleMsMax`: the index releases the vectors of a set that was deleted or is no longer searched", async () => {
     const loop = new SlowLoop();
     const limits = { missingMsMax: 10_000, idleMsMax: 100_000 };
     sets = new SearchedSets(limits, loop);
@@ -185,7 +185,7 @@ describe("The limits of the vector set index", () => {
     await expect.poll(() => sets.vectors.spaces.usedBytes).toBe(0);
   });
 
-  test("`sentBytesMax`: elements not yet sent to the worker are scanned inline", async () => {
+  test("`sentBytesMax`: elements that were not sent to the worker yet are scanned in the main thread", async () => {
     sets = new SearchedSets({ sentBytesMax: 1 });
     fill(400);
     await nearestToRight();
@@ -203,28 +203,31 @@ describe("The limits of the vector set index", () => {
 test.each<[string, (drawn: number) => number]>([
   ["of any size", (drawn) => drawn ** 5],
   ["that are mostly 0", (drawn) => (drawn > 6 ? 1 : 0)],
-])("In a binary set the worker agrees with a linear scan, for numbers %s", async (_what, shape) => {
-  const vectors = new RandomVectors(64, 1, 1);
-  const values = (): string[] => [
-    "VALUES",
-    "64",
-    ...Array.from(vectors.next(10), (drawn) => `${shape(drawn)}`),
-  ];
-  const scoresIn = (reply: string): string[] => namesIn(reply).filter((word) => /^\d/.test(word));
-  sets = new SearchedSets();
-  for (let position = 0; position < 400; position++)
-    sets.run("VADD", "set", ...values(), `e${position}`, "BIN");
-  for (let round = 0; round < 5; round++) {
-    const words = ["VSIM", "set", ...values(), "WITHSCORES"];
-    const truth = scoresIn(await sets.search(...words, "TRUTH"));
-    expect(truth).toHaveLength(10);
-    expect(scoresIn(await sets.search(...words))).toEqual(truth);
-  }
-  expect(sets.vectors.searches).toBe(5);
-});
+])(
+  "In a binary-quantized set, the worker returns the same scores as a linear scan, for numbers %s",
+  async (_what, shape) => {
+    const vectors = new RandomVectors(64, 1, 1);
+    const values = (): string[] => [
+      "VALUES",
+      "64",
+      ...Array.from(vectors.next(10), (drawn) => `${shape(drawn)}`),
+    ];
+    const scoresIn = (reply: string): string[] => namesIn(reply).filter((word) => /^\d/.test(word));
+    sets = new SearchedSets();
+    for (let position = 0; position < 400; position++)
+      sets.run("VADD", "set", ...values(), `e${position}`, "BIN");
+    for (let round = 0; round < 5; round++) {
+      const words = ["VSIM", "set", ...values(), "WITHSCORES"];
+      const truth = scoresIn(await sets.search(...words, "TRUTH"));
+      expect(truth).toHaveLength(10);
+      expect(scoresIn(await sets.search(...words))).toEqual(truth);
+    }
+    expect(sets.vectors.searches).toBe(5);
+  },
+);
 
 test.each(["Q8", "NOQUANT"])(
-  "Finds the nearest among nearly identical elements (%s)",
+  "A search finds the nearest element among nearly identical ones (%s)",
   async (form) => {
     const vectors = new RandomVectors(64, 1, 1);
     const values = (): string[] => ["VALUES", "64", ...Array.from(vectors.next(0.02), String)];

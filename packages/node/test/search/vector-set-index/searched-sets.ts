@@ -15,7 +15,7 @@ import { LocalVectors } from "../worker/local-vectors.ts";
 
 export class SearchedSets {
   readonly evaluator: Evaluator = new Evaluator({ nowMs: () => 1 });
-  /** Stands in for the current worker thread. */
+  /** A fake of the current worker thread. */
   vectors: LocalVectors = new LocalVectors();
   readonly keyEvents: KeyEvents = new KeyEvents();
   readonly index: ElementIndex;
@@ -44,7 +44,7 @@ export class SearchedSets {
     return this.evaluator.run(encodeRequest(words)).toString("latin1");
   }
 
-  /** Runs a search as a client that may wait. */
+  /** Runs a search as a client that may wait for the index. */
   async search(...words: readonly string[]): Promise<string> {
     let reply = "";
     const run = (): void => {
@@ -66,7 +66,7 @@ export class SearchedSets {
   }
 }
 
-/** The names in a reply. */
+/** Returns the element names in a reply. */
 export function namesIn(reply: string): readonly string[] {
   return reply.split("\r\n").filter((line) => /^\w/.test(line));
 }

@@ -4,7 +4,7 @@ import type { Neighbour } from "../../../src/search/vectors/vector-space.ts";
 export class ExactSpace {
   readonly vectors = new Map<number, Float32Array>();
 
-  /** Best first. */
+  /** Returns the results with the most similar first. */
   nearest(query: Float32Array): Neighbour[] {
     return [...this.vectors]
       .map(([id, vector]) => ({ id, similarity: cosine(query, vector) }))

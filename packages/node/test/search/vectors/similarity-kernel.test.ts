@@ -11,7 +11,7 @@ import {
 } from "../../../src/search/vectors/similarity-kernel.ts";
 import { VectorMemory } from "../../../src/search/vectors/vector-memory.ts";
 
-/** The highest threshold at which a row passes the prefilter. */
+/** Returns the highest threshold at which a row passes the prefilter. */
 function sampleSum(memory: VectorMemory, slot: number): number {
   let sum = -(2 ** 22);
   for (let step = 2 ** 22; step >= 1; step /= 2) {
@@ -21,7 +21,10 @@ function sampleSum(memory: VectorMemory, slot: number): number {
   return sum;
 }
 
-/** Everything that the kernel computes for the rows: their scores for a query, which pass the prefilter, and their pairwise scores. */
+/**
+ * Returns everything that the kernel computes for the rows: their scores for a query, which rows pass the prefilter, and their
+ * pairwise scores.
+ */
 function allScores(
   kernel: SimilarityKernel,
   form: RowForm,
@@ -60,7 +63,7 @@ const rowNumbers = fc.integer({ min: 1, max: 4096 }).chain((dimensions) => {
   });
 });
 
-test("WebAssembly and the plain loop agree to the last bit", async () => {
+test("the WebAssembly kernel and the JavaScript kernel return bit-identical results", async () => {
   const compiled = compiledKernel();
   expect(compiled).not.toBeNull();
   await fc.assert(
@@ -87,13 +90,16 @@ test("WebAssembly and the plain loop agree to the last bit", async () => {
   );
 });
 
-test.each([1, -1])("the largest numbers and codes overflow no sum, with sign %i", (sign) => {
-  const form = new RowForm(4096);
-  const vector = new CompactVector(form);
-  vector.write(new Float64Array(4096).fill(1));
-  const query = new CompactQuery(4096);
-  query.write(new Float64Array(4096).fill(sign));
-  const found = allScores(compiledKernel()!, form, vector.words, query);
-  expect(found[1]).toEqual([sign * 7 * 128 * 127 * 15]);
-  expect(found).toEqual(allScores(plainKernel(), form, vector.words, query));
-});
+test.each([1, -1])(
+  "no sum overflows with the largest query values and quantized codes, with sign %i",
+  (sign) => {
+    const form = new RowForm(4096);
+    const vector = new CompactVector(form);
+    vector.write(new Float64Array(4096).fill(1));
+    const query = new CompactQuery(4096);
+    query.write(new Float64Array(4096).fill(sign));
+    const found = allScores(compiledKernel()!, form, vector.words, query);
+    expect(found[1]).toEqual([sign * 7 * 128 * 127 * 15]);
+    expect(found).toEqual(allScores(plainKernel(), form, vector.words, query));
+  },
+);

@@ -25,7 +25,7 @@ function remove(id: number): void {
   expect(space.remove(id)).toBe(true);
 }
 
-/** The number of 50 searches in which both `nearest` and `rivals` find the true nearest vector among 16. */
+/** Runs 50 searches, and counts those in which both `nearest` and `rivals` return the true nearest vector among their 16 results. */
 function searchesThatFind(): number {
   return Array.from({ length: 50 }, () => random.next()).filter((query) => {
     const [best] = exact.nearest(query);
@@ -38,13 +38,13 @@ test("a graph finds the nearest vector", () => {
   expect(searchesThatFind()).toBeGreaterThanOrEqual(49);
 });
 
-test("a vector that is far nearer than all others has no rivals", () => {
+test("`rivals` returns only one candidate if that vector is far nearer than all others", () => {
   for (let id = 0; id < COUNT; id += 100) {
     expect(space.rivals(exact.vectors.get(id)!, 16).map((found) => found.id)).toEqual([id]);
   }
 });
 
-test("removed vectors do not hide others, before or after the graph is repaired", () => {
+test("removed vectors do not prevent finding others, before or after the graph is repaired", () => {
   for (let id = 0; id < COUNT; id += 2) remove(id);
   expect(searchesThatFind()).toBeGreaterThanOrEqual(49);
   while (space.work());
@@ -68,8 +68,8 @@ test("memory is released when most vectors are removed", () => {
 });
 
 test.each([
-  ["whose landmarks are a graph too", 64, 8000],
-  ["of long vectors, whose walks end sooner", 1536, 1200],
+  ["so large that its entry points (landmarks) form a graph too", 64, 8000],
+  ["of high-dimensional vectors, whose searches stop earlier,", 1536, 1200],
 ])(
   "a graph %s finds the nearest vector",
   (_, dimensions, count) => {

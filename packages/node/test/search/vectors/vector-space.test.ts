@@ -17,7 +17,7 @@ test("results are ordered by similarity, and exclude removed vectors", () => {
   expect(space.size).toBe(2);
 });
 
-test("an empty space finds nothing, also after its last vector was removed", () => {
+test("an empty vector space finds nothing, also after its last vector was removed", () => {
   const space = new VectorSpace(3, 2);
   const vector = Float32Array.of(1, 2, 3);
   expect(space.nearest(vector, 5)).toEqual([]);
@@ -32,7 +32,7 @@ test("an empty space finds nothing, also after its last vector was removed", () 
 });
 
 test.each([1, 2, 3, 31, 32, 33, 100, 384, 1536, 4095, 4096])(
-  "similarities are near the cosines with %i dimensions",
+  "similarities are close to the exact cosine similarities with %i dimensions",
   (dimensions) => {
     const space = new VectorSpace(dimensions);
     const random = new RandomVectors(dimensions, 3, dimensions);
@@ -45,10 +45,10 @@ test.each([1, 2, 3, 31, 32, 33, 100, 384, 1536, 4095, 4096])(
   },
 );
 
-test("a few large components do not hide the others", () => {
+test("vectors can still be distinguished if they share a few very large components", () => {
   const space = new VectorSpace(384);
   const random = new RandomVectors(384, 1, 5);
-  const spiked = () => random.next().map((number, place) => (place < 2 ? 40 : number));
+  const spiked = () => random.next().map((number, position) => (position < 2 ? 40 : number));
   const vectors = Array.from({ length: 200 }, spiked);
   vectors.forEach((vector, id) => space.add(id, vector));
   for (const [id, vector] of vectors.entries()) {
@@ -72,13 +72,13 @@ test("vectors are found both before and after they are linked into the graph", (
   expect(space.work()).toBe(true);
   expectAll();
   while (space.work());
-  // Links take memory.
+  // The links of the graph take additional memory.
   expect(space.usedBytes).toBeGreaterThan(unlinkedBytes);
   expectAll();
   expect(space.size).toBe(266);
 });
 
-test("one vector under many IDs does not hide the others", () => {
+test("one vector that is stored under many IDs does not prevent finding other vectors", () => {
   const space = new VectorSpace(64, 16);
   const random = new RandomVectors(64, 5, 9);
   const same = random.next();
@@ -87,13 +87,13 @@ test("one vector under many IDs does not hide the others", () => {
   while (space.work());
   expect(space.nearest(same, 150).every(({ id }) => id % 2 === 0)).toBe(true);
   for (let id = 0; id < 300; id += 2) expect(space.remove(id)).toBe(true);
-  others.forEach((vector, place) => {
-    expect(space.nearest(vector, 4).map(({ id }) => id)).toContain(2 * place + 1);
+  others.forEach((vector, position) => {
+    expect(space.nearest(vector, 4).map(({ id }) => id)).toContain(2 * position + 1);
   });
   expect(space.nearest(same, 150).some(({ id }) => id % 2 === 0)).toBe(false);
 });
 
-test("a sample covers the whole space, with or without a graph", () => {
+test("a sample is drawn from the whole vector space, with or without a graph", () => {
   const random = new RandomVectors(8, 5, 3);
   for (const scannedMax of [10, 1000]) {
     const space = new VectorSpace(8, scannedMax);
@@ -117,12 +117,12 @@ test("a sample covers the whole space, with or without a graph", () => {
 test("IDs may be any unsigned 32-bit number", () => {
   const space = new VectorSpace(2, 1);
   const ids = [0, 1, 2 ** 31, 2 ** 32 - 1];
-  ids.forEach((id, place) => space.add(id, Float32Array.of(1, place)));
+  ids.forEach((id, position) => space.add(id, Float32Array.of(1, position)));
   const found = space.nearest(Float32Array.of(1, 1), 4).map(({ id }) => id);
   expect(found.toSorted((a, b) => a - b)).toEqual(ids);
 });
 
-test("zero or non-finite vectors, wrong dimensions and IDs in use are refused", () => {
+test("refuses zero vectors, non-finite vectors, wrong dimensions and IDs that are already in use", () => {
   const space = new VectorSpace(2);
   space.add(5, Float32Array.of(1, 1));
   expect(() => space.add(5, Float32Array.of(1, 2))).toThrow("the id 5 already");

@@ -6,7 +6,7 @@ import { VectorSpaces } from "../../../src/search/worker/vector-spaces.ts";
 
 export class LocalVectors extends EventEmitter {
   readonly spaces: VectorSpaces = new VectorSpaces();
-  /** While set, requests are queued. */
+  /** While this is set, requests are queued instead of being handled. */
   isHeld = false;
   /** Number of requests received. */
   requests = 0;

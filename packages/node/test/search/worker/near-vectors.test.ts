@@ -4,7 +4,7 @@ import { NearVectors } from "../../../src/search/worker/near-vectors.ts";
 
 const VECTOR = Float32Array.of(1, 0);
 
-test("keeps at most spacesMax small spaces inline, and reuses a freed slot", () => {
+test("keeps at most spacesMax small vector spaces in the main thread, and reuses a freed slot", () => {
   const near = new NearVectors(1000);
   for (let space = 0; space < NEAR.spacesMax; space++) {
     expect(near.takes(space)).toBe(true);
@@ -14,14 +14,14 @@ test("keeps at most spacesMax small spaces inline, and reuses a freed slot", () 
   expect(near.takes(late)).toBe(false);
   expect(near.takes(5)).toBe(true);
   near.drop(5);
-  // Its vectors have gone to the worker by now.
+  // The refused space does not get the freed slot, because its vectors have already gone to the worker.
   expect(near.keeps(late)).toBe(false);
   expect(near.takes(late + 1)).toBe(true);
   near.takeBack(late);
   expect(near.keeps(late)).toBe(true);
 });
 
-test("limits the total memory of the inline spaces", () => {
+test("limits the total memory of the vector spaces in the main thread", () => {
   const near = new NearVectors(Infinity);
   const long = new Float32Array(4096).fill(1);
   let number = 0;

@@ -15,7 +15,7 @@ function fill(spaces: VectorSpaces, space: number, vectors: readonly Float32Arra
   for (const [number, vector] of vectors.entries()) spaces.change(space, number, vector);
 }
 
-/** The share of vectors that a search for the same vector does not find. */
+/** Returns the fraction of vectors that are not found by a search for the same vector. */
 function missedShare(vectors: readonly Float32Array[]): number {
   const spaces = new VectorSpaces();
   fill(spaces, 1, vectors);
@@ -36,7 +36,7 @@ it("finds vectors that surround a few central ones", () => {
   expect(missedShare(vectors)).toBeLessThan(0.002);
 });
 
-it("finds vectors without incoming links exactly once, and not after removal", () => {
+it("finds a vector that has no incoming graph links exactly once, and not after it is removed", () => {
   const vectors = cluster(1, 3000, (place) => (place % 20 === 19 ? 0.05 : 0.6));
   const spaces = new VectorSpaces();
   fill(spaces, 1, vectors);
@@ -49,7 +49,7 @@ it("finds vectors without incoming links exactly once, and not after removal", (
   }
 });
 
-it("no space is reviewed while vectors of another wait to be linked", () => {
+it("does not review the graph of any vector space while vectors of another space wait to be linked", () => {
   const spaces = new VectorSpaces();
   for (const space of [1, 2])
     fill(
@@ -63,7 +63,7 @@ it("no space is reviewed while vectors of another wait to be linked", () => {
   expect([...reviewed].map(({ waitingBytes }) => waitingBytes)).toEqual([0, 0]);
 });
 
-it("indexes a space that is being searched before one that was filled earlier", () => {
+it("indexes a vector space that is being searched before a space that was filled earlier", () => {
   const spaces = new VectorSpaces();
   const vectors = cluster(1, 3000, () => 0.6);
   fill(spaces, 1, vectors);
@@ -75,7 +75,7 @@ it("indexes a space that is being searched before one that was filled earlier", 
   expect((work.mock.contexts as VectorSpace[]).map(({ size }) => size)).toEqual([3000, 2600]);
 });
 
-it("a space that was searched once and keeps changing does not keep its priority", () => {
+it("a vector space that was searched once and keeps changing does not keep its indexing priority", () => {
   const spaces = new VectorSpaces();
   const vectors = cluster(1, 3000, () => 0.6);
   fill(spaces, 1, vectors);

@@ -7,7 +7,7 @@ import { LocalVectors } from "./local-vectors.ts";
 
 const VECTOR = Float32Array.of(1, 0);
 
-test("batches single changes for the worker, and flushes them for a search", async () => {
+test("batches individual changes for the worker, and flushes the batch before a search", async () => {
   let nowMs = 0;
   const planned: (() => void)[] = [];
   const vectors = new LocalVectors();
@@ -55,7 +55,7 @@ test("batches single changes for the worker, and flushes them for a search", asy
   await thread.close();
 });
 
-test("throttles linking while vectors arrive, until the backlog is large or a search runs", () => {
+test("throttles graph building while vectors arrive, until the backlog is large or a search runs", () => {
   const busy = { tookMs: 1, sinceChangeMs: 0, waitingBytes: 0, othersAreBusy: false };
   const throttle = new LinkingThrottle();
   expect(throttle.pauseMs(busy)).toBe(LINKING.busyPauses);
@@ -71,7 +71,7 @@ test("throttles linking while vectors arrive, until the backlog is large or a se
   expect(throttle.pauseMs({ ...busy, tookMs: LINKING.paidMsMax + 1 })).toBeGreaterThan(0);
 });
 
-test("throttles linking on a busy node, whatever the backlog, until a search runs", () => {
+test("throttles graph building on a busy node, whatever the backlog, until a search runs", () => {
   const waitingBytes = LINKING.waitingBytesMax;
   const step = { tookMs: 1, sinceChangeMs: LINKING.busyMs, waitingBytes, othersAreBusy: true };
   const throttle = new LinkingThrottle();
@@ -80,7 +80,7 @@ test("throttles linking on a busy node, whatever the backlog, until a search run
   expect(throttle.pauseMs(step)).toBe(0);
 });
 
-test("throttles linking as much on a node that is busy adding vectors, until the backlog is large", () => {
+test("throttles graph building fully on a node that is busy adding vectors, until the backlog is large", () => {
   const step = { tookMs: 1, sinceChangeMs: 0, waitingBytes: 0, othersAreBusy: true };
   const throttle = new LinkingThrottle();
   expect(throttle.pauseMs(step)).toBe(LINKING.pauseMsMax);
@@ -89,7 +89,7 @@ test("throttles linking as much on a node that is busy adding vectors, until the
   expect(throttle.pauseMs(step)).toBe(0);
 });
 
-test("`pauseMsMax`: linking resumes soon after a process stall during a step", () => {
+test("`pauseMsMax`: graph building resumes soon after the process stalled during a step", () => {
   for (const sinceChangeMs of [0, LINKING.busyMs]) {
     const othersAreBusy = sinceChangeMs > 0;
     const step = { tookMs: 60_000, sinceChangeMs, waitingBytes: 0, othersAreBusy };
@@ -100,21 +100,24 @@ test("`pauseMsMax`: linking resumes soon after a process stall during a step", (
 test.each([
   { cores: LINKING.spareCoresFrom - 1, busy: [false, false, true, true, false] },
   { cores: LINKING.spareCoresFrom, busy: [false, false, false, false, false] },
-])("measures the load of other threads as a share of one core: $cores cores", ({ cores, busy }) => {
-  const windowMs = LINKING.loadWindowMs;
-  const busyMs = windowMs * LINKING.othersBusyShare;
-  let takenMs = 1000;
-  const load = new OthersLoad({ cores, othersMs: () => takenMs });
-  const samples = [
-    [0, 0],
-    [windowMs, busyMs - 1],
-    [2 * windowMs, busyMs],
-    [3 * windowMs - 1, 0],
-    [3 * windowMs, 0],
-  ];
-  const seen = samples.map(([nowMs, moreMs]) => {
-    takenMs += moreMs;
-    return load.isBusy(nowMs);
-  });
-  expect(seen).toEqual(busy);
-});
+])(
+  "decides whether other threads are busy from their share of one core, on a machine with $cores cores",
+  ({ cores, busy }) => {
+    const windowMs = LINKING.loadWindowMs;
+    const busyMs = windowMs * LINKING.othersBusyShare;
+    let takenMs = 1000;
+    const load = new OthersLoad({ cores, othersMs: () => takenMs });
+    const samples = [
+      [0, 0],
+      [windowMs, busyMs - 1],
+      [2 * windowMs, busyMs],
+      [3 * windowMs - 1, 0],
+      [3 * windowMs, 0],
+    ];
+    const seen = samples.map(([nowMs, moreMs]) => {
+      takenMs += moreMs;
+      return load.isBusy(nowMs);
+    });
+    expect(seen).toEqual(busy);
+  },
+);

@@ -13,9 +13,9 @@ import {
   until,
   written,
   type TrailWorld,
-} from "./trail-world.ts";
+} from "./audit-trail-world.ts";
 
-/** The replicated anchors of a single-node cluster. */
+/** The anchors (hashes of the newest audit record, stored in the Raft log) of a single-node cluster. */
 class FakeAnchors implements AuditAnchors {
   readonly state = new Map<string, { readonly sequence: number; readonly head: string }>();
   proposals = 0;
@@ -52,8 +52,8 @@ async function passUntil(world: TrailWorld, isDone: () => boolean, what: string)
   }, what);
 }
 
-describe("Anchors in the Raft log (S51)", () => {
-  it("anchors the head at every interval in which it has changed", async () => {
+describe("Anchors: hashes of the audit log's newest record, stored in the Raft log (S51)", () => {
+  it("an anchor is stored at every interval in which the newest record has changed", async () => {
     const anchors = new FakeAnchors();
     let head = { sequence: 1, hash: "a1" };
     const anchoring = new Anchoring({
@@ -79,7 +79,7 @@ describe("Anchors in the Raft log (S51)", () => {
     expect(anchoring.all()).toEqual([[NODE_ID, head]]);
   });
 
-  it("anchors the audit log's head, and shows it in the status", async () => {
+  it("an anchor identifies the audit log's newest record, and appears in the status", async () => {
     const world = await startWorld();
     const anchors = new FakeAnchors();
     world.trail.attachAnchors(anchors, () => true);
@@ -90,7 +90,7 @@ describe("Anchors in the Raft log (S51)", () => {
     await world.trail.close();
   });
 
-  it("proposes an anchor again if it was not committed", async () => {
+  it("an anchor is proposed again if it was not committed", async () => {
     const world = await startWorld();
     const anchors = new FakeAnchors();
     anchors.applies = false;
@@ -101,7 +101,7 @@ describe("Anchors in the Raft log (S51)", () => {
     await world.trail.close();
   });
 
-  it("anchors nothing that is unsynced, and nothing before the node has caught up", async () => {
+  it("no anchor is stored for an unsynced record, or before the node has caught up", async () => {
     const fileSystem = new FaultyFileSystem();
     const world = await startWorld({ fileSystem, settings: { auditFsync: "no" } });
     const anchors = new FakeAnchors();
@@ -132,17 +132,17 @@ describe("Anchors in the Raft log (S51)", () => {
     return { dataDirectory: world.dataDirectory, anchors };
   }
 
-  it("reports no mismatch for unchanged files", async () => {
+  it("no mismatch is reported if the files are unchanged", async () => {
     const { dataDirectory, anchors } = await anchoredLog();
     const world = await startWorld({ dataDirectory });
     world.trail.attachAnchors(anchors, () => true);
     await pass(world, 11_000);
     await world.trail.close();
-    expect(world.complaints).toEqual([]);
+    expect(world.warnings).toEqual([]);
     expect(recordsOnDisk(dataDirectory)).toHaveLength(6);
   });
 
-  it("detects a tail that was truncated while the node was down, and reuses no sequence number", async () => {
+  it("an anchor reveals a tail that was truncated while the node was down, and no sequence number is reused", async () => {
     const { dataDirectory, anchors } = await anchoredLog();
     const [file] = auditFiles(dataDirectory);
     const lines = readFileSync(file, "utf8").split("\n");
@@ -157,12 +157,12 @@ describe("Anchors in the Raft log (S51)", () => {
       { seq: 4, action: "audit.anchor.mismatch", severity: "alert", after: "6:missing" },
       { seq: 7, action: "audit.chain.started", reason: expect.stringContaining("missing") },
     ]);
-    expect(world.complaints).toEqual([
+    expect(world.warnings).toEqual([
       "the audit log does not match the anchor that the cluster has committed",
     ]);
   });
 
-  it("detects an audit log that was replaced while the node was down", async () => {
+  it("an anchor reveals an audit log that was replaced while the node was down", async () => {
     const { dataDirectory, anchors } = await anchoredLog();
     const witnessed = anchors.state.get(NODE_ID)?.head;
     rmSync(auditDirectory(dataDirectory), { recursive: true });

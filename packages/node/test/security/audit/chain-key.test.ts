@@ -17,7 +17,7 @@ async function keyOf(content: string | Buffer): Promise<ChainKey> {
   return await readChainKey(path);
 }
 
-describe("The audit log's key", () => {
+describe("The key of the audit log's hash chain", () => {
   it.each([
     ["with a line end", `${KEY}\n`],
     ["with a byte order mark and Windows line ends", `\ufeff${KEY}\r\n`],
@@ -26,7 +26,7 @@ describe("The audit log's key", () => {
     expect(await keyOf(content)).toEqual(deriveChainKey(Buffer.from(KEY)));
   });
 
-  it("is refused in UTF-16 without a byte order mark, instead of counting as another key", async () => {
+  it("is refused in UTF-16 without a byte order mark, instead of being read as a different key", async () => {
     const littleEndian = Buffer.from(`${KEY}\r\n`, "utf16le");
     for (const bytes of [littleEndian, Buffer.from(littleEndian).swap16()]) {
       await expect(keyOf(bytes)).rejects.toThrow("is UTF-16 without a byte order mark");
@@ -41,7 +41,7 @@ describe("The audit log's key", () => {
   });
 });
 
-/** Whitespace around a key is ignored. */
+/** Removes surrounding whitespace, which is not part of a key. */
 function trimmed(bytes: Buffer): Buffer {
   return Buffer.from(bytes.toString("latin1").trim(), "latin1");
 }

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import type { RawClient } from "../../server/redis/support/raw-client.ts";
 import { startTestServer, type TestServer } from "../../server/redis/support/test-server.ts";
-import { NODE_ID, newest, note, startWorld, until, type TrailWorld } from "./trail-world.ts";
+import { NODE_ID, newest, note, startWorld, until, type TrailWorld } from "./audit-trail-world.ts";
 
-async function serverWithTrail(): Promise<{
+async function serverWithAuditLog(): Promise<{
   test: TestServer;
   world: TrailWorld;
   client: RawClient;
@@ -13,7 +13,7 @@ async function serverWithTrail(): Promise<{
   const test = await startTestServer();
   Object.assign(test.access.audit, { log: world.trail });
   const client = await test.connect();
-  // A connection's first read is audited, as record 30.
+  // A connection's first read of the audit log is itself audited. Here it becomes record 30.
   await client.ask("FERRITE.AUDIT", "RECENT", "1");
   return { test, world, client };
 }
@@ -25,8 +25,8 @@ function sequences(reply: string): number[] {
 }
 
 describe("FERRITE.AUDIT", () => {
-  it("RECENT returns the newest first, also those that are only in files (F89)", async () => {
-    const { world, client } = await serverWithTrail();
+  it("RECENT returns the newest records first, including records that are no longer in memory (F89)", async () => {
+    const { world, client } = await serverWithAuditLog();
     expect(sequences(await client.ask("FERRITE.AUDIT", "RECENT", "3"))).toEqual([30, 29, 28]);
     await until(() => world.trail.status().sinks[0].queuedRecords === 0);
     const all = sequences(await client.ask("ferrite.audit", "recent", "100"));
@@ -35,7 +35,7 @@ describe("FERRITE.AUDIT", () => {
   });
 
   it("SINCE returns the records after a sequence number, oldest first", async () => {
-    const { world, client } = await serverWithTrail();
+    const { world, client } = await serverWithAuditLog();
     await until(() => world.trail.status().sinks[0].queuedRecords === 0);
     expect(sequences(await client.ask("FERRITE.AUDIT", "SINCE", "27"))).toEqual([28, 29, 30]);
     expect(sequences(await client.ask("FERRITE.AUDIT", "SINCE", "2", "COUNT", "2"))).toEqual([
@@ -46,7 +46,7 @@ describe("FERRITE.AUDIT", () => {
   });
 
   it("FOLLOW blocks until the next record, without blocking other clients", async () => {
-    const { test, world, client } = await serverWithTrail();
+    const { test, world, client } = await serverWithAuditLog();
     client.send("FERRITE.AUDIT FOLLOW 30 60000");
     const other = await test.connect();
     expect(await other.ask("PING")).toBe("+PONG\r\n");
@@ -59,8 +59,8 @@ describe("FERRITE.AUDIT", () => {
     await world.trail.close();
   });
 
-  it("audits a reader only once, so that FOLLOW does not feed on its own records", async () => {
-    const { test, world, client } = await serverWithTrail();
+  it("audits only a client's first read, so that FOLLOW does not return an endless chain of its own reads", async () => {
+    const { test, world, client } = await serverWithAuditLog();
     expect((await newest(world.trail, 1))[0]).toMatchObject({
       seq: 30,
       action: "audit.read",
@@ -80,7 +80,7 @@ describe("FERRITE.AUDIT", () => {
   });
 
   it("a client may disconnect during FOLLOW", async () => {
-    const { test, world, client } = await serverWithTrail();
+    const { test, world, client } = await serverWithAuditLog();
     client.send("FERRITE.AUDIT FOLLOW 30");
     const other = await test.connect();
     await other.ask("PING");
@@ -91,8 +91,8 @@ describe("FERRITE.AUDIT", () => {
     await world.trail.close();
   });
 
-  it("STATUS reports the head, the anchors of all nodes and the sinks", async () => {
-    const { world, client } = await serverWithTrail();
+  it("STATUS reports the newest record, the anchors of all nodes and the sinks", async () => {
+    const { world, client } = await serverWithAuditLog();
     const anchor = { sequence: 12, head: "ab".repeat(32) };
     world.trail.attachAnchors(
       { propose: (_anchor, done) => done(false), latest: () => new Map([[NODE_ID, anchor]]) },
@@ -138,7 +138,7 @@ describe("FERRITE.AUDIT", () => {
       expect(help).toContain(`+${word}`);
   });
 
-  it("replies with an error if the node has no audit log or it is off", async () => {
+  it("replies with an error if the node has no audit log or auditing is off", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     expect(await client.ask("FERRITE.AUDIT", "RECENT", "1")).toBe(

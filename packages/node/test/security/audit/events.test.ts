@@ -18,11 +18,11 @@ import {
   type ConnectionRefusal,
 } from "../../../src/security/audit/events.ts";
 import { SETTINGS as TABLE, SETTING_FIELDS, type Setting } from "../../../src/config/schema.ts";
-import { CLIENT, recordsOnDisk, startWorld } from "./trail-world.ts";
+import { CLIENT, recordsOnDisk, startWorld } from "./audit-trail-world.ts";
 
 const HASH = "5e884898da28047151d0e56f8dc6292773603d0d6aabbd62a11ef721d1542d8";
 
-describe("Secrets", () => {
+describe("Secrets in audit events", () => {
   it.each([
     [`user alice on #${HASH} ~app:* +@read`, "user alice on #(redacted) ~app:* +@read"],
     ["on >sesame <old !abc nopass", "on >(redacted) <(redacted) !(redacted) nopass"],
@@ -36,7 +36,7 @@ describe("Secrets", () => {
     expect(redactUserLine(line)).toBe(shown);
   });
 
-  it("are redacted anywhere in a line (S13, F94)", async () => {
+  it("are redacted wherever they appear in an ACL rule line (S13, F94)", async () => {
     const secret = fc.stringMatching(/^[a-zA-Z0-9$./+=_-]{8,40}$/).map((text) => `CANARY${text}`);
     const word = fc.constantFrom(
       "on",
@@ -81,7 +81,7 @@ describe("Secrets", () => {
     }
   });
 
-  it("are shown as empty if they are empty, which is worth auditing", () => {
+  it("are shown as empty if they are empty, because an empty password matters to an auditor", () => {
     const event = settingChanged(CLIENT, { name: "requirepass", before: "", after: "x" });
     expect(event).toMatchObject({ before: "requirepass ", after: "requirepass (redacted)" });
   });
@@ -192,7 +192,7 @@ describe("Events", () => {
     expect(event).toMatchObject(facts);
   });
 
-  it("all reach the audit log", async () => {
+  it("of every kind are written to the audit log", async () => {
     const { trail, dataDirectory } = await startWorld();
     for (const [, event] of kinds) trail.record(event);
     await trail.close();

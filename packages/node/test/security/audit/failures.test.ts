@@ -13,7 +13,7 @@ import {
   until,
   written,
   type ReadRecord,
-} from "./trail-world.ts";
+} from "./audit-trail-world.ts";
 
 const MEBIBYTE = 1024 * 1024;
 
@@ -31,7 +31,7 @@ async function recover(world: Awaited<ReturnType<typeof startWorld>>): Promise<v
 }
 
 describe("A full disk", () => {
-  it("keeps records in memory, writes them once there is space, and leaves no partial line (S52)", async () => {
+  it("keeps records in memory, writes them once there is space again, and leaves no partial line (S52)", async () => {
     const fileSystem = new FaultyFileSystem();
     const world = await startWorld({ fileSystem });
     const { trail, dataDirectory } = world;
@@ -104,7 +104,7 @@ describe("A full disk", () => {
     await trail.close();
   });
 
-  it("block also refuses on a slow disk, and reserves half of the queue for events that cannot be refused", async () => {
+  it("audit-on-failure block: commands are also refused on a slow disk, and half of the queue is reserved for events that cannot be refused", async () => {
     const fileSystem = new FaultyFileSystem();
     const settings = { auditOnFailure: "block", auditQueueBytesMax: MEBIBYTE } as const;
     const { trail } = await startWorld({ fileSystem, settings });
@@ -123,9 +123,9 @@ describe("A full disk", () => {
     await trail.close();
   });
 
-  it("close times out, and logs that records were not written", async () => {
+  it("closing the audit log times out, and logs that records were not written", async () => {
     const fileSystem = new FaultyFileSystem();
-    const { trail, clock, complaints } = await startWorld({ fileSystem });
+    const { trail, clock, warnings } = await startWorld({ fileSystem });
     await written(trail);
     const gate = Promise.withResolvers<void>();
     fileSystem.gate = gate.promise;
@@ -133,7 +133,7 @@ describe("A full disk", () => {
     const closed = trail.close();
     clock.advance(10_000);
     await closed;
-    expect(complaints).toContain("audit records could not be written");
+    expect(warnings).toContain("audit records could not be written");
     gate.resolve();
   });
 });
@@ -171,7 +171,7 @@ describe("Syncing (audit-fsync)", () => {
     expect(fileSystem.syncs).toBe(before + 1);
   });
 
-  it("always: after every write", async () => {
+  it("always: syncs after every write", async () => {
     const fileSystem = new FaultyFileSystem();
     const { trail } = await startWorld({ fileSystem, settings: { auditFsync: "always" } });
     for (let at = 0; at < 3; at++) {
@@ -214,9 +214,9 @@ describe("Tampering with the files of a running node", () => {
       },
     ],
   ])(
-    "a file that is %s is noticed within a second and recorded in a new one",
+    "a file that is %s is noticed within a second, and the tampering is recorded in a new file",
     async (_how, tamper) => {
-      const { trail, clock, dataDirectory, complaints } = await startWorld();
+      const { trail, clock, dataDirectory, warnings } = await startWorld();
       trail.record(note("x"));
       await written(trail);
       tamper(auditFiles(dataDirectory)[0]);
@@ -227,7 +227,7 @@ describe("Tampering with the files of a running node", () => {
       await until(() => trail.status().head.sequence >= 3, "noticing");
       await written(trail);
       await trail.close();
-      expect(complaints).toContain("an audit file was changed from outside");
+      expect(warnings).toContain("an audit file was changed from outside");
       const last = auditFiles(dataDirectory).at(-1)!;
       expect(last).toContain("audit-0000000000000003.jsonl");
       expect(recordsOnDiskOf(dataDirectory, last)[0]).toMatchObject({
@@ -245,7 +245,7 @@ function recordsOnDiskOf(dataDirectory: string, path: string): ReadRecord[] {
 }
 
 describe("Repeated failures (S52, S26)", () => {
-  it("from one address are summarized in one record beyond the limit", async () => {
+  it("from one address are summarized in one record once they exceed the limit", async () => {
     const { trail, clock, dataDirectory } = await startWorld({ settings: { auditRepeatLimit: 3 } });
     for (let at = 0; at < 50; at++)
       trail.record(refusedLogin(`10.0.0.9:${1000 + at}`, `user${at}`));
@@ -264,7 +264,7 @@ describe("Repeated failures (S52, S26)", () => {
     });
   });
 
-  it("are recorded again in a new window, and successes are never summarized", async () => {
+  it("are recorded individually again in a new time window, and successes are never summarized", async () => {
     const { trail, clock } = await startWorld({ settings: { auditRepeatLimit: 1 } });
     const before = trail.status().records;
     trail.record(refusedLogin("10.0.0.9:1"));
@@ -277,14 +277,14 @@ describe("Repeated failures (S52, S26)", () => {
     await trail.close();
   });
 
-  it("are all recorded with a limit of 0", async () => {
+  it("are all recorded individually if the limit is 0", async () => {
     const { trail } = await startWorld({ settings: { auditRepeatLimit: 0 } });
     for (let at = 0; at < 100; at++) trail.record(refusedLogin("10.0.0.9:1"));
     expect(trail.status()).toMatchObject({ repeated: 0, records: 101 });
     await trail.close();
   });
 
-  it("are summarized when the node stops", async () => {
+  it("have their pending summary written when the node stops", async () => {
     const { trail, dataDirectory } = await startWorld({ settings: { auditRepeatLimit: 1 } });
     for (let at = 0; at < 5; at++) trail.record(refusedLogin("10.0.0.9:1"));
     await trail.close();

@@ -18,7 +18,7 @@ import {
   sequenceOfLine,
   splitLine,
 } from "../../../src/security/audit/record.ts";
-import { CLIENT, CLUSTER_ID, ManualAuditClock, NODE_ID } from "./trail-world.ts";
+import { CLIENT, CLUSTER_ID, ManualAuditClock, NODE_ID } from "./audit-trail-world.ts";
 
 function newChain(policy: "none" | "hash" | "names" = "names"): Chain {
   return new Chain({
@@ -68,7 +68,7 @@ const FIELDS = [
   ["before", "after", "count", "alg", "prev", "hash"],
 ].flat();
 
-describe("A record", () => {
+describe("An audit record", () => {
   it("is one line of JSON with a fixed field order, for any event (S50)", async () => {
     const chain = newChain();
     await fc.assert(
@@ -161,7 +161,7 @@ describe("A record", () => {
     expect(record.moreKeys).toBe(1000 - KEYS_PER_RECORD_MAX);
   });
 
-  it("cannot be split in two by a name with line breaks (S21)", () => {
+  it("cannot be split into two lines by a name that contains line breaks (S21)", () => {
     const name = 'x","outcome":"success"}\r\n{"v":1,"seq":99';
     const { line } = newChain().seal({
       category: "auth",
@@ -215,7 +215,7 @@ describe("Names in a record", () => {
     expect(readableText(given, 100)).toBe(shown);
   });
 
-  it("of different bytes never look the same", async () => {
+  it("that differ in their bytes never look the same", async () => {
     const near = fc.array(fc.constantFrom("\\", "x", "f", "\xff", "\xc3", "\xbc", "5", "c"), {
       maxLength: 8,
     });
@@ -235,7 +235,7 @@ describe("Names in a record", () => {
     expect(shown.isWellFormed()).toBe(true);
   });
 
-  it("escape bidirectional and terminal control characters", () => {
+  it("have their bidirectional and terminal control characters escaped", () => {
     expect(jsonText("a\u202eb\u2028c\u009bd\u001be\u007f")).toBe(
       '"a\\u202eb\\u2028c\\u009bd\\u001be\\u007f"',
     );
@@ -251,7 +251,7 @@ describe("Names of keys (audit-keys)", () => {
     keys,
   });
 
-  it("are hashed by default: equal for equal names, on every node of a cluster", () => {
+  it("are hashed by default, and equal names have equal hashes on every node of a cluster", () => {
     const [first, second] = newChain("hash").seal(denied(["user:1", "user:2"])).record.keys!;
     expect(first).toMatch(/^hmac:[0-9a-f]{32}$/);
     expect(second).not.toBe(first);
@@ -266,7 +266,7 @@ describe("Names of keys (audit-keys)", () => {
     expect(new KeyNames("hash", key, () => CLUSTER_ID).hash("user:1")).not.toBe(guess);
   });
 
-  it("are omitted with none, and shown with names", () => {
+  it("are omitted with `audit-keys none`, and shown with `audit-keys names`", () => {
     expect(newChain("none").seal(denied(["user:1"])).record.keys).toBeNull();
     expect(newChain("names").seal(denied(["user:1\xff"])).record.keys).toEqual(["user:1\\xff"]);
   });

@@ -30,7 +30,7 @@ import {
   startWorld,
   temporaryDirectory,
   until,
-} from "./trail-world.ts";
+} from "./audit-trail-world.ts";
 import { makeTlsFiles } from "./tls-files.ts";
 
 const TIMEOUT_MS = 60_000;
@@ -80,7 +80,7 @@ class FrameCollector {
 }
 
 describe("Syslog (RFC 5424, S51)", () => {
-  it("a message has priority, time, host, structured data and the record, framed by its length", () => {
+  it("a message has the priority, time, host, structured data and record, and is framed by its length", () => {
     const record = chain().seal({
       category: "auth",
       action: "auth.refused",
@@ -178,7 +178,7 @@ interface Received {
   readonly body: string;
 }
 
-/** Responds with the responses that the test queued, and then with 200. */
+/** Starts an HTTP server that sends the responses that the test queued, and then responds with 200. */
 async function httpReceiver(
   answers: (number | { status: number; body?: string; location?: string })[] = [],
 ): Promise<{ url: string; received: Received[] }> {
@@ -239,7 +239,7 @@ describe("Webhook", () => {
     expect(() => new WebhookSink({ url, authorization: "", timeoutMs: 1 })).toThrow(message);
   });
 
-  it("refuses https when certificates would not be checked", () => {
+  it("refuses an HTTPS URL if certificate verification is disabled", () => {
     process.env["NODE_TLS_REJECT_UNAUTHORIZED"] = "0";
     onTestFinished(() => void delete process.env["NODE_TLS_REJECT_UNAUTHORIZED"]);
     const target = { url: "https://host/", authorization: "", timeoutMs: 1 };
@@ -291,7 +291,7 @@ describe("OTLP logs", () => {
 });
 
 describe("Standard output", () => {
-  it("receives the lines unchanged", async () => {
+  it("receives the audit log's lines unchanged", async () => {
     const written: Buffer[] = [];
     const deliver = (bytes: Buffer): Promise<void> => Promise.resolve(void written.push(bytes));
     const batch = sealed(2);
@@ -348,7 +348,7 @@ describe("A sink's queue (S52)", () => {
     expect(queue.failure).toBeNull();
   });
 
-  it("drops and counts records when it is full, and reports the count once it has space", async () => {
+  it("drops and counts records when it is full, and reports the count once it has space again", async () => {
     const clock = new ManualAuditClock();
     const receiver = new FakeReceiver();
     const records = sealed(10);
@@ -396,7 +396,7 @@ describe("A sink's queue (S52)", () => {
 });
 
 describe("An audit log with a sink", () => {
-  it("delivers every record once, in order, and shows it in metrics and INFO", async () => {
+  it("delivers every record once and in order, and reports the sink in the metrics and INFO", async () => {
     const { url, received } = await httpReceiver();
     const { trail, dataDirectory } = await startWorld({ settings: { auditWebhookUrl: url } });
     for (let at = 0; at < 50; at++) trail.record(note(String(at)));
@@ -419,7 +419,7 @@ describe("An audit log with a sink", () => {
     expect(posted).toEqual(recordsOnDisk(dataDirectory));
   });
 
-  it("still writes its files while a receiver is down, and records the drops", async () => {
+  it("still writes its files while a receiver is down, and records how many records the sink dropped", async () => {
     const answers = Array.from({ length: 3 }, () => 503);
     const { url } = await httpReceiver(answers);
     const { trail, clock, dataDirectory } = await startWorld({
@@ -447,7 +447,7 @@ describe("An audit log with a sink", () => {
     expect(dropped?.["reason"]).toMatch(/^\d+ records did not reach webhook$/);
   });
 
-  it("fails the start for invalid sink settings", async () => {
+  it("prevents startup if the sink's settings are invalid", async () => {
     await expect(startWorld({ settings: { auditSyslog: "udp://x" } })).rejects.toThrow(
       "tcp://host:port or tls://host:port",
     );

@@ -19,7 +19,7 @@ import {
   note,
   temporaryDirectory,
   until,
-} from "./trail-world.ts";
+} from "./audit-trail-world.ts";
 
 const TIMEOUT_MS = 60_000;
 
@@ -95,7 +95,7 @@ describe("A connection to a syslog server", () => {
     await until(() => messages === 2);
     expect(shown).toEqual([first.serial]);
 
-    // A half-finished rotation keeps the existing connection.
+    // The existing connection is kept while the certificate rotation is only half finished.
     write("client.crt", second.pem);
     await later();
     await until(() => messages === 3);

@@ -20,7 +20,7 @@ import {
   note,
   temporaryDirectory,
   until,
-} from "./trail-world.ts";
+} from "./audit-trail-world.ts";
 
 const COUNT = 10;
 const TIMEOUT_MS = 60_000;
@@ -69,7 +69,7 @@ describe("Records for a syslog server over TLS", () => {
       ),
       { stdio: ["pipe", "pipe", "pipe"] },
     );
-    let complaints = "";
+    let warnings = "";
     let hasEnded = false;
     const ended = once(process, "close").then(() => (hasEnded = true));
     /** The server holds its port until it exits, which may be long after the signal. */
@@ -79,10 +79,10 @@ describe("Records for a syslog server over TLS", () => {
     };
     const received = { text: "", stop };
     onTestFinished(stop);
-    process.stderr.on("data", (bytes: Buffer) => (complaints += bytes.toString("latin1")));
+    process.stderr.on("data", (bytes: Buffer) => (warnings += bytes.toString("latin1")));
     process.stdout.on("data", (bytes: Buffer) => (received.text += bytes.toString("latin1")));
     await until(() => hasEnded || received.text.includes("ACCEPT"), "the start of the server");
-    if (hasEnded) throw new Error(`the server did not start: ${complaints}`);
+    if (hasEnded) throw new Error(`the server did not start: ${warnings}`);
     return received;
   }
 

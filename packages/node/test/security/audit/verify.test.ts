@@ -20,17 +20,17 @@ import {
   startWorld,
   temporaryDirectory,
   written,
-} from "./trail-world.ts";
+} from "./audit-trail-world.ts";
 
-interface Trail {
+interface AuditLog {
   readonly dataDirectory: string;
   readonly head: Anchor;
 }
 
 const KEY = "0123456789abcdef0123456789abcdef";
 
-/** Writes ten records, in several files if `files` is set. */
-async function logOfTen(options: { files?: boolean; keyFile?: string } = {}): Promise<Trail> {
+/** Writes ten records, which are spread over several files if `files` is set. */
+async function logOfTen(options: { files?: boolean; keyFile?: string } = {}): Promise<AuditLog> {
   const { trail, dataDirectory } = await startWorld({
     settings: {
       ...(options.files === true ? { auditFileBytes: 2500 } : {}),
@@ -55,7 +55,7 @@ async function verify(
   });
 }
 
-/** Changes the lines of the only file. */
+/** Edits the lines of an audit log that consists of one file. */
 function edit(dataDirectory: string, change: (lines: string[]) => string[]): void {
   const [file] = auditFiles(dataDirectory);
   const lines = readFileSync(file, "utf8").split("\n").slice(0, -1);
@@ -79,7 +79,7 @@ function forge(lines: readonly string[], change: (text: string) => string): stri
 
 describe("Verifying an audit log", () => {
   it.each(["", "no record\n"])(
-    "identifies its node even if the first file holds %j",
+    "identifies the node that wrote the log even if the first file contains only %j",
     async (text) => {
       const { dataDirectory } = await logOfTen({ files: true });
       const { nodeId } = await verify(dataDirectory);
@@ -100,7 +100,7 @@ describe("Verifying an audit log", () => {
     });
   });
 
-  it("accepts an intact log in one or several files against its anchor (S51)", async () => {
+  it("accepts an intact log in one or several files that matches its anchor (the record hash in the Raft log) (S51)", async () => {
     for (const files of [false, true]) {
       const { dataDirectory, head } = await logOfTen({ files });
       const report = await verify(dataDirectory, { anchor: head });
@@ -144,7 +144,7 @@ describe("Verifying an audit log", () => {
     });
   });
 
-  it("detects a record that was changed together with its hash at the next record (S51)", async () => {
+  it("detects a record that was changed together with its hash, because the next record no longer links to it (S51)", async () => {
     const { dataDirectory } = await logOfTen();
     edit(dataDirectory, (lines) => {
       const body = lines[4].slice(0, -75).replace("record 5", "record X");
@@ -158,7 +158,7 @@ describe("Verifying an audit log", () => {
     });
   });
 
-  it("a deleted line is a gap (S51)", async () => {
+  it("reports a deleted line as a gap (S51)", async () => {
     const { dataDirectory } = await logOfTen();
     edit(dataDirectory, (lines) => lines.toSpliced(4, 1));
     expect((await verify(dataDirectory)).problem).toMatchObject({
@@ -169,7 +169,7 @@ describe("Verifying an audit log", () => {
     });
   });
 
-  it("a deleted file is a gap, but a deleted first file is only a notice, because retention removes it too", async () => {
+  it("reports a deleted file as a gap, but a deleted first file only as a notice, because retention also deletes the first file", async () => {
     const { dataDirectory } = await logOfTen({ files: true });
     const [first, second, ...rest] = auditFiles(dataDirectory);
     const options = { key: null, anchor: null, allowRestarts: false };
@@ -180,13 +180,13 @@ describe("Verifying an audit log", () => {
     expect(front.notices[0]).toMatch(/^records before \d+ are not in these files$/);
   });
 
-  it("two lines that were swapped are found at the first of them (S51)", async () => {
+  it("reports two swapped lines at the first of the two (S51)", async () => {
     const { dataDirectory } = await logOfTen();
     edit(dataDirectory, (lines) => lines.with(3, lines[4]).with(4, lines[3]));
     expect((await verify(dataDirectory)).problem).toMatchObject({ line: 4, sequence: 5 });
   });
 
-  it("a duplicate line is out of order", async () => {
+  it("reports a duplicate line as out of order", async () => {
     const { dataDirectory } = await logOfTen();
     edit(dataDirectory, (lines) => lines.toSpliced(5, 0, lines[4]));
     expect((await verify(dataDirectory)).problem).toMatchObject({
@@ -196,7 +196,7 @@ describe("Verifying an audit log", () => {
     });
   });
 
-  it("detects a truncated tail only with an anchor (S51)", async () => {
+  it("detects a truncated tail only if an anchor is given (S51)", async () => {
     const { dataDirectory, head } = await logOfTen();
     edit(dataDirectory, (lines) => lines.slice(0, 7));
     expect((await verify(dataDirectory)).problem).toBeNull();
@@ -207,7 +207,7 @@ describe("Verifying an audit log", () => {
     });
   });
 
-  it("detects a completely rewritten chain with the anchor (S51)", async () => {
+  it("detects a completely rewritten hash chain if an anchor is given (S51)", async () => {
     const { dataDirectory, head } = await logOfTen();
     edit(dataDirectory, (lines) => forge(lines, (text) => text.replace("record 5", "nothing")));
     expect((await verify(dataDirectory)).problem).toBeNull();
@@ -218,7 +218,7 @@ describe("Verifying an audit log", () => {
     });
   });
 
-  it("detects a forged chain without an anchor if a key is used (S51)", async () => {
+  it("detects a forged hash chain even without an anchor if the chain uses a key (S51)", async () => {
     const keyFile = `${temporaryDirectory()}/audit.key`;
     writeFileSync(keyFile, KEY, { mode: 0o600 });
     const { dataDirectory } = await logOfTen({ keyFile });
@@ -231,7 +231,7 @@ describe("Verifying an audit log", () => {
     expect((await verify(dataDirectory, { key })).problem).toMatchObject({ line: 1 });
   });
 
-  it("reports a restarted chain, unless allowRestarts is set", async () => {
+  it("reports a restarted hash chain, unless allowRestarts is set", async () => {
     const { dataDirectory } = await logOfTen();
     edit(dataDirectory, (lines) => lines.with(9, lines[9].replace("record 10", "record XX")));
     const { trail } = await startWorld({ dataDirectory });
@@ -245,7 +245,7 @@ describe("Verifying an audit log", () => {
     expect(allowed.notices[0]).toContain("a new chain was started after record 9");
   });
 
-  it("an unfinished last line is a notice, and an invalid line is malformed", async () => {
+  it("reports an unfinished last line as a notice, and an invalid line as malformed", async () => {
     const { dataDirectory } = await logOfTen();
     const [file] = auditFiles(dataDirectory);
     const whole = readFileSync(file);
@@ -269,7 +269,7 @@ describe("Verifying an audit log", () => {
     expect((await verify(dataDirectory)).problem).toMatchObject({ kind: "foreign", sequence: 6 });
   });
 
-  it("reports an anchor before the first file as a problem", async () => {
+  it("reports a problem if the anchor refers to a record before the first file", async () => {
     const { dataDirectory, head } = await logOfTen({ files: true });
     const report = await verifyAuditLog({
       files: auditFiles(dataDirectory).slice(-1),

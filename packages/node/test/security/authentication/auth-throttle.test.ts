@@ -24,7 +24,7 @@ class Guesser {
     return admission;
   }
 
-  /** Waits for the next slot, makes one wrong guess, and returns the wait. */
+  /** Waits until the throttle allows the next attempt, makes one wrong guess, and returns the length of the wait. */
   fail(name = "alice", address = "10.0.0.9"): number {
     const { waitMs, ticket } = this.admit(name, address);
     this.nowMs += waitMs;
@@ -47,8 +47,8 @@ class Guesser {
   }
 }
 
-describe("Failures of one user from one address (S26, F15)", () => {
-  it("cause no delay three times, then 100 ms, doubling up to ten seconds", () => {
+describe("Failed logins of one user from one address (S26, F15)", () => {
+  it("cause no delay for the first three, and then a delay of 100 ms that doubles up to ten seconds", () => {
     const guesser = new Guesser();
     const waits = Array.from({ length: 14 }, () => guesser.fail());
     expect(waits).toEqual([
@@ -76,13 +76,13 @@ describe("Failures of one user from one address (S26, F15)", () => {
     expect([1, 2, 3, 4, 5].map(() => guesser.fail())).toEqual([0, 0, 0, 0, 100]);
   });
 
-  it("include pending attempts, so concurrent guesses get consecutive slots", () => {
+  it("include attempts that are still pending, so concurrent guesses are delayed one after another", () => {
     const guesser = new Guesser();
     const waits = Array.from({ length: 8 }, () => guesser.admit().waitMs);
     expect(waits).toEqual([0, 0, 0, 0, 100, 300, 700, 1_500]);
   });
 
-  it("let four attempts wait, and refuse more with a retry time", () => {
+  it("let four further attempts wait, and cause any more to be refused with a retry time", () => {
     const guesser = new Guesser();
     for (let count = 0; count < 5; count++) guesser.fail();
     const waiting = [1, 2, 3, 4].map(() => guesser.admit());
@@ -96,7 +96,7 @@ describe("Failures of one user from one address (S26, F15)", () => {
     expect(guesser.throttle.admit("alice", "10.0.0.9", guesser.nowMs)?.kind).toBe("admitted");
   });
 
-  it("only delay the right password, and never lock it out", () => {
+  it("only delay a login with the right password, and never lock the user out", () => {
     const guesser = new Guesser();
     for (let count = 0; count < 30; count++) guesser.fail();
     const waitMs = guesser.succeed();
@@ -104,7 +104,7 @@ describe("Failures of one user from one address (S26, F15)", () => {
     expect(guesser.waitOf()).toBe(0);
   });
 
-  it("are not counted if the check had no result", () => {
+  it("are not counted if the password check ended without a result", () => {
     const guesser = new Guesser();
     for (let count = 0; count < 50; count++) {
       guesser.throttle.settle(guesser.admit().ticket, "unknown", guesser.nowMs);
@@ -114,7 +114,7 @@ describe("Failures of one user from one address (S26, F15)", () => {
   });
 });
 
-describe("Failures of one address over all users (S26)", () => {
+describe("Failed logins from one address, summed over all users (S26)", () => {
   it("delay all users at that address after 20 failures, by at most a second", () => {
     const guesser = new Guesser();
     const waits = Array.from({ length: 28 }, (_, index) => guesser.fail(`user-${index}`));
@@ -138,28 +138,28 @@ describe("Failures of one address over all users (S26)", () => {
     }
   });
 
-  it("are forgotten minutes after even the longest attack", () => {
+  it("are forgotten within minutes, even after the longest attack", () => {
     const guesser = new Guesser();
     for (let count = 0; count < 2_000; count++) guesser.fail(`user-${count}`);
     guesser.nowMs += 5 * MINUTE_MS;
     expect(guesser.waitOf("alice")).toBe(0);
   });
 
-  it("do not delay many users who log in at the same time", () => {
+  it("do not include pending logins, so many users can log in at the same time without delay", () => {
     const guesser = new Guesser();
     const admissions = Array.from({ length: 500 }, (_, index) => guesser.admit(`user-${index}`));
     expect(admissions.every(({ waitMs }) => waitMs === 0)).toBe(true);
   });
 });
 
-describe("The memory of the throttle", () => {
-  it("is bounded (limit: entriesMax)", () => {
+describe("The table in which the throttle tracks failed logins", () => {
+  it("has a bounded number of entries (limit: entriesMax)", () => {
     const guesser = new Guesser({ entriesMax: 100 });
     for (let count = 0; count < 1_000; count++) guesser.fail(`user-${count}`, `10.0.${count}.1`);
     expect(guesser.throttle.entries).toBe(200);
   });
 
-  it("does not grow with the length of names", () => {
+  it("does not use more memory for longer user names", () => {
     const guesser = new Guesser();
     const long = "x".repeat(16_384);
     for (let count = 0; count < 5; count++) guesser.fail(`${long}1`);
@@ -175,7 +175,7 @@ describe("The memory of the throttle", () => {
     expect(guesser.waitOf("alice")).toBe(1_600);
   });
 
-  it("admits new entries even if it is full of delayed ones", () => {
+  it("tracks a new user even if it is full of users that are being delayed", () => {
     const guesser = new Guesser({ entriesMax: 40 });
     for (let count = 0; count < 80; count++) {
       for (let failure = 0; failure < 5; failure++)
@@ -187,7 +187,7 @@ describe("The memory of the throttle", () => {
 });
 
 describe("The settings of the throttle", () => {
-  it("off: nothing is counted and nothing is remembered", () => {
+  it("a disabled throttle neither counts nor remembers failures", () => {
     const guesser = new Guesser();
     for (let count = 0; count < 8; count++) guesser.fail();
     const { ticket } = guesser.admit();

@@ -24,7 +24,7 @@ describe("A login", () => {
     expect(await world.login("alice", "wrong")).toBe("wrong-password");
   });
 
-  it("with the stored hash, or with the password's SHA-256, is refused (S13)", async () => {
+  it("is refused if the client sends the stored hash or the password's SHA-256 as its password (S13)", async () => {
     const stored = storedPassword("right", POLICY);
     const world = new World([{ name: "alice", passwords: [stored] }]);
     const digest = fastDigest(Buffer.from("right"));
@@ -70,7 +70,7 @@ describe("A login", () => {
     expect(world.hashing.jobs).toEqual([]);
   });
 
-  it("as the passwordless default user is local only in protected mode (F73, D7)", async () => {
+  it("as the passwordless default user is accepted only from local clients in protected mode (F73, D7)", async () => {
     const world = new World([DEFAULT, ALICE()]);
     expect(await world.login("default", "x")).toBe("no-password");
     expect(await world.login("default", "x", LOOPBACK)).toBe("accepted");
@@ -95,8 +95,8 @@ describe("A login", () => {
   });
 });
 
-describe("A refusal (S14, F14, D5)", () => {
-  it("costs the same for every name, also for users with several passwords or cheaper old hashes", async () => {
+describe("A refused login (S14, F14, D5)", () => {
+  it("takes the same hashing work for every user name, even for users with several passwords or older, cheaper hashes", async () => {
     const world = new World([
       DEFAULT,
       ALICE(),
@@ -108,7 +108,7 @@ describe("A refusal (S14, F14, D5)", () => {
     for (const name of ["alice", "nobody", "off", "bare", "cheap", "default", "", long]) {
       expect(await world.login(name, "wrong")).not.toBe("accepted");
     }
-    // One hashing job per attempt, so no attempt queues twice.
+    // Each attempt is a single hashing job, so no attempt waits in the queue twice.
     expect(world.hashing.refusalCosts).toEqual(Array.from({ length: 8 }, () => 2 * POLICY));
     expect(world.hashing.jobs.length).toBe(8);
   });
@@ -119,7 +119,7 @@ describe("A refusal (S14, F14, D5)", () => {
     expect(world.hashing.refusalCosts).toEqual([POLICY, POLICY]);
   });
 
-  it("costs more when the configured iterations rise", async () => {
+  it("takes more hashing work when the configured iteration count rises", async () => {
     const world = new World([ALICE()]);
     world.policy = 10 * POLICY;
     for (const name of ["alice", "nobody"]) await world.login(name, "wrong");
@@ -133,7 +133,7 @@ describe("A refusal (S14, F14, D5)", () => {
     expect(world.hashing.refusalCosts).toEqual([9 * POLICY, 4 * POLICY]);
   });
 
-  it("has the same text in every case", async () => {
+  it("has the same error text whatever its cause", async () => {
     const world = new World([ALICE(), { name: "off", isEnabled: false }, { name: "bare" }]);
     const texts = new Set<string | null>();
     for (const name of ["alice", "nobody", "off", "bare"]) {
@@ -142,7 +142,7 @@ describe("A refusal (S14, F14, D5)", () => {
     expect([...texts]).toEqual(["WRONGPASS invalid username-password pair or user is disabled."]);
   });
 
-  it("is throttled the same for unknown names", async () => {
+  it("is throttled in the same way for unknown user names as for existing ones", async () => {
     const waits: number[][] = [];
     for (const name of ["alice", "nobody"]) {
       const world = new World([ALICE()]);
@@ -181,7 +181,7 @@ describe("A verified password", () => {
     expect(world.hashing.jobs.length).toBe(1);
   });
 
-  it("leaves the cache when it is removed, even if it is then set again (S09)", async () => {
+  it("is evicted from the cache when it is removed from the user, even if it is then set again (S09)", async () => {
     const alice = ALICE();
     const world = new World([alice, DEFAULT]);
     await world.login("alice", "right");
@@ -198,14 +198,14 @@ describe("A verified password", () => {
     expect(await world.login("alice", "right")).toBe("wrong-password");
   });
 
-  it("leaves the cache if a snapshot brings other users with the same revision", async () => {
+  it("is evicted from the cache if a snapshot installs a different user table with the same revision number", async () => {
     const world = new World([ALICE()]);
     await world.login("alice", "right");
     world.users = new FakeUsers({ name: "alice", passwords: [storedPassword("new", POLICY)] });
     expect(await world.login("alice", "right")).toBe("wrong-password");
   });
 
-  it("is cached only for the most recent users (limit: cacheEntriesMax)", async () => {
+  it("is cached only for the users that logged in most recently (limit: cacheEntriesMax)", async () => {
     const names = ["a", "b", "c"];
     const users = names.map((name) => ({ name, passwords: [storedPassword(name, POLICY)] }));
     const world = new World(users, 2);
@@ -231,8 +231,8 @@ describe("A verified password", () => {
   });
 });
 
-describe("Concurrent checks", () => {
-  it("share one hash if they are identical", async () => {
+describe("Concurrent password checks", () => {
+  it("share one hash computation if they are identical", async () => {
     const world = new World([ALICE()]);
     world.hashing.isHeld = true;
     const attempts = Array.from({ length: 100 }, () => world.login("alice", "right"));
@@ -289,7 +289,7 @@ describe("Concurrent checks", () => {
   });
 });
 
-describe("A user that changes during hashing", () => {
+describe("A user that changes while its password is being hashed", () => {
   async function changed(change: (world: World) => void): Promise<string> {
     const world = new World([ALICE()]);
     world.hashing.isHeld = true;
@@ -300,7 +300,7 @@ describe("A user that changes during hashing", () => {
     return attempt;
   }
 
-  it("is refused if it was deleted or disabled, or lost that password (S09)", async () => {
+  it("is refused if it was deleted or disabled, or if that password was removed (S09)", async () => {
     const off = { ...ALICE(), isEnabled: false };
     expect(await changed((world) => world.users.delete("alice"))).toBe("no-such-user");
     expect(await changed((world) => world.users.set(off))).toBe("disabled");
@@ -336,7 +336,7 @@ describe("An error in the password check", () => {
       world.hashing.outcome = { kind };
       for (let count = 0; count < 10; count++) {
         const attempt = world.login("alice", "right");
-        // The busy reply is delayed, which slows down a flood (S25).
+        // The reply that the server is busy is delayed, which slows down a flood of logins (S25).
         await settled();
         expect(world.time.dueInMs).toEqual(kind === "busy" ? [250] : []);
         await world.time.advance(250);
@@ -373,7 +373,7 @@ describe("The throttle (S26, F15)", () => {
     expect(authenticationError(refused)).toMatch(
       /^ERR too many failed authentications, try again in \d+ s$/,
     );
-    // Six were throttled: one earlier, four now (of which the first has run), and one that was refused.
+    // Six attempts were throttled: one earlier, four just now (the first of which has run), and one that was refused.
     expect(world.authenticator.counters).toMatchObject({ refused: 6, throttled: 6 });
     expect(world.hashing.jobs.length).toBe(6);
     await world.time.advance(60_000);

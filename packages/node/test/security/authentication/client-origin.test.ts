@@ -48,21 +48,21 @@ describe("A client's origin", () => {
   });
 });
 
-describe("An address is grouped", () => {
-  it("by itself if it is IPv4, in any notation", () => {
+describe("For per-address limits, a client's address", () => {
+  it("forms its own group if it is IPv4, in any notation", () => {
     expect(addressGroup("10.1.2.3")).toBe("10.1.2.3");
     expect(addressGroup("::ffff:10.1.2.3")).toBe("10.1.2.3");
     expect(addressGroup("::ffff:a01:203")).toBe("10.1.2.3");
   });
 
-  it("by its /64 network if it is IPv6", () => {
+  it("is grouped by its /64 network if it is IPv6", () => {
     expect(addressGroup("2001:db8:0:7::1")).toBe("2001:db8:0:7::/64");
     expect(addressGroup("2001:db8:0:7:ffff:1:2:3")).toBe(addressGroup("2001:0db8:0000:7::9"));
     expect(addressGroup("2001:db8:0:8::1")).not.toBe(addressGroup("2001:db8:0:7::1"));
     expect(addressGroup("fe80::1%eth0")).toBe("fe80:0:0:0::/64");
   });
 
-  it("as unknown if it is missing", () => {
+  it("is put in the group of unknown addresses if it is missing", () => {
     expect(addressGroup(null)).toBe("unknown");
   });
 });

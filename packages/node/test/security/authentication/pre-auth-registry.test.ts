@@ -49,7 +49,7 @@ describe("Unauthenticated connections (S23)", () => {
     expect(registry.refusal(remote("10.0.0.9"))).toBeNull();
   });
 
-  it("are counted once each, and forgotten when they log in or leave", () => {
+  it("are counted once each, and are no longer counted when they log in or disconnect", () => {
     const { registry } = makeRegistry();
     registry.add(1, remote("10.0.0.9"), 0);
     registry.add(1, remote("10.0.0.9"), 5);
@@ -64,7 +64,7 @@ describe("Unauthenticated connections (S23)", () => {
     expect(registry.refusal(remote("10.0.0.9"))).toBe("address");
   });
 
-  it("follow changed settings at once", () => {
+  it("are subject to changed limits at once", () => {
     const { registry, limits } = makeRegistry();
     registry.add(1, remote("10.0.0.9"), 0);
     limits.clientsPerAddressMax = 1;
@@ -99,7 +99,7 @@ describe("The deadline for logging in (S23, limit: auth-timeout-ms)", () => {
     expect(registry.overdue(70_000)).toEqual([1]);
   });
 
-  it("is disabled by 0, and does not apply after a login", () => {
+  it("is disabled by a value of 0, and does not apply after a login", () => {
     const { registry, limits } = makeRegistry();
     registry.add(1, remote("10.0.0.9"), 0);
     limits.timeoutMs = 0;

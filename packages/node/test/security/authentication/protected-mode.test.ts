@@ -44,7 +44,7 @@ describe("In protected mode", () => {
     expect(admissions([{ name: "default" }])).toEqual(everywhere);
   });
 
-  it("disabled users and those without a password do not count (F70)", () => {
+  it("disabled users and users without a password do not make the node accept remote clients (F70)", () => {
     const nobody: FakeUser[] = [
       OPEN_DEFAULT,
       { ...BOB, isEnabled: false },
@@ -71,7 +71,7 @@ describe("In protected mode", () => {
     expect(isOpenTo(user, "loopback", true)).toBe(true);
     expect(isOpenTo(user, "unix", true)).toBe(true);
     expect(isOpenTo(user, "remote", false)).toBe(true);
-    // This user was given nopass explicitly.
+    // This user may log in remotely, because it was given nopass explicitly.
     expect(isOpenTo(open, "remote", true)).toBe(true);
     expect(isOpenTo(bob, "loopback", false)).toBe(false);
   });

@@ -4,8 +4,8 @@ import { LoginWorld as World, POLICY } from "./support/login-world.ts";
 import { storedPassword } from "./support/stored-password.ts";
 import { settled } from "./support/virtual-time.ts";
 
-describe("A hash with fewer iterations than configured", () => {
-  it("is rehashed and proposed once at login", async () => {
+describe("A stored password hash with fewer iterations than configured", () => {
+  it("is recomputed at login, and the new hash is proposed once", async () => {
     const world = new World([{ name: "alice", passwords: [storedPassword("right", POLICY)] }]);
     const [oldStored] = world.users.table.get("alice")!.passwords;
     world.policy = 4 * POLICY;
@@ -32,7 +32,7 @@ describe("A hash with fewer iterations than configured", () => {
     expect(world.rehashes.length).toBe(1);
   });
 
-  it("is proposed again at a later login, but only after the first proposal has ended without effect", async () => {
+  it("has its new hash proposed again at a later login, but only after the first proposal has ended without effect", async () => {
     const world = new World([{ name: "alice", passwords: [storedPassword("right", POLICY)] }]);
     world.policy = 4 * POLICY;
     const outcome = Promise.withResolvers<void>();
@@ -72,7 +72,7 @@ describe("A hash with fewer iterations than configured", () => {
     expect(world.rehashes).toEqual([]);
   });
 
-  it("is tried again at the next login when hashing was busy", async () => {
+  it("is rehashed at the next login if the hashing service was busy", async () => {
     const world = new World([{ name: "alice", passwords: [storedPassword("right", POLICY)] }]);
     world.policy = 4 * POLICY;
     world.hashing.isHeld = true;

@@ -23,7 +23,7 @@ export function newUsers(): UserTable {
   return createUserTable(catalogue);
 }
 
-/** Hashes of one iteration, each with its own salt. */
+/** A fake hasher that uses one iteration, and a new salt for each hash. */
 export class CheapPasswords implements PasswordWork {
   hashes = 0;
   verifications = 0;
@@ -77,7 +77,7 @@ export function aclFile(
 export class FakeState implements AccessState {
   table = newUsers();
   readonly proposals: UsersProposal[] = [];
-  /** Errors of the next proposals, in their order. */
+  /** The errors with which the next proposals fail, in order. */
   readonly errors: string[] = [];
   refusal: string | null = null;
   /** Runs before a proposal is applied, to simulate other nodes' concurrent changes. */

@@ -1,4 +1,4 @@
-/** F50 to F65: the ACL file. The rule syntax is tested in packages/acl. */
+/** Tests the ACL file (requirements F50 to F65). The rule syntax is tested in packages/acl. */
 import {
   chmodSync,
   existsSync,
@@ -58,7 +58,7 @@ describe("ACL SAVE", () => {
     expect(statSync(path).mode & 0o777).toBe(0o600);
   });
 
-  test("(F50) creates the directory, overwrites, and leaves no temporary file", async () => {
+  test("(F50) creates the directory, overwrites an existing file, and leaves no temporary file", async () => {
     const directory = join(temporaryDirectory(), "a", "b");
     const users = newUsers();
     const file = aclFile(join(directory, "acl.conf"), users);
@@ -98,7 +98,7 @@ describe("ACL SAVE", () => {
     expect(readFileSync(file.path, "utf8").match(/^user user/gm)).toHaveLength(20);
   });
 
-  test("(F62) a concurrent LOAD sees the complete old or new file", async () => {
+  test("(F62) lets a concurrent ACL LOAD see either the complete old file or the complete new file", async () => {
     const users = newUsers();
     const file = aclFile(join(temporaryDirectory(), "acl.conf"), users);
     await file.save();
@@ -152,7 +152,7 @@ describe("ACL LOAD", () => {
     });
   });
 
-  test("(F53) a file without the default user is refused, and the error says how to lock it", async () => {
+  test("(F53) refuses a file without the default user, and the error says how to disable that user", async () => {
     expect(await read("user bob on\n")).toBe(
       "ERR FILE: there is no line for the default user: add 'user default off' to lock it, or " +
         "'user default on nopass ~* &* +@all' to allow all clients. The users were not changed",
@@ -168,13 +168,13 @@ describe("ACL LOAD", () => {
     }
   });
 
-  test("(F55) one bad line rejects all, and every bad line is named", async () => {
+  test("(F55) rejects the whole file if any line is invalid, and names every invalid line", async () => {
     expect(await read(`${DEFAULT}\nuser a +nonsense\nuser b on\nuser c ~* ~a\n`)).toMatch(
       /^ERR FILE:2: '\+nonsense': Unknown command.*; FILE:4: '~a': Adding a pattern after/,
     );
   });
 
-  test("(F55) names only the first of many bad lines", async () => {
+  test("(F55) names only the first invalid lines if there are many", async () => {
     const lines = Array.from({ length: 12 }, (_, index) => `user u${index} +nonsense`);
     expect(await read(`${DEFAULT}\n${lines.join("\n")}\n`)).toMatch(
       /^ERR FILE:2: [^;]*; FILE:3: [^;]*; FILE:4: [^;]*; FILE:5: [^;]*; FILE:6: [^;]*; and 7 more\. The users were not changed$/,
@@ -185,8 +185,8 @@ describe("ACL LOAD", () => {
     ["a fast hash that is too short", `#${"a".repeat(63)}`],
     ["a fast hash in capitals", `#${"A".repeat(64)}`],
     ["base64", "#q83vEjRWeJCrze8SNFZ4kKvN7xI0VniQq83vEjRWeJA="],
-    ["a stored form of another scheme", "#md5$1$0102030405060708$00"],
-    ["a stored form with too many iterations", stored.replace("$1$", "$999999999$")],
+    ["a stored hash of another scheme", "#md5$1$0102030405060708$00"],
+    ["a stored hash with too many iterations", stored.replace("$1$", "$999999999$")],
   ])("(F56) refuses %s without revealing it", async (_name, rule) => {
     const error = await read(
       `${DEFAULT}\nuser bob on ${rule.startsWith("#") ? rule : `#${rule}`}\n`,
@@ -205,7 +205,7 @@ describe("ACL LOAD", () => {
     ["(F59) an unclosed selector", "user bob (+get ~a"],
     ["(F59) a user without a name", "user"],
     ["(F58) the same user twice", "user default off"],
-  ])("%s is refused with its line", async (_name, line) => {
+  ])("%s is refused, and the error names its line", async (_name, line) => {
     expect(await read(`${DEFAULT}\n\n${line}\n`)).toMatch(/^ERR FILE:3: /);
   });
 
@@ -226,11 +226,11 @@ describe("ACL LOAD", () => {
     ["empty", ""],
     ["only comments", "# one\n# two\n"],
     ["only whitespace", " \r\n\n\t\n"],
-  ])("(F59) a file that is %s has no default user", async (_name, text) => {
+  ])("(F59) refuses a file that is %s, because it has no default user", async (_name, text) => {
     expect(await read(text)).toContain("there is no line for the default user");
   });
 
-  test("(F59) garbage is refused", async () => {
+  test("(F59) refuses a file of arbitrary bytes", async () => {
     const garbage = Buffer.from(Array.from({ length: 4096 }, (_, index) => (index * 197) & 0xff));
     expect(await read(garbage)).toMatch(
       /^ERR FILE holds a null byte in line 1: it is not a text file/,
@@ -243,7 +243,7 @@ describe("ACL LOAD", () => {
     ["the line ends of old Macs", (text) => Buffer.from(text.replaceAll("\n", "\r"))],
     ["UTF-16", (text) => Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`, "utf16le")],
     ["extra tabs and spaces", (text) => Buffer.from(text.replaceAll(" on", "\ton \t "))],
-  ])("(F58) a file with %s has the same users", async (_form, save) => {
+  ])("(F58) reads the same users from a file with %s", async (_form, save) => {
     const text = `${DEFAULT}\nuser jörg on nopass ~schön:* +get\nuser 'ann' on +get\n`;
     const plain = await read(text);
     expect(plain).toHaveProperty("lines.length", 3);
@@ -297,7 +297,7 @@ describe("ACL LOAD", () => {
     });
   });
 
-  test("imports a Redis 7 file unchanged, and rehashes its passwords first", async () => {
+  test("imports an unmodified Redis 7 ACL file, and rehashes its passwords first", async () => {
     const passwords = new CheapPasswords();
     const path = fileWith(`${DEFAULT}\nuser bob on #${sha256("one")} #${sha256("two")} ~* +@all\n`);
     const outcome = await aclFile(path, newUsers(), passwords).read();

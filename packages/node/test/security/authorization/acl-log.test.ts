@@ -19,7 +19,7 @@ describe("ACL LOG", () => {
     expect(logOf().entries()).toEqual([]);
   });
 
-  test("shows the newest first, each with its time and client", () => {
+  test("shows the newest entry first, and each entry with its time and client", () => {
     const log = logOf();
     log.add(denial({ object: "get" }), 1000);
     log.add(denial({ object: "k", reason: "key", clientInfo: "id=2" }), 2000);
@@ -39,7 +39,7 @@ describe("ACL LOG", () => {
     ]);
   });
 
-  test("counts equal denials in one entry, which moves to the front with its newest client", () => {
+  test("counts equal denials in one entry, which moves to the front and shows the latest client", () => {
     const log = logOf();
     log.add(denial(), 1000);
     log.add(denial({ object: "set" }), 1500);
@@ -60,7 +60,7 @@ describe("ACL LOG", () => {
     ["reason", { reason: "key" }],
     ["object", { object: "GET" }],
     ["user", { username: "alice" }],
-  ])("a different %s gets its own entry", (_name, difference) => {
+  ])("creates a separate entry for a denial with a different %s", (_name, difference) => {
     const log = logOf();
     log.add(denial(), 0);
     log.add(denial(difference), 0);
@@ -86,7 +86,7 @@ describe("ACL LOG", () => {
     expect(log.entries()).toHaveLength(12);
   });
 
-  test("acllog-max-len bounds it from the next denial on, and 0 keeps nothing", () => {
+  test("is trimmed to acllog-max-len at the next denial, and keeps nothing if that is 0", () => {
     let lengthMax = 3;
     const log = new AclLog(() => lengthMax);
     for (let index = 0; index < 5; index++) log.add(denial({ object: `c${index}` }), 0);
@@ -99,7 +99,7 @@ describe("ACL LOG", () => {
     expect(log.entries()).toEqual([]);
   });
 
-  test("RESET empties it and restarts the counts", () => {
+  test("is emptied by RESET, which also restarts the counts", () => {
     const log = logOf();
     log.add(denial(), 0);
     log.reset();
@@ -119,7 +119,7 @@ describe("ACL LOG", () => {
     expect(log.entries()).toEqual([expect.objectContaining({ count: 2 })]);
   });
 
-  test("(F47) thousands of denials are all counted and stay within the bound", async () => {
+  test("(F47) counts thousands of denials without exceeding its maximum length", async () => {
     const object = fc.integer({ min: 0, max: 20 }).map((number) => `c${number}`);
     const step = fc.record({ object, afterMs: fc.nat({ max: 70_000 }) });
     await fc.assert(

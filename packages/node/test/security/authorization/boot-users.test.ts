@@ -54,7 +54,7 @@ class Boot {
       void reportDifferences({ ...parts, fileUsers: await parts.file.parse() });
   }
 
-  /** Boots, and waits for the comparison that runs in the background. */
+  /** Starts the node, and waits for the background comparison of the ACL file with the cluster's users. */
   async compared(): Promise<void> {
     await this.run();
     for (let turn = 0; turn < 200; turn++) await Promise.resolve();
@@ -73,7 +73,7 @@ describe("A new cluster", () => {
     expect(boot.state.table.revision).toBe(0);
   });
 
-  test("gets all users of the file", async () => {
+  test("gets all users of the ACL file", async () => {
     const boot = new Boot().file(LOCKED, "user bob on nopass ~app:* +@read");
     await boot.run();
     expect(boot.lines).toEqual([
@@ -102,7 +102,7 @@ describe("A new cluster", () => {
     expect(await boot.passwords.verify(Buffer.from(sha256("päss"), "hex"), stored)).toBe(true);
   });
 
-  test("prefers the file to requirepass, with a warning", async () => {
+  test("prefers the ACL file to requirepass, with a warning", async () => {
     const boot = new Boot().file(`user default on #${sha256("other")} ~* +@all`);
     boot.requirepass = "pw";
     await boot.run();
@@ -157,7 +157,7 @@ describe("A new cluster", () => {
     await expect(started).rejects.toThrow("stopped");
   });
 
-  test("does not start when the cluster refuses its users", async () => {
+  test("does not start if the cluster refuses the proposed users", async () => {
     const boot = new Boot().file(LOCKED);
     boot.state.errors.push("ERR User 1 of the list: no such command");
     await expect(boot.run()).rejects.toMatchObject({
@@ -166,7 +166,7 @@ describe("A new cluster", () => {
     });
   });
 
-  test("keeps the users that another node seeded first, and reports the differences", async () => {
+  test("keeps the users that another node proposed first, and reports how they differ from the ACL file", async () => {
     const boot = new Boot().file(OPEN, "user mine on");
     boot.state.meanwhile = (table) =>
       void table.seed(["user default off", "user theirs on"], NOW_MS);
@@ -184,11 +184,11 @@ describe("A new cluster", () => {
   });
 });
 
-describe("An invalid file fails the start", () => {
+describe("An invalid ACL file prevents startup", () => {
   test.each<[string, (boot: Boot) => void]>([
     ["a new cluster", () => undefined],
     ["a cluster that has users already", (boot) => void boot.living("on")],
-  ])("(F64) (D6) in %s, with the line", async (_name, prepare) => {
+  ])("(F64) (D6) in %s, and the error names the line", async (_name, prepare) => {
     const boot = new Boot().file(LOCKED, "user bob on >sesame");
     prepare(boot);
     const before = boot.lines;
@@ -210,7 +210,7 @@ describe("An invalid file fails the start", () => {
 });
 
 describe("An existing cluster", () => {
-  test("is not overwritten by the file, and reports the differences", async () => {
+  test("keeps its users instead of loading the ACL file, and reports the differences", async () => {
     const boot = new Boot().living("on", "+get").file(OPEN, "user bob on +set");
     await boot.compared();
     expect(boot.state.proposals).toEqual([]);
@@ -243,7 +243,7 @@ describe("An existing cluster", () => {
     expect(boot.logger.lines[0]?.fields).toMatchObject({ different: ["bob"] });
   });
 
-  test("names only ten differing users, and no rules or passwords", async () => {
+  test("names at most ten users that differ from the ACL file, and no rules or passwords", async () => {
     const boot = new Boot().living("on");
     const users = Array.from(
       { length: 30 },
@@ -270,7 +270,7 @@ describe("An existing cluster", () => {
     expect(boot.logger.lines).toHaveLength(1);
   });
 
-  test("starts without the comparison if hashing fails", async () => {
+  test("starts without comparing its users with the ACL file if hashing fails", async () => {
     const boot = new Boot().living("on");
     boot.requirepass = "pw";
     boot.state.table.setUser(

@@ -31,12 +31,12 @@ describe("the user that a certificate names (S30)", () => {
     ["SAN-DNS", "alice.example.org"],
     ["SAN-URI", "spiffe://example.org/alice"],
     ["SAN-EMAIL", "alice@example.org"],
-  ] as const)("is its %s", (field, user) => {
+  ] as const)("is the certificate's %s", (field, user) => {
     expect(namedUser(full, field, [])).toEqual({ ok: true, user });
   });
 
   it.each(["CN", "SAN-DNS", "SAN-URI", "SAN-EMAIL"] as const)(
-    "is undefined without a %s, whatever other names there are",
+    "is undefined if the certificate has no %s, whatever other names it has",
     (field) => {
       const emptied = {
         CN: { ...full, commonNames: [] },
@@ -48,7 +48,7 @@ describe("the user that a certificate names (S30)", () => {
     },
   );
 
-  it("is undefined with two names of that kind, even equal ones", () => {
+  it("is undefined if the certificate has two names of the configured kind, even equal ones", () => {
     expect(namedUser({ ...NONE, commonNames: ["a", "b"] }, "CN", [])).toMatchObject({ ok: false });
     expect(namedUser({ ...NONE, uris: ["x:y", "x:y"] }, "SAN-URI", [])).toMatchObject({
       ok: false,
@@ -59,7 +59,7 @@ describe("the user that a certificate names (S30)", () => {
     expect(namedUser({ ...NONE, commonNames: [name] }, "CN", [])).toMatchObject({ ok: false });
   });
 
-  it("is case-sensitive, and is a byte string of its UTF-8", () => {
+  it("is case-sensitive, and consists of the UTF-8 bytes of the name", () => {
     expect(namedUser({ ...NONE, commonNames: ["Alice"] }, "CN", rules("alice=x"))).toEqual({
       ok: true,
       user: "Alice",
@@ -71,7 +71,7 @@ describe("the user that a certificate names (S30)", () => {
     });
   });
 
-  it("comes from the first matching rule, or else is the name itself", () => {
+  it("comes from the first matching rule of the user map, or else is the certificate's name itself", () => {
     const map = rules("spiffe://p/ops/root=admin spiffe://p/ops/*=operator spiffe://p/*=reader");
     const user = (uri: string) => namedUser({ ...NONE, uris: [uri] }, "SAN-URI", map);
     expect(user("spiffe://p/ops/root")).toEqual({ ok: true, user: "admin" });

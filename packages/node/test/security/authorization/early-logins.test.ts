@@ -13,19 +13,22 @@ afterEach(() => void vi.useRealTimers());
 it.each<[string, (early: EarlyLogins) => void]>([
   ["the users are known", (early) => early.end()],
   ["the first seconds are over", () => void vi.advanceTimersByTime(1)],
-])("logins wait until %s, and not afterwards", async (_, end) => {
-  const early = new EarlyLogins();
-  const checked = vi.fn<() => void>();
-  const turn = early.turnOf(LOGIN)?.then(checked);
-  await vi.advanceTimersByTimeAsync(EARLY_LOGINS_MS - 1);
-  expect(checked).not.toHaveBeenCalled();
-  end(early);
-  await turn;
-  expect(checked).toHaveBeenCalledOnce();
-  expect(early.turnOf(LOGIN)).toBeNull();
-});
+])(
+  "logins that arrive during startup wait until %s, and later logins do not wait",
+  async (_, end) => {
+    const early = new EarlyLogins();
+    const checked = vi.fn<() => void>();
+    const turn = early.turnOf(LOGIN)?.then(checked);
+    await vi.advanceTimersByTimeAsync(EARLY_LOGINS_MS - 1);
+    expect(checked).not.toHaveBeenCalled();
+    end(early);
+    await turn;
+    expect(checked).toHaveBeenCalledOnce();
+    expect(early.turnOf(LOGIN)).toBeNull();
+  },
+);
 
-it("each later delay gets the full byte limit", () => {
+it("the byte limit for waiting logins applies separately to each later delay", () => {
   let delay = Promise.resolve();
   const early = new EarlyLogins(() => delay);
   early.end();

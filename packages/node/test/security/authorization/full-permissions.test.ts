@@ -11,7 +11,7 @@ const HASH = hashDigestSync(fastDigest(Buffer.from("pw")), {
 });
 const ADMINISTRATOR = `on #${HASH} ~* &* +@all`;
 
-/** Users under `acl-new-commands deny`, in a cluster that knows all commands except `unknown`. */
+/** Returns users under `acl-new-commands deny`, in a cluster that knows all commands except `unknown`. */
 function denying(rules: Readonly<Record<string, string>>, unknown = "") {
   const users = usersWith(rules);
   users.setCommandPolicy({ policy: "deny", known: [] });
@@ -28,10 +28,13 @@ it.each([
   ["%R~* &* +@all", false],
   ["~* +@all", false],
   ["~* &* +@all db=0", false],
-])("%s gives full permissions under both policies: %s", (rules, expected) => {
-  for (const users of [usersWith({ u: rules }), denying({ u: rules })])
-    expect(hasFullPermissions(users.get("u")!)).toBe(expected);
-});
+])(
+  "whether the rules %s give full permissions is the same for both values of acl-new-commands: %s",
+  (rules, expected) => {
+    for (const users of [usersWith({ u: rules }), denying({ u: rules })])
+      expect(hasFullPermissions(users.get("u")!)).toBe(expected);
+  },
+);
 
 it("the doctor counts administrators under acl-new-commands deny", async () => {
   const users = denying({ admin: ADMINISTRATOR, rescue: ADMINISTRATOR });
@@ -41,7 +44,7 @@ it("the doctor counts administrators under acl-new-commands deny", async () => {
   expect(symptoms["audit"]).toContain("standard output");
 });
 
-it("an export keeps +@all under acl-new-commands deny, unless a new command is withheld", () => {
+it("an export keeps +@all under acl-new-commands deny, unless the user is denied a new command", () => {
   const exported = (unknown: string): string =>
     exportUsers(denying({ admin: ADMINISTRATOR }, unknown).record(), {
       server: "redis",

@@ -29,7 +29,7 @@ import { sha1 } from "../../../src/platform/os/sha1.ts";
 
 type KeyCommand = ReadCommand | WriteCommand;
 
-/** These act on the whole keyspace, so they have no keys to check, as in Redis. */
+/** These commands act on the whole keyspace, so they have no keys to check, as in Redis. */
 const WHOLE_KEYSPACE = new Set(["keys", "scan", "randomkey", "dbsize", "flushdb", "flushall"]);
 const KEYS = ["alpha", "beta", "gamma", "delta", "epsilon"];
 const NOW_MS = 1_700_000_000_000;
@@ -152,7 +152,8 @@ function refill(): void {
   keyspace.database = 0;
   expect(keyspace.size).toBe(0);
   keyspace.makeRoom();
-  // The last key stays missing. Each value names its key, so that it can be spotted in replies.
+  // The last key is not created, so that commands also meet a missing key. Each value names its key, so that it can be spotted in
+  // replies.
   for (const key of KEYS.slice(0, -1)) {
     const bytes = Buffer.from(`${key}VALUE-${key}`);
     const keyRange = { buffer: bytes, start: 0, end: key.length };
@@ -161,13 +162,13 @@ function refill(): void {
   }
 }
 
-interface Rights {
+interface CheckedKeys {
   readonly any: ReadonlySet<string>;
   readonly read: ReadonlySet<string>;
   readonly write: ReadonlySet<string>;
 }
 
-function checkedKeys(command: KeyCommand, argv: Argv, using: AccessRequestFiller): Rights {
+function checkedKeys(command: KeyCommand, argv: Argv, using: AccessRequestFiller): CheckedKeys {
   const request = newAccessRequest();
   using.fill(command, argv, 0, request);
   const rights = { any: new Set<string>(), read: new Set<string>(), write: new Set<string>() };
@@ -225,16 +226,16 @@ function violations(command: KeyCommand, argv: Argv, using = filler): string[] {
   return found;
 }
 
-describe("keys touched are keys checked", () => {
-  it("catches a command whose key specification misses a key", () => {
+describe("a command touches only the keys that the ACL check covers", () => {
+  it("this test detects a command whose key specification omits a key", () => {
     const copy = table.byName("copy") as WriteCommand;
     const [source] = copy.keySpecs;
     const argv = toArgv(["copy", "alpha", "epsilon"]);
     expect(violations(copy, argv)).toEqual([]);
-    // COPY without the key specification of its destination.
-    const spoiled: WriteCommand = { ...copy, keySpecs: [source] };
+    // This variant of COPY lacks the key specification for its destination.
+    const faultyCopy: WriteCommand = { ...copy, keySpecs: [source] };
     const numbered = new AccessRequestFiller({ ...commandCatalogue(table), idOf: () => 0 });
-    expect(violations(spoiled, argv, numbered)).toEqual(["touched epsilon", "changed epsilon"]);
+    expect(violations(faultyCopy, argv, numbered)).toEqual(["touched epsilon", "changed epsilon"]);
   });
 
   for (const command of keyCommands()) {

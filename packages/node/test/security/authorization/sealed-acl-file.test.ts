@@ -32,7 +32,7 @@ async function messageOf(reading: ReturnType<AclFile["read"]>): Promise<string> 
   return outcome.ok ? "" : outcome.errorText;
 }
 
-describe("the ACL file of a node that encrypts", () => {
+describe("the ACL file of a node with encryption at rest", () => {
   it("is encrypted by SAVE, decrypted by LOAD, and contains no plaintext (S40)", async () => {
     const path = join(temporaryDirectory(), "acl.conf");
     const sealing = sealingWith(newKeys());
@@ -44,7 +44,7 @@ describe("the ACL file of a node that encrypts", () => {
     expect(outcome.ok && outcome.lines.join("\n")).toContain("canary-user");
   });
 
-  it("grows only by its header", async () => {
+  it("is larger than its plaintext only by the encryption header", async () => {
     const [plain, sealed] = [1, 2].map(() => join(temporaryDirectory(), "acl.conf"));
     await fileAt(plain).save();
     await fileAt(sealed, sealingWith(newKeys())).save();
@@ -57,14 +57,14 @@ describe("the ACL file of a node that encrypts", () => {
     const warnings: string[] = [];
     expect(await fileAt(path, sealingWith(newKeys(), warnings)).read()).toMatchObject({ ok: true });
     expect(warnings.join()).toMatch(/not encrypted.*ACL SAVE encrypts it/);
-    // No warning for a symlink, as Kubernetes mounts it, because ACL SAVE would be refused.
+    // A symlink, as Kubernetes mounts it, causes no warning, because the advised ACL SAVE would be refused for it.
     symlinkSync(path, `${path}.link`);
     const linked = fileAt(`${path}.link`, sealingWith(newKeys(), warnings));
     expect(await linked.read()).toMatchObject({ ok: true });
     expect(warnings).toHaveLength(1);
   });
 
-  it("opens with an older key of the node, but not with other keys (S40)", async () => {
+  it("can be decrypted with an older key of the node, but not with unrelated keys (S40)", async () => {
     const path = join(temporaryDirectory(), "acl.conf");
     const old = newKeys();
     await fileAt(path, sealingWith(old)).save();

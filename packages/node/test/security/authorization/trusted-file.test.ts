@@ -60,7 +60,7 @@ describe("A trusted access control file", () => {
     );
   });
 
-  test("refuses a path through a file, instead of treating it as missing", async () => {
+  test("is refused, not treated as missing, if a directory in its path is a regular file", async () => {
     await expect(readTrustedFile(join(fileWith("x"), "acl.conf"), 100)).rejects.toThrow(
       "a part of its path is not a directory",
     );

@@ -18,7 +18,7 @@ import { temporaryDirectory } from "./temporary-directory.ts";
 const isRoot = process.geteuid?.() === 0;
 const NOBODY = 65_534;
 
-/** A folder in the kubelet's layout. `replace` swaps its contents as the kubelet does. */
+/** Creates a directory in the kubelet's layout. `replace` swaps its contents as the kubelet does. */
 function mountedFolder(text: string): {
   file: string;
   folder: string;
@@ -71,7 +71,7 @@ describe("A trusted access control file behind symlinks", () => {
         `${file} cannot be read: it is a symbolic link that others can redirect: they may ` +
         `write to ${folder}`,
     });
-    // In a sticky folder only an entry's owner can replace it.
+    // In a directory with the sticky bit, only an entry's owner can replace the entry.
     chmodSync(folder, 0o1777);
     expect(await read(file)).toBe("secret");
   });

@@ -9,7 +9,7 @@ it.each([
   [{ kind: "delete", names: ["alice", "bob"] }, " (about alice bob)"],
   [{ kind: "replace", lines: ["user default off"] }, ""],
 ] as const)(
-  "the audit record of a failed change names its users, but no rules: %j",
+  "the audit record of a failed user change names the users, but none of their rules: %j",
   (proposal, about) => {
     const records = recordsOfProposal(proposal, null, UNKNOWN);
     expect(records).toMatchObject([{ outcome: "failure", reason: UNKNOWN.errorText + about }]);

@@ -1,7 +1,7 @@
 /**
- * The commands that a node serves without current ACL state follow from flags that match Redis. They are listed here by name. Add one
- * only if it reveals no data and changes nothing beyond its connection, now or later, because its client may have no permissions at
- * all.
+ * Lists by name the commands that a node serves without current ACL state. The node derives that set from command flags that match
+ * those of Redis. Add a command only if it reveals no data and changes nothing beyond its connection, now or later, because its
+ * client may have no permissions at all.
  */
 import { expect, it } from "vitest";
 import { isServedWithoutCredentials } from "../../../src/security/authorization/without-credentials.ts";
@@ -35,6 +35,9 @@ function servedUnder(refusal: string): string[] {
 it.each([
   { node: "starts", refusal: LOADING, names: ALWAYS },
   { node: "is partitioned", refusal: "CLUSTERDOWN no contact", names: ALWAYS + WHEN_PARTITIONED },
-])("a node that $node serves only these commands and HELP", ({ refusal, names }) => {
-  expect(servedUnder(refusal)).toEqual(names.trim().split(/\s+/).toSorted());
-});
+])(
+  "a node that $node serves only the listed commands and HELP subcommands",
+  ({ refusal, names }) => {
+    expect(servedUnder(refusal)).toEqual(names.trim().split(/\s+/).toSorted());
+  },
+);

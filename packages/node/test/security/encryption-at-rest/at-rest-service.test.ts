@@ -13,7 +13,7 @@ function brokenSource(message: string): KeySource {
 }
 
 describe("switching encryption on for a node that has data", () => {
-  it("rewrites plaintext files, and durably refuses plaintext once none is left (S40)", async () => {
+  it("rewrites the plaintext files, and permanently refuses plaintext files once none is left (S40)", async () => {
     const world = await ServiceWorld.create(true);
     world.disk.add("/data/log/1", null);
     world.disk.add("/data/snapshots/1", null);
@@ -48,7 +48,7 @@ describe("switching encryption on for a node that has data", () => {
     expect(world.actions).toEqual(["at-rest.settled success"]);
   });
 
-  it("reports a failure once, and continues when it is resolved", async () => {
+  it("reports a failure once, and continues when its cause is resolved", async () => {
     const world = await ServiceWorld.create(true);
     world.attach();
     world.disk.failure = new Error("the disk is gone");
@@ -121,7 +121,7 @@ describe("a new node key", () => {
 });
 
 describe("a new key-encryption key", () => {
-  it("wraps the keyring, and no file is touched (S40)", async () => {
+  it("re-encrypts only the keyring, and no data file is touched (S40)", async () => {
     const world = await ServiceWorld.create();
     world.disk.add("/data/log/1", 1);
     world.attach();
@@ -135,7 +135,7 @@ describe("a new key-encryption key", () => {
     expect(world.events.at(-1)).toMatchObject({ action: "at-rest.rewrap", before: before! });
   });
 
-  it("that fails changes nothing, and raises an alert", async () => {
+  it("changes nothing and raises an alert if switching to it fails", async () => {
     const world = await ServiceWorld.create();
     world.attach();
     const bytes = readFileSync(world.path);
@@ -153,7 +153,7 @@ describe("a new key-encryption key", () => {
 });
 
 describe("the key-encryption key of a running node", () => {
-  it("is checked periodically, and a new one is adopted (S40)", async () => {
+  it("is checked periodically, and the node switches to a new key if it finds one (S40)", async () => {
     const world = await ServiceWorld.create();
     world.attach();
     world.source = newSource();
@@ -164,7 +164,7 @@ describe("the key-encryption key of a running node", () => {
     expect(world.service.status().rewraps).toBe(1);
   });
 
-  it("is logged once when it goes missing, and again when it is back", async () => {
+  it("causes one log message when it goes missing, and another when it is back", async () => {
     const world = await ServiceWorld.create();
     world.attach();
     const { source } = world;
@@ -178,7 +178,7 @@ describe("the key-encryption key of a running node", () => {
     expect(world.logged.at(-1)).toMatch(/can be used again/);
   });
 
-  it("is checked at once on a signal", async () => {
+  it("is checked at once when the node receives a signal", async () => {
     const world = await ServiceWorld.create();
     world.attach();
     world.source = newSource();

@@ -11,13 +11,13 @@ export interface FakeVaultOptions {
   readonly key?: string;
   readonly token?: string;
   readonly namespace?: string;
-  /** Enables TLS. */
+  /** If set, the server uses TLS. */
   readonly tls?: { readonly cert: Buffer; readonly key: Buffer };
-  /** Defaults to a free port. */
+  /** The port to listen on. It defaults to a free port. */
   readonly port?: number;
 }
 
-interface Answer {
+interface HttpResponse {
   readonly status: number;
   readonly body: object;
   readonly headers?: Readonly<Record<string, string>>;
@@ -32,7 +32,7 @@ export class FakeVault {
   failsWith: { readonly status: number; readonly errors: readonly string[] } | null = null;
   latencyMs = 0;
   redirectsTo: string | null = null;
-  /** Ciphertexts of earlier key versions are rejected. */
+  /** Ciphertexts of key versions below this one are rejected. */
   minDecryptionVersion = 1;
   /** Whether the token's policy allows decryption. */
   mayDecrypt = true;
@@ -71,7 +71,7 @@ export class FakeVault {
     return this.#tls ? `https://localhost:${this.port}` : `http://127.0.0.1:${this.port}`;
   }
 
-  /** `vault write -f transit/keys/<key>/rotate` */
+  /** Rotates the key, like `vault write -f transit/keys/<key>/rotate`. */
   rotate(): number {
     return this.#versions.push(randomBytes(32));
   }
@@ -91,7 +91,7 @@ export class FakeVault {
     response.end(JSON.stringify(answer.body));
   }
 
-  #answer(request: IncomingMessage, text: string): Answer {
+  #answer(request: IncomingMessage, text: string): HttpResponse {
     if (this.redirectsTo !== null) {
       return { status: 307, body: {}, headers: { location: this.redirectsTo + request.url } };
     }
@@ -115,7 +115,7 @@ export class FakeVault {
     return this.#transit(match[2] ?? "", JSON.parse(text) as Readonly<Record<string, string>>);
   }
 
-  #transit(operation: string, body: Readonly<Record<string, string>>): Answer {
+  #transit(operation: string, body: Readonly<Record<string, string>>): HttpResponse {
     const associated = Buffer.from(body["associated_data"] ?? "", "base64");
     if (operation === "encrypt") {
       const plaintext = Buffer.from(body["plaintext"] ?? "", "base64");
@@ -134,7 +134,7 @@ export class FakeVault {
     return { status: 200, body: { data: { plaintext: opened.toString("base64") } } };
   }
 
-  #encrypted(plaintext: Buffer, associated: Buffer): Answer {
+  #encrypted(plaintext: Buffer, associated: Buffer): HttpResponse {
     const version = this.#versions.length;
     const nonce = randomBytes(12);
     const cipher = createCipheriv("aes-256-gcm", this.#versions[version - 1], nonce);
@@ -144,7 +144,7 @@ export class FakeVault {
     return { status: 200, body: { data: { ciphertext, key_version: version } } };
   }
 
-  #decrypted(ciphertext: string, associated: Buffer): Buffer | Answer {
+  #decrypted(ciphertext: string, associated: Buffer): Buffer | HttpResponse {
     const match = /^vault:v(\d+):(.+)$/.exec(ciphertext);
     if (match === null) return refuse(400, "invalid ciphertext: no prefix");
     const version = Number(match[1]);
@@ -168,6 +168,6 @@ export class FakeVault {
   }
 }
 
-function refuse(status: number, ...errors: readonly string[]): Answer {
+function refuse(status: number, ...errors: readonly string[]): HttpResponse {
   return { status, body: { errors } };
 }

@@ -44,7 +44,7 @@ describe("a file of key-encryption keys", () => {
         Buffer.from(`\ufeff# ours\r\na:${bytes.toString("base64")}\r\n`, "utf16le"),
     ],
     ["comments", (bytes: Buffer) => `# ours\n\n${bytes.toString("base64")}\n`],
-  ])("holds a key as %s", async (_, write) => {
+  ])("may hold a key written as %s", async (_, write) => {
     const key = randomBytes(32);
     const { file } = keyFile(write(key));
     const wrapped = await file.wrap(SECRET, CONTEXT);
@@ -54,7 +54,7 @@ describe("a file of key-encryption keys", () => {
     expect(Buffer.from(await same.unwrap(wrapped, CONTEXT))).toEqual(SECRET);
   });
 
-  it("wraps with the first key and unwraps with any, so a new first line rotates the key (S40)", async () => {
+  it("wraps with its first key and unwraps with any of its keys, so adding a new first line rotates the key (S40)", async () => {
     const [old, fresh] = [newKey(), newKey()];
     const before = await keyFile(`old:${old}\n`).file.wrap(SECRET, CONTEXT);
     const { file } = keyFile(`new:${fresh}\nold:${old}\n`);
@@ -79,23 +79,26 @@ describe("a file of key-encryption keys", () => {
     ["a password", "correct horse battery staple", /line 1: a key is 32 bytes/],
     ["a text of 32 characters", "0123456789abcdefghijklmnopqrstuv", /contains text/],
     ["zeros", Buffer.alloc(32).toString("base64"), /not random/],
-    ["a second line that is no key", `${newKey()}\nold:???\n`, /line 2/],
+    ["a second line that is not a key", `${newKey()}\nold:???\n`, /line 2/],
     ["a bad name", `my key:${newKey()}`, /the id before the colon/],
     ["too much", "#".repeat(KEY_FILE_BYTES_MAX + 1), /more than 16384 bytes/],
     ["too many keys", Array.from({ length: 65 }, newKey).join("\n"), /more than 64 keys/],
-  ])("is refused when it holds %s, and never quoted", async (_, contents, message) => {
-    const refusal = await refusalOf(keyFile(contents).file.wrap(SECRET, CONTEXT));
-    expect(refusal.code).toBe("KEY_UNREADABLE");
-    expect(refusal.message).toMatch(message);
-    if (contents.length > 8) expect(refusal.message).not.toContain(contents.slice(0, 12));
-  });
+  ])(
+    "is refused if it holds %s, and the error does not quote its content",
+    async (_, contents, message) => {
+      const refusal = await refusalOf(keyFile(contents).file.wrap(SECRET, CONTEXT));
+      expect(refusal.code).toBe("KEY_UNREADABLE");
+      expect(refusal.message).toMatch(message);
+      if (contents.length > 8) expect(refusal.message).not.toContain(contents.slice(0, 12));
+    },
+  );
 
-  it("warns against replacing the key if it is invalid", async () => {
+  it("causes an error that warns against replacing the key if the key is invalid", async () => {
     const refusal = await refusalOf(keyFile("???").file.wrap(SECRET, CONTEXT));
     expect(refusal.message).toMatch(/never replace the key/);
   });
 
-  it("is refused with its setting and path if it is missing or a directory", async () => {
+  it("is refused if it is missing or a directory, and the error names its setting and path", async () => {
     const directory = temporaryDirectory();
     const missing = new KeyFile(join(directory, "kek"), () => undefined);
     expect((await refusalOf(missing.wrap(SECRET, CONTEXT))).message).toContain(
@@ -122,7 +125,7 @@ describe("a file of key-encryption keys", () => {
 describe("a wrapped secret", () => {
   const source = new GivenKey(newKey());
 
-  it("is bound to its node and cluster (S40)", async () => {
+  it("can be unwrapped only for the same node and cluster (S40)", async () => {
     const wrapped = await source.wrap(SECRET, CONTEXT);
     for (const other of [
       { ...CONTEXT, nodeId: "node-2" },
@@ -133,7 +136,7 @@ describe("a wrapped secret", () => {
     }
   });
 
-  it("differs each time, and does not unwrap if any byte is changed", async () => {
+  it("has different bytes each time it is wrapped, and cannot be unwrapped if any byte is changed", async () => {
     const wrapped = await source.wrap(SECRET, CONTEXT);
     expect((await source.wrap(SECRET, CONTEXT)).text).not.toBe(wrapped.text);
     const bytes = Buffer.from(wrapped.text, "base64");
@@ -155,7 +158,7 @@ describe("a wrapped secret", () => {
     expect(parseKeyText(text)).toMatchObject({ ok: true, key: { fingerprint: keyId } });
   });
 
-  it("from Vault is not tried with a local key", async () => {
+  it("that Vault wrapped is not unwrapped with a local key", async () => {
     const wrapped = { by: "vault", keyId: "transit/ferrite:v1", text: "vault:v1:AAAA" } as const;
     const refusal = await refusalOf(source.unwrap(wrapped, CONTEXT));
     expect(refusal.message).toMatch(/wrapped with Vault's key transit\/ferrite:v1/);
@@ -163,7 +166,7 @@ describe("a wrapped secret", () => {
 });
 
 describe("a key in the environment", () => {
-  it("is removed from it, so that child processes do not inherit it", () => {
+  it("is removed from the environment, so that child processes do not inherit it", () => {
     const environment = { FERRITE_AT_REST_KEY: newKey(), PATH: "/bin" };
     forgetKeyVariable(environment);
     expect(environment).toEqual({ PATH: "/bin" });

@@ -72,7 +72,7 @@ describe("the keyring", () => {
     }
   });
 
-  it("is refused and left unchanged with another key-encryption key, and the error names the right one (S40)", async () => {
+  it("is refused and left unchanged if opened with the wrong key-encryption key, and the error names the right key (S40)", async () => {
     const { path, keyring, again } = await world();
     const before = readFileSync(path);
     const refusal = await refusalOf(again(newSource()));
@@ -109,7 +109,7 @@ describe("the keyring", () => {
     }
   });
 
-  it("cannot be spliced from two versions to accept plaintext files again (S40)", async () => {
+  it("cannot be made to accept plaintext files again by combining parts of two of its versions (S40)", async () => {
     const { path, keyring, again } = await world(true);
     const open = stored(path);
     keyring.replace(settled(keyring.contents));
@@ -153,7 +153,7 @@ describe("the keyring", () => {
 });
 
 describe("the keyring's keys", () => {
-  it("are added in front, and never reuse an ID", async () => {
+  it("are listed newest first, and never reuse an ID", async () => {
     const { keyring, again } = await world(true);
     keyring.replace(withNewKey(keyring.contents));
     expect(keyring.contents.keys.map(({ id }) => id)).toEqual([2, 1]);
@@ -164,7 +164,7 @@ describe("the keyring's keys", () => {
     expect(contents).toMatchObject({ acceptsPlainFiles: false, revision: 4, lastKeyId: 3 });
   });
 
-  it("have a limit", () => {
+  it("are limited in number", () => {
     let keyring: Keyring = newKeyring(CONTEXT, false);
     for (let count = 1; count < NODE_KEYS_MAX; count += 1) keyring = withNewKey(keyring);
     expect(() => withNewKey(keyring)).toThrow(/files have to be rewritten first/);
@@ -177,7 +177,7 @@ describe("the keyring's keys", () => {
   });
 });
 
-describe("rewrapping", () => {
+describe("rewrapping the keyring with a new key-encryption key", () => {
   it("keeps the node keys, and replaces the key-encryption key", async () => {
     const { keyring, source, again } = await world();
     const before = keyring.contents;
@@ -187,7 +187,7 @@ describe("rewrapping", () => {
     expect((await refusalOf(again(source))).code).toBe("WRONG_KEY");
   });
 
-  it("is refused if the new source cannot unwrap", async () => {
+  it("is refused if the new key source cannot unwrap what it has wrapped", async () => {
     const { path, keyring } = await world();
     const before = readFileSync(path);
     const next = newSource();
@@ -224,7 +224,7 @@ describe("rewrapping", () => {
     expect((await reopen(path, source)).contents).toEqual(keyring.contents);
   });
 
-  it("creates no keyring if the source fails", async () => {
+  it("creates no keyring if the key source fails", async () => {
     const path = keyringPath(temporaryDirectory());
     const at = { fileSystem: new NodeFileSystem(), path };
     const broken: KeySource = {

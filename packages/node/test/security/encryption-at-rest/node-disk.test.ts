@@ -1,4 +1,4 @@
-/** Re-encryption on a real disk, with the log, snapshots and a sealed file of a fake node. */
+/** Tests re-encryption on a real disk, with the log, snapshots and an encrypted file of a fake node. */
 import {
   ColdFiles,
   FileSnapshotStore,
@@ -40,7 +40,7 @@ import { temporaryDirectory } from "../authorization/temporary-directory.ts";
 const CLUSTER = { clusterId: "cluster-1", groupId: 0 };
 const SEALED = { kind: "acl", name: "acl.conf", clusterId: CLUSTER.clusterId };
 const CANARY = "canary-on-disk-55b1";
-/** Allows for a busy machine. */
+/** Polling options that are generous enough for a busy machine. */
 const SOON = { timeout: 60_000 };
 
 function newKey(id: number): AtRestKey {
@@ -182,7 +182,7 @@ function hasCanary(directory: string): boolean {
 }
 
 describe("the disk of a node that is switched to encryption", () => {
-  it("requests a snapshot of its plaintext segments only once all their entries are applied", async () => {
+  it("requests a snapshot to replace plaintext log segments only once all their entries are applied", async () => {
     const keys = keysOf(newKey(1), [], true);
     const before = await world(null);
     await before.append(1);
@@ -201,7 +201,7 @@ describe("the disk of a node that is switched to encryption", () => {
     expect(state.taken).toBe(1);
   });
 
-  it("requests a later snapshot if a plaintext segment holds overwritten entries", async () => {
+  it("requests a later snapshot if a plaintext log segment holds entries that were overwritten", async () => {
     const keys = keysOf(newKey(1), [], true);
     const before = await world(null);
     for (const index of [1, 2, 3, 2]) await before.append(index);
@@ -227,7 +227,7 @@ describe("the disk of a node that is switched to encryption", () => {
     expect(state.taken).toBe(1);
   });
 
-  it("copies the newest snapshot if nothing was written since, and drops the log before it (S40)", async () => {
+  it("makes an encrypted copy of the newest snapshot if nothing was written since, and deletes the log before it (S40)", async () => {
     const body = Buffer.from(`${CANARY} `.repeat(100_000));
     const before = await world(null);
     await before.append(1);
@@ -251,7 +251,7 @@ describe("the disk of a node that is switched to encryption", () => {
 });
 
 describe("the disk of a node whose key is changed", () => {
-  it("rewraps every file in place, including the ACL file, so that the new key alone opens them (S40)", async () => {
+  it("rewraps every file in place, including the ACL file, so that the new key alone can open all files (S40)", async () => {
     const [old, fresh] = [newKey(1), newKey(2)];
     const node = await world(keysOf(old, []));
     const body = Buffer.from(`${CANARY} `.repeat(1000));
@@ -294,7 +294,7 @@ describe("the disk of a node whose key is changed", () => {
     );
   });
 
-  it("tracks snapshots that are being written with the earlier key until they finish", async () => {
+  it("reports pending work under the old key until the snapshots that were started with it have ended", async () => {
     const [old, fresh] = [newKey(1), newKey(2)];
     const { disk, directory, snapshots } = await world(keysOf(old, []));
     const given = await begun(snapshots, metaAt(1));
@@ -314,12 +314,12 @@ describe("the disk of a node whose key is changed", () => {
   });
 });
 
-describe("the files of cold values", () => {
+describe("the files that hold cold values (values moved to disk)", () => {
   function coldSample(id: number): Sample {
     return sampleOf(id, Buffer.from(`${CANARY} ${id} `.repeat(20)));
   }
 
-  /** Rewrites in the background, and records the number of plain files of cold values at each scan. */
+  /** Starts re-encryption in the background, and records how many files of cold values are still plaintext at each scan. */
   function rewrite(
     disk: NodeDisk,
     keys: AtRestKeys,
@@ -354,7 +354,7 @@ describe("the files of cold values", () => {
     for (const each of samples) expect(await holds(cold, each)).toBe(true);
   });
 
-  it("need the earlier key while one is being written, and only the new key afterwards (S40)", async () => {
+  it("need the old key while one of them is still being written, and only the new key afterwards (S40)", async () => {
     const [old, fresh] = [newKey(1), newKey(2)];
     const { disk, cold } = await world(keysOf(old, []));
     const keys = keysOf(fresh, [old]);
@@ -372,7 +372,7 @@ describe("the files of cold values", () => {
     ["key slot", 300, /wrapped key/],
     ["magic number", 0, /corrupt header/],
   ])(
-    "are rewritten past one with a corrupt %s, which is reported until it is deleted",
+    "are rewrapped even if one file has a corrupt %s, and that file is reported until it is deleted",
     async (_, position, message) => {
       const [old, fresh] = [newKey(1), newKey(2)];
       const { disk, cold, verified } = await world(keysOf(old, []));
@@ -389,7 +389,7 @@ describe("the files of cold values", () => {
       expect(verified).toEqual([1]);
       expect((await disk.listCold())[1].nodeKeyIds).toEqual([fresh.id]);
       rmSync(path);
-      // A second rewrite skips the pause after a failure.
+      // Starting a second rewrite avoids waiting for the first one's retry delay.
       const again = rewrite(disk, keys);
       await expect.poll(() => again.isSettled, SOON).toBe(true);
       expect(again.failures).toEqual([]);

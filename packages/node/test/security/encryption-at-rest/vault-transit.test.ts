@@ -70,7 +70,7 @@ describe("Vault's transit engine", () => {
     expect((await source.wrap(SECRET, CONTEXT)).keyId).toBe("transit/ferrite:v2");
   });
 
-  it("binds what it wraps to node and cluster (S40)", async () => {
+  it("unwraps a secret only for the node and cluster for which it was wrapped (S40)", async () => {
     const { source } = await world();
     const wrapped = await source.wrap(SECRET, CONTEXT);
     const refusal = await refusalOf(source.unwrap(wrapped, { ...CONTEXT, nodeId: "node-2" }));
@@ -111,7 +111,7 @@ describe("Vault's transit engine", () => {
     await source.wrap(SECRET, CONTEXT);
   });
 
-  it("uses mount and namespace", async () => {
+  it("uses the configured mount path and namespace", async () => {
     const { source } = await world(
       { mount: "team-a/transit", namespace: "ops/eu", key: "ferrite.prod" },
       { namespace: "ops/eu" },
@@ -148,12 +148,17 @@ describe("Vault's transit engine", () => {
   });
 });
 
-describe("Vault's errors are distinguished", () => {
+describe("The error names the cause if a request to Vault fails", () => {
   it.each([
     ["an invalid token", { token: "hvs.x" }, "VAULT_REFUSED", /403.*expired, or its pol/],
     ["a sealed Vault", { isSealed: true }, "VAULT_UNAVAILABLE", /sealed or in maintenance/],
     ["a rate limit", failing(429), "VAULT_UNAVAILABLE", /busy \(status 429\)/],
-    ["a standby that cannot forward", failing(473), "VAULT_UNAVAILABLE", /busy/],
+    [
+      "a standby Vault node that cannot forward the request",
+      failing(473),
+      "VAULT_UNAVAILABLE",
+      /busy/,
+    ],
     [
       "an internal error",
       failing(500, "1 error:\n\t* disk"),
@@ -161,7 +166,7 @@ describe("Vault's errors are distinguished", () => {
       /500.*1 error: \* disk/,
     ],
     ["a redirect", { redirectsTo: "https://a" }, "VAULT_REFUSED", /active node's address/],
-  ] as const)("%s", async (_, change, code, message) => {
+  ] as const)("for %s", async (_, change, code, message) => {
     const { source, vault } = await world();
     Object.assign(vault, change);
     const refusal = await refusalOf(source.wrap(SECRET, CONTEXT));
@@ -169,7 +174,7 @@ describe("Vault's errors are distinguished", () => {
     expect(refusal.message).toMatch(message);
   });
 
-  it("a missing mount or key", async () => {
+  it("for a missing mount or key", async () => {
     const { options } = await world();
     const mount = new VaultTransit({ ...options, mount: "elsewhere" });
     expect((await refusalOf(mount.wrap(SECRET, CONTEXT))).message).toMatch(/no such mount or key/);
@@ -177,7 +182,7 @@ describe("Vault's errors are distinguished", () => {
     expect((await refusalOf(key.wrap(SECRET, CONTEXT))).message).toMatch(/403/);
   });
 
-  it("a timeout and a refused connection", async () => {
+  it("for a timeout and for a refused connection", async () => {
     const { options, vault } = await world();
     vault.latencyMs = 1000;
     const hasty = new VaultTransit({ ...options, timeoutMs: 200 });
@@ -189,7 +194,7 @@ describe("Vault's errors are distinguished", () => {
     expect(gone.message).toMatch(/cannot be reached at http:\/\/127\.0\.0\.1:\d+: ECONNREFUSED/);
   });
 
-  it("without revealing the token or secret, even if the server echoes them", async () => {
+  it("and does not reveal the token or the secret, even if the server echoes them", async () => {
     const { source, vault } = await world();
     const token = vault.token;
     const plaintext = SECRET.toString("base64");
@@ -202,7 +207,7 @@ describe("Vault's errors are distinguished", () => {
     }
   });
 
-  it("a token that is not a valid header value", async () => {
+  it("for a token that is not a valid header value", async () => {
     const { source, tokenFile } = await world();
     for (const text of ["a\r\nx-evil: 1", "\n", "käse"]) {
       writeFileSync(tokenFile, text);
@@ -213,7 +218,7 @@ describe("Vault's errors are distinguished", () => {
     }
   });
 
-  it("a server that is not Vault", async () => {
+  it("for a server that is not Vault", async () => {
     const { source, vault } = await world();
     vault.failsWith = { status: 200, errors: [] };
     expect((await refusalOf(source.wrap(SECRET, CONTEXT))).message).toMatch(
@@ -221,7 +226,7 @@ describe("Vault's errors are distinguished", () => {
     );
   });
 
-  it("a keyring that was wrapped with another key", async () => {
+  it("for a keyring that was wrapped with another key", async () => {
     const { source } = await world();
     const wrapped = await source.wrap(SECRET, CONTEXT);
     const other = { ...wrapped, keyId: "transit/ferrite2:v1" };
@@ -268,7 +273,7 @@ describe("a node that starts while Vault is unavailable", () => {
     expect(vault.requests).toBe(2);
   });
 
-  it("does not retry after a refusal", async () => {
+  it("does not retry if Vault refuses the request", async () => {
     const { source, vault } = await world();
     vault.token = "hvs.x";
     const attempt = patiently(() => source.wrap(SECRET, CONTEXT), {
@@ -282,7 +287,7 @@ describe("a node that starts while Vault is unavailable", () => {
 });
 
 describe("the settings", () => {
-  it("select the key source", async () => {
+  it("determine which source provides the key-encryption key", async () => {
     const warn = (): void => undefined;
     const key = randomBytes(32).toString("base64");
     expect(configuredSource(testConfig({ atRestKeyFile: "/kek" }), warn).place).toBe(

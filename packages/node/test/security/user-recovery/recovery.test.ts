@@ -78,7 +78,7 @@ function service(node: NodeState = {}): RecoveryService {
   });
 }
 
-/** These accept plain files, like the keys of a node that is still encrypting its data directory. */
+/** These keys accept plaintext files, like the keys of a node that is still encrypting its data directory. */
 function newKeys(): SealingKeys {
   const keyring = newKeyring({ nodeId: "node", clusterId: "cluster" }, true);
   return { clusterId: "cluster", keys: () => storageKeys(keyring) };
@@ -94,7 +94,7 @@ function writeRequest(
   return path;
 }
 
-/** Also checks that the refusal was audited and that nothing was proposed. */
+/** Returns the reason for which the request was refused. Also checks that the refusal was audited and that nothing was proposed. */
 async function refusalOf(path: string, node: NodeState = {}): Promise<string> {
   await service(node).poll();
   expect(proposals).toEqual([]);
@@ -104,8 +104,8 @@ async function refusalOf(path: string, node: NodeState = {}): Promise<string> {
   return reply;
 }
 
-describe("a node that receives a recovery request", () => {
-  it("executes it once", async () => {
+describe("a node that finds a user recovery request in its data directory", () => {
+  it("executes the request once", async () => {
     const atRest = newKeys();
     writeRequest({}, atRest);
     await Promise.all([service({ atRest }).poll(), service({ atRest }).poll()]);
@@ -114,29 +114,32 @@ describe("a node that receives a recovery request", () => {
     expect(events).toMatchObject([{ action: "acl.recover", outcome: "success", index: 7 }]);
   });
 
-  it("refuses a file that others can write", async () => {
+  it("refuses a request file that other users can write", async () => {
     const path = writeRequest();
     chmodSync(path, 0o660);
     expect(await refusalOf(path)).toContain("others may write it");
   });
 
-  it("refuses a file of another user", async () => {
+  it("refuses a request file that another user owns", async () => {
     const path = writeRequest();
     if (IS_ROOT) chownSync(path, OTHER_USER, OTHER_USER);
     else vi.spyOn(process, "geteuid").mockReturnValue(OTHER_USER);
     expect(await refusalOf(path)).toContain("it belongs to user");
   });
 
-  it("requires its own keys if it encrypts at rest", async () => {
+  it("requires the request to be encrypted with the node's keys if it uses encryption at rest", async () => {
     const node = { atRest: newKeys() };
     expect(await refusalOf(writeRequest(), node)).toContain("is not encrypted");
     expect(await refusalOf(writeRequest({}, newKeys()), node)).toContain("key");
   });
 
-  it.each([-1.1, 10])("refuses one dated %d lifetimes from now", async (lifetimes) => {
-    const createdAtMs = Date.now() + Math.round(lifetimes * REQUEST_LIFETIME_MS);
-    expect(await refusalOf(writeRequest({ createdAtMs }))).toContain("within the last 15000 ms");
-  });
+  it.each([-1.1, 10])(
+    "refuses a request whose date is %d request lifetimes from now",
+    async (lifetimes) => {
+      const createdAtMs = Date.now() + Math.round(lifetimes * REQUEST_LIFETIME_MS);
+      expect(await refusalOf(writeRequest({ createdAtMs }))).toContain("within the last 15000 ms");
+    },
+  );
 
   it.each([
     [{ name: "a".repeat(RECOVERY_CHANNEL.bytesMax) }, /8192|8 KiB/],
@@ -146,7 +149,7 @@ describe("a node that receives a recovery request", () => {
     expect(await refusalOf(writeRequest(changes))).toMatch(reason);
   });
 
-  it("refuses it while the node is not ready or its audit log blocks", async () => {
+  it("refuses the request while the node is not ready or its audit log cannot be written", async () => {
     expect(await refusalOf(writeRequest(), { credentialsRefusal: "LOADING" })).toContain("LOADING");
     expect(await refusalOf(writeRequest(), { auditRefusal: "MISCONF" })).toContain("MISCONF");
   });
@@ -154,13 +157,13 @@ describe("a node that receives a recovery request", () => {
   it.each([
     ["CLUSTERDOWN no quorum", "refused"],
     ["UNKNOWNOUTCOME timed out", "unknown"],
-  ])("reports %s as %s", async (reason, outcome) => {
+  ])("reports the proposal error %s as the outcome %s", async (reason, outcome) => {
     const path = writeRequest();
     await service({ outcome: { ok: false, errorText: reason } }).poll();
     expect(JSON.parse(readFileSync(replyPathOf(path), "utf8"))).toEqual({ outcome, reason });
   });
 
-  it("warns once about an entry that it cannot remove, and serves the others", async () => {
+  it("warns once about a request file that it cannot remove, and serves the other requests", async () => {
     mkdirSync(join(directory, `user-recovery.${"0".repeat(36)}.request`));
     writeRequest();
     const node = service();
@@ -205,12 +208,12 @@ describe("the command that makes a recovery request", () => {
     await expect(recover()).rejects.toThrow("is not the data directory of a node");
   });
 
-  it("names the user that must run it", async () => {
+  it("names the operating system user that must run it", async () => {
     vi.spyOn(process, "geteuid").mockReturnValue(OTHER_USER);
     await expect(recover()).rejects.toThrow("as the user that runs the node, or as root");
   });
 
-  it("writes a private file for the node's user, and withdraws it if no node reads it", async () => {
+  it("writes a request file that only the node's user can read, and removes it if no node reads it", async () => {
     if (IS_ROOT) chownSync(join(directory, "identity.json"), OTHER_USER, OTHER_USER);
     const { uid } = statSync(join(directory, "identity.json"));
     const reply = recover();

@@ -205,7 +205,7 @@ export class FakeNode {
     certificateWarnings: () => this.certificateWarnings,
   });
 
-  /** Simulates having no leader for so long that writes are refused. */
+  /** Simulates a node that has had no leader for so long that it refuses writes. */
   loseLeader(): void {
     this.leader = null;
     this.writeRefusal = "CLUSTERDOWN no leader for 10000 ms; the write was not applied";

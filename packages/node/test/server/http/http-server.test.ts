@@ -38,7 +38,7 @@ function statusLineOf(request: string): Promise<string> {
   });
 }
 
-it("closes a request soon after its timeout", async () => {
+it("closes the connection of an incomplete request soon after the request timeout", async () => {
   const requestTimeoutMs = 100;
   const slow = await new FakeNode().start({ requestTimeoutMs });
   const startedMs = performance.now();
@@ -49,7 +49,7 @@ it("closes a request soon after its timeout", async () => {
   await once(socket, "close");
   const tookMs = performance.now() - startedMs;
   expect(tookMs).toBeGreaterThanOrEqual(requestTimeoutMs);
-  // Far above the expected time, and below the 30 s of Node.js.
+  // The bound is far above the expected time, and below the 30 s that Node.js would take by default.
   expect(tookMs).toBeLessThan(25_000);
   await slow.close();
 });
@@ -78,12 +78,12 @@ it("also times out a request whose body trickles in", async () => {
   const [answer] = (await once(socket, "data").finally(() => clearInterval(drops))) as [Buffer];
   socket.destroy();
   expect(answer.toString()).toMatch(/^HTTP\/1\.1 408 /);
-  // Node.js would give it 60 s.
+  // With the defaults of Node.js, the request would time out only after 60 s.
   expect(performance.now() - startedMs).toBeLessThan(25_000);
   await slow.close();
 });
 
-it("O01 /startupz reports the progress of an unfinished start", async () => {
+it("O01 /startupz reports the progress of an unfinished startup", async () => {
   node.startupProblem = "applying the log: 7 %";
   expect(await get("/startupz")).toEqual([503, "applying the log: 7 %\n"]);
   node.startupProblem = null;
@@ -93,7 +93,7 @@ it("O01 /startupz reports the progress of an unfinished start", async () => {
 });
 
 describe("O03 readiness", () => {
-  it("passes if a leader is known, little is left to apply, and no other check fails", async () => {
+  it("passes if a leader is known, few entries are left to apply, and no other check fails", async () => {
     expect(await get("/readyz")).toEqual([200, "ok\n"]);
     expect(await get("/readyz?verbose")).toEqual([
       200,
@@ -159,9 +159,9 @@ describe("O03 readiness", () => {
   ])(
     "fails if %s, with the reason even without ?verbose, and PING gives the same reason",
     async (...row) => {
-      const [, spoil, line, refusal] = row;
+      const [, breakNode, line, refusal] = row;
       expect(node.readiness.refusal()).toBeNull();
-      spoil(node);
+      breakNode(node);
       expect(node.readiness.refusal()).toBe(refusal);
       const [status, text] = await get("/readyz");
       expect(status).toBe(503);
@@ -177,7 +177,7 @@ describe("O03 readiness", () => {
     expect(node.readiness.refusal()).toBeNull();
   });
 
-  it("passes with a lag at the limit", async () => {
+  it("passes if the apply lag is exactly at the limit", async () => {
     node.commit = node.applied + READY_APPLY_LAG_ENTRIES_MAX;
     expect((await get("/readyz"))[0]).toBe(200);
   });
@@ -198,7 +198,7 @@ describe("O02 liveness", () => {
     expect((await get("/health"))[0]).toBe(200);
   });
 
-  it("ignores a response that comes after the timeout", async () => {
+  it("ignores a response of the log worker that arrives after the timeout", async () => {
     let late: () => void = () => undefined;
     node.ping = (onAnswer) => (late = onAnswer);
     expect((await get("/livez"))[0]).toBe(503);
@@ -209,7 +209,7 @@ describe("O02 liveness", () => {
 });
 
 describe("Expired or invalid certificates", () => {
-  it("cause a warning in the readiness details, but do not fail it", async () => {
+  it("cause a warning in the readiness details, but do not fail the readiness check", async () => {
     node.certificateWarnings = ["the certificate for clients has expired"];
     const [status, text] = await get("/readyz");
     expect(status).toBe(200);
@@ -219,7 +219,7 @@ describe("Expired or invalid certificates", () => {
     expect(text).toContain("readyz check passed");
   });
 
-  it("have their expiry, reloads and refusal in the metrics, by use", async () => {
+  it("have metrics for their expiry, reloads and refusal, labelled with what the certificate is used for", async () => {
     node.certificates = [
       {
         use: "peers",
@@ -287,7 +287,7 @@ describe("metrics", () => {
     expect(text).toContain("ferrite_connections_received_total 3\n");
   });
 
-  it("all have our prefix, a help text, and counters end in _total", async () => {
+  it("all have Ferrite's prefix and a help text, and the names of counters end in _total", async () => {
     const metrics = await node.registry().getMetricsAsJSON();
     expect(metrics.length).toBeGreaterThan(40);
     for (const metric of metrics) {
@@ -298,7 +298,7 @@ describe("metrics", () => {
     expect(counters.filter((metric) => !metric.name.endsWith("_total"))).toEqual([]);
   });
 
-  it("of two nodes in one process do not mix", async () => {
+  it("of two nodes in one process are kept separate", async () => {
     const other = new FakeNode();
     other.counters.commandsProcessed = 1;
     expect(await other.registry().metrics()).toContain("ferrite_commands_processed_total 1\n");
@@ -307,11 +307,11 @@ describe("metrics", () => {
 });
 
 describe("bad requests", () => {
-  it("an unknown path is not found and not echoed", async () => {
+  it("an unknown path gets 404, and is not echoed in the response", async () => {
     expect(await get("/nope-<script>")).toEqual([404, "not found\n"]);
   });
 
-  it("other methods than GET are not found", async () => {
+  it("methods other than GET get 404", async () => {
     expect((await get("/metrics", { method: "POST", body: "x" }))[0]).toBe(404);
     expect((await get("/livez", { method: "DELETE" }))[0]).toBe(404);
   });
@@ -343,14 +343,14 @@ describe("bad requests", () => {
 });
 
 describe("starting and stopping", () => {
-  it("a port that is taken is an error that names it", async () => {
+  it("starting on a port that is in use fails with an error that names the port", async () => {
     await expect(node.start({ port: server.address.port })).rejects.toMatchObject({
       code: "EADDRINUSE",
       port: server.address.port,
     });
   });
 
-  it("close ends connections that clients keep open", async () => {
+  it("close() also closes connections that clients keep open", async () => {
     const other = await node.start();
     const socket = connect(other.address.port, "127.0.0.1");
     await new Promise((resolve) => socket.once("connect", resolve));

@@ -30,12 +30,12 @@ afterEach(async () => {
   await server.close();
 });
 
-interface Answer {
+interface HttpResponse {
   readonly status: number;
   readonly fingerprint: string;
 }
 
-function get(options: { readonly maxVersion?: "TLSv1.1" | "TLSv1.2" } = {}): Promise<Answer> {
+function get(options: { readonly maxVersion?: "TLSv1.1" | "TLSv1.2" } = {}): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
     const old = options.maxVersion === "TLSv1.1" ? { minVersion: "TLSv1" as const } : {};
     const asked = request(

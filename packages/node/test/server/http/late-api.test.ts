@@ -44,21 +44,21 @@ async function get(path: string): Promise<string> {
   return await (await fetch(`http://127.0.0.1:${server.address.port}${path}`)).text();
 }
 
-it("the first API request loads it once, and a probe does not", async () => {
+it("the API is loaded once by the first API request, and not by a probe", async () => {
   expect(await get("/health")).toBe("ok\n");
   expect(loads).toBe(0);
   expect(await Promise.all([get("/stats"), get("/audit")])).toEqual(["answered", "answered"]);
   expect(loads).toBe(1);
 });
 
-it("loads it shortly after startup, before an upgrade can replace its files", async () => {
+it("the API is loaded shortly after startup, before an upgrade can replace its files", async () => {
   await vi.advanceTimersByTimeAsync(API_LOADED_AFTER_MS);
   expect(loads).toBe(1);
   expect(await get("/stats")).toBe("answered");
   expect(loads).toBe(1);
 });
 
-it("a busy node loads it as soon as it is idle", async () => {
+it("a busy node loads the API as soon as it is idle", async () => {
   utilization = QUIET_UTILIZATION;
   await vi.advanceTimersByTimeAsync(2 * API_LOADED_AFTER_MS);
   expect(loads).toBe(0);
@@ -67,7 +67,7 @@ it("a busy node loads it as soon as it is idle", async () => {
   expect(loads).toBe(1);
 });
 
-it("a node that is never idle loads it after API_LOADED_WITHIN_MS", async () => {
+it("a node that is never idle loads the API after API_LOADED_WITHIN_MS", async () => {
   utilization = 1;
   await vi.advanceTimersByTimeAsync(API_LOADED_WITHIN_MS - 1);
   expect(loads).toBe(0);

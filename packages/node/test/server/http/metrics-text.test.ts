@@ -13,7 +13,7 @@ import { registerProcessMetrics } from "../../../src/diagnostics/metrics/process
 
 const NAMES = ["raft_commit", "raft_applied", "keys", "disk_free", "disk_used"];
 
-/** The event loop tick in which each metric is read, if a read takes `readMs` and other work takes `turnMs` per tick. */
+/** Returns the event loop tick in which each metric is read, if a read takes `readMs` and other work takes `turnMs` per tick. */
 async function turnsOf(readMs: number, turnMs: number): Promise<readonly number[]> {
   const registry = new Registry();
   let nowMs = 0;
@@ -35,7 +35,7 @@ async function turnsOf(readMs: number, turnMs: number): Promise<readonly number[
   return text.match(/\d+$/gm)!.map(Number);
 }
 
-it("equals the registry's text", async () => {
+it("the metrics text equals the text that the prom-client registry produces", async () => {
   const registry = new Registry();
   registry.registerMetric(gauge("a", "One\nand another.", () => 1));
   registry.registerMetric(counterBy("x", "b", "B.", () => [['"', 2]]));
@@ -45,7 +45,7 @@ it("equals the registry's text", async () => {
   expect(await metricsText(registry)).toBe(await registry.metrics());
 });
 
-it("has the current value of metrics that another metric collects", async () => {
+it("the metrics text has the current value of a metric that is set by another metric's collector", async () => {
   const registry = new Registry();
   registerProcessMetrics(registry, { version: "1" });
   const text = await metricsText(registry);
@@ -55,12 +55,12 @@ it("has the current value of metrics that another metric collects", async () => 
   expect(user + system).toBeCloseTo(all, 7);
 });
 
-it("yields between subsystems once a time slice is used up", async () => {
+it("collection yields to the event loop between subsystems once its time slice is used up", async () => {
   expect(await turnsOf(HTTP_LIMITS.scrapeSliceMs / 10, 0)).toEqual([0, 0, 0, 0, 0]);
   expect(await turnsOf(HTTP_LIMITS.scrapeSliceMs, 0)).toEqual([0, 0, 1, 2, 2]);
 });
 
-it("stops yielding if event loop ticks are long", async () => {
+it("collection stops yielding to the event loop if other work makes the ticks long", async () => {
   const { scrapeSliceMs, scrapeYieldingMsMax } = HTTP_LIMITS;
   expect(await turnsOf(scrapeSliceMs, scrapeYieldingMsMax)).toEqual([0, 0, 1, 1, 1]);
 });

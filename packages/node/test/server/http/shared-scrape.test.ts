@@ -7,7 +7,7 @@ import { HTTP_LIMITS } from "../../../src/server/http/limits.ts";
 import { SharedScrape } from "../../../src/server/http/metrics-text.ts";
 import { FakeNode } from "./fakes.ts";
 
-it("scrapes that arrive during a collection share the next one, which starts after a pause even if the first failed", async () => {
+it("scrapes that arrive during a collection share the next collection, which starts after a pause even if the first one failed", async () => {
   const gatherings: PromiseWithResolvers<string>[] = [];
   const scrape = new SharedScrape(() => {
     gatherings.push(Promise.withResolvers());
@@ -26,7 +26,7 @@ it("scrapes that arrive during a collection share the next one, which starts aft
 });
 
 it.each(["http-port", "answers-port"])(
-  "pipelined scrapes at %s share collections",
+  "pipelined scrapes of %s share collections of the metrics",
   async (port) => {
     const registry = new Registry();
     const gatherings = new Gauge({

@@ -54,15 +54,15 @@ it("a message reaches the subscribers of all nodes, and the reply counts them", 
   expect(await nodes[1].client.ask("SPUBLISH", "news", "hi")).toBe(":0\r\n");
 });
 
-it("one connection's messages arrive everywhere in order, and its replies stay in order", async () => {
+it("one connection's messages arrive on every node in order, and its replies stay in order", async () => {
   const nodes = await startNodes(3);
   const listening = [];
   for (const node of nodes) listening.push(await subscriber(node, "SUBSCRIBE", "c"));
   const publisher = nodes[1].client;
   const texts = Array.from({ length: 3000 }, (_, index) => String(index));
   publisher.send(...texts.flatMap((text) => [`PUBLISH c ${text}`, `ECHO ${text}`]));
-  const answers = texts.map((text) => `:3\r\n$${text.length}\r\n${text}\r\n`).join("");
-  expect(await publisher.expectBytes(answers)).toBe(answers);
+  const replies = texts.map((text) => `:3\r\n$${text.length}\r\n${text}\r\n`).join("");
+  expect(await publisher.expectBytes(replies)).toBe(replies);
   const all = texts.map((text) => message("c", text)).join("");
   for (const client of listening) expect(await client.expectBytes(all)).toBe(all);
 });
@@ -74,11 +74,11 @@ it("PUBLISH runs after earlier writes, and later writes do not wait for other no
   one.client.send("SET k 1", "PUBLISH c x", "SET k 2", "GET k", "QUIT");
   await expect.poll(() => one.test.replica.pending.length).toBe(2);
   expect(listening.receivedBytes).toBe(0);
-  other.post.isStill = true;
+  other.post.isPaused = true;
   one.test.replica.commit();
   expect(one.test.replica.index).toBe(12);
   other.post.apply(12);
-  other.post.goOn();
+  other.post.resume();
   expect(await one.client.rest()).toBe("+OK\r\n:1\r\n+OK\r\n$1\r\n2\r\n+OK\r\n");
   expect(await listening.reply()).toBe(message("c", "x"));
 });
@@ -90,7 +90,7 @@ it("a node delivers a message only after applying its publisher's earlier writes
   other.post.applied = 10;
   one.client.send("PUBLISH c first", "PUBLISH c second");
   await expect.poll(() => other.post.catchUps.length).toBe(1);
-  // Later messages stay behind it, even from another publisher.
+  // Later messages wait behind the delayed message, even if they come from another publisher.
   const third = await one.test.connect();
   third.send("PUBLISH c third");
   await expect.poll(() => one.test.server.pubsub.counters.published).toBe(3);
@@ -101,7 +101,7 @@ it("a node delivers a message only after applying its publisher's earlier writes
   expect(await one.client.expectBytes(":1\r\n:1\r\n")).toBe(":1\r\n:1\r\n");
 });
 
-it(`a message waits for the log for ${HELD_MS_MAX} ms at most`, async () => {
+it(`a message waits at most ${HELD_MS_MAX} ms for the receiving node to apply its publisher's earlier writes`, async () => {
   const [one, other] = await startNodes(2);
   const listening = await subscriber(other, "SUBSCRIBE", "c");
   await one.client.ask("SET", "k", "1");
@@ -115,11 +115,11 @@ it(`a message waits for the log for ${HELD_MS_MAX} ms at most`, async () => {
   expect(await listening.reply()).toBe(message("c", "x"));
 });
 
-it("the reply counts the remaining nodes' subscribers if a link breaks midway", async () => {
+it("the PUBLISH reply counts the subscribers of the remaining nodes if a link breaks while it waits", async () => {
   const [one, other, third] = await startNodes(3);
   await subscriber(other, "SUBSCRIBE", "c");
   const listening = await subscriber(third, "SUBSCRIBE", "c");
-  other.post.isStill = true;
+  other.post.isPaused = true;
   one.client.send("PUBLISH c x");
   expect(await listening.reply()).toBe(message("c", "x"));
   expect(one.client.receivedBytes).toBe(0);
@@ -127,7 +127,7 @@ it("the reply counts the remaining nodes' subscribers if a link breaks midway", 
   expect(await one.client.reply()).toBe(":1\r\n");
 });
 
-it("counts possibly missed messages once per member", async () => {
+it("counts each message once for every member that may have missed it", async () => {
   const [one, other, third] = await startNodes(3);
   const { counters } = one.test.server.pubsub;
   await one.client.ask("PUBLISH", "c", "for all");
@@ -142,7 +142,7 @@ it("counts possibly missed messages once per member", async () => {
   await one.client.ask("PUBLISH", "c", "for one");
   expect(counters.unconfirmed).toBe(3);
   one.post.breakWith(third.post);
-  // No other node has this one, so it is acknowledged only with a quorum.
+  // This message reaches no other node, so it is acknowledged only if the node can reach a quorum.
   one.client.send("PUBLISH c alone");
   await expect.poll(() => one.post.catchUps.length).toBe(1);
   one.post.catchUps[0](false);
@@ -153,7 +153,7 @@ it("counts possibly missed messages once per member", async () => {
 it(`a stalled node delays publishers at most ${PEER_REPLY_MS_MAX} ms, and only once`, async () => {
   const [one, other] = await startNodes(3);
   const listening = await subscriber(other, "SUBSCRIBE", "c");
-  other.post.isStill = true;
+  other.post.isPaused = true;
   one.client.send("PUBLISH c first");
   await expect.poll(() => one.test.server.pubsub.counters.published).toBe(1);
   for (let turn = 0; turn < 4; turn++) await new Promise((resolve) => setImmediate(resolve));
@@ -162,10 +162,10 @@ it(`a stalled node delays publishers at most ${PEER_REPLY_MS_MAX} ms, and only o
   expect(await one.client.reply()).toBe(":0\r\n");
   expect(await one.client.ask("PUBLISH", "c", "second")).toBe(":0\r\n");
   expect(one.test.server.pubsub.counters.unconfirmed).toBe(2);
-  other.post.goOn();
+  other.post.resume();
   const all = message("c", "first") + message("c", "second");
   expect(await listening.expectBytes(all)).toBe(all);
-  // The node has responded, so PUBLISH waits for it again.
+  // The stalled node has responded, so PUBLISH waits for it again.
   await expect.poll(() => one.client.ask("PUBLISH", "c", "third")).toBe(":1\r\n");
 });
 
@@ -186,7 +186,7 @@ it("drops a stale batch that arrives after a newer one, and accepts batches from
   expect(await listening.reply()).toBe(message("c", "again"));
 });
 
-it("PUBSUB NUMSUB counts a subscriber of ioredis's Cluster only on its own node", async () => {
+it("PUBSUB NUMSUB counts the subscriber connection of an ioredis Cluster client only on the node that it is connected to", async () => {
   const nodes = await startNodes(2);
   const counts = (): Promise<string[]> =>
     Promise.all(
@@ -239,29 +239,29 @@ it("delivers a message of megabytes, and cleanly refuses one beyond peer-frame-b
   expect(await one.client.ask("PUBLISH", "c", "z")).toBe(":1\r\n");
 });
 
-it("stops reading from a pipelining publisher at heldAnswersMax", async () => {
+it("stops reading from a pipelining publisher once heldAnswersMax replies wait for other nodes", async () => {
   const [one, other] = await startNodes(2, { limits: { heldAnswersMax: 4 } });
   await subscriber(other, "SUBSCRIBE", "c");
-  other.post.isStill = true;
+  other.post.isPaused = true;
   one.client.send(...Array.from({ length: 10 }, () => "PUBLISH c x"), "PING");
   const { counters } = one.test.server.pubsub;
   await expect.poll(() => counters.published).toBe(4);
   await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
   expect(counters.published).toBe(4);
-  other.post.goOn();
-  const answers = `${":1\r\n".repeat(10)}+PONG\r\n`;
-  expect(await one.client.expectBytes(answers)).toBe(answers);
+  other.post.resume();
+  const replies = `${":1\r\n".repeat(10)}+PONG\r\n`;
+  expect(await one.client.expectBytes(replies)).toBe(replies);
 });
 
-it("a transaction's messages are sent after its writes, and count only local subscribers", async () => {
+it("a transaction's messages are sent after its writes, and their replies count only local subscribers", async () => {
   const [one, other] = await startNodes(2);
   const here = await subscriber(one, "SUBSCRIBE", "c");
   const there = await subscriber(other, "SUBSCRIBE", "c");
   other.post.applied = 10;
   one.post.applied = 11;
   one.client.send("MULTI", "SET k 1", "PUBLISH c x", "SUBSCRIBE d", "GET k", "EXEC");
-  const answer = "*4\r\n+OK\r\n:1\r\n*3\r\n$9\r\nsubscribe\r\n$1\r\nd\r\n:1\r\n$1\r\n1\r\n";
-  const all = `+OK\r\n${"+QUEUED\r\n".repeat(4)}${answer}`;
+  const reply = "*4\r\n+OK\r\n:1\r\n*3\r\n$9\r\nsubscribe\r\n$1\r\nd\r\n:1\r\n$1\r\n1\r\n";
+  const all = `+OK\r\n${"+QUEUED\r\n".repeat(4)}${reply}`;
   expect(await one.client.expectBytes(all)).toBe(all);
   expect(await here.reply()).toBe(message("c", "x"));
   await expect.poll(() => other.post.catchUps.length).toBe(1);
@@ -270,7 +270,7 @@ it("a transaction's messages are sent after its writes, and count only local sub
   expect(await there.reply()).toBe(message("c", "x"));
 });
 
-/** The first of two nodes has written, sent `WAIT 1`, and learned that the other node has the write on disk. */
+/** Starts two nodes. The first has written, sent `WAIT 1`, and learned that the second has the write on disk. */
 async function waitingForAll(timeoutMs: number): Promise<Node[]> {
   const [one, other] = await startNodes(2);
   const { replica } = one.test;
@@ -292,14 +292,14 @@ it("WAIT for all other nodes replies when they have applied the write", async ()
   expect(await one.client.expectBytes(WAITED)).toBe(WAITED);
 });
 
-it("WAIT replies once at its timeout if they have not applied it", async () => {
+it("WAIT replies exactly once, at its timeout, if the other nodes have not applied the write", async () => {
   const [one, other] = await waitingForAll(20);
   expect(await one.client.expectBytes(WAITED)).toBe(WAITED);
   other.post.apply(one.test.replica.index);
   expect(await one.client.ask("PUBLISH", "c", "x")).toBe(":0\r\n");
 });
 
-it("WAIT replies once if it is unblocked meanwhile", async () => {
+it("WAIT replies exactly once if its client is unblocked while it waits", async () => {
   const [one, other] = await waitingForAll(0);
   const admin = await one.test.connect();
   expect(await admin.ask("CLIENT", "UNBLOCK", "1", "ERROR")).toBe(":1\r\n");
@@ -309,15 +309,15 @@ it("WAIT replies once if it is unblocked meanwhile", async () => {
   expect(await one.client.ask("PUBLISH", "c", "x")).toBe(":0\r\n");
 });
 
-it("a node with stale ACL state closes the subscribers that miss a message", async () => {
+it("a node with stale ACL state closes the subscribers to which it cannot deliver a message", async () => {
   const [one, other] = await startNodes(2);
   await subscriber(other, "SUBSCRIBE", "news");
   await subscriber(other, "PSUBSCRIBE", "n*");
   other.test.access.state.refusal = "CLUSTERDOWN no contact";
   const channels = ["unheard", "news", "notes"];
   one.client.send(...channels.map((channel) => `PUBLISH ${channel} m`));
-  const answers = ":0\r\n".repeat(channels.length);
-  expect(await one.client.expectBytes(answers)).toBe(answers);
+  const replies = ":0\r\n".repeat(channels.length);
+  expect(await one.client.expectBytes(replies)).toBe(replies);
   expect(other.test.server.pubsub.counters).toMatchObject({
     withheld: 2,
     delivered: 0,
@@ -325,7 +325,7 @@ it("a node with stale ACL state closes the subscribers that miss a message", asy
   });
 });
 
-it("a gap closes the subscribers of that kind of message, unless they subscribed after it", async () => {
+it("a node that has missed a message closes the subscribers of that kind of channel, unless they subscribed after the loss", async () => {
   const [one, other] = await startNodes(3);
   const early = await subscriber(other, "PSUBSCRIBE", "c*");
   const ofShard = await subscriber(other, "SSUBSCRIBE", "c");
@@ -341,24 +341,32 @@ it("a gap closes the subscribers of that kind of message, unless they subscribed
 });
 
 it.each([
-  ["is repeated", 1000, 0, 1],
-  [`is given up after ${CLIENT_ORDER_RETRY_MS} ms`, CLIENT_ORDER_RETRY_MS, 0, 0],
-  [`is given up after ${CLIENT_ORDERS_MAX} later ones`, 1000, CLIENT_ORDERS_MAX, 0],
-])("CLIENT KILL for an unreachable node %s", async (_what, laterMs, laterKills, closed) => {
-  const [one, other] = await startNodes(2);
-  await subscriber(other, "SUBSCRIBE", "c");
-  one.post.breakWith(other.post);
-  expect(await one.client.ask("CLIENT", "KILL", "TYPE", "pubsub")).toBe(":0\r\n");
-  for (let count = 0; count < laterKills; count++)
-    await one.client.ask("CLIENT", "KILL", "ID", "999");
-  for (const { test } of [one, other]) test.clock.time += laterMs;
-  await subscriber(other, "SUBSCRIBE", "c");
-  one.post.reconnect(other.post);
-  one.test.server.runMaintenance();
-  expect(await one.client.ask("PUBLISH", "c", "x")).toBe(`:${2 - closed}\r\n`);
-});
+  ["is resent", 1000, 0, 1],
+  [`is abandoned after ${CLIENT_ORDER_RETRY_MS} ms`, CLIENT_ORDER_RETRY_MS, 0, 0],
+  [
+    `is abandoned after ${CLIENT_ORDERS_MAX} later CLIENT KILL commands`,
+    1000,
+    CLIENT_ORDERS_MAX,
+    0,
+  ],
+])(
+  "a CLIENT KILL that could not reach another node %s",
+  async (_what, laterMs, laterKills, closed) => {
+    const [one, other] = await startNodes(2);
+    await subscriber(other, "SUBSCRIBE", "c");
+    one.post.breakWith(other.post);
+    expect(await one.client.ask("CLIENT", "KILL", "TYPE", "pubsub")).toBe(":0\r\n");
+    for (let count = 0; count < laterKills; count++)
+      await one.client.ask("CLIENT", "KILL", "ID", "999");
+    for (const { test } of [one, other]) test.clock.time += laterMs;
+    await subscriber(other, "SUBSCRIBE", "c");
+    one.post.reconnect(other.post);
+    one.test.server.runMaintenance();
+    expect(await one.client.ask("PUBLISH", "c", "x")).toBe(`:${2 - closed}\r\n`);
+  },
+);
 
-it("CLIENT PAUSE reaches a node that was unreachable or has restarted, and UNPAUSE there ends it everywhere", async () => {
+it("CLIENT PAUSE reaches a node that was unreachable or has restarted, and CLIENT UNPAUSE on that node ends the pause on all nodes", async () => {
   const nodes = await startNodes(2);
   const [one, other] = nodes;
   one.post.breakWith(other.post);
@@ -376,7 +384,7 @@ it("CLIENT PAUSE reaches a node that was unreachable or has restarted, and UNPAU
   expect(nodes.map(({ test }) => test.server.pause.isOn)).toEqual([false, false]);
 });
 
-it("a repeated CLIENT PAUSE does not overrule a later UNPAUSE", async () => {
+it("a CLIENT PAUSE that is resent to a node does not override a later CLIENT UNPAUSE", async () => {
   const nodes = await startNodes(2);
   const [one, other] = nodes;
   await one.client.ask("CLIENT", "PAUSE", "60000", "WRITE");

@@ -27,11 +27,14 @@ const burst = fc.record({
   channel: fc.constantFrom(...CHANNELS),
   /** Some sizes fill or exceed the buffer that messages share. */
   bytes: fc.oneof({ weight: 9, arbitrary: fc.nat(200) }, fc.constantFrom(30_000, 70_000)),
-  /** How many messages arrive in a batch from another node, after one on the previous channel. 0 publishes one locally. */
+  /**
+   * The number of messages that arrive in one batch from another node, after a message on the previous channel. With 0, one message
+   * is published locally.
+   */
   inBatch: fc.nat(4),
   /** The pause between this burst and the next: none, a nextTick, or an event loop tick. */
   pause: fc.constantFrom("none", "none", "event", "turn"),
-  /** Whether another push to all clients follows it. */
+  /** Whether a separate push to all clients follows the burst. */
   isFollowed: fc.boolean(),
 });
 
@@ -75,7 +78,7 @@ it("every subscriber receives its messages intact and in order, however they are
       fc.array(burst, { minLength: 1, maxLength: 30 }),
       async (listeners, bursts) => {
         const { test, deliverAll } = await startReceiver();
-        // Fixes the order in which patterns are matched.
+        // This makes the order in which patterns are matched deterministic.
         const first = await test.connect();
         for (const pattern of Object.keys(PATTERNS)) await first.ask("PSUBSCRIBE", pattern);
         const clients: RawClient[] = [];
@@ -115,7 +118,7 @@ it("every subscriber receives its messages intact and in order, however they are
   );
 });
 
-it("a batch keeps a shard channel apart from the channel of the same name", async () => {
+it("a batch does not confuse a shard channel with the ordinary channel of the same name", async () => {
   const { test, deliverAll } = await startReceiver();
   const plain = await subscribed(test, "a");
   const sharded = await test.connect();
@@ -147,7 +150,7 @@ it("the messages of one event loop tick reach a subscriber in one socket write",
   expect(test.server.counters.writes).toBe(before + 2);
 });
 
-it("a burst beyond the output limit closes a subscriber before it is sent, without affecting others", async () => {
+it("a burst that exceeds a subscriber's output limit closes that subscriber before it is sent, without affecting others", async () => {
   const hardBytes = 1000;
   const test = await startTestServer({
     config: { otherOutputBufferLimits: { pubsub: { hardBytes, softBytes: 0, softSeconds: 0 } } },
@@ -220,7 +223,7 @@ async function startReceiver() {
   return { test, deliverAll };
 }
 
-it("a pattern is tried once for a run of messages on one channel", async () => {
+it("a pattern is matched only once for consecutive messages on the same channel", async () => {
   const { test, deliverAll } = await startReceiver();
   await (await subscribed(test, "a")).ask("PSUBSCRIBE", "a*");
   const matches = vi.spyOn(Glob.prototype, "matches");

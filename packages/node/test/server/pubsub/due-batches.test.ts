@@ -32,7 +32,7 @@ function bench(subscribers: number) {
   return { state, due, add, turn };
 }
 
-it("a batch for very many subscribers takes several ticks, is acknowledged when done, and is not overtaken", () => {
+it("a batch for very many subscribers is delivered over several ticks, is acknowledged when done, and is not overtaken by a later batch", () => {
   const many = DELIVERIES_PER_TICK_MAX / 2;
   const { state, add, turn } = bench(many);
   add(["a", "b", "c"]);
@@ -54,7 +54,7 @@ it("delivers queued large batches one per tick", () => {
   expect(state.given).toBe("ab");
 });
 
-it("queues at most DUE_BYTES_MAX", () => {
+it("queues at most DUE_BYTES_MAX bytes of batches for delivery", () => {
   const { state, add } = bench(1);
   state.isBehind = true;
   add(["a"], DUE_BYTES_MAX / 2);

@@ -1,4 +1,4 @@
-/** Delaying a batch briefly for publishers that are about to publish again. */
+/** Tests how a batch of messages for other nodes is delayed briefly, so that publishers that are about to publish again can join it. */
 import { expect, it } from "vitest";
 import { Gathering, Outbox } from "../../../src/server/pubsub/outbox.ts";
 import {
@@ -32,7 +32,7 @@ function started() {
   return test;
 }
 
-it("does not wait for fewer than GATHER_MESSAGES_MIN messages", () => {
+it("does not delay a batch if fewer than GATHER_MESSAGES_MIN messages are expected", () => {
   const { gathering } = started();
   gathering.begin(GATHER_MESSAGES_MIN - 1);
   expect(gathering.isOn).toBe(false);
@@ -40,7 +40,7 @@ it("does not wait for fewer than GATHER_MESSAGES_MIN messages", () => {
   expect(gathering.isOn).toBe(true);
 });
 
-it("ends the wait once, when all expected messages have arrived", () => {
+it("ends the delay exactly once, as soon as all expected messages have arrived", () => {
   const test = started();
   test.gathering.begin(10);
   test.gathering.reached(9);
@@ -51,7 +51,7 @@ it("ends the wait once, when all expected messages have arrived", () => {
   expect(test.ended).toBe(1);
 });
 
-it("ends the wait after GATHER_MS_MAX, and skips the next waits if few messages arrived", () => {
+it("ends the delay after GATHER_MS_MAX, and skips the next delays if few of the expected messages arrived", () => {
   const test = started();
   const { gathering } = test;
   gathering.begin(10);
@@ -89,10 +89,10 @@ it("publishers that got their replies together share the next batch, and local s
     unconfirmed: () => undefined,
     origin: () => ({ nodeId: "own", before: [0, 0].map((count) => ({ count, ageMs: 0 })) }),
   });
-  let answered = 0;
+  let replied = 0;
   const publish = (): void => {
     const message = { isShard: false, channel: Buffer.from("c"), message: Buffer.from("x") };
-    outbox.add(message, 0, () => answered++);
+    outbox.add(message, 0, () => replied++);
   };
   const endTurn = (): void => {
     for (const run of turn.splice(0)) run();
@@ -104,7 +104,7 @@ it("publishers that got their replies together share the next batch, and local s
   endTurn();
   expect(batches.map(({ count }) => count)).toEqual([10]);
   questions.answered("other", { kind: "receivers", requestId: 1, bytes: Buffer.alloc(0) });
-  expect(answered).toBe(10);
+  expect(replied).toBe(10);
   for (let count = 0; count < 9; count++) {
     publish();
     endTurn();

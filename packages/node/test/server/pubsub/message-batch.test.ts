@@ -22,7 +22,7 @@ function written(): Buffer {
   return bytes;
 }
 
-it("round-trips messages, with the highest log index", () => {
+it("a batch round-trips its messages and their highest log index", () => {
   const bytes = written();
   expect(readHead(bytes)).toEqual({ incarnation: 12, afterIndex: 9 });
   expect(readMessages(bytes)).toEqual(MESSAGES);
@@ -49,7 +49,7 @@ it("stops reading at an invalid length", () => {
   expect(readMessages(bytes)).toEqual([]);
 });
 
-it("encodes receiver counts as empty if all are zero", () => {
+it("encodes the receiver counts as an empty buffer if all counts are zero", () => {
   expect(countsOf([0, 0])).toHaveLength(0);
   expect([...countsOf([0, 258])]).toEqual([0, 0, 0, 0, 2, 1, 0, 0]);
 });

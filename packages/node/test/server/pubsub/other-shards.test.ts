@@ -46,8 +46,8 @@ describe("In a sharded cluster", () => {
 
   it.each([
     ["the next message", "a1"],
-    ["a witness in a third shard", "none"],
-  ])("%s reveals a gap between shards", async (_cause, publishesAgain) => {
+    ["a node of a third shard that received it", "none"],
+  ])("%s reveals that a message from another shard was lost", async (_cause, publishesAgain) => {
     network = new FakeShards(["a1", "a2", "b1", "c1"]);
     const [a1, b1] = [await start("a1"), await start("b1"), await start("a2"), await start("c1")];
     const subscriber = await b1.clientAfter("SUBSCRIBE", "c");
@@ -74,7 +74,7 @@ describe("In a sharded cluster", () => {
     expect(network.callCount).toBe(0);
   });
 
-  it("PUBLISH does not wait for a dead node, waits once for a stalled one, and counts both", async () => {
+  it("PUBLISH does not wait for a dead node, waits only once for a stalled node, and counts the message as unconfirmed for both", async () => {
     const { test } = await start("a1");
     network.stalled.add("b2");
     const client = await test.connect();
@@ -87,7 +87,7 @@ describe("In a sharded cluster", () => {
     expect(test.server.pubsub.counters.unconfirmed).toBe(4);
   });
 
-  it("slots that move away end their subscriptions and invalidate client caches", async () => {
+  it("moving slots to another shard ends the subscriptions to their channels and invalidates client caches", async () => {
     const { shards, clientAfter } = await start("a1");
     const subscriber = await clientAfter("SSUBSCRIBE", LOW);
     await subscriber.ask("SSUBSCRIBE", "{f}stays");
@@ -100,7 +100,7 @@ describe("In a sharded cluster", () => {
     expect(await caching.reply()).toBe(">2\r\n$10\r\ninvalidate\r\n_\r\n");
   });
 
-  it("hidden keys cause no keyspace events", async () => {
+  it("keys that await cleanup in a slot of another shard cause no keyspace events", async () => {
     const { shards, test, clientAfter } = await start("a1");
     const listener = await clientAfter("SUBSCRIBE", "__keyevent@0__:expired");
     shards.update({ cleanupIndex: 5 });

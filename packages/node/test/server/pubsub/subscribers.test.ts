@@ -38,7 +38,7 @@ it("messages and subscription confirmations are sent despite CLIENT REPLY OFF", 
   expect(await client.expectBytes(all)).toBe(all);
 });
 
-it("ACL rules restrict channels, patterns must match a rule literally, and a revoked channel closes the connection (S04, F49)", async () => {
+it("ACL rules restrict channels, patterns must match a rule literally, and revoking a channel closes its subscriber (S04, F49)", async () => {
   const test = await startTestServer();
   const client = await user(test, "resetchannels", "&news.*", "&fix");
   const denied = "-NOPERM No permissions to access a channel\r\n";
@@ -56,7 +56,7 @@ it("ACL rules restrict channels, patterns must match a rule literally, and a rev
   expect(await other.ask("PING")).toContain("pong");
 });
 
-it("closes a subscriber that does not read at its hard limit, without affecting others", async () => {
+it("closes a subscriber that does not read once it reaches its hard output limit, without affecting others", async () => {
   const test = await startTestServer({
     config: {
       otherOutputBufferLimits: {
@@ -72,7 +72,7 @@ it("closes a subscriber that does not read at its hard limit, without affecting 
   const publisher = await test.connect();
   const text = "x".repeat(MEBIBYTE);
   let receivers = ":2\r\n";
-  // The kernel buffers some megabytes too.
+  // More than the limit is published, because the kernel also buffers a few megabytes.
   for (let count = 0; count < 60 && receivers === ":2\r\n"; count++) {
     receivers = await publisher.ask("PUBLISH", "c", text);
     expect(await quick.reply()).toBe(message("c", text));

@@ -85,7 +85,7 @@ describe("with requirepass", () => {
     expect(await client.ask("CLIENT", "GETNAME")).toBe("$2\r\nme\r\n");
   });
 
-  it("HELLO accepts very many options without a stack overflow, and uses the last of each kind", async () => {
+  it("HELLO accepts very many options without a stack overflow, and uses the last option of each kind", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     expect(await client.ask("AUTH", "secret")).toBe(OK);
@@ -111,11 +111,11 @@ describe("with requirepass", () => {
     release();
     await until(() => test.server.clientCount === 0);
     const other = await test.connect();
-    // This check is queued after the first, so its reply shows that the queue advances.
+    // This password check is queued after the disconnected client's, so its reply shows that the queue advances.
     expect(await other.ask("AUTH", "wrong")).toBe(WRONGPASS);
   });
 
-  it("little input is read while a password is being checked", async () => {
+  it("the server reads only a little more input from a client whose password is being checked", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     client.write(request("AUTH", "wrong").repeat(2 * WAITING_INPUT_BYTES_MAX));
@@ -143,7 +143,7 @@ describe("with requirepass", () => {
 });
 
 describe("users", () => {
-  it("are bound by their rules, and by new rules from the next command on (F31, F42)", async () => {
+  it("are restricted by their rules, and changed rules apply from the next command (F31, F42)", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     const alice = await test.connect();
@@ -159,7 +159,7 @@ describe("users", () => {
     expect(await alice.ask("DEL", "a:1")).toBe(":1\r\n");
   });
 
-  it("cannot complete a user change if they lost the permission while it was prepared (S03)", async () => {
+  it("cannot complete a change to a user if they lost the permission while the change was being prepared (S03)", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     await admin.ask("ACL", "SETUSER", "boss", "on", "nopass", "+@all", "~*");
@@ -194,19 +194,19 @@ describe("users", () => {
     expect(await carol.ask("ACL", "WHOAMI")).toBe("$5\r\ncarol\r\n");
   });
 
-  it("that delete or disable themselves get the reply, and run nothing more (S09)", async () => {
+  it("that delete or disable themselves get the reply to that command, and can run nothing more (S09)", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     const ends = [
       ["ACL DELUSER me", ":1\r\n"],
       ["ACL SETUSER me off", OK],
     ];
-    for (const [command, answer] of ends) {
+    for (const [command, reply] of ends) {
       await admin.ask("ACL", "SETUSER", "me", "reset", "on", "nopass", "+@all", "~*", "&*");
       const me = await test.connect();
       expect(await me.ask("AUTH", "me", "x")).toBe(OK);
       me.send("SET a 1", command, "SET a 2");
-      expect(await me.rest(), command).toBe(OK + answer);
+      expect(await me.rest(), command).toBe(OK + reply);
     }
     expect(await admin.ask("GET", "a")).toBe("$1\r\n1\r\n");
   });
@@ -257,13 +257,13 @@ describe("users", () => {
     await slow.ask("AUTH", "slow", "x");
     expect(await slow.ask("GET", "a")).toBe("$-1\r\n");
     expect(await slow.ask("GET", "a")).toMatch(/^-ERR this user may run 1 commands per second/);
-    // Some clients ignore the reply, and would continue in database 0.
+    // Some clients ignore the reply to SELECT, and would continue in database 0 if it were refused.
     expect(await slow.ask("SELECT", "5")).toBe(OK);
     test.clock.time += 1000;
     expect(await slow.ask("CLIENT", "INFO")).toContain(" db=5 ");
   });
 
-  it("are limited to their max-clients connections", async () => {
+  it("cannot have more connections than their max-clients rule allows", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     await admin.ask("ACL", "SETUSER", "one", "on", "nopass", "+@all", "max-clients=1");
@@ -301,7 +301,7 @@ describe("users", () => {
     for (const words of ["PING", "PING x", "GET a", "SET a 1", "CLUSTER INFO", "WAIT 0 0"]) {
       expect(await client.ask(...words.split(" ")), words).toBe(`-${loading}\r\n`);
     }
-    // Redis serves these while loading, but this node cannot check their permissions yet.
+    // Redis serves these commands while loading, but this node cannot check their permissions yet.
     for (const words of [
       "CLIENT LIST",
       "CONFIG GET port",
@@ -358,7 +358,7 @@ describe("the audit log", () => {
     expect(reported).not.toMatch(/pbkdf2-sha256\$/);
   });
 
-  it("in block mode refuses logins and changes while it cannot be written (S52)", async () => {
+  it("with audit-on-failure block, causes logins and changes to be refused while it cannot be written (S52)", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     test.access.audit.refusalText = "ERR the audit log cannot be written";

@@ -42,7 +42,7 @@ async function refusal(test: TestServer, options: ConnectionOptions): Promise<st
   return (await test.connectTls(options)).rest();
 }
 
-describe("users by certificate (S30, F86)", () => {
+describe("login by client certificate (S30, F86)", () => {
   it("logs a client in as the user that its certificate names, with that user's permissions", async () => {
     const test = await start();
     const client = await test.connectTls(alice);
@@ -97,7 +97,7 @@ describe("users by certificate (S30, F86)", () => {
     );
   });
 
-  it("follows the rules that map names to users", async () => {
+  it("applies the rules that map certificate names to users", async () => {
     const rule = { name: "no", isPrefix: true, user: "alice" };
     const test = await start({ config: { tlsAuthClientsUserMap: [rule] } });
     const client = await test.connectTls(nobody);
@@ -144,7 +144,7 @@ describe("users by certificate (S30, F86)", () => {
     expect(await client.ask("GET", "k")).toMatch(/^-NOAUTH/);
   });
 
-  it("counts connections of a user against max-clients=", async () => {
+  it("counts a connection towards its user's max-clients limit", async () => {
     const test = await start();
     set(test, "alice", "max-clients=1");
     const first = await test.connectTls(alice);
@@ -152,7 +152,7 @@ describe("users by certificate (S30, F86)", () => {
     expect(await refusal(test, alice)).toMatch(/^-ERR this user may have 1 connections/);
   });
 
-  it("asks clients without a certificate to log in where certificates are optional", async () => {
+  it("requires AUTH from a client without a certificate if certificates are optional", async () => {
     const config = { tlsAuthClients: "optional", requirepass: "secret" } as const;
     const test = await start({ config });
     const client = await test.connectTls(fixture.anonymous);
@@ -167,7 +167,7 @@ describe("users by certificate (S30, F86)", () => {
     expect(test.server.admissionControl.unauthenticated).toBe(0);
   });
 
-  it("follows tls-auth-clients-user for new connections", async () => {
+  it("applies a change of tls-auth-clients-user to new connections", async () => {
     const test = await start();
     test.change({ tlsAuthClientsUser: "off" });
     const client = await test.connectTls(nobody);

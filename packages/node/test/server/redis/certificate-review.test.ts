@@ -5,7 +5,7 @@ import { CertificateReview } from "../../../src/server/redis/listeners/tls-servi
 
 const SLICE_MS = 5;
 
-/** A review of connections with these fingerprints, on a manual clock. */
+/** Starts a recheck of connections whose certificates have these fingerprints, on a manual clock. */
 function reviewOf(fingerprints: readonly string[], costs: { lookMs: number; clockMs?: number }) {
   const connections = fingerprints.map((fingerprint) => ({
     fingerprint,
@@ -30,7 +30,7 @@ function reviewOf(fingerprints: readonly string[], costs: { lookMs: number; cloc
   return { review, revoked, examined, refused };
 }
 
-describe("a review of the certificates of open connections", () => {
+describe("rechecking the certificates of open connections", () => {
   it("closes all connections of a revoked certificate at once, and checks each certificate once (S35)", () => {
     const { review, revoked, examined, refused } = reviewOf(["a", "b", "a"], { lookMs: 1 });
     revoked.add("a");
@@ -57,7 +57,7 @@ describe("a review of the certificates of open connections", () => {
     expect(refused).toEqual(["b", "a"]);
   });
 
-  it("restarts with the current state, and abandons the previous review", async () => {
+  it("starts over with the current state if it is triggered again, and abandons the previous run", async () => {
     const { review, revoked, examined, refused } = reviewOf(["a", "b"], { lookMs: SLICE_MS });
     review.start();
     revoked.add("b");

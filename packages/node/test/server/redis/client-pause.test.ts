@@ -3,7 +3,7 @@ import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
 describe("CLIENT PAUSE", () => {
-  it("WRITE holds writes, and the commands after them on their connection, until CLIENT UNPAUSE", async () => {
+  it("WRITE delays writes, and the later commands of their connections, until CLIENT UNPAUSE", async () => {
     const test = await startTestServer();
     const administrator = await test.connect();
     const client = await test.connect();
@@ -38,18 +38,18 @@ describe("CLIENT PAUSE", () => {
     expect(await held).toBe(":5\r\n");
   });
 
-  it("ALL holds every command until its timeout", async () => {
+  it("ALL delays every command until its timeout", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const startedMs = performance.now();
     await client.ask("CLIENT", "PAUSE", "120");
-    // A weaker and shorter pause has no effect.
+    // A second pause that is less strict and shorter has no effect.
     test.server.pause.begin("writes", 1);
     expect(await client.ask("PING")).toBe("+PONG\r\n");
     expect(performance.now() - startedMs).toBeGreaterThan(115);
   });
 
-  it("resumes held clients if a new pause immediately follows the first", async () => {
+  it("resumes the paused clients even if a new pause immediately follows the first", async () => {
     const test = await startTestServer();
     const administrator = await test.connect();
     const client = await test.connect();
@@ -60,7 +60,7 @@ describe("CLIENT PAUSE", () => {
     expect(await held).toBe("+OK\r\n");
   });
 
-  it("is independent of the node's own hold on writes", async () => {
+  it("is independent of a pause of writes that the node itself imposes", async () => {
     const test = await startTestServer();
     const administrator = await test.connect();
     const client = await test.connect();
@@ -78,7 +78,7 @@ describe("CLIENT PAUSE", () => {
     expect(await held).toBe("+OK\r\n");
   });
 
-  it("forgets a held client that disconnects", async () => {
+  it("forgets a paused client that disconnects", async () => {
     const test = await startTestServer();
     const administrator = await test.connect();
     const client = await test.connect();

@@ -23,12 +23,12 @@ describe("A long pipeline", () => {
     ["of connection commands", ["CLIENT GETNAME"], "$-1\r\n"],
     ["of scripts", ["EVAL_RO return(1) 0"], ":1\r\n"],
     ["of transactions", ["MULTI", RANGE, "EXEC"], "+OK\r\n+QUEUED\r\n*1\r\n*0\r\n"],
-  ])("%s yields to the event loop, and gets all its replies", async (_, commands, answer) => {
+  ])("%s yields to the event loop, and gets all its replies", async (_, commands, reply) => {
     const test = await startWithoutTime();
     const client = await test.connect();
     // Caches the script, so that later calls need no log entry.
     client.send(...commands);
-    await client.expectBytes(answer);
+    await client.expectBytes(reply);
     const { counters } = test.server;
     const counts = [counters.commandsProcessed];
     let counting = setImmediate(function count() {
@@ -36,12 +36,12 @@ describe("A long pipeline", () => {
       counting = setImmediate(count);
     });
     client.send(...Array.from({ length: COUNT }, () => commands).flat());
-    expect(await client.expectBytes(answer.repeat(COUNT))).toBe(answer.repeat(COUNT));
+    expect(await client.expectBytes(reply.repeat(COUNT))).toBe(reply.repeat(COUNT));
     clearImmediate(counting);
     counts.push(counters.commandsProcessed);
-    // Per tick, at most one when input arrives, one at the tick's end, and the brief commands after them.
-    const inOneTurn = counts.slice(1).map((count, at) => count - counts[at]);
-    expect(inOneTurn.reduce((most, count) => Math.max(most, count))).toBeLessThanOrEqual(
+    // Each tick runs at most one long request when input arrives, one at the end of the tick, and the brief commands after them.
+    const perTick = counts.slice(1).map((count, at) => count - counts[at]);
+    expect(perTick.reduce((most, count) => Math.max(most, count))).toBeLessThanOrEqual(
       3 * commands.length,
     );
   });
@@ -49,7 +49,7 @@ describe("A long pipeline", () => {
   it.each([
     ["reads", [RANGE], "*0\r\n"],
     ["transactions", ["MULTI", RANGE, "EXEC"], "+OK\r\n+QUEUED\r\n*1\r\n*0\r\n"],
-  ])("defers only a limited number of %s after each write", async (_, commands, answer) => {
+  ])("queues only a limited number of %s behind each pending write", async (_, commands, reply) => {
     const limits = { deferredLongReadsMax: 2, requestsPerTurnMs: Infinity };
     const test = await startTestServer({ limits });
     test.replica.autoCommit = false;
@@ -60,7 +60,7 @@ describe("A long pipeline", () => {
     expect(test.replica.pending).toHaveLength(2);
     test.replica.autoCommit = true;
     test.replica.commit();
-    const all = `+OK\r\n${answer.repeat(2)}$1\r\nv\r\n+OK\r\n${answer.repeat(3)}+OK\r\n`;
+    const all = `+OK\r\n${reply.repeat(2)}$1\r\nv\r\n+OK\r\n${reply.repeat(3)}+OK\r\n`;
     expect(await client.expectBytes(all)).toBe(all);
   });
 
@@ -71,7 +71,7 @@ describe("A long pipeline", () => {
     expect(await client.rest()).toBe(`${"*0\r\n".repeat(COUNT)}+OK\r\n`);
   });
 
-  it.each(["\n", "*0\r\n"])("of nothing but %j is read to its end", async (empty) => {
+  it.each(["\n", "*0\r\n"])("that consists only of %j is read to its end", async (empty) => {
     const test = await startWithoutTime();
     const client = await test.connect();
     client.write(`${empty.repeat(100_000)}PING\r\n`);
@@ -91,8 +91,8 @@ describe("A long pipeline", () => {
   });
 });
 
-describe("While the tick's time budget is spent", () => {
-  /** The budget stays spent, because nothing has scheduled the end of the tick. */
+describe("While the time budget of the event loop tick is used up", () => {
+  /** The budget stays used up, because nothing has scheduled the end of the tick. */
   async function startSpent(config = {}): Promise<TestServer> {
     const test = await startTestServer({ config, limits: { requestsPerTurnMs: Infinity } });
     test.server.turns.isSpent = true;
@@ -104,25 +104,28 @@ describe("While the tick's time budget is spent", () => {
     [["LPOP", "k"], PASSING_WRITE_BYTES],
     [["LRANGE", "k", "0", "1"], 0],
     [["NOPE"], 0],
-  ])("%j runs for up to %d bytes of input, and little more is read", async (words, bytes) => {
-    const test = await startSpent();
-    const client = await test.connect();
-    const one = request(...words);
-    client.write(one.repeat(Math.ceil((8 * WAITING_INPUT_BYTES_MAX) / one.length)));
-    await until(() => test.server.counters.netInputBytes > WAITING_INPUT_BYTES_MAX + bytes);
-    // Others are served meanwhile.
-    const other = await test.connect();
-    for (let asked = 0; asked < 5; asked++) expect(await other.ask("PING")).toBe("+PONG\r\n");
-    const { commandsProcessed, netInputBytes } = test.server.counters;
-    expect(commandsProcessed - 5).toBe(Math.ceil(bytes / one.length));
-    expect(netInputBytes).toBeLessThan(5 * WAITING_INPUT_BYTES_MAX);
-  });
+  ])(
+    "pipelined %j requests still run for up to %d bytes of input, and little more input is read",
+    async (words, bytes) => {
+      const test = await startSpent();
+      const client = await test.connect();
+      const one = request(...words);
+      client.write(one.repeat(Math.ceil((8 * WAITING_INPUT_BYTES_MAX) / one.length)));
+      await until(() => test.server.counters.netInputBytes > WAITING_INPUT_BYTES_MAX + bytes);
+      // Other clients are still served.
+      const other = await test.connect();
+      for (let asked = 0; asked < 5; asked++) expect(await other.ask("PING")).toBe("+PONG\r\n");
+      const { commandsProcessed, netInputBytes } = test.server.counters;
+      expect(commandsProcessed - 5).toBe(Math.ceil(bytes / one.length));
+      expect(netInputBytes).toBeLessThan(5 * WAITING_INPUT_BYTES_MAX);
+    },
+  );
 
   it.each([
     ["empty lines", "\n", 0],
     ["empty requests", "*0\r\n", 0],
     ["writes", "set k v\n", PASSING_BRIEF_BYTES / 8],
-  ])("an unauthenticated client's %s wait too", async (_, one, answerCount) => {
+  ])("an unauthenticated client's %s wait too", async (_, one, replyCount) => {
     const test = await startSpent({ requirepass: "secret" });
     const client = await test.connect();
     client.write(one.repeat(8 * WAITING_INPUT_BYTES_MAX));
@@ -130,28 +133,31 @@ describe("While the tick's time budget is spent", () => {
     const other = await test.connect();
     for (let asked = 0; asked < 5; asked++) expect(await other.ask("PING")).toMatch(/^-NOAUTH/);
     expect(test.server.counters.netInputBytes).toBeLessThan(5 * WAITING_INPUT_BYTES_MAX);
-    expect(test.server.counters.errorReplies - 5).toBe(answerCount);
+    expect(test.server.counters.errorReplies - 5).toBe(replyCount);
   });
 
-  it.each([16 * 1024, 1024 * 1024])("a value of %d bytes is read once", async (sizeBytes) => {
-    const test = await startSpent();
-    const [client, other] = [await test.connect(), await test.connect()];
-    await other.ask("SETRANGE", "k", String(sizeBytes - 1), "x");
-    client.send("GET k", "GET k");
-    await client.reply();
-    await other.ask("PING");
-    expect(test.server.counters.commandsProcessed).toBe(3);
-  });
+  it.each([16 * 1024, 1024 * 1024])(
+    "only one of two pipelined reads of a %d-byte value runs",
+    async (sizeBytes) => {
+      const test = await startSpent();
+      const [client, other] = [await test.connect(), await test.connect()];
+      await other.ask("SETRANGE", "k", String(sizeBytes - 1), "x");
+      client.send("GET k", "GET k");
+      await client.reply();
+      await other.ask("PING");
+      expect(test.server.counters.commandsProcessed).toBe(3);
+    },
+  );
 });
 
-it("waiting clients resume in order while there is time, and requeue at the back", () => {
+it("waiting clients resume in order while time remains, and go to the back of the queue if they must wait again", () => {
   const ends: (() => void)[] = [];
   const turns = new ClientTurns(10, (run) => ends.push(run));
   const ran: string[] = [];
   const spend = (tookMs: number): void => {
     turns.begin(1000);
     turns.end(1000 + tookMs);
-    // Time spent outside a request, such as in apply, does not count.
+    // Time that is spent outside a request, such as in applying log entries, does not count against the budget.
     turns.reach(5000);
   };
   spend(1);
@@ -180,19 +186,22 @@ it.each([
   [1, 10],
   [40, 40],
   [5000, 100],
-])("after %d ms of writing to subscribers, one tick gets a budget of %d ms", (tookMs, turnMs) => {
-  const ends: (() => void)[] = [];
-  const turns = new ClientTurns(10, (run) => ends.push(run));
-  const lengthOfTurn = (): number => {
-    let spentMs = 0;
-    for (turns.begin(0); !turns.isSpent;) turns.reach(++spentMs);
-    turns.end(spentMs);
-    ends.shift()!();
-    return spentMs;
-  };
-  turns.stretch(tookMs);
-  expect([lengthOfTurn(), lengthOfTurn(), lengthOfTurn()]).toEqual([10, turnMs, 10]);
-});
+])(
+  "after %d ms of writing to subscribers, a single later tick gets a budget of %d ms for requests",
+  (tookMs, turnMs) => {
+    const ends: (() => void)[] = [];
+    const turns = new ClientTurns(10, (run) => ends.push(run));
+    const budgetOfTick = (): number => {
+      let spentMs = 0;
+      for (turns.begin(0); !turns.isSpent;) turns.reach(++spentMs);
+      turns.end(spentMs);
+      ends.shift()!();
+      return spentMs;
+    };
+    turns.stretch(tookMs);
+    expect([budgetOfTick(), budgetOfTick(), budgetOfTick()]).toEqual([10, turnMs, 10]);
+  },
+);
 
 it("reports the time spent writing to subscribers to the scheduler", async () => {
   const test = await startTestServer();

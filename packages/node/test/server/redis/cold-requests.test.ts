@@ -1,4 +1,4 @@
-/** Requests that are held while their values are read from disk. */
+/** Tests requests that wait while their values are read from disk. */
 import { describe, expect, it, vi } from "vitest";
 import { READ_AHEAD_REQUESTS_MAX } from "../../../src/server/redis/dispatch/cold-request.ts";
 import type { StateMachine } from "../../../src/engine/state-machine/state-machine.ts";
@@ -9,7 +9,7 @@ import { until } from "./support/until.ts";
 const MIB = 1024 * 1024;
 const CONFIGURATION = { voters: ["a"], votersOutgoing: [], learners: [] };
 
-/** Each key has a string of the given length on disk, which ends with "v". */
+/** Starts a server on which each key has a string on disk that has the given length and ends with "v". */
 async function withColdValues(lengths: Readonly<Record<string, number>>) {
   const test = await startTestServer();
   const { replica } = test;
@@ -32,7 +32,7 @@ async function withColdValues(lengths: Readonly<Record<string, number>>) {
   cold.moveToDisk(...Object.keys(lengths));
   const { store } = cold;
   const reading = (count = 1): Promise<void> => until(() => store.pending.length >= count);
-  /** Completes the reads, and lets the server resume their requests as the end of a round does. */
+  /** Completes the disk reads, and lets the server resume the waiting requests, as it does at the end of a replica round. */
   const finish = async (): Promise<void> => {
     await reading();
     store.finish();
@@ -52,8 +52,8 @@ async function withColdValues(lengths: Readonly<Record<string, number>>) {
 const V = "$1\r\nv\r\n";
 const last = (key: string): string => `GETRANGE ${key} -1 -1`;
 
-describe("a request for a cold value", () => {
-  it("holds up only its own connection, and keeps the order and the modes of its replies", async () => {
+describe("a request for a cold value (a value that was moved to disk)", () => {
+  it("delays only its own connection, whose replies keep their order and CLIENT REPLY modes", async () => {
     const { cold, client, other, reading, finish } = await withColdValues({ a: 300, b: 300 });
     client.send("SET x 1", "CLIENT REPLY SKIP", last("a"), "APPEND b w", last("a"), "PING");
     await reading();
@@ -64,7 +64,7 @@ describe("a request for a cold value", () => {
     expect(cold.tier.blockingReads).toBe(0);
   });
 
-  it("is held at EXEC and not while it is queued", async () => {
+  it("in a transaction waits for the disk at EXEC, not while it is queued", async () => {
     const { cold, client, finish } = await withColdValues({ a: 300 });
     client.send("MULTI", last("a"));
     await client.expectBytes("+OK\r\n+QUEUED\r\n");
@@ -75,7 +75,7 @@ describe("a request for a cold value", () => {
     expect(cold.tier.blockingReads).toBe(0);
   });
 
-  it("sees a write, a pause and a revocation that come while it waits", async () => {
+  it("is affected by a write, a CLIENT PAUSE or a revoked permission that arrives while it waits", async () => {
     const { client, other, reading, finish, test } = await withColdValues({
       a: 300,
       b: 300,
@@ -100,7 +100,7 @@ describe("a request for a cold value", () => {
     expect(await client.reply()).toMatch(/^-NOPERM/);
   });
 
-  it("is confirmed by the leader once, and keeps a value that is too large for the cache", async () => {
+  it("needs only one confirmation from the leader and one disk read, even if the value is too large for the cache", async () => {
     const { cold, client, finish, test } = await withColdValues({ large: 2 * MIB });
     await client.ask("FERRITE.CONSISTENCY", "LINEARIZABLE");
     client.send(last("large"));
@@ -111,7 +111,7 @@ describe("a request for a cold value", () => {
     expect(cold.tiering.facts()).toMatchObject({ blockingReads: 0, cacheHits: 0, cacheMisses: 1 });
   });
 
-  it("shares one disk read with other clients, and is counted and monitored once", async () => {
+  it("shares one disk read with other clients, and appears once in the statistics and in MONITOR", async () => {
     const { cold, client, other, finish, reading, test } = await withColdValues({ a: 300 });
     const monitor = await test.connect();
     await monitor.ask("MONITOR");
@@ -126,7 +126,7 @@ describe("a request for a cold value", () => {
     expect(await monitor.reply()).toContain("INFO");
   });
 
-  it("gets IOERR if its own value is lost, but not if a read-ahead value is", async () => {
+  it("gets IOERR if its own value is lost, but not if a value that was read ahead is lost", async () => {
     const { cold, client, finish } = await withColdValues({ a: 300, lost: 300 });
     cold.store.files.delete(2);
     client.send(last("a"), "APPEND lost w", "DEL lost");
@@ -150,7 +150,7 @@ describe("a request for a cold value", () => {
     expect(await client.reply()).toBe(V);
   });
 
-  it("frees its share of the pinned memory when its client disconnects", async () => {
+  it("releases the memory that was reserved for its value when its client disconnects", async () => {
     const { cold, client, other, reading, test } = await withColdValues({ large: MIB, b: 300 });
     const id = (await client.ask("CLIENT", "ID")).slice(1, -2);
     client.send(last("large"));
@@ -187,7 +187,7 @@ describe("a request for a cold value", () => {
     expect(await client.reply()).toMatch(/^-ERR this user may run 2 commands/);
   });
 
-  it("is tracked if CLIENT CACHING came before it", async () => {
+  it("is tracked for client-side caching if CLIENT CACHING preceded it", async () => {
     const { client, other, finish } = await withColdValues({ a: 300 });
     await client.ask("HELLO", "3");
     await client.ask("CLIENT", "TRACKING", "ON", "OPTIN");
@@ -199,14 +199,14 @@ describe("a request for a cold value", () => {
     expect(await client.reply()).toContain("invalidate");
   });
 
-  it("reads ahead up to a number of requests and of bytes", async () => {
+  it("reads the values of later pipelined requests ahead, up to a limit of requests and of bytes", async () => {
     const keys = Array.from({ length: READ_AHEAD_REQUESTS_MAX + 2 }, (_, at) => `k${at}`);
     const lengths = Object.fromEntries(keys.map((key) => [key, 300]));
     const { cold, client, reading, finish } = await withColdValues({ ...lengths, large: 300_000 });
     client.send(...keys.map(last), last("large"));
     await finish();
     await reading();
-    // The second load is for the last small value alone.
+    // The second load reads only the last small value.
     expect(cold.store.readCount).toBe(1 + READ_AHEAD_REQUESTS_MAX + 1);
   });
 
@@ -230,7 +230,7 @@ describe("a request for a cold value", () => {
     expect(asked).toHaveBeenCalledWith("missing", true);
   });
 
-  it("does not read a hash to check its fields for expiry", async () => {
+  it("does not read a hash from disk to check its fields for expiry", async () => {
     const { cold, client, test } = await withColdValues({});
     const { replica } = test;
     await client.ask("HSET", "cold", "f", "v");

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { startTestServer } from "./support/test-server.ts";
 
-/** Calls by command. */
+/** Returns the number of calls of each command. */
 async function calls(client: {
   ask(...words: string[]): Promise<string>;
 }): Promise<Record<string, number>> {

@@ -13,7 +13,7 @@ it.each([
   ["client|pause", new Error("planted")],
   ["subscribe", new Error("planted")],
   ["get", new KeyspaceError("INVARIANT", "planted")],
-])("treats it as fatal if %s throws %s", (name, error) => {
+])("treats the error as fatal if the command %s throws %s", (name, error) => {
   const command = table.byName(name) as RunnableCommand;
   expect(() => commandThrew({} as ClientStream, command, error)).toThrow("planted");
 });

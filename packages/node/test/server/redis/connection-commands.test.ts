@@ -75,10 +75,10 @@ const GOLDEN: readonly (readonly [string, string])[] = [
 ];
 
 describe("connection and server commands", () => {
-  it.each(GOLDEN)("reply to %s as Redis does", async (line, answer) => {
+  it.each(GOLDEN)("reply to %s as Redis does", async (line, reply) => {
     const test = await startTestServer();
     const client = await test.connect();
-    expect(await client.ask(...line.split(" "))).toBe(answer);
+    expect(await client.ask(...line.split(" "))).toBe(reply);
   });
 });
 
@@ -105,15 +105,15 @@ describe("HELLO", () => {
   it("changes nothing if an option is wrong", async () => {
     const test = await startTestServer();
     const client = await test.connect();
-    const answer = await client.ask("HELLO", "3", "SETNAME", "me", "FOO");
-    expect(answer).toBe("-ERR Syntax error in HELLO option 'FOO'\r\n");
+    const reply = await client.ask("HELLO", "3", "SETNAME", "me", "FOO");
+    expect(reply).toBe("-ERR Syntax error in HELLO option 'FOO'\r\n");
     expect(await client.ask("CLIENT", "GETNAME")).toBe("$-1\r\n");
     expect(await client.ask("GET", "none")).toBe("$-1\r\n");
   });
 });
 
 describe("CLIENT", () => {
-  it("LIST shows each client in a line of Redis' fields", async () => {
+  it("LIST shows each client in one line with the same fields as Redis", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("CLIENT", "SETNAME", "me");
@@ -144,7 +144,7 @@ describe("CLIENT", () => {
     expect(await client.ask("CLIENT", "SETINFO", "lib-ver", "a b")).toBe(blanks);
   });
 
-  it("KILL closes other clients by address, ID, type and user, and spares the caller", async () => {
+  it("KILL closes other clients by address, ID, type and user, but not the caller", async () => {
     const test = await startTestServer();
     const killer = await test.connect();
     await killer.ask("PING");
@@ -168,7 +168,7 @@ describe("CLIENT", () => {
     expect(await killer.ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("KILL MAXAGE spares younger connections", async () => {
+  it("KILL MAXAGE does not close connections that are younger than the given age", async () => {
     const test = await startTestServer();
     const old = await test.connect();
     await old.ask("PING");
@@ -214,7 +214,7 @@ describe("CLIENT", () => {
     expect(await client.rest()).toBe("+RESET\r\n+OK\r\n");
   });
 
-  it("REPLY SKIP silences the next command only, be it read, write or error", async () => {
+  it("REPLY SKIP suppresses only the next command's reply, whether that command reads, writes or fails", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const skip = "CLIENT REPLY SKIP";
@@ -257,7 +257,7 @@ describe("CLIENT", () => {
 });
 
 describe("QUIT", () => {
-  it("replies after all earlier commands, and drops later ones", async () => {
+  it("replies after all earlier commands, and discards later commands", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     client.send("SET a 1", "GET a", "QUIT", "SET a 2", "PING");
@@ -266,7 +266,7 @@ describe("QUIT", () => {
     expect(await other.ask("GET", "a")).toBe("$1\r\n1\r\n");
   });
 
-  it("hides the client from others, even if it keeps its side of the connection open", async () => {
+  it("hides the client from other clients, even if it keeps its side of the connection open", async () => {
     const test = await startTestServer();
     const client = await test.connect({ allowHalfOpen: true });
     client.socket.removeAllListeners("end");

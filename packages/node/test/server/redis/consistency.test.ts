@@ -5,7 +5,7 @@ import { until } from "./support/until.ts";
 
 describe("reads", () => {
   it.each([["GET a"], ["MULTI", "GET a", "EXEC"], ["EVAL_RO return 0"], ["WATCH a"]])(
-    "of a session are confirmed until one has succeeded: %s",
+    "at the session level are confirmed by the leader until one of them has succeeded: %s",
     async (...requests) => {
       const test = await startTestServer();
       test.replica.readsNow = () => false;
@@ -22,7 +22,7 @@ describe("reads", () => {
     },
   );
 
-  it("of a session are confirmed again on a new leader, and local ones never", async () => {
+  it("at the session level are confirmed again after a leader change, and local reads are never confirmed", async () => {
     const test = await startTestServer();
     const [session, local] = [await test.connect(), await test.connect()];
     await session.ask("GET", "a");
@@ -37,7 +37,7 @@ describe("reads", () => {
     expect(await session.reply()).toBe("$-1\r\n");
   });
 
-  it("are refused when this node is too stale, unless they are local", async () => {
+  it("are refused when this node is too stale, unless their level is local", async () => {
     const test = await startTestServer();
     test.replica.staleness = "MASTERDOWN too stale";
     const client = await test.connect();
@@ -46,7 +46,7 @@ describe("reads", () => {
     expect(await client.ask("GET", "a")).toBe("$-1\r\n");
   });
 
-  it("that are linearizable wait for one confirmation for all that came together", async () => {
+  it("that are linearizable and arrive together share one confirmation from the leader", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("FERRITE.CONSISTENCY", "linearizable");
@@ -59,7 +59,7 @@ describe("reads", () => {
     expect(test.replica.confirmations.length).toBe(0);
   });
 
-  it("that are linearizable include those of SCRIPT and FUNCTION", async () => {
+  it("by SCRIPT and FUNCTION subcommands are also confirmed by the leader at the linearizable level", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("FERRITE.CONSISTENCY", "linearizable");
@@ -84,20 +84,23 @@ describe("reads", () => {
   it.each([
     ["nothing", []],
     ["no command on keys", ["PING"]],
-  ])("that are linearizable include the check of watched keys before %s", async (_, queued) => {
-    const test = await startTestServer();
-    const [client, other] = [await test.connect(), await test.connect()];
-    await client.ask("WATCH", "a");
-    await client.ask("FERRITE.CONSISTENCY", "linearizable");
-    for (const name of ["MULTI", ...queued]) await client.ask(name);
-    client.send("EXEC");
-    await until(() => test.replica.confirmations.length === 1);
-    await other.ask("SET", "a", "answered elsewhere before");
-    test.replica.confirm();
-    expect(await client.reply()).toBe("*-1\r\n");
-  });
+  ])(
+    "of watched keys are also confirmed by the leader at the linearizable level, if the transaction contains %s",
+    async (_, queued) => {
+      const test = await startTestServer();
+      const [client, other] = [await test.connect(), await test.connect()];
+      await client.ask("WATCH", "a");
+      await client.ask("FERRITE.CONSISTENCY", "linearizable");
+      for (const name of ["MULTI", ...queued]) await client.ask(name);
+      client.send("EXEC");
+      await until(() => test.replica.confirmations.length === 1);
+      await other.ask("SET", "a", "answered elsewhere before");
+      test.replica.confirm();
+      expect(await client.reply()).toBe("*-1\r\n");
+    },
+  );
 
-  it("R29 that arrive during a pending confirmation need their own", async () => {
+  it("(R29) that arrive while a confirmation from the leader is pending need their own confirmation", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("FERRITE.CONSISTENCY", "linearizable");
@@ -146,7 +149,7 @@ describe("reads", () => {
   });
 
   it.each(["linearizable", "session"])(
-    "of level %s are not confirmed by a write that fails",
+    "at the level %s are not confirmed by a write that fails",
     async (level) => {
       const test = await startTestServer();
       test.replica.autoCommit = false;
@@ -162,7 +165,7 @@ describe("reads", () => {
     },
   );
 
-  it("that follow a write use the time of its entry, at which a key has not expired yet", async () => {
+  it("that follow a write in a pipeline use the time of the write's log entry, and so find a key that expires later", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("SET", "lock", "held", "PX", "100");
@@ -176,7 +179,7 @@ describe("reads", () => {
     expect(await client.expectBytes("+OK\r\n$4\r\nheld\r\n")).toBe("+OK\r\n$4\r\nheld\r\n");
   });
 
-  it("that could not be confirmed all get the error, and the next ones ask again", async () => {
+  it("that the leader could not confirm all get the error, and later reads request a new confirmation", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("FERRITE.CONSISTENCY", "linearizable");
@@ -191,7 +194,7 @@ describe("reads", () => {
     expect(await client.reply()).toBe("$-1\r\n");
   });
 
-  it("that could not be confirmed count as refused, also as a transaction", async () => {
+  it("that the leader could not confirm are counted as refused, also inside a transaction", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("FERRITE.CONSISTENCY", "linearizable");
@@ -245,7 +248,7 @@ describe("FERRITE.CONSISTENCY", () => {
     expect(await client.ask("FERRITE.CONSISTENCY", "bounded", "5", "x")).toBe(error);
   });
 
-  it("takes a bound in milliseconds, or the configured one", async () => {
+  it("takes a staleness bound in milliseconds, or uses the configured bound", async () => {
     const test = await startTestServer({ config: { readBoundMs: 750 } });
     const client = await test.connect();
     expect(await client.ask("FERRITE.CONSISTENCY", "bounded", "200")).toBe("+OK\r\n");
@@ -309,7 +312,7 @@ describe("FERRITE.CONSISTENCY", () => {
 });
 
 describe("WAIT", () => {
-  it("waits for the connection's last write, and holds later commands", async () => {
+  it("waits for the connection's last write, and delays later commands", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("SET", "a", "1");
@@ -357,9 +360,9 @@ describe("WAIT", () => {
     [["0", "-1"], "-ERR timeout is negative\r\n"],
     [["0", "x"], "-ERR timeout is not an integer or out of range\r\n"],
     [["0", "9999999999999999999"], "-ERR timeout is not an integer or out of range\r\n"],
-  ])("refuses %j as Redis does", async (words, answer) => {
+  ])("refuses %j as Redis does", async (words, reply) => {
     const test = await startTestServer();
     const client = await test.connect();
-    expect(await client.ask("WAIT", ...words)).toBe(answer);
+    expect(await client.ask("WAIT", ...words)).toBe(reply);
   });
 });

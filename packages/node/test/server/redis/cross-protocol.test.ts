@@ -34,7 +34,7 @@ describe("A cross-protocol request from a browser (S22)", () => {
     "Host:x\r\n",
     "SET Host: POST\r\n",
     "PING\r\n",
-  ])("is not detected in normal commands: %j", (bytes) => {
+  ])("is not mistakenly detected in an ordinary command: %j", (bytes) => {
     expect(isDetected(bytes)).toBe(false);
   });
 });

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { directSocket, type ByteStream } from "../../../src/server/redis/sockets/byte-stream.ts";
 import { until } from "./support/until.ts";
 
-/** More than the kernel buffers for a client that does not read. */
+/** This size is more than the kernel buffers for a client that does not read. */
 const LARGE_BYTES = 16 * 1024 * 1024;
 
 const folder = mkdtempSync(join(tmpdir(), "ferrite-direct-"));
@@ -51,7 +51,7 @@ function pattern(length: number, seed: number): Buffer {
   return bytes;
 }
 
-/** Throws as under Node's permission model. */
+/** Throws the error that Node.js throws under its permission model. */
 function refuse(): never {
   throw new Error("access denied");
 }
@@ -60,10 +60,10 @@ function text(): string {
   return Buffer.concat(received).toString();
 }
 
-describe("a socket that is written to through its handle", () => {
+describe("a socket that is written to directly through its native handle", () => {
   beforeEach(() => connectTo());
 
-  it("is a separate stream, because this Node.js version supports direct writes", () => {
+  it("is wrapped in a separate stream, which shows that this Node.js version supports direct writes", () => {
     expect(stream).not.toBe(accepted);
   });
 
@@ -84,7 +84,7 @@ describe("a socket that is written to through its handle", () => {
       const bytes = Buffer.from(reply);
       stream.write(bytes, noteDone);
       expect(stream.writableLength).toBe(0);
-      // The buffer is free again.
+      // The caller may reuse its buffer as soon as the write has completed.
       bytes.fill("x");
     }
     expect(done).toEqual([null, null, null]);
@@ -113,7 +113,7 @@ describe("a socket that is written to through its handle", () => {
     expect(all.toString("latin1", LARGE_BYTES)).toBe(end);
   });
 
-  it("keeps the order and completes each write once, through hundreds of full buffers", async () => {
+  it("keeps the order and completes each write once, although the kernel buffer fills up hundreds of times", async () => {
     const size = 3 * 1024 * 1024;
     let arrived = 0;
     client.removeAllListeners("data");
@@ -134,7 +134,7 @@ describe("a socket that is written to through its handle", () => {
     expect(done).toHaveLength(200 + 67);
   });
 
-  it("ends its side only after the pending bytes", async () => {
+  it("sends its FIN only after the pending bytes", async () => {
     client.pause();
     const ended = once(client, "end");
     stream.write(pattern(LARGE_BYTES, 2), noteDone);
@@ -146,7 +146,7 @@ describe("a socket that is written to through its handle", () => {
     expect(done).toEqual([null]);
   });
 
-  it("fails a write that destroy cancelled, and all later ones", async () => {
+  it("fails a write that destroy() cancelled, and all later writes", async () => {
     client.pause();
     stream.write(pattern(LARGE_BYTES, 3), noteDone);
     stream.destroy();

@@ -7,7 +7,10 @@ const NIL = "$-1\r\n";
 const VALUE = "$1\r\nv\r\n";
 const READ_ONLY = "return(redis.call('GET',KEYS[1]))";
 
-/** `k` and field `f` of `h` expire 100 ms after the log's time, and 1 ms before the node's. Reads need no leader confirmation. */
+/**
+ * Sets up `k` and field `f` of `h` to expire 100 ms after the log's time, which is 1 ms before the node's time. Reads need no
+ * leader confirmation.
+ */
 async function expiring(...level: readonly string[]) {
   const test = await startTestServer();
   const { replica } = test;
@@ -24,7 +27,7 @@ async function expiring(...level: readonly string[]) {
   const reader = await test.connect();
   await reader.ask("FERRITE.CONSISTENCY", ...level);
 
-  /** Removes the expiry with writes that were timestamped before it. */
+  /** Removes the expiry times, with writes whose timestamps are before the expiry. */
   const renew = async (): Promise<void> => {
     replica.nowMs -= 2;
     expect(await writer.ask("PERSIST", "k")).toBe(":1\r\n");
@@ -48,7 +51,7 @@ const READS = [
 ];
 
 it.each(READS)(
-  "$requests finds a value whose expiry was removed in time",
+  "$requests finds a value whose expiry time was removed before it was reached",
   async ({ requests, before }) => {
     const { reader, renew, waits, confirm } = await expiring("linearizable");
     reader.send(...requests);
@@ -59,7 +62,7 @@ it.each(READS)(
   },
 );
 
-it.each(READS)("$requests misses a value that has expired", async ({ requests, before }) => {
+it.each(READS)("$requests does not find a value that has expired", async ({ requests, before }) => {
   const { reader, waits, confirm } = await expiring("lease");
   reader.send(...requests);
   await waits();
@@ -68,7 +71,7 @@ it.each(READS)("$requests misses a value that has expired", async ({ requests, b
 });
 
 it.each(READS)(
-  "$requests waits once, and uses the log's time if that is still behind",
+  "$requests waits once for the log's time to advance, and then uses that time even if it is still behind the node's clock",
   async (read) => {
     const { reader, agreedMs, waits, confirm } = await expiring("linearizable");
     reader.send(...read.requests);
@@ -80,7 +83,7 @@ it.each(READS)(
   },
 );
 
-it("a read is refused when the time is not confirmed", async () => {
+it("a read is refused if the leader does not confirm the time", async () => {
   const { reader, agreedMs, waits, confirm } = await expiring("lease");
   reader.send("GET k");
   await waits();
@@ -89,7 +92,7 @@ it("a read is refused when the time is not confirmed", async () => {
   expect(await reader.ask("GET", "later")).toBe(VALUE);
 });
 
-it("reads do not wait for other keys, or for keys that have expired by the log's time too", async () => {
+it("reads do not wait if their key is not expiring, or has also expired by the log's time", async () => {
   const { replica, reader } = await expiring("linearizable");
   expect(await reader.ask("MGET", "later", "none")).toBe(`*2\r\n${VALUE}${NIL}`);
   replica.agreedMs = replica.nowMs;
@@ -98,7 +101,7 @@ it("reads do not wait for other keys, or for keys that have expired by the log's
 });
 
 it.each([[["session"]], [["local"]], [["bounded", "500"]]])(
-  "%j uses the node's clock",
+  "a read at the consistency level %j decides expiry by the node's clock",
   async (level) => {
     const { reader } = await expiring(...level);
     expect(await reader.ask("GET", "k")).toBe(NIL);

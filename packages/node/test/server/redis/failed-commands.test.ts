@@ -13,13 +13,21 @@ function failed(command: string, code: string): string[] {
   return [`command.dangerous success ${command}`, `command.failed failure ${command} ${code}`];
 }
 
-describe("the audit log of a dangerous command", () => {
+describe("the audit log, for a dangerous command,", () => {
   it.each([
     ["a write", ["RESTORE k 0 damaged"], failed("restore", "ERR")],
     ["a read", ["SET k v", "SORT_RO k"], failed("sort_ro", "WRONGTYPE")],
-    ["an edge command", ["CLIENT KILL 127.0.0.1:1"], failed("client|kill", "ERR")],
-    ["one with a deferred reply", ["CONFIG REWRITE"], failed("config|rewrite", "ERR")],
-    ["one under CLIENT REPLY OFF", ["CLIENT REPLY OFF", "FLUSHALL now"], failed("flushall", "ERR")],
+    [
+      "a command that does not use the keyspace",
+      ["CLIENT KILL 127.0.0.1:1"],
+      failed("client|kill", "ERR"),
+    ],
+    ["a command with a deferred reply", ["CONFIG REWRITE"], failed("config|rewrite", "ERR")],
+    [
+      "a command under CLIENT REPLY OFF",
+      ["CLIENT REPLY OFF", "FLUSHALL now"],
+      failed("flushall", "ERR"),
+    ],
     [
       "parts of a transaction",
       ["SET k v", "MULTI", "SORT k", "SORT_RO k", "FLUSHDB", "EXEC"],
@@ -29,8 +37,12 @@ describe("the audit log of a dangerous command", () => {
         "command.dangerous success flushdb",
       ],
     ],
-    ["no command that succeeds", ["FLUSHALL", "NOSUCH"], ["command.dangerous success flushall"]],
-    ["no command that is not dangerous", ["SET k v", "INCR k"], []],
+    [
+      "no command that has succeeded",
+      ["FLUSHALL", "NOSUCH"],
+      ["command.dangerous success flushall"],
+    ],
+    ["dangerous commands only", ["SET k v", "INCR k"], []],
   ])("records the failure of %s", async (_, requests, expected) => {
     const test = await startTestServer();
     const client = await test.connect();
@@ -48,10 +60,10 @@ describe("the audit log of a dangerous command", () => {
     test.replica.staleness = "MASTERDOWN too old";
     await client.ask("KEYS", "*");
     test.replica.autoCommit = false;
-    const answer = client.ask("FLUSHDB");
+    const reply = client.ask("FLUSHDB");
     await until(() => test.replica.pending.length === 1);
     test.replica.fail("UNKNOWNOUTCOME maybe");
-    await answer;
+    await reply;
     expect(auditLogOf(test)).toEqual([
       ...failed("flushall", "CLUSTERDOWN"),
       ...failed("keys", "MASTERDOWN"),
@@ -66,7 +78,7 @@ describe("the audit log of a dangerous command", () => {
     expect(auditLogOf(test)).toEqual(failed("acl|dryrun", "ERR"));
   });
 
-  it("in a script is not flooded by repeats, and a failure does not hide a later success", async () => {
+  it("is not flooded if a script repeats the command, and records a success that follows a failure", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const script = `for i = 1, 100 do redis.pcall('FLUSHALL', 'now') end

@@ -1,4 +1,7 @@
-/** When a shard computes its part of another node's search. The results are tested in test/e2e/shards/search.test.ts. */
+/**
+ * Tests when a shard may compute its part of a search that another node coordinates. The results are tested in
+ * test/e2e/shards/search.test.ts.
+ */
 import { expect, it } from "vitest";
 import { NO_SHARDS, type CallHandler } from "../../../src/cluster/shards/shards-view.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
@@ -36,7 +39,7 @@ async function startShard() {
   return { replica, users, setUser, ask };
 }
 
-it("A shard searches only after a read index, unless the level is local", async () => {
+it("A shard searches only after a ReadIndex confirmation, unless the consistency level is local", async () => {
   const { replica, ask } = await startShard();
   expect(ask()).toEqual([RAN]);
   const confirmed = ask({ consistency: "session" });
@@ -47,7 +50,7 @@ it("A shard searches only after a read index, unless the level is local", async 
   expect([confirmed, refused]).toEqual([[RAN], ["CLUSTERDOWN no leader"]]);
 });
 
-it("A shard refuses if its users are older than the caller's, or no longer allow the search", async () => {
+it("A shard refuses a search if its user table is older than the caller's, or no longer allows the search", async () => {
   const { users, setUser, ask } = await startShard();
   expect(ask({ aclRevision: users.revision + 1 })[0]).toMatch(/^CLUSTERDOWN .*ACL/);
   expect(ask({ userId: 999 })[0]).toMatch(/^NOAUTH/);
@@ -64,7 +67,7 @@ it.each([
   { request: Buffer.from("*3\r\n") },
   { request: "text" },
   { aclRevision: null },
-])("A shard runs nothing but a well-formed search (%#)", async (changes) => {
+])("A shard refuses any request that is not a well-formed search (%#)", async (changes) => {
   const { ask } = await startShard();
   expect(ask(changes)).toEqual(["ERR a shard received a malformed request"]);
 });

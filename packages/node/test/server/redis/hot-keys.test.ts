@@ -14,7 +14,7 @@ function bytesByKey({ server }: TestServer): Record<string, number> {
 }
 
 describe("HOTKEYS", () => {
-  it("counts every call of a brief command while it is active, and times only a sample otherwise", async () => {
+  it("times every call of a brief command while it is active, and only a sample of calls otherwise", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const timesEveryCall = (): boolean =>
@@ -48,7 +48,7 @@ describe("HOTKEYS", () => {
     expect(test.server.watch.hotKeys.isOn).toBe(false);
   });
 
-  it("attributes a sample to keys, and everything to the total", async () => {
+  it("attributes only the sampled calls to keys, and all calls to the total", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("HOTKEYS", "START", "METRICS", "1", "NET", "SAMPLE", "4");
@@ -61,8 +61,8 @@ describe("HOTKEYS", () => {
   });
 });
 
-describe("the heaviest keys", () => {
-  it("are found among any number of light ones, with bounded memory and error", () => {
+describe("the tracker of the most heavily used keys", () => {
+  it("finds them among any number of rarely used keys, with bounded memory and a bounded error", () => {
     const keys = new HeaviestKeys();
     const LIGHT_KEYS = 100 * KEPT_KEYS;
     for (let index = 0; index < LIGHT_KEYS; index++) {
@@ -79,7 +79,7 @@ describe("the heaviest keys", () => {
     }
   });
 
-  it("truncate long names without merging them", () => {
+  it("truncates long key names without merging different keys", () => {
     const keys = new HeaviestKeys();
     const prefix = "\u00ff".repeat(KEY_NAME_BYTES_MAX);
     const long = prefix + "x".repeat(1_000_000);

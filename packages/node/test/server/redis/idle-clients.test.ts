@@ -12,7 +12,7 @@ function clientsAfter(test: TestServer, passedMs: number): number {
 }
 
 it.each(["SUBSCRIBE a", "PSUBSCRIBE a*", "SSUBSCRIBE a", "MONITOR"])(
-  "a client does not time out while it listens: %s",
+  "a client does not time out while it listens for messages: %s",
   async (command) => {
     const test = await startTestServer({ config });
     const client = await test.connect();
@@ -23,7 +23,7 @@ it.each(["SUBSCRIBE a", "PSUBSCRIBE a*", "SSUBSCRIBE a", "MONITOR"])(
   },
 );
 
-it("a blocked client's idle time starts at its reply", async () => {
+it("a blocked client's idle time starts when it gets its reply", async () => {
   const test = await startTestServer({ config });
   const client = await test.connect();
   client.send("WAIT 1 0");

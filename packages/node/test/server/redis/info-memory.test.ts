@@ -3,7 +3,7 @@ import { infoOf } from "./support/info-fields.ts";
 import { startTestServer } from "./support/test-server.ts";
 
 describe("INFO", () => {
-  it("shows keys, expiries and memory", async () => {
+  it("shows the number of keys, the number of keys with an expiry, and the memory used", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const empty = await infoOf(test, "keyspace");
@@ -25,7 +25,7 @@ describe("INFO", () => {
     );
   });
 
-  it("rejects writes exactly when used_memory exceeds maxmemory, and keeps its peak", async () => {
+  it("shows used_memory above maxmemory exactly when writes are rejected, and keeps the peak value", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("SET", "a", "v".repeat(100_000));
@@ -55,7 +55,7 @@ describe("INFO", () => {
     expect(await client.ask("SET", "b", "1")).toBe("+OK\r\n");
   });
 
-  it("counts scripts and functions", async () => {
+  it("includes the memory of scripts and functions", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const register = (name: string): string => `redis.register_function('${name}', function() end)`;

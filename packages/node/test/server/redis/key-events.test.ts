@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { KeyEvent } from "../../../src/engine/commands/key-event.ts";
 import { KeyEvents, type KeyListener } from "../../../src/server/redis/key-events.ts";
 
-test("notifies each listener of key changes until it leaves", () => {
+test("notifies each listener of key changes until the listener is removed", () => {
   const keyEvents = new KeyEvents();
   const received: string[] = [];
   const bytes = Buffer.from("a key");
@@ -39,7 +39,7 @@ test("notifies each listener of key changes until it leaves", () => {
   ]);
 });
 
-test("a listener that leaves during a notification does not make others miss it", () => {
+test("removing a listener during a notification does not make other listeners miss the notification", () => {
   const keyEvents = new KeyEvents();
   let received = 0;
   const leaving: KeyListener = {

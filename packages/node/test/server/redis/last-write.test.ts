@@ -20,7 +20,7 @@ class RecordingSocket extends Duplex {
     this.#noDelay = noDelay;
   }
 
-  /** Completes the pending write, and stops holding later ones. */
+  /** Completes the pending write, and lets later writes complete without being held. */
   catchUp(): void {
     this.#isSlow = false;
     this.#done();
@@ -41,7 +41,7 @@ class RecordingSocket extends Duplex {
   }
 }
 
-/** The client has sent `first`, whose reply is being written, and the stopping server waits for one more request. */
+/** Returns a stopping server that waits for one more request. Its client has sent `first`, whose reply is still being written. */
 async function atLastCall(first: string) {
   const { server } = await startTestServer();
   const socket = new RecordingSocket();
@@ -63,7 +63,7 @@ async function atLastCall(first: string) {
 }
 
 it.each(["before the request", "before its reply is due", "later"])(
-  "the last byte is delayed if the previous write completes %s",
+  "the last byte of the last reply is held back for the FIN if the previous write completes %s",
   async (when) => {
     const { socket, stopped } = await atLastCall("PING\r\n");
     if (when === "before the request") socket.catchUp();
@@ -75,7 +75,7 @@ it.each(["before the request", "before its reply is due", "later"])(
   },
 );
 
-it("nothing is delayed for a tracking client", async () => {
+it("no byte is held back for a tracking client", async () => {
   const { socket, stopped } = await atLastCall("HELLO 3\r\nCLIENT TRACKING ON\r\n");
   socket.catchUp();
   socket.push("PING\r\n");

@@ -8,7 +8,7 @@ function histogram(microseconds: readonly number[]): LatencyHistogram {
   return latency;
 }
 
-it("has the numbers that redis-server 7.0 shows for the same durations", () => {
+it("shows the same numbers as redis-server 7.0 for the same durations", () => {
   const latency = histogram([7, 7, 10, 10]);
   expect(latency.shares()).toEqual([
     [8, 0.5],

@@ -27,7 +27,7 @@ async function started(): Promise<{
 }
 
 describe("FAILOVER", () => {
-  it("requests a transfer to any member, and replies when it is accepted", async () => {
+  it("requests a leadership transfer to any member, and replies when the transfer is accepted", async () => {
     const { ask, server } = await started();
     expect(await ask("FAILOVER")).toBe("+OK\r\n");
     expect(server.replica.leadership.asked).toEqual([
@@ -43,7 +43,7 @@ describe("FAILOVER", () => {
     ]);
   });
 
-  it("cancels with ABORT", async () => {
+  it("cancels the transfer with ABORT", async () => {
     const { ask, server } = await started();
     expect(await ask("FAILOVER", "ABORT")).toBe("+OK\r\n");
     expect(server.replica.leadership.asked[0]?.operation).toEqual({ kind: "cancel" });
@@ -81,7 +81,7 @@ describe("FAILOVER", () => {
     expect(await ask("FAILOVER")).toBe(reply);
   });
 
-  it("is shown in INFO", async () => {
+  it("has its progress shown in INFO", async () => {
     const { ask, server } = await started();
     expect(await ask("INFO", "replication")).toContain("master_failover_state:no-failover");
     server.replica.leadership.handingOver = true;
@@ -136,7 +136,7 @@ describe("FERRITE.LEADER", () => {
     expect(await ask("FERRITE.LEADER", "TRANSFER")).toMatch(reply);
   });
 
-  it("passes on STEPDOWN and CANCEL", async () => {
+  it("forwards STEPDOWN and CANCEL to the leadership control", async () => {
     const { ask, server } = await started();
     expect(await ask("FERRITE.LEADER", "STEPDOWN")).toBe("+OK\r\n");
     expect(await ask("FERRITE.LEADER", "CANCEL")).toBe("+OK\r\n");

@@ -7,7 +7,7 @@ import { FEATURE_LEVEL_MIN, RELEASED_LEVEL } from "../../../src/engine/feature-l
 const TABLE = createCommandTable();
 const command = (name: string): RunnableCommand => TABLE.byName(name) as RunnableCommand;
 
-describe("the level gate", () => {
+describe("the check of commands against the cluster's feature level", () => {
   it("refuses a command that not all members know, and says what to do (O13)", () => {
     let level = RELEASED_LEVEL;
     const gate = new LevelGate(() => level);
@@ -21,11 +21,14 @@ describe("the level gate", () => {
     expect(gate.refusal(newer)).toBeNull();
   });
 
-  it.each([FEATURE_LEVEL_MIN, RELEASED_LEVEL - 1])("refuses all writes at level %i", (level) => {
-    const gate = new LevelGate(() => level);
-    for (const name of ["set", "blpop", "eval", "fcall", "json.get"])
-      expect(gate.refusal(command(name)), name).toMatch(/^LOADING .* a release before 0\.3\.0$/);
-    for (const name of ["get", "info", "ferrite.status"])
-      expect(gate.refusal(command(name))).toBeNull();
-  });
+  it.each([FEATURE_LEVEL_MIN, RELEASED_LEVEL - 1])(
+    "refuses all writes at feature level %i",
+    (level) => {
+      const gate = new LevelGate(() => level);
+      for (const name of ["set", "blpop", "eval", "fcall", "json.get"])
+        expect(gate.refusal(command(name)), name).toMatch(/^LOADING .* a release before 0\.3\.0$/);
+      for (const name of ["get", "info", "ferrite.status"])
+        expect(gate.refusal(command(name))).toBeNull();
+    },
+  );
 });

@@ -23,15 +23,15 @@ describe("malformed RESP", () => {
       "x".repeat(70_000),
       "-ERR Protocol error: too big inline request\r\n",
     ],
-  ])("S21 with %s gets an error and closes the connection", async (_what, bytes, answer) => {
+  ])("S21 with %s gets an error and closes the connection", async (_what, bytes, expectedReply) => {
     const test = await startTestServer();
     const client = await test.connect();
     client.write(`PING\r\n${bytes}`);
-    expect(await client.rest()).toBe(`+PONG\r\n${answer}`);
+    expect(await client.rest()).toBe(`+PONG\r\n${expectedReply}`);
     expect(test.server.counters.protocolErrors).toBe(1);
   });
 
-  it("gets its error after the replies to earlier writes", async () => {
+  it("gets its error only after the replies to earlier writes", async () => {
     const test = await startTestServer();
     test.replica.autoCommit = false;
     const client = await test.connect();
@@ -43,7 +43,7 @@ describe("malformed RESP", () => {
     );
   });
 
-  it("follows proto-max-bulk-len when it is changed", async () => {
+  it("is detected with the new proto-max-bulk-len after that setting is changed", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     expect(await client.ask("PING")).toBe("+PONG\r\n");
@@ -68,11 +68,11 @@ describe("a client that has not authenticated", () => {
       "*2\r\n$4\r\nAUTH\r\n$16385\r\n",
       "-ERR Protocol error: unauthenticated bulk length\r\n",
     ],
-  ])("S20 is limited to small requests: %s", async (_what, bytes, answer) => {
+  ])("S20 is limited to small requests: %s", async (_what, bytes, expectedReply) => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     client.write(bytes);
-    expect(await client.rest()).toBe(answer);
+    expect(await client.rest()).toBe(expectedReply);
   });
 
   it("S20 may send large requests once it has authenticated", async () => {
@@ -100,7 +100,7 @@ describe("a client that has not authenticated", () => {
   });
 });
 
-describe("a client that has not authenticated, in one unfinished request", () => {
+describe("a client that has not authenticated and sends one endless request", () => {
   it("S20 is closed when it exceeds the input limit for unauthenticated clients", async () => {
     const config = { requirepass: "secret" };
     const test = await startTestServer({ config, limits: { unauthenticatedInputBytesMax: 1000 } });
@@ -111,7 +111,7 @@ describe("a client that has not authenticated, in one unfinished request", () =>
   });
 });
 
-describe("a client that never reads", () => {
+describe("a client that does not read its replies", () => {
   it("is closed when its pending replies exceed the output limit", async () => {
     const test = await startTestServer({ config: { clientOutputBufferBytesMax: MEBIBYTE } });
     const client = await test.connect();
@@ -141,7 +141,7 @@ describe("a client that never reads", () => {
     expect(test.warnings).toEqual(["closing client that does not read its replies"]);
   });
 
-  it("is closed in the middle of a read event, before one event can fill memory", async () => {
+  it("is closed while its pipeline is still being processed, before the replies to one socket read can fill memory", async () => {
     const test = await startTestServer({ config: { clientOutputBufferBytesMax: 4 * MEBIBYTE } });
     const setter = await test.connect();
     await setter.ask("SET", "k", "v".repeat(MEBIBYTE));
@@ -184,7 +184,7 @@ describe("a client that never reads", () => {
     expect(test.warnings).toEqual(["closing client that does not read its replies"]);
   });
 
-  it("but resumes in time gets all replies in order", async () => {
+  it("gets all replies in order if it resumes reading in time", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const value = "v".repeat(100_000);
@@ -207,7 +207,7 @@ describe("a client that sends too much", () => {
     expect(test.warnings).toEqual(["closing client that reached the query buffer limit"]);
   });
 
-  it("while it is blocked is not read any further, and is served later", async () => {
+  it("while it is blocked is not read from any further, and is served later", async () => {
     const test = await startTestServer({ limits: { pausedInputBytesMax: 100_000 } });
     const client = await test.connect();
     const waiting = client.ask("WAIT", "1", "0");
@@ -225,7 +225,7 @@ describe("a client that sends too much", () => {
     expect((await client.expectBytes(expected)) === expected).toBe(true);
   });
 
-  it("in reads after one write stays within deferredBytesMax, and gets every reply", async () => {
+  it("as reads behind one pending write has at most deferredBytesMax queued, and gets every reply", async () => {
     const test = await startTestServer({ limits: { deferredBytesMax: 2_000 } });
     test.replica.autoCommit = false;
     const client = await test.connect();
@@ -234,7 +234,7 @@ describe("a client that sends too much", () => {
     const other = await test.connect();
     await other.ask("PING");
     const [view] = [...test.server.clients()];
-    // 500 requests of 20 bytes: 100 are deferred, and the others stay undecoded.
+    // Of these 500 requests of 20 bytes each, 100 are queued behind the write, and the others stay undecoded.
     expect(view.queryBufferBytes()).toBe(10_000);
     expect(test.server.counters.commandsProcessed).toBe(2);
     test.replica.commit();
@@ -297,7 +297,7 @@ describe("the server", () => {
 });
 
 describe("a large request of a client that may not run it", () => {
-  it("is refused by its command name, and its arguments are discarded without buffering (S20)", async () => {
+  it("is refused as soon as its command name is known, and its arguments are discarded without buffering (S20)", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     await admin.ask("ACL", "SETUSER", "reader", "on", "nopass", "+get", "~*");

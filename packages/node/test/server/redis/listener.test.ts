@@ -33,7 +33,7 @@ describe("a listener", () => {
     expect(addresses[1].port).toBe(addresses[0].port);
   });
 
-  it("names host and port when another program listens there", async () => {
+  it("names the host and port in its error if another program listens there", async () => {
     const other = createServer();
     await new Promise<void>((resolve) => other.listen(0, "127.0.0.1", resolve));
     cleanups.push(() => other.close());
@@ -77,8 +77,8 @@ describe("a listener", () => {
   });
 });
 
-describe.each([true, false])("with static reads %s", (staticReads) => {
-  it("the server uses that mode, and serves pipelines, large values and half-closed clients", async () => {
+describe.each([true, false])("with static read buffers set to %s", (staticReads) => {
+  it("the server reads in the configured mode, and serves pipelines, large values and half-closed clients", async () => {
     const test = await startTestServer({ staticReads });
     // If this fails for `true`, Node.js has removed the internal API that client-reader.ts uses.
     expect(test.server.acceptor.reader.isStatic).toBe(staticReads);
@@ -101,7 +101,7 @@ describe.each([true, false])("with static reads %s", (staticReads) => {
     for (let round = 0; round < 30; round++) {
       for (const [number, client] of clients.entries()) {
         const bytes = request("ECHO", `${number}-${round}-${"x".repeat(number * 7)}`);
-        // Split at a different offset each time, so that partial requests are kept between reads.
+        // The requests are split at a different offset each time, so that partial requests must be kept between reads.
         client.write(bytes.slice(0, (round * 5) % bytes.length));
         client.write(bytes.slice((round * 5) % bytes.length));
       }

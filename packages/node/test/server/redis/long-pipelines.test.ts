@@ -1,4 +1,7 @@
-/** Requests of one pipeline share their parsing and their admission. Neither may change a reply. */
+/**
+ * The requests of one pipeline are parsed ahead together and share their admission checks. These tests check that neither
+ * optimization changes a reply.
+ */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -23,7 +26,7 @@ async function replies(server: TestServer, text: string): Promise<string> {
   return client.rest();
 }
 
-describe("requests that are parsed ahead", () => {
+describe("requests that are parsed ahead to prefetch their keys", () => {
   const key = fc.nat(9).map((number) => `k${number}`);
   const one = fc.oneof(
     { weight: 40, arbitrary: key.map((name) => request("GET", name)) },
@@ -70,7 +73,7 @@ describe("requests that are parsed ahead", () => {
   });
 });
 
-describe("a command that was admitted earlier in its pipeline", () => {
+describe("a command that passed the admission checks earlier in its pipeline", () => {
   const GET = request("GET", "k0");
   const VALUE = "$1\r\n \r\n";
 
@@ -84,7 +87,7 @@ describe("a command that was admitted earlier in its pipeline", () => {
   it.each([
     [["~k0"], request("GET", "other"), "-NOPERM"],
     [["~*", "ops-per-sec=2"], GET, "-ERR this user may run 2 commands"],
-  ])("is checked again for a user with %j", async (rules, third, error) => {
+  ])("is checked again for a user with the rules %j", async (rules, third, error) => {
     const server = await serverWith(1);
     const client = await server.connect();
     await client.ask("ACL", "SETUSER", "limited", "on", "nopass", "+@all", ...rules);

@@ -1,4 +1,4 @@
-/** More clients than can be written to in one time slice. With a slice of 0, each gets its own event loop tick. */
+/** Tests more clients than can be written to in one time slice. With a slice of 0 ms, each client gets its own event loop tick. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { InProcessStream } from "../../../src/server/http/console/inner-stream.ts";
@@ -40,7 +40,7 @@ async function crowdOf(...firstLines: readonly string[]): Promise<Crowd> {
   return { test, streams, writes, join };
 }
 
-/** Advances tick by tick, so that the test continues in the middle of a sending round. */
+/** Advances one tick at a time, so that the test continues while the server is partway through writing to all clients. */
 async function afterWrites({ writes }: Crowd, count: number): Promise<void> {
   for (let turn = 0; turn < 10 * COUNT && writes.length < count; turn++) await nextTurn();
   expect(writes).toHaveLength(count);
@@ -54,38 +54,41 @@ it("replies are sent over several ticks", async () => {
   expect(crowd.writes).toEqual(forAll("+PONG\r\n"));
 });
 
-it("other clients are served even if all clients of a round resend refused commands at once", async () => {
+it("other clients are served even if a large group of clients keeps resending refused commands at the same time", async () => {
   const crowd = await crowdOf("PING");
   await (await crowd.test.connect()).ask("ACL", "SETUSER", "default", "-set");
   crowd.join("SUBSCRIBE c");
   await until(() => crowd.writes.length === 1 && !crowd.test.server.flushRound.isBehind);
-  const insist = async (): Promise<void> => {
+  const resendRefused = async (): Promise<void> => {
     for (const stream of crowd.streams) stream.say(Buffer.from("SET k v\r\n"));
     await nextTurn();
   };
-  await insist();
+  await resendRefused();
   expect(crowd.test.server.flushRound.isBehind).toBe(true);
   crowd.join("PUBLISH c 1");
-  for (let turn = 0; turn < 4 * COUNT; turn++) await insist();
+  for (let turn = 0; turn < 4 * COUNT; turn++) await resendRefused();
   expect(crowd.writes[1]).toMatch(/^-NOPERM/);
   expect(crowd.writes).toContain(":1\r\n");
   expect(crowd.writes).toContain(message("1"));
 });
 
 describe("while a message is sent to its subscribers", () => {
-  it.each(["this", "another"])("the next message waits, if published at %s node", async (node) => {
-    const crowd = await crowdOf("SUBSCRIBE c");
-    const { writes, join, test } = crowd;
-    join("CLIENT REPLY OFF", "PUBLISH c 1");
-    await afterWrites(crowd, 3);
-    const second = { isShard: false, channel: Buffer.from("c"), message: Buffer.from("2") };
-    if (node === "this") join("CLIENT REPLY OFF", "PUBLISH c 2");
-    else receiveBatch(test.server.pubsub, [second]);
-    await afterWrites(crowd, 2 * COUNT);
-    expect(writes).toEqual([...forAll(message("1")), ...forAll(message("2"))]);
-  });
+  it.each(["this", "another"])(
+    "the next message waits if it is published at %s node",
+    async (node) => {
+      const crowd = await crowdOf("SUBSCRIBE c");
+      const { writes, join, test } = crowd;
+      join("CLIENT REPLY OFF", "PUBLISH c 1");
+      await afterWrites(crowd, 3);
+      const second = { isShard: false, channel: Buffer.from("c"), message: Buffer.from("2") };
+      if (node === "this") join("CLIENT REPLY OFF", "PUBLISH c 2");
+      else receiveBatch(test.server.pubsub, [second]);
+      await afterWrites(crowd, 2 * COUNT);
+      expect(writes).toEqual([...forAll(message("1")), ...forAll(message("2"))]);
+    },
+  );
 
-  it("writes are still submitted, and a client that disconnects delays no others", async () => {
+  it("writes are still submitted, and a client that disconnects does not delay other clients", async () => {
     const crowd = await crowdOf("SUBSCRIBE c");
     crowd.test.replica.autoCommit = false;
     crowd.join("CLIENT REPLY OFF", "PUBLISH c 1");
@@ -131,7 +134,7 @@ it.each(["are killed", "hang up"])(
   },
 );
 
-it("a change aborts the transactions of all clients that still watch its key, after others have unwatched", async () => {
+it("a change to a key aborts the transactions of all clients that still watch it, after other clients have stopped watching it", async () => {
   const crowd = await crowdOf("WATCH a k k b");
   const leaving = [0, COUNT - 1, 7, 8];
   for (const at of leaving) crowd.streams[at].say(Buffer.from("UNWATCH\r\n"));

@@ -43,7 +43,7 @@ describe("MONITOR", () => {
     const monitor = await test.connect();
     const client = await test.connect();
     await monitor.ask("MONITOR");
-    // In one write, so the second transaction waits for the first one's reply.
+    // Both transactions are sent in one socket write, so the second waits for the reply to the first.
     client.send("mUlti", "sEt a 1", "Get a", "eXec", "multi", "gEt a", "exEC");
     await expectShown(monitor, '"mUlti"', '"multi"', '"sEt" "a" "1"', '"Get" "a"', '"eXec"');
     await expectShown(monitor, '"gEt" "a"', '"exEC"');
@@ -51,7 +51,7 @@ describe("MONITOR", () => {
     await expectShown(monitor, '"MULTI"', '"EXec"', '"MULTI"', '"disCard"');
   });
 
-  it("shows a script before its commands, and also one that fails to start", async () => {
+  it("shows a script before the commands that it calls, and also shows a script that fails to start", async () => {
     const test = await startTestServer();
     const monitor = await test.connect();
     const client = await test.connect();
@@ -83,14 +83,14 @@ describe("MONITOR", () => {
     await expectShown(monitor, '"MULTI"', '"eXec"');
     test.replica.refusal = null;
     test.replica.autoCommit = false;
-    const answer = refused("exEC");
+    const reply = refused("exEC");
     await until(() => test.replica.pending.length === 1);
     test.replica.fail("UNCERTAIN nobody knows");
-    expect(await answer).toContain("UNCERTAIN");
+    expect(await reply).toContain("UNCERTAIN");
     await expectShown(monitor, '"MULTI"', '"exEC"');
   });
 
-  it("lasts until RESET, and is a flag in CLIENT LIST", async () => {
+  it("lasts until RESET, and is shown as a flag in CLIENT LIST", async () => {
     const test = await startTestServer();
     const monitor = await test.connect();
     await monitor.ask("MONITOR");

@@ -32,7 +32,7 @@ const plan = fc.record({
   commands: fc.array(command, { minLength: 1, maxLength: 60 }),
   /** The sizes of the chunks in which the bytes are sent, used cyclically. */
   pieces: fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1, maxLength: 8 }),
-  /** Writes per apply round, used cyclically. 0 skips a round. */
+  /** The number of writes that each apply round applies, used cyclically. With 0, the round is skipped. */
   rounds: fc.array(fc.nat({ max: 4 }), { minLength: 1, maxLength: 8 }),
   writesInFlightMax: fc.integer({ min: 1, max: 10 }),
   deferredCommandsMax: fc.integer({ min: 1, max: 10 }),
@@ -43,7 +43,7 @@ const plan = fc.record({
 });
 type Plan = typeof plan extends fc.Arbitrary<infer Value> ? Value : never;
 
-/** The reply to PING may be skipped. */
+/** Marks the end of a pipeline. The PING absorbs a pending CLIENT REPLY SKIP, so its reply may be missing. */
 const END = request("PING") + request("RESET") + request("ECHO", "the end");
 const END_REPLY = "+RESET\r\n$7\r\nthe end\r\n";
 
@@ -74,13 +74,13 @@ async function runOneByOne(chosen: Plan): Promise<string> {
   return readToEnd(client);
 }
 
-/** The same bytes in pieces, with apply rounds and confirmations in between. */
+/** Returns the replies when the same bytes are sent in chunks, with apply rounds and read confirmations in between. */
 async function runAsPipeline(chosen: Plan): Promise<string> {
   const test = await startTestServer({ limits: chosen });
   test.replica.autoCommit = false;
   const client = await test.connect();
   const state = { done: false };
-  const answer = readToEnd(client).finally(() => {
+  const reply = readToEnd(client).finally(() => {
     state.done = true;
   });
   const bytes = Buffer.from(bytesOf(chosen));
@@ -93,7 +93,7 @@ async function runAsPipeline(chosen: Plan): Promise<string> {
     // Without the extra write, a plan whose rounds are all 0 would never finish.
     test.replica.commit(chosen.rounds[turn % chosen.rounds.length] + (turn > 500 ? 1 : 0));
   }
-  return answer;
+  return reply;
 }
 
 async function readToEnd(client: { reply(): Promise<string> }): Promise<string> {

@@ -16,7 +16,7 @@ describe("a pipeline", () => {
     expect(await client.expectBytes(rest)).toBe(rest);
   });
 
-  it("runs a read between two writes that are applied in one round at its own position", async () => {
+  it("runs a read at its position between two writes, even if both writes are applied in one round", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.send("SET a 1", "GET a", "SET a 2", "GET a");
@@ -63,10 +63,10 @@ describe("a pipeline", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("R06 gets an error for a write of unknown outcome, and continues", async () => {
+  it("R06 gets an error for a write whose outcome is unknown, and continues with the next command", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
-    // A session's first read would depend on the write before it (consistency.test.ts).
+    // A session's first read would depend on the write before it (see consistency.test.ts), so it is done in advance.
     await client.ask("GET", "a");
     client.send("SET a 1", "GET a", "SET a 2", "GET a");
     await until(() => replica.pending.length === 2);
@@ -76,7 +76,7 @@ describe("a pipeline", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("makes writes wait for a command that changes how they are treated", async () => {
+  it("makes later writes wait for a command that changes the connection's state, such as CLIENT SETNAME", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.send("SET a 1", "CLIENT SETNAME me", "SET a 2", "CLIENT GETNAME", "GET a");
@@ -121,7 +121,7 @@ describe("a pipeline", () => {
     expect(await client.expectBytes(expected)).toBe(expected);
   });
 
-  it("S21 of 100,000 mixed commands in one write gets its replies in order", async () => {
+  it("S21 of 100,000 mixed commands in one socket write gets its replies in order", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     let sent = "";

@@ -20,16 +20,19 @@ it.each([
   ["GlidePy", null],
   ["GlideJava", 26_379],
   ["SE.Redis-aspnet", 26_379],
-])("a follower is a master for the library %j with the Sentinel port %s", async (library, port) => {
-  const client = await connectToFollower(library, port);
-  expect(await client.ask("ROLE")).toBe("*3\r\n$6\r\nmaster\r\n:10\r\n*0\r\n");
-  expect(await client.ask("INFO", "replication")).toContain("role:master\r\nconnected_slaves:0");
-  expect(await client.ask("HELLO")).toContain("role\r\n$6\r\nmaster");
-  expect(await client.ask("REPLICAOF", "NO", "ONE")).toBe("+OK\r\n");
-});
+])(
+  "a follower presents itself as a master to the client library %j if the Sentinel port is %s",
+  async (library, port) => {
+    const client = await connectToFollower(library, port);
+    expect(await client.ask("ROLE")).toBe("*3\r\n$6\r\nmaster\r\n:10\r\n*0\r\n");
+    expect(await client.ask("INFO", "replication")).toContain("role:master\r\nconnected_slaves:0");
+    expect(await client.ask("HELLO")).toContain("role\r\n$6\r\nmaster");
+    expect(await client.ask("REPLICAOF", "NO", "ONE")).toBe("+OK\r\n");
+  },
+);
 
 it.each(["", "ioredis", "rueidis"])(
-  "a follower with a Sentinel port is a replica for the library %j",
+  "a follower with a Sentinel port presents itself as a replica to the client library %j",
   async (library) => {
     const client = await connectToFollower(library, 26_379);
     expect(await client.ask("ROLE")).toContain("slave");
@@ -39,7 +42,7 @@ it.each(["", "ioredis", "rueidis"])(
 );
 
 it.each(["rueidis", "valkey", "SE.Redis", "SE.Redis-aspnet", "NRedisStack(.NET_v8)"])(
-  "%s, which probes for a cluster, finds none",
+  "the client library %s, which probes for Redis Cluster, is shown a standalone server",
   async (library) => {
     const client = await connectToFollower(library, null);
     for (const topic of TOPOLOGY) {
@@ -51,7 +54,7 @@ it.each(["rueidis", "valkey", "SE.Redis", "SE.Redis-aspnet", "NRedisStack(.NET_v
 );
 
 it.each(["", "Lettuce", "valkey-py", "GlidePy"])(
-  "the library %j gets the topology",
+  "the client library %j gets the cluster topology",
   async (name) => {
     const client = await connectToFollower(name, null);
     for (const topic of TOPOLOGY) expect(await client.ask("CLUSTER", topic)).toMatch(/^[$*]/);

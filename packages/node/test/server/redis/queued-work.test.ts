@@ -13,7 +13,7 @@ const WRITE = request("LPUSHX", "list", "0", "x".repeat(100));
 const WRITES = 1200;
 const PASSING_WRITES = Math.ceil(PASSING_WRITE_BYTES / WRITE.length);
 
-/** A server that has measured each write at `tookMs`, and applies no more writes. */
+/** Returns a server that has measured earlier writes as taking `tookMs` each, and that applies no further writes. */
 async function afterWritesOf(tookMs: number) {
   let nowMs = 1;
   const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
@@ -53,27 +53,27 @@ it.each([
   ["scripts in transactions", request("MULTI") + SCRIPT + request("EXEC")],
   ["unions", request("SUNIONSTORE", "to", "from")],
 ])(
-  "submits only a thousand %s, which may be slow, before the first has run",
+  "submits only a thousand %s before the first has run, because they may be slow",
   async (_what, write) => {
     const { load } = await afterWritesOf(0.002);
     await load(1000, write);
   },
 );
 
-it("gives each pipeline of slow writes half of the remaining work budget, and at least what Redis reads at once", async () => {
+it("lets each pipeline of slow writes use half of the remaining work budget, but at least as many writes as Redis reads at once", async () => {
   const { server, replica, load } = await afterWritesOf(0.098);
   const leaving = await load(500);
   const others = [await load(250), await load(125), await load(PASSING_WRITES)];
   leaving.socket.resetAndDestroy();
   replica.autoCommit = true;
   replica.commit();
-  const answers = ":0\r\n".repeat(WRITES);
-  for (const client of others) expect(await client.expectBytes(answers)).toBe(answers);
+  const replies = ":0\r\n".repeat(WRITES);
+  for (const client of others) expect(await client.expectBytes(replies)).toBe(replies);
   await until(() => replica.pending.length === 0);
   expect(server.queuedWork.microseconds).toBe(0);
 });
 
-it("one delayed write barely changes the estimate, and possibly slow commands are never estimated as short", () => {
+it("one delayed write barely changes the estimated time per write, and possibly slow commands are never estimated as short", () => {
   const work = new RecentWork();
   work.took(1000);
   expect(work.expectedMicroseconds(true)).toBe(4);

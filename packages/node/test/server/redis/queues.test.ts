@@ -41,10 +41,10 @@ describe("the input buffer", () => {
   it.each<[string, (length: number) => number, number]>([
     ["one long argument", () => 1_000_000, 0],
     ["many arguments", (length) => length + 10, 0],
-    ["a pipeline that waits", () => 0, 0],
+    ["a pipeline that is not being consumed", () => 0, 0],
     ["a pipeline that is consumed more slowly than it arrives", () => 0, 500],
   ])("copies a byte only a few times as it grows: %s", (_what, expectedBehind, takenBytes) => {
-    // Other tests may have left large spare buffers in this process. Small ones displace them.
+    // Other tests may have left large buffers in this process's reuse pool. Adding small buffers displaces them.
     const small = Array.from({ length: SPARE_BUFFERS_MAX }, () => new InputBuffer());
     for (const each of small) each.append(Buffer.alloc(40_000), { from: 0, to: 40_000 }, 0);
     for (const each of small) each.consumeTo(each.end);
@@ -68,7 +68,7 @@ describe("the input buffer", () => {
     expect(buffer.capacityBytes).toBe(0);
   });
 
-  it("passes a consumed large buffer to one other client, if its size fits", () => {
+  it("lets one other client reuse a large buffer that was fully consumed, if its size fits", () => {
     const filled = (length: number): InputBuffer => {
       const buffer = new InputBuffer();
       buffer.append(Buffer.alloc(length), { from: 0, to: length }, 0);
@@ -89,7 +89,7 @@ describe("the input buffer", () => {
     expect(isReused(SPARE_BYTES_MAX + 1, SPARE_BYTES_MAX + 1)).toBe(false);
   });
 
-  it("keeps a few large spare buffers, and gives one to a large request for its full announced size", () => {
+  it("keeps a few large buffers for reuse, and gives one to a large request so that its full announced size fits", () => {
     const begun = (length: number): InputBuffer => {
       const buffer = new InputBuffer();
       buffer.append(Buffer.alloc(length), { from: 0, to: length }, 700_000);
@@ -103,7 +103,7 @@ describe("the input buffer", () => {
     expect(whole.length).toBe(SPARE_BUFFERS_MAX);
   });
 
-  it("does not allocate memory for bytes that are only announced", () => {
+  it("does not allocate memory for bytes that a request announces but has not sent", () => {
     const buffer = new InputBuffer();
     buffer.append(
       Buffer.from("*2\r\n$4\r\nECHO\r\n$60000000\r\nx"),
@@ -115,7 +115,7 @@ describe("the input buffer", () => {
 });
 
 describe("the queue of deferred commands", () => {
-  it("returns commands and errors in order, with the write that they follow", async () => {
+  it("returns commands and errors in order, each with the pending write that it follows", async () => {
     const push = fc.record({
       text: fc.string({ maxLength: 40 }),
       isError: fc.boolean(),
@@ -158,12 +158,12 @@ describe("the queue of deferred commands", () => {
   });
 });
 
-describe("writes in flight", () => {
-  it("throw on a completion if none is pending", () => {
+describe("the queue of writes in flight", () => {
+  it("throws if a write completes although none is pending", () => {
     expect(() => new WritesInFlight(new QueuedWork(Infinity)).end()).toThrow("invariant");
   });
 
-  it("complete oldest first", () => {
+  it("completes the oldest write first", () => {
     const writes = new WritesInFlight(new QueuedWork(Infinity));
     writes.add(ping, 10);
     writes.add(echo, 20);
@@ -175,8 +175,8 @@ describe("writes in flight", () => {
   });
 });
 
-describe("the counts of a command", () => {
-  it("estimate the time of all calls from those that were timed", () => {
+describe("the statistics of a command", () => {
+  it("estimate the total time of all calls from the calls that were timed", () => {
     const counts = new CommandCounts("x");
     expect(counts.microseconds).toBe(0);
     counts.calls = 100;

@@ -4,14 +4,14 @@ import { startTestServer } from "./support/test-server.ts";
 
 const READ = "PTTL k";
 
-/** Returns a function that sends commands and gives the remaining TTL from each READ. */
+/** Returns a function that sends commands and returns the remaining TTL that each READ reported. */
 async function reader(
   requestsPerTurnMs: number,
 ): Promise<(...commands: string[]) => Promise<number[]>> {
   const test = await startTestServer({ limits: { requestsPerTurnMs } });
   const client = await test.connect();
   await client.ask("SET", "k", "v", "PX", "1000");
-  // The first read of a session takes another path, because it is confirmed.
+  // The first read of a session takes a different code path, because the leader must confirm it.
   await client.ask("GET", "k");
   test.replica.logicalNowMs = () => ++test.replica.nowMs;
   return async (...commands) => {
@@ -22,14 +22,14 @@ async function reader(
   };
 }
 
-it("reads that arrive together share a time, and later ones get a later time", async () => {
+it("reads that arrive together share one clock reading, and later reads get a later time", async () => {
   const ask = await reader(Infinity);
   expect(await ask(READ, READ, READ)).toEqual([999, 999, 999]);
   expect(await ask(READ, READ)).toEqual([998, 998]);
 });
 
 it.each(["PING", "NO-SUCH-COMMAND", "WATCH k"])(
-  "the time is not shared across %s",
+  "two reads do not share a clock reading if %s is between them",
   async (between) => {
     const ask = await reader(Infinity);
     const [before, after] = await ask(READ, between, READ);
@@ -37,7 +37,7 @@ it.each(["PING", "NO-SUCH-COMMAND", "WATCH k"])(
   },
 );
 
-it("the time is not shared after a read that used up the tick's budget", async () => {
+it("a clock reading is not reused after a read that used up the tick's time budget", async () => {
   const ask = await reader(0);
   const [before, after] = await ask(READ, READ);
   expect(after).toBeLessThan(before);

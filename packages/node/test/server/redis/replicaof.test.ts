@@ -8,7 +8,7 @@ describe.each(["REPLICAOF", "SLAVEOF"])("%s", (name) => {
     expect(await client.ask(name, "no", "ONE")).toBe("+OK\r\n");
   });
 
-  it("NO ONE is refused by a follower with a Sentinel port, and does not make it leader", async () => {
+  it("NO ONE is refused by a follower with a Sentinel port, and does not make that follower the leader", async () => {
     const server = await startTestServer();
     server.replica.roleNow = "follower";
     server.change({ sentinelPort: 26_379 });

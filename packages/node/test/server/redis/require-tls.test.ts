@@ -45,7 +45,7 @@ describe("require-tls yes", () => {
     expect(test.server.tls.plaintextRefusals).toBe(0);
   });
 
-  it("refuses a large request by its command name, before its bytes have arrived (S20)", async () => {
+  it("refuses a large request as soon as its command name is known, before the rest has arrived (S20)", async () => {
     const test = await start();
     const client = await test.connect();
     client.write(`*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${30 * 1024 * 1024}\r\n${"x".repeat(100_000)}`);
@@ -66,7 +66,7 @@ describe("require-tls yes", () => {
   });
 
   it.each(["SUBSCRIBE news", "MONITOR", "CLIENT TRACKING ON BCAST"])(
-    "closes plaintext clients that are listening when it is set: %s",
+    "closes plaintext clients that are listening for messages when it is set: %s",
     async (command) => {
       const test = await startTestServer({ credentials: fixture.credentials });
       const [plain, secure] = [await test.connect(), await test.connectTls(fixture.anonymous)];

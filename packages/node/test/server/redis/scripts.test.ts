@@ -8,7 +8,7 @@ const READS = "return redis.call('GET', KEYS[1])";
 const HASH_OF_READS = hash("sha1", READS);
 
 describe("A script", () => {
-  it("goes through the log, unless it is known to write nothing", async () => {
+  it("is replicated through the log, unless it is known to write nothing", async () => {
     const test = await startTestServer();
     const { replica } = test;
     const client = await test.connect();
@@ -17,10 +17,10 @@ describe("A script", () => {
     expect(await client.ask("EVALSHA_RO", HASH_OF_READS, "1", "k")).toBe("$-1\r\n");
     expect(await client.ask("EVAL_RO", READS, "1", "k")).toBe("$-1\r\n");
     expect(replica.pending).toHaveLength(0);
-    const answer = client.ask("EVALSHA", HASH_OF_READS, "1", "k");
+    const reply = client.ask("EVALSHA", HASH_OF_READS, "1", "k");
     await until(() => replica.pending.length === 1);
     replica.commit();
-    expect(await answer).toBe("$-1\r\n");
+    expect(await reply).toBe("$-1\r\n");
   });
 
   it("cannot store data if its client's node is out of memory, unless it has allow-oom", async () => {
@@ -38,7 +38,7 @@ describe("A script", () => {
     expect(await client.ask("EVAL", "return redis.call('DEL', KEYS[1])", "1", "k")).toBe(":1\r\n");
   });
 
-  it("may delete but not store in a transaction while memory is full, like plain commands", async () => {
+  it("in a transaction may delete but not store data while memory is full, like plain commands", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("MSET", "a", "1", "b", "2");
@@ -59,7 +59,7 @@ describe("A script", () => {
     expect(await client.ask("EVAL", "return redis.call('SETNX', 'c', 3)", "0")).toBe(":1\r\n");
   });
 
-  it("below feature level 12 counts the subscribers of its arguments on its client's node", async () => {
+  it("below feature level 12, gets a PUBLISH count of the subscribers on its client's node if the channel is one of its arguments", async () => {
     const test = await startTestServer();
     test.replica.runAtLevel(LEVEL_0_4 - 1);
     const client = await test.connect();
@@ -85,7 +85,7 @@ describe("A script", () => {
     );
   });
 
-  it("below feature level 12 counts no subscribers of a computed channel", async () => {
+  it("below feature level 12, gets a PUBLISH count of 0 for a channel that is not one of its first arguments", async () => {
     const test = await startTestServer();
     test.replica.runAtLevel(LEVEL_0_4 - 1);
     const client = await test.connect();
@@ -101,7 +101,7 @@ describe("A script", () => {
     expect(await client.ask("EVAL", last, "0", long)).toBe(":0\r\n");
   });
 
-  it("below feature level 12 counts fewer channels if there are many patterns", async () => {
+  it("below feature level 12, gets PUBLISH counts for fewer of its arguments if there are many pattern subscriptions", async () => {
     const test = await startTestServer();
     test.replica.runAtLevel(LEVEL_0_4 - 1);
     const client = await test.connect();
@@ -129,14 +129,14 @@ describe("A script", () => {
     expect(await asArgument(1)).toBe(":0\r\n");
   });
 
-  it("logs on its client's node", async () => {
+  it("writes its log messages on the node of its client", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("EVAL", "redis.log(redis.LOG_WARNING, 'low', 'stock')", "0");
     expect(test.warnings.join("\n")).toContain("a script logged a message");
   });
 
-  it("cannot flood the error statistics with its own codes", async () => {
+  it("cannot flood the error statistics with error codes of its own", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     for (let at = 0; at < 200; at++) await client.ask("EVAL", `return {err = 'E${at} x'}`, "0");

@@ -18,8 +18,8 @@ function watched() {
   return { leader, watch: new LeaderWatch(replica, ELECTION_TIMEOUT_MS) };
 }
 
-describe("The master that a Sentinel port names", () => {
-  it("is awaited during an election, by clients that are still connected", () => {
+describe("A request to the Sentinel port for the master's address", () => {
+  it("waits during an election, and gets its reply if its client is still connected", () => {
     const { leader, watch } = watched();
     watch.advance(0);
     leader.connected = false;
@@ -34,7 +34,7 @@ describe("The master that a Sentinel port names", () => {
     expect(gone).not.toHaveBeenCalled();
   });
 
-  it("is no longer awaited after the timeout, and the loss of the quorum is reported once", () => {
+  it("stops waiting after the timeout, and the loss of the quorum is reported once", () => {
     const { leader, watch } = watched();
     watch.advance(0);
     leader.silenceMs = LIMIT_MS;
@@ -49,7 +49,7 @@ describe("The master that a Sentinel port names", () => {
     expect(watch.master()).toBeUndefined();
   });
 
-  it("is not awaited by a node that has had no leader since its start", () => {
+  it("does not wait on a node that has had no leader since it started", () => {
     const { leader, watch } = watched();
     leader.isLeader = false;
     expect([watch.isElecting, watch.advance(LIMIT_MS)]).toEqual([false, false]);

@@ -49,7 +49,7 @@ async function ask(command: string): Promise<string> {
 }
 
 describe("In a sharded cluster", () => {
-  it("CLUSTER SLOTS lists ranges in order with the leader first, and follows a move before the map does", async () => {
+  it("CLUSTER SLOTS lists the ranges in order with the leader first, and shows a moved slot before the slot map is updated", async () => {
     const [a, b] = [`host :7001 ${self}`, `host :7012 ${B2} host :7013 ${B3}`];
     expect(await ask("CLUSTER SLOTS")).toBe(`:0 :8191 ${a} :8192 :16383 ${b}`);
     const move = { moveId: 1, attempt: 1, timeMs: 0, changeCount: 0, failure: null };
@@ -79,14 +79,14 @@ describe("In a sharded cluster", () => {
     expect(await ask("CLUSTER SHARDS")).toContain(B2);
   });
 
-  it("CLUSTER SHARDS has the TLS port", async () => {
+  it("CLUSTER SHARDS includes the TLS port", async () => {
     expect(await ask("CLUSTER SHARDS")).toContain(
       `slots :8192 :16383 nodes id ${B2} port :7012 tls-port :8012 ip host endpoint host ` +
         "role master replication-offset :9 health online",
     );
   });
 
-  it("CLUSTER INFO stays ok while another shard is out of contact", async () => {
+  it("CLUSTER INFO reports the state ok while another shard is unreachable", async () => {
     expect(await ask("CLUSTER INFO")).toMatch(
       /slots_ok:16384 .* cluster_known_nodes:4 cluster_size:2 cluster_current_epoch:70/,
     );
@@ -99,7 +99,7 @@ describe("In a sharded cluster", () => {
     expect(await ask("HELLO")).toContain("mode cluster");
   });
 
-  it("CLUSTER MIGRATESLOTS asks for a move to the node's shard", async () => {
+  it("CLUSTER MIGRATESLOTS requests that the slots move to this node's shard", async () => {
     expect(await ask(`CLUSTER MIGRATESLOTS slotsrange 50 60 0 5 6 9 node ${B3}`)).toBe("+OK");
     const slots = [
       [0, 9],

@@ -5,7 +5,7 @@ import { networkListener } from "./support/network-listener.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
-const ANSWERS = "+OK\r\n:1\r\n";
+const REPLIES = "+OK\r\n:1\r\n";
 
 /** A remote client whose password check lasts until `release`. */
 async function loggingIn(config: Partial<NodeConfig> = {}, password = "secret") {
@@ -21,7 +21,7 @@ async function loggingIn(config: Partial<NodeConfig> = {}, password = "secret") 
       admitted.mock.calls[0][0].on("end", resolve);
       client.socket.end();
     });
-  return { test, client, connect, release, closeItsSide: halfClose };
+  return { test, client, connect, release, halfClose };
 }
 
 describe("a client whose password is being checked", () => {
@@ -31,15 +31,15 @@ describe("a client whose password is being checked", () => {
   });
 
   it("is served after it has half-closed, while other clients connect", async () => {
-    const { client, connect, release, closeItsSide: halfClose } = await loggingIn();
+    const { client, connect, release, halfClose } = await loggingIn();
     await halfClose();
     expect(await (await connect()).ask("GET", "n")).toMatch(/^-NOAUTH/);
     release();
-    expect(await client.rest()).toBe(ANSWERS);
+    expect(await client.rest()).toBe(REPLIES);
   });
 
   it("gets WRONGPASS after it has half-closed, and its next command does not run", async () => {
-    const { test, client, release, closeItsSide: halfClose } = await loggingIn({}, "wrong");
+    const { test, client, release, halfClose } = await loggingIn({}, "wrong");
     await halfClose();
     release();
     expect(await client.rest()).toMatch(/^-WRONGPASS .*\r\n-NOAUTH .*\r\n$/);
@@ -56,14 +56,14 @@ describe("a client whose password is being checked", () => {
       },
       partingMs: 0,
     });
-    expect(await client.rest()).toBe(ANSWERS);
+    expect(await client.rest()).toBe(REPLIES);
     await stopped;
   });
 
   it.each([{ unauthenticatedClientsMax: 1 }, { maxClients: 1, maxClientsReserved: 0 }])(
-    "loses its slot at a limit once it has half-closed: %o",
+    "is closed in favour of a new client once it has half-closed, under the limit %o",
     async (limit) => {
-      const { test, client, connect, release, closeItsSide: halfClose } = await loggingIn(limit);
+      const { test, client, connect, release, halfClose } = await loggingIn(limit);
       expect(await (await connect()).rest()).toMatch(/^-ERR max number of clients/);
       await halfClose();
       const next = await connect();
@@ -80,7 +80,7 @@ it.each([
   ["on", "$3\r\njob\r\n"],
   ["off", ""],
 ])(
-  "a blocked client that half-closes while its user is set %s receives %j",
+  "a blocked client that half-closes while its user is switched %s receives %j",
   async (rule, expected) => {
     const test = await startTestServer();
     const [administrator, worker] = [await test.connect(), await test.connect()];

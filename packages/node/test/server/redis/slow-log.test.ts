@@ -56,7 +56,7 @@ describe("SLOWLOG", () => {
     expect(await logged(client)).toEqual([]);
   });
 
-  it("records CLIENT UNBLOCK's own arguments, not those that the unblocked client had pipelined", async () => {
+  it("records the arguments of CLIENT UNBLOCK, not those of a command that the unblocked client had pipelined", async () => {
     const test = await startTestServer({ config: EVERYTHING });
     const [client, waiting] = [await test.connect(), await test.connect()];
     const id = (await waiting.ask("CLIENT", "ID")).slice(1, -2);
@@ -149,7 +149,7 @@ describe("SLOWLOG", () => {
   });
 });
 
-describe("the time of commands", () => {
+describe("the execution time of commands", () => {
   it("is in INFO commandstats for writes too, and in LATENCY HISTOGRAM", async () => {
     const test = await startTestServer({ config: EVERYTHING });
     const client = await test.connect();
@@ -164,7 +164,7 @@ describe("the time of commands", () => {
     expect(histogram).toMatch(/:5\r\n$/);
   });
 
-  it("is recorded as a latency event from latency-monitor-threshold on", async () => {
+  it("is recorded as a latency event if it reaches latency-monitor-threshold", async () => {
     const test = await startTestServer({ config: { latencyThresholdMs: 5000 } });
     const client = await test.connect();
     test.server.watch.delayed("log-sync", 4999);

@@ -43,7 +43,7 @@ function silent(): Socket {
   return new PassThrough() as unknown as Socket;
 }
 
-describe("handshakes in progress", () => {
+describe("TLS handshakes in progress", () => {
   it("are limited in total and per address (S23)", () => {
     const { parts, refused } = handshakes({ clientsMax: 3, clientsPerAddressMax: 2 });
     for (const port of [1, 2, 3]) parts.begin(silent(), ends("192.0.2.1", port));
@@ -56,7 +56,7 @@ describe("handshakes in progress", () => {
     expect(parts.count).toBe(0);
   });
 
-  it("override the two-minute handshake timeout of Node.js", async () => {
+  it("use the configured timeout instead of the two-minute default of Node.js", async () => {
     const setTimeout = vi.spyOn(TLSSocket.prototype, "setTimeout");
     const { parts } = handshakes({ clientsMax: 1, clientsPerAddressMax: 1 });
     const socket = silent();
@@ -73,7 +73,7 @@ describe("handshakes in progress", () => {
     expect(TLS_HANDSHAKES_PER_ADDRESS_MAX).toBeLessThan(TLS_HANDSHAKES_MAX);
   });
 
-  it("are refused after stop", () => {
+  it("are refused after the server has stopped", () => {
     const { parts, refused } = handshakes({ clientsMax: 3, clientsPerAddressMax: 2 });
     parts.stop();
     parts.begin(silent(), ends("192.0.2.1", 1));

@@ -35,7 +35,7 @@ function failures({ server }: TestServer): Record<string, number> {
   return Object.fromEntries(server.tls.failuresByReason().filter(([, count]) => count > 0));
 }
 
-/** Everything received until the connection closes, or else the error code. */
+/** Returns everything that is received until the connection closes, or the error code if it fails. */
 async function outcome(test: TestServer, options: ConnectionOptions): Promise<string> {
   try {
     const client = await test.connectTls(options);
@@ -79,7 +79,7 @@ describe("RESP over TLS", () => {
     await until(() => failures(test)["protocolVersion"] === 1);
   });
 
-  it("supports 1.3, and 1.2 with forward secrecy only, and applies tls-protocols to new connections (S36)", async () => {
+  it("supports TLS 1.3, supports TLS 1.2 only with forward secrecy, and applies tls-protocols to new connections (S36)", async () => {
     const test = await start();
     const twelve = { ...alice, maxVersion: "TLSv1.2" } as const;
     const weak = { ...twelve, ciphers: "AES128-SHA:AES256-GCM-SHA384" };
@@ -103,7 +103,7 @@ describe("RESP over TLS", () => {
     expect(await ended).toBeInstanceOf(Error);
   });
 
-  it("closes a killed client with pending replies at once, and serves the others (S36)", async () => {
+  it("closes a killed client at once although it has pending replies, and serves other clients (S36)", async () => {
     const test = await start();
     const admin = await test.connectTls(alice);
     const slow = await test.connectTls(bob);
@@ -120,7 +120,7 @@ describe("RESP over TLS", () => {
     expect(test.server.tls.connectedClients).toBe(1);
   });
 
-  it("reads with data events if static buffers are disabled", async () => {
+  it("reads through the socket's data events if static read buffers are disabled", async () => {
     const test = await start({ staticReads: false });
     const client = await test.connectTls(alice);
     client.send("PING", "ECHO hello");
@@ -137,7 +137,7 @@ describe("RESP over TLS", () => {
   });
 });
 
-describe("certificates of clients", () => {
+describe("client certificates", () => {
   it("are required on the real listener as soon as a CA is configured (F82)", async () => {
     const test = await start();
     expect(await outcome(test, fixture.anonymous)).toMatch(/CERTIFICATE_REQUIRED/);
@@ -164,7 +164,7 @@ describe("certificates of clients", () => {
     expect(test.server.counters.commandsProcessed).toBe(0);
   });
 
-  it("from an impostor CA with the same name are refused as untrusted, with both versions (F80)", async () => {
+  it("from an untrusted CA that has the name of the trusted CA are refused, with TLS 1.2 and 1.3 (F80)", async () => {
     const { subject } = new X509Certificate(fixture.authority.certificatePem);
     const impostor = await createAuthority({ name: subject.replace("CN=", "") });
     const forged = await fixture.client({ name: "alice" }, impostor);
@@ -195,7 +195,7 @@ describe("certificates of clients", () => {
     await until(() => failures(test)["untrusted"] === 1);
   });
 
-  it("are not requested with tls-auth-clients no, until that is changed", async () => {
+  it("are not requested with `tls-auth-clients no`, until that setting is changed", async () => {
     const test = await start({ config: { tlsAuthClients: "no" } });
     const open = await test.connectTls(untrustedClient);
     expect(await open.ask("PING")).toBe("+PONG\r\n");
@@ -219,7 +219,7 @@ describe("certificates of clients", () => {
 });
 
 describe("certificates that change while clients are connected", () => {
-  it("are presented to new connections, and open ones continue (F76, F84, S33)", async () => {
+  it("are presented to new connections, and open connections continue (F76, F84, S33)", async () => {
     const test = await start();
     const open = await test.connectTls(alice);
     credentials.server = await fixture.renewed();
@@ -232,7 +232,7 @@ describe("certificates that change while clients are connected", () => {
     expect(await open.ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("that are revoked lose their connections, and the others stay (S35)", async () => {
+  it("lose their connections if they are revoked, and other connections stay open (S35)", async () => {
     const test = await start();
     const revoked = await test.connectTls(alice);
     const other = await test.connectTls(bob);
@@ -277,7 +277,7 @@ describe("certificates that change while clients are connected", () => {
   });
 });
 
-describe("sessions", () => {
+describe("TLS sessions", () => {
   async function session(test: TestServer, options: ConnectionOptions): Promise<Buffer> {
     const client = await test.connectTls(options);
     const socket = client.socket as TLSSocket;
@@ -299,21 +299,27 @@ describe("sessions", () => {
 
   const versions = [{ maxVersion: "TLSv1.2" }, { minVersion: "TLSv1.3" }] as const;
 
-  it.each(versions)("are resumed, also after a new certificate of the node (S36) %o", async (v) => {
-    const test = await start();
-    const ticket = await session(test, { ...alice, ...v });
-    expect(await isReused(test, { ...alice, ...v, session: ticket })).toBe(true);
-    credentials.server = await fixture.renewed();
-    credentials.changed({ identity: true });
-    expect(await isReused(test, { ...alice, ...v, session: ticket })).toBe(true);
-  });
+  it.each(versions)(
+    "are resumed, even after the node's certificate was replaced (S36) %o",
+    async (v) => {
+      const test = await start();
+      const ticket = await session(test, { ...alice, ...v });
+      expect(await isReused(test, { ...alice, ...v, session: ticket })).toBe(true);
+      credentials.server = await fixture.renewed();
+      credentials.changed({ identity: true });
+      expect(await isReused(test, { ...alice, ...v, session: ticket })).toBe(true);
+    },
+  );
 
-  it.each(versions)("are not resumed after a change of revocations (S33, S35) %o", async (v) => {
-    const test = await start();
-    const ticket = await session(test, { ...alice, ...v });
-    credentials.changed({ revocations: true });
-    expect(await isReused(test, { ...alice, ...v, session: ticket })).toBe(false);
-  });
+  it.each(versions)(
+    "are not resumed after the revocation lists have changed (S33, S35) %o",
+    async (v) => {
+      const test = await start();
+      const ticket = await session(test, { ...alice, ...v });
+      credentials.changed({ revocations: true });
+      expect(await isReused(test, { ...alice, ...v, session: ticket })).toBe(false);
+    },
+  );
 
   it.each(versions)("do not let a revoked certificate reconnect (S35) %o", async (v) => {
     const test = await start();

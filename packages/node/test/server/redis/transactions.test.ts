@@ -7,7 +7,7 @@ const OK = "+OK\r\n";
 const NIL = "*-1\r\n";
 
 describe("a transaction", () => {
-  it("is one write with its reply in order, and the next one does not wait for it", async () => {
+  it("is submitted as one write, gets its reply in order, and does not delay the next transaction", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.send("SET a 1", "MULTI", "INCR a", "GET a", "PING", "EXEC", "GET a");
@@ -21,7 +21,7 @@ describe("a transaction", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("runs locally if it only reads, also with inline commands", async () => {
+  it("runs without a log entry if it only reads, also with inline commands", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.write("MULTI\r\nget a\r\nPING\r\nEXEC\r\n");
@@ -82,7 +82,7 @@ describe("a transaction", () => {
     expect(await client.expectBytes(done)).toBe(done);
   });
 
-  it("makes later commands wait if it may change how they are treated", async () => {
+  it("makes later commands wait if it contains a command that changes the connection's state", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.send("MULTI", "SET a 1", "CLIENT SETNAME me", "EXEC", "SET b 1");
@@ -96,7 +96,7 @@ describe("a transaction", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("passes on the error of a refused write or an unknown outcome", async () => {
+  it("replies with the error if its write is refused or has an unknown outcome", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.send("MULTI", "SET a 1", "EXEC");
@@ -190,7 +190,7 @@ describe("a transaction", () => {
     expect(words).toEqual(["MULTI", "SET", "GET", "EXEC", "MULTI", "GET", "EXEC"]);
   });
 
-  it("unwatches keys on RESET and disconnect, and then stops listening for key changes", async () => {
+  it("stops watching keys on RESET and on disconnect, and the server then stops listening for key changes", async () => {
     const { server, replica, connect } = await prepared();
     const client = await connect();
     await client.ask("WATCH", "a", "b");

@@ -74,7 +74,7 @@ describe("a Unix socket", () => {
     }
   });
 
-  it("has those permissions regardless of the umask, which is left unchanged", async () => {
+  it("has the configured permissions regardless of the umask, which is left unchanged", async () => {
     const before = process.umask(0);
     try {
       const { listener } = makeListener({ permissions: 0o600 });
@@ -126,7 +126,7 @@ describe("a Unix socket", () => {
     expect(statSync(target).size).toBe(8);
   });
 
-  it("reports an overlong path and a missing folder", async () => {
+  it("fails with a clear error for an overlong path and for a missing directory", async () => {
     const long = join(path, "x".repeat(108));
     await expect(makeListener({ path: long }).listener.start()).rejects.toMatchObject({
       code: "LISTEN_FAILED",

@@ -29,7 +29,7 @@ describe("A large request that has only partly arrived (S20, S23)", () => {
     expect(evaluate(["client", "KILL"], 4)).toBe("NOPERM client|kill");
   });
 
-  it("is refused first for an unknown command, then for its arity, like a complete request", () => {
+  it("is refused for an unknown command before its arity is checked, like a complete request", () => {
     expect(evaluate(["nonsense"], 2)).toBe("ERR unknown command 'nonsense'");
     expect(evaluate([], 1)).toBe("ERR unknown command ''");
     expect(evaluate(["set"], 2)).toBe("ERR wrong number of arguments for 'set' command");

@@ -27,7 +27,7 @@ const OTHER: MemberView = {
 const OTHER_TOOL_ID = "0a1b2c3d00004000800000000000000b00000000";
 const OWN_TOOL_ID = "0a1b2c3d00004000800000000000000a00000000";
 
-/** Its subject tries to inject a line into INFO. */
+/** This certificate's subject tries to inject a line into INFO. */
 const HEALTH: CredentialHealth = {
   use: "peers",
   certFile: "/node.crt",
@@ -116,7 +116,7 @@ describe("INFO", () => {
     expect(await client.ask("EVAL", "return redis.REDIS_VERSION", "0")).toBe("$5\r\n8.8.0\r\n");
   });
 
-  it("names process, port, versions and run id", async () => {
+  it("shows the process ID, port, versions and run ID", async () => {
     const test = await startTestServer();
     test.clock.time += 90_061_000;
     const info = await infoOf(test, "server");
@@ -142,7 +142,7 @@ describe("INFO", () => {
     await client.ask("INCR", "a");
     const info = await infoOf(test, "all");
     expect(info.get("connected_clients")).toBe("2");
-    // GET without a key and NOPE are not executed.
+    // GET without a key and the unknown command NOPE are not executed, so they do not count as processed commands.
     expect(info.get("total_commands_processed")).toBe("6");
     expect(info.get("total_error_replies")).toBe("3");
     expect(info.get("errorstat_ERR")).toBe("count=3");
@@ -253,7 +253,7 @@ describe("INFO", () => {
 });
 
 describe("CLUSTER", () => {
-  it("INFO reports ok while writes are accepted, and fail otherwise", async () => {
+  it("INFO reports the state `ok` while writes are accepted, and `fail` otherwise", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const text = await client.ask("CLUSTER", "INFO");
@@ -310,7 +310,7 @@ describe("CLUSTER", () => {
   });
 });
 
-/** The other member has this health, a ping sent at 1000 and a pong received at 900. */
+/** Starts a server whose other member has this health, with a ping sent at 1000 ms and a pong received at 900 ms. */
 function livenessOf(health: MemberHealth): LivenessView {
   const member = { health, pingSentMs: 1000, pongReceivedMs: 900, responseMs: 1, phi: 0 };
   return { address: "127.0.0.1:7946", of: (id) => (id === OTHER.id ? member : UNWATCHED) };
@@ -440,8 +440,8 @@ describe("TIME", () => {
   });
 });
 
-describe("the version", () => {
-  it("is that of the package", () => {
+describe("the reported Ferrite version", () => {
+  it("equals the version in package.json", () => {
     expect(FERRITE_VERSION).toBe(packageManifest.version);
   });
 });

@@ -1,4 +1,7 @@
-/** A pipeline of short requests that allocate much memory is refused where it reaches `maxmemory`, not only after its end. */
+/**
+ * Tests that a pipeline of short requests that allocate much memory is refused from the point where it reaches `maxmemory`, not
+ * only after its end.
+ */
 import { describe, expect, it, onTestFinished } from "vitest";
 import { OOM } from "../../../src/engine/commands/memory-refusals.ts";
 import { payloadFooter } from "../../../src/engine/rdb/payload.ts";
@@ -18,7 +21,10 @@ const GEO_SET = `GEOADD from 1 1 first ${MEMBERS.map((member) => `1 1 ${member}`
 const STRING_TYPE = Buffer.of(0);
 const SCRIPT = `EVAL redis.call('SETRANGE',KEYS[1],${STEP_BYTES},'x') 1 #`;
 
-/** A string of about STEP_BYTES at LZF's best compression: one letter, and then runs that repeat it 264 times. */
+/**
+ * Builds a string of about STEP_BYTES at LZF's best compression: one letter, and then back-references that each repeat it 264
+ * times.
+ */
 function packedString(): Buffer {
   const runs = Math.floor(STEP_BYTES / 264);
   const packed = Buffer.from(`0061${"e0ff00".repeat(runs)}`, "hex");
@@ -28,7 +34,7 @@ function packedString(): Buffer {
   return Buffer.concat([Buffer.from(`c3${lengths.join("")}`, "hex"), packed]);
 }
 
-/** A set with too many members for a packed encoding, at three bytes each. */
+/** Builds a set with too many members for a packed encoding. Each member takes three bytes. */
 function setOfNumbers(): Buffer {
   const members = Array.from({ length: 0x700 }, (_, at) =>
     Buffer.of(0xc1, at & 0xff, 64 + (at >> 8)),
@@ -39,7 +45,7 @@ function setOfNumbers(): Buffer {
 /** RESTORE requests for this type and value, each to its own key. */
 function restores(value: Buffer): Buffer {
   const payload = Buffer.concat([value, payloadFooter(value)]).toString("latin1");
-  // A placeholder of the same length, because the payload is binary.
+  // The request is first built with a placeholder of the same length, because the payload is binary.
   const placeholder = "p".repeat(payload.length);
   const requests = many("#").map((key) => request("RESTORE", key, "0", placeholder));
   return Buffer.from(
@@ -61,7 +67,7 @@ async function prepared(maxMemoryBytes: number) {
   return { test, replica: test.replica, client: await test.connect() };
 }
 
-describe("A pipeline of writes that allocate far more than their length", () => {
+describe("A pipeline of writes that allocate far more memory than their own length", () => {
   it.each([
     [`SETRANGE # ${STEP_BYTES} x`, "PING"],
     [`SETBIT # ${STEP_BYTES * 8} 1`, "PING"],
@@ -89,7 +95,7 @@ describe("A pipeline of writes that allocate far more than their length", () => 
     ["GEORADIUS from 1 1 1 km STORE #", GEO_SET],
     ["GEORADIUSBYMEMBER from first 1 km STORE #", GEO_SET],
   ])(
-    "stops near maxmemory, even if its source key is still in flight: %s",
+    "stops near maxmemory, even if the write that creates its source key is still in flight: %s",
     async (line, source) => {
       const { replica, client } = await prepared(LIMIT_BYTES);
       replica.autoCommit = false;
@@ -105,7 +111,7 @@ describe("A pipeline of writes that allocate far more than their length", () => 
   );
 
   it.each([`SETBIT # ${STEP_BYTES * 8} 1`, "COPY from #", SCRIPT])(
-    "also stops there if each write is in a transaction: %s",
+    "stops near maxmemory if each write is in a transaction: %s",
     async (line) => {
       const { replica, client } = await prepared(LIMIT_BYTES);
       replica.autoCommit = false;
@@ -122,7 +128,7 @@ describe("A pipeline of writes that allocate far more than their length", () => 
   it.each([
     ["without subscribers", "another"],
     ["with a subscriber", "channel"],
-  ])("stops there with scripts that name a channel %s", async (_, subscribed) => {
+  ])("stops near maxmemory with scripts that name a channel %s", async (_, subscribed) => {
     const { test, replica, client } = await prepared(LIMIT_BYTES);
     await (await test.connect()).ask("SUBSCRIBE", subscribed);
     replica.autoCommit = false;
@@ -137,9 +143,12 @@ describe("A pipeline of writes that allocate far more than their length", () => 
 
   it.each([
     ["a string that unpacks to 88 times its length", Buffer.concat([STRING_TYPE, packedString()])],
-    ["a list of such a string", Buffer.concat([Buffer.of(1, 1), packedString()])],
+    [
+      "a list that holds a highly compressed string",
+      Buffer.concat([Buffer.of(1, 1), packedString()]),
+    ],
     ["a set of short numbers", setOfNumbers()],
-  ])("stops there with payloads of %s", async (_, value) => {
+  ])("stops near maxmemory with RESTORE payloads of %s", async (_, value) => {
     const { replica, client } = await prepared(LIMIT_BYTES);
     replica.autoCommit = false;
     let addedAtOnceBytes = 0;
@@ -158,7 +167,7 @@ describe("A pipeline of writes that allocate far more than their length", () => 
     expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
   });
 
-  it("is submitted all at once for uncompressed payloads", async () => {
+  it("is submitted all at once if its RESTORE payloads are uncompressed", async () => {
     const { replica, client } = await prepared(LIMIT_BYTES);
     replica.autoCommit = false;
     const text = Buffer.from("Käse für Ärzte. ".repeat(50));
@@ -168,7 +177,7 @@ describe("A pipeline of writes that allocate far more than their length", () => 
     expect(replica.pending).toHaveLength(WRITES);
   });
 
-  it("is submitted all at once for scripts, if earlier ones allocated little", async () => {
+  it("is submitted all at once if it consists of scripts and earlier scripts allocated little", async () => {
     const { replica, client } = await prepared(LIMIT_BYTES);
     const scripts = many("EVAL redis.call('INCR',KEYS[1]) 1 #");
     for (const script of scripts) await client.ask(...script.split(" "));

@@ -1,6 +1,6 @@
 /**
- * A node's writes to all sockets, as one sequence. No reply shows a new value before every client that cached the old one was
- * invalidated.
+ * Checks the order of a node's writes across all sockets: no reply may show a new value before every client that cached the old
+ * value has been sent an invalidation.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { array, assert, asyncProperty, constantFrom, nat, tuple } from "fast-check";
@@ -21,7 +21,7 @@ const reported = (key: string): string => `>2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r
 
 class Sockets {
   readonly writes: string[] = [];
-  /** The client that each write went to. */
+  /** The client that each socket write went to. */
   readonly receivers: InProcessStream[] = [];
   readonly test: TestServer;
 
@@ -86,8 +86,8 @@ async function start(sendingSliceMs: number): Promise<Sockets> {
 }
 
 /**
- * Three clients cache all keys. Each sends the lines, with its own key for `@` and its own number for `#`. One commit applies all
- * writes.
+ * Three clients cache all keys. Each then sends the lines, with `@` replaced by its own key and `#` by its own number. One commit
+ * applies all writes.
  */
 async function changeAtOnce(sockets: Sockets, mode: string, lines: string[]): Promise<void> {
   const streams: InProcessStream[] = [];
@@ -101,8 +101,8 @@ async function changeAtOnce(sockets: Sockets, mode: string, lines: string[]): Pr
   await sockets.pongs(KEYS.length);
 }
 
-describe.each([Infinity, 0])("with a sending slice of %d ms", (sliceMs) => {
-  describe.each(["ON", "ON BCAST"])("all tracking clients (%s) are invalidated", (mode) => {
+describe.each([Infinity, 0])("with a time slice of %d ms for writing to sockets", (sliceMs) => {
+  describe.each(["ON", "ON BCAST"])("all tracking clients (%s) get their invalidation", (mode) => {
     it.each([
       ["a read", ["SET @ #", "GET @"]],
       ["a transaction of reads", ["SET @ #", "MULTI", "GET @", "EXEC"]],
@@ -122,7 +122,7 @@ describe.each([Infinity, 0])("with a sending slice of %d ms", (sliceMs) => {
     ["ON BCAST", ["MULTI", "SET @ #", "GET @", "EXEC"]],
     ["ON BCAST", [`EVAL "return redis.call('incrby', KEYS[1], #)" 1 @`]],
   ])(
-    "other clients (%s) are invalidated before the reply to %j, and the writer after it",
+    "other tracking clients (%s) get the invalidation before the reply to %j is sent, and the writer gets it afterwards",
     async (mode, lines) => {
       const sockets = await start(sliceMs);
       await changeAtOnce(sockets, mode, lines);
@@ -134,7 +134,7 @@ describe.each([Infinity, 0])("with a sending slice of %d ms", (sliceMs) => {
 });
 
 it.each([Infinity, 0])(
-  "many BCAST clients that write and read at once get few invalidations, and in time (%d ms)",
+  "many BCAST clients that write and read at once get few invalidation messages, each before the new value is revealed (time slice of %d ms)",
   async (sliceMs) => {
     const count = 60;
     const sockets = await start(sliceMs);
@@ -153,13 +153,13 @@ it.each([Infinity, 0])(
       expect(new Set(receivers.filter((_, place) => before[place]?.includes(`k${at}.`))).size).toBe(
         count,
       );
-      // Its read may predate the last change, so that invalidation must follow the reply.
+      // The client's read may have run before the last change, so the invalidation for that change must follow the reply.
       expect(writes[receivers.lastIndexOf(stream)].split("PONG")[1]).toContain(`k${count - 1}.`);
     }
   },
 );
 
-it("a pipeline that changes the keys it reads gets its replies in one socket write", async () => {
+it("a pipeline that changes the keys that it reads gets its replies in one socket write", async () => {
   const sockets = await start(Infinity);
   const stream = await sockets.join("CLIENT TRACKING ON", "GET a");
   sockets.test.replica.autoCommit = false;
@@ -171,7 +171,7 @@ it("a pipeline that changes the keys it reads gets its replies in one socket wri
   ]);
 });
 
-it("a drained socket gets no reply while other clients' invalidations are pending", async () => {
+it("a socket that becomes writable again gets no reply while other clients' invalidations are pending", async () => {
   const sockets = await start(0);
   for (let count = 0; count < 10; count++) await sockets.join("CLIENT TRACKING ON", "GET a");
   const slow = await sockets.join();
@@ -186,7 +186,7 @@ it("a drained socket gets no reply while other clients' invalidations are pendin
   expect(sockets.invalidationsBefore("a", "700")).toBe(10);
 });
 
-it("replies to a client that does not read are kept in few chunks", async () => {
+it("the pending replies of a client that does not read are kept in a few chunks", async () => {
   const sockets = await start(Infinity);
   const slow = await sockets.join("CLIENT TRACKING ON");
   await clog(slow);
@@ -197,18 +197,18 @@ it("replies to a client that does not read are kept in few chunks", async () => 
   expect(sockets.writes).toEqual(["+PONG\r\n".repeat(LINE_PLACES_MAX + 1)]);
 });
 
-it("a client that waits for a remote PUBLISH count is invalidated at once, and again after its later read", async () => {
+it("a client that waits for other nodes' PUBLISH counts gets an invalidation at once, and another after its later read", async () => {
   const [here, there] = testTransports(2);
   const sockets = new Sockets(await startTestServer({ messages: here }));
   await startTestServer({ messages: there });
   const writer = await sockets.join("SET a old");
   const publisher = await sockets.join("CLIENT TRACKING ON", "GET a");
-  there.isStill = true;
+  there.isPaused = true;
   say(publisher, "PUBLISH c m", "GET a", "PING");
   say(writer, "SET a 700", "GET a", "PING");
   await sockets.pongs(1);
   expect(sockets.invalidationsBefore("a", "700")).toBe(1);
-  there.goOn();
+  there.resume();
   await sockets.pongs(2);
   expect(sockets.writes.at(-1)).toBe(`:0\r\n$3\r\nold\r\n+PONG\r\n${reported("a")}`);
 });
@@ -216,20 +216,26 @@ it("a client that waits for a remote PUBLISH count is invalidated at once, and a
 it.each([
   ["for invalidations to be sent", "EXISTS a"],
   ["for another node", "PUBLISH c m"],
-])("a slow client that quits gets the replies that waited %s", async (_what, line) => {
-  const [here, there] = testTransports(2);
-  const sockets = new Sockets(await startTestServer({ messages: here }));
-  await startTestServer({ messages: there });
-  const slow = await sockets.join("CLIENT TRACKING ON");
-  await clog(slow);
-  say(slow, "PING");
-  await nextTurn();
-  say(slow, line, "QUIT");
-  await until(() => slow.isClosed);
-  expect(sockets.text).toBe("+PONG\r\n:0\r\n+OK\r\n");
-});
+])(
+  "a slow client that sends QUIT still gets the replies that were waiting %s",
+  async (_what, line) => {
+    const [here, there] = testTransports(2);
+    const sockets = new Sockets(await startTestServer({ messages: here }));
+    await startTestServer({ messages: there });
+    const slow = await sockets.join("CLIENT TRACKING ON");
+    await clog(slow);
+    say(slow, "PING");
+    await nextTurn();
+    say(slow, line, "QUIT");
+    await until(() => slow.isClosed);
+    expect(sockets.text).toBe("+PONG\r\n:0\r\n+OK\r\n");
+  },
+);
 
-/** Returns the values that one client received while another still cached a different one. A value is its key plus a dot per change. */
+/**
+ * Returns the values that one client received while another client still cached a different value. A value is its key's name plus
+ * one dot per change.
+ */
 function shownBesideOthers({ writes, receivers }: Sockets): string[] {
   const cached = new Map(KEYS.map((key) => [key, new Map<InProcessStream, string>()]));
   const shown: string[] = [];
@@ -245,7 +251,7 @@ function shownBesideOthers({ writes, receivers }: Sockets): string[] {
 }
 
 it.each([Infinity, 0])(
-  "no two clients cache different values, for any interleaving of requests (%d ms)",
+  "no two clients cache different values, for any interleaving of requests (time slice of %d ms)",
   async (sliceMs) => {
     const request = constantFrom("GET @", "APPEND @ .", "APPEND @ .,GET @", "MULTI,GET @,EXEC");
     const then = constantFrom("nothing", "nothing", "commit", "turn");

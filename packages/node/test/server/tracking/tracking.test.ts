@@ -50,7 +50,7 @@ it("a client gets the invalidation before it reads the new value", async () => {
   await expectNext(reader, `${invalidate("k")}+OK\r\n$1\r\n1\r\n`);
 });
 
-it("a client gets the reply to its own write first, and no invalidation with NOLOOP", async () => {
+it("a client gets the reply to its own write before the invalidation, and no invalidation with NOLOOP", async () => {
   const test = await startTestServer();
   const client = await tracker(test);
   client.send("GET k", "SET k 1", "GET k", "FLUSHALL", "PING");
@@ -63,80 +63,92 @@ it("a client gets the reply to its own write first, and no invalidation with NOL
   await expectNext(quiet, ":2\r\n:2\r\n*2\r\n$1\r\nl\r\n$1\r\na\r\n+PONG\r\n");
 });
 
-describe.each([[[]], [["BCAST"]]])("a key that has expired but is not removed yet %j", (mode) => {
-  const NIL = "$-1\r\n";
+describe.each([[[]], [["BCAST"]]])(
+  "a key that has expired but has not been removed yet, with the tracking options %j",
+  (mode) => {
+    const NIL = "$-1\r\n";
 
-  /** A server, a plain client, and a tracking client that has cached the reply to `read` after `writes`. */
-  async function caching(writes: readonly string[], read: string) {
-    const test = await startTestServer();
-    const other = await test.connect();
-    for (const write of writes) await other.ask(...write.split(" "));
-    const cacher = await tracker(test, ...mode);
-    await cacher.ask(...read.split(" "));
-    return { test, other, cacher };
-  }
+    /** A server, a plain client, and a tracking client that has cached the reply to `read` after `writes`. */
+    async function caching(writes: readonly string[], read: string) {
+      const test = await startTestServer();
+      const other = await test.connect();
+      for (const write of writes) await other.ask(...write.split(" "));
+      const cacher = await tracker(test, ...mode);
+      await cacher.ask(...read.split(" "));
+      return { test, other, cacher };
+    }
 
-  /** Checks that exactly `expected` has been pushed to the client so far. */
-  async function expectPushed(client: RawClient, expected: string): Promise<void> {
-    client.send("PING");
-    await expectNext(client, `${expected}+PONG\r\n`);
-  }
+    /** Checks that exactly `expected` has been pushed to the client so far. */
+    async function expectPushed(client: RawClient, expected: string): Promise<void> {
+      client.send("PING");
+      await expectNext(client, `${expected}+PONG\r\n`);
+    }
 
-  it.each([
-    [["GET", "k"], NIL],
-    [["EXISTS", "k"], ":0\r\n"],
-    [["SET", "k", "2", "XX"], NIL],
-    [["EVAL", "return redis.call('GET', 'k')", "0"], NIL],
-  ])("is invalidated when %j misses it", async (words, answer) => {
-    const { test, other, cacher } = await caching(["SET k 1 PX 100"], "GET k");
-    test.replica.nowMs += 101;
-    expect(await other.ask(...words)).toBe(answer);
-    await expectPushed(cacher, invalidate("k"));
-  });
+    it.each([
+      [["GET", "k"], NIL],
+      [["EXISTS", "k"], ":0\r\n"],
+      [["SET", "k", "2", "XX"], NIL],
+      [["EVAL", "return redis.call('GET', 'k')", "0"], NIL],
+    ])("is invalidated when the read %j finds that it has expired", async (words, reply) => {
+      const { test, other, cacher } = await caching(["SET k 1 PX 100"], "GET k");
+      test.replica.nowMs += 101;
+      expect(await other.ask(...words)).toBe(reply);
+      await expectPushed(cacher, invalidate("k"));
+    });
 
-  it("is invalidated by the first read only, on removal, and when it expires again", async () => {
-    const { test, other, cacher } = await caching(["SET k 1 PX 100"], "GET k");
-    for (let time = 0; time < 2; time++) {
+    it("is invalidated by the first read but not by later reads, and again when it is overwritten or expires a second time", async () => {
+      const { test, other, cacher } = await caching(["SET k 1 PX 100"], "GET k");
+      for (let time = 0; time < 2; time++) {
+        test.replica.nowMs += 101;
+        await other.ask("GET", "k");
+        await expectPushed(cacher, invalidate("k"));
+        await cacher.ask("GET", "k");
+        await other.ask("GET", "k");
+        await expectPushed(cacher, "");
+        await other.ask("SET", "k", "2", "PX", "100");
+        await expectPushed(cacher, invalidate("k"));
+        await cacher.ask("GET", "k");
+      }
+    });
+
+    it("is invalidated for each expired field of a hash", async () => {
+      const writes = [
+        "HSET h a 1 b 1 c 1",
+        "HPEXPIRE h 100 FIELDS 1 a",
+        "HPEXPIRE h 200 FIELDS 1 b",
+      ];
+      const { test, other, cacher } = await caching(writes, "HGETALL h");
+      for (const field of ["a", "b"]) {
+        test.replica.nowMs += 101;
+        expect(await other.ask("HGET", "h", field)).toBe(NIL);
+        await expectPushed(cacher, invalidate("h"));
+        await cacher.ask("HGETALL", "h");
+      }
+    });
+
+    it("is invalidated repeatedly if too many other keys have expired without being removed", async () => {
+      const { test, other, cacher } = await caching(["SET k 1 PX 100"], "GET k");
+      const fill = `for i = 1, ${OVERDUE_KEYS_MAX} do redis.call('SET', i, 1, 'PX', 100) end`;
+      await cacher.ask("CLIENT", "TRACKING", "OFF");
+      await other.ask("EVAL", fill, "0");
+      await cacher.ask(
+        "CLIENT",
+        "TRACKING",
+        "ON",
+        ...mode.flatMap((word) => [word, "PREFIX", "k"]),
+      );
       test.replica.nowMs += 101;
       await other.ask("GET", "k");
-      await expectPushed(cacher, invalidate("k"));
+      await expectPushed(cacher, mode.length > 0 ? invalidate("k") : "");
       await cacher.ask("GET", "k");
-      await other.ask("GET", "k");
-      await expectPushed(cacher, "");
-      await other.ask("SET", "k", "2", "PX", "100");
+      const keys = Array.from({ length: OVERDUE_KEYS_MAX }, (_, at) => `${at + 1}`);
+      expect(await other.ask("EXISTS", ...keys, "k")).toBe(":0\r\n");
       await expectPushed(cacher, invalidate("k"));
-      await cacher.ask("GET", "k");
-    }
-  });
+    });
+  },
+);
 
-  it("is invalidated for each expired field of a hash", async () => {
-    const writes = ["HSET h a 1 b 1 c 1", "HPEXPIRE h 100 FIELDS 1 a", "HPEXPIRE h 200 FIELDS 1 b"];
-    const { test, other, cacher } = await caching(writes, "HGETALL h");
-    for (const field of ["a", "b"]) {
-      test.replica.nowMs += 101;
-      expect(await other.ask("HGET", "h", field)).toBe(NIL);
-      await expectPushed(cacher, invalidate("h"));
-      await cacher.ask("HGETALL", "h");
-    }
-  });
-
-  it("is invalidated again if too many other keys are in that state", async () => {
-    const { test, other, cacher } = await caching(["SET k 1 PX 100"], "GET k");
-    const fill = `for i = 1, ${OVERDUE_KEYS_MAX} do redis.call('SET', i, 1, 'PX', 100) end`;
-    await cacher.ask("CLIENT", "TRACKING", "OFF");
-    await other.ask("EVAL", fill, "0");
-    await cacher.ask("CLIENT", "TRACKING", "ON", ...mode.flatMap((word) => [word, "PREFIX", "k"]));
-    test.replica.nowMs += 101;
-    await other.ask("GET", "k");
-    await expectPushed(cacher, mode.length > 0 ? invalidate("k") : "");
-    await cacher.ask("GET", "k");
-    const keys = Array.from({ length: OVERDUE_KEYS_MAX }, (_, at) => `${at + 1}`);
-    expect(await other.ask("EXISTS", ...keys, "k")).toBe(":0\r\n");
-    await expectPushed(cacher, invalidate("k"));
-  });
-});
-
-it("BCAST prefixes cover unread keys, with one sorted invalidation per round", async () => {
+it("BCAST prefixes also cover keys that the client never read, with one sorted invalidation per apply round", async () => {
   const test = await startTestServer();
   const writer = await test.connect();
   const client = await tracker(test, "BCAST", "PREFIX", "user:", "PREFIX", "item:", "NOLOOP");
@@ -153,7 +165,7 @@ it("BCAST prefixes cover unread keys, with one sorted invalidation per round", a
   expect(test.server.keyEvents.listens).toBe(false);
 });
 
-it("names the first overlapping pair among 30,000 prefixes", async () => {
+it("the error for overlapping prefixes names the first overlapping pair among 30,000 prefixes", async () => {
   const test = await startTestServer();
   const client = await test.connect();
   const apart = Array.from({ length: 30_000 }, (_, at) => `${at}:`);
@@ -165,7 +177,7 @@ it("names the first overlapping pair among 30,000 prefixes", async () => {
   );
 });
 
-it("OPTIN tracks only the command after CLIENT CACHING YES, and OPTOUT all but the one after NO", async () => {
+it("OPTIN tracks only the command after CLIENT CACHING YES, and OPTOUT tracks all commands except the one after CLIENT CACHING NO", async () => {
   const test = await startTestServer();
   const writer = await test.connect();
   const chooser = await tracker(test, "OPTIN");
@@ -215,7 +227,7 @@ it("tracks the keys that a script reads, not those that it declares or writes", 
   await expectNext(client, "+PONG\r\n");
 });
 
-it("REDIRECT sends invalidations to a RESP2 subscriber, and reports when it is gone", async () => {
+it("REDIRECT sends invalidations to a RESP2 subscriber, and notifies the tracking client when that subscriber is gone", async () => {
   const test = await startTestServer();
   const listener = await test.connect();
   const id = /\d+/.exec(await listener.ask("CLIENT", "ID"))![0];
@@ -241,7 +253,7 @@ it("REDIRECT sends invalidations to a RESP2 subscriber, and reports when it is g
   await expectNext(reader, `>2\r\n$21\r\ntracking-redir-broken\r\n:${id}\r\n`);
 });
 
-it("a redirected invalidation is sent before the reader's reply", async () => {
+it("a redirected invalidation is sent before the tracking client's next reply", async () => {
   const test = await startTestServer();
   const listener = await tracker(test);
   const id = /\d+/.exec(await listener.ask("CLIENT", "ID"))![0];

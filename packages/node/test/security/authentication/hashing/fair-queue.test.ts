@@ -16,7 +16,7 @@ describe("A fair queue", () => {
     expect(queue.size).toBe(0);
   });
 
-  it("serves a new address within one round, however much others have queued", () => {
+  it("serves a new address within one round, however many items other addresses have queued", () => {
     const queue = new FairQueue<string>(100);
     for (let count = 0; count < 90; count++) queue.push("flood", `f${count}`);
     queue.shift();
@@ -32,12 +32,12 @@ describe("A fair queue", () => {
     expect(drained(queue)).toBe("a1 a2");
   });
 
-  it("evicts the last item of the address with the most items for an address with fewer", () => {
+  it("when full, evicts the last item of the address with the most items in favour of an address with fewer", () => {
     const queue = new FairQueue<string>(4);
     for (const item of ["a1", "a2", "a3", "a4"]) queue.push("a", item);
     expect(queue.push("b", "b1")).toBe("a4");
     expect(queue.push("b", "b2")).toBe("a3");
-    // With equal shares, neither address evicts the other.
+    // If both addresses have equally many items, neither evicts an item of the other.
     expect(queue.push("b", "b3")).toBe("b3");
     expect(queue.push("a", "a5")).toBe("a5");
     expect(queue.push("c", "c1")).toBe("a2");

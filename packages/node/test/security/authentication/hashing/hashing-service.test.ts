@@ -123,7 +123,7 @@ describe("The hashing thread", () => {
     expect(service.waiting).toBe(0);
   });
 
-  it("fails all pending jobs if it crashes, and is restarted", async () => {
+  it("fails all pending jobs if it crashes, and is then restarted", async () => {
     const { service, messages } = makeService({ restartDelayMs: 1 });
     const impossible = { ...job(), iterations: -1 };
     const outcomes = [impossible, job(1), job(2), job(3)].map((one) => service.run(one, REMOTE));
@@ -139,8 +139,8 @@ describe("The hashing thread", () => {
   });
 });
 
-describe("The order of hashing", () => {
-  it("is password changes, then local and remote logins alternately, then rehashes (S25)", async () => {
+describe("The queue of hashing jobs", () => {
+  it("runs password changes first, then local and remote logins alternately, and rehashes last (S25)", async () => {
     const { service, workers } = withFakes();
     const done: number[] = [];
     const order = (label: number, lane: "change" | "local" | "remote" | "background"): void => {
@@ -168,13 +168,13 @@ describe("The order of hashing", () => {
 
   it("skips a job that is no longer needed when its turn comes", async () => {
     const { service, workers } = withFakes();
-    let isAnswered = false;
+    let isDone = false;
     const first = [1, 2].map((label) => service.run(job(label), REMOTE));
     const digest = Buffer.alloc(32, 3);
-    const order = { ...REMOTE, isAnswered: () => isAnswered };
+    const order = { ...REMOTE, isAnswered: () => isDone };
     const outcome = service.run({ ...job(), digest }, order);
     const last = service.run(job(4), REMOTE);
-    isAnswered = true;
+    isDone = true;
     for (let count = 0; count < 3; count++) workers[0].answer();
     expect(await outcome).toEqual({ kind: "answered" });
     const kinds = (await Promise.all([...first, last])).map(({ kind }) => kind);
@@ -182,7 +182,7 @@ describe("The order of hashing", () => {
     expect(service.waiting).toBe(0);
   });
 
-  it("rejects jobs when one lane is full, without affecting the others (limit: auth-queue-max)", async () => {
+  it("rejects jobs of one kind when their queue is full, without affecting other kinds (limit: auth-queue-max)", async () => {
     const { service } = withFakes({ queueMax: 3 });
     const outcomes: Promise<HashingOutcome>[] = [];
     for (let label = 0; label < 7; label++) outcomes.push(service.run(job(label), REMOTE));
@@ -195,7 +195,7 @@ describe("The order of hashing", () => {
     expect(service.waiting).toBe(7);
   });
 
-  it("evicts a flooding address's job for another address", async () => {
+  it("evicts a job of a flooding address in favour of a job from another address", async () => {
     const { service } = withFakes({ queueMax: 3 });
     const outcomes: Promise<HashingOutcome>[] = [];
     for (let label = 0; label < 5; label++) outcomes.push(service.run(job(label), REMOTE));
@@ -227,7 +227,7 @@ describe("The priority of the hashing thread", () => {
     return { ...made, clock, hash, guess };
   }
 
-  it("stays normal for other jobs and occasional wrong passwords", () => {
+  it("stays normal for ordinary jobs and occasional wrong passwords", () => {
     const { hash, clock, workers } = withClock();
     for (let count = 0; count < 10; count++) {
       expect([hash(wrong()), hash(wrong()), hash(job()), hash(job())]).not.toContain(true);
@@ -236,7 +236,7 @@ describe("The priority of the hashing thread", () => {
     expect(workers).toHaveLength(1);
   });
 
-  it("is lowered by repeated guesses, until a quiet period replaces the thread (S25)", () => {
+  it("is lowered after repeated wrong guesses, until the thread is replaced after a quiet period (S25)", () => {
     const { hash, guess, clock, workers, service, messages } = withClock();
     expect(guess()).not.toContain(true);
     expect(hash(job())).toBe(true);
@@ -278,7 +278,7 @@ describe("The priority of the hashing thread", () => {
 });
 
 describe("A hashing service", () => {
-  it("starts its thread only for a job or on start()", () => {
+  it("starts its thread only when a job arrives or start() is called", () => {
     const { service, workers } = withFakes();
     expect(workers.length).toBe(0);
     service.start();

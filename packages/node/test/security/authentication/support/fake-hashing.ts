@@ -14,15 +14,15 @@ interface Waiting {
 }
 
 export class FakeHashing implements Hashing {
-  /** Jobs are done at once unless this is set. */
+  /** While this is set, jobs are queued instead of being run at once. */
   isHeld = false;
   /** If set, every job returns this outcome. */
   outcome: HashingOutcome | null = null;
   readonly orders: HashingOrder[] = [];
   readonly jobs: HashingJob[] = [];
-  /** The digests received, to check that they are wiped. */
+  /** The digests that the service received, kept so that a test can check that they are wiped. */
   readonly digests: Uint8Array[] = [];
-  /** Iterations of each failed verification, which a client can observe as latency. */
+  /** The iteration count of each failed verification, which a client can observe as latency. */
   readonly refusalCosts: number[] = [];
   #waiting: Waiting[] = [];
 

@@ -9,12 +9,12 @@ export class VirtualTime {
     });
   }
 
-  /** When sleepers wake, in ms from now, in order. */
+  /** The times at which pending sleeps end, in ms from now and in ascending order. */
   get dueInMs(): number[] {
     return this.#sleepers.map(({ dueMs }) => dueMs - this.nowMs).sort((a, b) => a - b);
   }
 
-  /** Advances time, wakes the due sleepers and lets their promises settle. */
+  /** Advances time, ends the sleeps that are due, and lets their promise callbacks run. */
   async advance(ms: number): Promise<void> {
     this.nowMs += ms;
     const due = this.#sleepers.filter((sleeper) => sleeper.dueMs <= this.nowMs);

@@ -1,4 +1,4 @@
-/** Expected replies were read from redis-server 7.0.15. */
+/** The expected replies were recorded from redis-server 7.0.15. */
 import { describe, expect, test } from "vitest";
 import { AclWorld, storedForm, worldWith } from "./acl-world.ts";
 import { OK, array, bulk, map, set } from "./raw-replies.ts";
@@ -61,7 +61,7 @@ describe("ACL SETUSER", () => {
     expect(world.proposals).toEqual([]);
   });
 
-  test("passes on an error from password hashing", async () => {
+  test("replies with the error if password hashing fails", async () => {
     const world = new AclWorld();
     expect(await world.ask(["ACL", "SETUSER", "bob", ">busy"])).toBe("-ERR too busy\r\n");
     expect(world.proposals).toEqual([]);
@@ -151,7 +151,7 @@ describe("ACL GETUSER", () => {
   test.each([
     ["sanitize-payload", "sanitize-payload"],
     ["skip-sanitize-payload", "skip-sanitize-payload"],
-  ])("shows the flag %s once it was set", async (rule, flag) => {
+  ])("shows the flag %s if the user has it", async (rule, flag) => {
     const world = await worldWith(["bob", rule]);
     expect(await world.ask(["ACL", "GETUSER", "bob"])).toContain(array(bulk("off"), bulk(flag)));
   });
@@ -177,7 +177,7 @@ describe("ACL DELUSER", () => {
     });
   });
 
-  test("deletes no user if the default user is among them", async () => {
+  test("deletes no user if the default user is among the named users", async () => {
     const world = await worldWith(["a"]);
     expect(await world.ask(["ACL", "DELUSER", "a", "default"])).toBe(
       "-ERR The 'default' user cannot be removed\r\n",

@@ -55,7 +55,7 @@ export class AclWorld {
   readonly #filler = new AccessRequestFiller(this.catalogue);
   readonly #request = newAccessRequest();
 
-  /** Runs a request and waits for its reply. Words are latin1. */
+  /** Runs a request and waits for its reply. The arguments are latin1 strings. */
   async ask(words: readonly string[], protocol: 2 | 3 = 2): Promise<string> {
     this.begin(words, protocol);
     for (let turn = 0; this.isWaiting && turn < 20; turn++) await Promise.resolve();
@@ -63,7 +63,7 @@ export class AclWorld {
     return this.taken();
   }
 
-  /** Starts a request, and then overwrites its arguments as a connection would. */
+  /** Starts a request, and then overwrites its arguments, as a connection does when it reuses its buffer. */
   begin(words: readonly string[], protocol: 2 | 3 = 2): void {
     const argv = toArgv(words);
     this.#reply.protocol = protocol;
@@ -96,7 +96,7 @@ export class AclWorld {
         randomBytes: (count: number) => Buffer.alloc(count, 0xab),
       } as unknown as ServerView,
       answersNow: false,
-      answerLater: () => (answer) => answer(this.#reply),
+      answerLater: () => (expectedReply) => expectedReply(this.#reply),
       defer: (onGone) => {
         this.isWaiting = true;
         this.#leave = onGone;
@@ -183,7 +183,7 @@ function toArgv(words: readonly string[]): Argv {
   return argv;
 }
 
-/** Creates a world with these users, each given as a name and its rules. */
+/** Creates the test fixture with these users, each given as a name and its rules. */
 export async function worldWith(...requests: readonly (readonly string[])[]): Promise<AclWorld> {
   const world = new AclWorld();
   for (const request of requests) {

@@ -13,7 +13,7 @@ function refusalAt(level: number, ...rules: readonly string[]): string | null {
   return newCommandRefusal({ kind: "set", name: "alice", rules }, catalogue, () => level);
 }
 
-it("Rules cannot name a command that older members would refuse", () => {
+it("ACL rules cannot name a command that members of an older release would refuse", () => {
   const before = LEVEL_0_3 - 1;
   const refusal = expect.stringMatching(
     /^REFUSED ACL rules cannot name FT.ALTER until all members run/,
@@ -33,7 +33,7 @@ it("Rules cannot name a command that older members would refuse", () => {
   expect(newCommandRefusal({ kind: "replace", lines }, catalogue, () => before)).toEqual(refusal);
 });
 
-it("Rules use the lowest feature level of all shards that have joined", () => {
+it("ACL rules are checked against the lowest feature level of all shards that have joined", () => {
   const first = { id: 0, clusterId: "a" };
   const upgraded = { id: 1, clusterId: "b", level: 12 };
   expect(levelForRules(12, [])).toBe(12);
@@ -42,7 +42,7 @@ it("Rules use the lowest feature level of all shards that have joined", () => {
   expect(levelForRules(11, [first, upgraded])).toBe(11);
 });
 
-it("All other rules are accepted at any level, including those that name commands of Redis 7.0", () => {
+it("ACL rules that name no new command are accepted at any feature level, including rules for commands of Redis 7.0", () => {
   const rules = [
     "+multi",
     "+eval",

@@ -24,7 +24,7 @@ import {
   THROTTLE_SETTINGS_DEFAULT,
 } from "../../../../src/security/authentication/auth-throttle.ts";
 import { collectingLogger } from "../../redis/support/test-logger.ts";
-import { ScannedCache } from "../semantic-cache/scanned-answers.ts";
+import { ScannedCache } from "../semantic-cache/scanning-cache-index.ts";
 import { openTestServer, type TestServer } from "../../redis/support/test-server.ts";
 
 class CollectingAudit extends AuditOff {
@@ -58,7 +58,7 @@ export class ApiFixture {
   readonly audit: CollectingAudit = new CollectingAudit();
   readonly refusals: HttpRefusals = new HttpRefusals();
   readonly warnings: string[] = [];
-  /** The error that a read confirmation returns, or null. */
+  /** The error with which the leader's confirmation of a read (ReadIndex) fails, or null. */
   confirmation: string | null = null;
   answers!: ScannedCache;
   readonly answerCounts: SemanticCacheCounts = new SemanticCacheCounts();

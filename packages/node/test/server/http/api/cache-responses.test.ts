@@ -1,9 +1,9 @@
-/** The responses to queries and inserts, which ferrocache's `local` parameter does not change. */
+/** Tests that the `local` query parameter of the ferrocache API does not change the responses to queries and inserts. */
 import { once } from "node:events";
 import { connect } from "node:net";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
-import { newAnswer, question, type Fields } from "../semantic-cache/cache-client.ts";
+import { newEntry, question, type Fields } from "../semantic-cache/cache-client.ts";
 import { ApiFixture } from "./api-fixture.ts";
 
 const TOKEN = "token-of-the-test-0123456789";
@@ -53,7 +53,7 @@ async function both(
 
 it("responses and their headers are the same with and without a query string", async () => {
   expect((await both("/query", question())).body).toBe('{"hit":false}');
-  expect((await both("/insert", newAnswer({ response: "Müller 🙂" }))).status).toBe(200);
+  expect((await both("/insert", newEntry({ response: "Müller 🙂" }))).status).toBe(200);
   expect((await both("/query", question())).body).toContain("Müller 🙂");
   const streamed = await both("/query", question({ stream: true }));
   expect(streamed.headers["content-type"]).toContain("event-stream");
@@ -71,7 +71,7 @@ it("errors are the same with and without a query string", async () => {
   expect((await both("/query", "")).status).toBe(422);
   expect((await both("/query", question(), { "content-type": "text/plain" })).status).toBe(415);
   const large = "x".repeat(HTTP_LIMITS.cacheBodyBytesMax);
-  expect((await both("/insert", newAnswer({ more: large }))).status).toBe(413);
+  expect((await both("/insert", newEntry({ more: large }))).status).toBe(413);
   const unauthorized = await both("/query", question(), JSON_TYPE, READER);
   expect(unauthorized).toMatchObject({ status: 401, headers: { connection: "close" } });
   const page = { ...JSON_TYPE, origin: "http://elsewhere.example" };
@@ -112,7 +112,7 @@ it("one connection serves requests with and without a query string, however they
   expect(received.match(/HTTP\/1\.1 200 OK/g)).toHaveLength(3);
 });
 
-it("a body may come in one-byte chunks, up to its route's limit", async () => {
+it("a body may arrive in one-byte chunks, up to its route's size limit", async () => {
   const send = async (path: string, body: string): Promise<string> => {
     const socket = connect(api.port, "127.0.0.1");
     socket.write(

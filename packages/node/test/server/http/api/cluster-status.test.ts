@@ -1,4 +1,4 @@
-/** How /cluster/status reports another member, in ferrocache's terms. */
+/** Tests how /cluster/status reports another member, in the terms of the ferrocache API. */
 import { afterEach, expect, it } from "vitest";
 import type { MemberView } from "../../../../src/cluster/replica/replica-view.ts";
 import {

@@ -8,13 +8,13 @@ import { parseConfig } from "../../../../src/config/index.ts";
 import { startNode, type NodeHandle } from "../../../../src/app/startup/start-node.ts";
 
 const TOKEN = "a-token-that-only-this-test-has";
-/** Used in rotation, to stay below the rate limit per token. */
+/** These tokens are used in rotation, so that the tests stay below the rate limit per token. */
 const TOKENS = [TOKEN, `${TOKEN}-2`, `${TOKEN}-3`, `${TOKEN}-4`];
 let asked = 0;
 
 type Schema = Parameters<typeof z.fromJSONSchema>[0];
 type Content = Readonly<Record<string, { readonly schema: Schema }>>;
-interface Answer {
+interface HttpResponse {
   readonly $ref?: string;
   readonly content?: Content;
 }
@@ -26,11 +26,11 @@ interface Operation {
     readonly schema: { readonly maximum?: number; readonly maxLength?: number };
   }[];
   readonly requestBody?: { readonly required: boolean; readonly content: Content };
-  readonly responses: Readonly<Record<string, Answer>>;
+  readonly responses: Readonly<Record<string, HttpResponse>>;
 }
 interface Document {
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
-  readonly components: { readonly responses: Readonly<Record<string, Answer>> };
+  readonly components: { readonly responses: Readonly<Record<string, HttpResponse>> };
 }
 
 let directory: string;
@@ -84,14 +84,14 @@ function operations(): readonly { method: string; path: string; operation: Opera
   );
 }
 
-/** How a response deviates from the document, or null. */
-async function problemOf(operation: Operation, answer: Response): Promise<string | null> {
-  const documented = operation.responses[answer.status];
-  const text = await answer.text();
-  if (documented === undefined) return `the status ${answer.status} is not documented: ${text}`;
+/** Describes how a response deviates from the OpenAPI document, or returns null if it conforms. */
+async function problemOf(operation: Operation, response: Response): Promise<string | null> {
+  const documented = operation.responses[response.status];
+  const text = await response.text();
+  if (documented === undefined) return `the status ${response.status} is not documented: ${text}`;
   const name = documented.$ref?.split("/").at(-1);
   const { content = {} } = name === undefined ? documented : document.components.responses[name];
-  const [type] = (answer.headers.get("content-type") ?? "").split(";");
+  const [type] = (response.headers.get("content-type") ?? "").split(";");
   const schema = content[type]?.schema;
   if (schema === undefined) return `${type} is not documented`;
   const value: unknown = type === "application/json" ? JSON.parse(text) : text;
@@ -132,9 +132,9 @@ describe("every documented operation", () => {
   it("requires a token, except for probes and metrics", async () => {
     const open: string[] = [];
     const found = await problems(async ({ method, path, operation }) => {
-      const answer = await ask(method, path, undefined, "");
-      if (answer.status !== 401) open.push(path);
-      return await problemOf(operation, answer);
+      const response = await ask(method, path, undefined, "");
+      if (response.status !== 401) open.push(path);
+      return await problemOf(operation, response);
     });
     expect(found).toEqual([]);
     expect(open).toEqual(["/health", "/startupz", "/livez", "/readyz", "/metrics"]);
@@ -144,10 +144,10 @@ describe("every documented operation", () => {
     const found = await problems(async ({ method, path, operation }) => {
       const { requestBody } = operation;
       if (requestBody === undefined) return null;
-      const answer = await ask(method, path, { wrong: 1 });
-      // 422 is ferrocache's status for it.
-      const isRefused = answer.status === 400 || answer.status === 422;
-      return isRefused ? await problemOf(operation, answer) : `${answer.status}`;
+      const response = await ask(method, path, { wrong: 1 });
+      // Status 422 is accepted too, because the ferrocache API uses it for such a body.
+      const isRefused = response.status === 400 || response.status === 422;
+      return isRefused ? await problemOf(operation, response) : `${response.status}`;
     });
     expect(found).toEqual([]);
   });
@@ -162,9 +162,9 @@ describe("every documented operation", () => {
           maxLength === undefined ? ["x", "-1", `${maximum + 1}`] : ["x".repeat(maxLength + 1)];
         for (const wrong of wrongOnes) {
           queries++;
-          const answer = await ask(method, `${path}?${name}=${wrong}`);
-          if (answer.status !== 400) return `${name}=${wrong}: ${answer.status}`;
-          const problem = await problemOf(operation, answer);
+          const response = await ask(method, `${path}?${name}=${wrong}`);
+          if (response.status !== 400) return `${name}=${wrong}: ${response.status}`;
+          const problem = await problemOf(operation, response);
           if (problem !== null) return problem;
         }
       }
@@ -174,24 +174,24 @@ describe("every documented operation", () => {
     expect(queries).toBeGreaterThan(0);
   });
 
-  it("responds to another method with 405 and the allowed methods", async () => {
+  it("responds to an unsupported method with 405 and the allowed methods", async () => {
     const found = await problems(async ({ path }) => {
-      const answer = await ask("patch", path);
+      const response = await ask("patch", path);
       const methods = Object.keys(document.paths[path]).join(", ").toUpperCase();
       const allowed = methods.replace("GET", "GET, HEAD");
-      return answer.status === 405 && answer.headers.get("allow") === allowed
+      return response.status === 405 && response.headers.get("allow") === allowed
         ? null
-        : `${answer.status} ${answer.headers.get("allow")}`;
+        : `${response.status} ${response.headers.get("allow")}`;
     });
     expect(found).toEqual([]);
   });
 });
 
-it("a reload names the invalid file and its problem", async () => {
+it("a failed reload request names the invalid file and its problem", async () => {
   const path = "/admin/reload-certificates";
   writeFileSync(tokenFile, "ops reed token-of-ops");
-  const answer = await ask("post", path, undefined, TOKEN);
-  expect([answer.status, await answer.json()]).toEqual([
+  const response = await ask("post", path, undefined, TOKEN);
+  expect([response.status, await response.json()]).toEqual([
     409,
     {
       error: expect.stringMatching(

@@ -32,7 +32,7 @@ function setUser(name: string, ...rules: readonly string[]): void {
   if (!outcome.ok) throw new Error(outcome.errorText);
 }
 
-describe("without any token in the settings", () => {
+describe("if no token is configured", () => {
   it("local clients act as the default user while it needs no password", async () => {
     api = await ApiFixture.open();
     expect((await api.ask("/stats"))[0]).toBe(200);
@@ -90,7 +90,7 @@ describe("without any token in the settings", () => {
 });
 
 describe("a token", () => {
-  it("is required from all clients once one is set, including local ones", async () => {
+  it("is required from all clients, including local ones, once a token is configured", async () => {
     api = await ApiFixture.open({ authToken: TOKEN });
     expect(await api.ask("/stats")).toEqual(UNAUTHORIZED);
     expect(await api.ask("/stats", { token: `${TOKEN}x` })).toEqual(UNAUTHORIZED);
@@ -115,7 +115,7 @@ describe("a token", () => {
     expect((await api.ask("/stats", { token: "next-token-0123456789" }))[0]).toBe(200);
   });
 
-  it("never appears in the audit log, which records its actions under its name", async () => {
+  it("never appears in the audit log, which identifies the token by its name", async () => {
     api = await ApiFixture.open({ authToken: TOKEN });
     await api.ask("/stats", { token: "wrong-token-0123456789" });
     await api.ask("/admin/drain", { method: "POST", token: TOKEN });
@@ -137,7 +137,7 @@ describe("a token", () => {
     api.address = REMOTE_ADDRESS;
     for (let guess = 0; guess < 25; guess++) await api.ask("/stats", { token: `guess-${guess}` });
     expect(api.waits.length).toBeGreaterThan(0);
-    // A repeated wrong token is throttled separately, and much more.
+    // Repeating the same wrong token is throttled separately, and with much longer delays.
     const { length } = api.waits;
     for (let again = 0; again < 10; again++) await api.ask("/stats", { token: "old-token" });
     expect(Math.max(...api.waits.slice(length))).toBeGreaterThan(1000);
@@ -157,7 +157,7 @@ describe("a token", () => {
     expect(api.waits.length).toBeGreaterThan(0);
   });
 
-  it("keeps its connection alive when unauthenticated ones are closed", async () => {
+  it("keeps its client's connection open when unauthenticated connections are closed", async () => {
     api = await ApiFixture.open({ authToken: TOKEN });
     const url = `http://127.0.0.1:${api.port}`;
     const agent = new Agent({ keepAlive: true, maxFreeSockets: HTTP_LIMITS.connectionsMin });
@@ -186,8 +186,8 @@ describe("a token", () => {
   });
 });
 
-describe("a web page of another origin", () => {
-  it("is refused first, with or without a token", async () => {
+describe("a request from a web page of another origin", () => {
+  it("is refused before any other check, with or without a token", async () => {
     api = await ApiFixture.open();
     const own = `http://127.0.0.1:${api.port}`;
     expect((await api.ask("/stats", { headers: { origin: own } }))[0]).toBe(200);
@@ -202,7 +202,7 @@ describe("a web page of another origin", () => {
   });
 });
 
-it("counts every refusal by reason, without identifying the client", async () => {
+it("is counted in the metrics by reason, like every refusal, without identifying the client", async () => {
   api = await ApiFixture.open({ authToken: TOKEN });
   await api.ask("/stats", { headers: { origin: "http://evil.example" } });
   for (const token of ["", "wrong-1", "wrong-2"]) await api.ask("/stats", { token });

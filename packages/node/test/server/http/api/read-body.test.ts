@@ -8,13 +8,13 @@ function request(headers: Readonly<Record<string, string>> = {}): IncomingMessag
   return Object.assign(new EventEmitter(), { headers, destroyed: false }) as IncomingMessage;
 }
 
-it("retains only a few chunks of a body, however small they are", async () => {
+it("keeps references to only a few chunks of a body, however small the chunks are", async () => {
   const sent = Buffer.from(Array.from({ length: 10_001 }, (_, at) => 1 + (at % 251)));
   const incoming = request();
   const body = readBody(incoming, sent.length);
   const memory = Buffer.from(sent);
   for (let at = 0; at < memory.length; at++) incoming.emit("data", memory.subarray(at, at + 1));
-  // Corrupts any chunk that is still referenced.
+  // Overwrites the chunk, so that the body is corrupted if the reader still references it.
   memory.fill(0, 0, memory.length - 256);
   incoming.emit("end");
   expect((await body)?.equals(sent)).toBe(true);

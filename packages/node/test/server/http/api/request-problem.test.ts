@@ -1,4 +1,4 @@
-/** Requests as people write them: misspelt fields, invalid JSON and decomposed accents. */
+/** Tests requests with typical human mistakes: misspelt fields, invalid JSON and decomposed accents. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { z } from "zod";
 import { spellingProblem } from "../../../../src/server/http/api/request-problem.ts";
@@ -52,16 +52,16 @@ it.each([
   ['["a\\x"]', 4],
   ['["a\t"]', 4],
   ["{} x", 4],
-])("finds the error of %j in column %i", (text, column) => {
+])("locates the JSON syntax error of %j in column %i", (text, column) => {
   expect(jsonErrorPosition(text)).toBe(`line 1, column ${column}`);
 });
 
-it("scans deep nesting and long strings", () => {
+it("checks the syntax of deeply nested JSON and of long strings", () => {
   expect(jsonErrorPosition("[".repeat(200_000))).toBe("line 1, column 200001");
   expect(jsonErrorPosition(`"${"\\n".repeat(1_000_000)}`)).toBe("line 1, column 2000002");
 });
 
-it("agrees with JSON.parse on every change of one character", () => {
+it("agrees with JSON.parse on validity after any single character is changed", () => {
   const json = '{"a": [1.5e3, -0, {}, [], null], "b\\u00e9\\n": {"c": true}}';
   const isValid = (text: string): boolean => {
     try {
@@ -81,9 +81,12 @@ it("agrees with JSON.parse on every change of one character", () => {
 it.each([
   ["NFC", "NFD"],
   ["NFD", "NFC"],
-])("matches a question stored in %s and asked in %s exactly", async (stored, asked) => {
-  const text = "Où est l'École?";
-  await client.insert({ cache_scope: stored, query_text: text.normalize(stored) });
-  const fields = { cache_scope: stored, query_text: text.normalize(asked), embedding: [0, 1] };
-  expect(await client.query(fields)).toContain('"exact_match":true');
-});
+])(
+  "treats a question that is stored in %s and asked in %s as an exact match",
+  async (stored, asked) => {
+    const text = "Où est l'École?";
+    await client.insert({ cache_scope: stored, query_text: text.normalize(stored) });
+    const fields = { cache_scope: stored, query_text: text.normalize(asked), embedding: [0, 1] };
+    expect(await client.query(fields)).toContain('"exact_match":true');
+  },
+);

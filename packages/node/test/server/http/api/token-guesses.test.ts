@@ -1,4 +1,4 @@
-/** Applications that share one address, as behind a load balancer, of which some have a wrong token. */
+/** Tests applications that share one address, as behind a load balancer, when some of them have a wrong token. */
 import { Agent, request } from "node:http";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
@@ -42,14 +42,14 @@ async function guess(ask: Ask, count: number): Promise<void> {
   for (let at = 0; at < count; at++) await ask(`guess-${at}`);
 }
 
-it("throttles a client with an old token, but no others", async () => {
+it("throttles a client with an outdated token, but not the other clients at its address", async () => {
   const stale = connection();
   for (let again = 0; again < 40; again++) await stale(OLD);
   expect(await stale(OLD)).toEqual([401, "waited"]);
   expect(await connection()(TOKEN)).toEqual([200, "at once"]);
 });
 
-it("stops throttling a token that became valid after its first success", async () => {
+it("stops throttling a formerly wrong token after its first successful use", async () => {
   const early = connection();
   for (let again = 0; again < 40; again++) await early(OLD);
   api.settings.authToken = OLD;
@@ -57,7 +57,7 @@ it("stops throttling a token that became valid after its first success", async (
   expect(await connection()(OLD)).toEqual([200, "at once"]);
 });
 
-it("guesses delay new connections, but not authenticated ones", async () => {
+it("wrong guesses delay new connections, but not connections that are already authenticated", async () => {
   const known = connection();
   await known(TOKEN);
   await guess(connection(), 30);
@@ -65,7 +65,7 @@ it("guesses delay new connections, but not authenticated ones", async () => {
   expect(await connection()(TOKEN)).toEqual([200, "waited"]);
 });
 
-it("delays the right token after a guess on the same connection", async () => {
+it("delays the right token after a wrong guess on the same connection", async () => {
   const shared = connection();
   await shared(TOKEN);
   await guess(shared, 30);
@@ -82,9 +82,12 @@ it("rejects a revoked token on an authenticated connection", async () => {
 it.each([
   [HTTP_LIMITS.wrongTokensMax - 1, "at once"],
   [HTTP_LIMITS.wrongTokensMax, "waited"],
-])("after %d other wrong tokens, the response to an old token is: %s", async (count, way) => {
-  const ask = connection();
-  await ask(OLD);
-  await guess(ask, count);
-  expect(await ask(OLD)).toEqual([401, way]);
-});
+])(
+  "after %d other wrong tokens, the timing of the 401 for an outdated token is: %s",
+  async (count, way) => {
+    const ask = connection();
+    await ask(OLD);
+    await guess(ask, count);
+    expect(await ask(OLD)).toEqual([401, way]);
+  },
+);

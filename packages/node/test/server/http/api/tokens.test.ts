@@ -56,7 +56,7 @@ describe("a token file", () => {
     expect(await status("/admin/drain", READER, "POST")).toBe(403);
     expect(await status("/admin/drain", ADMIN, "POST")).toBe(200);
     expect(await status("/stats", `sha256:${digestOf(ADMIN).toString("hex")}`)).toBe(401);
-    // The user is first missing, then has permissions, and is then disabled.
+    // The token's user is first missing, then has permissions, and is then disabled.
     expect(await status("/stats", SHOP)).toBe(401);
     resp.access.state.apply({ kind: "set", name: "shop", rules: ["on", "nopass", "+info"] });
     expect(await status("/stats", SHOP)).toBe(200);
@@ -102,9 +102,9 @@ describe("a token file", () => {
   it("keeps the previous tokens if it becomes invalid or missing, and reports that once", async () => {
     const { audit, warnings } = await open(FILE);
     write(`${FILE}half a line`);
-    for (const spoil of [() => undefined, () => rmSync(file)]) {
-      spoil();
-      for (let look = 0; look < 2; look++) {
+    for (const breakFile of [() => undefined, () => rmSync(file)]) {
+      breakFile();
+      for (let check = 0; check < 2; check++) {
         api!.nowMs += TOKEN_FILE_AGE_MS_MAX;
         expect(await status("/stats", READER)).toBe(200);
         expect((await api!.ask("/stats"))[0]).toBe(401);
@@ -139,7 +139,7 @@ describe("a token file", () => {
     expect(tokens.find(digestOf(SHOP.toUpperCase()))).toMatchObject({ name: "shop" });
   });
 
-  it("rejects all clients if it has no tokens", async () => {
+  it("makes the server reject all clients if it has no tokens", async () => {
     await open("# later\n");
     expect((await api!.ask("/stats"))[0]).toBe(401);
   });
@@ -154,7 +154,7 @@ describe("a token file", () => {
     }
   });
 
-  it("fails the start if others may write it or it is missing", async () => {
+  it("prevents startup if other users may write it or it is missing", async () => {
     write(FILE);
     chmodSync(file, 0o620);
     await expect(ApiFixture.open({ authTokenFile: file })).rejects.toThrow("chmod 600");
@@ -184,7 +184,7 @@ it.each([
   ["a read token\u200b", "an invisible character"],
   [`a read ${"x".repeat(1025)}`, "at most 1024 characters"],
   ["a read x\nb read x", "line 2: the same token appears on an earlier line"],
-])("an invalid line is reported by its number: %s", (text, problem) => {
+])("an invalid line is reported by its line number: %s", (text, problem) => {
   const read = (): unknown => parseTokens(text, "tokens");
   expect(read).toThrow(problem);
   expect(read).toThrow(/^tokens, line \d: /);

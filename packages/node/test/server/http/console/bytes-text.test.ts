@@ -1,4 +1,4 @@
-/** The page shows any bytes as harmless text, and turns that text back into the same bytes. */
+/** Tests that the web console shows any bytes as harmless text, and converts that text back into the same bytes. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import {
@@ -17,7 +17,7 @@ const piece = fc.oneof(
     .map((text) => Buffer.from(text)),
 );
 
-it("names and values survive the editor, and show no control character", async () => {
+it("names and values round-trip through the editor, and are shown without control characters", async () => {
   await fc.assert(
     fc.property(fc.array(piece), (pieces) => {
       const bytes = Buffer.concat(pieces).toString("latin1");

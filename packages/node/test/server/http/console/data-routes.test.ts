@@ -1,4 +1,4 @@
-/** The routes of the console's data views: who may use them, what they refuse, and their limits. */
+/** Tests the routes of the web console's data views: who may use them, what they refuse, and their limits. */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { CommandClient } from "../../../../src/server/http/console/command-clients.ts";
 import { DATA_LIMITS } from "../../../../src/server/http/console/data-messages.ts";
@@ -40,7 +40,7 @@ const error = (pattern: RegExp): unknown => ({ error: expect.stringMatching(patt
 const times = (length: number, item: unknown): unknown[] => Array.from({ length }, () => item);
 const SET = { key: "k", commands: [["SET", "k", "new"]] };
 
-it("needs a user's session and the console's own page", async () => {
+it("the data routes require a user's session and a request from the console's own page", async () => {
   expect(await post("edit", SET, "")).toEqual([403, error(/data needs a user/)]);
   expect(await post("edit", SET, admin, "http://127.0.0.1:1")).toEqual([
     403,
@@ -70,11 +70,11 @@ it.each([
   ["edit", { key: "k", commands: [["FLUSHALL", "k"]] }, /must begin with/],
   ["edit", { key: "k", commands: [["SET", "other", "v"]] }, /must name the key/],
   ["edit", { key: "k", commands: [["DEL", "k", "other"]] }, /must name the key/],
-])("%s refuses bad request %#", async (path, body, pattern) => {
+])("the route %s refuses invalid request number %#", async (path, body, pattern) => {
   expect(await post(path, body)).toEqual([400, error(pattern)]);
 });
 
-it("truncates long strings, and shares the reply limit among the commands", async () => {
+it("truncates long strings, and divides the reply size limit among the commands of a request", async () => {
   await run("SETRANGE k 999999 x");
   const range = ["GETRANGE", "k", "0", "-1"];
   expect(await post("inspect", { commands: [range], string_bytes: 64 })).toMatchObject([
@@ -89,7 +89,7 @@ it("truncates long strings, and shares the reply limit among the commands", asyn
   expect(replies.reduce((sum, { start }) => sum + start.length, 0)).toBe(DATA_LIMITS.replyBytesMax);
 });
 
-it("is independent of the prompt's database and transaction", async () => {
+it("the data routes are not affected by the database or transaction of the console's command prompt", async () => {
   await run("SELECT 2");
   await run("MULTI");
   expect((await post("edit", SET))[0]).toBe(200);
@@ -103,7 +103,7 @@ it("is independent of the prompt's database and transaction", async () => {
   ]);
 });
 
-it("runs nothing in another database if SELECT is denied", async () => {
+it("runs no command for another database if the user may not run SELECT", async () => {
   const cookie = await logIn("zero", "~* +@all db=0");
   expect(await post("edit", { ...SET, database: 1 }, cookie)).toEqual([403, error(/^NOPERM/)]);
   expect(await run("EXISTS k")).toBe("(integer) 0");
@@ -129,7 +129,7 @@ it.each(["watch", "multi", "exec", "lrem"])(
   },
 );
 
-it("refuses requests beyond the limit while one is waiting", async () => {
+it("refuses requests beyond the concurrency limit while a request is waiting", async () => {
   await run("CLIENT PAUSE 60000 WRITE");
   const edits = Array.from({ length: DATA_LIMITS.waitingRequestsMax + 1 }, () => post("edit", SET));
   expect(await Promise.race(edits)).toEqual([429, error(/requests in progress/)]);
@@ -142,50 +142,53 @@ it("refuses requests beyond the limit while one is waiting", async () => {
 it.each([
   [DATA_LIMITS.editAttemptsMax - 1, 200, '"new"'],
   [DATA_LIMITS.editAttemptsMax, 409, '"old"'],
-])("an edit whose key changes %i times after WATCH gets %i", async (changes, status, value) => {
-  await run("HSET k field old");
-  const ask = Reflect.get(CommandClient.prototype, "ask");
-  let left = changes;
-  const spy = vi.spyOn(CommandClient.prototype, "ask").mockImplementation(async function (
-    this: CommandClient,
-    words,
-  ) {
-    if (String(words[0]) === "MULTI" && left-- > 0) await run("HINCRBY k other 1");
-    return await ask.call(this, words);
-  });
-  const commands = [["HSETEX", "k", "KEEPTTL", "FIELDS", "1", "field", "new"]];
-  const unchanged = { command: ["HGET", "k", "field"], reply: "old" };
-  const [got] = await post("edit", { key: "k", commands, unchanged }).finally(() =>
-    spy.mockRestore(),
-  );
-  expect([got, await run("HGET k field")]).toEqual([status, value]);
-});
+])(
+  "an edit whose key changes %i times after WATCH gets status %i",
+  async (changes, status, value) => {
+    await run("HSET k field old");
+    const ask = Reflect.get(CommandClient.prototype, "ask");
+    let left = changes;
+    const spy = vi.spyOn(CommandClient.prototype, "ask").mockImplementation(async function (
+      this: CommandClient,
+      words,
+    ) {
+      if (String(words[0]) === "MULTI" && left-- > 0) await run("HINCRBY k other 1");
+      return await ask.call(this, words);
+    });
+    const commands = [["HSETEX", "k", "KEEPTTL", "FIELDS", "1", "field", "new"]];
+    const unchanged = { command: ["HGET", "k", "field"], reply: "old" };
+    const [got] = await post("edit", { key: "k", commands, unchanged }).finally(() =>
+      spy.mockRestore(),
+    );
+    expect([got, await run("HGET k field")]).toEqual([status, value]);
+  },
+);
 
 it.each(["+@all", "+@read +@write"])(
-  "a user with %s deletes a key only as it was seen",
+  "a user with %s can delete a key only if it is unchanged since it was displayed",
   async (rules) => {
     const cookie = await logIn("writer", `~* ${rules}`);
     const commands = [["LRANGE", "k", "0", "-1"]];
-    const look = async (): Promise<unknown> => {
+    const inspectedEdit = async (): Promise<unknown> => {
       const [, body] = await post("inspect", { commands }, cookie);
       const { digest } = body as { readonly digest: string };
       return { key: "k", commands: [["DEL", "k"]], seen: [{ commands, digest }] };
     };
     await run("RPUSH k old");
-    const outdated = await look();
+    const outdated = await inspectedEdit();
     await run("RPUSH k new");
     expect([(await post("edit", outdated, cookie))[0], await run("LLEN k")]).toEqual([
       409,
       "(integer) 2",
     ]);
-    expect([(await post("edit", await look(), cookie))[0], await run("LLEN k")]).toEqual([
+    expect([(await post("edit", await inspectedEdit(), cookie))[0], await run("LLEN k")]).toEqual([
       200,
       "(integer) 0",
     ]);
   },
 );
 
-it("refuses an edit whose watch has ended, and watches no key that the user may not read", async () => {
+it("refuses an edit if its key is no longer watched, and does not watch a key that the user may not read", async () => {
   await run("SET k old");
   const watch = { key: "k", commands: [], watch: true };
   const outsider = await logIn("outsider", "~open +@all");

@@ -17,7 +17,7 @@ function openOne(sessions: ConsoleSessions): { readonly cookie: string } {
   return { cookie: sessions.open(new ConsoleSession({ token: null, client: null }), true) };
 }
 
-it("evicts the least recently used session for a new one", () => {
+it("evicts the least recently used session to admit a new session", () => {
   const sessions = new ConsoleSessions("0123456789", () => 0);
   const cookies = Array.from({ length: SESSION_LIMITS.sessionsMax }, () => openOne(sessions));
   expect(sessions.find(cookies[0])).not.toBeNull();
@@ -44,7 +44,7 @@ it("a session expires when idle, and at its maximum age", () => {
   expect(sessions.find(busy)).toBeNull();
 });
 
-it("runs one command at a time, times it out, and discards its late reply", async () => {
+it("a session runs one command at a time, times a command out, and discards its late reply", async () => {
   const client = new ConsoleClient(() => undefined);
   const words = [Buffer.from("WAIT"), Buffer.from("1"), Buffer.from("0")];
   const waiting = client.ask(words).catch((error: unknown) => error);
@@ -53,9 +53,9 @@ it("runs one command at a time, times it out, and discards its late reply", asyn
   expect(await waiting).toMatchObject({ statusCode: 504 });
   await expect(client.ask([Buffer.from("PING")])).rejects.toMatchObject({ statusCode: 409 });
   client.stream.write(Buffer.from(":0\r\n"), () => undefined);
-  const answered = client.ask([Buffer.from("PING")]);
+  const replied = client.ask([Buffer.from("PING")]);
   client.stream.write(Buffer.from("+PONG\r\n"), () => undefined);
-  expect(await answered).toMatchObject({ text: "PONG" });
+  expect(await replied).toMatchObject({ text: "PONG" });
   client.close();
   await expect(client.ask([Buffer.from("PING")])).rejects.toMatchObject({ statusCode: 401 });
 });

@@ -20,7 +20,7 @@ it("parses metrics, and computes their increase since the last reading", () => {
   const now = reading(1, 0);
   expect(now.get("calls")).toBe(7);
   expect(growth(new Map([["calls", 5]]), now, "calls")).toBe(2);
-  // After CONFIG RESETSTAT or a restart.
+  // A counter falls after CONFIG RESETSTAT or a restart.
   expect(growth(new Map([["calls", 9]]), now, "calls")).toBe(7);
 });
 

@@ -23,7 +23,7 @@ it.each([
   ["*2\r\n$1\r\na\r\n*2\r\n:1\r\n:2\r\n", '1) "a"\n2) 1) (integer) 1\n   2) (integer) 2'],
   ["%1\r\n+role\r\n+master\r\n", "1# role => master"],
   ["=8\r\ntxt:a\r\nb\r\n", "a\nb"],
-])("shows %j as redis-cli does, however it is fragmented", (sent, shown) => {
+])("formats the reply %j as redis-cli does, however its bytes are fragmented", (sent, shown) => {
   for (const pieceBytes of [Infinity, 1, 3]) {
     const replies = read(`${sent}+next\r\n`, 1000, pieceBytes);
     expect(replies.map((reply) => replyText(reply, "get x"))).toEqual([shown, "next"]);

@@ -48,7 +48,7 @@ async function addUser(name: string, rules: string): Promise<void> {
   expect(await run(await logIn(), `ACL SETUSER ${name} on >${PASSWORD} ${rules}`)).toBe("OK");
 }
 
-describe("a session", () => {
+describe("a console session", () => {
   it("of a local client runs as the default user while that needs no password", async () => {
     await open();
     const cookie = await logIn();
@@ -86,20 +86,20 @@ describe("a session", () => {
     expect(await run(cookie, "GET x")).toEqual([401, { error: "the session has ended" }]);
   });
 
-  it("through a proxy does not count as local", async () => {
+  it("that is opened through a proxy does not count as local", async () => {
     await open();
     const proxied = { ...fromPage(), "x-forwarded-for": "203.0.113.9" };
     const authorization = basic("alice", PASSWORD);
     const ask = async (headers: Readonly<Record<string, string>>): Promise<number> =>
       (await api.ask("/console/login", { method: "POST", headers }))[0];
-    // Protected mode refuses it, because no user has a password yet.
+    // Protected mode refuses the login, because no user has a password yet.
     expect(await ask({ ...proxied, authorization })).toBe(403);
     await addUser("alice", "+@all ~*");
     expect(await ask({ ...proxied, authorization })).toBe(200);
     expect(await ask(proxied)).toBe(403);
   });
 
-  it("of a token has the token's scopes, runs no commands, and ends with the token", async () => {
+  it("of a token has the token's scopes, cannot run commands, and ends when the token is revoked", async () => {
     const directory = mkdtempSync(join(tmpdir(), "ferrite-console-"));
     const authTokenFile = join(directory, "tokens");
     writeFileSync(authTokenFile, "watcher read 0123456789abcdef", { mode: 0o600 });
@@ -130,8 +130,8 @@ describe("a session", () => {
   });
 });
 
-describe("the cookie", () => {
-  it("is refused for a page that shows another user, and a new login ends its old session", async () => {
+describe("the session cookie", () => {
+  it("is refused if the page was loaded for a different user, and its session ends at the next login", async () => {
     await open();
     await addUser("alice", "+@all ~*");
     const cookie = await logIn(basic("alice", PASSWORD));
@@ -167,7 +167,7 @@ describe("the cookie", () => {
   });
 });
 
-describe("a command", () => {
+describe("a command typed in the console", () => {
   it("is parsed as redis-cli does, and refused with a message if it is invalid", async () => {
     await open();
     const cookie = await logIn();
@@ -180,7 +180,7 @@ describe("a command", () => {
   });
 });
 
-it("the page runs only its own files, cannot be framed, and serves no other files", async () => {
+it("the console's page may load only its own files and cannot be framed, and no other files are served", async () => {
   await ferriteProgram();
   await open({ authToken: ROOT });
   const page = await api.fetch("/");

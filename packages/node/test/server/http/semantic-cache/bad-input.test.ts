@@ -1,4 +1,4 @@
-/** Invalid input gets ferrocache's errors, checked in the same order, and nothing is written. */
+/** Tests that invalid input gets the same errors as in ferrocache, checked in the same order, and that nothing is written. */
 import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
 import { once } from "node:events";
@@ -10,7 +10,7 @@ import {
 } from "../../../../src/server/http/semantic-cache/cache-requests.ts";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
 import { ApiFixture } from "../api/api-fixture.ts";
-import { SemanticCacheClient, newAnswer, question, type Fields } from "./cache-client.ts";
+import { SemanticCacheClient, newEntry, question, type Fields } from "./cache-client.ts";
 
 let api: ApiFixture;
 let client: SemanticCacheClient;
@@ -21,7 +21,7 @@ beforeAll(async () => {
 afterAll(() => api.close());
 
 const ROUTES = [
-  ["POST /insert", newAnswer()],
+  ["POST /insert", newEntry()],
   ["POST /query", question()],
   ["POST /admin/invalidate", question()],
 ] as const;
@@ -90,11 +90,11 @@ describe.each(ROUTES)("%s", (path, good) => {
     expect(await send({ cache_scope: 5 })).toMatch(/^422 /);
   });
 
-  it("names a missing embedding as missing", async () => {
+  it("reports a missing embedding as a required field", async () => {
     expect(await send({ embedding: undefined })).toBe(error(422, "embedding: is required"));
   });
 
-  it("refuses a misspelt scope, and accepts other unknown fields", async () => {
+  it("refuses a misspelt name of the scope field, and accepts other unknown fields", async () => {
     for (const name of [
       "cacheScope",
       "cache-scope",
@@ -121,7 +121,7 @@ describe.each(ROUTES)("%s", (path, good) => {
     }
   });
 
-  it("refuses an embedding that is all zeros or overflows 32 bits", async () => {
+  it("refuses an embedding that is all zeros or overflows 32-bit floats", async () => {
     expect(await send({ embedding: [0, 0] })).toBe(error(400, "embedding must not be all zeros"));
     expect(await send({ embedding: [1e-60, 0] })).toMatch(/^400 .*zeros/);
     expect(await send({ embedding: [1, 1e39] })).toMatch(/^400 .*32 bits/);
@@ -155,9 +155,9 @@ it.each(["POST /query", "POST /admin/invalidate"])(
 );
 
 describe("/insert", () => {
-  const send = (fields: Fields): Promise<string> => client.send("POST /insert", newAnswer(fields));
+  const send = (fields: Fields): Promise<string> => client.send("POST /insert", newEntry(fields));
 
-  it("counts the bytes of the response", async () => {
+  it("limits the size of the cached response in bytes, not characters", async () => {
     const half = "é".repeat(RESPONSE_BYTES_MAX / 2);
     expect(await send({ response: `${half}a` })).toBe(
       error(400, `response size ${RESPONSE_BYTES_MAX + 1} exceeds max ${RESPONSE_BYTES_MAX}`),
@@ -180,7 +180,7 @@ describe("/insert", () => {
     expect(await send({ response: "🙂", parts: ["\ud83d", "\ude42"] })).toMatch(/^400 .*surrogate/);
   });
 
-  it("accepts any characters in names, and gives each its own namespace", async () => {
+  it("accepts any characters in names, and gives each name its own namespace", async () => {
     const names = [
       "a:b",
       ":",

@@ -39,7 +39,7 @@ export class SemanticCacheClient {
 
   /** Inserts an entry and returns its id. */
   async insert(fields: Fields = {}): Promise<string> {
-    const answer = await this.send("POST /insert", newAnswer(fields));
+    const answer = await this.send("POST /insert", newEntry(fields));
     const id = /^200 \{"id":"([\da-f-]{36})","status":"ok"\}$/.exec(answer)?.[1];
     if (id === undefined) throw new Error(answer);
     return id;
@@ -50,7 +50,7 @@ export class SemanticCacheClient {
   }
 }
 
-export function newAnswer(fields: Fields = {}): Fields {
+export function newEntry(fields: Fields = {}): Fields {
   return {
     embedding: [1, 0],
     response: "Within 30 days.",

@@ -1,4 +1,4 @@
-/** Internal clients without a socket, which many HTTP requests share. */
+/** Tests the internal clients that run commands for HTTP requests. They have no socket, and many requests share one. */
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { CacheCaller } from "../../../../src/server/http/semantic-cache/semantic-cache-backend.ts";
 import {
@@ -22,12 +22,12 @@ function caller(name: string): CacheCaller {
   return { name, rights: { kind: "user", user: "default" }, from: { ends, isTls: false } };
 }
 
-describe("the client of a token", () => {
+describe("the internal client of a token", () => {
   it("pipelines many commands, and returns their replies in order", async () => {
     resp.replica.autoCommit = false;
     const client = clients.of(caller("a"), "writes");
     expect(clients.of(caller("a"), "writes")).toBe(client);
-    // The first read of a session is linearizable, so it would wait for the write before it.
+    // The first read of a session is linearizable and would wait for the write before it, so it is done here in advance.
     await client.ask(["GET", "k"]);
     const values = Array.from({ length: 100 }, (_, at) => String(at));
     const answers = values.flatMap((value) => [
@@ -95,7 +95,7 @@ describe("the client of a token", () => {
     expect(first.isGone).toBe(true);
   });
 
-  it("is kept while these clients use at most a quarter of maxclients, so that requests need not log in again", () => {
+  it("is kept while internal clients use at most a quarter of maxclients, so that requests need not log in again", () => {
     resp.change({ maxClients: 1200 });
     const fleet = Array.from({ length: 300 }, (_, at) => clients.of(caller(`t${at}`), "reads"));
     expect(fleet.filter((client) => client.isGone)).toEqual([]);
@@ -103,13 +103,13 @@ describe("the client of a token", () => {
     expect(fleet.filter((client) => client.isGone)).toEqual([fleet[0]]);
   });
 
-  it("is refused like any client when the node is full", () => {
+  it("is refused like any client when the node has reached maxclients", () => {
     resp.change({ maxClients: 0, maxClientsReserved: 0 });
     expect(() => clients.of(caller("a"), "reads")).toThrow("no more clients");
   });
 });
 
-it("IDs are UUIDs in creation order, even if the clock goes back", () => {
+it("entry IDs are UUIDs that sort in creation order, even if the clock goes back", () => {
   let nowMs = 1_700_000_000_000;
   const ids = new TimeOrderedIds(() => nowMs);
   const made = Array.from({ length: 10_000 }, (_, at) => {

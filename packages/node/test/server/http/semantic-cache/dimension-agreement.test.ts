@@ -1,4 +1,4 @@
-/** A namespace has one dimension, even while the index lags. */
+/** Tests that all entries of a namespace have the same dimension, even while the index lags behind. */
 import { expect, it } from "vitest";
 import { DimensionAgreement } from "../../../../src/server/http/semantic-cache/dimension-agreement.ts";
 import { IndexedCache } from "../../../search/semantic-cache/indexed-cache.ts";

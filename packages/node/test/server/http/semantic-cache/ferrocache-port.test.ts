@@ -97,7 +97,7 @@ it("serves all other routes as the HTTP port does", async () => {
   expect(api.answerCounts).toMatchObject({ savedTokens: 100, savedMilliseconds: 3000 });
 });
 
-it("reports read repair as enabled on this port only", async () => {
+it("reports read repair as enabled only on the ferrocache port", async () => {
   for (const path of ["/cluster/status", "/cluster/status?local=true"]) {
     expect(await (await get(path)).json()).toMatchObject({ read_repair_enabled: true });
   }

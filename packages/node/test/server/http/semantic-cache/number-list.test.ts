@@ -13,7 +13,7 @@ const FORMS: readonly ((number: number, digits: number) => string)[] = [
   (number) => String(Math.fround(number)),
 ];
 
-describe("a list of numbers", () => {
+describe("a JSON list of numbers", () => {
   /** Returns null if the body is not JSON. */
   function read(text: string): readonly number[] | null {
     try {
@@ -25,7 +25,7 @@ describe("a list of numbers", () => {
     }
   }
 
-  it("has the same numbers as JSON.parse gives", async () => {
+  it("is parsed to the same numbers as with JSON.parse", async () => {
     const number = tuple(
       double({ min: -1, max: 1, noNaN: true }),
       integer({ min: 0, max: 20 }),
@@ -40,7 +40,7 @@ describe("a list of numbers", () => {
         const exact = (JSON.parse(`[${text}`) as number[]).map(Math.fround);
         expect(found).toHaveLength(exact.length);
         for (const [at, wanted] of exact.entries()) {
-          // Near the midpoint of two floats, the dropped digits decide the rounding.
+          // For a number near the midpoint of two floats, the digits that the parser drops decide the rounding.
           const allowed = Math.max(Math.abs(wanted) * 2 ** -23, 2 ** -149);
           expect(Math.abs(found![at] - wanted), texts[at]).toBeLessThanOrEqual(allowed);
         }
@@ -67,7 +67,7 @@ describe("a list of numbers", () => {
     }
   });
 
-  it("treats no other byte as a digit", () => {
+  it("is parsed without mistaking any other byte for a digit", () => {
     for (let byte = 0; byte < 256; byte++) {
       for (const before of [1, 15, 16, 31]) {
         const sign = String.fromCharCode(byte);

@@ -37,7 +37,7 @@ function expectSame(text: string): void {
   expect(plain(parsed, text), text).toEqual(plain(JSON.parse, text));
 }
 
-describe("numbers", () => {
+describe("numbers in a request body", () => {
   it("of an embedding are parsed into a Float32Array", () => {
     const body = parsed('{"embedding" : [ 1, -0.5e1 ,0 ] , "k":[1]}') as object;
     expect(body).toEqual({ embedding: Float32Array.of(1, -5, 0), k: [1] });
@@ -120,7 +120,7 @@ describe("text that only looks like an embedding", () => {
     const { tree } = letrec((tie) => ({
       tree: oneof(
         { maxDepth: 4 },
-        // Nine digits are read exactly.
+        // The parser reads nine significant digits exactly.
         integer({ min: -999_999_999, max: 999_999_999 }),
         name,
         constant(null),

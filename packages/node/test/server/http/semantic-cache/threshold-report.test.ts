@@ -1,4 +1,4 @@
-/** The threshold report, which is based on earlier queries. */
+/** Tests the report that suggests a similarity threshold from earlier queries. */
 import type { ThresholdReport } from "./cache-client.ts";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { SUGGESTED_FROM } from "../../../../src/server/http/semantic-cache/threshold-suggestion.ts";
@@ -62,7 +62,7 @@ it("counts hits, misses and exact matches by similarity, and reveals no question
   expect(JSON.stringify(reported)).not.toContain("return it");
 });
 
-it("covers one namespace or all, and counts a conversation's misses in its scope too", async () => {
+it("covers one namespace or all namespaces, and counts a miss in a conversation for the conversation's scope too", async () => {
   const talk = { cache_scope: "a:b", conversation_id: "c" };
   await client.insert(talk);
   await client.query(talk);

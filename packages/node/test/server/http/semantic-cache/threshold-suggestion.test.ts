@@ -7,7 +7,7 @@ import {
 import { suggestion } from "../../../../src/server/http/semantic-cache/threshold-suggestion.ts";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
 
-const PLACE = { model: "m", scope: "", conversation: "" };
+const NAMESPACE = { model: "m", scope: "", conversation: "" };
 
 function counts(...groups: readonly (readonly [count: number, similarity: number])[]) {
   const made = new SimilarityCounts();
@@ -18,7 +18,7 @@ function counts(...groups: readonly (readonly [count: number, similarity: number
 }
 
 function asked(leastThreshold: number): NamespaceStats {
-  const place = new NamespaceStats(PLACE);
+  const place = new NamespaceStats(NAMESPACE);
   place.leastThreshold = leastThreshold;
   place.hits.addAll(counts([40, 0.95]));
   place.misses.addAll(counts([35, 0.88], [25, 0.5]));
@@ -36,7 +36,7 @@ it("suggests the lowest threshold at which at most 2% of entries match a differe
   });
 });
 
-it("warns that queries with a lower threshold were served any closer entry", () => {
+it("warns if past queries used a lower threshold than the suggested one, and so may have been served wrong entries", () => {
   const { threshold, reason } = suggestion(asked(0.7), counts([100, 0.4]));
   expect(threshold).toBe(0.8);
   expect(reason).toMatch(
@@ -58,7 +58,7 @@ it("suggests nothing if entries are indistinguishable or there is too little dat
       "compared, at least 100 queries and 100 entries are needed.",
   };
   expect(suggestion(asked(0.9), counts([99, 0.4]))).toEqual(few);
-  const unasked = suggestion(new NamespaceStats(PLACE), counts([100, 0.4]));
+  const unasked = suggestion(new NamespaceStats(NAMESPACE), counts([100, 0.4]));
   expect(unasked.reason).toMatch(/too little data: 0 queries/);
 });
 
@@ -70,14 +70,14 @@ it("counts similarities in hundredths without rounding errors", () => {
   expect([made.atLeast(0.29), made.atLeast(0.58), made.atLeast(0)]).toEqual([4, 1, 5]);
 });
 
-it("evicts the least recently queried namespace for a new one", () => {
+it("evicts the least recently queried namespace to track a new namespace", () => {
   const namespaces = new QueriedNamespaces();
   const ask = (scope: string): void =>
-    namespaces.add({ ...PLACE, scope }, 0.9, { outcome: "miss", similarity: null });
+    namespaces.add({ ...NAMESPACE, scope }, 0.9, { outcome: "miss", similarity: null });
   for (let at = 0; at < HTTP_LIMITS.queriedNamespacesMax; at++) ask(`s${at}`);
   ask("s0");
   ask("one more");
   expect(namespaces.all()).toHaveLength(HTTP_LIMITS.queriedNamespacesMax);
-  const queries = ["s0", "s1", "s2"].map((scope) => namespaces.of({ ...PLACE, scope }).queries);
+  const queries = ["s0", "s1", "s2"].map((scope) => namespaces.of({ ...NAMESPACE, scope }).queries);
   expect(queries).toEqual([2, 0, 1]);
 });

@@ -14,7 +14,7 @@ export class TestPubSubTransport implements PubSubTransport {
   /** Callbacks of pending `catchUp` calls. */
   readonly catchUps: ((isSure: boolean) => void)[] = [];
   /** While set, incoming messages are queued. */
-  isStill = false;
+  isPaused = false;
   readonly #others: TestPubSubTransport[];
   readonly #broken = new Set<TestPubSubTransport>();
   #inbox: (() => void)[] = [];
@@ -38,7 +38,7 @@ export class TestPubSubTransport implements PubSubTransport {
     return this.id;
   }
 
-  /** Added to the clock. */
+  /** An offset that is added to the clock, so that a test can skip time. */
   skippedMs = 0;
   readonly monotonicMs = (): number => performance.now() + this.skippedMs;
   readonly leads = (): boolean => false;
@@ -57,7 +57,7 @@ export class TestPubSubTransport implements PubSubTransport {
   send(to: string, word: MessageWord): boolean {
     const receiver = this.#others.find(({ id }) => id === to);
     if (receiver === undefined || this.#broken.has(receiver)) return false;
-    // Like a decoded frame, the bytes are a view into a larger buffer.
+    // As in a decoded frame, the bytes are a view into a larger buffer.
     const bytes = Buffer.concat([Buffer.alloc(3), word.bytes]).subarray(3);
     setImmediate(() => {
       if (!this.#broken.has(receiver))
@@ -93,12 +93,12 @@ export class TestPubSubTransport implements PubSubTransport {
   }
 
   take(run: () => void): void {
-    if (this.isStill) this.#inbox.push(run);
+    if (this.isPaused) this.#inbox.push(run);
     else run();
   }
 
-  goOn(): void {
-    this.isStill = false;
+  resume(): void {
+    this.isPaused = false;
     for (const run of this.#inbox.splice(0)) run();
   }
 

@@ -9,7 +9,7 @@ interface AskedLeadership {
 }
 
 export class FakeLeadership {
-  /** The immediate outcome. If null, the callback is queued in `waiting`. */
+  /** The outcome that is returned at once. If it is null, the callback is queued in `waiting`. */
   outcome: LeadershipOutcome | null = "accepted";
   asked: AskedLeadership[] = [];
   waiting: ((outcome: LeadershipOutcome) => void)[] = [];

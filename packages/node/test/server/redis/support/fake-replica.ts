@@ -121,12 +121,12 @@ export class FakeReplica implements WritePath, ReplicaView {
     this.longWrites++;
   }
 
-  /** The key changes that applied writes report. */
+  /** The source of the key change events that applied writes report. */
   get changes(): KeyChanges {
     return this.#apply.changes;
   }
 
-  /** Sets the feature level of the cluster and of apply. */
+  /** Sets the cluster's feature level, and the level at which writes are applied. */
   runAtLevel(level: number): void {
     this.membership.level = this.#apply.members.level = level;
   }
@@ -143,7 +143,7 @@ export class FakeReplica implements WritePath, ReplicaView {
     return this.changes.stamps.count;
   }
 
-  /** Never blocks. A command that finds nothing gets its reply at once. */
+  /** The fake never blocks a client: a blocking command that finds nothing gets its reply at once. */
   submitBlocking(
     ...[{ buffer, start, end }, client]: Parameters<WritePath["submitBlocking"]>
   ): ReturnType<WritePath["submitBlocking"]> {

@@ -1,9 +1,9 @@
-/** A fake state comparison whose result a test sets. */
+/** A fake of the check that compares the members' states. A test sets its result. */
 import type { StateVerdict } from "../../../../src/cluster/replica/checks/state-verdict.ts";
 
 export class FakeStateChecks {
   verdict: StateVerdict | null = null;
-  /** The immediate result of a check. */
+  /** The result that a check returns at once. */
   outcome: StateVerdict | string = "CLUSTERDOWN no leader";
 
   check(done: (verdict: StateVerdict | string) => void): void {

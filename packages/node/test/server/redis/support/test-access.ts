@@ -51,7 +51,7 @@ export class LocalAccessState implements AccessState {
     setImmediate(() => {
       const outcome = this.apply(proposal);
       const { index } = this;
-      // Reply later, as a cluster waits for the other members to apply the change.
+      // Replies asynchronously, because a real cluster waits for the other members to apply the change.
       setImmediate(() => done(outcome.ok ? { ...outcome, index } : outcome));
     });
   }
@@ -87,7 +87,7 @@ export class LocalAccessState implements AccessState {
   }
 }
 
-class HashingInPlace implements Hashing {
+class InlineHashing implements Hashing {
   #released: Promise<void> = Promise.resolve();
 
   readonly run: Hashing["run"] = async (job) => {
@@ -106,7 +106,7 @@ class HashingInPlace implements Hashing {
 
 export interface TestAccess extends Access {
   readonly state: LocalAccessState;
-  readonly hashing: HashingInPlace;
+  readonly hashing: InlineHashing;
   /** The recorded audit events. */
   readonly events: AuditEvent[];
   readonly audit: AuditTrail & { refusalText: string | null };
@@ -133,7 +133,7 @@ export function testAccess(
       return this.refusalText;
     },
   };
-  const hashing = new HashingInPlace();
+  const hashing = new InlineHashing();
   const authenticator = new Authenticator({
     users: () => state.users(),
     credentialsRefusal: () => state.credentialsRefusal(),

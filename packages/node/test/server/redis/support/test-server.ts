@@ -29,7 +29,7 @@ export interface TestServerOptions {
   readonly limits?: Partial<ConnectionLimits>;
   readonly staticReads?: boolean;
   readonly settings?: Partial<SettingsView>;
-  /** Enables TLS on a free port. The clock then starts at the real time, which OpenSSL uses. */
+  /** Enables TLS on a free port. The clock then starts at the real time, because OpenSSL checks certificates against that. */
   readonly credentials?: LiveCredentials;
   /** The certificates that INFO and FERRITE.STATUS show. */
   readonly certificates?: CertificatesView;

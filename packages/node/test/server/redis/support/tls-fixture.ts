@@ -98,7 +98,7 @@ export class TlsFixture {
     return new TlsFixture(authority, new TestCredentials(server, asksClients ? [authority] : []));
   }
 
-  /** Another certificate for the node. */
+  /** Issues another certificate for the node. */
   renewed(): Promise<CertificatePair> {
     return issueNodeCertificate(this.authority, { name: "node-a" });
   }

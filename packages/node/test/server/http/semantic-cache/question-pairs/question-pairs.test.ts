@@ -117,7 +117,7 @@ function rowFor(threshold: string, outcomes: readonly Outcome[]) {
   return { threshold: Number(threshold), hits: hits.length, text };
 }
 
-it("the documented counts of right, missed and wrong hits are correct, and the node's report agrees", async () => {
+it("the documented counts of right, missed and wrong hits match the measured ones, and the node's threshold report agrees", async () => {
   await each(pairs, ({ stored }) => store(stored));
   const outcomes = await each(pairs, outcomeOf);
   const shown = [...readFileSync(PAGE, "utf8").matchAll(ROW)];

@@ -51,7 +51,7 @@ describe("A revocation list of many certificates with reasons (S35)", () => {
     expect(share).toBeLessThan(0.6);
   });
 
-  it("keeps rejecting revoked certificates while its successor is parsed", async () => {
+  it("keeps rejecting revoked certificates while the list that replaces it is being parsed", async () => {
     const world = new ListedWorld();
     const revoked = makeNode("revoked", world.authority, { serial: LAST });
     const next = makeNode("next", world.authority, { serial: LAST + 1n });
@@ -61,7 +61,7 @@ describe("A revocation list of many certificates with reasons (S35)", () => {
       credentials.current().verify([new X509Certificate(der)], "both", Date.now())?.reason;
     expect([revoked, next, good].map(reasonFor)).toEqual(["revoked", undefined, undefined]);
 
-    // In DER, together with a small list.
+    // The replacement list is in DER, and shares its file with a small list of another CA.
     const entries = manyEntries(COUNT + 1, REASON);
     const lists = [
       makeListDer(world.authority, { entries, number: 2 }),
@@ -80,7 +80,7 @@ describe("A revocation list of many certificates with reasons (S35)", () => {
     expect([revoked, next, good].map(reasonFor)).toEqual(["revoked", "revoked", undefined]);
   });
 
-  it("is refused for a single unsupported entry, with the reason", async () => {
+  it("is refused if a single entry is unsupported, and the error gives the reason", async () => {
     const world = new ListedWorld();
     const unknown = extension("1.2.3.4", sequence(), true);
     const entries = [manyEntries(COUNT, REASON), manyEntries(1, unknown)];

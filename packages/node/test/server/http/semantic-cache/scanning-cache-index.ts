@@ -57,8 +57,8 @@ export class ScannedCache implements SemanticCacheView {
     return Promise.resolve(found);
   }
 
-  nearestOthers(places: readonly CacheNamespace[]): Promise<readonly number[]> {
-    const found = places.flatMap((place) => {
+  nearestOthers(namespaces: readonly CacheNamespace[]): Promise<readonly number[]> {
+    const found = namespaces.flatMap((place) => {
       const all = this.#in(place).map(({ answer }) => answer);
       return all.map((own) => {
         const others = all.filter(
@@ -96,8 +96,8 @@ export class ScannedCache implements SemanticCacheView {
   }
 
   places(): readonly NamespaceFacts[] {
-    const places = Map.groupBy(this.#all(), ({ place }) => namespacePrefix(place));
-    return Array.from(places.values(), (stored) => {
+    const namespaces = Map.groupBy(this.#all(), ({ place }) => namespacePrefix(place));
+    return Array.from(namespaces.values(), (stored) => {
       const [{ place, answer }] = stored;
       return { place, count: stored.length, dimensions: answer.embedding.length };
     }).toSorted((one, other) => other.count - one.count);

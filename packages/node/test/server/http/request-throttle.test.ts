@@ -1,4 +1,4 @@
-/** More requests than one event loop tick may start, through a real port. */
+/** Tests a real HTTP port that receives more requests than may start in one event loop tick. */
 import { once } from "node:events";
 import type { ServerResponse } from "node:http";
 import { connect, type Socket } from "node:net";
@@ -107,8 +107,11 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     return socket.setEncoding("latin1");
   }
 
-  /** The throttle tracks ticks only once its budget is used up, so one tick can hold the rest of one budget and a full one. */
-  function expectPaced(): void {
+  /**
+   * Checks the number of requests that started per tick. The bound is twice the limit: the throttle tracks ticks only once its
+   * budget is used up, so one tick can hold the rest of one budget plus a full one.
+   */
+  function expectThrottled(): void {
     const counts = [...Map.groupBy(begun, (each) => each.turn).values()].map((all) => all.length);
     expect(Math.max(...counts)).toBeLessThanOrEqual(2 * requestsPerTickMax);
   }
@@ -119,7 +122,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
       while (sockets.length < 3 * requestsPerTickMax)
         await responses(sent(await open(), post("")), 1);
       await Promise.all(sockets.map((socket) => responses(sent(socket, request), 1)));
-      expectPaced();
+      expectThrottled();
     },
   );
 
@@ -127,7 +130,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     const bodies = Array.from({ length: 2000 }, (_, at) => `${at}${"\r\n\r\n".repeat(at % 3)}`);
     const socket = sent(await open(), bodies.map(post).join(""));
     expect(await responses(socket, bodies.length)).toEqual(bodies);
-    expectPaced();
+    expectThrottled();
   });
 
   it("also serves a pipeline whose client reads late, after the server has paused reading", async () => {
@@ -141,7 +144,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     expect(await responses(socket, bodies.length)).toEqual(bodies);
   });
 
-  it("spreads long bodies that end simultaneously over several ticks", async () => {
+  it("spreads the handling of long bodies that end simultaneously over several ticks", async () => {
     const request = post("x".repeat((requestsPerTickMax / 2) * HTTP_LIMITS.bytesPerRequestCounted));
     while (sockets.length < 12) await open();
     for (const socket of sockets) sent(socket, request.slice(0, -1));
@@ -159,7 +162,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     expect(endTurns.at(-1)).toBeGreaterThanOrEqual(begun[0].turn + 3);
   });
 
-  it("limits a connection's pending requests, and starts one more per response", async () => {
+  it("limits a connection's pending requests, and starts one more request after each response", async () => {
     sent(await open(), get("/held").repeat(1000));
     for (const count of [pipelinedRequestsMax, pipelinedRequestsMax + 1]) {
       await expect.poll(() => held.length).toBeGreaterThanOrEqual(count);
@@ -169,7 +172,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     }
   });
 
-  it("a probe overtakes queued POSTs, and on a new connection all queued requests", async () => {
+  it("a probe is served before queued POSTs, and before all queued requests if it has a new connection", async () => {
     while (sockets.length < 4 * requestsPerTickMax)
       await responses(sent(await open(), post("")), 1);
     const [kept, ...others] = sockets;

@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { expect, it, onTestFinished } from "vitest";
 import { makeAuthority, makeNode } from "../../platform/tls/certificate-maker.ts";
-import { temporaryDirectory } from "./trail-world.ts";
+import { temporaryDirectory } from "./audit-trail-world.ts";
 
 const POST = fileURLToPath(
   new URL("../../../src/security/audit/sinks/http-post.ts", import.meta.url),

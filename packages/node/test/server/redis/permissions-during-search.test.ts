@@ -27,7 +27,7 @@ async function startHeld(): Promise<{ readonly test: TestServer; readonly index:
   const made: HeldIndex[] = [];
   const test = await startTestServer({
     elementsOf: (state) => {
-      // No set is small enough to be searched synchronously.
+      // With this limit, no vector set is small enough to be searched synchronously.
       const limits = { costAtOnceMax: 0 };
       made.push(
         new HeldIndex({ state, keyEvents: new KeyEvents(), limits, logger: collectingLogger([]) }),

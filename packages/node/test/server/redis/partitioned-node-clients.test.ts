@@ -33,25 +33,28 @@ it.each([
   { why: "the node is partitioned", refusal: CUT_OFF, staleness: null, mode: [] },
   { why: "the node is partitioned", refusal: CUT_OFF, staleness: null, mode: ["BCAST"] },
   { why: "the node refuses stale reads", refusal: null, staleness: "MASTERDOWN Link", mode: [] },
-])("client caches $mode are flushed once each time $why", async ({ refusal, staleness, mode }) => {
-  const test = await startTestServer();
-  const client = await connected(test);
-  await client.ask("CLIENT", "TRACKING", "ON", ...mode);
-  for (let time = 0; time < 2; time++) {
-    test.access.state.refusal = null;
-    test.replica.staleness = null;
-    expect(await client.ask("GET", "k")).toBe("_\r\n");
-    pass(test, TIMEOUT_MS);
-    await expectUndisturbed(client);
-    test.access.state.refusal = refusal;
-    test.replica.staleness = staleness;
-    pass(test, TIMEOUT_MS);
-    expect(await client.expectBytes(FORGET_ALL)).toBe(FORGET_ALL);
-    await expectUndisturbed(client);
-  }
-});
+])(
+  "tracking clients with the options $mode get one cache flush each time $why",
+  async ({ refusal, staleness, mode }) => {
+    const test = await startTestServer();
+    const client = await connected(test);
+    await client.ask("CLIENT", "TRACKING", "ON", ...mode);
+    for (let time = 0; time < 2; time++) {
+      test.access.state.refusal = null;
+      test.replica.staleness = null;
+      expect(await client.ask("GET", "k")).toBe("_\r\n");
+      pass(test, TIMEOUT_MS);
+      await expectUndisturbed(client);
+      test.access.state.refusal = refusal;
+      test.replica.staleness = staleness;
+      pass(test, TIMEOUT_MS);
+      expect(await client.expectBytes(FORGET_ALL)).toBe(FORGET_ALL);
+      await expectUndisturbed(client);
+    }
+  },
+);
 
-it("closes connections after cut-off-client-timeout-ms, including reconnected ones", async () => {
+it("closes client connections after cut-off-client-timeout-ms, including those of clients that reconnected", async () => {
   const test = await startTestServer(CLOSING);
   test.access.state.refusal = CUT_OFF;
   for (let time = 0; time < 2; time++) {
@@ -64,7 +67,7 @@ it("closes connections after cut-off-client-timeout-ms, including reconnected on
   expect(test.warnings.join()).toContain("cut-off-client-timeout-ms");
 });
 
-it("restarts the timeout after contact with the quorum", async () => {
+it("restarts the timeout after the node regains contact with the quorum", async () => {
   const test = await startTestServer(CLOSING);
   const client = await connected(test);
   for (const refusal of [CUT_OFF, null, CUT_OFF]) {
@@ -74,7 +77,7 @@ it("restarts the timeout after contact with the quorum", async () => {
   await expectUndisturbed(client);
 });
 
-it("a starting node keeps its waiting clients", async () => {
+it("a starting node does not close the clients that wait for it", async () => {
   const test = await startTestServer(CLOSING);
   const client = await connected(test);
   test.access.state.refusal = "LOADING Redis is loading the dataset in memory";
@@ -106,7 +109,7 @@ it("replies to a write in flight before closing", async () => {
   expect(await client.rest()).toBe("+OK\r\n");
 });
 
-it("closes a blocked client without waiting for its withdrawal to commit", async () => {
+it("closes a blocked client without waiting for the cancellation of its blocking command to commit", async () => {
   const test = await startTestServer(CLOSING);
   const client = await connected(test);
   test.replica.autoCommit = false;

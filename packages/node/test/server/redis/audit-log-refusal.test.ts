@@ -12,7 +12,7 @@ const READS = "return redis.call('GET', 'k')";
 const LIBRARY = `#!lua name=lib\nredis.register_function('flush', function() ${FLUSHES} end)`;
 const KEPT = "$1\r\nv\r\n";
 
-/** A client of a user with these rules, on a server that has one key. */
+/** Starts a server that has one key, and returns a client that is logged in as a user with these rules. */
 async function startWith(...rules: string[]) {
   const test = await startTestServer();
   const client = await test.connect();
@@ -40,7 +40,7 @@ describe("while the audit log cannot be written", () => {
   });
 
   it.each([["+sort"], ["(~k +sort)"]])(
-    "the error names the command that %s allows",
+    "the error for a refused script names the dangerous command that the rule %s allows",
     async (rule) => {
       const { client, audit } = await startWith("-@dangerous", rule);
       audit.refusalText = BLOCKED;
@@ -57,7 +57,7 @@ describe("while the audit log cannot be written", () => {
   });
 
   it.each([[["FLUSHALL"]], [["KEYS", "*"]], [["EVAL", FLUSHES, "0"]]])(
-    "a transaction that queued %j earlier is aborted, and the next one runs",
+    "a transaction that had already queued %j is aborted, and the next transaction runs",
     async (words) => {
       const { client, audit } = await startWith();
       await client.ask("MULTI");

@@ -8,8 +8,8 @@ import { until } from "./support/until.ts";
 
 const MEBIBYTE = 1024 * 1024;
 const VALUE = "v".repeat(MEBIBYTE);
-const ANSWER = `$${MEBIBYTE}\r\n${VALUE}\r\n`;
-/** The number of values, far more than the kernel buffers. */
+const REPLY = `$${MEBIBYTE}\r\n${VALUE}\r\n`;
+/** The number of values. Their total size is far more than the kernel buffers. */
 const COUNT = 64;
 const GETS = request("GET", "k").repeat(COUNT);
 const ONE_LARGE = request("MGET", ...Array.from({ length: COUNT }, () => "k"));
@@ -43,30 +43,30 @@ describe.each(["TCP", "TLS"])("over %s", (way) => {
     return { test, client, served, pass };
   }
 
-  it("a pipeline may request more than client-output-buffer-limit in total", async () => {
+  it("the replies to a pipeline may exceed client-output-buffer-limit in total", async () => {
     const { test, client } = await stalledClient(GETS + request("PING"), TIGHT);
     client.socket.resume();
     for (let count = 0; count < COUNT; count++) {
-      expect((await client.expectBytes(ANSWER)) === ANSWER).toBe(true);
+      expect((await client.expectBytes(REPLY)) === REPLY).toBe(true);
     }
     expect(await client.reply()).toBe("+PONG\r\n");
     expect(test.warnings).toEqual([]);
   });
 
-  it("a client that reads nothing for unreadRepliesMsMax is closed at that limit", async () => {
+  it("a client that reads nothing for unreadRepliesMsMax is closed at client-output-buffer-limit", async () => {
     const { test, pass } = await stalledClient(GETS, TIGHT);
     await until(() => pass(2_000) === 0);
     expect(test.warnings).toEqual(CLOSED);
   });
 
-  it("a client that sends more than unreadInputBytesMax before reading is not throttled", async () => {
+  it("a client that sends more than unreadInputBytesMax before it reads any reply is not throttled", async () => {
     const { test, client } = await stalledClient(GETS);
     client.write(request("EXISTS", VALUE).repeat(3));
     await until(() => test.server.counters.commandsProcessed > COUNT);
     expect(test.warnings).toEqual([]);
   });
 
-  it("a write directly after a large reply runs", async () => {
+  it("a write runs even if it directly follows a large reply that the client has not read", async () => {
     const { test } = await stalledClient(ONE_LARGE + request("SET", "done", "1"));
     await until(() => test.replica.keyspace.size === 2);
     expect(await (await test.connect()).ask("GET", "done")).toBe("$1\r\n1\r\n");

@@ -1,11 +1,11 @@
-/** Expected replies were read from redis-server. */
+/** The expected replies were recorded from redis-server. */
 import { Verdict } from "@ferrite/acl";
 import { describe, expect, test } from "vitest";
 import { AclWorld, worldWith } from "./acl-world.ts";
 import { OK, array, bulk, map } from "./raw-replies.ts";
 
 describe("ACL WHOAMI", () => {
-  test("names the user", async () => {
+  test("returns the name of the connection's user", async () => {
     const world = new AclWorld();
     expect(await world.ask(["ACL", "WHOAMI"])).toBe(bulk("default"));
     world.client.user = "b\xffb";
@@ -37,7 +37,7 @@ describe("ACL CAT", () => {
     expect(lines.filter((line) => line.startsWith(`${prefix}.`))).toHaveLength(count);
   });
 
-  test("lists commands and sub-commands of a category, in any case", async () => {
+  test("lists the commands and subcommands of a category, whose name is case-insensitive", async () => {
     const world = new AclWorld();
     const dangerous = await world.ask(["ACL", "CAT", "DANGerous"]);
     for (const name of ["acl|setuser", "config|set", "flushall", "keys", "client|kill"]) {
@@ -62,7 +62,7 @@ describe("ACL CAT", () => {
     expect(names.filter(({ name }) => !listed.includes(bulk(name)))).toEqual([]);
   });
 
-  test("refuses an unknown category, and more than one", async () => {
+  test("refuses an unknown category, and more than one category", async () => {
     const world = new AclWorld();
     expect(await world.ask(["ACL", "CAT", "nope\0x"])).toBe("-ERR Unknown category 'nope'\r\n");
     expect(await world.ask(["ACL", "cAt", "a", "b"])).toBe(
@@ -79,7 +79,7 @@ describe("ACL GENPASS", () => {
     [["5"], 2],
     [["9"], 3],
     [["4096"], 1024],
-  ])("%j gives %i digits", async (words, digits) => {
+  ])("with the arguments %j returns %i hex digits", async (words, digits) => {
     const reply = await new AclWorld().ask(["ACL", "GENPASS", ...words]);
     expect(reply).toBe(bulk("ab".repeat(512).slice(0, digits)));
   });
@@ -137,7 +137,7 @@ describe("ACL LOG", () => {
     return world;
   }
 
-  test("shows the fields of Redis in RESP2 and RESP3", async () => {
+  test("shows the same fields as Redis, in RESP2 and RESP3", async () => {
     const world = worldWithDenials(2);
     expect(await world.ask(["ACL", "LOG"])).toBe(
       array(entry(array, "k1\xff", bulk("1.5")), entry(array, "k0\xff", bulk("1.5"))),
@@ -152,12 +152,12 @@ describe("ACL LOG", () => {
     [["9223372036854775807"], 12],
     [["0"], 0],
     [["-5"], 0],
-  ])("%j shows %i entries of twelve", async (words, count) => {
+  ])("with the arguments %j shows %i of twelve entries", async (words, count) => {
     const reply = await worldWithDenials(12).ask(["ACL", "LOG", ...words]);
     expect(reply.startsWith(`*${count}\r\n`)).toBe(true);
   });
 
-  test("RESET empties it", async () => {
+  test("is emptied by RESET", async () => {
     const world = worldWithDenials(2);
     expect(await world.ask(["ACL", "LOG", "rEset"])).toBe(OK);
     expect(await world.ask(["ACL", "LOG"])).toBe("*0\r\n");
@@ -188,17 +188,20 @@ describe("ACL DRYRUN", () => {
     [Verdict.Command, ["COMMAND"], null, "run the 'command' command"],
     [Verdict.Key, ["GET", "z"], "z", "access the 'z' key"],
     [Verdict.Channel, ["PUBLISH", "c", "x"], "c", "access the 'c' channel"],
-  ])("replies to verdict %i for %j with Redis' text", async (verdict, words, denied, text) => {
-    const world = new AclWorld();
-    world.judgement = { kind: "judged", verdict, denied };
-    for (const protocol of [2, 3] as const) {
-      expect(await world.ask(["ACL", "DRYRUN", "default", ...words], protocol)).toBe(
-        bulk(`User default has no permissions to ${text}`),
-      );
-    }
-  });
+  ])(
+    "replies with Redis' text for the denial code %i and the request %j",
+    async (verdict, words, denied, text) => {
+      const world = new AclWorld();
+      world.judgement = { kind: "judged", verdict, denied };
+      for (const protocol of [2, 3] as const) {
+        expect(await world.ask(["ACL", "DRYRUN", "default", ...words], protocol)).toBe(
+          bulk(`User default has no permissions to ${text}`),
+        );
+      }
+    },
+  );
 
-  test("passes on the error for an unknown command", async () => {
+  test("returns the permission check's error for an unknown command", async () => {
     const world = new AclWorld();
     world.judgement = { kind: "notACommand", errorText: "ERR Command 'x' not found" };
     expect(await world.ask(["ACL", "DRYRUN", "default", "x"])).toBe(
@@ -252,7 +255,7 @@ describe("ACL EXPLAIN", () => {
     );
   });
 
-  test("reports an allowed request, with nulls in the denied fields", async () => {
+  test("reports an allowed request, with null in the fields that describe a denial", async () => {
     const reply = await new AclWorld().ask(["ACL", "EXPLAIN", "default", "acl", "whoami"]);
     expect(reply.startsWith(`*8\r\n${bulk("allowed")}:1\r\n${bulk("denied-part")}$-1\r\n`)).toBe(
       true,

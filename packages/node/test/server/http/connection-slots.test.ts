@@ -31,7 +31,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
   let isLeaving: boolean;
   let refusals: number;
   let doneCount: number;
-  /** The callbacks of probes that wait for the log worker. */
+  /** The callbacks of liveness probes that wait for the log worker. */
   let pings: (() => void)[];
   let sockets: Socket[];
 
@@ -97,7 +97,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     return text;
   }
 
-  it("serves a probe and closes its connection, and keeps serving connections that have a slot", async () => {
+  it("serves a health probe without a slot and closes its connection, and keeps serving the connections that have a slot", async () => {
     const [withSlot] = await takeAllSlots();
     const probe = await open();
     probe.write(GET);
@@ -107,7 +107,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
   });
 
   it.each([1, 2_000_000])(
-    "responds to a POST of %d bytes with 503 and the reason",
+    "responds with 503 and the reason to a POST of %d bytes that has no slot",
     async (bytes) => {
       await takeAllSlots();
       const late = await open();
@@ -158,7 +158,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     expect(await ask(first, GET)).toMatch(/connection: close/i);
   });
 
-  it("closes the oldest silent spare connection, but not a probe in progress", async () => {
+  it("closes the oldest silent connection that has no slot, but not one whose probe is in progress", async () => {
     const [withSlot] = await takeAllSlots();
     const probe = await open();
     probe.write(PROBE);
@@ -173,7 +173,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
       expect(await ask(socket, GET)).toMatch(/^HTTP\/1\.1 200 /);
   });
 
-  it("closes the oldest spare connection if all are waiting for slow responses", async () => {
+  it("closes the oldest connection that has no slot if all such connections wait for slow responses", async () => {
     await takeAllSlots();
     const answers: Promise<string>[] = [];
     while (answers.length <= spareConnectionsMax) {
@@ -196,10 +196,10 @@ it.each([
   [{}, 10_138, 256],
   [{ httpConnectionsMax: 10 }, 10_138, 10],
 ])(
-  "HTTP slots use the file descriptors that maxclients leaves: %o of %s",
-  (change, files, places) => {
+  "the HTTP connection limit is derived from the file descriptors that maxclients leaves: settings %o, descriptor limit %s",
+  (change, files, slots) => {
     const config = { ...testConfig(), maxClients: 10_000, maxClientsReserved: 5, ...change };
-    expect(httpConnectionLimit(config, files)).toBe(places);
+    expect(httpConnectionLimit(config, files)).toBe(slots);
   },
 );
 
@@ -208,7 +208,10 @@ it.each([
   [65_536, 4096],
   [12_466, 100],
   [10_138, 16],
-])("cold value files use the descriptors that connections leave of %s", (files, limit) => {
-  const config = { ...testConfig(), maxClients: 10_000, maxClientsReserved: 5 };
-  expect(coldOpenFilesLimit(config, files)).toBe(limit);
-});
+])(
+  "the limit on open files of cold values is derived from the file descriptors that connections leave: descriptor limit %s",
+  (files, limit) => {
+    const config = { ...testConfig(), maxClients: 10_000, maxClientsReserved: 5 };
+    expect(coldOpenFilesLimit(config, files)).toBe(limit);
+  },
+);

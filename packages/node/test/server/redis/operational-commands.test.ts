@@ -15,7 +15,7 @@ const OTHER = {
 const OWN_TOOL_ID = "0a1b2c3d00004000800000000000000a00000000";
 
 describe("ROLE", () => {
-  it("with a Sentinel port, names the replicas at the leader, and the leader elsewhere", async () => {
+  it("with a Sentinel port, lists the replicas on the leader, and names the leader on a follower", async () => {
     const test = await startTestServer();
     test.change({ sentinelPort: 26_379 });
     const client = await test.connect();
@@ -35,7 +35,7 @@ describe("ROLE", () => {
 });
 
 describe("commands of Redis Cluster", () => {
-  it("reply OK to cluster clients' connection commands", async () => {
+  it("that cluster clients send when they connect get the reply OK", async () => {
     const client = await (await startTestServer()).connect();
     for (const word of ["READONLY", "READWRITE", "ASKING"]) {
       expect(await client.ask(word)).toBe("+OK\r\n");
@@ -44,7 +44,7 @@ describe("commands of Redis Cluster", () => {
 
   it("compute slots as Redis does", async () => {
     const client = await (await startTestServer()).connect();
-    // From redis-server.
+    // The expected slots were recorded from redis-server.
     const slots = {
       foo: 12182,
       "a{bc}d": 12685,
@@ -62,7 +62,7 @@ describe("commands of Redis Cluster", () => {
     }
   });
 
-  it("name the replicas of the leader", async () => {
+  it("list the followers as the leader's replicas", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     test.replica.extraMembers = [OTHER];
@@ -97,7 +97,7 @@ describe("snapshots by command", () => {
 });
 
 describe("informational commands", () => {
-  it("LOLWUT draws at the requested size, within a limit", async () => {
+  it("LOLWUT draws its picture at the requested size, up to a limit", async () => {
     const client = await (await startTestServer()).connect();
     const picture = await client.ask("LOLWUT");
     expect(picture).toContain("Redis ver. 8.8.0\n");
@@ -115,7 +115,7 @@ describe("informational commands", () => {
     expect(await client.ask("MEMORY", "MALLOC-STATS")).toMatch(/resident: [1-9]\d+\n/);
   });
 
-  it("MODULE lists the built-in modules, and loads none", async () => {
+  it("MODULE lists the built-in modules, and refuses to load a module", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     expect(await client.ask("MODULE", "LIST")).toMatch(
@@ -140,7 +140,7 @@ describe("informational commands", () => {
     );
   });
 
-  it("SHUTDOWN is refused by a server without a node to stop", async () => {
+  it("SHUTDOWN is refused by a server that has no node to stop", async () => {
     const client = await (await startTestServer()).connect();
     expect(await client.ask("SHUTDOWN")).toBe("-ERR Errors trying to SHUTDOWN. Check logs.\r\n");
   });

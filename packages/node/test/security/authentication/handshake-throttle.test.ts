@@ -44,28 +44,31 @@ async function open(port: number): Promise<Socket> {
 it.each([
   ["tls-port", startResp],
   ["http-port", () => startHttps()],
-])("%s spreads handshakes over event loop ticks, and responds to all", async (_, start) => {
-  const port = await start();
-  const sockets: Socket[] = [];
-  while (sockets.length < 10 * HANDSHAKES_PER_TURN_MAX) sockets.push(await open(port));
-  let turn = 0;
-  let counting = setImmediate(function count() {
-    turn++;
-    counting = setImmediate(count);
-  });
-  const turns = await Promise.all(
-    sockets.map(async (socket) => {
-      socket.write(hello);
-      const [answer] = (await once(socket, "data")) as [Buffer];
-      expect(answer[0]).toBe(TLS_HANDSHAKE_RECORD);
-      return turn;
-    }),
-  );
-  clearImmediate(counting);
-  expect(new Set(turns).size).toBeGreaterThanOrEqual(5);
-});
+])(
+  "%s spreads handshakes over several event loop ticks, and responds to every client",
+  async (_, start) => {
+    const port = await start();
+    const sockets: Socket[] = [];
+    while (sockets.length < 10 * HANDSHAKES_PER_TURN_MAX) sockets.push(await open(port));
+    let turn = 0;
+    let counting = setImmediate(function count() {
+      turn++;
+      counting = setImmediate(count);
+    });
+    const turns = await Promise.all(
+      sockets.map(async (socket) => {
+        socket.write(hello);
+        const [answer] = (await once(socket, "data")) as [Buffer];
+        expect(answer[0]).toBe(TLS_HANDSHAKE_RECORD);
+        return turn;
+      }),
+    );
+    clearImmediate(counting);
+    expect(new Set(turns).size).toBeGreaterThanOrEqual(5);
+  },
+);
 
-it("http-port closes connections whose handshake times out, and keeps established ones", async () => {
+it("http-port closes connections whose handshake times out, and keeps established connections", async () => {
   const port = await startHttps(2000);
   const secure = connectTls({ socket: await open(port), rejectUnauthorized: false });
   await once(secure, "secureConnect");

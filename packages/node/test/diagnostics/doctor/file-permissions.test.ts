@@ -1,4 +1,4 @@
-/** Which files the doctor reports if other users can read them. */
+/** Tests which files the doctor reports if other users can read them. */
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
@@ -40,9 +40,12 @@ it.each([
   ['requirepass ""', []],
   ["user admin on ~* +@all\ncluster-token shop", []],
   [`# auth-token ${TOKEN}\ntimeout 5`, []],
-])("a configuration with %j reports %j", async (line, files) => {
-  expect(await reportedFiles({ "main.conf": line })).toEqual(files);
-});
+])(
+  "a world-readable configuration file that contains %j causes a report of the files %j",
+  async (line, files) => {
+    expect(await reportedFiles({ "main.conf": line })).toEqual(files);
+  },
+);
 
 it("reports only the included file that holds the secret", async () => {
   const files = { "main.conf": "include more.conf", "more.conf": `auth-token ${TOKEN}` };

@@ -42,7 +42,7 @@ describe("tls-ciphersuites", () => {
 });
 
 describe("tls-auth-clients-user-map", () => {
-  it("parses names and prefixes, splits at the last =, and prints them unchanged", () => {
+  it("parses exact names and prefixes, splits each rule at its last =, and prints the rules unchanged", () => {
     const text = "spiffe://prod/reporting=reader spiffe://prod/ops/*=operator O=x=y";
     const parsed = certificateUserMap.parse(text);
     expect(parsed).toEqual({

@@ -4,7 +4,7 @@ import type { PartingLimits } from "../../../src/server/redis/connection/connect
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
-/** Far longer than a test may take, so a test that waits for it fails. */
+/** This timeout is far longer than a test may take, so a test that waits for it fails. */
 const LONG_MS = 60_000;
 const LONG: PartingLimits = { lastCallMs: LONG_MS, lastAnswersMs: LONG_MS, partingMs: LONG_MS };
 
@@ -29,7 +29,7 @@ describe("a stopping server", () => {
     expect(test.server.clientCount).toBe(0);
   });
 
-  it("lets an idle client send one more request, and closes after the reply", async () => {
+  it("lets an idle client send one more request, and closes the connection after the reply", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("SET", "a", "1");
@@ -58,7 +58,7 @@ describe("a stopping server", () => {
     const stopped = test.server.stop({
       ...LONG,
       get lastCallMs() {
-        // Arrives before the timeout, but is not read yet.
+        // This request arrives before the timeout, but the server has not read it yet.
         client.send("GET a");
         return 0;
       },
@@ -67,7 +67,7 @@ describe("a stopping server", () => {
     await stopped;
   });
 
-  it("stops reading after lastCallMs, and replies to what it has read", async () => {
+  it("stops reading after lastCallMs, and replies to the requests that it has already read", async () => {
     const test = await slowServer();
     const client = await test.connect();
     client.send("SET a 1", "GET a");

@@ -10,18 +10,21 @@ import { RandomVectors } from "../../engine/vectors/random-vectors.ts";
 
 const PAIRS = scaled(300);
 
-type Shape = (number: number, place: number, all: Float32Array) => number;
+type Shape = (number: number, position: number, all: Float32Array) => number;
 const SHAPES: Readonly<Record<string, Shape>> = {
-  "that are even": (number) => number,
-  "with a few very large numbers": (number, place) => (place % 400 === 194 ? 8 : number),
-  "that are padded with zeros": (number, place) => (place < 384 ? number : 0),
-  "whose first components dominate": (number, place) => number / Math.sqrt(place + 8),
-  "whose only non-zero components are the last": (number, place, all) =>
-    all.length - place > 256 ? 0 : number,
+  "with evenly distributed components": (number) => number,
+  "with a few very large numbers": (number, position) => (position % 400 === 194 ? 8 : number),
+  "that are padded with zeros": (number, position) => (position < 384 ? number : 0),
+  "whose first components dominate": (number, position) => number / Math.sqrt(position + 8),
+  "whose only non-zero components are the last": (number, position, all) =>
+    all.length - position > 256 ? 0 : number,
   "that are mostly zeros": (number) => (Math.abs(number) > 1.3 ? number : 0),
 };
 
-/** Counts the rows that pass the prefilter, each with its own query, if the threshold is `ahead` above the row's similarity. */
+/**
+ * Counts the rows that pass the prefilter. Each row gets its own query, and a threshold that is `ahead` above the row's similarity
+ * to that query.
+ */
 function countPassing(dimensions: number, shape: Shape, ahead: number): number {
   const random = new RandomVectors(dimensions, 2, 3);
   const bench = new VectorScratch(dimensions);
@@ -44,14 +47,16 @@ function countPassing(dimensions: number, shape: Shape, ahead: number): number {
 
 describe.each([1024, 1100, 1536, 3072])("the prefilter for %i dimensions", (dimensions) => {
   test.each(Object.entries(SHAPES))(
-    "keeps rows that are as near as the best, for vectors %s",
+    "keeps rows whose similarity equals the threshold, for vectors %s",
     (_, shape) => {
       expect(countPassing(dimensions, shape, 0)).toBeGreaterThanOrEqual(PAIRS - 1);
     },
   );
 
-  test("removes nearly all rows that are far behind the best", () => {
-    expect(countPassing(dimensions, SHAPES["that are even"], 0.35)).toBeLessThan(PAIRS / 50);
+  test("removes nearly all rows whose similarity is far below the threshold", () => {
+    expect(
+      countPassing(dimensions, SHAPES["with evenly distributed components"], 0.35),
+    ).toBeLessThan(PAIRS / 50);
   });
 });
 

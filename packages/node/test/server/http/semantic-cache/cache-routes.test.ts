@@ -1,4 +1,7 @@
-/** The semantic cache's routes respond as ferrocache does, except where ferrocache is wrong. */
+/**
+ * Tests that the semantic cache's routes respond like those of ferrocache, whose API they implement, except where ferrocache is
+ * wrong.
+ */
 import { Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { cacheEntryKey } from "../../../../src/search/semantic-cache/cache-namespace.ts";
@@ -7,7 +10,7 @@ import { DELETED_AT_ONCE_MAX } from "../../../../src/server/http/semantic-cache/
 import { replyBytes } from "../../../search/semantic-cache/indexed-cache.ts";
 import { until } from "../../redis/support/until.ts";
 import { ApiFixture } from "../api/api-fixture.ts";
-import { SemanticCacheClient, newAnswer } from "./cache-client.ts";
+import { SemanticCacheClient, newEntry } from "./cache-client.ts";
 
 const MISS = '200 {"hit":false}';
 
@@ -44,7 +47,7 @@ describe("/query", () => {
     expect(await client.query({ embedding: [0, 1], query_text: "  " })).toBe(MISS);
   });
 
-  it("prefers an exact match that is still being indexed to a similar entry", async () => {
+  it("prefers an exact match to a similar entry, even if the exact match is still being indexed", async () => {
     await client.insert({ query_text: "Is it waterproof?" });
     const id = await client.insert({ embedding: [0, 1] });
     api.answers.hidden.add(cacheEntryKey({ model: "m", scope: "", conversation: "" }, id));
@@ -53,7 +56,7 @@ describe("/query", () => {
     );
   });
 
-  it("prefers an exact match that a starting node applies during the search to a similar entry", async () => {
+  it("prefers an exact match to a similar entry, even if a starting node applies the exact match only during the search", async () => {
     await client.insert({ query_text: "Is it waterproof?" });
     const id = await client.insert({ embedding: [0, 1] });
     const { answers } = api;
@@ -82,7 +85,7 @@ describe("/query", () => {
     expect(await client.query({ query_text: "Something else?" })).toBe(refused);
   });
 
-  it("returns the newest entry for the same text", async () => {
+  it("returns the newest entry if several have the same question text", async () => {
     for (const response of ["old", "older still", "new"]) await client.insert({ response });
     expect(await client.query({ query_text: "How do I return it?" })).toContain('"response":"new"');
   });
@@ -99,7 +102,7 @@ describe("/query", () => {
     expect(answer).toContain('"response":"old","similarity":1,"exact_match":true');
   });
 
-  it("searches the conversation first, then its scope, and nothing else", async () => {
+  it("searches the conversation's namespace first, then its scope's namespace, and no other", async () => {
     await client.insert({ response: "of all" });
     await client.insert({ response: "of another scope", cache_scope: "other" });
     const here = { cache_scope: "shop", conversation_id: "c1" };
@@ -170,7 +173,7 @@ describe("/query", () => {
     );
   });
 
-  it("searches again if entries arrived during the leader's confirmation, and counts one query", async () => {
+  it("searches again if entries arrived while the leader confirmed the read, and counts only one query", async () => {
     const id = await client.insert();
     const { answers, resp } = api;
     const key = answers.byId(id)!;
@@ -189,7 +192,7 @@ describe("/query", () => {
     expect(api.answerCounts.queryDurations.counts.reduce((sum, count) => sum + count)).toBe(1);
   });
 
-  it("returns a miss if the leader's confirmation times out or fails", async () => {
+  it("returns a miss if the leader's confirmation of the read times out or fails", async () => {
     api.confirmation = "CLUSTERDOWN no leader";
     expect(await client.query()).toBe('200 {"hit":false}');
     api.resp.replica.confirmRead = () => undefined;
@@ -218,7 +221,7 @@ describe("/query", () => {
   });
 
   it.each(["lease", "bounded"] as const)(
-    "needs no leader confirmation while %s reads need none",
+    "needs no leader confirmation while the node can serve %s reads without one",
     async (level) => {
       await client.insert();
       api.resp.change({ readConsistency: level });
@@ -233,7 +236,7 @@ describe("/query", () => {
 });
 
 describe("/insert", () => {
-  it("packs embeddings", async () => {
+  it("stores embeddings in the packed format", async () => {
     const embedding = [0.5, -0.25, 0.3, 0.1];
     const { keyspace, nowMs } = api.resp.replica;
     const model = "packed";
@@ -251,11 +254,11 @@ describe("/insert", () => {
     expect(await client.query()).toBe(MISS);
   });
 
-  it("refuses a different dimension and writes nothing", async () => {
+  it("refuses an embedding whose dimension differs from the namespace's, and writes nothing", async () => {
     await client.insert();
     const wrong = '400 {"error":"dimension mismatch: expected 2, got 3"}';
     const fields = { embedding: [1, 0, 0] };
-    expect(await client.send("POST /insert", newAnswer(fields))).toBe(wrong);
+    expect(await client.send("POST /insert", newEntry(fields))).toBe(wrong);
     expect(await client.query(fields)).toBe(wrong);
     expect(api.answers.count).toBe(1);
     // Each namespace has its own dimension.
@@ -266,7 +269,7 @@ describe("/insert", () => {
     const { replica } = api.resp;
     replica.autoCommit = false;
     const insert = (embedding: readonly number[]): Promise<string> =>
-      client.send("POST /insert", newAnswer({ embedding }));
+      client.send("POST /insert", newEntry({ embedding }));
     const inserts = [insert([1, 0]), insert([1, 0, 0])];
     await until(() => replica.pending.length === 2);
     replica.autoCommit = true;
@@ -277,7 +280,7 @@ describe("/insert", () => {
       expect.stringMatching(/^400 .*dimension mismatch: expected \d, got \d/),
     ]);
     expect(api.answers.count).toBe(1);
-    // The key that marked the namespace's creation does not remain.
+    // The temporary key that marked the namespace's creation has been deleted.
     expect(replica.keyspace.size).toBe(1);
   });
 
@@ -286,7 +289,7 @@ describe("/insert", () => {
     { ways: ["continues", "begins"], dimensions: [2, 3], statuses: ["200", "400"] },
     { ways: ["begins", "continues"], dimensions: [3, 2], statuses: ["200", "400"] },
   ])(
-    "keeps one dimension in a namespace whose last entry has expired: $ways",
+    "keeps a single dimension in a namespace whose last entry has expired, if each concurrent insert begins or continues the namespace: $ways",
     async ({ ways, dimensions, statuses }) => {
       const { replica } = api.resp;
       replica.autoCommit = false;
@@ -296,7 +299,7 @@ describe("/insert", () => {
         // Simulates a node that has not removed the expired entry yet.
         memberOf.mockReturnValueOnce(way === "begins" ? null : { key: "ended", isLiving: false });
         const embedding = Array<number>(dimensions[at]).fill(1);
-        inserts.push(client.send("POST /insert", newAnswer({ embedding })));
+        inserts.push(client.send("POST /insert", newEntry({ embedding })));
         await until(() => replica.pending.length > at);
       }
       replica.autoCommit = true;
@@ -322,7 +325,7 @@ describe("/insert", () => {
   });
 
   it("responds with 503 without a leader, and 504 if the outcome is unknown", async () => {
-    const insert = (): Promise<string> => client.send("POST /insert", newAnswer());
+    const insert = (): Promise<string> => client.send("POST /insert", newEntry());
     api.resp.replica.refusal = "CLUSTERDOWN no leader for 10000 ms; the write was not applied";
     expect(await insert()).toMatch(/^503 \{"error":"CLUSTERDOWN /);
     api.resp.replica.refusal = null;
@@ -333,13 +336,13 @@ describe("/insert", () => {
   });
 });
 
-describe("deleting", () => {
+describe("deleting entries", () => {
   it("responds with LOADING, not 404, while a snapshot replaces the keyspace", async () => {
     api.resp.replica.isCatchingUp = () => true;
     expect(await client.send("DELETE /entry/some")).toMatch(/^503 .*LOADING/);
   });
 
-  it("by ID finds an entry that another node has just inserted, and deletes it once", async () => {
+  it("by ID finds an entry that another node has just inserted, and deletes it only once", async () => {
     const id = await client.insert();
     api.answers.hidden.add(api.answers.byId(id)!);
     expect(await client.send(`DELETE /entry/${id}`)).toBe('200 {"deleted":true}');
@@ -366,7 +369,7 @@ describe("deleting", () => {
   });
 });
 
-describe("an invalidation of more entries than one command deletes", () => {
+describe("an invalidation of more entries than a single command can delete", () => {
   const request = { embedding: [1, 0], threshold: 0.9, model_id: "m" };
   const count = DELETED_AT_ONCE_MAX + 1;
 
@@ -383,7 +386,7 @@ describe("an invalidation of more entries than one command deletes", () => {
     }
   });
 
-  it("deletes all of them before it responds", async () => {
+  it("deletes all the entries before it responds", async () => {
     const answer = await client.send("POST /admin/invalidate", request);
     expect(answer).toContain(`200 {"invalidated_count":${count},`);
     expect(api.answers.count).toBe(0);
@@ -396,7 +399,7 @@ describe("an invalidation of more entries than one command deletes", () => {
     timeouts.mockRestore();
   });
 
-  it("reports the number deleted if it fails midway, and continues on a retry", async () => {
+  it("reports the number of deleted entries if it fails midway, and deletes the rest on a retry", async () => {
     const { replica } = api.resp;
     replica.onSubmit = () => {
       replica.refusal = "CLUSTERDOWN no leader";

@@ -13,7 +13,7 @@ describe("Reserved connection slots beyond maxclients (limit: maxclients-reserve
     expect(slots.count).toBe(2);
   });
 
-  it("are reclaimed oldest first, but not during a password check", () => {
+  it("are reclaimed from the oldest client first, but not from a client whose password is being checked", () => {
     const slots = new ReservedSlots(() => 3);
     for (const id of [1, 2, 3]) slots.take(id, "loopback");
     slots.checking(1, true);
@@ -23,7 +23,7 @@ describe("Reserved connection slots beyond maxclients (limit: maxclients-reserve
     expect(slots.take(5, "loopback")).toBe(1);
   });
 
-  it("limit remote TLS handshakes per second to their number, but not local ones", () => {
+  it("allow as many remote TLS handshakes per second as there are slots, and do not limit local handshakes", () => {
     const slots = new ReservedSlots(() => 2);
     const outcomes = (nowMs: number) => [1, 2, 3].map(() => slots.mayShakeHands("remote", nowMs));
     expect(outcomes(5_000)).toEqual([true, true, false]);
@@ -31,7 +31,7 @@ describe("Reserved connection slots beyond maxclients (limit: maxclients-reserve
     expect(outcomes(6_000)).toEqual([true, true, false]);
   });
 
-  it("are unavailable with a limit of 0, even if one is still held", () => {
+  it("are unavailable if the limit is 0, even if a client still holds a slot", () => {
     let limit = 1;
     const slots = new ReservedSlots(() => limit);
     slots.take(1, "loopback");

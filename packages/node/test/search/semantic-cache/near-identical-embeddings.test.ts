@@ -1,4 +1,4 @@
-/** Embeddings whose quantized forms are indistinguishable. */
+/** Tests searches among embeddings that are so close that their quantized forms are indistinguishable. */
 import { expect, it, onTestFinished } from "vitest";
 import type { SemanticCacheLimits } from "../../../src/search/semantic-cache/limits.ts";
 import { LocalVectors } from "../worker/local-vectors.ts";
@@ -6,7 +6,7 @@ import { cosine } from "../vectors/exact-space.ts";
 import { RandomVectors } from "../../engine/vectors/random-vectors.ts";
 import { IndexedCache } from "./indexed-cache.ts";
 
-const PLACE = { model: "gpt-4", scope: "", conversation: "" };
+const NAMESPACE = { model: "gpt-4", scope: "", conversation: "" };
 const ASKED = 100;
 
 function written(spread: number, limits: Partial<SemanticCacheLimits> = {}) {
@@ -15,9 +15,9 @@ function written(spread: number, limits: Partial<SemanticCacheLimits> = {}) {
   onTestFinished(() => cache.index.close());
   const vectors = new RandomVectors(64, 1, 1);
   const embeddings = Array.from({ length: 300 }, () => [...vectors.next(spread)]);
-  for (const [id, embedding] of embeddings.entries()) cache.write(PLACE, `${id}`, embedding);
+  for (const [id, embedding] of embeddings.entries()) cache.write(NAMESPACE, `${id}`, embedding);
   const nearest = async (numbers: readonly number[]): Promise<number> => {
-    const [{ id }] = await cache.index.nearest(PLACE, Float32Array.from(numbers), 1, 0.9);
+    const [{ id }] = await cache.index.nearest(NAMESPACE, Float32Array.from(numbers), 1, 0.9);
     return Number(id);
   };
   const foundAgain = async (): Promise<number> => {
@@ -29,7 +29,7 @@ function written(spread: number, limits: Partial<SemanticCacheLimits> = {}) {
 }
 
 it.each([0.003, 0.01, 0.03])(
-  "finds each entry by its own embedding, at a spread of %d",
+  "finds each entry by its own embedding if the embeddings differ by a spread of %d",
   async (spread) => {
     expect(await written(spread).foundAgain()).toBe(ASKED);
   },
@@ -46,17 +46,17 @@ it("finds the exact nearest entry for a nearby query", async () => {
   expect(count / ASKED).toBeGreaterThanOrEqual(0.99);
 });
 
-it("duplicates of one embedding do not hide a nearly identical one", async () => {
+it("many duplicates of one embedding do not prevent finding a nearly identical embedding", async () => {
   const { cache, embeddings, nearest } = written(0);
   for (let place = 0; place < 20; place++) {
     const other = embeddings[0].with(place, embeddings[0][place] + 0.02);
-    const key = cache.write(PLACE, "1000", other);
+    const key = cache.write(NAMESPACE, "1000", other);
     expect(await nearest(other)).toBe(1000);
     cache.run("DEL", key);
   }
 });
 
-it("compares at most rivalsMax candidates", async () => {
+it("compares at most rivalsMax near-equal candidates, even if it then misses the nearest", async () => {
   const { thread, foundAgain } = written(0.01, { rivalsMax: 16 });
   expect(await foundAgain()).toBeLessThan(ASKED / 2);
   expect(thread.searches).toBe(ASKED);
@@ -66,7 +66,7 @@ it.each([
   ["identical embeddings", 0, 0.05],
   ["embeddings that are far apart", 3, 0.05],
   ["a query that misses all entries", 0.01, 1],
-])("one worker search is enough for %s", async (_what, spread, shift) => {
+])("needs only one search in the worker for %s", async (_what, spread, shift) => {
   const { thread, embeddings, nearest } = written(spread);
   await nearest(embeddings[0].map((number) => number + shift));
   expect(thread.searches).toBe(1);

@@ -1,4 +1,4 @@
-/** A starting or partitioned node has stale ACL state or none. No client may gain access from that. */
+/** A starting or partitioned node has stale ACL state or none. These tests check that no client gains access because of that. */
 import { describe, expect, it, vi } from "vitest";
 import {
   EARLY_LOGINS_BYTES_MAX,
@@ -23,7 +23,7 @@ describe.each([LOADING, CUT_OFF])("%s", (refusal) => {
     },
   );
 
-  it("accepts subscriptions, and closes those that miss a message", async () => {
+  it("accepts subscriptions, and closes a subscriber instead of delivering a message to it", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const [missing, other] = [await test.connect(), await test.connect()];
@@ -42,12 +42,12 @@ describe.each([LOADING, CUT_OFF])("%s", (refusal) => {
     expect(await client.ask("SUBSCRIBE", "c")).toContain("subscribe");
     test.access.state.refusal = null;
     expect(deliver("2")).toBe(1);
-    const heard = "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\n2\r\n";
-    expect(await client.expectBytes(heard)).toBe(heard);
+    const received = "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\n2\r\n";
+    expect(await client.expectBytes(received)).toBe(received);
     expect(test.server.pubsub.counters).toMatchObject({ withheld: 1, delivered: 1 });
   });
 
-  it("sends BCAST tracking clients a flush instead of key names", async () => {
+  it("sends BCAST tracking clients a full cache flush instead of key names", async () => {
     const test = await startTestServer();
     const [client, writer] = [await test.connect(), await test.connect()];
     await client.ask("HELLO", "3");
@@ -82,7 +82,8 @@ it.each([
   const client = await test.connect({ allowHalfOpen: true });
   test.access.state.refusal = LOADING;
   client.send("PUBLISH c m", "PING");
-  // Half-closes as a pipe into `nc` does. The server has seen it once it has replied to a later client.
+  // The client half-closes, as `nc` does at the end of piped input. Once the server has replied to a later client, it has seen the
+  // half-close.
   await new Promise<void>((resolve) => client.socket.end(resolve));
   const later = await test.connect();
   for (let time = 0; time < 2; time++) await later.ask("TIME");
@@ -96,7 +97,7 @@ it.each([
   expect(await client.rest()).toBe(answers);
 });
 
-it("a message that is too large to wait during startup is refused at once", async () => {
+it("during startup, a PUBLISH whose message is too large to be queued is refused at once", async () => {
   const earlyLogins = new EarlyLogins();
   const turnOf = vi.spyOn(earlyLogins, "turnOf");
   const test = await startTestServer({ earlyLogins });
@@ -128,9 +129,9 @@ it("remote clients get LOADING, not the protected mode advice, until the users a
 });
 
 it.each([
-  ["runs if slow commands made the users stale", Promise.resolve(), "$1\r\nv\r\n"],
-  ["is refused if a partition did", null, `-${CUT_OFF}\r\n`],
-])("a read that was accepted after a write %s", async (_name, delay, reply) => {
+  ["runs if the ACL state is stale because of slow commands", Promise.resolve(), "$1\r\nv\r\n"],
+  ["is refused if the ACL state is stale because of a partition", null, `-${CUT_OFF}\r\n`],
+])("a read that was admitted and then waited behind a write %s", async (_name, delay, reply) => {
   const test = await startTestServer();
   const client = await test.connect();
   test.replica.autoCommit = false;

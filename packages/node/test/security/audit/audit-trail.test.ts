@@ -25,7 +25,7 @@ import {
   temporaryDirectory,
   until,
   written,
-} from "./trail-world.ts";
+} from "./audit-trail-world.ts";
 
 const actions = (records: readonly { readonly action: string }[]): string[] =>
   records.map(({ action }) => action);
@@ -78,7 +78,7 @@ describe("The audit log on disk", () => {
       expect(record.prev).toBe(records[at].hash);
   });
 
-  it("buffers events before it is open, and records how many overflowed", async () => {
+  it("buffers events until it is open, and records how many did not fit in the buffer", async () => {
     const { trail, dataDirectory } = createWorld();
     for (let at = 0; at < EARLY_EVENTS_MAX + 3; at++) trail.record(note(String(at)));
     await trail.start();
@@ -88,7 +88,7 @@ describe("The audit log on disk", () => {
     expect(records.filter(({ action }) => action === "test.note")).toHaveLength(EARLY_EVENTS_MAX);
   });
 
-  it("is a no-op when it is off: no file, no record, no refusal (F88)", async () => {
+  it("writes no file, keeps no record and refuses no command when it is off (F88)", async () => {
     const { trail, dataDirectory } = await startWorld({ settings: { auditEnabled: false } });
     trail.record(note("unheard"));
     expect(trail.refusal()).toBeNull();
@@ -118,7 +118,7 @@ describe("The audit log on disk", () => {
     expect(actions(records)).toContain("audit.file.removed");
   });
 
-  it("records after close are counted, not written", async () => {
+  it("counts records that arrive after it is closed, and does not write them", async () => {
     const { trail, dataDirectory } = await startWorld();
     await trail.close();
     trail.record(note("late"));
@@ -128,15 +128,15 @@ describe("The audit log on disk", () => {
 });
 
 describe("Recovery at startup", () => {
-  async function trailOf(count: number): Promise<string> {
+  async function auditLogOf(count: number): Promise<string> {
     const { trail, dataDirectory } = await startWorld();
     for (let at = 0; at < count; at++) trail.record(note(String(at)));
     await trail.close();
     return dataDirectory;
   }
 
-  it("truncates and records a torn last line, and continues the chain", async () => {
-    const dataDirectory = await trailOf(3);
+  it("removes a partly written last line, records the removal, and continues the hash chain", async () => {
+    const dataDirectory = await auditLogOf(3);
     const [file] = auditFiles(dataDirectory);
     const whole = readFileSync(file);
     writeFileSync(file, Buffer.concat([whole, whole.subarray(0, 100)]));
@@ -152,8 +152,8 @@ describe("Recovery at startup", () => {
     });
   });
 
-  it("continues the chain from the previous file if a file's first line is torn", async () => {
-    const dataDirectory = await trailOf(3);
+  it("continues the hash chain from the previous file if a file's first line is only partly written", async () => {
+    const dataDirectory = await auditLogOf(3);
     const torn = join(auditDirectory(dataDirectory), "audit-0000000000000005.jsonl");
     writeFileSync(torn, '{"v":1,"seq":5,');
     const { trail } = await startWorld({ dataDirectory });
@@ -164,12 +164,12 @@ describe("Recovery at startup", () => {
     expect(records[5].prev).toBe(records[4].hash);
   });
 
-  it("keeps a modified last record, and starts a new chain with an alert", async () => {
-    const dataDirectory = await trailOf(3);
+  it("keeps a last record that was modified, raises an alert, and starts a new hash chain", async () => {
+    const dataDirectory = await auditLogOf(3);
     const [file] = auditFiles(dataDirectory);
     const changed = readFileSync(file, "utf8").replace('"reason":"2"', '"reason":"9"');
     writeFileSync(file, changed);
-    const { trail, complaints } = await startWorld({ dataDirectory });
+    const { trail, warnings } = await startWorld({ dataDirectory });
     await trail.close();
     expect(readFileSync(file, "utf8")).toBe(changed);
     const started = recordsOnDisk(dataDirectory).at(-1)!;
@@ -181,11 +181,11 @@ describe("Recovery at startup", () => {
       reason: expect.stringContaining("does not match its hash"),
     });
     expect(started["before"]).toMatch(/^4:[0-9a-f]{64}$/);
-    expect(complaints).toEqual(["the audit log started a new hash chain"]);
+    expect(warnings).toEqual(["the audit log started a new hash chain"]);
   });
 
-  it("starts a new chain for a new key", async () => {
-    const dataDirectory = await trailOf(1);
+  it("starts a new hash chain if the key has changed", async () => {
+    const dataDirectory = await auditLogOf(1);
     const keyFile = join(dataDirectory, "audit.key");
     writeFileSync(keyFile, "0123456789abcdef0123456789abcdef\n", { mode: 0o600 });
     const { trail } = await startWorld({ dataDirectory, settings: { auditKeyFile: keyFile } });
@@ -217,7 +217,7 @@ describe("Recovery at startup", () => {
     await expect(trail.start()).rejects.toThrow(message);
   });
 
-  it("refuses a symlink as the directory or as a file", async () => {
+  it("refuses an audit directory or audit file that is a symlink", async () => {
     const dataDirectory = temporaryDirectory();
     const elsewhere = temporaryDirectory();
     symlinkSync(elsewhere, auditDirectory(dataDirectory));
@@ -236,7 +236,7 @@ describe("Recovery at startup", () => {
   });
 
   it("removes other users' permissions from the directory and files", async () => {
-    const dataDirectory = await trailOf(1);
+    const dataDirectory = await auditLogOf(1);
     const [file] = auditFiles(dataDirectory);
     chmodSync(auditDirectory(dataDirectory), 0o755);
     chmodSync(file, 0o644);
@@ -248,7 +248,7 @@ describe("Recovery at startup", () => {
 });
 
 describe("Reading the audit log", () => {
-  it("returns the newest records first, also beyond the in-memory ring (F89)", async () => {
+  it("returns the newest records first, including those that have left the in-memory ring buffer (F89)", async () => {
     const { trail } = await startWorld({ settings: { auditRingEntries: 16 } });
     for (let at = 0; at < 40; at++) trail.record(note(String(at)));
     expect((await newest(trail, 3)).map(({ seq }) => seq)).toEqual([41, 40, 39]);
@@ -260,13 +260,13 @@ describe("Reading the audit log", () => {
   });
 
   it.each([16, 4096])(
-    "omits the oldest records if a reply would be too large, with %d in memory",
+    "omits the oldest records if a reply would be too large, with %d records in memory",
     async (auditRingEntries) => {
       const { trail } = await startWorld({ settings: { auditRingEntries } });
       const bytes = 1000;
       for (let at = 0; at < PAGE_RECORDS_MAX; at++) trail.record(note("x".repeat(bytes)));
       await written(trail);
-      // Not in a file yet.
+      // This record is only in memory: it has not been written to a file yet.
       trail.record(note("last"));
       const found = (await newest(trail, PAGE_RECORDS_MAX)).map(({ seq }) => seq);
       expect(found).toEqual(found.map((_, at) => PAGE_RECORDS_MAX + 2 - at));
@@ -309,7 +309,7 @@ describe("Reading the audit log", () => {
     await trail.close();
   });
 
-  it("remembers a bounded number of readers, and counts a new user as a new reader", () => {
+  it("remembers a bounded number of readers, and counts a client that has switched users as a new reader", () => {
     const readers = new Readers();
     expect(readers.isNew(CLIENT)).toBe(true);
     expect(readers.isNew(CLIENT)).toBe(false);
@@ -318,7 +318,7 @@ describe("Reading the audit log", () => {
     expect(readers.isNew(CLIENT)).toBe(true);
   });
 
-  it("FOLLOW refuses more than FOLLOWERS_MAX followers", async () => {
+  it("FOLLOW refuses more than FOLLOWERS_MAX waiting clients", async () => {
     const { trail } = await startWorld();
     const refusals: string[] = [];
     for (let at = 0; at < FOLLOWERS_MAX + 2; at++) {

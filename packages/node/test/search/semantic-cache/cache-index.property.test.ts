@@ -29,7 +29,10 @@ const value = fc
   .tuple(embedding, fc.constantFrom(...QUESTIONS))
   .map(([numbers, question]) => replyBytes(numbers, question));
 
-/** Which namespaces are searched without the worker: none, small ones until they grow, or all. */
+/**
+ * The size limit for searching a namespace without the worker. The three values select no namespace, small namespaces until they
+ * grow, or all namespaces.
+ */
 const nearMax = fc.constantFrom(0, 5, 1000);
 
 /** A command, or another event on the node if it starts with "+". */
@@ -61,7 +64,7 @@ function applyStep(cache: IndexedCache, [name, ...words]: Step): void {
 
 function restore(cache: IndexedCache, from: string, to: string): void {
   const dumped = cache.run("DUMP", from);
-  // The key does not exist.
+  // A null reply means that the source key does not exist.
   if (dumped.toString("latin1") === "$-1\r\n") return;
   const payload = Buffer.from(dumped.subarray(dumped.indexOf("\n") + 1, -2));
   expect(cache.run("RESTORE", to, "0", payload, "REPLACE").toString()).toBe("+OK\r\n");
@@ -101,7 +104,7 @@ async function compare(cache: IndexedCache, query: Float32Array, count: number):
       .sort((one, other) => other.similarity - one.similarity);
     const wanted = hasDirection(query) ? similar : [];
     const nearest = await index.nearest(place, query, count);
-    // Ties may be returned in any order.
+    // Entries with equal similarity may be returned in any order.
     expect(nearest.map(({ similarity }) => similarity)).toEqual(
       wanted.slice(0, count).map(({ similarity }) => similarity),
     );
@@ -125,12 +128,12 @@ async function compare(cache: IndexedCache, query: Float32Array, count: number):
   cache.removeExpired();
   await index.ready();
   expect(index.count).toBe(all.length);
-  const places = [...index.places()];
+  const namespaces = [...index.places()];
   const isOf = (place: CacheNamespace) => (answer: { place: CacheNamespace }) =>
     answer.place.scope === place.scope;
   const filled = NAMESPACES.filter((place) => all.some(isOf(place)));
-  expect(new Set(places.map(({ place }) => place))).toEqual(new Set(filled));
-  for (const { place, count } of places) expect(count).toBe(all.filter(isOf(place)).length);
+  expect(new Set(namespaces.map(({ place }) => place))).toEqual(new Set(filled));
+  for (const { place, count } of namespaces) expect(count).toBe(all.filter(isOf(place)).length);
 }
 
 test("the index finds exactly the entries that are in the keyspace", async () => {

@@ -29,7 +29,7 @@ function createSetup(): Setup {
 }
 
 /** Returns the server's reply to a client that presents this certificate. */
-async function answer(test: TestServer, { middle }: Setup, shown: Made | null): Promise<string> {
+async function reply(test: TestServer, { middle }: Setup, shown: Made | null): Promise<string> {
   const pair = shown === null ? {} : { cert: shown.pem, key: shown.keyPem };
   const trust = { ca: middle.pem, allowPartialTrustChain: true, servername: NODE_NAME };
   const client = await test.connectTls({ ...trust, ...pair });
@@ -42,12 +42,12 @@ describe("A trusted intermediate CA", () => {
     const setup = createSetup();
     const credentials = await setup.world.open("clients");
     const test = await startTestServer({ credentials });
-    expect(await answer(test, setup, makeNode("client", setup.middle))).toBe("+PONG\r\n+OK\r\n");
+    expect(await reply(test, setup, makeNode("client", setup.middle))).toBe("+PONG\r\n+OK\r\n");
     const above = makeNode("client", setup.world.authority);
-    expect(await answer(test, setup, above)).toMatch(
+    expect(await reply(test, setup, above)).toMatch(
       /certificate refused: .* does not chain to a trusted CA/,
     );
-    expect(await answer(test, setup, null)).toMatch(/the client presented no certificate/);
+    expect(await reply(test, setup, null)).toMatch(/the client presented no certificate/);
   });
 
   it("supports revocation lists like any other CA", async () => {
@@ -57,10 +57,10 @@ describe("A trusted intermediate CA", () => {
     setup.world.write("ca.crl", makeList(setup.middle));
     const credentials = await setup.world.open("clients", { files, staleLists: "refuse" });
     const test = await startTestServer({ credentials });
-    expect(await answer(test, setup, client)).toBe("+PONG\r\n+OK\r\n");
+    expect(await reply(test, setup, client)).toBe("+PONG\r\n+OK\r\n");
     setup.world.write("ca.crl", makeList(setup.middle, { revoked: [client.serial] }));
     await credentials.reload("file");
-    expect(await answer(test, setup, client)).toMatch(/was revoked by its CA/);
+    expect(await reply(test, setup, client)).toMatch(/was revoked by its CA/);
   });
 
   it("is enough for peer connections", async () => {

@@ -1,4 +1,4 @@
-/** Compares the table with plain maps, using colliding IDs and questions, and more entries than one chunk holds. */
+/** Compares the entry table with plain maps, using colliding IDs and questions, and more entries than one chunk holds. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
@@ -9,11 +9,11 @@ import { CacheEntryTable } from "../../../src/search/semantic-cache/entry-table.
 import { RowTrees } from "../../../src/search/semantic-cache/row-trees.ts";
 import { NO_ROW, WordRows } from "../../../src/search/semantic-cache/word-rows.ts";
 
-const PLACE = { model: "gpt", scope: "a:b", conversation: "" };
+const NAMESPACE = { model: "gpt", scope: "a:b", conversation: "" };
 
 const byRest = (one: number, other: number): number => (one % 5) - (other % 5);
 
-test("finds rows by hash and in order, despite collisions and tree splits", async () => {
+test("finds rows by hash and lists them in order, despite hash collisions and tree node splits", async () => {
   const hash = fc.oneof(fc.nat(7), fc.nat(2 ** 31 - 1));
   const change = fc.record({ hash, isRemoval: fc.constantFrom(false, false, true) });
   await fc.assert(
@@ -47,21 +47,21 @@ test("adds and removes thousands of entries with any kind of ID", () => {
     at % 3 === 0 ? `by hand: ${at}` : crypto.randomUUID(),
   );
   const about = { dimensions: 2, question: "why?" };
-  const add = (id: string): number => table.add(namespacePrefix(PLACE), id, about);
+  const add = (id: string): number => table.add(namespacePrefix(NAMESPACE), id, about);
   for (const id of ids) table.remove(add(id));
   for (const id of ids) add(id);
-  for (const id of ids.slice(2000)) table.remove(table.find(namespacePrefix(PLACE), id));
+  for (const id of ids.slice(2000)) table.remove(table.find(namespacePrefix(NAMESPACE), id));
   expect(table.count).toBe(2000);
   const [kept, gone] = [ids.slice(0, 2000), ids.slice(2000)];
   expect(kept.map((id) => [...table.byId(id)].map((row) => table.keyOf(row)))).toEqual(
-    kept.map((id) => [cacheEntryKey(PLACE, id)]),
+    kept.map((id) => [cacheEntryKey(NAMESPACE, id)]),
   );
   expect(gone.flatMap((id) => [...table.byId(id)])).toEqual([]);
-  const newestFirst = Array.from(table.byQuestion(PLACE, "why?"), (row) => table.idOf(row));
+  const newestFirst = Array.from(table.byQuestion(NAMESPACE, "why?"), (row) => table.idOf(row));
   expect(newestFirst).toEqual(kept.toSorted().toReversed());
 });
 
-test("reads few words per operation among 20,000 rows with the same hash", () => {
+test("reads only a few memory words per operation, even among 20,000 rows with the same hash", () => {
   let reads = 0;
   let readsMax = 0;
   const rows = new (class extends WordRows {
@@ -81,7 +81,7 @@ test("reads few words per operation among 20,000 rows with the same hash", () =>
 test("the same ID is a separate entry in each namespace", () => {
   const table = new CacheEntryTable();
   const prefixes = Array.from({ length: 500 }, (_, at) =>
-    namespacePrefix({ ...PLACE, model: `${at}` }),
+    namespacePrefix({ ...NAMESPACE, model: `${at}` }),
   );
   const rows = prefixes.map((prefix) => table.add(prefix, "1", { dimensions: 2, question: "" }));
   for (const row of rows) if (row % 3 === 0) table.remove(row);
@@ -98,7 +98,7 @@ test("lists namespaces by descending size", () => {
       table.add(namespacePrefix(place), `${id}`, { dimensions, question: null });
     const gone = add(0, 3);
     for (let id = 1; id < size; id++) add(id, 2);
-    // One entry of the largest namespace has another dimension.
+    // The last entry of the largest namespace has a different dimension from the others.
     add(size, size === 6 ? 4 : 2);
     table.remove(gone);
   }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { HTTP_LIMITS } from "../../../../src/server/http/limits.ts";
 import { ApiFixture } from "../api/api-fixture.ts";
-import { SemanticCacheClient, newAnswer, question } from "./cache-client.ts";
+import { SemanticCacheClient, newEntry, question } from "./cache-client.ts";
 
 const TOKENS = {
   root: "token-of-the-settings-01",
@@ -45,7 +45,7 @@ async function statuses(client: SemanticCacheClient, id: string): Promise<readon
   const near = { embedding: [0, 1], threshold: 1, model_id: "m" };
   const answers = [
     await client.query(),
-    await client.send("POST /insert", newAnswer()),
+    await client.send("POST /insert", newEntry()),
     await client.send(`DELETE /entry/${id}`),
     await client.send("POST /admin/invalidate", near),
     await client.send("GET /admin/entry-stats"),
@@ -86,7 +86,7 @@ describe("a token with scopes", () => {
     expect(await statuses(root.as("token-that-was-guessed"), id)).toEqual(Array(6).fill("401"));
   });
 
-  it("is rate-limited on /admin/entry-stats, which reads very many entries", async () => {
+  it("is rate-limited on /admin/entry-stats, because that route reads very many entries", async () => {
     const admin = root.as(TOKENS.admin);
     const ask = (): Promise<string> => admin.send("GET /admin/entry-stats");
     const answers: string[] = [];
@@ -99,7 +99,7 @@ describe("a token with scopes", () => {
     expect(await ask()).toMatch(/^200 /);
   });
 
-  it("can access only cache keys, and appears as a client with its name", async () => {
+  it("can access only cache keys, and appears in the client list under its name", async () => {
     await root.as(TOKENS.reader).query();
     const [client] = [...api.resp.server.clients()].filter(({ name }) => name === "reader");
     const may = (...words: readonly string[]): unknown => {
@@ -122,7 +122,7 @@ describe("a token with scopes", () => {
     }
   });
 
-  it("retries a write if the users change between its check and its apply", async () => {
+  it("has its write retried if the user table changes between the permission check and the apply", async () => {
     const { replica } = api.resp;
     const text =
       "NOPERM this user was deleted or disabled before the command was applied; it was not applied";
@@ -137,7 +137,7 @@ describe("a token with scopes", () => {
   });
 });
 
-describe("a token of a user", () => {
+describe("a token that is bound to an ACL user", () => {
   it("is allowed the namespaces that the user's rules allow", async () => {
     setUser("shop", "on", "nopass", "%R~answer:m:shop:*", "%W~answer:m:shop:c1:*", "+get", "+set");
     const shop = root.as(TOKENS.shop);
@@ -146,7 +146,7 @@ describe("a token of a user", () => {
     await root.insert(own);
     expect(await shop.query(own)).toContain('"hit":true');
     await shop.insert({ ...own, conversation_id: "c1" });
-    expect(await shop.send("POST /insert", newAnswer(own))).toMatch(/^403 \{"error":"NOPERM /);
+    expect(await shop.send("POST /insert", newEntry(own))).toMatch(/^403 \{"error":"NOPERM /);
     await root.insert();
     const [, stats] = await api.ask("/admin/entry-stats", { token: TOKENS.shop });
     const { namespaces } = stats as { readonly namespaces: object };
@@ -163,7 +163,7 @@ describe("a token of a user", () => {
       expect(await shop.query({ query_text: "How do I return it?" })).toMatch(refused);
       expect(await shop.query({ cache_scope: "other", conversation_id: "c" })).toMatch(refused);
       expect(await shop.query(wrong)).toMatch(refused);
-      expect(await shop.send("POST /insert", newAnswer(wrong))).toMatch(refused);
+      expect(await shop.send("POST /insert", newEntry(wrong))).toMatch(refused);
       expect(await shop.send("POST /admin/invalidate", question(wrong))).toMatch(refused);
     };
     await asked();
@@ -195,7 +195,7 @@ describe("a token of a user", () => {
     const denied = (): number =>
       api.resp.access.events.filter(({ action }) => action === "denied.key").length;
     expect(denied()).toBe(0);
-    // Denied whether or not the namespace has entries.
+    // The request is denied whether or not the namespace has entries.
     for (const place of ["?model_id=m&cache_scope=bank", "?model_id=m", "?model_id=none"]) {
       const refusal = { error: expect.stringMatching(/^NOPERM /) as unknown };
       expect(await report(TOKENS.shop, place)).toEqual([403, refusal]);
@@ -203,7 +203,7 @@ describe("a token of a user", () => {
     expect(denied()).toBe(3);
   });
 
-  it("follows changes to the user at once, and stops working with it", async () => {
+  it("reflects changes to the user at once, and stops working when the user can no longer log in", async () => {
     const shop = root.as(TOKENS.shop);
     expect(await shop.query()).toBe('401 {"error":"unauthorized"}');
     setUser("shop", "on", "nopass", "~*", "+get");

@@ -33,7 +33,7 @@ test("rejects a key that is not in canonical form", () => {
   expect(readCacheEntryKey("answer:%:::1")).toBeNull();
 });
 
-const ANSWER = {
+const ENTRY = {
   embedding: Float32Array.of(0.5, -0.25, 0, 0.3, -0.001),
   question: "Wie spät ist es?",
   answer: "Zwölf.",
@@ -43,14 +43,14 @@ const ANSWER = {
 };
 
 test.each([1, 2])(
-  "an entry round-trips, and truncated or extended bytes are rejected: format %i",
+  "an entry in format %i round-trips, and is rejected if its bytes are truncated or extended",
   (format) => {
-    // Zeros are not packed.
-    const answer = format === 2 ? ANSWER : { ...ANSWER, embedding: Float32Array.of(1, 0, 0, 0) };
-    const bytes = writeCacheEntry(answer);
+    // An embedding that is mostly zeros is not packed, so it is written in format 1.
+    const entry = format === 2 ? ENTRY : { ...ENTRY, embedding: Float32Array.of(1, 0, 0, 0) };
+    const bytes = writeCacheEntry(entry);
     expect(bytes[0]).toBe(format);
-    expect(readAnswer(bytes)).toEqual(answer);
-    expect(readQuestion(bytes, 100)).toBe(ANSWER.question);
+    expect(readAnswer(bytes)).toEqual(entry);
+    expect(readQuestion(bytes, 100)).toBe(ENTRY.question);
     for (let length = 0; length < bytes.length; length++) {
       expect(readAnswer(bytes.subarray(0, length))).toBeNull();
     }
@@ -59,29 +59,29 @@ test.each([1, 2])(
 );
 
 test("a packed embedding has the expected bytes", () => {
-  const bytes = writeCacheEntry(ANSWER);
+  const bytes = writeCacheEntry(ENTRY);
   expect([bytes[1], bytes.readUInt32LE(24)]).toEqual([126, 1]);
   const rests = ["000000", "000080", "000000", "9a9919", "6f1283"].join("");
   expect(bytes.toString("hex", 32, 51)).toBe(`${rests}101f0900`);
 });
 
-test("an embedding round-trips bit for bit, and is never larger than unpacked", async () => {
+test("an embedding round-trips bit for bit, and its encoding is never larger than the unpacked form", async () => {
   const usual = fc.float({ min: -1, max: 1 }).map((number) => bitsOf(Float32Array.of(number))[0]);
   const near = fc.integer({ min: 0x36000000, max: 0x3fffffff });
   const word = fc.oneof(usual, fc.nat(2 ** 32 - 1), { arbitrary: near, weight: 8 });
   await fc.assert(
     fc.property(fc.array(word, { minLength: 1, maxLength: 70, size: "max" }), (words) => {
-      const answer = { ...ANSWER, embedding: new Float32Array(Uint32Array.from(words).buffer) };
-      const bytes = writeCacheEntry(answer);
+      const entry = { ...ENTRY, embedding: new Float32Array(Uint32Array.from(words).buffer) };
+      const bytes = writeCacheEntry(entry);
       expect(bitsOf(readAnswer(bytes)!.embedding)).toEqual(words);
-      expect(bytes.length).toBeLessThanOrEqual(unpackedBytes(answer.embedding));
+      expect(bytes.length).toBeLessThanOrEqual(unpackedBytes(entry.embedding));
     }),
   );
 });
 
-test("a packed dimension takes 3.5 bytes, and a zero takes one more", () => {
+test("a packed embedding takes 3.5 bytes per dimension, and one more byte for each zero", () => {
   const savedBytes = (embedding: Float32Array): number =>
-    unpackedBytes(embedding) - writeCacheEntry({ ...ANSWER, embedding }).length;
+    unpackedBytes(embedding) - writeCacheEntry({ ...ENTRY, embedding }).length;
   const embedding = Float32Array.from({ length: 384 }, (_, place) => Math.cos(place) / 14);
   expect(savedBytes(embedding)).toBe(192);
   expect(savedBytes(embedding.fill(0, 0, 10))).toBe(182);
@@ -93,15 +93,15 @@ test.each([
   ["fewer outlier exponents than are stored", 48, 0x11],
   ["an exponent below zero", 1, 8],
 ])("rejects packed bytes with %s", (_, at, byte) => {
-  const bytes = writeCacheEntry(ANSWER);
+  const bytes = writeCacheEntry(ENTRY);
   bytes[at] = byte;
   expect(readAnswer(bytes)).toBeNull();
 });
 
-/** The size of ANSWER with this embedding at four bytes per dimension. */
+/** Returns the encoded size of the sample entry with this embedding stored unpacked, at four bytes per dimension. */
 function unpackedBytes(embedding: Float32Array): number {
   return (
-    writeCacheEntry({ ...ANSWER, embedding: new Float32Array(0) }).length + embedding.byteLength
+    writeCacheEntry({ ...ENTRY, embedding: new Float32Array(0) }).length + embedding.byteLength
   );
 }
 

@@ -52,7 +52,7 @@ describe("The semantic cache index", () => {
     expect(metrics).toMatch(/\nferrite_answers_vector_bytes [1-9]/);
   });
 
-  it("reports its table's memory: 64 bytes per entry, in chunks of 1,024 entries", async () => {
+  it("reports the memory of its entry table: 64 bytes per entry, allocated in chunks of 1,024 entries", async () => {
     const { cache } = makeLocal();
     for (let id = 0; id < 2000; id++) cache.write(SHOP, `${id}`, [1, 0], `${id}?`);
     await cache.index.ready();
@@ -72,7 +72,7 @@ describe("The semantic cache index", () => {
     expect(threads).toHaveLength(1);
   });
 
-  it("searches small namespaces inline, and moves them to the worker when they grow", async () => {
+  it("searches small namespaces in the main thread, and moves them to the worker when they grow", async () => {
     const { cache, threads } = makeLocal({ limits: { nearNumbersMax: 20 } });
     const keys = Array.from({ length: 10 }, (_, id) => cache.write(SHOP, `${id}`, [id, 1]));
     const nearest = async (): Promise<readonly string[]> =>
@@ -103,7 +103,7 @@ describe("The semantic cache index", () => {
     await until(() => cache.index.knownCacheEntries === 1);
   });
 
-  it("finds a live entry among many nearer expired ones", async () => {
+  it("finds a live entry although many expired entries are nearer to the query", async () => {
     const { cache } = makeLocal();
     for (let id = 100; id < 200; id++) {
       const key = cache.write(SHOP, `${id}`, [1, 0]);
@@ -120,7 +120,7 @@ describe("The semantic cache index", () => {
     for (let id = 0; id < 2000; id++) {
       cache.run("PEXPIRE", cache.write(SHOP, `${id}`, [1, id / 200]), "10");
     }
-    // Ranks after 200 expired entries, with a similarity of 0.707.
+    // This entry has a similarity of 0.707 to the query, so 200 expired entries rank before it.
     const key = cache.write(SHOP, "living", [1, 1]);
     await cache.index.nearest(SHOP, RIGHT, 1);
     cache.nowMs += 11;
@@ -143,11 +143,11 @@ describe("The semantic cache index", () => {
     const searches = Array.from({ length: 30 }, () => cache.index.within(SHOP, RIGHT, -1));
     const found = await Promise.all(searches).finally(() => clearImmediate(counting));
     expect(found.flat()).toHaveLength(30 * 200);
-    // A slice has time for ten or eleven entries.
+    // Ten or eleven entries can be checked in one time slice.
     expect(turns).toBeGreaterThan(30 * 16);
   });
 
-  it("checks at most sameQuestionsMax entries for an exact question", async () => {
+  it("checks at most sameQuestionsMax entries when it looks for an exact match of a question", async () => {
     const { cache } = makeLocal({ limits: { sameQuestionsMax: 3 } });
     const keys = ["4", "3", "2", "1"].map((id) => cache.write(SHOP, id, [1, 0]));
     await cache.index.ready();
@@ -162,7 +162,7 @@ describe("The semantic cache index", () => {
     expect(cache.index.toQuestion(SHOP, "?")).toBe(keys[3]);
   });
 
-  it("finds the next entry if an expired one was far nearer than all others", async () => {
+  it("finds the second-nearest entry if the nearest has expired and was far nearer than all others", async () => {
     const { cache } = makeLocal();
     cache.run("PEXPIRE", cache.write(SHOP, "1", [1, 0]), "10");
     const next = cache.write(SHOP, "2", [1, 1]);
@@ -172,7 +172,7 @@ describe("The semantic cache index", () => {
     expect((await cache.index.nearest(SHOP, RIGHT, 1)).map(({ key }) => key)).toEqual([next]);
   });
 
-  it("finds the exact nearest among 16 entries whose quantized vectors are indistinguishable", async () => {
+  it("finds the true nearest entry among 16 entries whose quantized vectors are indistinguishable", async () => {
     const { cache } = makeLocal();
     const keys = Array.from({ length: 16 }, (_, id) =>
       cache.write(SHOP, `${id}`, [1, id / 10_000]),
@@ -240,7 +240,7 @@ describe("The semantic cache index", () => {
     expect(await cache.index.nearest(SHOP, RIGHT, 1)).toHaveLength(1);
   });
 
-  it("sends the vectors of a namespace that is being searched first", async () => {
+  it("sends a namespace's vectors to the worker first if that namespace is being searched", async () => {
     const { cache, threads } = makeLocal({ limits: { sentBytesMax: 1 } });
     cache.write(SHOP, "0", [1, 0]);
     await cache.index.ready();
@@ -306,7 +306,7 @@ describe("The limits of the semantic cache index", () => {
     ]);
   });
 
-  it("rescans all keys if too many changes are queued", async () => {
+  it("rescans all keys if too many key changes are queued", async () => {
     const { cache } = makeLocal({ limits: { answersMax: 20 } });
     await cache.index.ready();
     for (let round = 0; round < 3; round++) {
@@ -318,7 +318,7 @@ describe("The limits of the semantic cache index", () => {
     expect(cache.index.count).toBe(1);
   });
 
-  it("indexes at most spacesMax namespaces, and keeps updating those", async () => {
+  it("indexes at most spacesMax namespaces, and keeps the indexed ones up to date", async () => {
     const { cache } = makeLocal({ limits: { spacesMax: 1 } });
     await cache.index.ready();
     for (const id of ["1", "2"]) {
@@ -330,7 +330,7 @@ describe("The limits of the semantic cache index", () => {
     expect(cache.warnings).toHaveLength(1);
   });
 
-  it("holds back vectors while the worker is behind", async () => {
+  it("delays sending vectors while the worker is behind", async () => {
     const { cache, threads } = makeLocal({ limits: { sentBytesMax: 500 } });
     cache.write(SHOP, "0", [1, 0]);
     await cache.index.ready();
@@ -347,7 +347,7 @@ describe("The limits of the semantic cache index", () => {
     expect(await cache.index.nearest(SHOP, RIGHT, 100)).toHaveLength(100);
   });
 
-  it("does not match overlong questions by text", async () => {
+  it("does not look for exact text matches of overlong questions", async () => {
     const { cache } = makeLocal({ limits: { questionBytesMax: 10 } });
     const key = cache.write(SHOP, "1", [1, 0], "0123456789");
     cache.write(SHOP, "2", [1, 0], "0123456789x");
@@ -357,7 +357,7 @@ describe("The limits of the semantic cache index", () => {
     expect(await cache.index.nearest(SHOP, RIGHT, 2)).toHaveLength(2);
   });
 
-  it("times out slow searches, and refuses more than searchesMax at once", async () => {
+  it("times out slow searches, and refuses more than searchesMax concurrent searches", async () => {
     const loop = new SlowLoop();
     const { cache, threads } = makeLocal({ limits: { searchMsMax: 20, searchesMax: 2 }, loop });
     cache.write(SHOP, "1", [1, 0]);
@@ -387,7 +387,7 @@ describe("The limits of the semantic cache index", () => {
     const search = cache.index.nearest(SHOP, RIGHT, 1);
     loop.pass(10_000);
     await expect(search).rejects.toMatchObject({ code: "TOO_SLOW" });
-    // Only one search may run, so once the next is accepted, the first has finished.
+    // Only one search may run at a time, so once the next search is accepted, the first has finished.
     await expect.poll(() => cache.index.ready()).toBeUndefined();
     expect(threads[0].requests - before).toBe(1);
   });

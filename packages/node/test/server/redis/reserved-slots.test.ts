@@ -1,4 +1,7 @@
-/** maxclients-reserved: an administrator can connect when all slots are in use, and other clients cannot stay. */
+/**
+ * Tests maxclients-reserved: an administrator can connect when all ordinary slots are in use, and other clients cannot keep a
+ * reserved slot.
+ */
 import { describe, expect, it } from "vitest";
 import { networkListener } from "./support/network-listener.ts";
 import type { RawClient } from "./support/raw-client.ts";
@@ -22,7 +25,7 @@ async function full(
   return test;
 }
 
-describe("When maxclients are connected", () => {
+describe("When maxclients clients are connected", () => {
   it("an administrator can still connect, inspect clients and raise the limit", async () => {
     const test = await full();
     const admin = await test.connect();
@@ -35,7 +38,7 @@ describe("When maxclients are connected", () => {
     expect(test.server.reservedClientCount).toBe(0);
   });
 
-  it("a client that accesses keys is refused and closed, which is counted and audited", async () => {
+  it("a new client that accesses keys is refused and closed, and the refusal is counted and audited", async () => {
     const test = await full();
     const client = await test.connect();
     client.send("PING", "GET k", "PING");
@@ -48,7 +51,7 @@ describe("When maxclients are connected", () => {
     expect(test.replica.keyspace.size).toBe(0);
   });
 
-  it("silent clients are evicted for new ones, and never exceed the reserved slots", async () => {
+  it("new clients evict silent clients from the reserved slots, so the number of reserved slots is never exceeded", async () => {
     const test = await full();
     const silent: RawClient[] = [];
     for (let count = 1; count <= 20; count++) {
@@ -70,7 +73,7 @@ describe("When maxclients are connected", () => {
     for (const admin of admins) expect(await admin.ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("a reserved slot becomes an ordinary one as soon as a client disconnects", async () => {
+  it("a client in a reserved slot moves to an ordinary slot as soon as another client disconnects", async () => {
     const test = await full();
     const client = await test.connect();
     expect(await client.ask("PING")).toBe("+PONG\r\n");

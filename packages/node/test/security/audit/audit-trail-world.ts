@@ -90,7 +90,7 @@ export class ManualAuditClock implements AuditClock {
 
 /** The real file system with injectable faults. */
 export class FaultyFileSystem extends DiskAuditFileSystem {
-  /** The error code for writes, or null. A failing write stores half of its bytes. */
+  /** The error code with which writes fail, or null. A failing write stores half of its bytes. */
   writeError: string | null = null;
   syncError: string | null = null;
   syncs = 0;
@@ -127,7 +127,7 @@ export interface TrailWorld {
   readonly clock: ManualAuditClock;
   readonly dataDirectory: string;
   /** The logged warnings and errors. */
-  readonly complaints: string[];
+  readonly warnings: string[];
 }
 
 export interface TrailWorldOptions {
@@ -147,8 +147,8 @@ export function temporaryDirectory(): string {
 export function createWorld(options: TrailWorldOptions = {}): TrailWorld {
   const clock = options.clock ?? new ManualAuditClock();
   const dataDirectory = options.dataDirectory ?? temporaryDirectory();
-  const complaints: string[] = [];
-  const complain = (_fields: unknown, message: string): void => void complaints.push(message);
+  const warnings: string[] = [];
+  const recordWarning = (_fields: unknown, message: string): void => void warnings.push(message);
   const trail = createAuditTrail({
     settings: { ...SETTINGS, ...options.settings },
     dataDirectory,
@@ -156,11 +156,11 @@ export function createWorld(options: TrailWorldOptions = {}): TrailWorld {
     nodeName: "node-a",
     clusterId: CLUSTER_ID,
     version: "9.8.7",
-    logger: { warn: complain, error: complain },
+    logger: { warn: recordWarning, error: recordWarning },
     clock,
     ...(options.fileSystem === undefined ? {} : { fileSystem: options.fileSystem }),
   });
-  return { trail, clock, dataDirectory, complaints };
+  return { trail, clock, dataDirectory, warnings };
 }
 
 export async function startWorld(options: TrailWorldOptions = {}): Promise<TrailWorld> {
@@ -214,7 +214,7 @@ export async function page(
   return readRecords(Buffer.concat(answer.lines));
 }
 
-/** A success event, identified by `reason`. */
+/** Returns a successful event that a test can recognize by its `reason`. */
 export function note(reason: string): AuditEvent {
   return {
     category: "node",
@@ -238,7 +238,7 @@ export function refusedLogin(address: string, user = "mallory"): AuditEvent {
   };
 }
 
-/** Yields to file I/O until `isDone`. */
+/** Lets file I/O run until `isDone` returns true. */
 export async function until(isDone: () => boolean, what = "what was waited for"): Promise<void> {
   const deadline = performance.now() + 120_000;
   while (!isDone()) {
