@@ -61,6 +61,7 @@ describe("A violation is reported", () => {
     ],
     ["switch-exhaustiveness-check", "packages/node/src/union.ts", union],
     ["no-explicit-any", "packages/node/src/any.ts", "export const x: any = 1;\n"],
+    ["explicit-module-boundary-types", "packages/node/src/bare.ts", "export function f() {}\n"],
     ["no-default-export", "packages/node/src/default.ts", "export default 1;\n"],
     ["filename-case", "packages/node/src/camelCase.ts", "export {};\n"],
     ["no-console", "packages/node/src/print.ts", 'console.log("x");\n'],
