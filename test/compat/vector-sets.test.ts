@@ -67,7 +67,8 @@ describe.skipIf(missing !== null)("redis-server 8 and Ferrite", () => {
         const payload = Buffer.from(node.text, "latin1");
         const [restored] = await ours.exchange([encodeWords(["RESTORE", key, "0", payload])]);
         expect(String(restored)).toBe("+OK\r\n");
-        // Restore in Redis too: it miscounts attributes, and omits all of them from the payload if its count is zero.
+        // Redis can miscount attributes, and DUMP omits them all when that count is zero. Restore the payload in Redis too, so that
+        // both sides hold the same data.
         await theirs.exchange([encodeWords(["RESTORE", key, "0", payload, "REPLACE"])]);
         const reads = ELEMENTS.flatMap((element) => [
           encodeWords(["VEMB", key, element, "RAW"]),
@@ -100,7 +101,7 @@ function byName(node: ReplyNode): ReplyNode {
   return { ...node, items: groups.toSorted((a, b) => (key(a) < key(b) ? -1 : 1)).flat() };
 }
 
-/** The expected reply, with our numbers where they are nearly the same. */
+/** Returns `expected`, with each number replaced by the one in `actual` if the two are within TOLERANCE. */
 function matching(expected: ReplyNode, actual: ReplyNode): ReplyNode {
   if (expected.kind === "aggregate") {
     if (actual.kind !== "aggregate" || expected.items?.length !== actual.items?.length) {

@@ -54,7 +54,7 @@ describe("passwords in a rule change", () => {
     expect(await verifyPassword(Buffer.from(sha256("secret"), "hex"), stored)).toBe(false);
   });
 
-  it("that the user has already keep their stored form (S15)", async () => {
+  it("keep their stored hash when they are added again (S15)", async () => {
     const once = await passwordsAfter([">a", ">b"]);
     const again = await passwordsAfter([">a", ">b"], [">b", `#${sha256("a")}`, ">a"]);
     expect(again).toEqual(once);
@@ -122,7 +122,7 @@ describe("passwords in a rule change", () => {
     expect(await errorOf(many.slice(0, 16))).toBe("");
   });
 
-  it("cannot reach the log inside an invalid rule (S13)", async () => {
+  it("are refused when they appear inside a malformed rule, so they are never replicated (S13)", async () => {
     for (const rule of [
       "secret",
       "(>secret)",

@@ -48,7 +48,7 @@ test("a client command does not load the server's slow modules at startup", () =
   expect(loaded).not.toContainEqual(expect.stringContaining("/@aws-sdk/"));
 });
 
-test("starting a node loads all slow modules, loads the program once, and avoids `node:http` with its WebSocket client", () => {
+test("starting a node loads all slow modules, loads program.ts only once, and loads neither `node:http` nor the AWS SDK", () => {
   // These files contain no certificate, so the node exits before it listens.
   const files = ["cert", "key"].flatMap((kind) => ["--set", `tls-${kind}-file=${PROGRAM}`]);
   const loaded = loadedBy("start", "--data-dir", "data", ...files);

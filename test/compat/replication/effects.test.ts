@@ -52,8 +52,8 @@ describe.skipIf(missingRedisOrValkey() !== null).each([
   test("has the same data after random commands of every kind", async () => {
     for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++)
       await write(seed, (label) => expectEqualData(source, replica.session, { label }));
-    // A few rare commands, such as COPY of a vector set, force a full resynchronization. Frequent ones would hide errors in the
-    // replicated commands.
+    // Some rare commands, such as COPY of a vector set, force a full resynchronization. Limit the number of resynchronizations,
+    // because each one hides errors in the replicated commands.
     expect(Number((await infoOf(source))["sync_full"])).toBeLessThan(2 + SEEDS / 10);
   });
 

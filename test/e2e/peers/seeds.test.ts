@@ -1,4 +1,7 @@
-/** Links between nodes that know only seed addresses, without node names, over real TLS. */
+/**
+ * Tests peer discovery over real TLS. Nodes know the founders' names and some seed addresses, but not which node is at which
+ * address.
+ */
 import { createServer, type Socket } from "node:net";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { JoinRequest } from "../../../packages/node/src/engine/membership/membership-ports.ts";
@@ -44,7 +47,7 @@ async function form(nodes: readonly TestNode[]): Promise<readonly string[]> {
   return formed.map(({ clusterId }) => clusterId);
 }
 
-it("Nodes that each discover only one other node form one cluster through that node", async () => {
+it("Two nodes whose only seed is a third node form one cluster with it", async () => {
   const nodes = [
     await start("node-1", () => [addresses["node-0"]]),
     await start("node-2", () => [addresses["node-0"]]),

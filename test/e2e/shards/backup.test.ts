@@ -102,7 +102,7 @@ it("An import succeeds while slots move, and an export during a slot move contai
   await expectSameAsPlain("sharded.rdb");
 });
 
-it("A key-by-key import counts the keys of all shards, and routes each key", async () => {
+it("An import with --scan refuses a non-empty cluster and reports the key count of all shards, and writes every key with --on-conflict replace", async () => {
   const words = [
     "import",
     "--scan",
@@ -185,8 +185,8 @@ it("A restored cluster has all keys and users, and does not affect the original 
   try {
     for (let id = 0; id < 3; id++)
       await ferrite("restore", folder, ...(await copy.prepareShard()).flags(0));
-    // The restored shard has the original's certificates, names and join token, and contacts the original's first shard before its
-    // own.
+    // Point the restored shard 1 at the original cluster first. It must be refused, although it has the same certificates, names
+    // and join token.
     copy.shards[1].spawn(0, { "first-shard": cluster.shards[0].peers(), "join-token": JOIN_TOKEN });
     await copy.shards[1].says(0, "another group is shard 1");
     await copy.shards[1].end(0, "SIGTERM");
@@ -240,7 +240,7 @@ it("After the first shard is restored, the other shards rejoin it", async () => 
   expect(await second.call(0, "ACL", "USERS")).not.toContain("after-the-backup");
 });
 
-it("Restoring a shard from before a slot move needs confirmation, and loses only the slots that the shard has gained since", async () => {
+it("A shard restored from before a slot move loses only the slots gained since, and `shard repair` needs confirmation to serve them again", async () => {
   const [first, second] = cluster.shards;
   const keys = await keysOf(cluster);
   const [[gained], [given]] = (await Promise.all(

@@ -73,7 +73,7 @@ describe("sealed files (small files that are encrypted in one piece)", () => {
     expect(error).toMatchObject({ code: "notEncrypted", file: path });
   });
 
-  it("S40: are refused if changed or truncated at any byte", () => {
+  it("S40: are refused if truncated, or if any byte outside the free key slot is changed", () => {
     const sealed = sealBytes(atRestKeys, file, contents);
     for (let at = 0; at < sealed.length; at += 1) {
       const isFreeSlot = at >= 352 && at < 424;

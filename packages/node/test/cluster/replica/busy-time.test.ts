@@ -43,7 +43,7 @@ describe("the tracking of time spent in slow commands", () => {
     expect(busy.totalMs()).toBe(4000);
   });
 
-  it("pauses apply after a slow write, and waits for busy followers at most as long as the write took", () => {
+  it("pauses applying entries after a slow write, and extends the pause for a busy follower by at most the write's duration", () => {
     const { node, busy, apply } = busyTime();
     expect([apply(SLOW_APPLY_MS - 1), apply(4000)]).toEqual([false, true]);
     expect(busy.pausesApply(node.nowMs + APPLY_PAUSE_MS)).toBe(false);

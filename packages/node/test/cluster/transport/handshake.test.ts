@@ -114,7 +114,7 @@ describe("a hello (the first message on a peer link)", () => {
     }
   });
 
-  it("of the largest cluster fits into a handshake frame, and one beyond the limit is refused", () => {
+  it("fits into a handshake frame with the maximum number of members, and is refused with more members or too many bytes", () => {
     const names = Array.from({ length: MEMBERS_MAX }, (_, i) => `${"n".repeat(250)}${i}`);
     const members = names.map((name) => ({
       id: A,
@@ -256,7 +256,7 @@ describe("a peer is", () => {
   };
   const anyCertificate = { identityProblem: () => null };
 
-  it("accepted while both nodes form the same cluster, in any order of the names", () => {
+  it("accepted during cluster formation if both nodes expect the same members, in any order", () => {
     expect(verdictOf({})).toBe("member");
     expect(verdictOf({ expected: ["b", "a"] }, { dialedName: "b" })).toBe("member");
   });
@@ -277,24 +277,24 @@ describe("a peer is", () => {
     expect(verdictOf({}, inCluster({ ...others, welcome: ["b"] }))).toBe("asking");
     expect(verdictOf({}, inCluster({ ...others, welcome: "anybody" }))).toBe("asking");
     expect(verdictOf({ nodeId: C }, inCluster())).toBe("asking");
-    // A peer that has the cluster's genesis is not necessarily a member.
+    // Knowing the cluster's ID and founding members (its genesis) does not make a peer a member.
     const joiner = { nodeId: C, genesis: GENESIS };
     expect(verdictOf(joiner, inCluster())).toBe("asking");
   });
 
-  it("refused with a new disk while a node with the old disk is connected under the same name", () => {
+  it("refused if it has a new node ID (a new disk) while the member with the same name is still connected", () => {
     const live = { ...inCluster(), isLive: (id: string) => id === B };
     expect(verdictOf({ nodeId: C }, live)).toBe("replacedDisk");
     expect(textOf({ nodeId: C }, live)).toMatch(/two nodes have one name/);
   });
 
-  it("refused with advice to use an empty data directory if its disk was removed", () => {
+  it("refused, with advice to use an empty data directory, if its node ID was removed from the cluster", () => {
     const removed = inCluster({ members: [member("a", A), member("b", C)], removed: [B] });
     expect(verdictOf({ genesis: GENESIS }, removed)).toBe("removed");
     expect(textOf({}, removed)).toMatch(/empty data directory/);
   });
 
-  it("refused if it runs a release before the previous one, whatever the cluster's level", () => {
+  it("refused if it is more than one release behind, even in a cluster at feature level 0", () => {
     const old = { genesis: GENESIS, featureLevel: RELEASED_LEVEL - 1, version: "0.2.0" };
     expect(verdictOf(old, inCluster({}))).toBe("featureLevel");
     expect(textOf(old, inCluster({}))).toMatch(/"b" runs version 0\.2\.0.* or stop all nodes/);
@@ -324,7 +324,7 @@ describe("a peer is", () => {
     expect(textOf({}, alone)).toMatch(/`ferrite member add b`, or set member-join auto/);
   });
 
-  it("accepted on its own claim of membership if its name is trusted, because this node may lag", () => {
+  it("accepted if it lists itself as a member and either its name is known or a member vouches for it, because this node's member list may be stale", () => {
     const members = [member("a", A), member("b", C)];
     const claim = { nodeId: C, genesis: GENESIS, members };
     expect(verdictOf(claim, inCluster())).toBe("member");
@@ -387,7 +387,7 @@ describe("a cluster id", () => {
     expect("89ab").toContain(GENESIS.clusterId.charAt(19));
   });
 
-  it("depends on the token, each name and each disk", () => {
+  it("depends on the cluster token and on each member's name and node ID", () => {
     const ids = [
       GENESIS,
       OTHER,

@@ -15,7 +15,7 @@ function run(evaluator: Evaluator, ...words: string[]): string {
 }
 
 describe("A stream", () => {
-  it("refuses an entry that would not fit a page", () => {
+  it("refuses an entry larger than STREAM_ENTRY_BYTES_MAX, and creates no key", () => {
     const argv = new Argv();
     argv.reset(Buffer.from("xadds1-1f"));
     for (const [start, end] of [

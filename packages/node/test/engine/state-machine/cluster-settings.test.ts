@@ -15,7 +15,7 @@ const OLD_DEFAULTS = {
 };
 
 describe("cluster-wide settings", () => {
-  it("reach the keyspace, and a replica that restores a snapshot", () => {
+  it("update the keyspace's limits, and are restored from a snapshot on another replica", () => {
     const { settings, limits } = fresh();
     expect(
       settings.change([
@@ -66,7 +66,7 @@ describe("cluster-wide settings", () => {
     expect([existing.current, existing.revision]).toEqual([OLD_DEFAULTS, 1]);
   });
 
-  it("default to lease reads in a new cluster, even if it got keys and a snapshot before its initial settings", () => {
+  it("default to lease reads in a new cluster, even if keys are written and a snapshot is restored before the settings are initialized", () => {
     const [before, after] = [fresh().settings, fresh().settings];
     before.adoptNewDefaults();
     after.restore(before.record());
@@ -75,7 +75,7 @@ describe("cluster-wide settings", () => {
     expect(after.current).toEqual({ ...defaultAgreedSettings(), isolatedShards: "unset" });
   });
 
-  it("default acl-isolated-shards to serve once sharding is turned on at feature level 11, unless the operator has set it", () => {
+  it('set acl-isolated-shards to "serve" when its new default is adopted, unless the operator has set a value', () => {
     const [untouched, chosen] = [0, 1].map(() => fresh().settings);
     chosen.change(["acl-isolated-shards", "refuse"]);
     for (const settings of [untouched, chosen]) settings.adoptIsolationDefault();
@@ -127,7 +127,7 @@ describe("cluster-wide settings", () => {
     expect(settings.record()!.values).toHaveProperty("lua-step-limit", "2000");
   });
 
-  it("share the search dialect with other shards, and omit its default as release 0.2.0 does", () => {
+  it("share search-default-dialect with other shards, and leave it out of the stored record while it has its default value", () => {
     const [first, other] = [fresh().settings, fresh()];
     first.begin([], false);
     expect(first.record()!.values).not.toHaveProperty("search-default-dialect");
@@ -137,7 +137,7 @@ describe("cluster-wide settings", () => {
     expect(other.limits).toEqual(defaultCollectionLimits());
   });
 
-  it("are copied from the first shard without those that this version does not know", () => {
+  it("are copied from the first shard, except unknown settings and unshared ones such as maxmemory-policy", () => {
     const [first, other] = [fresh().settings, fresh().settings];
     first.change(["default-read-consistency", "linearizable", "maxmemory-policy", "allkeys-lru"]);
     other.copyShared(["later-setting", "1", ...first.sharedWords()]);

@@ -65,7 +65,7 @@ describe("Words", () => {
     expect(await german.found("hauses", "LANGUAGE finnish")).toBe("");
   });
 
-  it("are stemmed in every language, unless they are very long or invalid UTF-8", () => {
+  it("are not stemmed if they are invalid UTF-8 (in any language) or longer than 128 bytes", () => {
     for (const language of LANGUAGES) expect(stemmerOf(language)("\u00ffing")).toBe("\u00ffing");
     const long = `${"a".repeat(124)}ning`;
     expect([long, `a${long}`].map(stemmerOf("english"))).toEqual([long.slice(0, -3), `a${long}`]);
@@ -90,7 +90,7 @@ describe("Words", () => {
     expect(await found(String.raw`@g:{w'*\*?'}`)).toBe("d0");
   });
 
-  it("match however accents and punctuation are typed", async () => {
+  it("match regardless of Unicode normalization form and typographic punctuation", async () => {
     const typed = { t: "“Cafe\u0301”—it’s\u00a0open…now", g: "E\u0301", c: "E\u0301" };
     const { found } = indexed("SCHEMA t TEXT g TAG c TAG CASESENSITIVE", typed, {
       t: "café open",

@@ -32,7 +32,7 @@ async function withColdValues(lengths: Readonly<Record<string, number>>) {
   cold.moveToDisk(...Object.keys(lengths));
   const { store } = cold;
   const reading = (count = 1): Promise<void> => until(() => store.pending.length >= count);
-  /** Completes the disk reads, and lets the server resume the waiting requests, as it does at the end of a replica round. */
+  /** Completes the pending disk reads, then makes the server resume the requests that waited for them. */
   const finish = async (): Promise<void> => {
     await reading();
     store.finish();
@@ -137,7 +137,7 @@ describe("a request for a cold value (a value that was moved to disk)", () => {
     expect(await client.reply()).toBe(":1\r\n");
   });
 
-  it("does not pass its read error on to the next request if it is refused", async () => {
+  it("does not leak its disk read error to the next request when it is denied with NOPERM", async () => {
     const { cold, client, other, reading, finish } = await withColdValues({ lost: 300, b: 300 });
     cold.store.files.delete(1);
     client.send("GET lost");
