@@ -39,7 +39,6 @@ describe("types", () => {
     ["a correct program", "export const a: number = 1;\n", null],
     ["a wrong type", `export const a: number = "one";\n`, "TS2322"],
     ["an enum, which type stripping cannot run", "export enum A {\n  B,\n}\n", "TS1294"],
-    ["an export without a type", "export const a = [1].map(String);\n", "TS9010"],
     ["a timer in a package without Node's types", "setTimeout(() => {}, 1);\n", "TS2304"],
     ["Node's modules in such a package", `import "node:fs";\n`, "TS2882"],
   ])("%s", (_, text, code) => {

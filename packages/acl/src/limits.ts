@@ -18,9 +18,9 @@ export const DEFAULT_ACL_LIMITS = {
   /** Small, because a failed login computes one slow hash per password. */
   passwordsPerUserMax: 16,
   /** Bytes of a user's line. */
-  userBytesMax: (64 * KIB),
+  userBytesMax: 64 * KIB,
   /** The total size of all users' lines, which must fit easily into a snapshot's header (32 MiB). */
-  tableBytesMax: (8 * KIB * KIB),
+  tableBytesMax: 8 * KIB * KIB,
 };
 
 export type AclLimits = Readonly<typeof DEFAULT_ACL_LIMITS>;

@@ -32,7 +32,7 @@ export function hasConverged(nodes: readonly SimNode[]): boolean {
 }
 
 /** Whether all nodes are nearly caught up and none still lacks entries that it lost to corruption. */
-export function isFullyRecovered(nodes: readonly SimNode[]): boolean {
+export function isRecovered(nodes: readonly SimNode[]): boolean {
   return isCaughtUp(nodes) && nodes.every(({ replica }) => replica?.core.floor() === null);
 }
 

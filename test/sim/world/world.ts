@@ -15,14 +15,7 @@ import { Evictions } from "./evictions.ts";
 import { Faults } from "./faults/faults.ts";
 import { Prng } from "./prng.ts";
 import { lateReplies } from "./late-replies.ts";
-import {
-  differences,
-  hasConverged,
-  hasLeader,
-  isCaughtUp,
-  isFullyRecovered,
-  statesOf,
-} from "./progress.ts";
+import * as progress from "./progress.ts";
 import { PubSubWorkload } from "./pubsub-clients.ts";
 import { QueueWorkers } from "./queue-workers.ts";
 import { ReadLevels } from "./read-levels.ts";
@@ -193,10 +186,7 @@ class World {
       prng: this.#prng.fork(),
       shortLivedLeaders: this.#shape.shortLivedLeaders,
       dataLoss: this.#shape.losesData
-        ? {
-            voters: () => this.#membership.voters(),
-            isFullyRecovered: () => this.#isFullyRecovered(),
-          }
+        ? { voters: () => this.#membership.voters(), isRecovered: () => this.#isRecovered() }
         : null,
       killed: (node) => this.#nodeDied(node),
       note: (line) => this.#tracer.line(line),
@@ -329,8 +319,9 @@ class World {
   }
 
   /** Whether no node lacks data and the membership could be changed. */
-  #isFullyRecovered(): boolean {
-    return this.#membership.isReady && this.#membership.isSettled && isFullyRecovered(this.#nodes);
+  #isRecovered(): boolean {
+    const membership = this.#membership;
+    return membership.isReady && membership.isSettled && progress.isRecovered(this.#nodes);
   }
 
   #setClocks(): void {
@@ -388,8 +379,8 @@ class World {
     const rest = this.#nodes.filter((node) => !abandoned.has(node));
     for (const client of this.#clients) client.avoid(abandoned);
     await this.#settle(rest);
-    if (this.#shape.barelyKeepsUp && !isCaughtUp(rest)) await this.#letCatchUp(rest);
-    if (this.#shape.chasesSnapshots && !isCaughtUp(rest)) return;
+    if (this.#shape.barelyKeepsUp && !progress.isCaughtUp(rest)) await this.#letCatchUp(rest);
+    if (this.#shape.chasesSnapshots && !progress.isCaughtUp(rest)) return;
     const fromMs = this.#scheduler.nowMs;
     await this.#runUntil(fromMs + SERVICE_MS, () => false);
     this.#checkAnswers(fromMs, "with a majority only");
@@ -401,7 +392,9 @@ class World {
     const { keepsUp, chasesSnapshots } = this.#shape;
     if (!keepsUp || chasesSnapshots || this.#problems.length > 0) return;
     await this.#settle(this.#nodes);
-    await this.#runUntil(this.#scheduler.nowMs + LIVENESS_MS, () => isCaughtUp(this.#nodes));
+    await this.#runUntil(this.#scheduler.nowMs + LIVENESS_MS, () =>
+      progress.isCaughtUp(this.#nodes),
+    );
     this.#users.allInContact = true;
     const fromMs = this.#scheduler.nowMs;
     await this.#runUntil(fromMs + SERVICE_MS, () => false);
@@ -431,14 +424,14 @@ class World {
   #checkAnswers(fromMs: number, when: string): void {
     const time = { fromMs, untilMs: fromMs + SERVICE_MS - REPLY_MS, answerMs: REPLY_MS };
     for (const late of lateReplies(this.#record, time)) {
-      this.#problems.push(`liveness: ${when}, ${late}, ${statesOf(this.#nodes)}`);
+      this.#problems.push(`liveness: ${when}, ${late}, ${progress.statesOf(this.#nodes)}`);
     }
   }
 
   /** Lowers the write rate for a while, because a follower that only matches it never catches up. */
   async #letCatchUp(nodes: readonly SimNode[]): Promise<void> {
     this.#workload.trickle();
-    await this.#runUntil(this.#scheduler.nowMs + SETTLE_MS, () => isCaughtUp(nodes));
+    await this.#runUntil(this.#scheduler.nowMs + SETTLE_MS, () => progress.isCaughtUp(nodes));
     await this.#settle(nodes);
     this.#workload.flow();
   }
@@ -449,7 +442,7 @@ class World {
     await this.#runUntil(sinceMs + SETTLE_MS, () => {
       const { nowMs } = this.#scheduler;
       const isForming = nodes.some((node) => node.replica?.machine.members.awaitsRaise === true);
-      if (isForming || !hasLeader(nodes) || !isCaughtUp(nodes)) sinceMs = nowMs;
+      if (isForming || !progress.hasLeader(nodes) || !progress.isCaughtUp(nodes)) sinceMs = nowMs;
       return nowMs - sinceMs >= CAUGHT_UP_MS;
     });
   }
@@ -458,14 +451,14 @@ class World {
     if (this.#problems.length > 0) return;
     const endMs = this.#scheduler.nowMs + LIVENESS_MS;
     const isAllDone = (): boolean =>
-      this.#isQuiet() && this.#atRest.isSettled && hasConverged(this.#nodes);
+      this.#isQuiet() && this.#atRest.isSettled && progress.hasConverged(this.#nodes);
     await this.#runUntil(endMs, isAllDone);
     if (this.#problems.length > 0) return;
     if (!this.#isQuiet())
       this.#problems.push("liveness: a request is still pending after the faults");
     if (!this.#atRest.isSettled)
       this.#problems.push("liveness: not all files were re-encrypted with the newest key");
-    this.#problems.push(...differences(this.#nodes));
+    this.#problems.push(...progress.differences(this.#nodes));
   }
 
   /** Whether no request is pending. */

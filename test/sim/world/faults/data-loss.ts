@@ -13,7 +13,7 @@ export interface DataLossOptions {
   /** The current voters, or none while the configuration is unsettled. */
   readonly voters: () => readonly SimNode[];
   /** Whether all nodes are members, caught up and not repairing. */
-  readonly isFullyRecovered: () => boolean;
+  readonly isRecovered: () => boolean;
 }
 
 const POLL_MS = 200;
@@ -49,7 +49,7 @@ export class DataLoss {
   strike(withinMs: number = WAIT_MS): void {
     if (this.#affected !== null) return;
     const voters = this.#options.voters();
-    if (voters.length < VOTERS_MIN || !this.#options.isFullyRecovered()) {
+    if (voters.length < VOTERS_MIN || !this.#options.isRecovered()) {
       if (withinMs <= 0) return;
       this.#scene.scheduler.after(POLL_MS, () => {
         if (!this.#scene.isHealed) this.strike(withinMs - POLL_MS);
@@ -139,7 +139,7 @@ export class DataLoss {
   /** Polls until the cluster has recovered from the fault. */
   #pollRecovery(): void {
     this.#scene.scheduler.after(POLL_MS, () => {
-      if (this.#options.isFullyRecovered()) this.#affected = null;
+      if (this.#options.isRecovered()) this.#affected = null;
       else this.#pollRecovery();
     });
   }

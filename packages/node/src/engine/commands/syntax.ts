@@ -15,10 +15,10 @@
  */
 import type { CommandArgument } from "./command.ts";
 
-const TOKEN = /[[\]<>|]|\.\.\.|[@!][\d.]+|[^\s[\]<>|@!]+?(?=\.\.\.|[\s[\]<>|@!]|$)/g;
+const TOKEN = /[[\]<>|]|\.\.\.|[@!][\d.]+|(?:[^\s[\]<>|@!.]|\.(?!\.\.))+/g;
 const VALUE =
   /^(?<name>[\w=~*$][^(:#]*)(?:\((?<alias>.+)\))?(?::(?<type>[a-z-]+))?(?:#(?<index>\d))?$/;
-const KEYWORD = /^[^a-z[\]<>|]+(?:\(.+\))?$/;
+const KEYWORD = /^[^a-z[\]<>|(]+(?:\(.+\))?$/;
 
 export function parseSyntax(syntax: string): CommandArgument[] {
   const tokens: string[] = syntax.match(TOKEN) ?? [];

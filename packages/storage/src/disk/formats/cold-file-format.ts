@@ -44,6 +44,7 @@ import * as headers from "./file-header.ts";
 
 export const coldBlockBytes = 16 * 1024;
 
+const formatVersion = 1;
 const magic = Buffer.from("FERRCLD1");
 const flagEncrypted = 1;
 const clusterIdAt = 32;
@@ -95,7 +96,7 @@ export function encodeColdHeader(
 ): Uint8Array {
   const clusterId = headers.encodeClusterId(owner);
   const sector = new Uint8Array(headers.sectorBytes);
-  headers.beginHeader(sector, magic, envelope === null ? 0 : flagEncrypted);
+  headers.beginHeader(sector, magic, formatVersion, envelope === null ? 0 : flagEncrypted);
   writeU32(sector, 12, owner.groupId);
   writeU32(sector, 16, segment.id);
   writeU32(sector, 20, segment.sizeBytes);
@@ -126,7 +127,7 @@ export function decodeColdHeader(
     headers.hasMagic(sector, magic) &&
     readU32(sector, headerChecksumAt) === headers.checksumWithoutSlots(sector, headerChecksumAt);
   if (!isIntact) throw corruptColdFile("has a corrupt header", file, 0);
-  headers.checkVersion("This file of cold values", sector, flagEncrypted, place);
+  headers.checkVersion("This file of cold values", sector, formatVersion, flagEncrypted, place);
   const { clusterId, groupId } = ownerOf(sector);
   if (clusterId !== expected.clusterId || groupId !== expected.groupId) {
     throw new StorageError(

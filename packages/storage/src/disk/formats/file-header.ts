@@ -21,7 +21,6 @@ export const sectorBytes = 512;
 /** Longest cluster id, in bytes of UTF-8. */
 export const clusterIdBytesMax = 64;
 
-const formatVersion = 1;
 /** The tag of `sealUnderHeader` follows the key slots. */
 const tagAt = keySlotsEnd;
 
@@ -30,7 +29,12 @@ export interface FileOwner {
   readonly groupId: number;
 }
 
-export function beginHeader(bytes: Uint8Array, magic: Uint8Array, flags: number): void {
+export function beginHeader(
+  bytes: Uint8Array,
+  magic: Uint8Array,
+  formatVersion: number,
+  flags: number,
+): void {
   bytes.set(magic, 0);
   writeU16(bytes, 8, formatVersion);
   writeU16(bytes, 10, flags);
@@ -68,6 +72,7 @@ export function checksumWithoutSlots(bytes: Uint8Array, end: number): number {
 export function checkVersion(
   subject: string,
   bytes: Uint8Array,
+  formatVersion: number,
   knownFlags: number,
   place: StorageErrorPlace,
 ): void {

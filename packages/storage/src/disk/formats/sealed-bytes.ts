@@ -37,6 +37,7 @@ export const sealedKindBytesMax = 32;
 export const sealedNameBytesMax = 128;
 
 const flagOfCluster = 1;
+const formatVersion = 1;
 const magic = Buffer.from("FERRSEAL");
 const endMark = 0xc3_9c_e7_a5;
 const kindAt = 32;
@@ -79,7 +80,7 @@ export function sealBytes(
   }
   const envelope = makeEnvelope(identityOf(file), keys, randomBytes);
   const bytes = new Uint8Array(headers.sectorBytes + contents.length);
-  headers.beginHeader(bytes, magic, file.clusterId === null ? 0 : flagOfCluster);
+  headers.beginHeader(bytes, magic, formatVersion, file.clusterId === null ? 0 : flagOfCluster);
   writeU16(bytes, 12, putText(bytes, kindAt, file.kind, sealedKindBytesMax));
   writeU16(bytes, 14, putText(bytes, nameAt, file.name, sealedNameBytesMax));
   writeU16(bytes, 16, putText(bytes, clusterIdAt, file.clusterId ?? "", headers.clusterIdBytesMax));
@@ -171,7 +172,7 @@ function checkedIdentity(
   if (!isWhole) {
     throw damaged("This sealed file does not match its checksum", place);
   }
-  headers.checkVersion("This sealed file", bytes, flagOfCluster, place);
+  headers.checkVersion("This sealed file", bytes, formatVersion, flagOfCluster, place);
   const found = sealedIdentity(bytes);
   if (found.clusterId !== null && found.clusterId !== expected.clusterId) {
     throw new StorageError(

@@ -50,6 +50,7 @@ export const segmentHeaderBytes = 512;
 const flagResetsLog = 1;
 const flagEncrypted = 2;
 
+const formatVersion = 1;
 const magic = Buffer.from("FERRLOG1");
 const endMark = 0x9c_a5_c3_e7;
 
@@ -110,7 +111,12 @@ export function encodeSegmentHeader(
   const hardState = encodeHardState(header.hardState);
   const bytes = new Uint8Array(segmentHeaderBytes);
   const resets = header.resetsLog ? flagResetsLog : 0;
-  headers.beginHeader(bytes, magic, resets | (envelope === null ? 0 : flagEncrypted));
+  headers.beginHeader(
+    bytes,
+    magic,
+    formatVersion,
+    resets | (envelope === null ? 0 : flagEncrypted),
+  );
   writeU32(bytes, 12, header.groupId);
   writeU64(bytes, 16, header.number);
   writeU64(bytes, 24, header.sizeBytes);
@@ -170,7 +176,13 @@ export function decodeSegmentHeader(
   if (readU32(bytes, checksumAt) !== headerChecksum(bytes) || !headers.hasMagic(bytes, magic)) {
     throw damaged("The header of this log segment does not match its checksum", place);
   }
-  headers.checkVersion("This log segment", bytes, flagResetsLog | flagEncrypted, place);
+  headers.checkVersion(
+    "This log segment",
+    bytes,
+    formatVersion,
+    flagResetsLog | flagEncrypted,
+    place,
+  );
   const owner = ownerOf(bytes);
   headers.checkOwner("This log segment", owner, expected, place);
   const number = readU64(bytes, 16);

@@ -62,6 +62,7 @@ export const snapshotBlockBytes = 256 * 1024;
 /** Longest body of a snapshot: 256 GiB. */
 export const snapshotBodyBytesMax = 256 * 1024 * 1024 * 1024;
 
+const formatVersion = 1;
 const headerMagic = Buffer.from("FERRSNP1");
 const trailerMagic = Buffer.from("FERRSNPE");
 const endMark = 0xa5_9c_e7_c3;
@@ -154,7 +155,7 @@ export function encodeSnapshotStart(
   const metaAt = envelope === null ? snapshotHeaderBytes : headers.sectorBytes;
   const metaBytes = meta.length + (envelope === null ? 0 : tagBytes);
   const bytes = new Uint8Array(metaAt + metaBytes);
-  headers.beginHeader(bytes, headerMagic, envelope === null ? 0 : flagEncrypted);
+  headers.beginHeader(bytes, headerMagic, formatVersion, envelope === null ? 0 : flagEncrypted);
   writeU32(bytes, 12, owner.groupId);
   writeU32(bytes, 16, metaBytes);
   writeU16(bytes, 20, clusterId.length);
@@ -215,7 +216,7 @@ export function decodeSnapshotStart(
   if (startChecksum(bytes, metaBytes) !== checksum) {
     throw damaged("The header of this snapshot does not match its checksum", place);
   }
-  headers.checkVersion("This snapshot", bytes, flagEncrypted, place);
+  headers.checkVersion("This snapshot", bytes, formatVersion, flagEncrypted, place);
   headers.checkOwner("This snapshot", ownerOf(bytes), expected, place);
   const identity = headers.hasFlag(bytes, flagEncrypted)
     ? snapshotIdentity(expected, basename(expected.file))

@@ -63,6 +63,7 @@ export interface VoteSlot {
 export const voteSlotBytes = headers.sectorBytes;
 
 const flagEncrypted = 1;
+const formatVersion = 1;
 const magic = Buffer.from("FERRVOTE");
 const endMark = 0xe7_9c_a5_c3;
 const clusterIdAt = 64;
@@ -85,7 +86,7 @@ export function encodeVoteSlot(
   const { encryption } = options;
   const hardState = encodeHardState({ term, vote, commit: 0 });
   const bytes = new Uint8Array(voteSlotBytes);
-  headers.beginHeader(bytes, magic, encryption === null ? 0 : flagEncrypted);
+  headers.beginHeader(bytes, magic, formatVersion, encryption === null ? 0 : flagEncrypted);
   writeU32(bytes, 12, options.groupId);
   writeU64(bytes, 16, counter);
   writeU16(bytes, 24, clusterId.length);
@@ -118,7 +119,7 @@ export function decodeVoteSlot(
   if (!isWhole(slot)) {
     return null;
   }
-  headers.checkVersion("The vote file", slot, flagEncrypted, place);
+  headers.checkVersion("The vote file", slot, formatVersion, flagEncrypted, place);
   const owner = { clusterId: headers.textAt(slot, clusterIdAt, 24), groupId: readU32(slot, 12) };
   headers.checkOwner("This vote file", owner, options, place);
   const identity = headers.hasFlag(slot, flagEncrypted) ? identityOf(options) : null;

@@ -64,7 +64,11 @@ export class Reader {
 }
 
 /** Returns the first reply. */
-export async function edit(target: Target, commands: Command[], { seen, ...more }: Conditions) {
+export async function edit(
+  target: Target,
+  commands: Command[],
+  { seen, ...more }: Conditions,
+): Promise<Reply> {
   const body = { ...target, commands, ...more, seen: seen?.length ? seen : undefined };
   return (await request<Replies>("edit", body)).replies[0];
 }

@@ -19,7 +19,11 @@ const SCAN_COUNT_MAX = 3200;
 const KEYS_PER_REQUEST = 250;
 
 /** One scan for each shard that the cluster has now. `options` are those of SCAN. */
-export async function startScans(database: number, options: string[], count = SCAN_COUNT_MIN) {
+export async function startScans(
+  database: number,
+  options: string[],
+  count = SCAN_COUNT_MIN,
+): Promise<KeyScan[]> {
   const { shards } = await refreshSession();
   return (shards.length === 0 ? [undefined] : shards).map(
     (shard) => new KeyScan({ database, shard }, options, count),
@@ -40,7 +44,9 @@ export class KeyScan {
   }
 
   /** The next keys, with the replies to `commandsOf` unless a name is truncated. After an error, it repeats the page. */
-  async next(commandsOf: (key: string) => Command[]) {
+  async next(
+    commandsOf: (key: string) => Command[],
+  ): Promise<{ key: string; isCut: boolean; replies: Reply[] }[]> {
     const reader = new Reader(this.target);
     const command = ["SCAN", this.#cursor, "COUNT", String(this.#count), ...this.#options];
     const [cursor, names] = itemsOf(await reader.read(command));

@@ -19,7 +19,12 @@ export class KeySearch {
   #problem = "";
 
   /** `text` is a name or a glob pattern, with `\xHH` escapes. `onNamed` is called if a key has exactly this name. */
-  async start(text: string, type: string, database: number, onNamed: (key: string) => void) {
+  async start(
+    text: string,
+    type: string,
+    database: number,
+    onNamed: (key: string) => void,
+  ): Promise<void> {
     // A name such as cart[42] is a pattern too, so it is looked up both ways.
     const isPattern = text === "" || /[*?[]/.test(text);
     const lookUp = async (key: string) => {
