@@ -1,4 +1,4 @@
-/** One `import` in the wrong place makes every command load the whole server, which takes longer than most commands do. */
+/** A misplaced `import` can make every CLI command load the whole server, which takes longer than running most commands. */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -25,8 +25,8 @@ function loadedBy(...words: readonly string[]): readonly string[] {
     const { error } = spawnSync(process.execPath, [...flags, PROGRAM, ...words], {
       cwd: folder,
       env: { LOADED_FILE: file, AWS_EC2_METADATA_DISABLED: "true" },
-      // No pipes: right after a stat of a pipe, Node.js does not resolve a package's symlink, and it does not strip types below
-      // node_modules.
+      // Pipes could make the child fail to start: right after a stat of a pipe, Node.js does not resolve a workspace package's
+      // symlink, and then refuses to strip the types of that package because its path is under node_modules.
       stdio: "ignore",
       timeout: TIMEOUT_MS,
     });
@@ -48,8 +48,8 @@ test("a client command does not load the server's slow modules at startup", () =
   expect(loaded).not.toContainEqual(expect.stringContaining("/@aws-sdk/"));
 });
 
-test("starting a node loads all slow modules, loads program.ts only once, and loads neither `node:http` nor the AWS SDK", () => {
-  // These files contain no certificate, so the node exits before it listens.
+test("`ferrite start` loads the server's slow modules, loads program.ts only once, and loads neither `node:http` nor the AWS SDK", () => {
+  // The TLS settings point at a file that contains no certificate, so the node loads its modules and then exits before it listens.
   const files = ["cert", "key"].flatMap((kind) => ["--set", `tls-${kind}-file=${PROGRAM}`]);
   const loaded = loadedBy("start", "--data-dir", "data", ...files);
   expect(slowAmong(loaded)).toEqual(SLOW_TO_LOAD);

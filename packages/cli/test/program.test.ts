@@ -17,7 +17,7 @@ describe("the command line", () => {
       expect(world.output).toContain(name);
   });
 
-  it("a mistyped command is refused and the right one suggested", async () => {
+  it("a mistyped command is refused, and a similar command is suggested", async () => {
     const world = new FakeWorld();
     expect(await run(["stat"], world)).toBe(1);
     expect(world.errors).toMatch(/unknown command 'stat'[^]*Did you mean (one of )?sta/);
@@ -37,7 +37,7 @@ describe("the command line", () => {
     },
   );
 
-  it("without arguments, the program shows the help and fails", async () => {
+  it("without arguments, ferrite shows the help and exits with 1", async () => {
     const world = new FakeWorld();
     expect(await run([], world)).toBe(1);
     expect(world.errors).toContain("Usage: ferrite");
@@ -52,11 +52,14 @@ describe("the command line", () => {
   it.each([
     ["dev", "--data-dir"],
     ["certs init", "--out"],
-  ])("%s prints one clear error for a path below a regular file", async (command, option) => {
-    const world = new FakeWorld();
-    const file = fileURLToPath(import.meta.url);
-    const args = [...command.split(" "), option, `${file}/below`];
-    expect(await run(args, world)).toBe(1);
-    expect(world.complaints).toEqual([expect.stringMatching(/^ferrite: .*below/)]);
-  });
+  ])(
+    "`ferrite %s` prints a single error that names the path if a parent of the given directory is a regular file",
+    async (command, option) => {
+      const world = new FakeWorld();
+      const file = fileURLToPath(import.meta.url);
+      const args = [...command.split(" "), option, `${file}/below`];
+      expect(await run(args, world)).toBe(1);
+      expect(world.complaints).toEqual([expect.stringMatching(/^ferrite: .*below/)]);
+    },
+  );
 });

@@ -35,7 +35,7 @@ describe("ferrite export", () => {
       ["HPEXPIREAT", "hash", "4102444800123", "FIELDS", "1", "a"],
       ["ACL", "SETUSER", "some", "on", ">secret", "~some:*", "+@all"],
     ]);
-    // A new cluster accepts this command only after its node has reported its feature level.
+    // A new cluster refuses BF.ADD until its node has reported which features it supports, so retry until the command succeeds.
     await vi.waitFor(
       async () => {
         expect(await session.ask([["BF.ADD", "seen", "a"]])).toEqual([1]);
@@ -55,7 +55,8 @@ describe("ferrite export", () => {
     }
     const full = async function* (): AsyncGenerator<Buffer> {
       yield Buffer.from("a");
-      // Like a failed write to an open file, this error has no path.
+      // Like the real error of a failed write to an open file, this error has no path, so FolderStore must add the path for the
+      // message.
       throw Object.assign(new Error("ENOSPC: no space left on device, write"), { code: "ENOSPC" });
     };
     const written = new FolderStore(node.directory).write("full", full());
@@ -97,7 +98,7 @@ describe("ferrite export", () => {
     }
   });
 
-  it("keeps the existing file when it fails", async () => {
+  it("keeps an existing output file when the export fails", async () => {
     writeFileSync(path("kept.rdb"), "before");
     const login = ["--user", "some", "--port", node.port];
     const environment = { FERRITE_PASSWORD: "secret" };
@@ -138,7 +139,7 @@ describe("ferrite export", () => {
     session.close();
   });
 
-  it("reports that it omits the search index definitions in a backup", async () => {
+  it("reports that the RDB file omits the search index definitions of the exported backup", async () => {
     const session = new NodeSession(
       { host: "127.0.0.1", port: Number(node.port) },
       { tls: null, timeoutMs: 60_000 },

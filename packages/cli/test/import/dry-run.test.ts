@@ -1,4 +1,4 @@
-/** A dry run gives the verdict of the real run, and writes nothing. */
+/** `ferrite import --dry-run` reports the same result as a real import, and writes nothing. */
 import { createWriteStream } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
@@ -44,7 +44,7 @@ function string(name: string, value: string): WrittenKey {
   return { name: Buffer.from(name), value: Buffer.from(value), expireAtMs: null };
 }
 
-/** `type` is 1 for a list and 2 for a set. */
+/** Builds a key whose value is an RDB-encoded collection. `type` is 1 for a list and 2 for a set. */
 function collection(name: string, type: number, ...elements: string[]): WrittenKey {
   const output = new ValueOutput();
   output.byte(type);
@@ -92,20 +92,24 @@ it.each([
   ],
   ["a function name that is taken", [library("new", "f")], [], 2, '"functions":1'],
   ["a library that does not compile", [library("new", "'")], [], 2, '"functions":1'],
-])("agrees with the real run about %s", async (_, contents, options, code, part) => {
-  const words = ["import", await fileOf(contents), "--port", node.port, "--json", ...options];
-  const state = (): Promise<unknown> =>
-    session.ask([["DBSIZE"], ["GET", "other"], ["FUNCTION", "LIST"]]);
-  const before = await state();
-  const dry = await node.run([...words, "--dry-run"]);
-  expect(await state()).toEqual(before);
-  const real = await node.run(words);
-  expect([dry.code, real.code]).toEqual([code, code]);
-  expect(dry.printed).toEqual(real.printed);
-  for (const { printed, errors } of [dry, real]) expect(printed.join("") + errors).toContain(part);
-});
+])(
+  "a dry run writes nothing and reports the same result as the real import, given %s",
+  async (_, contents, options, code, part) => {
+    const words = ["import", await fileOf(contents), "--port", node.port, "--json", ...options];
+    const state = (): Promise<unknown> =>
+      session.ask([["DBSIZE"], ["GET", "other"], ["FUNCTION", "LIST"]]);
+    const before = await state();
+    const dry = await node.run([...words, "--dry-run"]);
+    expect(await state()).toEqual(before);
+    const real = await node.run(words);
+    expect([dry.code, real.code]).toEqual([code, code]);
+    expect(dry.printed).toEqual(real.printed);
+    for (const { printed, errors } of [dry, real])
+      expect(printed.join("") + errors).toContain(part);
+  },
+);
 
-it("checks a file without a cluster, and warns that it assumes an empty one", async () => {
+it("a dry run checks the file even if no cluster is reachable, and warns that it assumes an empty cluster", async () => {
   const [port] = await freePorts(1);
   const words = ["import", await fileOf([string("other", "2")]), "--dry-run", "--port", `${port}`];
   const { code, printed, errors } = await node.run(words);

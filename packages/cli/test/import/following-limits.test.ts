@@ -15,7 +15,7 @@ import { ReplicaLink, SNAPSHOT_SILENCE_MS } from "../../src/import/live/replica-
 
 afterEach(() => void vi.restoreAllMocks());
 
-it("the spool that buffers the source's replication stream returns its bytes in order, also beyond SPOOL_MEMORY_BYTES_MAX", async () => {
+it("the spool that buffers the source's replication stream returns all bytes in order, even if it holds more than its memory limit", async () => {
   const spool = new Spool();
   onTestFinished(() => spool.close());
   const pieces = Array.from({ length: 25 }, () => randomBytes(SPOOL_MEMORY_BYTES_MAX / 8));
@@ -46,7 +46,7 @@ it("the import fails once the source has been unreachable for more than OUTAGE_T
   expect([timesMs, notices]).toEqual([[], ["no node responds; trying again"]]);
 });
 
-it("the replication link fails if the source is silent for SNAPSHOT_SILENCE_MS before it sends its snapshot", async () => {
+it("the replication link fails if the source server sends nothing for SNAPSHOT_SILENCE_MS while the link waits for the snapshot", async () => {
   const server = createServer((socket) =>
     socket.once("data", () => socket.write("+OK\r\n".repeat(3))),
   );

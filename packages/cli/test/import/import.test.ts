@@ -66,7 +66,7 @@ describe("ferrite import", () => {
     expect(again.printed[0]).toMatch(/^0 keys written, \d+ keys already present/);
   });
 
-  it("reports a key whose only difference is its expiry time", async () => {
+  it("reports a conflict for a key that differs from the existing key only in its expiry time", async () => {
     const path = join(node.directory, "expiries.rdb");
     await session.ask([
       ["SET", "stays", "1"],
@@ -84,7 +84,7 @@ describe("ferrite import", () => {
     ]);
   });
 
-  it("reports a conflict without delay when the only key has a different value", async () => {
+  it("reports a conflict without delay when the file's only key has a different value in the cluster", async () => {
     const path = join(node.directory, "one.rdb");
     await session.askOne("SET", "a", "1");
     expect(await node.run(["export", path, "--port", node.port])).toMatchObject({ code: 0 });
@@ -99,7 +99,8 @@ describe("ferrite import", () => {
   it("imports the keys of a file with search indexes, and reports that it omits the indexes", async () => {
     const path = join(node.directory, "indexed.rdb");
     const fileWith = (indexes: number): Buffer => {
-      // Data of the module type ft_index0, version 24: the save phase, the number of indexes, a name, and the end marker.
+      // The RDB record of the search module (type ft_index0, version 24). It holds the save phase, the number of indexes, a name
+      // and the end marker.
       const search = Buffer.from(`f7817edfe29dd7b1d0180201020${indexes}05016900`, "hex");
       const key = Buffer.from("\0\u0001k\u0001v");
       return Buffer.concat([
@@ -122,7 +123,7 @@ describe("ferrite import", () => {
     expect(await importFile(path)).toMatchObject({ code: 0 });
   });
 
-  it("imports function libraries, and reports those that conflict with existing ones", async () => {
+  it("imports function libraries, and reports a library that conflicts with an existing library", async () => {
     await session.askOne("FUNCTION", "FLUSH");
     const first = await importFile(FIXTURE);
     expect(first.printed).toContain("Function libraries written: 1");
@@ -140,7 +141,7 @@ describe("ferrite import", () => {
     expect(await session.askOne("FUNCTION", "LIST", "WITHCODE")).toEqual(list);
   });
 
-  it("can be repeated, and keeps changed keys unless --on-conflict replace is given", async () => {
+  it("can be repeated, and keeps keys that have changed in the cluster unless --on-conflict replace is given", async () => {
     await importFile(FIXTURE);
     await session.askOne("SET", "text", "other");
     await session.askOne("SET", "integer", "54321");
@@ -211,7 +212,7 @@ describe("ferrite import", () => {
     expect((await importFile(path)).printed[0]).toBe("0 keys written, 5000 keys already present");
   });
 
-  it("fails with the cluster's error or the file system's error", async () => {
+  it("fails with a message that names the cause if the user lacks write permission or the file does not exist", async () => {
     await session.askOne("ACL", "SETUSER", "reader", "on", ">secret", "~*", "+@read");
     const environment = { FERRITE_PASSWORD: "secret" };
     const words = ["import", FIXTURE, "--port", node.port, "--user", "reader"];

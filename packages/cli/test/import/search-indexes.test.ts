@@ -1,4 +1,4 @@
-/** The import of search indexes, from the FT.INFO formats of other servers and from a second node. */
+/** Tests the import of search indexes: parsing the FT.INFO replies of other servers, and copying indexes between two Ferrite nodes. */
 import { describe, expect, onTestFinished, test } from "vitest";
 import { NodeSession } from "../../src/connection/node-session.ts";
 import type { RespValue } from "../../src/connection/resp-value.ts";
@@ -16,7 +16,7 @@ async function startNode(): Promise<{ node: OneNode; session: NodeSession }> {
     session.close();
     return node.stop();
   });
-  // Aliases need the newest feature level, which a new node reaches a moment after its start.
+  // A new node refuses the alias commands until it has enabled its newest features, shortly after it starts. Wait for that.
   await expect
     .poll(async () => JSON.stringify(await session.ask([["FT.ALIASDEL", "x"]])), {
       timeout: 60_000,
@@ -36,7 +36,7 @@ const field = (name: string, ...rest: RespValue[]): RespValue[] => [
 ];
 
 describe("definitionWords", () => {
-  test("reads the format of RediSearch", () => {
+  test("converts an FT.INFO reply of RediSearch into FT.CREATE arguments", () => {
     const reply = info(
       words("language_field __language payload_field __payload indexes_all false"),
       [
@@ -56,7 +56,7 @@ describe("definitionWords", () => {
     );
   });
 
-  test("reads the format of valkey-search", () => {
+  test("converts an FT.INFO reply of valkey-search into FT.CREATE arguments", () => {
     const vector = [
       ...words("capacity 10240 dimensions 4 distance_metric COSINE size 0 data_type FLOAT32"),
       "algorithm",
@@ -80,13 +80,16 @@ describe("definitionWords", () => {
     [info([], [], "min_stem_size", 2), "min_stem_size"],
     [info([], [field("\uFFFD", "TEXT")]), "not UTF-8"],
     [["index_name", "docs", "fields", []], "unknown format"],
-  ])("drops no option silently (%#)", (reply, reason) => {
-    expect(() => definitionWords(reply)).toThrow(reason);
-  });
+  ])(
+    "throws on an FT.INFO reply that it cannot convert completely, instead of dropping an option (case %#)",
+    (reply, reason) => {
+      expect(() => definitionWords(reply)).toThrow(reason);
+    },
+  );
 });
 
 describe("ferrite import --from", () => {
-  test("copies indexes and the named aliases, and can be repeated", async () => {
+  test("copies search indexes and the aliases named with --index-alias, and can be repeated", async () => {
     const [source, target] = await Promise.all([startNode(), startNode()]);
     const schema =
       "$.t AS tïtle TEXT WEIGHT 2 NOSTEM SORTABLE $.g AS tag TAG INDEXEMPTY $.n AS n NUMERIC " +
@@ -130,7 +133,7 @@ describe("ferrite import --from", () => {
     expect((await run("--compare")).printed.at(-1)).toBe('Different value: 1 key: "a:1"');
   });
 
-  test("follows index changes on the source, and keeps a conflicting index of the cluster", async () => {
+  test("applies later index changes of the source to the target cluster, and keeps a different index of the same name in the target", async () => {
     const [{ session: source }, { session: cluster }] = await Promise.all([
       startNode(),
       startNode(),

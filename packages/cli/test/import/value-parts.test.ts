@@ -11,7 +11,7 @@ function vectorOf(number: number): Buffer {
 }
 
 it.each(["Q8", "NOQUANT", "BIN"])(
-  "A large vector set is written element by element (%s)",
+  "A vector set can be imported with one command per element (quantization %s)",
   (form) => {
     const [source, target] = [new KeyspaceClient(), new KeyspaceClient()];
     for (let number = 0; number < 50; number++) {
@@ -30,7 +30,7 @@ it.each(["Q8", "NOQUANT", "BIN"])(
       const [left, right] = [source, target].map(
         (asked) => asked.send(["VEMB", "v", key, "RAW"]) as readonly string[],
       );
-      // The stored components are identical. The vector's norm is recomputed from them.
+      // Compare only the quantized components, because the target recomputes the vector's norm from them and the norm may differ.
       if (form !== "NOQUANT") expect(right[1]).toBe(left[1]);
       expect(target.send(["VGETATTR", "v", key])).toBe(source.send(["VGETATTR", "v", key]));
     }
@@ -48,7 +48,7 @@ it("A large JSON document is written with one command", () => {
   expect(parts.map((words) => words.map(String))).toEqual([["JSON.SET", "j", "$", text]]);
 });
 
-it("A vector set with REDUCE is written in one piece at any size, because its original vectors are unknown", () => {
+it("A large vector set that was created with REDUCE is imported with one command, because its unreduced vectors are not stored", () => {
   const asked = new KeyspaceClient();
   const long = "x".repeat(300_000);
   for (const [key, reduction] of [["whole", ["REDUCE", "20"]] as const, ["parts", []] as const]) {

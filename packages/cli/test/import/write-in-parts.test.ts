@@ -19,7 +19,10 @@ const FILLS: Readonly<Partial<Record<ValueKind, readonly (readonly string[])[]>>
   stream: NAMES.slice(0, 8000).map((name, at) => ["XADD", "key", `${at + 1}-0`, "field", name]),
 };
 
-/** Runs selected batches twice, as when their replies are lost and a retrying session resends them. */
+/**
+ * A fake cluster that runs the batches selected by `isLost` twice, as happens when the replies are lost and the client resends a
+ * batch.
+ */
 class Cluster extends Requester {
   readonly where = "a cluster";
   readonly asked = new KeyspaceClient();
@@ -56,7 +59,10 @@ function keyOf(kind: ValueKind, encoded: Buffer): Writable {
   return { name: Buffer.from("key"), kind, value: null, encoded, expireAtMs: null };
 }
 
-/** Builds a stream with a one-entry node for each timestamp. `rest` holds the stream's metadata and consumer groups. */
+/**
+ * Builds an RDB-encoded stream with one listpack of one entry for each timestamp. `rest` holds the stream's metadata and consumer
+ * groups.
+ */
 function forgedStream(times: readonly number[], fields: number, rest: readonly number[]): Buffer {
   const nodes = times.map((ms) => {
     const row = new ListpackOutput();
@@ -72,10 +78,10 @@ function forgedStream(times: readonly number[], fields: number, rest: readonly n
 
 /** The stream's metadata: its length, last ID, first ID, highest deleted ID, and the number of entries ever added. */
 const TWO_ENTRIES = [2, 2, 0, 1, 0, 0, 0, 2];
-/** One group with a name, a last ID, a count of entries read and one pending entry, but no consumer that owns the entry. */
+/** Encodes one consumer group with a name, a last ID, a count of entries read and one pending entry. No consumer owns that entry. */
 const GROUP_WITHOUT_CONSUMER = [1, 1, 0x67, 0, 0, 0, 1, ...Buffer.alloc(24), 1, 0];
 
-describe("A hand-crafted stream that no server would write", () => {
+describe("An imported stream with an encoding that no Redis server would write", () => {
   it.each([
     ["entries out of order", forgedStream([2, 1], 1, [...TWO_ENTRIES, 0])],
     ["an entry after its last ID", forgedStream([1, 3], 1, [...TWO_ENTRIES, 0])],
@@ -83,7 +89,7 @@ describe("A hand-crafted stream that no server would write", () => {
       "a pending entry without a consumer",
       forgedStream([1, 2], 1, [...TWO_ENTRIES, ...GROUP_WITHOUT_CONSUMER]),
     ],
-  ])("is refused, and the existing key is kept, if it has %s", async (_, encoded) => {
+  ])("is refused without changing the existing key if the stream has %s", async (_, encoded) => {
     const cluster = new Cluster();
     cluster.asked.ask("XADD key 0-1 field old");
     const written = writeInParts(cluster, keyOf("stream", encoded), { mayBeThere: true });
@@ -97,16 +103,16 @@ describe("A hand-crafted stream that no server would write", () => {
       "an entries-added count below its length",
       forgedStream([1, 2], 1, [...TWO_ENTRIES.slice(0, -1), 1, 0]),
     ],
-  ])("is accepted, as by RESTORE, if it has %s", async (_, encoded) => {
+  ])("is accepted, as RESTORE would accept it, if the stream has %s", async (_, encoded) => {
     const cluster = new Cluster();
     await writeInParts(cluster, keyOf("stream", encoded), NEW);
     expect(contentsOf(dumped(cluster.asked))).toEqual(contentsOf(encoded));
   });
 });
 
-describe("A collection that is written in parts", () => {
+describe("The import of a large collection in several batches", () => {
   it.each(["list", "set", "zset", "hash", "stream"] as const)(
-    "has each element once when parts are resent: %s",
+    "writes each element exactly once, even if a batch is resent: %s",
     async (kind) => {
       const encoded = dumped(filled(FILLS[kind]!));
       const cluster = new Cluster();
@@ -117,7 +123,7 @@ describe("A collection that is written in parts", () => {
     },
   );
 
-  it("is sent in batches of 4 MiB if its elements are large", async () => {
+  it("limits a batch to about 4 MiB if the elements are large", async () => {
     const elements = Array.from({ length: 5 }, (_, at) => `${at}`.repeat(1024 * 1024));
     const encoded = dumped(filled([["RPUSH", "key", ...elements]]));
     const cluster = new Cluster();
@@ -136,7 +142,7 @@ describe("A collection that is written in parts", () => {
   });
 
   it.each(["list", "stream"] as const)(
-    "leaves the existing key unchanged if it is corrupt: %s",
+    "leaves the existing key unchanged if the imported value is truncated: %s",
     async (kind) => {
       const cluster = new Cluster();
       cluster.asked.ask("SET key old");
@@ -148,22 +154,22 @@ describe("A collection that is written in parts", () => {
     },
   );
 
-  it("fails with the cluster's error reply", async () => {
+  it("fails with the cluster's error reply if the cluster refuses a command", async () => {
     const cluster = new Cluster();
     cluster.asked.ask("SET key old");
     const key = keyOf("list", dumped(filled([["RPUSH", "key", "a"]])));
     await expect(writeInParts(cluster, key, NEW)).rejects.toThrow('key "key": -WRONGTYPE');
   });
 
-  it("gets the correct consumer group lag for a Redis 6.2 stream, which has no entries-read counter", async () => {
+  it("restores the correct consumer group lag for a stream from Redis 6.2, whose format has no entries-read counter", async () => {
     const entries = ["1-1", "2-1", "3-1"].map((id) => ["XADD", "key", id, "field", "value"]);
     const bytes = dumped(filled(entries)).subarray(1);
     const input = new ValueInput(bytes, Infinity);
     input.count();
     input.string();
     input.string();
-    // The stream has three entries, the last ID and two groups. Each group has a name and a last ID, but no pending entries or
-    // consumers.
+    // These bytes encode the stream's length (3), its last ID and two consumer groups. Each group has a name and a last ID, but no
+    // pending entries or consumers.
     const rest = [3, 3, 1, 2, 1, 0x61, 0, 0, 0, 0, 1, 0x62, 3, 1, 0, 0];
     const old = Buffer.concat([Buffer.of(15), bytes.subarray(0, input.at), Buffer.from(rest)]);
     const cluster = new Cluster();

@@ -58,7 +58,7 @@ function configOf(name: string) {
 }
 
 describe("ferrite init", () => {
-  it("writes a configuration that passes the security checks and uses the machine's address", async () => {
+  it("writes a configuration that passes the security checks, and puts each machine's addresses in its configuration and certificate", async () => {
     await init(...THREE);
     const doctor = await ferrite("doctor", "--security", "--strict", "--config", "c/ferrite.conf");
     expect(doctor.output).toContain("0 errors, 0 warnings");
@@ -72,7 +72,7 @@ describe("ferrite init", () => {
     expect(certificate.checkHost("cache.example.org")).toBeDefined();
   });
 
-  it("keeps secrets private, and gives the machines only the hashes of the users' passwords", async () => {
+  it("makes secret files readable only by their owner, and gives the machines only a hash of the admin password", async () => {
     const output = await init(...THREE);
     const password = read("secrets/admin.password").trim();
     const files = allFiles();
@@ -93,7 +93,7 @@ describe("ferrite init", () => {
     ).toHaveLength(1);
   });
 
-  it("adds machines, and changes no existing file except the seeds, the CA indexes and the cluster record", async () => {
+  it("adds machines, and changes no existing file except the seed lists, the CA index files and ferrite-cluster.json", async () => {
     await init(...THREE);
     appendFileSync(join(folder, "a/ferrite.conf"), "maxmemory 1gb\n");
     rmSync(join(folder, "secrets/rescue.password"));
@@ -122,7 +122,7 @@ describe("ferrite init", () => {
     expect(archivers).toEqual(["c", "w1"]);
   });
 
-  it("adds a shard with its own initial members, and replaces the log archive with scheduled backups", async () => {
+  it("adds a shard with separate initial members, and switches the backup service from continuous archiving to scheduled backups", async () => {
     await init(...THREE, "--backups", "s3://bucket/shop/");
     expect(read("c/ferrite-backup.service")).toContain("s3://bucket/shop/main/ --archive");
     const output = await init(
@@ -139,7 +139,7 @@ describe("ferrite init", () => {
     );
   });
 
-  it("corrects a machine's address once its folder is deleted", async () => {
+  it("changes a machine's address only after that machine's folder has been deleted", async () => {
     await init("a=10.0.0.1", "b=10.0.0.22");
     expect((await ferrite("init", "b=10.0.0.2")).errors).toContain("delete its folder");
     writeFileSync(
@@ -154,7 +154,7 @@ describe("ferrite init", () => {
     expect(read("a/seeds")).toBe("10.0.0.2:16379 # b\n");
   });
 
-  it("lets a single machine form its cluster alone", async () => {
+  it("configures a single machine without seeds or expected members, so that the machine forms a cluster alone", async () => {
     await init("only=10.0.0.1");
     expect(configOf("only")).toMatchObject({ seedsFile: null, expectedMembers: null });
   });
@@ -171,7 +171,7 @@ describe("ferrite init", () => {
     expect(read("ferrite-cluster.json")).not.toContain("10.0.0.2");
   });
 
-  it("never replaces a lost key with a new one", async () => {
+  it("reports a missing encryption key file instead of generating a new key", async () => {
     await init("a=10.0.0.1");
     const key = read("a/at-rest.key");
     rmSync(join(folder, "secrets/at-rest.key"));
@@ -201,12 +201,12 @@ describe("ferrite init", () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  it("refuses a folder that has other certificates", async () => {
+  it("refuses to run in a folder that already contains a certs folder that ferrite init did not create", async () => {
     mkdirSync(join(folder, "certs"));
     expect((await ferrite("init", "a=10.0.0.1")).errors).toContain("already has certs");
   });
 
-  it("reports a corrupt cluster record without quoting it", async () => {
+  it("reports a corrupt ferrite-cluster.json without quoting the file's contents", async () => {
     writeFileSync(join(folder, "ferrite-cluster.json"), '{"token": confidential');
     expect((await ferrite("init")).errors).toBe(
       "ferrite: ferrite-cluster.json cannot be used: it is not valid JSON",
@@ -219,7 +219,7 @@ describe("ferrite init", () => {
   });
 });
 
-describe("a command in the cluster's folder", () => {
+describe("a CLI command that runs in the folder created by ferrite init", () => {
   async function optionsOf(...words: string[]) {
     const command = withConnection(new Command()).parse(words, { from: "user" });
     return (await useClusterFolder(command, newWorld())) ? command.opts() : null;

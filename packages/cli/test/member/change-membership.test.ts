@@ -16,8 +16,8 @@ function encode(reply: Reply): string {
 }
 
 /**
- * Replies to each request with the handler of the first keyword that it contains. Requests must not be pipelined. If a handler closes
- * the server, its reply is the last.
+ * Starts a fake node that answers each request with the handler of the first keyword found in the request. Requests must not be
+ * pipelined. If a handler closes the server, the connection ends after that handler's reply.
  */
 async function fakeNode(handlers: Readonly<Record<string, () => Reply>>): Promise<Server> {
   const server = createServer((socket) => {
@@ -35,7 +35,7 @@ async function fakeNode(handlers: Readonly<Record<string, () => Reply>>): Promis
 
 const portOf = (server: Server): number => (server.address() as AddressInfo).port;
 
-/** Returns the first server's FERRITE.STATUS reply. */
+/** Builds the FERRITE.STATUS reply of the first server, which lists all `servers` as members. */
 function statusOf(servers: readonly Server[]): Reply {
   const members = servers.map((server, at) => {
     const address = `127.0.0.1:${portOf(server)}`;
@@ -48,7 +48,7 @@ function removalOf(name: string, id: number, phase: string): Reply {
   return ["id", id, "kind", "remove", "name", name, "target_id", name, "phase", phase];
 }
 
-it("gets the outcome of a removal from another member when the contacted node is the one removed", async () => {
+it("`member remove` gets the outcome from another member when the contacted node is itself removed", async () => {
   const remaining = await fakeNode({ LIST: () => listed(1, "done", []) });
   const departing: Server = await fakeNode({
     REMOVE: () => {
@@ -64,7 +64,10 @@ it("gets the outcome of a removal from another member when the contacted node is
   expect(world.output).toBe("remove node1: done");
 });
 
-/** Runs `member remove node1` on a node that replies to LIST with `lists` in order. A second node always replies with `other`. */
+/**
+ * Runs `member remove node1` and returns the exit code and output. The contacted node answers successive LIST requests with
+ * `lists`, and a second node always answers with `other`.
+ */
 async function removal(lists: readonly Reply[], other: Reply): Promise<string> {
   const left = [...lists];
   const second = await fakeNode({ LIST: () => other });
@@ -107,9 +110,12 @@ it.each([
       "from what was requested",
   ],
   ["a node that has lost its leader", [listed(7, "asked")], "0 remove node1: done"],
-])("reports the correct outcome despite %s", async (_, lists, outcome) => {
-  expect(await removal(lists, listed(7, "done"))).toBe(outcome);
-});
+])(
+  "`member remove` reports the correct outcome when its polling encounters %s",
+  async (_, lists, outcome) => {
+    expect(await removal(lists, listed(7, "done"))).toBe(outcome);
+  },
+);
 
 it.each([
   ["add", "new", { new: "voter" }, "done"],
@@ -124,7 +130,7 @@ it.each([
   ["demote", null, { old: "learner" }, "done"],
   ["demote", null, { old: "voter" }, "cancelled"],
 ])(
-  "infers that the change %s (new member: %s) is, given the members %j, %s",
+  "the outcome of a superseded %s (new member: %s) is inferred from the members %j as %s",
   (kind, newcomer, roles, phase) => {
     const members = Object.entries(roles).map(([name, role]) => [
       "id",
@@ -152,8 +158,8 @@ it.each([
 );
 
 /**
- * Fakes one of five pods, which exits when it is removed. The removal of another pod completes at the next LIST, and further removals
- * are refused until then.
+ * Fakes the pod named `own` in a StatefulSet of five, and returns a function that runs `member shrink 3` against that pod. The pod
+ * exits when it is removed. The removal of another pod completes at the next LIST, and further removals are refused until then.
  */
 async function podOfFive(own: string): Promise<(...words: string[]) => Promise<string>> {
   const names = new Set(["ferrite-0", "ferrite-10", "ferrite-2", "ferrite-3", "ferrite-1"]);
@@ -187,25 +193,25 @@ async function podOfFive(own: string): Promise<(...words: string[]) => Promise<s
   };
 }
 
-it("removes the members that a smaller StatefulSet does not have, highest ordinal first", async () => {
+it("`member shrink` removes the members whose pod ordinal is beyond the new size, starting with the highest ordinal", async () => {
   const shrink = await podOfFive("ferrite-0");
   expect(await shrink()).toBe("remove ferrite-10: done\nremove ferrite-3: done");
   expect(await shrink()).toBe("no member has the number 3 or above");
 });
 
-it("removes the contacted member last", async () => {
+it("`member shrink` removes the contacted member last", async () => {
   const shrink = await podOfFive("ferrite-10");
   expect(await shrink()).toBe("remove ferrite-3: done\nremove ferrite-10: done");
 });
 
-it("with --no-wait, waits for all removals except the last", async () => {
+it("`member shrink --no-wait` waits for all removals except the last", async () => {
   const shrink = await podOfFive("ferrite-0");
   expect(await shrink("--no-wait")).toBe("remove ferrite-10: done\nremove ferrite-3: accepted");
 });
 
 /**
- * Fakes a leader with 90 log entries. `learners` gives each learner's entry count. Adding a learner completes at once,
- * as in a real cluster.
+ * Runs `member add --learner` against a fake leader with 90 log entries. `learners` gives the number of log entries that each
+ * learner has. Adding a learner completes at once, as in a real cluster.
  */
 async function leaderOf(learners: Map<string, number>, ...words: string[]): Promise<string> {
   const add = (name: string) => (): Reply => {
@@ -229,7 +235,7 @@ async function leaderOf(learners: Map<string, number>, ...words: string[]): Prom
   return `${code} ${world.output} | ${world.errors.split("\n").at(-1)}`;
 }
 
-it("adds the missing learners, and stops at one that does not catch up", async () => {
+it("`member add --learner` adds the learners that are not yet members, and stops at the first learner that does not catch up", async () => {
   const learners = new Map([["west1", 90]]);
   expect(await leaderOf(learners, "west1", "west2", "slow", "west4")).toBe(
     "1 add west1: done\nadd west2: done | ferrite: slow is a member, but is not known to " +
@@ -239,7 +245,7 @@ it("adds the missing learners, and stops at one that does not catch up", async (
   expect(await leaderOf(learners, "a", "b", "--address", "h:1")).toContain("applies to one node");
 });
 
-it("fails on a reply that it cannot parse", async () => {
+it("`member remove` fails on a reply that it cannot parse", async () => {
   const node = await fakeNode({ REMOVE: () => "OK" });
   const world = new FakeWorld();
   const words = ["member", "remove", "node1", "--no-wait", "--port", String(portOf(node))];
@@ -247,13 +253,13 @@ it("fails on a reply that it cannot parse", async () => {
   expect(world.errors).toContain("the reply has a format that this version does not support");
 });
 
-it("shrinks only the StatefulSet of the contacted node", () => {
+it("`member shrink` selects only members from the StatefulSet of the contacted node", () => {
   const names = ["shop-0", "shop-1", "shop-west-0", "shop-west-1"];
   expect(surplus(names, 1, "shop-0")).toEqual(["shop-1"]);
   expect(surplus(names, 1, "shop-west-1")).toEqual(["shop-west-1"]);
 });
 
-it("refuses to shrink if the members are not named like StatefulSet pods", () => {
+it("`member shrink` refuses members that are not named like StatefulSet pods", () => {
   expect(surplus(["shop-1", "shop-0"], 1)).toEqual(["shop-1"]);
   expect(() => surplus(["node1", "node2", "node3"], 2)).toThrow(
     "node1 is not named like a StatefulSet pod",

@@ -46,7 +46,7 @@ const ADDING: RespValue = Object.entries({
 }).flat();
 
 describe("the member list", () => {
-  it("shows the leader, broken links and a new member's catch-up progress", () => {
+  it("shows the leader, disconnected members and a new member's catch-up progress", () => {
     const report = decodeMembership(reply(ADDING));
     expect(report).not.toBeNull();
     const lines = membershipLines(report!, PLAIN_STYLE);
@@ -69,13 +69,13 @@ describe("the member list", () => {
     expect(lines.at(-1)).toBe("Alarm: node2: state: differs?[31m");
   });
 
-  it("names the replacement if its name differs", () => {
+  it("names both the old and the new node of a replacement if their names differ", () => {
     const change = { id: 1, kind: "replace", name: "node2", newcomer: "node5" };
     const rest = { targetId: null, replacedId: "id-2", phase: "waiting", reason: null };
     expect(describeChange({ ...change, ...rest })).toBe("replace node2 by node5");
   });
 
-  it("treats a reply without members as an unknown format", () => {
+  it("is decoded as null if the reply has no members field", () => {
     expect(decodeMembership(["feature_level", 1])).toBeNull();
     expect(decodeMembership("OK")).toBeNull();
   });

@@ -36,7 +36,7 @@ function file(version: string, ...parts: (string | readonly number[])[]): Buffer
 }
 
 describe("The checksum of an RDB file", () => {
-  it("is the one that Redis computes", () => {
+  it("matches the CRC-64 test vector of Redis", () => {
     const checksum = new Crc64();
     checksum.update(Buffer.from("123456789"), 0, 9);
     expect(checksum.digest().readBigUInt64LE()).toBe(0xe9c6_d914_c4b8_d9can);
@@ -95,7 +95,7 @@ describe("An RDB file written by Redis", () => {
     }
   });
 
-  it("is refused if truncated at any length, with the offset", async () => {
+  it("is refused if truncated at any length, and the error gives the offset where the file ends", async () => {
     const intact = fixture("redis-8.8");
     for (let length = 0; length < intact.length; length++) {
       const error = await readAll(intact.subarray(0, length)).catch((caught: unknown) => caught);
@@ -115,7 +115,7 @@ describe("An RDB file written by Redis", () => {
 });
 
 describe("An RDB file from an older version or another program", () => {
-  it("may have expiry in seconds, no checksum, scores as text and module values", async () => {
+  it("is read even if it has expiry times in seconds, no checksum, scores as text and module values", async () => {
     const bytes = file(
       "0007",
       [253, 0x00, 0x2f, 0x0d, 0x5a, 0, 1, 0x61, 1, 0x62],
@@ -132,7 +132,7 @@ describe("An RDB file from an older version or another program", () => {
     ]);
   });
 
-  it("is read without the values that exceed the size limit", async () => {
+  it("yields all keys, but omits any value that exceeds the size limit", async () => {
     const keys = [0, 1, 0x61, 3, ...Buffer.from("abc"), 0, 1, 0x62, 2, ...Buffer.from("ab")];
     const read = await readAll(file("0009", keys), { valueBytesMax: 2 });
     expect(read.keys.map(({ value }) => value?.toString())).toEqual([undefined, "ab"]);
@@ -188,7 +188,7 @@ describe("An RDB file from a newer server", () => {
   const TEMPLATE = [242, 7, ...NAMES];
 
   it.each(["0006", "0016", "0079"])(
-    "is read with version %s if its types are known",
+    "is read despite the RDB version %s if the reader knows all its value types",
     async (version) => {
       const { keys } = await readAll(file(version, [0, ...text("a"), ...text("b")]));
       expect(keys).toMatchObject([{ value: Buffer.from("b") }]);
@@ -202,27 +202,33 @@ describe("An RDB file from a newer server", () => {
     [31, [0, ...packed("age", "name"), ...VALUES]],
     [31, [1, ...NAMES, ...VALUES]],
     [32, [7, ...VALUES]],
-  ])("yields a Redis 8.10 template hash of type %i as an ordinary hash", async (type, value) => {
-    const bytes = file("0015", TEMPLATE, [type, ...text("h"), ...value], [0, ...text("a"), 0]);
-    const { keys } = await readAll(bytes, { pieceBytes: 3 });
-    const plain = Buffer.from([
-      4,
-      2,
-      ...text("age"),
-      ...text("36"),
-      ...text("name"),
-      ...text("ada"),
-    ]);
-    expect(keys.map(({ kind }) => kind)).toEqual(["hash", "string"]);
-    expect(contentsOf(keys[0].encoded!)).toEqual(contentsOf(plain));
-  });
+  ])(
+    "yields an ordinary hash for a Redis 8.10 hash whose field names come from a shared template (RDB type %i)",
+    async (type, value) => {
+      const bytes = file("0015", TEMPLATE, [type, ...text("h"), ...value], [0, ...text("a"), 0]);
+      const { keys } = await readAll(bytes, { pieceBytes: 3 });
+      const plain = Buffer.from([
+        4,
+        2,
+        ...text("age"),
+        ...text("36"),
+        ...text("name"),
+        ...text("ada"),
+      ]);
+      expect(keys.map(({ kind }) => kind)).toEqual(["hash", "string"]);
+      expect(contentsOf(keys[0].encoded!)).toEqual(contentsOf(plain));
+    },
+  );
 
   it.each([
     [[32, ...text("h"), 8, ...VALUES], 'key "h" in database 0: the file has no hash template 8'],
     [[30, ...text("h"), ...packed(7, 36)], "a hash has 1 values for the 2 fields of its template"],
-  ])("is refused if a template hash does not match its template", async (key, message) => {
-    await expect(readAll(file("0015", TEMPLATE, key))).rejects.toThrow(message);
-  });
+  ])(
+    "is refused if a hash refers to a missing field template, or has too few values for its template",
+    async (key, message) => {
+      await expect(readAll(file("0015", TEMPLATE, key))).rejects.toThrow(message);
+    },
+  );
 
   it("keeps the expiry of a key to which a module has attached metadata", async () => {
     const metadata = [243, 1, ...Buffer.from("name"), 5, ...text("xy"), 0];
@@ -253,7 +259,7 @@ describe("An RDB file written by Ferrite", () => {
 });
 
 describe("A key that spans many input chunks", () => {
-  it("is parsed only a logarithmic number of times", async () => {
+  it("is parsed again only a logarithmic number of times, instead of once per chunk", async () => {
     const source = new ByteSource(cutInto(Buffer.alloc(4096), 1));
     let runs = 0;
     await source.parse(() => {
@@ -273,7 +279,7 @@ describe("A key that spans many input chunks", () => {
   });
 });
 
-describe("A corrupt length", () => {
+describe("A corrupt length field in an RDB file", () => {
   const MODULE_ID = [0x81, 1, 2, 3, 4, 5, 6, 7, 8];
   const PIECE = Buffer.alloc(1024 * 1024);
   const PIECES = 8;
@@ -312,7 +318,7 @@ describe("A corrupt length", () => {
     });
   });
 
-  it("above 512 MiB in a collection is refused immediately", async () => {
+  it("is refused without reading further input if it claims more than 512 MiB for an element of a collection", async () => {
     expect(await refusal([2, ...text("k"), 1, 0x80, 0x20, 0, 0, 1])).toMatchObject({
       message:
         'key "k" in database 0: a length of 536870913 bytes is corrupt, or exceeds the limit of 512 MiB',

@@ -1,4 +1,4 @@
-/** `ferrite shard` against nodes that reply with a prepared series of slot maps. */
+/** Tests `ferrite shard` against fake nodes that reply with a prepared series of slot maps. */
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { RespError, type RespValue } from "../../src/connection/resp-value.ts";
@@ -15,11 +15,14 @@ const EVEN = [[[0, 8191]], [[8192, 16_383]]];
 interface FakeNode {
   readonly server: Server;
   readonly port: number;
-  /** The change requests that the node has received. */
+  /** The FERRITE.SHARD subcommands other than LIST that the node has received. */
   readonly changes: string[];
 }
 
-/** Starts a node that replies to each LIST with the next of `lists()` and repeats the last. With `closes`, it exits after the last. */
+/**
+ * Starts a fake node that answers each LIST request with the next reply from `lists()`. After the last reply, the node repeats that
+ * reply, or shuts down if `closes` is set.
+ */
 async function fakeNode(
   lists: () => readonly RespValue[],
   { reply = "OK", closes = false }: { readonly reply?: RespValue; readonly closes?: boolean } = {},
@@ -46,7 +49,7 @@ async function fakeNode(
   return { server, port: (server.address() as AddressInfo).port, changes };
 }
 
-/** `ports` has one port per shard, because each shard has one member. */
+/** Builds a FERRITE.SHARD LIST reply in which each shard has one member. `ports` gives the client port of each shard's member. */
 function listOf(
   revision: number,
   slots: readonly RespValue[],
@@ -77,7 +80,7 @@ async function shard(
   return { code, output: world.output, errors: world.errors };
 }
 
-it("follows a rebalancing through another node when the first one exits, and ignores an older map", async () => {
+it("`shard rebalance` keeps tracking progress through another node when the contacted node exits, and ignores an outdated slot map", async () => {
   const ports: number[] = [];
   const first = await fakeNode(
     () => [listOf(1, UNEVEN, { ports }), listOf(2, UNEVEN, { ports, moves: [MOVE] })],
@@ -93,7 +96,7 @@ it("follows a rebalancing through another node when the first one exits, and ign
   expect(first.changes).toEqual(["REBALANCE"]);
 });
 
-it("attaches to a running rebalancing plan with a progress bar, and fails with the plan's error", async () => {
+it("`shard rebalance` shows a progress bar for a rebalancing that is already running, and fails if that rebalancing fails", async () => {
   const ports: number[] = [];
   const running = (): RespValue => listOf(2, UNEVEN, { ports, moves: [MOVE] });
   const failed = (): RespValue => listOf(3, UNEVEN, { ports, failure: "OOM on shard 1" });
@@ -109,7 +112,7 @@ it("attaches to a running rebalancing plan with a progress bar, and fails with t
   expect(drawn).toContain("[....................]   0%  0 of 8192 slots moved");
 });
 
-it("fails on a timeout or when no node responds, and says that the rebalancing continues", async () => {
+it("`shard rebalance` fails on a timeout, saying that the rebalancing continues, and also fails when no node responds any more", async () => {
   const ports: number[] = [];
   const lists = (): RespValue[] => [1, 2].map((at) => listOf(at, UNEVEN, { ports, moves: [MOVE] }));
   const node = await fakeNode(lists);
@@ -128,7 +131,7 @@ it("fails on a timeout or when no node responds, and says that the rebalancing c
   expect(silent).toMatchObject({ code: 1, errors: expect.stringContaining("connection refused") });
 });
 
-it("warns that an invited shard has not joined and gets no slots", async () => {
+it("`shard rebalance` warns that a shard that was added but has not joined yet gets no slots", async () => {
   const shards = [
     map({ id: 0, cluster_id: "c0", slots: UNEVEN[0], members: [] }),
     map({ id: 1, slots: [], members: [], invited: ["n1"] }),
@@ -143,7 +146,7 @@ it("warns that an invited shard has not joined and gets no slots", async () => {
   expect(await shard(node, "rebalance --dry-run")).toMatchObject({ errors });
 });
 
-it("shows a dry run, and reports a refusal", async () => {
+it("`shard remove --dry-run` prints the planned slot moves, and `shard rebalance` fails with the node's error reply", async () => {
   const node = await fakeNode(() => [null], { reply: [MOVE] });
   const { output } = await shard(node, "remove 1 --dry-run");
   expect(output).toMatch(/^FROM +TO +SLOTS +RANGES\n0 +1 +8192 +8192-16383\n\n8192 slots would/);
@@ -155,7 +158,7 @@ it("shows a dry run, and reports a refusal", async () => {
   });
 });
 
-it("lists an unsharded cluster as such, and refuses a malformed map", async () => {
+it("`shard list` reports that a cluster is not sharded, and fails on a malformed slot map", async () => {
   const node = await fakeNode(() => [null, map({ shard_id: 0 })]);
   expect(JSON.parse((await shard(node, "list --json")).output)).toMatchObject({ sharded: false });
   expect(await shard(node, "list")).toMatchObject({ code: 1, output: "" });

@@ -35,7 +35,7 @@ const plan = (states: NodeState[], without: string[] = [], id = "first") =>
   planPromotion({ states, silent: [] }, without, id);
 
 describe("the plan for promoting a standby region", () => {
-  it("chooses the source node by intact data, then the higher term, then the longer log", () => {
+  it("chooses the node to copy from (the source) by complete data first, then by the higher term, then by the longer log", () => {
     const states = [
       state("a"),
       state("b", { index: 11 }),
@@ -47,7 +47,7 @@ describe("the plan for promoting a standby region", () => {
     expect(plan(states, ["b"]).shards).toMatchObject([{ source: "a", nodes: { length: 3 } }]);
   });
 
-  it("needs a majority, or each absent node named in --without", () => {
+  it("is refused unless a majority of the standby nodes responds or --without names every absent node", () => {
     expect(() => plan([state("a")])).toThrow(/only 1 of 3 .* --without b c$/);
     expect(() => plan([state("a")], ["b"])).toThrow(/--without c$/);
     expect(plan([state("a")], ["b", "c"]).without).toEqual(["b", "c"]);
@@ -55,7 +55,7 @@ describe("the plan for promoting a standby region", () => {
     expect(() => plan([state("a", { electorate: ["a", "b"] })])).toThrow("only 1 of 2");
   });
 
-  it("waits for a source node that does not respond, unless --without excludes it before any node has joined it", () => {
+  it("keeps its source node even if that node does not respond, unless --without excludes the source before any node has joined the new cluster", () => {
     const begun = plan([state("a"), state("b", { index: 11 }), state("c")]);
     const waiting = [state("a", { plan: begun }), state("c")];
     expect(() => plan(waiting)).toThrow("the source b does not respond");
@@ -73,7 +73,7 @@ describe("the plan for promoting a standby region", () => {
     const inCluster = (clusterId: string) => ({ genesis: { clusterId, members: [] } });
     const source = state("b", { plan: begun, ...inCluster("new") });
 
-    it("does not choose a second source node while the first one is running", () => {
+    it("refuses to exclude a source node that is still running", () => {
       expect(() => plan([waiting, source], ["b"])).toThrow("the source b is running");
     });
 
@@ -83,13 +83,13 @@ describe("the plan for promoting a standby region", () => {
       expect(() => plan([waiting, state("c", { hasLeader: true })], ["b"])).toThrow("has a leader");
     });
 
-    it("makes a new plan if the source node never received the first plan", () => {
+    it("is made afresh if the source node never received the first plan", () => {
       const leader = state("e1", { region: "east" });
       expect(() => plan([waiting, state("b"), leader])).toThrow("the voter e1 is running");
       expect(plan([waiting, state("b"), state("c", { index: 12 })]).shards[0].source).toBe("c");
     });
 
-    it("adopts the newer plan when a node has missed a change of source", () => {
+    it("is the newer plan if one node has missed a change of source node, and is refused if both sources have formed clusters", () => {
       const changed = plan([state("c", { plan: begun, index: 11 }), waiting], ["b"]);
       const second = state("c", { plan: changed, ...inCluster("newer") });
       expect(plan([waiting, second])).toEqual(changed);
@@ -105,11 +105,14 @@ describe("the plan for promoting a standby region", () => {
       [state("a"), state("b", { genesis: { clusterId: "other", members: [] } })],
       "different clusters",
     ],
-  ])("is refused with a reason for unsuitable node states (case %#)", (states, text) => {
-    expect(() => plan(states)).toThrow(text);
-  });
+  ])(
+    "is refused with a reason if the old cluster is still running, or if standby nodes are missing or belong to different clusters (case %#)",
+    (states, text) => {
+      expect(() => plan(states)).toThrow(text);
+    },
+  );
 
-  it("reports a shard as lost if none of its nodes responds and --without excludes them all", () => {
+  it("reports a shard as lost if none of the shard's nodes responds and --without excludes all of those nodes", () => {
     const shards = [{ id: 1, names: ["e2", "d"] }];
     const states = [state("a", { shards }), state("b", { shards })];
     expect(() => plan(states)).toThrow(/shard 1 responds; .* --without e2 d$/);
@@ -118,7 +121,7 @@ describe("the plan for promoting a standby region", () => {
   });
 });
 
-it("a backup is not redirected from the leader to a standby node", () => {
+it("a standby node is not among the followers that may serve a backup in place of the leader", () => {
   const members = ["standby", "leader", "follower"].map(
     (id) => ({ id, connected: true, matchIndex: 5, isStandby: id === "standby" }) as MemberReport,
   );
@@ -127,7 +130,10 @@ it("a backup is not redirected from the leader to a standby node", () => {
 });
 
 describe("the steps of a region switch", () => {
-  /** An upper-case name is a voter, and its first letter is its region. */
+  /**
+   * Returns the steps that move the voters to `region`. In `names`, an upper-case name is a voter, a lower-case name is a learner,
+   * and the first letter is the node's region.
+   */
   const steps = (names: string, region = "w") => {
     const members = names.split(" ").map((name) => {
       const first = name[0].toLowerCase();
@@ -150,12 +156,12 @@ describe("the steps of a region switch", () => {
     );
   });
 
-  it("continue an interrupted switch, and do nothing after a complete one", () => {
+  it("omit what an interrupted switch has already done, and are empty if the voters are already in the target region", () => {
     expect(steps("E1 e2 e3 W1 W2 w3")).toBe("PROMOTE w3, DEMOTE E1");
     expect(steps("E1 E2 E3 w1", "e")).toBe("");
   });
 
-  it("are refused if too few voters would remain", () => {
+  it("are refused if the target region has too few members", () => {
     expect(() => steps("E1 E2 E3 w1 w2")).toThrow("w has 2 members");
     expect(() => steps("E1", "typo")).toThrow("typo has 0 members");
   });

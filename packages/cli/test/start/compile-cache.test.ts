@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 
 const UNDER_TEST = new URL("../../src/start/runtime.ts", import.meta.url);
-/** A program that ends with SIGKILL, as a node may. */
+/** A test program that uses the compile cache and then kills itself with SIGKILL, so that no exit handler can write the cache. */
 const BIN = `
   import { keepCompiledCode, useCompiledCode } from "${UNDER_TEST.href}";
   import { writeSync } from "node:fs";
@@ -39,7 +39,7 @@ function cacheFiles(): readonly string[] {
     .filter((path) => statSync(path).isFile());
 }
 
-it("no compile cache is written if the installation has no folder for it", () => {
+it("no compile cache is written if the installation has no `compiled` folder", () => {
   expect(run()).toBe("one");
   expect(readdirSync(folder).toSorted()).toEqual(["bin.mjs", "rest.mjs"]);
 });
@@ -52,7 +52,7 @@ it("the compile cache is written even if the process is killed, and is invalidat
   expect(run()).toBe("two");
 });
 
-it("nodes and other commands have separate compile caches", () => {
+it("`ferrite start` and the other commands use separate compile caches", () => {
   mkdirSync(join(folder, "compiled"));
   expect([run(), run("start")]).toEqual(["one", "one"]);
   expect(cacheFiles()).toHaveLength(2);

@@ -8,7 +8,7 @@ function optionsOfV8(): string {
   return stdout;
 }
 
-test("this V8 knows every engine flag, so that a Node.js upgrade cannot silently drop one", () => {
+test("the running V8 version knows every flag in ENGINE_FLAGS, so that a Node.js upgrade cannot silently drop a flag", () => {
   const known = optionsOfV8();
   for (const flag of ENGINE_FLAGS) {
     const name = flag.replace(/^--no-/, "--").split("=")[0];
@@ -16,7 +16,7 @@ test("this V8 knows every engine flag, so that a Node.js upgrade cannot silently
   }
 });
 
-test("a running process accepts all engine flags without any output", () => {
+test("a running process accepts all V8 flags in ENGINE_FLAGS without printing a warning", () => {
   const program = `
     const { setFlagsFromString } = require("node:v8");
     for (const flag of ${JSON.stringify(ENGINE_FLAGS)}) setFlagsFromString(flag);`;
@@ -26,14 +26,14 @@ test("a running process accepts all engine flags without any output", () => {
   expect({ status, stderr, stdout }).toEqual({ status: 0, stderr: "", stdout: "" });
 });
 
-test("each engine flag is set once", () => {
+test("tuneEngine sets each V8 flag in ENGINE_FLAGS exactly once", () => {
   const given: string[] = [];
   tuneEngine((flag) => given.push(flag));
   expect(given).toEqual([...new Set(ENGINE_FLAGS)]);
   expect(given.length).toBeGreaterThan(0);
 });
 
-test("global getters are replaced with their values, and stay non-enumerable", () => {
+test("settleGlobals replaces the getter of a global such as Buffer with a plain property that stays non-enumerable", () => {
   const global = {};
   for (const name of ["Buffer", "performance", "process"]) {
     Object.defineProperty(global, name, Object.getOwnPropertyDescriptor(globalThis, name)!);

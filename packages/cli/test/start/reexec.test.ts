@@ -26,7 +26,7 @@ function aProcess(
   } as never;
 }
 
-it("re-executes a node with the same arguments and with huge pages enabled", () => {
+it("the node process re-executes itself with the same arguments and with huge pages enabled", () => {
   const process = aProcess();
   reexecWithRuntimeOptions(process, MADVISE);
   expect(process.execve).toHaveBeenCalledExactlyOnceWith(
@@ -36,7 +36,7 @@ it("re-executes a node with the same arguments and with huge pages enabled", () 
   );
 });
 
-it("does not re-execute if the huge page tunable is already set, to any value", () => {
+it("the node process does not re-execute itself if GLIBC_TUNABLES already turns huge pages on or off", () => {
   const env = withHugePages({ GLIBC_TUNABLES: "glibc.malloc.check=1" })!;
   expect(env["GLIBC_TUNABLES"]).toBe("glibc.malloc.check=1:glibc.malloc.hugetlb=1");
   const against = { GLIBC_TUNABLES: "glibc.malloc.hugetlb=0" };
@@ -46,7 +46,7 @@ it("does not re-execute if the huge page tunable is already set, to any value", 
   }
 });
 
-it("does not re-execute if that has no benefit or would break the IPC channel to the parent", () => {
+it("the node process does not re-execute itself if no option needs changing, or if that would break the IPC channel to its parent", () => {
   const supervised = aProcess({ connected: true });
   reexecWithRuntimeOptions(supervised, MADVISE);
   reexecWithRuntimeOptions(supervised, SMALL);
@@ -63,7 +63,7 @@ it.each([
   [3, 2],
   [4, 3],
 ])(
-  "with %i cores, gives V8 %i background threads, which leaves a core for the main thread where possible",
+  "on a machine with %i cores, V8 gets %i background threads, which leaves a core for the main thread where possible",
   (cores, threads) => {
     const process = aProcess({ execArgv: [] });
     reexecWithRuntimeOptions(process, { ...SMALL, cores });
@@ -75,7 +75,7 @@ it.each([
   },
 );
 
-it("does not re-execute if the thread pool size is already set", () => {
+it("the node process does not re-execute itself if the size of V8's thread pool is already set", () => {
   for (const process of [
     aProcess({ execArgv: ["--v8-pool-size=1", YOUNG, NO_SNAPSHOT] }),
     aProcess({ execArgv: ["--v8_pool_size", "6", YOUNG, NO_SNAPSHOT] }),
@@ -86,7 +86,7 @@ it("does not re-execute if the thread pool size is already set", () => {
   }
 });
 
-it("limits the young generation on any machine, unless the operator has set a limit", () => {
+it("the size of V8's young generation is limited even on a large machine, unless the operator has set a limit", () => {
   const large = { cores: 8, asksForHugePages: false };
   const plain = aProcess({ execArgv: [] });
   const limited = aProcess({
@@ -98,7 +98,7 @@ it("limits the young generation on any machine, unless the operator has set a li
   expect(limited.execve).not.toHaveBeenCalled();
 });
 
-it("starts without the startup snapshot of Node.js, unless the operator asks for it", () => {
+it("the node process is re-executed with --no-node-snapshot, unless the operator has passed --node-snapshot", () => {
   const large = { cores: 8, asksForHugePages: false };
   const plain = aProcess({ execArgv: [YOUNG] });
   const asked = aProcess({ execArgv: [YOUNG], env: { NODE_OPTIONS: "--node-snapshot" } });
@@ -107,7 +107,7 @@ it("starts without the startup snapshot of Node.js, unless the operator asks for
   expect(asked.execve).not.toHaveBeenCalled();
 });
 
-it("does not pass the young generation limit on to worker threads", () => {
+it("the size limit of V8's young generation is reset after startup, so that worker threads do not inherit the limit", () => {
   const setFlags = vi.fn();
   for (const execArgv of [[], [YOUNG]]) resetYoungGenerationOption(execArgv, setFlags);
   expect(setFlags).toHaveBeenCalledExactlyOnceWith("--max-semi-space-size=0");
@@ -116,8 +116,11 @@ it("does not pass the young generation limit on to worker threads", () => {
 it.each([
   ["on Windows", { platform: "win32" }],
   ["without the permission to start programs", { permission: { has: () => false } }],
-])("does not re-execute %s, where Node.js would throw", (_, facts) => {
-  const process = aProcess(facts);
-  reexecWithRuntimeOptions(process, SMALL);
-  expect(process.execve).not.toHaveBeenCalled();
-});
+])(
+  "the node process does not re-execute itself %s, because process.execve would throw",
+  (_, facts) => {
+    const process = aProcess(facts);
+    reexecWithRuntimeOptions(process, SMALL);
+    expect(process.execve).not.toHaveBeenCalled();
+  },
+);

@@ -24,7 +24,7 @@ async function settle(): Promise<void> {
   for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
 }
 
-it("reports startup progress, readiness, status changes and shutdown", async () => {
+it("a node notifies systemd of its startup progress, readiness, status changes and shutdown", async () => {
   world.startSteps = ["reading the log", "reading the log: 1 %"];
   const code = start();
   const node = await world.node;
@@ -43,7 +43,7 @@ it("reports startup progress, readiness, status changes and shutdown", async () 
   expect(vi.getTimerCount()).toBe(0);
 });
 
-it("reports READY only when the node can serve clients", async () => {
+it("a starting node delays READY until it can serve clients", async () => {
   world.startSteps = [null];
   world.notReady = "LOADING the entries committed before the start are not all applied yet";
   const code = start();
@@ -61,7 +61,7 @@ it("reports READY only when the node can serve clients", async () => {
   await code;
 });
 
-it("reports READY after 10 s regardless, because starting the other nodes may depend on it", async () => {
+it("a node reports READY after 10 s even if it cannot serve clients, because the start of the other nodes may be waiting for READY", async () => {
   world.notReady = "CLUSTERDOWN no leader is known";
   const code = start();
   await world.node;
@@ -77,7 +77,7 @@ it("reports READY after 10 s regardless, because starting the other nodes may de
   expect(vi.getTimerCount()).toBe(0);
 });
 
-it("pings the watchdog twice per interval, but not while the node hangs", async () => {
+it("a node pings the systemd watchdog twice per watchdog interval, but not while its liveness check fails", async () => {
   Object.assign(world.environment, { WATCHDOG_USEC: `${WATCHDOG_MS * 1000}` });
   world.environment["WATCHDOG_PID"] = `${world.fakeProcess.pid}`;
   const code = start();
@@ -100,7 +100,7 @@ it.each<[string, Record<string, string>]>([
     "WATCHDOG_PID names another process",
     { NOTIFY_SOCKET: "@x", WATCHDOG_USEC: "1000000", WATCHDOG_PID: "1" },
   ],
-])("does not ping the watchdog when %s", async (_name, environment) => {
+])("a node does not ping the systemd watchdog when %s", async (_name, environment) => {
   world.environment = environment;
   const code = start();
   await world.node;

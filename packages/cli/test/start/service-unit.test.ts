@@ -12,12 +12,12 @@ const settings = new Map(
     .map((line) => [line.slice(0, line.indexOf("=")), line.slice(line.indexOf("=") + 1)]),
 );
 
-it("accepts notifications from a child process of the node", () => {
+it("the systemd unit accepts notifications from a child process of the node, such as systemd-notify", () => {
   expect(settings.get("Type")).toBe("notify");
   expect(settings.get("NotifyAccess")).toBe("all");
 });
 
-it("has a stop timeout longer than the node's longest shutdown", () => {
+it("the systemd unit has a stop timeout longer than the node's longest shutdown with default settings", () => {
   const longestMs = Number(SETTINGS.shutdownDelayMs.defaultText) + STOP_TIMEOUT_MS;
   expect(Number(settings.get("TimeoutStopSec")) * 1000).toBeGreaterThan(longestMs);
 });

@@ -30,7 +30,7 @@ function fileWith(content: string): string {
 }
 
 describe("ferrite start: settings", () => {
-  it("prefers flags to environment variables, and those to the configuration file", async () => {
+  it("prefers flags to environment variables, and environment variables to the configuration file", async () => {
     const world = new FakeWorld();
     world.environment = { FERRITE_MAXCLIENTS: "20", FERRITE_TIMEOUT: "7" };
     const config = fileWith("maxclients 10\ntimeout 5\ntcp-keepalive 3\nport 7001\n");
@@ -48,12 +48,15 @@ describe("ferrite start: settings", () => {
     expect(await code).toBe(0);
   });
 
-  it.each(["--semantic-cache-port", "--answers-port"])("accepts %s", async (flag) => {
-    const { node, code } = await started([flag, "3000"]);
-    expect(node.config.answersPort).toBe(3000);
-    node.end(null);
-    expect(await code).toBe(0);
-  });
+  it.each(["--semantic-cache-port", "--answers-port"])(
+    "accepts %s as the flag for the semantic cache's port",
+    async (flag) => {
+      const { node, code } = await started([flag, "3000"]);
+      expect(node.config.answersPort).toBe(3000);
+      node.end(null);
+      expect(await code).toBe(0);
+    },
+  );
 
   it("finds the configuration file through FERRITE_CONFIG", async () => {
     const world = new FakeWorld();
@@ -97,7 +100,7 @@ describe("ferrite start: settings", () => {
     await code;
   });
 
-  it("has a flag for every setting, and the help shows the common ones with their defaults", async () => {
+  it("has a flag for every setting, but shows only the common flags in the help", async () => {
     const world = new FakeWorld();
     expect(await run(["start", "--help"], world)).toBe(0);
     expect(world.output).toContain("--port <number>");
@@ -112,7 +115,7 @@ describe("ferrite start: settings", () => {
   });
 });
 
-describe("ferrite start: each error is one clear message, with status 1 and no stack trace", () => {
+describe("ferrite start exits with 1 and prints a clear error message without a stack trace", () => {
   it.each<[string, string[], RegExp]>([
     [
       "peers without certificates",
@@ -150,13 +153,13 @@ describe("ferrite start: each error is one clear message, with status 1 and no s
     expect(world.errors).not.toContain("    at ");
   });
 
-  it("several problems are reported together", async () => {
+  it("for each of several invalid settings in one run", async () => {
     const world = new FakeWorld();
     expect(await run(["start", "--port", "x", "--maxclients", "0"], world)).toBe(1);
     expect(world.complaints).toHaveLength(2);
   });
 
-  it("a secret given with --set is not echoed", async () => {
+  it("for a misspelled setting in --set, and does not echo the value, which may be a secret", async () => {
     const world = new FakeWorld();
     expect(await run(["start", "--set", "requirpass=hush"], world)).toBe(1);
     expect(world.errors).not.toContain("hush");
@@ -230,19 +233,19 @@ describe("ferrite start: ports in use", () => {
     ]);
   });
 
-  it("get no suggested command if one of them, such as the peer port, cannot be changed", async () => {
+  it("are reported without a suggested command if one of the ports, such as the peer port, cannot be changed", async () => {
     expect(await refused([taken("port", 7002), taken("peer-port", null)], ...QUIET)).toHaveLength(
       2,
     );
   });
 });
 
-describe("ferrite start: shutdown", () => {
+describe("ferrite start: signals, exit status and terminal output", () => {
   it.each(["SIGTERM", "SIGINT", "SIGHUP"])(
-    "%s stops the node, and the status is 0",
+    "%s stops the node, and the exit status is 0",
     async (signal) => {
       const { world, node, code } = await started([]);
-      // A terminal sends SIGHUP when it is closed.
+      // SIGHUP stops the node only if the terminal has been closed. Otherwise it reloads the certificates.
       world.terminalGone = true;
       world.fakeProcess.emit(signal);
       expect(await code).toBe(0);
@@ -253,7 +256,7 @@ describe("ferrite start: shutdown", () => {
 
   it("(S33) every SIGHUP reloads the certificates and does not stop the node", async () => {
     const { world, node, code } = await started([]);
-    // The last signal listener is installed once the node is serving.
+    // Wait one event loop tick, because the SIGHUP listener for reloads is installed only once the node is serving.
     await new Promise((resolve) => setImmediate(resolve));
     world.fakeProcess.emit("SIGHUP");
     node.reloadWork = Promise.reject(new Error("the disk is slow"));
@@ -275,7 +278,7 @@ describe("ferrite start: shutdown", () => {
     await code;
   });
 
-  it("exits with 1 if a component does not close", async () => {
+  it("the exit status is 1 if a component does not close in time during shutdown", async () => {
     const { world, node, code } = await started([]);
     node.stopError = new Error("these components did not close in time: log");
     world.fakeProcess.emit("SIGTERM");
@@ -290,13 +293,13 @@ describe("ferrite start: shutdown", () => {
     expect(node.stops).toBe(1);
   });
 
-  it("exits with 1 if the node stops with an error", async () => {
+  it("the exit status is 1 if the node stops with an error", async () => {
     const { node, code } = await started(["--loglevel", "error"]);
     node.end(new Error("the disk is gone"));
     expect(await code).toBe(1);
   });
 
-  it("on a terminal it prints the addresses it listens on", async () => {
+  it("the node prints its listening addresses if the output is a terminal", async () => {
     const world = new FakeWorld();
     world.isTerminal = true;
     const { node, code } = await started(["--port", "7001"], world);

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { systemdNotify } from "../../src/start/service-manager.ts";
 
-it("passes the assignments and the socket to systemd-notify, but not the node's secrets", async () => {
+it("systemdNotify passes the status variables and NOTIFY_SOCKET to systemd-notify, but not the node's secrets", async () => {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-notify-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const recorded = join(folder, "heard");
@@ -23,7 +23,7 @@ it("passes the assignments and the socket to systemd-notify, but not the node's 
   expect(lines.join()).not.toContain("made-up-secret");
 });
 
-it("rejects if systemd-notify is not installed", async () => {
+it("systemdNotify rejects if systemd-notify is not installed", async () => {
   const nowhere = { PATH: "/nowhere", NOTIFY_SOCKET: "/run/systemd/notify" };
   await expect(systemdNotify(["READY=1"], nowhere)).rejects.toThrow("ENOENT");
 });

@@ -10,7 +10,10 @@ function shard(id: number, first: number, last: number): ListedShard {
   return { id, clusterId: `c${id}`, members: [], invited: [], slots, leaving: false, repair: null };
 }
 
-/** In `nodes`, each shard has the fields in which it differs from a healthy leader, or null if none of its nodes responds. */
+/**
+ * Runs the shard checks and returns their findings. `nodes` has one item per shard: the fields in which the shard's node differs
+ * from a healthy leader, or null if no node of the shard responds.
+ */
 function symptoms(list: Partial<ShardList>, ...nodes: (Partial<NodeReport> | null)[]): string[] {
   const shards = [shard(0, 0, 8191), shard(1, 8192, 16_383)];
   const healthy = { role: "leader", term: 1, leaderId: "a", dataBytes: 0, moveProblem: null };
@@ -31,13 +34,13 @@ function symptoms(list: Partial<ShardList>, ...nodes: (Partial<NodeReport> | nul
   );
 }
 
-it("finds no problem in a balanced cluster, or while slots move", () => {
+it("the shard checks find no problem in a balanced cluster, or in an unbalanced cluster while slots are moving", () => {
   expect(symptoms({}, {}, {})).toEqual([]);
   const shards = [shard(0, 0, 16_383), shard(1, 1, 0)];
   expect(symptoms({ shards, moves: MOVES }, {}, {})).toEqual([]);
 });
 
-it("reports a slot map repair that waits for a shard to report its slots, and slots that are left without an owner", () => {
+it("the shard checks report a shard that has not yet reported its slots to a slot map repair, and slots without an owner", () => {
   const shards = [shard(0, 0, 8191), { ...shard(1, 8192, 16_383), repair: "awaited" }];
   expect(symptoms({ shards }, {}, {})).toEqual([
     expect.stringMatching(/^error: .* not reported their slots: shard 1$/),
@@ -45,7 +48,7 @@ it("reports a slot map repair that waits for a shard to report its slots, and sl
   expect(symptoms({ lostSlots: [[5, 7]] }, {}, {})).toEqual(["error: 3 slots have no owner"]);
 });
 
-it("reports the slots of a shard without a reachable leader, and a slot move that is stuck", () => {
+it("the shard checks report the slots of a shard without a reachable leader, and a slot move that is stuck", () => {
   expect(symptoms({}, {}, { role: "candidate", leaderId: null })).toEqual([
     "error: shard 1 has no leader, so 8192 slots have no live owner",
   ]);
@@ -58,13 +61,13 @@ it("reports the slots of a shard without a reachable leader, and a slot move tha
   ]);
 });
 
-it("reports the shards that lag according to the first shard's leader", () => {
+it("the shard checks report a shard that has not confirmed the latest users, functions, indexes or settings to the first shard's leader", () => {
   expect(symptoms({}, { shardsBehind: [1] }, {})).toEqual([
     "error: shard 1 is behind: it has not confirmed the latest users, functions, indexes or settings",
   ]);
 });
 
-it("warns of an invited shard that has not joined, a failed rebalancing plan and unevenly spread slots", () => {
+it("the shard checks warn of an added shard that has not joined, a failed rebalancing and unevenly spread slots", () => {
   const invited = { ...shard(2, 1, 0), clusterId: null, invited: ["n7"] };
   const shards = [shard(0, 0, 12_287), shard(1, 12_288, 16_383), invited];
   expect(symptoms({ shards, failure: "OOM" }, {}, {})).toEqual([
@@ -74,7 +77,7 @@ it("warns of an invited shard that has not joined, a failed rebalancing plan and
   ]);
 });
 
-it("warns of uneven memory use only above a minimum size", () => {
+it("the shard checks warn of uneven data sizes only if the data exceeds a minimum size", () => {
   expect(symptoms({}, { dataBytes: 2 * UNEVEN_BYTES_MIN }, {})).toEqual([]);
   expect(symptoms({}, { dataBytes: 200e6 }, {})).toEqual([
     "warning: shard 0 holds 200 MB of data, and the mean is 100 MB",

@@ -52,7 +52,7 @@ describe("ferrite status", () => {
     expect(rows[1]?.slice(-4)).toEqual(["7", "100", "0", "ok"]);
   });
 
-  it("warns of a membership change until it is over, and needs no permission for FERRITE.MEMBER", async () => {
+  it("warns of a membership change until the change is complete, without sending the FERRITE.MEMBER command", async () => {
     const cluster = await FakeCluster.start(["n1", "n2"]);
     const warnings = async (membership: RespValue | undefined): Promise<string[]> => {
       cluster.membership = membership;
@@ -92,7 +92,7 @@ describe("ferrite status", () => {
     });
   });
 
-  it("adds what the other nodes' gossip says about a member that does not respond", async () => {
+  it("shows what the other nodes know from gossip about a member that does not respond, and warns if a node's gossip is not running", async () => {
     const cluster = await FakeCluster.start(["n1", "n2", "n3"]);
     cluster.state("n3").gossipProblem = "no member can be reached at its gossip address";
     cluster.state("n2").heard = { gossip: "silent", suspected_by: ["n1", "n3"] };
@@ -119,7 +119,7 @@ describe("ferrite status", () => {
     expect(world.printed.at(-1)).toBe("No leader: writes are rejected.");
   });
 
-  it("treats a member as unhealthy only above the lag limit", async () => {
+  it("treats a member as unhealthy only if it lags by more than LAG_ENTRIES_MAX log entries", async () => {
     const cluster = await FakeCluster.start(["n1", "n2"]);
     cluster.state("n1").applied = 100;
     cluster.state("n2").applied = 100 - LAG_ENTRIES_MAX;
@@ -138,7 +138,7 @@ describe("ferrite status", () => {
     expect(world.output).toContain("rejects writes: CLUSTERDOWN the disk is full");
   });
 
-  it("detects a node of another cluster at a member's address", async () => {
+  it("fails if a node of another cluster responds at a member's address", async () => {
     const cluster = await FakeCluster.start(["n1", "n2"]);
     cluster.state("n2").cluster = "c-2";
     const { code, world } = await status(cluster, "n1");
@@ -159,7 +159,7 @@ describe("ferrite status", () => {
     expect(rows.map((row) => row.at(-2))).toEqual(["CERTS", "90d", "-"]);
   });
 
-  it("(S33) warns about certificates that expire soon, and fails for expired or rejected ones", async () => {
+  it("(S33) warns about a certificate that expires soon, and fails if a certificate has expired or a node has rejected its new certificate files", async () => {
     const cluster = await FakeCluster.start(["n1", "n2"]);
     const warnings = ["the list is \u001b[31mstale"];
     cluster.state("n2").certificates = [certificate("peers", { days_left: 29, warnings })];
@@ -169,7 +169,7 @@ describe("ferrite status", () => {
       "Warning: n2: its certificate for peers (CN=n1) has 29 days left",
     );
     expect(soon.world.output).toContain("Warning: n2: peers: the list is ?[31mstale");
-    // A short-lived certificate that is renewed automatically causes no warning, although it has only two days left.
+    // For a short-lived certificate the node reports `ends_soon: 0` until renewal is due, so two remaining days cause no warning.
     cluster.state("n2").certificates = [certificate("peers", { days_left: 2, ends_soon: 0 })];
     expect((await status(cluster, "n1")).world.output).not.toContain("Warning");
     cluster.state("n2").certificates = [certificate("peers", { days_left: 30 })];
@@ -196,7 +196,7 @@ describe("ferrite status", () => {
     });
   });
 
-  it("(S40) shows the at-rest encryption state if any node encrypts, and warns about nodes that do not", async () => {
+  it("(S40) shows the state of encryption at rest if any node encrypts its data, and warns about the nodes that store data unencrypted", async () => {
     const cluster = await FakeCluster.start(["n1", "n2"]);
     cluster.state("n1").atRest = "plain";
     cluster.state("n2").atRest = "plain";
@@ -218,7 +218,7 @@ describe("ferrite status", () => {
     expect(world.output).toContain("Warning: n2: does not respond to n1, n3");
   });
 
-  it("prompts once for a required password, and uses it for all members", async () => {
+  it("prompts once for a required password, and uses that password for all members", async () => {
     const cluster = await FakeCluster.start(["n1", "n2"]);
     for (const name of ["n1", "n2"]) cluster.state(name).password = "sesame";
     const world = new FakeWorld();
@@ -228,7 +228,7 @@ describe("ferrite status", () => {
     expect(world.prompts).toEqual([`Password of default on 127.0.0.1:${port}: `]);
   });
 
-  it("takes the password from REDISCLI_AUTH or a flag, and says when one is needed or wrong", async () => {
+  it("takes the password from REDISCLI_AUTH or --password, and reports a missing or wrong password", async () => {
     const cluster = await FakeCluster.start(["n1"]);
     cluster.state("n1").password = "sesame";
     const bare = await status(cluster, "n1");
@@ -290,14 +290,14 @@ describe("ferrite status", () => {
     ["--port", "0"],
     ["--port", "65536"],
     ["--timeout", "x"],
-  ])("refuses %s %s", async (flag, value) => {
+  ])("refuses the option %s with the invalid value %s", async (flag, value) => {
     const world = new FakeWorld();
     expect(await run(["status", flag, value], world)).toBe(1);
     expect(world.errors).toContain("It must be a whole number");
   });
 });
 
-describe("reading replies", () => {
+describe("the CLI's RESP codec", () => {
   const value: fc.Memo<RespValue> = fc.memo((depth) =>
     depth <= 1
       ? fc.oneof(fc.string(), fc.integer(), fc.constant(null))
@@ -309,7 +309,7 @@ describe("reading replies", () => {
         ),
   );
 
-  it("decodes any value split at any byte, and only once it is complete", async () => {
+  it("decodes a value that is split at any byte, and delivers the value only once it is complete", async () => {
     await fc.assert(
       fc.property(value(3), (sent) => {
         const bytes = Buffer.from(encode(sent));
@@ -325,17 +325,20 @@ describe("reading replies", () => {
     );
   });
 
-  it.each(["?\r\n", "*99999999\r\n", ":abc\r\n", "*1\r\n".repeat(20)])("refuses %j", (text) => {
-    expect(() => respReader("utf8", () => undefined).feed(Buffer.from(text))).toThrow(
-      /^the reply (is|exceeds) /,
-    );
-  });
+  it.each(["?\r\n", "*99999999\r\n", ":abc\r\n", "*1\r\n".repeat(20)])(
+    "refuses the malformed or oversized reply %j",
+    (text) => {
+      expect(() => respReader("utf8", () => undefined).feed(Buffer.from(text))).toThrow(
+        /^the reply (is|exceeds) /,
+      );
+    },
+  );
 
   it("writes commands as arrays of bulk strings", () => {
     expect(encodeCommands([["AUTH", "ä"]]).toString()).toBe("*2\r\n$4\r\nAUTH\r\n$2\r\nä\r\n");
   });
 
-  it("does not decode an arbitrary value as a status", async () => {
+  it("does not mistake an arbitrary value for a FERRITE.STATUS reply", async () => {
     await fc.assert(
       fc.property(value(3), (sent) => {
         expect(decodeStatus(sent)).toBeNull();

@@ -20,7 +20,7 @@ describe("An invalid command line", () => {
     expect(world.errors).toContain(line);
   });
 
-  it("gets no advice to move an option that no command has", async () => {
+  it("gets no advice to move an option if no command has that option", async () => {
     const world = new FakeWorld();
     await run(["user", "--colour", "list"], world);
     expect(world.errors).not.toContain("Put the option after");
@@ -28,7 +28,7 @@ describe("An invalid command line", () => {
 });
 
 describe("Help text", () => {
-  it("is wrapped to the width, leaving lists, examples and long words intact", () => {
+  it("is wrapped to the given width, except for indented examples and words that are too long", () => {
     const text =
       "one two three\nfour five\n\nExamples:\n  $ ferrite a-very-long-example\nunbreakable/word";
     expect(wrapProse(text, 9)).toBe(
@@ -36,7 +36,7 @@ describe("Help text", () => {
     );
   });
 
-  it("has no prose wider than 80 columns in any command", async () => {
+  it("has no unindented line wider than 80 columns in the main commands", async () => {
     for (const name of ["dev", "start", "status", "member", "user", "audit", "certs"]) {
       const world = new FakeWorld();
       await run([name, "--help"], world);

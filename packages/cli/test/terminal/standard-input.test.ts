@@ -43,14 +43,14 @@ describe("a typed secret", () => {
     expect(terminal.modes).toEqual([true, false]);
   });
 
-  it("is read when it is pasted in one piece", async () => {
+  it("is read up to the first line ending when it is pasted in one piece", async () => {
     const terminal = new FakeTerminal();
     const pending = ask(terminal);
     terminal.write("sesame\rand more");
     expect(await pending).toBe("sesame");
   });
 
-  it("can be prompted for twice", async () => {
+  it("can be prompted for twice in a row on the same terminal", async () => {
     const terminal = new FakeTerminal();
     const first = ask(terminal);
     terminal.write("one\r");
@@ -61,7 +61,7 @@ describe("a typed secret", () => {
   });
 
   it.each([["\x03"], ["abc\x03"], ["\x04"]])(
-    "is aborted by %j, which restores the terminal's echo",
+    "is aborted by the keys %j, and the terminal leaves raw mode",
     async (keys) => {
       const terminal = new FakeTerminal();
       const pending = ask(terminal);

@@ -67,7 +67,7 @@ describe("colours", () => {
     [{ NO_COLOR: "" }, true, true],
     [{ TERM: "dumb" }, true, false],
   ])(
-    "with the environment %j and isTerminal %s, colours are on: %s",
+    "given the environment %j and isTerminal %s, are enabled: %s",
     (environment, isTerminal, coloured) => {
       expect(chooseStyle(environment, isTerminal).bold("x") !== "x").toBe(coloured);
     },

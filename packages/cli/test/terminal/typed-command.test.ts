@@ -17,21 +17,24 @@ const OTHER = { npm_package_name: "shop", npm_lifecycle_event: "start" };
 describe("A suggested command line", () => {
   it.each([
     ["found on the PATH", "/usr/bin/ferrite", {}, "ferrite"],
-    ["a dependency", "/app/node_modules/.bin/ferrite", OTHER, "npx ferrite"],
+    ["installed as a dependency", "/app/node_modules/.bin/ferrite", OTHER, "npx ferrite"],
     [
       "fetched by npx",
       "/srv/.npm/_npx/1a2b/node_modules/.bin/ferrite",
       {},
       "npx -p ferrite-server ferrite",
     ],
-    ["a built file", "/srv/packages/cli/dist/bin.js", {}, "node packages/cli/dist/bin.js"],
-    ["the checkout, by npm start", "/srv/dist/bin.js", START, "npm run -s ferrite --"],
-    ["the checkout, by npm run ferrite", "/srv/dist/bin.js", FERRITE, "npm run -s ferrite --"],
-  ])("starts with the way the program was invoked: %s", (_how, script, environment, start) => {
-    expect(typedCommand(world(script, environment), ["user", "show", "it's"])).toBe(
-      `${start} user show 'it'\\''s'`,
-    );
-  });
+    ["run as a built file", "/srv/packages/cli/dist/bin.js", {}, "node packages/cli/dist/bin.js"],
+    ["npm start in a source checkout", "/srv/dist/bin.js", START, "npm run -s ferrite --"],
+    ["npm run ferrite in a source checkout", "/srv/dist/bin.js", FERRITE, "npm run -s ferrite --"],
+  ])(
+    "starts with the command by which ferrite was invoked: %s",
+    (_how, script, environment, start) => {
+      expect(typedCommand(world(script, environment), ["user", "show", "it's"])).toBe(
+        `${start} user show 'it'\\''s'`,
+      );
+    },
+  );
 
   it("is `npm start` for `ferrite dev` in a source checkout", () => {
     expect(typedCommand(world("/srv/dist/bin.js", START), ["dev"])).toBe("npm start");
@@ -40,14 +43,14 @@ describe("A suggested command line", () => {
     );
   });
 
-  it("replaces the commands quoted in advice", () => {
+  it("replaces each `ferrite ...` command that is quoted in a message", () => {
     const advice = "there is no `x`; `ferrite user list` shows all, `ferrite dev` starts";
     expect(withTypedCommands(world("/srv/dist/bin.js", FERRITE), advice)).toBe(
       "there is no `x`; `npm run -s ferrite -- user list` shows all, `npm start` starts",
     );
   });
 
-  it("recognizes a source checkout by its actual package name", () => {
+  it("relies on the package name ferrite-server to recognize a source checkout, and package.json has that name", () => {
     const manifest = readFileSync(new URL("../../../../package.json", import.meta.url), "utf8");
     expect(JSON.parse(manifest)).toMatchObject({ name: START.npm_package_name });
   });

@@ -1,4 +1,4 @@
-/** Which user `ferrite user` authenticates as, and where it gets the password. */
+/** Tests which user `ferrite user` authenticates as, and where the command gets that user's password. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -14,7 +14,7 @@ afterAll(async () => {
   await node.stop();
 });
 
-describe("Connecting and authenticating with ferrite user", () => {
+describe("ferrite user, when it connects and authenticates,", () => {
   it("accepts a Unix socket instead of host and port", async () => {
     expect((await node.run(["user", "list", "--unixsocket", node.socketPath])).code).toBe(0);
     const nowhere = join(node.directory, "nothing");
@@ -29,7 +29,7 @@ describe("Connecting and authenticating with ferrite user", () => {
     );
   });
 
-  it("prompts for the password of --user on a terminal, and otherwise explains how to supply it", async () => {
+  it("prompts for the password of --user on a terminal, and without a terminal explains how to supply the password", async () => {
     await node.user(["set", "operator", "reset", "on", "+acl"]);
     await node.user(["passwd", "operator", "--stdin"], { piped: "pw" });
     const prompted = await node.user(["list", "--user", "operator"], { typed: ["pw"] });
@@ -57,7 +57,8 @@ describe("Connecting and authenticating with ferrite user", () => {
     for (const name of ["FERRITE_PASSWORD", "REDISCLI_AUTH"]) {
       expect((await node.user(login, { environment: { [name]: "pw" } })).code).toBe(0);
     }
-    // A compose file's ${FERRITE_PASSWORD:-} leaves an empty variable, and a shell may leave a trailing newline.
+    // Both values occur in practice: `${FERRITE_PASSWORD:-}` in a Compose file yields an empty variable, and a shell may leave a
+    // trailing newline. The CLI must ignore the empty variable and strip the newline.
     const environment = { FERRITE_PASSWORD: "", REDISCLI_AUTH: "pw\n" };
     expect((await node.user(login, { environment })).code).toBe(0);
   });
@@ -71,13 +72,13 @@ describe("Connecting and authenticating with ferrite user", () => {
     ]);
   });
 
-  it("suggests removing the quotes around a wrong password", async () => {
+  it("suggests removing the quotes if a wrong password is enclosed in quotes", async () => {
     const environment = { FERRITE_PASSWORD: '"pw"' };
     const { errors } = await node.user(["list", "--user", "operator"], { environment });
     expect(errors).toMatch(/is wrong, .*in quotes.*: remove the quotes/);
   });
 
-  it("reports that a password was given although the default user has none", async () => {
+  it("reports that the default user has no password if a password is supplied anyway", async () => {
     const environment = { FERRITE_PASSWORD: "pw" };
     expect((await node.user(["list"], { environment })).errors).toContain(
       "the default user has no password on this node",
@@ -92,7 +93,7 @@ describe("Connecting and authenticating with ferrite user", () => {
     );
   });
 
-  it("prompts for the default user's password if it has one", async () => {
+  it("prompts for a password if the default user has a password", async () => {
     await node.user(["passwd", "default", "--stdin"], { piped: "pw" });
     const prompted = await node.user(["list"], { typed: ["pw"] });
     expect([prompted.code, prompted.prompts]).toEqual([
@@ -104,7 +105,7 @@ describe("Connecting and authenticating with ferrite user", () => {
   });
 
   it.each(["list", "show", "set", "passwd", "explain", "delete"])(
-    "%s has its own help",
+    "documents --login-password-file in the help of the subcommand %s",
     async (name) => {
       const { code, printed } = await node.run(["user", name, "--help"]);
       expect(code).toBe(0);

@@ -1,4 +1,4 @@
-/** `ferrite user` against a real node. */
+/** Tests `ferrite user` against a real node. */
 import { writeFileSync } from "node:fs";
 import { connect, createServer, type AddressInfo } from "node:net";
 import { join } from "node:path";
@@ -101,7 +101,7 @@ describe("ferrite user list", () => {
     );
   });
 
-  it("truncates long cells, and shows selectors and expiry if any user has them", async () => {
+  it("truncates long cells, and adds the SELECTORS and EXPIRES columns if any user has selectors or an expiry time", async () => {
     const patterns = Array.from({ length: 20 }, (_, index) => `~pattern${index}:*`);
     await node.user(["set", "long", ...patterns, "(+get ~b)", "(+set ~c)", "expire-in=1000"]);
     const { printed } = await node.user(["list"]);
@@ -111,7 +111,7 @@ describe("ferrite user list", () => {
     await node.user(["delete", "long"]);
   });
 
-  it("--json includes everything except the password hashes", async () => {
+  it("with --json, prints all properties of a user except the password hashes", async () => {
     await node.user(["passwd", "--generate", "listed"]);
     const { printed } = await node.user(["ls", "--json"]);
     const users = JSON.parse(printed.join("\n")) as { name: string }[];
@@ -180,7 +180,7 @@ describe("ferrite user passwd", () => {
     await node.user(["set", "carol", "on"]);
   });
 
-  it("prompts twice on a terminal, without echo", async () => {
+  it("prompts for the new password and a confirmation on a terminal, without printing the password", async () => {
     const result = await node.user(["passwd", "carol"], { typed: ["öne", "öne"] });
     expect(result).toMatchObject({
       code: 0,
@@ -194,14 +194,17 @@ describe("ferrite user passwd", () => {
   it.each([
     [["one", "other"], "ferrite: the passwords do not match"],
     [[""], "ferrite: the password is empty"],
-  ])("changes nothing after %j", async (typed, message) => {
-    await node.user(["passwd", "carol", "--stdin"], { piped: "before" });
-    expect(await node.user(["passwd", "carol"], { typed })).toMatchObject({
-      code: 1,
-      errors: message,
-    });
-    expect(await canLogIn("carol", "before")).toBe(true);
-  });
+  ])(
+    "keeps the old password if the typed passwords differ or are empty: %j",
+    async (typed, message) => {
+      await node.user(["passwd", "carol", "--stdin"], { piped: "before" });
+      expect(await node.user(["passwd", "carol"], { typed })).toMatchObject({
+        code: 1,
+        errors: message,
+      });
+      expect(await canLogIn("carol", "before")).toBe(true);
+    },
+  );
 
   it("reads the password from a file or standard input, and strips the line ending", async () => {
     const file = join(node.directory, "new-password");
@@ -215,7 +218,7 @@ describe("ferrite user passwd", () => {
     expect(await canLogIn("carol", "from stdin")).toBe(false);
   });
 
-  it("--generate prints the new password once, alone on standard output", async () => {
+  it("with --generate, prints only the new password on standard output, or includes that password in the --json output", async () => {
     const { printed, errors } = await node.user(["passwd", "--generate", "carol"]);
     expect(printed).toEqual([expect.stringMatching(/^[0-9a-f]{64}$/)]);
     expect(errors).toBe('The new password of "carol", shown only once:');
@@ -256,7 +259,7 @@ describe("ferrite user passwd", () => {
     expect(await canLogIn("carol", printed[0] ?? "")).toBe(true);
   });
 
-  it("--add keeps the old password valid", async () => {
+  it("with --add, keeps the old password valid", async () => {
     await node.user(["passwd", "carol", "--stdin"], { piped: "old" });
     await node.user(["passwd", "carol", "--stdin", "--add"], { piped: "new" });
     expect([await canLogIn("carol", "old"), await canLogIn("carol", "new")]).toEqual([true, true]);
@@ -280,7 +283,7 @@ describe("ferrite user passwd", () => {
     [["--stdin"], "x".repeat(5000), "standard input contains more than 4096 bytes"],
     [["--password-file", "/nonexistent"], "", "/nonexistent cannot be read"],
     [[], "", "there is no terminal to prompt for the new password"],
-  ])("refuses %j with %j", async (options, piped, message) => {
+  ])("refuses the options %j with the standard input %j", async (options, piped, message) => {
     const result = await node.user(["passwd", "carol", ...options], { piped });
     expect([result.code, result.errors]).toEqual([1, expect.stringContaining(message)]);
   });
@@ -321,7 +324,7 @@ describe("ferrite user explain", () => {
     [["--port", "PORT", "--", "get", "--json"], "--json"],
     [["get", "--port", "PORT", "--", "--"], "--"],
   ])(
-    "separates the CLI's own options in %j from the key %s of the explained command",
+    "given the arguments %j, separates the CLI's options from the explained command, whose key is %s",
     async (words, key) => {
       const args = words.map((word) => word.replace("PORT", node.port));
       const { printed, errors } = await node.run(["user", "explain", "dave", ...args]);
@@ -385,7 +388,7 @@ describe("ferrite user explain", () => {
 });
 
 describe("ferrite user delete", () => {
-  it("deletes the existing users, and reports the missing ones with status 1", async () => {
+  it("deletes the existing users, reports any user that does not exist, and then exits with 1", async () => {
     await node.user(["set", "gone1"]);
     await node.user(["set", "gone2"]);
     expect(await node.user(["delete", "gone1", "never", "gone2", "gone1"])).toMatchObject({
@@ -395,7 +398,7 @@ describe("ferrite user delete", () => {
     });
   });
 
-  it("--ignore-not-found does not fail", async () => {
+  it("with --ignore-not-found, succeeds even if the user does not exist", async () => {
     const { code, printed, errors } = await node.user(["rm", "--ignore-not-found", "--json", "x"]);
     expect([code, errors, JSON.parse(printed.join(""))]).toEqual([
       0,
@@ -404,7 +407,7 @@ describe("ferrite user delete", () => {
     ]);
   });
 
-  it("deletes no user if the default user is among those named", async () => {
+  it("deletes no user if one of the named users is the default user", async () => {
     await node.user(["set", "kept"]);
     expect(await node.user(["delete", "kept", "default"])).toMatchObject({
       code: 1,
@@ -442,7 +445,7 @@ it("a user whose name is not UTF-8 is listed, and can be deleted by the displaye
   expect(await listed()).toEqual([]);
 });
 
-it("no user is deleted if two users have the same displayed name", async () => {
+it("`user delete` deletes no user if one of the given names matches the displayed name of two users", async () => {
   const address = { host: "127.0.0.1", port: Number(node.port) };
   const session = new NodeSession(address, { tls: null, timeoutMs: 60_000 });
   onTestFinished(() => session.close());

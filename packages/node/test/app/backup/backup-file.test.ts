@@ -1,4 +1,4 @@
-/** Reading invalid, forged and corrupt backup files. */
+/** Tests the reading of invalid, forged and corrupt backup files. */
 import { randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
@@ -36,7 +36,7 @@ async function* zeros(megabytes: number): AsyncGenerator<Buffer> {
   }
 }
 
-it("yields no more bytes than the header declares, even if the body decompresses to more", async () => {
+it("reading a backup fails, and yields no more bytes than the header declares, if the body decompresses to a larger size", async () => {
   const written = writeBackup(FACTS, { pieces: zeros(64), secret: null });
   const backup = await openBackup("forged", written);
   let readBytes = 0;
@@ -47,7 +47,7 @@ it("yields no more bytes than the header declares, even if the body decompresses
   expect(readBytes).toBeLessThanOrEqual(FACTS.sizeBytes);
 });
 
-it("rejects a file with a null header as corrupt", async () => {
+it("a backup file whose JSON header is `null` is rejected as corrupt", async () => {
   const length = Buffer.from([4, 0, 0, 0]);
   const pieces = async function* (): AsyncGenerator<Buffer> {
     yield await Promise.resolve(Buffer.concat([BACKUP_MAGIC, length, Buffer.from("null")]));
@@ -55,7 +55,7 @@ it("rejects a file with a null header as corrupt", async () => {
   await expect(openBackup("empty", pieces())).rejects.toMatchObject({ code: "DAMAGED" });
 });
 
-it("passes on a read error instead of reporting a wrong file type", async () => {
+it("opening a backup passes on a read error of the backup store, instead of reporting that the file is not a backup", async () => {
   const failure = new Error("the store does not answer");
   const pieces = async function* (): AsyncGenerator<Buffer> {
     yield await Promise.reject<Buffer>(failure);
@@ -63,49 +63,55 @@ it("passes on a read error instead of reporting a wrong file type", async () => 
   await expect(openBackup("away", pieces())).rejects.toBe(failure);
 });
 
-describe.each([null, "a key"])("a file of blocks whose encryption secret is %j", (secret) => {
-  const BLOCKS = 200;
-  const random = randomBytes(BLOCKS * BLOCK_BYTES);
+describe.each([null, "a key"])(
+  "reading a corrupt backup file that stores each block of data in a separate frame (encryption secret: %j)",
+  (secret) => {
+    const BLOCKS = 200;
+    const random = randomBytes(BLOCKS * BLOCK_BYTES);
 
-  /** Returns the numbers of the unreadable blocks, and checks that all others are intact. */
-  async function lostBlocks(body: Buffer, change: (file: Buffer) => Buffer): Promise<number[]> {
-    const facts: BackupFacts = { ...FACTS, kind: "segment", sizeBytes: body.length };
-    const file = await buffer(writeBackup(facts, { pieces: Readable.from([body]), secret }));
-    const backup = await openBackup("blocks", Readable.from([change(file)]));
-    const holes: Hole[] = [];
-    const read = await buffer(backup.body(secret, (hole) => holes.push(hole)));
-    const expected = Buffer.from(body);
-    for (const { startBytes, endBytes } of holes) expected.fill(0, startBytes, endBytes);
-    expect(read.equals(expected)).toBe(true);
-    return holes.map(({ startBytes }) => startBytes / BLOCK_BYTES);
-  }
-
-  it("loses only one block if a bit is flipped in a frame's length, tag or contents", async () => {
-    for (const offset of [0, 1, 2, 3, 10, 100]) {
-      const lost = await lostBlocks(random, (file) => {
-        file[BACKUP_MAGIC.length + 4 + file.readUInt32LE(BACKUP_MAGIC.length) + offset] ^= 0x80;
-        return file;
-      });
-      expect(lost).toEqual([0]);
+    /**
+     * Writes `body` to a backup file, corrupts the file with `change`, and reads it back. Returns the numbers of the unreadable
+     * blocks, and checks that all other blocks are intact.
+     */
+    async function lostBlocks(body: Buffer, change: (file: Buffer) => Buffer): Promise<number[]> {
+      const facts: BackupFacts = { ...FACTS, kind: "segment", sizeBytes: body.length };
+      const file = await buffer(writeBackup(facts, { pieces: Readable.from([body]), secret }));
+      const backup = await openBackup("blocks", Readable.from([change(file)]));
+      const holes: Hole[] = [];
+      const read = await buffer(backup.body(secret, (hole) => holes.push(hole)));
+      const expected = Buffer.from(body);
+      for (const { startBytes, endBytes } of holes) expected.fill(0, startBytes, endBytes);
+      expect(read.equals(expected)).toBe(true);
+      return holes.map(({ startBytes }) => startBytes / BLOCK_BYTES);
     }
-  });
 
-  it("loses only the blocks that a zeroed range overlaps", async () => {
-    const lost = await lostBlocks(random, (file) => file.fill(0, 100_000, 100_000 + 65_536));
-    expect(lost).toEqual([6, 7, 8, 9, 10]);
-  });
+    it("loses only one block if a bit is flipped in a frame's length, tag or contents", async () => {
+      for (const offset of [0, 1, 2, 3, 10, 100]) {
+        const lost = await lostBlocks(random, (file) => {
+          file[BACKUP_MAGIC.length + 4 + file.readUInt32LE(BACKUP_MAGIC.length) + offset] ^= 0x80;
+          return file;
+        });
+        expect(lost).toEqual([0]);
+      }
+    });
 
-  it("finds the next intact frame after a corrupt range that spans many small frames", async () => {
-    const body = Buffer.alloc(BLOCKS * BLOCK_BYTES, "a");
-    const lost = await lostBlocks(body, (file) => file.fill(0, 2000, 4000));
-    expect(lost.length).toBeGreaterThan(10);
-    expect(lost).not.toContain(BLOCKS - 1);
-  });
+    it("loses only the blocks that a zeroed range overlaps", async () => {
+      const lost = await lostBlocks(random, (file) => file.fill(0, 100_000, 100_000 + 65_536));
+      expect(lost).toEqual([6, 7, 8, 9, 10]);
+    });
 
-  it("loses all remaining blocks after a truncation, or after a corrupt range that is longer than the search for the next frame", async () => {
-    const rest = Array.from({ length: BLOCKS - 6 }, (_, at) => 6 + at);
-    expect(await lostBlocks(random, (file) => file.subarray(0, 100_000))).toEqual(rest);
-    const zeroed = (file: Buffer): Buffer => file.fill(0, 100_000, 100_000 + SEARCH_BYTES_MAX);
-    expect(await lostBlocks(random, zeroed)).toEqual(rest);
-  });
-});
+    it("finds the next intact frame after a corrupt range that spans many small frames", async () => {
+      const body = Buffer.alloc(BLOCKS * BLOCK_BYTES, "a");
+      const lost = await lostBlocks(body, (file) => file.fill(0, 2000, 4000));
+      expect(lost.length).toBeGreaterThan(10);
+      expect(lost).not.toContain(BLOCKS - 1);
+    });
+
+    it("loses all remaining blocks after a truncation, or after a corrupt range that is too long for the search for the next frame (SEARCH_BYTES_MAX)", async () => {
+      const rest = Array.from({ length: BLOCKS - 6 }, (_, at) => 6 + at);
+      expect(await lostBlocks(random, (file) => file.subarray(0, 100_000))).toEqual(rest);
+      const zeroed = (file: Buffer): Buffer => file.fill(0, 100_000, 100_000 + SEARCH_BYTES_MAX);
+      expect(await lostBlocks(random, zeroed)).toEqual(rest);
+    });
+  },
+);

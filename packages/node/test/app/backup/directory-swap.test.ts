@@ -7,7 +7,10 @@ import { finishSwap } from "../../../src/app/backup/recover-survivor.ts";
 import { isHalfRecovered } from "../../../src/app/startup/identity/identity.ts";
 
 const PARTS = ["genesis.json", "identity.json", "log", "snapshots", "votes"];
-/** A swap renames each part twice (the old copy out, the new copy in), and moves the `repair` directory aside once. */
+/**
+ * Swapping in the recovered data renames each item of PARTS twice (the old copy out, the new copy in), and moves the `repair`
+ * directory aside once.
+ */
 const RENAMES = 2 * PARTS.length + 1;
 
 class CrashingFileSystem extends NodeFileSystem {
@@ -34,7 +37,7 @@ function filesIn(directory: string): readonly string[] {
 }
 
 it.each(Array.from({ length: RENAMES }, (_, count) => count))(
-  "resumes the swap of a recovered data directory after a crash that followed %i renames",
+  "replacing a data directory's contents with recovered data resumes correctly after a crash that followed %i renames",
   (count) => {
     const directory = mkdtempSync(join(tmpdir(), "ferrite-exchange-"));
     onTestFinished(() => rmSync(directory, { recursive: true }));
@@ -54,7 +57,7 @@ it.each(Array.from({ length: RENAMES }, (_, count) => count))(
 );
 
 it.each(Array.from({ length: 2 * PARTS.length + 1 }, (_, count) => count))(
-  "keeps cold segments that exist only in the recovered directory when the swap resumes after %i renames",
+  "the `cold` folder (values stored on disk) that exists only in the recovered data is kept when the replacement resumes after %i renames",
   (count) => {
     const directory = mkdtempSync(join(tmpdir(), "ferrite-exchange-"));
     onTestFinished(() => rmSync(directory, { recursive: true }));

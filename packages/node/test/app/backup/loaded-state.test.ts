@@ -39,13 +39,13 @@ function raise(machine: StateMachine): void {
   );
 }
 
-/** Runs a write and returns its reply. */
+/** Applies a write command to the state machine as one log entry, and returns the reply. */
 function run(machine: StateMachine, ...words: readonly string[]): string {
   const builder = new BatchBuilder(BatchKind.Commands);
   const bytes = Buffer.from(request(...words));
   builder.add(bytes, 0, bytes.length, 0);
   const index = machine.appliedIndex + 1;
-  // Each write has a new incarnation, so that its sequence number can always be 1.
+  // Each write claims to come from a new run (incarnation) of the node, so that sequence number 1 is never taken for a duplicate.
   const data = builder.seal({ nodeBytes: NODE, incarnation: index, sequence: 1, aclRevision: 0 });
   stamp(data, { timeMs: TIME_MS, seed: index });
   const reply = new RespReply();
@@ -70,7 +70,7 @@ function run(machine: StateMachine, ...words: readonly string[]): string {
   return reply.takePending().toString();
 }
 
-it("finds the members of large collections that were loaded from another cluster", async () => {
+it("the members of large sets, hashes and sorted sets can still be looked up after a snapshot is loaded into a cluster with a different ID", async () => {
   const members = Array.from({ length: 1000 }, (_, at) => `member ${at}`);
   const source = emptyState(OLD_CLUSTER, CONFIGURATION);
   raise(source);

@@ -7,7 +7,7 @@ import { OfflineSegments } from "../../../src/app/backup/offline-segments.ts";
 
 const VALUE = "secret".repeat(100);
 
-/** Two keys whose values are on disk, each in its own segment file. */
+/** Builds a keyspace with two keys whose values have been moved to disk, each into a separate temporary segment file. */
 function prepared() {
   const parent = mkdtempSync(join(tmpdir(), "ferrite-offline-"));
   onTestFinished(() => rmSync(parent, { recursive: true }));
@@ -25,7 +25,7 @@ function prepared() {
   return { parent, segments, keyspace, refs, files };
 }
 
-it("encrypts temporary segment files, and deletes them once they are unused", async () => {
+it("OfflineSegments encrypts its temporary segment files, and deletes a file once no key uses that file", async () => {
   const { parent, segments, keyspace, refs, files } = prepared();
   expect(files().map((bytes) => bytes.includes("secret"))).toEqual([false, false]);
   keyspace.remove(Buffer.from("a"), 0, 1, 0);
@@ -36,7 +36,7 @@ it("encrypts temporary segment files, and deletes them once they are unused", as
   expect(readdirSync(parent)).toEqual([]);
 });
 
-it("never returns a value that fails its checksum", () => {
+it("OfflineSegments throws instead of returning a value that fails its checksum", () => {
   const { segments, keyspace, refs } = prepared();
   const place = keyspace.cold.placeOf(refs[0])!;
   expect(() => segments.read({ ...place, checksum: place.checksum + 1 })).toThrow(

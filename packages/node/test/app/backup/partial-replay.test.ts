@@ -35,7 +35,10 @@ function command(...words: readonly string[]): Buffer {
 
 const append = (text: string): Buffer => command("APPEND", "key", text);
 
-/** Builds an entry with a timestamp of `index` seconds, from a node that has just started. */
+/**
+ * Builds a log entry with a timestamp of `index` seconds. Each entry claims a new run (incarnation) of the node, so that its
+ * sequence number can always be 1.
+ */
 function batch(index: number, records: readonly Buffer[], userId = 0): Entry {
   const builder = new BatchBuilder(BatchKind.Commands);
   for (const record of records) builder.add(record, 0, record.length, userId);
@@ -69,7 +72,7 @@ it.each([
   [3, 3, "abcd", 1],
   [4, 1, "abcde", 0],
 ])(
-  "a replay that stops before entry %i, command %i leaves the value %s and reports %i later writes",
+  "a log replay that stops before log entry %i, command %i leaves the key's value at %s and counts %i later writes",
   (index, at, value, behind) => {
     const place = { index, command: at };
     const machine = emptyState(CLUSTER, CONFIGURATION);
@@ -93,11 +96,14 @@ it.each([
   [[], 1, 1, "after its snapshot, this data directory has no entries, not 1"],
   [LOG, 3, 4, "entry 3 has no command 4: it has 3"],
   [LOG, 2, 1, "entry 2 has no command 1: it has 0"],
-])("rejects a log position that does not exist (%#)", (entries, index, at, message) => {
-  expect(() => entriesBefore(entries, { index, command: at })).toThrow(message);
-});
+])(
+  "a log replay refuses to stop at an entry or command that is not in the log (case %#)",
+  (entries, index, at, message) => {
+    expect(() => entriesBefore(entries, { index, command: at })).toThrow(message);
+  },
+);
 
-it("reports a command that throws with its index, and applies the later commands", () => {
+it("a log replay reports a command that throws, with the command's log index, and applies the later commands", () => {
   vi.spyOn(incr, "run").mockImplementation(() => {
     throw new TypeError("planted\n\u001B[2J");
   });
@@ -125,19 +131,22 @@ it.each([
   ["exec", transaction(append("secret"))],
   [null, encodeInternalWrite(InternalWrite.RaiseLevel, ["secret"])],
   [null, command("secret")],
-])("reports a command's name (%s), but none of its arguments", (name, record) => {
-  const { users } = emptyState(CLUSTER, CONFIGURATION);
-  const rest = restOfLog(
-    [batch(1, [record], 7)],
-    { index: 1, command: 1 },
-    { users, table: createCommandTable() },
-  );
-  expect(rest).toMatchObject({ name, user: null });
-  expect(JSON.stringify(rest)).not.toContain("secret");
-});
+])(
+  "the report of where a log replay stopped gives the command's name (%s), but none of the command's arguments",
+  (name, record) => {
+    const { users } = emptyState(CLUSTER, CONFIGURATION);
+    const rest = restOfLog(
+      [batch(1, [record], 7)],
+      { index: 1, command: 1 },
+      { users, table: createCommandTable() },
+    );
+    expect(rest).toMatchObject({ name, user: null });
+    expect(JSON.stringify(rest)).not.toContain("secret");
+  },
+);
 
-describe("A command that takes too long", () => {
-  /** The timeout is longer than any stall of a busy test machine. */
+describe("The search for a command that hangs a log replay", () => {
+  /** Longer than any stall of a busy test machine, so that a fast command is never mistaken for a slow one. */
   const TIMEOUT_MS = 3000;
   const sleep = (durationMs: number): Buffer => command("SLEEP", `${durationMs}`);
 
@@ -163,7 +172,7 @@ describe("A command that takes too long", () => {
     });
   }
 
-  it("is identified in the middle of an entry, although the commands before it together also exceed the timeout", () => {
+  it("finds the hanging command in the middle of a log entry, and does not blame earlier commands that exceed the timeout only in total", () => {
     const slowish = Array.from({ length: 8 }, () => sleep(TIMEOUT_MS / 7));
     const entries = [...LOG, batch(6, [...slowish, append("g"), sleep(Infinity), append("h")])];
     const machine = machineThatSleeps();
@@ -174,7 +183,7 @@ describe("A command that takes too long", () => {
     expect(valueIn(machine)).toBe("abcdefg");
   });
 
-  it("is not reported if all commands are fast", () => {
+  it("finds nothing and applies the whole log if all commands are fast", () => {
     const machine = machineThatSleeps();
     expect(findSlowCommand(machine, LOG, 60_000, expect.unreachable)).toBeNull();
     expect([machine.appliedIndex, valueIn(machine)]).toEqual([5, "abcdef"]);

@@ -26,7 +26,7 @@ function part(id: number, changes: object = {}, aclRevision = 5): ShardFacts {
   };
 }
 
-it("accepts a set of shard snapshots if none has a newer slot map than the first shard's snapshot", () => {
+it("a set of shard snapshots is accepted even if another shard has an older slot map and older users than the first shard", () => {
   const older = { map: { ...MAP, revision: 6 }, incoming: { moveId: 2, phase: "owned" } };
   expect(shardSetProblem([part(0), part(1, older, 4)])).toBeNull();
 });
@@ -44,7 +44,7 @@ it.each<[string, ShardFacts[]]>([
   ["shard 1 has changes", [part(0), part(1, { definitionsRevision: 3 })]],
   ["shard 1 has changes", [part(0), part(1, { map: { ...MAP, revision: 8 } })]],
   ["shard 1 has changes", [part(0), part(1, { outgoing: { moveId: 3, phase: "failed" } })]],
-])("refuses an invalid set of shard snapshots: %s (%#)", (problem, parts) => {
+])('a set of shard snapshots is refused with the problem "%s" (case %#)', (problem, parts) => {
   expect(shardSetProblem(parts)).toContain(problem);
 });
 

@@ -43,7 +43,7 @@ async function read(bytes: Buffer, pieceBytes: number): Promise<readonly object[
   return keys.toSorted((one, other) => one.name.compare(other.name));
 }
 
-it("reads the keys of a state in chunks of any size, and rejects a truncated state", async () => {
+it("readStateKeys reads the keys of a snapshot that arrives in chunks of any size, and rejects a truncated snapshot", async () => {
   const bytes = state();
   for (let pieceBytes = 1; pieceBytes <= bytes.length; pieceBytes++) {
     expect(await read(bytes, pieceBytes)).toMatchObject([

@@ -48,7 +48,7 @@ function prepared(ports: Partial<RdbDownloadPorts> = {}, waitingBytes = 0) {
   return { download, end, text: () => Buffer.concat(sent).toString("latin1") };
 }
 
-it("serves one download at a time", async () => {
+it("RdbSender serves only one RDB download at a time", async () => {
   const { download, text } = prepared();
   const first = download();
   await expect(download()).rejects.toThrow("already sending");
@@ -57,14 +57,14 @@ it("serves one download at a time", async () => {
   await expect(download()).resolves.toBeUndefined();
 });
 
-it("sends the length first to a client that does not support EOF markers", async () => {
+it("RdbSender sends the file's length first to a client that does not support EOF markers", async () => {
   const { download, text } = prepared();
   await download(true, false);
   const [, length, file] = /^\$(\d+)\r\n(REDIS00.*)$/s.exec(text())!;
   expect(file).toHaveLength(Number(length));
 });
 
-it("refuses a download if memory is short, and releases the snapshot", async () => {
+it("RdbSender refuses a download if there is too little free memory, and releases the snapshot", async () => {
   const { download, end, text } = prepared({ freeMemoryBytes: () => STATE.length });
   await expect(download()).rejects.toThrow(/^OOM .*ferrite export/);
   expect([text(), end.mock.calls.length]).toEqual(["", 1]);
@@ -74,7 +74,7 @@ it.each([
   ["stopped reading", Infinity, true],
   ["lost its permission", 0, false],
 ])(
-  "fails without the final EOF marker if the client has %s",
+  "an RDB download fails without the final EOF marker if the client has %s",
   async (cause, waitingBytes, isWanted) => {
     const { download, text } = prepared({ stallMsMax: 10 }, waitingBytes);
     await expect(download(isWanted)).rejects.toThrow(cause);

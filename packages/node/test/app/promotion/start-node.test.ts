@@ -10,7 +10,7 @@ import { startNode } from "../../../src/app/promotion/start-node.ts";
 import { storeOrder } from "../../../src/app/startup/identity/promotion-files.ts";
 import { parseConfig } from "../../../src/config/index.ts";
 
-it("the source node of a promotion reports its recovery as startup progress, and keeps the plan's region while a node is missing", async () => {
+it("a standby node that starts the promoted cluster reports the promotion as startup progress, takes the plan's region, and refuses a region change while a planned node is missing", async () => {
   const directory = mkdtempSync(join(tmpdir(), "ferrite-promoted-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const given = {
@@ -47,7 +47,7 @@ it("the source node of a promotion reports its recovery as startup progress, and
   expect(String(await once(socket, "data"))).toContain("takes part in a standby's promotion");
 });
 
-it("a rehearsal and a later real promotion of the same region start different cluster lineages", () => {
+it("a rehearsed promotion and a later real promotion of the same region get different lineage IDs, so that their shards do not accept each other", () => {
   const lineageOf = (id: string) =>
     newLineage("old", { id, region: "west", without: [], shards: [] });
   expect(lineageOf("rehearsal")).not.toBe(lineageOf("disaster"));

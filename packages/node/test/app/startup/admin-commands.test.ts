@@ -1,4 +1,4 @@
-/** SAVE, SHUTDOWN and other commands that act on the node itself, on a running node. */
+/** Tests SAVE, SHUTDOWN and other administrative commands against a running node. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -67,7 +67,7 @@ it("SAVE writes a snapshot before it replies, BGSAVE writes one soon after it re
   expect(await client.ask("DEBUG", "RELOAD")).toBe("+OK\r\n");
 });
 
-it("SLOWLOG records a blocking command when it replies, without the time it was blocked", async () => {
+it("SLOWLOG records a blocking command only once the command replies, and excludes the time spent blocked", async () => {
   await start({ "slowlog-log-slower-than": "0" });
   const waiting = await connect();
   const id = (await waiting.ask("CLIENT", "ID")).slice(1, -2);
@@ -121,7 +121,7 @@ it("ROLE, SLOWLOG, command statistics and LATENCY report real values", async () 
   expect(slowestMs).toBeLessThanOrEqual(tookMs);
 });
 
-it("MONITOR shows a script before its commands, and EXEC after the transaction's commands", async () => {
+it("MONITOR shows an EVAL before the commands that its script runs, and an EXEC after the commands of its transaction", async () => {
   await start();
   const monitor = await connect();
   await monitor.ask("MONITOR");
@@ -164,7 +164,7 @@ it("MONITOR shows the database that a script has selected", async () => {
   monitor.destroy();
 });
 
-it("DEBUG does not change the selected database of its transaction", async () => {
+it("a DEBUG command inside MULTI does not change the selected database for the commands after it", async () => {
   await start();
   for (const debug of ["DEBUG DIGEST", "DEBUG DIGEST-VALUE k", "DEBUG OBJECT k"]) {
     for (const request of ["SELECT 3", "SET k v", "MULTI", debug, "SET after 1", "EXEC"]) {
@@ -178,7 +178,7 @@ it("expired keys are not deleted after DEBUG SET-ACTIVE-EXPIRE 0", async () => {
   await start();
   await client.ask("DEBUG", "SET-ACTIVE-EXPIRE", "0");
   await client.ask("SET", "k", "v", "PX", "1");
-  // Longer than the interval of active expiry.
+  // Wait longer than the interval of active expiry, which would delete the key if it were still enabled.
   await new Promise((resolve) => setTimeout(resolve, 250));
   expect(await client.ask("EXISTS", "k")).toBe(":0\r\n");
   expect(await client.ask("DBSIZE")).toBe(":1\r\n");

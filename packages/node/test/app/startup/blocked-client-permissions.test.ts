@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { clientsOfLoneNode } from "./lone-node.ts";
 
-it("XREAD BLOCK is refused if the permission was revoked while it was blocked, and served otherwise", async () => {
+it("a blocked XREAD gets NOPERM if its user loses access to the key while waiting, and gets the data otherwise", async () => {
   const [admin, bob, eve] = await clientsOfLoneNode(3);
   for (const name of ["bob", "eve"]) {
     expect(await admin.ask("ACL", "SETUSER", name, "on", "nopass", "~s", "+xread")).toBe("+OK\r\n");

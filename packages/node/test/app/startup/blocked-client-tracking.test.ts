@@ -1,8 +1,8 @@
-/** Client-side caching invalidations for blocked clients. */
+/** Tests the invalidation messages of client-side caching for blocked clients. */
 import { expect, it } from "vitest";
 import { clientsOfLoneNode } from "./lone-node.ts";
 
-it("a blocked client gets the invalidation of its tracked key before its reply", async () => {
+it("a blocked client gets the invalidation message for a tracked key before the reply to its blocking command", async () => {
   const [writer, reader, taker] = await clientsOfLoneNode(3);
   for (const client of [reader, taker]) {
     await client.ask("HELLO", "3");

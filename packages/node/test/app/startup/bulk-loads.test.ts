@@ -4,7 +4,7 @@ import { clientsOfLoneNode } from "./lone-node.ts";
 
 const WRITES = 200;
 
-it("throttles pipelines that together exceed proposal-queue-bytes, and refuses no write", async () => {
+it("a node refuses no write when several pipelines together exceed proposal-queue-bytes", async () => {
   const clients = await clientsOfLoneNode(6, { "proposal-queue-bytes": "1mb" });
   expect(await clients[0].ask("SET", "ready", "1")).toBe("+OK\r\n");
   const pipeline = request("SET", "k", "x".repeat(10_000)).repeat(WRITES);

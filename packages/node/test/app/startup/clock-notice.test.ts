@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { CLOCK_OFFSET_MS_MAX } from "../../../src/cluster/replica/clocks/majority-clock.ts";
 import { ClockNotice } from "../../../src/app/startup/log-notices.ts";
 
-it("logs a clock difference once per direction, and logs once that the clocks agree again", () => {
+it("a node logs once that its clock is behind the cluster's time, once that its clock is ahead, and once that the two agree again", () => {
   const lines: unknown[] = [];
   const note = (...words: readonly unknown[]): void => void lines.push(words[1]);
   const notice = new ClockNotice({ warn: note, info: note });

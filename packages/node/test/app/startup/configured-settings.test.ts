@@ -1,4 +1,4 @@
-/** How the configuration of a single running node changes the cluster-wide settings and users at each start. */
+/** Tests how edits to a single node's configuration file change the cluster-wide settings and users at the next start. */
 import { createHash } from "node:crypto";
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -29,7 +29,7 @@ async function start(...lines: readonly string[]): Promise<void> {
   client?.destroy();
   await node?.stop();
   const path = join(directory, "redis.conf");
-  // A disk stall would log a warning that has nothing to do with settings.
+  // Turn off disk stall detection, because a stall on a busy machine would log a warning that these tests do not expect.
   const quiet = "disk-stall-timeout-ms 0";
   const ports = [
     "port auto",
@@ -47,7 +47,7 @@ async function start(...lines: readonly string[]): Promise<void> {
   client = await RawClient.connect(Number(node.addresses.resp[0].split(":").at(-1)));
 }
 
-/** The warnings, without those about event loop stalls on a busy machine. */
+/** Returns the logged warnings, except event loop stall warnings, which a busy machine can cause at any time. */
 function aboutSettings(): readonly string[] {
   return warnings.filter((text) => !text.startsWith("the event loop stalled"));
 }
@@ -75,7 +75,7 @@ function writeAclFile(users: Record<string, string>): string {
   return `aclfile ${path}`;
 }
 
-it("keeps a value from CONFIG SET while the configuration is unchanged, and reports the difference", async () => {
+it("a restart with an unchanged configuration file keeps a value from CONFIG SET, and warns that the value differs from the file", async () => {
   const lines = ["hash-max-ziplist-entries 7", "maxmemory-policy allkeys-lru"];
   await start(...lines);
   expect(await setting("hash-max-listpack-entries")).toBe("7");
@@ -97,7 +97,7 @@ it("keeps a value from CONFIG SET while the configuration is unchanged, and repo
   );
 });
 
-it("applies only the settings that were changed, added or removed in the configuration since the last start", async () => {
+it("a restart applies only the settings that were changed, added or removed in the configuration file since the last start", async () => {
   await start("hash-max-listpack-entries 7", "set-max-intset-entries 9");
   await client.ask(
     "CONFIG",
@@ -124,7 +124,7 @@ it("applies only the settings that were changed, added or removed in the configu
   expect(aboutSettings()).toEqual([]);
 });
 
-it("applies a changed requirepass once, never stores it, and keeps it when the line is removed", async () => {
+it("a changed requirepass line is applied at one restart only and is not recorded in plain text, and removing the line does not remove the password", async () => {
   const all = ["leaked", "replaced", "rotated"];
   await start("requirepass leaked");
   await start("requirepass replaced");
@@ -140,7 +140,7 @@ it("applies a changed requirepass once, never stores it, and keeps it when the l
 });
 
 it.each([true, false])(
-  "enforces a password that is added to the configuration later (last start recorded: %s)",
+  "a restart enforces a requirepass that was added to the configuration file (the record of the last start, applied-config.json, exists: %s)",
   async (isRecorded) => {
     await start();
     await client.ask("ACL", "SETUSER", "other");
@@ -152,7 +152,7 @@ it.each([true, false])(
   },
 );
 
-it("does not bring back an old password on a node that has no record of its last start", async () => {
+it("a restart without applied-config.json, the record of the last start, does not restore the file's old password after CONFIG SET has changed the password", async () => {
   await start("requirepass leaked");
   await client.ask("AUTH", "leaked");
   await client.ask("CONFIG", "SET", "requirepass", "rotated");
@@ -168,19 +168,22 @@ it.each([
       Object.entries(users).map(([name, password]) => `user ${name} on >${password} ~* +@all`),
   ],
   ["aclfile", (users: Record<string, string>) => [writeAclFile(users)]],
-])("applies only the users that were changed, added or removed in %s", async (_name, lines) => {
-  await start(...lines({ edited: "old", removed: "old", rotated: "old" }));
-  await client.ask("ACL", "SETUSER", "rotated", "resetpass", ">new");
-  await client.ask("ACL", "SETUSER", "created", "on", ">new");
-  await start(...lines({ edited: "new", added: "new", rotated: "old" }));
-  for (const user of ["edited", "added", "rotated", "created"])
-    expect(await validPasswords(user, "old", "new"), user).toEqual(["new"]);
-  expect(await validPasswords("removed", "old")).toEqual([]);
-  await start();
-  expect(await validPasswords("edited", "new")).toEqual(["new"]);
-});
+])(
+  "a restart applies only the user definitions that were changed, added or removed in the %s",
+  async (_name, lines) => {
+    await start(...lines({ edited: "old", removed: "old", rotated: "old" }));
+    await client.ask("ACL", "SETUSER", "rotated", "resetpass", ">new");
+    await client.ask("ACL", "SETUSER", "created", "on", ">new");
+    await start(...lines({ edited: "new", added: "new", rotated: "old" }));
+    for (const user of ["edited", "added", "rotated", "created"])
+      expect(await validPasswords(user, "old", "new"), user).toEqual(["new"]);
+    expect(await validPasswords("removed", "old")).toEqual([]);
+    await start();
+    expect(await validPasswords("edited", "new")).toEqual(["new"]);
+  },
+);
 
-it("reports no difference between the aclfile and the cluster's users after it has applied an edit of the file", async () => {
+it("a restart that applies an edited aclfile does not warn that the file differs from the cluster's users", async () => {
   await start(writeAclFile({ edited: "old" }));
   await start(writeAclFile({ edited: "new", added: "new" }));
   await client.ask("AUTH", "added", "new");
@@ -189,7 +192,7 @@ it("reports no difference between the aclfile and the cluster's users after it h
 });
 
 it.each(["SAVE", "LOAD"])(
-  "does not bring back a deleted user from the file of an earlier ACL %s",
+  "a restart does not restore a user that was deleted after ACL %s, although the aclfile still lists that user",
   async (command) => {
     const line = writeAclFile({});
     await start(line);
@@ -202,7 +205,7 @@ it.each(["SAVE", "LOAD"])(
   },
 );
 
-it("recognizes an unchanged configuration from an applied-config.json of format 1", async () => {
+it("a restart applies nothing if an applied-config.json in format 1 shows that the configuration file is unchanged", async () => {
   await start("requirepass rotated");
   const recorded = join(import.meta.dirname, "recorded-applied-config.json");
   copyFileSync(recorded, join(directory, "data/applied-config.json"));

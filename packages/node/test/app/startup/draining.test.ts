@@ -1,4 +1,4 @@
-/** A leader that shuts down first transfers leadership, if it can (O10). */
+/** Before a leader shuts down, it transfers leadership if another node can take over (O10). */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import type { Replica } from "../../../src/cluster/replica/replica.ts";
 import { Draining } from "../../../src/app/startup/shutdown/draining.ts";

@@ -30,7 +30,7 @@ describe("a node whose event loop stalls", () => {
     expect(JSON.stringify(node.lines)).toContain("on this node's own work");
   });
 
-  it("attributes a stall to the operating system if the process used little CPU time during it, however busy it was before", () => {
+  it("blames the operating system if the process used little CPU time during the stall, even if the process was busy before the stall", () => {
     const node = watched();
     for (let tick = 0; tick < 100; tick++) node.ring(0, 10);
     node.ring(400, 10);
@@ -38,7 +38,7 @@ describe("a node whose event loop stalls", () => {
     expect(JSON.stringify(node.lines)).toContain("the operating system did not run the process");
   });
 
-  it("logs each cause once in ten seconds, with the number of suppressed warnings", () => {
+  it("logs each cause of stalls at most once in ten seconds, with the number of suppressed warnings", () => {
     const node = watched();
     for (let count = 0; count < 11; count++) node.ring(1000, 1000);
     node.ring(1000, 0);

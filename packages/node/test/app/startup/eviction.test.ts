@@ -1,4 +1,4 @@
-/** Eviction as clients see it, on a running node with little memory. */
+/** Tests eviction from a client's point of view, on a running node with a small maxmemory. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -40,7 +40,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-/** Sends the writes in one pipeline, and returns the replies that are not OK. */
+/** Sends `count` SET commands in one pipeline, and returns the replies that are not OK. */
 async function write(from: number, count: number): Promise<readonly string[]> {
   const writes = Array.from({ length: count }, (_, at) =>
     request("SET", `key:${from + at}`, VALUE),
@@ -56,9 +56,9 @@ async function evictedKeys(): Promise<number> {
   return Number(/evicted_keys:(\d+)/.exec(text)?.[1]);
 }
 
-it("accepts all writes under an allkeys policy, and stays within maxmemory", async () => {
+it("a node with an allkeys policy accepts all writes, and evicts keys until its data is below maxmemory", async () => {
   expect(await write(0, 8_000)).toEqual([]);
-  // Eviction continues after the last writes are acknowledged.
+  // Wait for the data to shrink, because eviction continues after the last writes are acknowledged.
   const { keyspace } = node.replica;
   await until(() => keyspace.dataBytes <= (4 - 1 / 8) * MEBIBYTE);
   expect(keyspace.size).toBeGreaterThan(2500);
@@ -70,7 +70,7 @@ it("accepts all writes under an allkeys policy, and stays within maxmemory", asy
   );
 });
 
-it("counts only TOUCH as an access after CLIENT NO-TOUCH", async () => {
+it("after CLIENT NO-TOUCH ON, TOUCH raises a key's LFU counter but GET does not", async () => {
   const frequency = (): Promise<string> => client.ask("OBJECT", "FREQ", "key");
   await client.ask("SET", "key", "1");
   expect(await client.ask("CLIENT", "NO-TOUCH", "ON")).toBe("+OK\r\n");
@@ -85,10 +85,10 @@ it("counts only TOUCH as an access after CLIENT NO-TOUCH", async () => {
   expect(await client.ask("OBJECT", "FREQ", "other")).toBe(":6\r\n");
 });
 
-it("replies OOM while no key can be evicted, and accepts writes again once some keys are evictable", async () => {
+it("a full node replies OOM while its policy allows no key to be evicted, and accepts writes again after a change to an allkeys policy", async () => {
   expect(await client.ask("CONFIG", "SET", "maxmemory-policy", "volatile-lru")).toBe("+OK\r\n");
   const refused = new Set(await write(0, 8_000));
-  // Writes that are in flight when the limit is reached still succeed.
+  // Writes that are in flight when the limit is reached still succeed, so a few more writes may be needed to get an OOM reply.
   for (let at = 0; refused.size === 0 && at < 3; at++) {
     for (const reply of await write(20_000 + at, 1)) refused.add(reply);
   }

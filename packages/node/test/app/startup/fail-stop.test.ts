@@ -19,7 +19,7 @@ function faultyReplica(): { reported: string[]; events: Parameters<FailStop["eve
   };
 }
 
-/** A log that holds back its completion callbacks. */
+/** A fake Raft log writer that collects its completion callbacks in `answers`, so that the test decides when each write completes. */
 function slowLog(): { answers: (() => void)[]; writer: LogWriter } {
   const answers: (() => void)[] = [];
   return {
@@ -34,8 +34,8 @@ function slowLog(): { answers: (() => void)[]; writer: LogWriter } {
   };
 }
 
-describe("a call into the replica that throws", () => {
-  it("does not throw to the caller, and is reported once", () => {
+describe("the FailStop guard around calls into the replica", () => {
+  it("catches an exception instead of passing it to the caller, and reports the failure only once", () => {
     const failures: Error[] = [];
     const failStop = new FailStop((error) => failures.push(error));
     const { events } = faultyReplica();
@@ -46,7 +46,7 @@ describe("a call into the replica that throws", () => {
     expect(failures).toEqual([DEFECT]);
   });
 
-  it("blocks all later calls into the replica from the network, timers and disk", () => {
+  it("blocks all further calls from the network, timers and disk once one call has thrown", () => {
     const failStop = new FailStop(() => undefined);
     const { reported, events } = faultyReplica();
     const { answers, writer } = slowLog();
@@ -65,7 +65,7 @@ describe("a call into the replica that throws", () => {
     expect(reported).toEqual(["connected a", "durable"]);
   });
 
-  it("a guarded call that does not throw runs normally", () => {
+  it("runs calls normally while none of them throws", () => {
     const failures: Error[] = [];
     const failStop = new FailStop((error) => failures.push(error));
     const calls: number[] = [];

@@ -1,4 +1,7 @@
-/** A running node with a keyspace small enough to fill. Writes are refused with OOM before apply can run out of space. */
+/**
+ * Tests a running node whose keyspace is small enough to fill. The node must refuse writes with OOM before applying a committed
+ * write can run out of space.
+ */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,7 +11,7 @@ import { startNode, type NodeHandle } from "../../../src/app/startup/start-node.
 import { RawClient, request } from "../../server/redis/support/raw-client.ts";
 
 const KEYSPACE_CHUNKS_MAX = 16;
-/** The number of COPY commands that fit into one batch. */
+/** The number of COPY commands that the test sends first. They all fit into the keyspace. */
 const FIRST_COPIES = 100;
 const FULL = /^-OOM the keyspace is full/;
 
@@ -38,7 +41,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-/** Writes until a write is refused, and returns the number of keys. */
+/** Writes keys until the node refuses a write, and returns the number of keys written. */
 async function fill(): Promise<number> {
   const value = "v".repeat(16_000);
   for (let made = 0; ;) {
@@ -56,7 +59,7 @@ async function fill(): Promise<number> {
   }
 }
 
-it("refuses writes that need memory in a full keyspace, and accepts deletes", async () => {
+it("a node with a full keyspace refuses writes that need memory, and still accepts deletes", async () => {
   const count = await fill();
   expect(count).toBeGreaterThan(400);
   expect(await client.ask("APPEND", "key:0", "x")).toMatch(FULL);
@@ -68,7 +71,7 @@ it("refuses writes that need memory in a full keyspace, and accepts deletes", as
   expect(await client.ask("SET", "key:0", "v")).toBe("+OK\r\n");
 });
 
-it("runs only the writes that fit, however many are pipelined", async () => {
+it("a node runs only the pipelined writes that fit into the keyspace, and refuses the rest with OOM", async () => {
   expect(await client.ask("SETRANGE", "source", "15999", "v")).toBe(":16000\r\n");
   const copies = Array.from({ length: 5000 }, (_, at) => request("COPY", "source", `copy:${at}`));
   let made = 0;
@@ -83,7 +86,8 @@ it("runs only the writes that fit, however many are pipelined", async () => {
   client.write(copies.slice(0, FIRST_COPIES).join(""));
   await count(FIRST_COPIES);
   expect(made).toBe(FIRST_COPIES);
-  // These writes need far more memory than the keyspace has, and may all end up in one batch.
+  // These writes need far more memory than the keyspace has, and may all end up in one log entry, so one memory check per entry
+  // would not be enough.
   client.write(copies.slice(FIRST_COPIES).join(""));
   await count(copies.length - FIRST_COPIES);
   expect([...answers]).toEqual(["-OOM"]);

@@ -28,23 +28,23 @@ function loadAs(id: string, formerIds: readonly string[] = []): ReturnType<typeo
   return loadGenesis(new NodeFileSystem(), directory, { id, name: "node4", formerIds });
 }
 
-describe("genesis.json", () => {
+describe("genesis.json, which records the cluster's ID and founding members,", () => {
   it("is absent before the cluster is formed, and is read back afterwards", () => {
     expect(load()).toBeNull();
     persistGenesis(new NodeFileSystem(), directory, GENESIS, IDENTITY);
     expect(load()).toEqual(GENESIS);
   });
 
-  it("records which node it belongs to, even if that node joined later and is not in its member list (O07)", () => {
+  it("records which node owns the file, even if that node joined later and is not a founding member (O07)", () => {
     persistGenesis(new NodeFileSystem(), directory, GENESIS, { id: JOINED, name: "node4" });
     expect(loadAs(JOINED)).toEqual(GENESIS);
-    // A copy in another node's directory is detected, even if the file lists that node as a member.
+    // Loading the file as another node fails, even if that node is a founding member, because the file must have been copied.
     expect(load).toThrow(/is not the file of this node .* copied from another node/);
     expect(() => loadAs(RENEWED)).toThrow(/copied from another node/);
     expect(loadAs(RENEWED, [JOINED])).toEqual(GENESIS);
   });
 
-  it("is accepted in the older format only by a node that it lists", () => {
+  it("is accepted in format 1, which does not record an owner, only by a founding member", () => {
     writeFileSync(join(directory, "genesis.json"), JSON.stringify({ format: 1, ...GENESIS }));
     expect(load()).toEqual(GENESIS);
     expect(() => loadAs(JOINED)).toThrow(/copied from another node/);

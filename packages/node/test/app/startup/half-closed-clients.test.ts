@@ -1,4 +1,4 @@
-/** Clients that send their requests and then half-close the socket, as `nc -N` does. */
+/** Tests clients that send their requests and then half-close the socket, as `nc -N` does. */
 import { expect, it } from "vitest";
 import { clientsOfLoneNode } from "./lone-node.ts";
 
@@ -21,7 +21,7 @@ const BLOCKING = [
   "FERRITE.AUDIT FOLLOW 1000000 300000",
 ];
 
-it("replies to slow commands, and runs the commands after them", async () => {
+it("a half-closed client gets the reply to a slow command, and its next command still runs", async () => {
   const clients = await clientsOfLoneNode(SLOW_COMMANDS.length);
   for (const [at, client] of clients.entries()) {
     client.send(SLOW_COMMANDS[at], "INCR n");
@@ -32,7 +32,7 @@ it("replies to slow commands, and runs the commands after them", async () => {
   }
 });
 
-it("closes a blocked client without running its later commands", async () => {
+it("a half-closed client whose command blocks is disconnected, and its later commands do not run", async () => {
   const [other, ...clients] = await clientsOfLoneNode(1 + BLOCKING.length);
   await other.ask("SET", "n", "0");
   for (const [at, client] of clients.entries()) {
@@ -43,7 +43,7 @@ it("closes a blocked client without running its later commands", async () => {
   expect(await other.ask("INCR", "n")).toBe(":1\r\n");
 });
 
-it("replies to a blocking write that succeeds at once and cannot be undone", async () => {
+it("a half-closed client gets the reply to a blocking write command that succeeds at once and cannot be undone", async () => {
   const answers = {
     "BLMOVE list taken LEFT LEFT 0": "first",
     "BRPOPLPUSH list taken 0": "last",
@@ -61,10 +61,10 @@ it("replies to a blocking write that succeeds at once and cannot be undone", asy
   }
 });
 
-it("pushes back the element that BLPOP popped for a client that may have disconnected", async () => {
+it("an element that BLPOP popped for a half-closed client is pushed back, because the client may have disconnected", async () => {
   const [other, client] = await clientsOfLoneNode(2);
   await other.ask("RPUSH", "list", "a");
-  // The commit and the password hash take long enough for the node to see the half-close.
+  // ACL SETUSER must hash a password and commit, which delays BLPOP until the node has seen the half-close.
   client.send("ACL SETUSER one >first", "BLPOP list 0");
   client.socket.end();
   expect(await client.rest()).toBe("+OK\r\n");

@@ -42,7 +42,7 @@ const SEGMENT = "log/00000000000000000001.log";
 const SNAPSHOT = "snapshots/snapshot-00000000000000000007-00000000000000000001";
 
 describe("identity.json", () => {
-  it("O05: is created once, and its incarnation rises with every start", () => {
+  it("O05: is created at the first start, and its run counter (incarnation) rises with every start", () => {
     const first = load();
     expect(first.isNew).toBe(true);
     first.logBegun();
@@ -54,7 +54,7 @@ describe("identity.json", () => {
   });
 
   it.each(["genesis.json", SEGMENT, SNAPSHOT])(
-    "is not recreated while %s exists, which would give old data a new identity",
+    "is not recreated while %s exists, because that would give the old data a new node ID",
     (path) => {
       put(path, "{}");
       const before = filesOf();
@@ -65,7 +65,7 @@ describe("identity.json", () => {
     },
   );
 
-  it("prevents a start, with nothing written, if it records a log that is missing", () => {
+  it("makes the start fail without writing any file if it records that a Raft log exists but the log is missing", () => {
     load().logBegun();
     const before = filesOf();
     const refusal = refusalOf(load);
@@ -76,7 +76,7 @@ describe("identity.json", () => {
     expect(load().isNew).toBe(false);
   });
 
-  it("gets a new node ID and a higher incarnation when the disk is untrusted, and remembers the old ID (O07)", () => {
+  it("gets a new node ID and a higher run counter (incarnation) when the identity is renewed, and keeps the old ID as a former ID (O07)", () => {
     const first = load();
     first.logBegun();
     const renewed = renewIdentity(new NodeFileSystem(), directory);
@@ -84,7 +84,8 @@ describe("identity.json", () => {
     expect(renewed.identity.id).not.toBe(first.identity.id);
     expect(renewed.formerIds).toEqual([first.identity.id]);
     expect(renewed.incarnation).toBeGreaterThan(first.incarnation);
-    // The new ID has no log yet, so it starts without one. Once it has begun a log, the log is required.
+    // The node may start without a Raft log under its new ID. Once the node has begun a log under that ID, a missing log is an
+    // error.
     const again = load();
     expect(again.identity).toEqual(renewed.identity);
     expect(again.formerIds).toEqual([first.identity.id]);
@@ -94,7 +95,7 @@ describe("identity.json", () => {
     expect(load().identity).toEqual(renewed.identity);
   });
 
-  it("keeps only the 64 most recent former IDs", () => {
+  it("keeps only the 64 most recent former node IDs", () => {
     load();
     const ids: string[] = [];
     for (let round = 0; round < 70; round++) {
@@ -104,19 +105,19 @@ describe("identity.json", () => {
     expect(load().formerIds).toEqual(ids.slice(-64));
   });
 
-  it("cannot be renewed if it is missing", () => {
+  it("cannot be given a new node ID if the file is missing", () => {
     expect(refusalOf(() => renewIdentity(new NodeFileSystem(), directory)).code).toBe(
       "MISSING_FILE",
     );
     expect(readdirSync(directory)).toEqual([]);
   });
 
-  it("allows a start after a crash before the first log was created", () => {
+  it("allows a restart if the node crashed before it created its first Raft log", () => {
     const first = load();
     expect(load().identity).toEqual(first.identity);
   });
 
-  it("is accepted in the older format, which does not say whether a log exists, and records the log from then on", () => {
+  it("is accepted in format 1, which does not say whether a Raft log exists, and is then updated so that a missing log is detected", () => {
     put("identity.json", JSON.stringify({ format: 1, id: ID, name: "node1", incarnation: 3 }));
     put(SEGMENT);
     expect(load().identity.id).toBe(ID);
@@ -124,7 +125,7 @@ describe("identity.json", () => {
     expect(refusalOf(load).code).toBe("MISSING_FILE");
   });
 
-  it("is accepted with a BOM and CRLF line endings, and a null byte is reported as such", () => {
+  it("is accepted with a BOM and CRLF line endings, but is refused with a specific error if it contains a null byte", () => {
     const first = load();
     const text = readFileSync(join(directory, "identity.json"), "utf8");
     put("identity.json", `\ufeff${text.replaceAll("\n", "\r\n")}`);
@@ -133,7 +134,7 @@ describe("identity.json", () => {
     expect(refusalOf(load).message).toMatch(/identity\.json cannot be read: it holds a null byte/);
   });
 
-  it("ignores unrelated files in the log and snapshot directories", () => {
+  it("is created as for a new node if the log and snapshot directories contain only unrelated files", () => {
     put("log/notes.txt");
     put("snapshots/snapshot-00000000000000000007-00000000000000000001.1.tmp");
     expect(load().isNew).toBe(true);

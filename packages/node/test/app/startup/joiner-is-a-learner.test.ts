@@ -1,4 +1,4 @@
-/** O07: what a joining node may do before a Raft configuration includes it. */
+/** O07: tests what a joining node may do before a Raft configuration includes that node. */
 import { RaftCore, type Message, type RaftOptions } from "@ferrite/raft";
 import { describe, expect, it } from "vitest";
 import type { Genesis } from "../../../src/engine/membership/member.ts";
@@ -31,7 +31,7 @@ function coreOf(id: string): RaftCore {
   return new RaftCore(options);
 }
 
-/** Handles every Ready with a disk that syncs instantly, and returns the messages sent. */
+/** Processes all pending output (Ready) of the Raft core as if the disk synced instantly, and returns the messages for other nodes. */
 function sent(core: RaftCore): Message[] {
   const messages: Message[] = [];
   while (core.hasReady()) {
@@ -57,14 +57,14 @@ function afterTicks(core: RaftCore, ticks: number): Message[] {
   return messages;
 }
 
-describe("O07: a joining node whose ID is not in the cluster's genesis", () => {
-  it("is a learner that never campaigns, even without contact to a leader", () => {
+describe("O07: a joining node whose ID is not among the cluster's founding members", () => {
+  it("is a learner and never starts an election, even if no leader contacts it", () => {
     const joiner = coreOf("d");
     expect(afterTicks(joiner, 1000)).toEqual([]);
     expect([joiner.role(), joiner.term()]).toEqual(["learner", 0]);
   });
 
-  it("is also a learner if it has the name of a founding member but a new disk", () => {
+  it("is also a learner if it replaces the founding member c under a new node ID", () => {
     const renewed = coreOf("c2");
     expect(afterTicks(renewed, 1000)).toEqual([]);
     expect(renewed.role()).toBe("learner");

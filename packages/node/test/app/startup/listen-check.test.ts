@@ -1,4 +1,4 @@
-/** A node that cannot listen on an address reports this before it does anything else. */
+/** A node that cannot listen on an address reports the problem before it does anything else. */
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -90,12 +90,12 @@ describe("Before a node starts", () => {
     });
   });
 
-  it("a non-local address is reported with the name of its setting", async () => {
+  it("a bind address that the machine does not have is reported with the name of its setting", async () => {
     const checked = checkListening(config({ port: 1025, bind: "192.0.2.1" }));
     await expect(checked).rejects.toThrow(/^bind: this machine has no address 192\.0\.2\.1$/);
   });
 
-  it("nothing is written to disk if the node cannot listen", async () => {
+  it("neither identity.json nor the lock file is written if the node cannot listen", async () => {
     const dir = join(temporaryDirectory(), "data");
     const port = await taken({ host: "127.0.0.1" });
     await expect(startNode({ config: config({ dir, port }) })).rejects.toMatchObject({

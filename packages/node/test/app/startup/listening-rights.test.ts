@@ -1,4 +1,4 @@
-/** ACL changes while clients are subscribed, tracking, monitoring or blocked. */
+/** Tests ACL changes while clients are subscribed, tracking keys, running MONITOR or blocked. */
 import { expect, it, vi } from "vitest";
 import type { RawClient } from "../../server/redis/support/raw-client.ts";
 import { clientsOfLoneNode } from "./lone-node.ts";
@@ -21,12 +21,13 @@ async function untilOneIsBlocked(admin: RawClient): Promise<void> {
     async () => expect(await send(admin, "INFO clients")).toContain("blocked_clients:1"),
     { timeout: 10_000 },
   );
-  // A client counts as blocked while its request is in flight. It is queued by the time a later write is acknowledged.
+  // INFO counts a client as blocked before its command has been applied. Once a later write is acknowledged, the client is certain
+  // to be in the key's wait queue.
   await send(admin, "SET later 1");
 }
 
 it.each(["CONFIG SET requirepass secret", "ACL SETUSER default off"])(
-  "%s closes unauthenticated clients that are subscribed, tracking, monitoring or blocked",
+  "%s disconnects unauthenticated clients that are subscribed, tracking keys, running MONITOR or blocked",
   async (change) => {
     const [admin, silent, waiter, ...others] = await clientsOfLoneNode(8, SETTINGS);
     await send(admin, "ACL SETUSER admin on nopass ~* &* +@all");
@@ -43,7 +44,7 @@ it.each(["CONFIG SET requirepass secret", "ACL SETUSER default off"])(
   },
 );
 
-it("closes only the listening clients whose user loses permission for the command that they are running", async () => {
+it("revoking a subscribe, tracking or MONITOR command from a user disconnects only the clients that are using that command", async () => {
   const [admin, ...others] = await clientsOfLoneNode(6, SETTINGS);
   await send(admin, "ACL SETUSER reader on nopass ~* &* +@all");
   for (const [at, [, line]] of LISTENING.entries()) {
@@ -58,7 +59,7 @@ it("closes only the listening clients whose user loses permission for the comman
   }
 });
 
-it("does not serve a closed blocked client whose socket is still open", async () => {
+it("a blocked client that was disconnected by an ACL change pops no element, even while its socket is still open", async () => {
   const [admin, waiter] = await clientsOfLoneNode(2, SETTINGS);
   await send(admin, "ACL SETUSER worker on nopass ~* &* +@all");
   await send(waiter, "HELLO 3 AUTH worker any");

@@ -1,4 +1,4 @@
-/** Settings for files and ports whose effect shows only when a node starts. */
+/** Tests the file and port settings whose effect can be seen only by starting a node. */
 import { randomBytes } from "node:crypto";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -25,7 +25,7 @@ async function start(
   return node;
 }
 
-/** The other settings that are needed for this one to take effect. */
+/** Returns the other settings that are needed for the setting `name` to take effect. */
 function requiredSettings(world: CredentialWorld, name: string): Record<string, string> {
   const [cert, key, ca] = ["node.crt", "node.key", "ca.crt"].map((file) => world.path(file));
   const [prefix = ""] = /^(?:peer-)?tls-/.exec(name) ?? [];
@@ -48,13 +48,13 @@ function requiredSettings(world: CredentialWorld, name: string): Record<string, 
   return { ...atRest, ...vault, ...token };
 }
 
-describe("a missing file that a setting names", () => {
+describe("a setting that names a missing file", () => {
   // These paths need not exist at startup: the node creates the socket, and the other files may appear while it runs.
   const later = ["unixsocket", "seeds-file", "first-shard-file"];
   const names = PATH_FIELDS.map((field) => SETTINGS[field].name);
 
   it.each(names.filter((name) => !later.includes(name)))(
-    "fails the start with its path: %s",
+    "makes the start fail with an error that gives the path: %s",
     async (name) => {
       const world = new CredentialWorld();
       const values = { ...requiredSettings(world, name), "tls-port": "auto", [name]: NOWHERE };
@@ -65,7 +65,7 @@ describe("a missing file that a setting names", () => {
 });
 
 describe("files behind symlinks, as Kubernetes mounts them", () => {
-  it("are read for the ACL file, the encryption key and the tokens", async () => {
+  it("can be used as the ACL file, the encryption key file and the HTTP token file", async () => {
     const world = new CredentialWorld();
     const mounted = (name: string, text: string): string => {
       const folder = join(world.directory, name);

@@ -1,4 +1,4 @@
-/** Access control that involves several components, on a running single node. */
+/** Tests access control across several components, on a single running node. */
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -24,7 +24,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-/** A null value leaves the setting at its default. */
+/** Starts a node with `settings`. A null value leaves that setting at its default. */
 async function start(settings: Readonly<Record<string, string | null>> = {}): Promise<NodeHandle> {
   const given = {
     dir: join(directory, "data"),
@@ -49,8 +49,8 @@ async function connect(node: NodeHandle): Promise<RawClient> {
   return client;
 }
 
-describe("a node that starts", () => {
-  it("sets the configured password in a new cluster, and replaces it when the configuration is edited", async () => {
+describe("a single running node", () => {
+  it("requires the password from requirepass, and uses the new password after a restart with a changed requirepass", async () => {
     const first = await start({ requirepass: "one" });
     const client = await connect(first);
     expect(await client.ask("GET", "a")).toBe("-NOAUTH Authentication required.\r\n");
@@ -62,7 +62,7 @@ describe("a node that starts", () => {
     expect(await second.ask("AUTH", "two")).toBe("+OK\r\n");
   });
 
-  it("refuses an invalid ACL file, and names the line (D6, F64)", async () => {
+  it("refuses to start with an invalid ACL file, and names the invalid line (D6, F64)", async () => {
     const file = join(directory, "users.conf");
     writeFileSync(file, "user default on nopass ~* &* +@all\nuser bob on +@nonsense\n", {
       mode: 0o600,
@@ -98,7 +98,7 @@ describe("a node that starts", () => {
     expect(statSync(path).mode & 0o777).toBe(0o700);
   });
 
-  it("closes a client that does not authenticate in time, but not one that did (S23)", async () => {
+  it("disconnects a client that does not authenticate within auth-timeout-ms, but keeps an authenticated client (S23)", async () => {
     const node = await start({ requirepass: "one", "auth-timeout-ms": "3000" });
     const silent = await connect(node);
     const known = await connect(node);
@@ -107,7 +107,7 @@ describe("a node that starts", () => {
     expect(await known.ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("rehashes an older password hash with 600,000 iterations at login", async () => {
+  it("upgrades a password hash with 100,000 iterations to the default of 600,000 when the user logs in", async () => {
     const client = await connect(await start({ "password-hash-iterations": null }));
     const before = storedPassword("one", 100_000);
     expect(await client.ask("ACL", "SETUSER", "alice", "on", `#${before}`)).toBe("+OK\r\n");
@@ -127,7 +127,7 @@ describe("a node that starts", () => {
     expect(await client.ask("ACL", "LIST")).toContain("#pbkdf2-sha256$1000$");
     await client.ask("CONFIG", "SET", "password-hash-iterations", "2000");
     expect(await client.ask("AUTH", "one")).toBe("+OK\r\n");
-    // The hashing thread rehashes when it is idle.
+    // Poll for the new hash, because the hashing thread rehashes in the background when it is idle.
     let list = "";
     while (!list.includes("$2000$")) {
       list = await client.ask("ACL", "LIST");
@@ -140,7 +140,7 @@ describe("a node that starts", () => {
 });
 
 describe("acl-new-commands (S10)", () => {
-  it("is cluster-wide, survives a restart, and is shown by CONFIG GET", async () => {
+  it("keeps a value from CONFIG SET across a restart, and the value deny does not block existing commands", async () => {
     const first = await start();
     const client = await connect(first);
     const shown = "*2\r\n$16\r\nacl-new-commands\r\n$4\r\ndeny\r\n";
@@ -158,7 +158,7 @@ describe("acl-new-commands (S10)", () => {
     expect(await second.ask("SET", "a", "1")).toBe("+OK\r\n");
   });
 
-  it("comes from the node's configuration until the cluster has committed a value", async () => {
+  it("takes its value from the node's configuration until CONFIG SET changes the value", async () => {
     const client = await connect(await start({ "acl-new-commands": "deny" }));
     expect(await client.ask("CONFIG", "GET", "acl-new-commands")).toContain("deny");
     expect(await client.ask("CONFIG", "SET", "acl-new-commands", "allow")).toBe("+OK\r\n");

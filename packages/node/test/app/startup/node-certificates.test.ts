@@ -77,7 +77,7 @@ describe("The certificates of a node", () => {
     expect(BigInt(`0x${own.peers?.current().certificate.serialNumber}`)).toBe(peer.serial);
   });
 
-  it("fail the start if they are unfit for peers, and the error names the setting", async () => {
+  it("make the start fail if they are not valid for peer connections, and the error names the setting", async () => {
     const world = new NodeWorld();
     world.writePair(makeCertificate({ issuer: world.authority }));
     await expect(world.certificates(world.clustered())).rejects.toThrow(
@@ -90,7 +90,7 @@ describe("The certificates of a node", () => {
     await expect(world.certificates(config)).rejects.toThrow(/^peer-tls-cert-file /);
   });
 
-  it("must match peer-allowed-san, also when that setting changes", async () => {
+  it("must match peer-allowed-san, so a change of that setting is refused if they would no longer match", async () => {
     const world = new NodeWorld();
     world.writePair(makeNode("n1.ferrite.example", world.authority));
     await expect(world.certificates(world.clustered())).rejects.toThrow(/is not this node's/);
@@ -124,7 +124,7 @@ describe("The certificates of a node", () => {
     expect(certificates.clients?.current()).toBe(before);
   });
 
-  it("report their events to the audit log, including events from before the audit log was attached", async () => {
+  it("have their reloads, refusals and expiry warnings recorded in the audit log, even a warning from before the audit log was attached", async () => {
     const world = new NodeWorld();
     const oneYearValidity = { fromMs: Date.now() - 360 * DAY_MS, untilMs: Date.now() + 5 * DAY_MS };
     world.writePair(makeNode(NODE_NAME, world.authority, oneYearValidity));
@@ -152,7 +152,7 @@ describe("The certificates of a node", () => {
     expect(JSON.stringify(world.trail)).not.toContain("PRIVATE KEY");
   });
 
-  it("produce readiness warnings that contain no paths or names", async () => {
+  it("cause readiness warnings when invalid or expiring, and the warnings reveal no paths or certificate names", async () => {
     const world = new NodeWorld();
     const certificates = await world.certificates(world.config());
     expect(certificates.warnings()).toEqual([]);

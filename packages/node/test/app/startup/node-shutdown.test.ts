@@ -40,7 +40,7 @@ function hang(): Promise<void> {
 }
 
 describe("a node that is asked to stop", () => {
-  it("drains at once, keeps serving for the shutdown delay, and closes its components in reverse order", async () => {
+  it("starts draining at once, waits for the shutdown delay, and then closes its components in reverse order of registration", async () => {
     parts.add("clients", () => void closed.push("clients"));
     const node = ending(DELAY_MS);
     const stopped = node.stop();
@@ -65,7 +65,7 @@ describe("a node that is asked to stop", () => {
     expect(vi.getTimerCount()).toBe(1);
   });
 
-  it("abandons and logs a component that does not close in time", async () => {
+  it("logs a component that hangs or throws while closing, and goes on to close the remaining components", async () => {
     parts.add("clients", hang);
     parts.add("thrower", () => Promise.reject(new Error("no")));
     parts.add("patient", hang, PART_CLOSE_TIMEOUT_MS * 2);
@@ -86,7 +86,7 @@ describe("a node that is asked to stop", () => {
 });
 
 describe("a node that fails", () => {
-  it("stops after 25 s, however many components hang", async () => {
+  it("stops after 25 s even if many of its components hang while closing", async () => {
     for (const name of ["a", "b", "c", "d", "e", "f"]) parts.add(name, hang);
     const node = ending();
     const error = new Error("the disk is gone");

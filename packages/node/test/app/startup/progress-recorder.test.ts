@@ -35,7 +35,7 @@ async function crashOnce(): Promise<void> {
   await expect.poll(() => readFileSync(file, "utf8")).toContain('"running":{');
 }
 
-it("remembers finished commands and crashes across a restart, but ignores a record from another cluster", async () => {
+it("ProgressRecorder remembers across a restart which commands finished and which command was running at a crash, but ignores another cluster's record", async () => {
   await crashOnce();
   const recorder = open();
   await recorder.started;
@@ -51,7 +51,7 @@ it("remembers finished commands and crashes across a restart, but ignores a reco
   expect(foreign.atStart).toMatchObject({ suspect: null, finished: { index: 0 } });
 });
 
-it("stops sampling the apply progress while the node is idle, and resumes with the next command", async () => {
+it("ProgressRecorder pauses its sampling of the running command while the node is idle, and resumes sampling with the next command", async () => {
   const first = open();
   await first.started;
   await first.close();
@@ -73,7 +73,7 @@ it("stops sampling the apply progress while the node is idle, and resumes with t
   await recorder.close();
 });
 
-it("after a crash, stops recording each command synchronously once its time budget is used up", async () => {
+it("after a crash, ProgressRecorder writes each command's position to disk before the command runs, but only until its time budget is used up", async () => {
   await crashOnce();
   const recorder = open();
   await recorder.started;
@@ -85,9 +85,10 @@ it("after a crash, stops recording each command synchronously once its time budg
   await recorder.close();
 });
 
-it("waits only once for a stalled disk, and can be closed while the disk is still stalled", async () => {
+it("ProgressRecorder waits only once for a stalled disk, and can be closed while the disk is still stalled", async () => {
   await crashOnce();
-  // The worker blocks when it opens a pipe that has no reader.
+  // Simulate a stalled disk by replacing the file with a named pipe. The recorder's worker thread blocks when it opens a pipe that
+  // has no reader.
   const fileSystem = new NodeFileSystem();
   vi.spyOn(fileSystem, "open").mockReturnValue(new NodeFileSystem().open(file, "read"));
   rmSync(file);

@@ -39,8 +39,8 @@ async function connect(node: NodeHandle): Promise<RawClient> {
   return client;
 }
 
-describe("user lines", () => {
-  it("create a cluster's initial users, and leave the default user as Redis does", async () => {
+describe("`user` lines in redis.conf", () => {
+  it("create a cluster's initial users, while requirepass still sets the default user's password", async () => {
     const client = await connect(
       await start('requirepass main\nuser "sch\u00f6n" on >hush ~shop:* +get +set\n'),
     );
@@ -54,7 +54,7 @@ describe("user lines", () => {
     expect(list).not.toContain("hush");
   });
 
-  it("define users that start with no permissions, which also holds for the default user", async () => {
+  it("grant only the permissions that they list, even to the default user", async () => {
     const client = await connect(await start("user default on nopass +ping +acl|whoami\n"));
     expect(await client.ask("GET", "a")).toMatch(/^-NOPERM/);
     expect(await client.ask("PING")).toBe("+PONG\r\n");
@@ -67,13 +67,13 @@ describe("user lines", () => {
       "requirepass x\nuser default on nopass",
       /redis\.conf:7: user default: needs no password here/,
     ],
-  ])("fail the start if they are invalid: %j", async (lines, message) => {
+  ])("make the start fail if they are invalid: %j", async (lines, message) => {
     await expect(start(lines)).rejects.toThrow(message);
   });
 });
 
 describe("a missing aclfile", () => {
-  it("fails the start with its path, instead of leaving the node unprotected", async () => {
+  it("makes the start fail with an error that gives the path, instead of leaving the node unprotected", async () => {
     await expect(start("aclfile users.acl")).rejects.toThrow(
       `aclfile ${directory}/data/users.acl does not exist`,
     );
@@ -81,7 +81,7 @@ describe("a missing aclfile", () => {
 });
 
 describe("rename-command", () => {
-  it("renames or disables commands for clients, including writes", async () => {
+  it("renames or disables commands for clients, and a renamed write command still works", async () => {
     const node = await start(
       'rename-command FLUSHALL ""\nrename-command SET "Put-It"\nrename-command CONFIG b840\nrename-command EVAL ""\n',
     );
@@ -97,7 +97,7 @@ describe("rename-command", () => {
     expect(await client.ask("B840", "GET", "save")).toBe("*2\r\n$4\r\nsave\r\n$0\r\n\r\n");
   });
 
-  it("applies to the commands of scripts and functions, also in transactions and local reads", async () => {
+  it("also applies to commands called from scripts and functions, including read-only scripts and scripts in transactions", async () => {
     const node = await start(
       'rename-command FLUSHALL ""\nrename-command GET fetch-it\nrename-command EVAL run\n',
     );
@@ -124,7 +124,7 @@ describe("rename-command", () => {
     ["rename-command FLUSHAL x", 'no such command (did you mean "flushall"?)'],
     ["rename-command GET set", "another command has its new name"],
     ["rename-command CONFIG|GET x", "only a top-level command can be renamed"],
-  ])("fails the start if it is invalid: %s", async (line, message) => {
+  ])("makes the start fail if the directive is invalid: %s", async (line, message) => {
     await expect(start(line)).rejects.toThrow(message);
   });
 });

@@ -6,7 +6,7 @@ import {
   ReplicaSignals,
 } from "../../../src/app/startup/boot/replica-signals.ts";
 
-it("warns of possibly lost elements once per cause and GIVE_BACK_LOG_INTERVAL_MS, with the number of suppressed warnings", () => {
+it("a node that fails to push back elements popped for disconnected clients warns once per error in each GIVE_BACK_LOG_INTERVAL_MS, and counts the suppressed warnings", () => {
   const lines: unknown[] = [];
   const destination = { write: (line: string) => void lines.push(JSON.parse(line)) };
   let nowMs = 0;

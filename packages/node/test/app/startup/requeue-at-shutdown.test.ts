@@ -20,13 +20,13 @@ it("a stopping node waits until the elements popped for disconnected clients are
   expect(await areBack).toBe(true);
 });
 
-it("a stopping node gives up pushing elements back after GIVE_BACK_TIMEOUT_MS", async () => {
+it("a stopping node stops waiting for popped elements to be pushed back after GIVE_BACK_TIMEOUT_MS", async () => {
   const areBack = waitForReturnedElements(replicaWithPoppedElements());
   await vi.advanceTimersByTimeAsync(GIVE_BACK_TIMEOUT_MS + 10);
   expect(await areBack).toBe(false);
 });
 
-it("a stopping node that cannot write does not wait to push elements back", async () => {
+it("a stopping node that cannot write does not wait for popped elements to be pushed back", async () => {
   expect(await waitForReturnedElements(replicaWithPoppedElements("CLUSTERDOWN no leader"))).toBe(
     false,
   );

@@ -1,4 +1,4 @@
-/** The semantic cache's index on a running node. */
+/** Tests the semantic cache's vector index and HTTP connections on a running node. */
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { Agent, request, type IncomingMessage } from "node:http";
@@ -39,7 +39,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-it("loads the semantic cache's index after a restart, before the first query", async () => {
+it("a restarted node builds the semantic cache's index without waiting for a first query", async () => {
   const client = await RawClient.connect(Number(node.addresses.resp[0].split(":").at(-1)));
   const value = replyBytes([1, 0]).toString("latin1");
   const words = ["SET", "answer:gpt-4:::1", value];
@@ -53,7 +53,7 @@ it("loads the semantic cache's index after a restart, before the first query", a
   while ((await indexed()) !== 1) await new Promise((resolve) => setImmediate(resolve));
 });
 
-it("applies a new http-connections-max at once, and ends keep-alive for queries while the node is drained", async () => {
+it("a node applies a new http-connections-max at once, and closes a keep-alive connection after a query once the node is draining", async () => {
   const agent = new Agent({ keepAlive: true });
   onTestFinished(() => agent.destroy());
   const post = async (path: string, via: Agent | false): Promise<IncomingMessage> => {

@@ -29,7 +29,7 @@ async function ask(path: string, ...words: readonly string[]): Promise<string> {
   return answer.toString();
 }
 
-it("serves reads and writes as soon as it logs that it is ready, also after a restart", async () => {
+it("a node serves reads and writes as soon as it logs that it is ready, both at the first start and after a restart", async () => {
   const directory = mkdtempSync(join(tmpdir(), "ferrite-serving-"));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   const path = join(directory, "socket");
@@ -53,7 +53,7 @@ it("serves reads and writes as soon as it logs that it is ready, also after a re
   expect(await start("GET", "greeting")).toBe("$5\r\nagain\r\n");
 });
 
-it("logs that it is ready only once, when it no longer refuses clients", async () => {
+it("a node logs that it is ready exactly once, and not before it has stopped refusing clients", async () => {
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
   onTestFinished(() => void vi.useRealTimers());
   const lines: string[] = [];

@@ -14,7 +14,10 @@ const SETTINGS = {
 
 type Now = "alone" | "restored" | "with others";
 
-/** Runs the startup checks for node "a". */
+/**
+ * Runs the startup checks for node "a". `founders` lists the cluster's founding members, `now` says whether the node currently has
+ * other members, and `settings` selects its peer settings.
+ */
 function start(founders: string, now: Now, settings: keyof typeof SETTINGS): void {
   const members = founders
     .split(",")
@@ -40,7 +43,7 @@ it.each([
   ["a,b", "alone", "seeds"],
   ["a,b", "alone", "certificates"],
 ] as const)(
-  "in a cluster formed by %s, a node that is %s starts with %s",
+  "in a cluster founded by the nodes [%s], node a may start if it is now %s and is configured with %s",
   (founders, now, settings) => {
     expect(() => start(founders, now, settings)).not.toThrow();
   },
@@ -54,7 +57,7 @@ it.each([
   ["a,b", "with others", "certificates", "neither peers nor seeds are set"],
   ["a,b", "alone", "nothing", "and the peer-tls files"],
 ] as const)(
-  "in a cluster formed by %s, a node that is %s is refused with %s",
+  "in a cluster founded by the nodes [%s], node a refuses to start if it is now %s and is configured with %s",
   (founders, now, settings, refusal) => {
     expect(() => start(founders, now, settings)).toThrow(refusal);
   },

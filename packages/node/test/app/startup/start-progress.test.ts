@@ -19,7 +19,7 @@ function start(): {
   return { progress, reported, logged, pass: (ms) => void (nowMs += ms) };
 }
 
-it("O01 reports the startup step and its progress on request, to the listener every second, and in the log every 5 s", () => {
+it("O01 a starting node exposes its current step and percentage, passes them to onProgress every second, and logs them every 5 s", () => {
   const { progress, reported, logged, pass } = start();
   expect(progress.problem).toBe("starting");
   progress.begins("restoring the snapshot");
@@ -46,7 +46,7 @@ it("O01 reports the startup step and its progress on request, to the listener ev
   );
 });
 
-it("O01 reports the end of the start once, and ignores later steps", () => {
+it("O01 a node reports the end of its startup once, and ignores steps that begin later", () => {
   const { progress, reported } = start();
   progress.begins("applying the log");
   progress.ends();

@@ -1,4 +1,4 @@
-/** A node responds to health probes while a slow start reads the disk (O01). */
+/** A node responds to health probes while it is still reading its data from disk during a slow start (O01). */
 import { pino } from "pino";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { withStartupProbes } from "../../../src/app/startup/wiring/node-http.ts";
@@ -34,7 +34,7 @@ async function read(tookMs: number, openError?: Error): Promise<string> {
   return await answer;
 }
 
-it("O01 opens the probe port only during a slow start, and closes it before the start continues", async () => {
+it("O01 a node opens the health probe port early only if reading its data is slow, and closes that port again once the data is read", async () => {
   expect(await read(PROBES_AFTER_MS - 1)).toBe("read");
   await vi.advanceTimersByTimeAsync(10 * PROBES_AFTER_MS);
   expect(events).toEqual([]);
@@ -43,7 +43,7 @@ it("O01 opens the probe port only during a slow start, and closes it before the 
   expect(events).toEqual(["open", "closed"]);
 });
 
-it("O01 warns and continues if the probe port cannot be opened", async () => {
+it("O01 a node logs a warning and continues its start if the health probe port cannot be opened", async () => {
   expect(await read(PROBES_AFTER_MS + 1, new Error("taken"))).toBe("read");
   expect(events).toEqual(["open", "warned"]);
 });

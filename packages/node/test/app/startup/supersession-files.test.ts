@@ -1,4 +1,7 @@
-/** Every later release must be able to read the format 1 files that the promotion of a standby region writes. */
+/**
+ * Promoting a standby region writes promoted.json and superseded.json in format 1. Every later release must be able to read these
+ * files.
+ */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { NodeFileSystem } from "@ferrite/storage";
@@ -8,7 +11,7 @@ import { temporaryDirectory } from "../../security/authorization/temporary-direc
 
 const CLUSTER_ID = "ef838089-57c2-82bf-83cd-25808ac150f5";
 
-it("reads the former members from promoted.json", () => {
+it("the old cluster's members are read from a promoted.json in format 1", () => {
   const directory = temporaryDirectory();
   const former = {
     promoted: { id: "plan", without: ["west3"], source: "west1", formerIds: [CLUSTER_ID] },
@@ -18,7 +21,7 @@ it("reads the former members from promoted.json", () => {
   expect(loadFormer(new NodeFileSystem(), directory)).toMatchObject(former);
 });
 
-it("refuses a start only for the cluster that superseded.json names", () => {
+it("a node refuses to start if superseded.json says that a promoted standby has replaced its cluster, but starts if the file names another cluster", () => {
   const directory = temporaryDirectory();
   writeFileSync(
     join(directory, "superseded.json"),

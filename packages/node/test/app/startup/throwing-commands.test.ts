@@ -18,14 +18,14 @@ beforeEach(() => {
   vi.spyOn(blpop.waits!, "serve").mockImplementation(defect);
 });
 
-it("a write that throws closes its connection, and the node keeps running", async () => {
+it("a write command that throws closes its client's connection, and the node keeps running", async () => {
   const [client, other] = await clientsOfLoneNode(2);
   client.send("LPOP l 3", "ECHO later", "ECHO later");
   expect(await client.rest()).not.toContain("later");
   expect(await other.ask("EVAL", "return redis.call('RPUSH', 'l', 'x')", "0")).toBe(":1\r\n");
 });
 
-it("undoes a transaction or script in which a write throws, and keeps the connection", async () => {
+it("a transaction or script in which a write command throws is rolled back, and the connection stays open", async () => {
   const [client] = await clientsOfLoneNode(1);
   const undone = /^-[^\r]*internal error[^\r]*all changes of the request were undone\)\r\n$/;
   await client.ask("MULTI");
@@ -45,7 +45,7 @@ it.each([
   ["a script that reads", ["EVAL_RO return(redis.call('LLEN','l')) 0"], 0],
   ["a connection command", ["CLIENT ID"], 0],
 ])(
-  "%s that throws closes its connection, and committed writes are kept",
+  "%s that throws closes its client's connection, and committed writes are kept",
   async (_what, requests, count) => {
     const [client, other] = await clientsOfLoneNode(2);
     await client.ask("SCRIPT", "LOAD", "return(redis.call('LLEN','l'))");
@@ -57,7 +57,7 @@ it.each([
   },
 );
 
-it("a blocked command that throws closes its own connection, not that of the client that unblocked it", async () => {
+it("a blocked command that throws when it is served closes only the blocked client's connection, and the pushed element stays in the list", async () => {
   const [taker, giver] = await clientsOfLoneNode(2);
   taker.send("BLPOP l 0", "ECHO later", "ECHO later");
   await expect.poll(() => giver.ask("INFO", "clients")).toContain("blocked_clients:1");

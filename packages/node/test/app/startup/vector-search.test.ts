@@ -1,4 +1,4 @@
-/** Searches of a large vector set on a running node, with its worker thread. */
+/** Tests searches of a large vector set on a running node, which runs such searches on a worker thread. */
 import { beforeEach, expect, it } from "vitest";
 import { type RawClient, request } from "../../server/redis/support/raw-client.ts";
 import { clientsOfLoneNode } from "./lone-node.ts";
@@ -17,7 +17,7 @@ function add(x: number, y: number, name: string): string {
   return request("VADD", "set", "VALUES", "2", String(x), String(y), name, "NOQUANT");
 }
 
-it("replies to vector searches in pipeline order, and each search sees earlier writes but not later ones", async () => {
+it("a node replies to pipelined vector searches in order, and each search sees earlier writes but not later writes", async () => {
   const elements = Array.from({ length: ELEMENTS }, (_, place) => {
     const angle = 0.1 + (3 * place) / ELEMENTS;
     return add(Math.cos(angle), Math.sin(angle), `e${place}`);

@@ -7,7 +7,7 @@ import { FILE_SEEDS_MAX } from "../../../src/cluster/discovery/limits.ts";
 
 const WAIT = { timeout: 30_000 };
 
-it("reloads first-shard-file when it changes, and keeps the last valid contents while the file is unusable", async () => {
+it("a node reloads first-shard-file, which lists nodes of the first shard, when the file changes, and keeps the last valid list while the file is invalid", async () => {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-first-shard-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const path = join(folder, "first-shard");

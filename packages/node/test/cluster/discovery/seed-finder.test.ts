@@ -40,7 +40,7 @@ function find(seeds: readonly string[], more: Partial<SeedSettings> = {}): SeedF
 }
 
 describe("Seeds in the settings", () => {
-  it("resolve to the address itself, or to all addresses of a host name", async () => {
+  it("are used as given if they are IP addresses, and resolve to all of a host's addresses if they are host names", async () => {
     dns.addresses.set("ferrite.test", ["127.0.0.2", "127.0.0.3", "::1"]);
     const addresses = await find(["127.0.0.9:1", "ferrite.test:7000"]).look();
     expect(addresses).toEqual(["127.0.0.9:1", "127.0.0.2:7000", "127.0.0.3:7000", "[::1]:7000"]);
@@ -59,7 +59,7 @@ describe("Seeds in the settings", () => {
     expect(addresses).toEqual(["127.0.0.2:1", "127.0.0.3:2"]);
   });
 
-  it("are resolved again on every lookup; a failing seed is logged once, retried, and does not block the others", async () => {
+  it("are resolved again on every lookup, so a failing seed is retried, but that seed is logged only once and does not block the other seeds", async () => {
     dns.addresses.set("there.test", ["127.0.0.2"]);
     const look = find(["there.test:1", "_peer._tcp.gone.test"]);
     for (let count = 0; count < 2; count++) {
@@ -101,7 +101,7 @@ describe("Seeds in the settings", () => {
     expect(finder.problem).toContain("never.test:1 cannot be looked up: no response within 20 ms");
   });
 
-  it("yield a bounded number of addresses, and the excess is reported", async () => {
+  it("yield at most PLACES_MAX addresses, with a report if there are more, and use at most SERVICE_RECORDS_MAX SRV records", async () => {
     const host = (number: number): string => `127.0.${number >> 8}.${number & 255}`;
     const seeds = Array.from({ length: PLACES_MAX + 1 }, (_, i) => `${host(i)}:1`);
     expect(await find(seeds).look()).toHaveLength(PLACES_MAX);
@@ -120,7 +120,7 @@ describe("Seeds in the settings", () => {
   });
 });
 
-it("concurrent identical lookups share one query, and a later lookup starts a new one", async () => {
+it("concurrent DNS lookups of the same name share one query, and a later lookup starts a new query", async () => {
   const asked: PromiseWithResolvers<string>[] = [];
   const ask = once(() => {
     const answer = Promise.withResolvers<string>();
@@ -171,7 +171,7 @@ describe("Seeds in a file", () => {
         symlinkSync("..data", join(directory, "link"));
         renameSync(join(directory, "link"), seedsFile);
       },
-      // Changes the symlink's target.
+      // Overwrites the file that the symlink points to, and leaves the symlink itself unchanged.
       (text) => writeFileSync(join(directory, "..data"), text),
     ];
     for (const [index, save] of saves.entries()) {
@@ -183,7 +183,7 @@ describe("Seeds in a file", () => {
     }
   });
 
-  it("are used despite an invalid line, which is reported with its line number", async () => {
+  it("are still loaded if another line of the file is invalid, and the invalid line is reported with its number", async () => {
     writeFileSync(seedsFile, "127.0.0.1:1\nnode1=127.0.0.2:1\n127.0.0.3:1\n");
     expect(await find([], { seedsFile }).look()).toEqual(["127.0.0.1:1", "127.0.0.3:1"]);
     expect(finder.problem).toContain('"node1=127.0.0.2:1" in line 2');
@@ -217,7 +217,7 @@ describe("Seeds in a file", () => {
     expect(finder.problem).toContain(seedsFile);
   });
 
-  it("are limited in number and in file size", async () => {
+  it("are limited to FILE_SEEDS_MAX, and are not loaded at all if the file exceeds FILE_BYTES_MAX", async () => {
     const lines = Array.from({ length: FILE_SEEDS_MAX + 1 }, (_, i) => `127.0.0.${i}:1\n`);
     writeFileSync(seedsFile, lines.join(""));
     expect(await find([], { seedsFile }).look()).toHaveLength(FILE_SEEDS_MAX);

@@ -1,4 +1,4 @@
-/** Resolving the address that a member has announced for datagrams. */
+/** Tests the resolution of the UDP address that a member has announced for failure detection pings. */
 import { beforeEach, expect, it } from "vitest";
 import { AddressCache } from "../../../src/cluster/failure-detector/address-cache.ts";
 import { LOOKUP_INTERVAL_MS } from "../../../src/cluster/failure-detector/limits.ts";
@@ -38,7 +38,7 @@ it("A host name is resolved once, and again when the member stops responding", a
   expect(await find("node1.example:7946", 60_000, true)).toBe("10.0.0.2:7946");
 });
 
-it("A host name that does not resolve is retried at an interval", async () => {
+it("A host name that does not resolve is looked up again only after LOOKUP_INTERVAL_MS", async () => {
   expect(await find("node9.example:7946", 0)).toBeNull();
   expect(await find("node9.example:7946", LOOKUP_INTERVAL_MS - 1)).toBeNull();
   expect(lookups).toBe(1);

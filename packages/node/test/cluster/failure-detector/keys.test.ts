@@ -1,4 +1,7 @@
-/** Tests the creation, distribution and expiry of the shared key that authenticates (seals) probe datagrams. */
+/**
+ * Tests the creation, distribution and expiry of the shared key that encrypts and authenticates (seals) the failure detector's UDP
+ * datagrams.
+ */
 import { randomBytes } from "node:crypto";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { ProbeKey } from "../../../src/engine/membership/membership-ports.ts";
@@ -16,7 +19,7 @@ const key = (term: number, serial = 1): ProbeKey => ({ term, serial, secret: ran
 
 describe("the leader", () => {
   let sent: { to: string; key: ProbeKey }[];
-  /** The session that each member has announced on its link. */
+  /** The session ID that each member has announced. A session is one run of the member's process, so the ID changes at a restart. */
   let sessions: Map<string, string>;
   let ring: KeyRing;
   let rotation: KeyRotation;
@@ -45,14 +48,14 @@ describe("the leader", () => {
       return `${to} ${term}.${serial}`;
     });
 
-  it("creates a key for its term and sends it to every member once", () => {
+  it("creates a key for its term and sends that key to every member once", () => {
     rotation.lead(4, ["a", "b"], 0);
     rotation.lead(4, ["a", "b"], 200);
     expect(reported()).toEqual(["a 4.1", "b 4.1"]);
     expect(ring.newest).toMatchObject({ term: 4, serial: 1 });
   });
 
-  it("sends no key to a member that has announced no address for probes", () => {
+  it("sends no key to a member that has not announced a UDP address for pings", () => {
     sessions.delete("b");
     rotation.lead(4, ["a", "b"], 0);
     expect(reported()).toEqual(["a 4.1"]);
@@ -68,7 +71,7 @@ describe("the leader", () => {
     expect(reported()).toEqual(["a 4.1"]);
   });
 
-  it("rotates the key at an interval, and as soon as a member has left the cluster", () => {
+  it("rotates the key every KEY_INTERVAL_MS, and also as soon as a member has left the cluster", () => {
     rotation.lead(4, ["a", "b"], 0);
     const first = sent[0].key.secret;
     rotation.lead(4, ["a", "b"], KEY_INTERVAL_MS);
@@ -77,7 +80,7 @@ describe("the leader", () => {
     expect(reported()).toEqual(["a 4.1", "b 4.1", "a 4.2", "b 4.2", "a 4.3"]);
   });
 
-  it("restarts the serial numbers of its keys in its next term", () => {
+  it("numbers its keys from 1 again when it leads in a later term", () => {
     rotation.lead(4, ["a"], 0);
     rotation.leave();
     rotation.lead(6, ["a"], 200);
@@ -97,7 +100,7 @@ describe("a member", () => {
     expect(ring.newest).toMatchObject({ term: 3 });
   });
 
-  it("does not go back to an older key", () => {
+  it("ignores a key that is not newer than its newest key", () => {
     const ring = new KeyRing();
     expect(ring.add(key(3, 2), 0)).toBe(true);
     expect(ring.add(key(3, 2), 0)).toBe(false);
@@ -105,7 +108,7 @@ describe("a member", () => {
     expect(ring.add(key(2, 9), 0)).toBe(false);
   });
 
-  it("seals datagrams with a new key only after the other members have had time to receive that key", () => {
+  it("encrypts datagrams with a new key only after the other members have had time to receive that key", () => {
     const ring = new KeyRing();
     ring.add(key(1), 0);
     ring.add(key(2), 10_000);
@@ -113,7 +116,7 @@ describe("a member", () => {
     expect(ring.sealing(10_000 + KEY_SETTLE_MS)).toMatchObject({ term: 2 });
   });
 
-  it("accepts a replaced key for a limited time, and keeps at most KEYS_MAX keys", () => {
+  it("decrypts with a replaced key only for KEY_KEPT_MS, and keeps at most KEYS_MAX keys", () => {
     const ring = new KeyRing();
     ring.add(key(1), 0);
     const { id } = ring.newest!;

@@ -1,4 +1,4 @@
-/** Nodes that ping each other over real sockets. The peer links are faked. */
+/** Tests nodes that ping each other over real UDP sockets. The TCP links between the nodes are faked. */
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { createSocket, type Socket } from "node:dgram";
@@ -24,7 +24,7 @@ import { DATAGRAM_BYTES, Sealer } from "../../../src/cluster/failure-detector/se
 
 const TIMEOUT_MS = 60_000;
 const HOST = "127.0.0.1";
-/** How often a follower wakes up for heartbeats. */
+/** The interval at which the test drives the probe service, in place of the replica's tick. */
 const TICKS_MS = 50;
 
 /** A node that runs the probe service. The first entry of `members` is the leader. */
@@ -66,7 +66,8 @@ class Node {
         links: {
           announceProbes: (contact) => (this.contact = contact),
           probeContactOf: (of) => nodeOf(of)?.contact ?? null,
-          // The links are open but receive nothing.
+          // A constant byte count means that the TCP links are open but receive no data, so only pings can show that a member is
+          // alive.
           heardBytes: () => 1,
           excuseStall: (of) => this.excused.push(of),
           sendProbeKey: (to, key) => {
@@ -96,8 +97,8 @@ class Node {
 const NO_THREAD: BusyThread = { watchTurns: () => undefined };
 
 /**
- * Returns a real busy-notice thread with a stalled disk. The stall is simulated by a named pipe without a reader, which blocks on
- * open.
+ * Returns the real worker thread that sends busy notices (datagrams that say "alive, but blocked"), with its disk stalled. A named
+ * pipe without a reader simulates the stall, because opening such a pipe blocks.
  */
 function threadWithStalledDisk(): BusyThread {
   const dataDir = mkdtempSync(join(tmpdir(), "ferrite-busy-"));
@@ -177,7 +178,7 @@ async function openSocket(): Promise<Socket> {
   return socket;
 }
 
-it("A worker thread sends authenticated busy notices while the event loop is blocked, despite a stalled disk and without reusing a nonce", async () => {
+it("While a node's event loop is blocked, its worker thread tells the leader that the node is alive, in valid and never replayed datagrams, even if the disk is stalled", async () => {
   const [leader, follower] = startNodes(["n1", "n2"], 0, 2, threadWithStalledDisk());
   await settled([leader, follower]);
   expect(leader.busyPeers).toEqual([]);
@@ -191,7 +192,7 @@ it("A worker thread sends authenticated busy notices while the event loop is blo
   expect(leader.service.counters.dropped).toMatchObject({ replayed: 0, forged: 0 });
 });
 
-it("Nodes that have the leader's probe key respond to each other, and suspect a leader that stops responding", async () => {
+it("Nodes that share the leader's datagram key answer each other's pings, and suspect a leader that stops responding", async () => {
   const nodes = startNodes(["n1", "n2", "n3"]);
   await settled(nodes);
   const [leader, ...others] = nodes;
@@ -204,7 +205,7 @@ it("Nodes that have the leader's probe key respond to each other, and suspect a 
       expect(service.of(leader.id).pingSentMs).toBeGreaterThan(0);
     }
   });
-  // On a busy machine the live follower may have been suspected briefly too.
+  // Poll, because on a busy machine the live follower may also have been suspected for a moment.
   await until(async () => {
     expect(others[0].service.of(others[1].id).health).toBe("alive");
     const metrics = await metricsOf(others[0]);
@@ -215,7 +216,7 @@ it("Nodes that have the leader's probe key respond to each other, and suspect a 
   });
 });
 
-it("A flooded port is closed for the rest of the second and then reopened", async () => {
+it("A node detects a flood of invalid datagrams on its UDP port, and answers pings again after the flood", async () => {
   const nodes = startNodes(["n1", "n2"]);
   await settled(nodes);
   const [target, other] = nodes;
@@ -232,7 +233,7 @@ it("A flooded port is closed for the rest of the second and then reopened", asyn
   await until(() => expect(other.service.of(target.id).pingSentMs).toBeNull());
 });
 
-it("Datagrams from a member beyond its rate limit are dropped", async () => {
+it("Datagrams that exceed the sending member's rate limit are dropped", async () => {
   // The second node is not started; the test sends datagrams in its name.
   const [node, flooder] = startNodes(["n1", "n2"], 0, 1);
   const ring = new KeyRing();
@@ -251,7 +252,7 @@ it("Datagrams from a member beyond its rate limit are dropped", async () => {
   });
 });
 
-it("A port that is in use causes one warning, and is opened once it is free", async () => {
+it("A UDP port that is in use by another program causes one warning, and is opened once it is free", async () => {
   const holder = createSocket("udp4");
   await new Promise<void>((resolve) => holder.bind(0, HOST, resolve));
   const [node] = startNodes(["n1"], holder.address().port);

@@ -1,8 +1,8 @@
-/** Failure detection by members that ping each other. */
+/** Tests failure detection in a simulated cluster whose members ping each other. */
 import { describe, expect, it } from "vitest";
 import { ProbedCluster, QUIET_MS, type ProbedNode } from "./probed-cluster.ts";
 
-/** Long enough for every member to have responded to every other. */
+/** Long enough for every member to have answered a ping from every other member. */
 const SETTLED_MS = 5000;
 const SEEDS = Array.from({ length: 10 }, (_, seed) => seed + 1);
 
@@ -12,12 +12,12 @@ function settled(size: number, seed?: number): ProbedCluster {
   return cluster;
 }
 
-/** The distinct health states that `others` assign to the member. */
+/** Returns the distinct health states that the nodes in `others` assign to the member `of`. */
 function seenBy(cluster: ProbedCluster, others: readonly ProbedNode[], of: ProbedNode): unknown[] {
   return [...new Set(others.map((node) => cluster.healthSeenBy(node, of)))];
 }
 
-/** Advances time while the leader sends nothing on its links. */
+/** Advances time while the leader sends nothing on its TCP links to the followers. */
 function silence(cluster: ProbedCluster, leader: ProbedNode, forMs: number): void {
   cluster.lead(leader);
   for (let silenceMs = 0; silenceMs < forMs; silenceMs += 10) {
@@ -50,7 +50,7 @@ describe("a paused member", () => {
     },
   );
 
-  it("is marked as failed once others confirm the suspicion", () => {
+  it("is marked as failed once the other members confirm each other's suspicion", () => {
     const cluster = settled(3);
     const [victim, ...others] = cluster.nodes;
     cluster.stop(victim);
@@ -88,7 +88,7 @@ describe("a member that was killed", () => {
   );
 });
 
-describe("no member is suspected", () => {
+describe("no live member is suspected", () => {
   it("while one datagram in ten is lost", () => {
     for (const seed of SEEDS) {
       const cluster = settled(5, seed);
@@ -104,7 +104,7 @@ describe("no member is suspected", () => {
     }
   });
 
-  it("if the direct path to it is blocked but other members reach it", () => {
+  it("by a node whose direct path to that member is blocked, provided that a third node can reach the member", () => {
     const cluster = settled(3);
     const [here, there] = cluster.nodes;
     cluster.cut.add(`${here.id} ${there.id}`);
@@ -113,7 +113,7 @@ describe("no member is suspected", () => {
     expect(cluster.healthSeenBy(here, there)).toBe("alive");
   });
 
-  it("by a node that receives no datagrams but still receives data on its links", () => {
+  it("by a node that receives no UDP datagrams but still receives data on its TCP links", () => {
     const cluster = settled(3);
     const [deaf, ...others] = cluster.nodes;
     for (const { id } of others) cluster.cut.add(`${id} ${deaf.id}`);
@@ -124,7 +124,7 @@ describe("no member is suspected", () => {
     expect(others.map((node) => cluster.healthSeenBy(deaf, node))).toEqual(["alive", "alive"]);
   });
 
-  it("by a node that was paused itself", () => {
+  it("by a node that has just resumed from a pause of its own", () => {
     const cluster = settled(5);
     const [stopped, ...others] = cluster.nodes;
     cluster.stop(stopped);
@@ -140,7 +140,7 @@ describe("no member is suspected", () => {
 });
 
 describe("a leader", () => {
-  it("that is paused is suspected by all others before an election timeout of 500 ms", () => {
+  it("that is paused is suspected by all followers in less than the election timeout of 500 ms", () => {
     for (const seed of SEEDS) {
       const cluster = settled(3, seed);
       const [leader, ...others] = cluster.nodes;
@@ -154,7 +154,7 @@ describe("a leader", () => {
     }
   });
 
-  it("that pauses repeatedly is suspected as quickly each time as it was the first time", () => {
+  it("that pauses repeatedly is suspected within 350 ms every time", () => {
     const cluster = settled(3);
     const [leader, follower] = cluster.nodes;
     const tookMs = Array.from({ length: 8 }, () => {
@@ -168,7 +168,7 @@ describe("a leader", () => {
     expect(Math.max(...tookMs)).toBeLessThan(350);
   });
 
-  it("is not suspected while its link carries data, even if its datagrams are lost", () => {
+  it("is not suspected while its TCP links carry data, even if its UDP datagrams are lost", () => {
     const cluster = settled(3);
     const [leader, ...others] = cluster.nodes;
     for (const { id } of others) cluster.cut.add(`${leader.id} ${id}`);
@@ -179,7 +179,7 @@ describe("a leader", () => {
     expect(others.flatMap(({ leaderSuspectedMs }) => leaderSuspectedMs)).toEqual([]);
   });
 
-  it("is not suspected by a follower that it cannot reach, as long as it reaches another follower", () => {
+  it("is not suspected by a follower that it cannot reach, provided that it can still reach another follower", () => {
     const cluster = settled(3);
     const [leader, here] = cluster.nodes;
     cluster.cut.add(`${leader.id} ${here.id}`);
@@ -188,18 +188,15 @@ describe("a leader", () => {
   });
 });
 
-describe("the message count", () => {
-  it.each([3, 16, 64])(
-    "per idle node and second does not grow with the cluster: %i members",
-    (size) => {
-      const cluster = new ProbedCluster(size);
-      // Waits until every member has measured enough response times from every other member.
-      cluster.run(SETTLED_MS + size * 500);
-      const sent = (): number => cluster.nodes.reduce((sum, node) => sum + node.sent, 0);
-      const before = sent();
-      cluster.run(2000);
-      // Each node sends five pings per second, and about as many responses.
-      expect((sent() - before) / size / 2).toBeLessThanOrEqual(12);
-    },
-  );
+describe("the number of datagrams that an idle node sends", () => {
+  it.each([3, 16, 64])("averages at most 12 per second in a cluster of %i members", (size) => {
+    const cluster = new ProbedCluster(size);
+    // Members send extra pings until they have measured each other's response times, so let that phase end before counting.
+    cluster.run(SETTLED_MS + size * 500);
+    const sent = (): number => cluster.nodes.reduce((sum, node) => sum + node.sent, 0);
+    const before = sent();
+    cluster.run(2000);
+    // Each node sends five pings per second, and about as many responses.
+    expect((sent() - before) / size / 2).toBeLessThanOrEqual(12);
+  });
 });
