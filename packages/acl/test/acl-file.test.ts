@@ -28,7 +28,7 @@ function errorsOf(text: string, limits: Partial<AclLimits> = {}): string[] {
 }
 
 describe("an ACL file", () => {
-  it("written by Redis is read unchanged, and its hashes are marked for rehashing (S15)", () => {
+  it("that Redis wrote is read unchanged, and each user with a SHA-256 password hash is marked for rehashing (S15)", () => {
     const hash = "a".repeat(64);
     const users = usersOf(
       [
@@ -65,15 +65,15 @@ describe("an ACL file", () => {
   });
 
   it.each([
-    ["CRLF", `${DEFAULT}\r\n`],
+    ["CRLF line endings", `${DEFAULT}\r\n`],
     ["comments and blank lines", `# hello\n\n   \n  # again\n${DEFAULT}\n#user x +nosuch`],
-    ["spaces and tabs around and between", `  \tuser   default \t off  \t`],
+    ["extra spaces and tabs", `  \tuser   default \t off  \t`],
     ["no final newline", DEFAULT],
-  ])("with %s is read (F58)", (_, text) => {
+  ])("with %s is parsed correctly (F58)", (_, text) => {
     expect(usersOf(text)).toMatchObject([{ name: "default", rules: ["off"] }]);
   });
 
-  it("accepts any name and pattern in quotes (D11)", () => {
+  it("may use quotes and escapes to put special bytes in a user name or pattern (D11)", () => {
     const users = usersOf(
       [
         DEFAULT,
@@ -99,8 +99,16 @@ describe("an ACL file", () => {
   });
 
   it.each([
-    ["plaintext", "user u on >secret +nosuch", "plaintext passwords (> and <) are not allowed"],
-    ["plaintext to remove", "user u <secret", "plaintext passwords (> and <) are not allowed"],
+    [
+      "a plaintext password",
+      "user u on >secret +nosuch",
+      "plaintext passwords (> and <) are not allowed",
+    ],
+    [
+      "a plaintext password to remove",
+      "user u <secret",
+      "plaintext passwords (> and <) are not allowed",
+    ],
     ["plaintext in a selector", "user u (~a >secret)", "'((redacted))': Syntax error"],
     ["an invalid hash", "user u #secret", "'#(redacted)': The password hash must be"],
     ["an unknown command", "user u +nosuch", "'+nosuch': Unknown command or category name"],
@@ -127,7 +135,7 @@ describe("an ACL file", () => {
     },
   );
 
-  it("gets an error for every invalid line, up to 100 (F55)", () => {
+  it("gets one error for each invalid line, but no more than 100 errors in total (F55)", () => {
     expect(errorsOf(`user a +x\n${DEFAULT}\nuser b >y\nuser c on`).map((text) => text[0])).toEqual([
       "1",
       "3",
@@ -136,7 +144,7 @@ describe("an ACL file", () => {
   });
 
   it.each(["", "\n\n", "# only a comment\n", "user a on\n"])(
-    "without a default user is refused, where Redis would accept every client: %j (F53, F59, F64, D6)",
+    "without a default user, such as %j, is refused, whereas Redis would load it and accept every client (F53, F59, F64, D6)",
     (text) => {
       expect(errorsOf(text)).toEqual([
         expect.stringContaining("0: there is no line for the default user"),
@@ -144,7 +152,7 @@ describe("an ACL file", () => {
     },
   );
 
-  it("is subject to the limits on file size, line length, user count and each user's rules (F59)", () => {
+  it("is refused if it exceeds the limit on file size, line length, user count, or the size of a user, name or pattern (F59)", () => {
     expect(errorsOf("#".padEnd(ACL_FILE_BYTES_MAX + 1, "x"))).toEqual([
       expect.stringContaining("0: the file is larger than"),
     ]);
@@ -160,8 +168,8 @@ describe("an ACL file", () => {
   });
 });
 
-describe("a written ACL file", () => {
-  it("has a header, sorted users, and quotes only where they are needed (F50)", () => {
+describe("an ACL file that Ferrite writes", () => {
+  it("has a header, lists the users sorted by name, and quotes a name or rule only where necessary (F50)", () => {
     const table = createUserTable(catalogue);
     table.setUser("zoe", ["on", `#${storedForm(7)}`, "~app:*", "%R~ro:*", "+get", "+mget"], 0);
     table.setUser("admin", ["on", "nopass", "~*", "&*", "+@all", "-debug"], 0);

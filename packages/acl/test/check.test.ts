@@ -21,7 +21,7 @@ function verdict(rules: readonly string[], words: RequestWords): Verdict {
   return userWith(...rules).check(request(catalogue, words));
 }
 
-describe("commands", () => {
+describe("the permission check of a command", () => {
   it.each([
     [["+get", "+set", "~*"], "get", Verdict.Allowed],
     [["+get", "+set", "~*"], "del", Verdict.Command],
@@ -36,14 +36,11 @@ describe("commands", () => {
     // As in Redis, a category that includes a container command also includes its subcommands.
     [["+@slow"], "config|set", Verdict.Allowed],
     [["+@admin"], "config", Verdict.Command],
-  ])(
-    "with the rules %j, the command %s gets verdict %i (F31, F32, F23)",
-    (rules, command, expected) => {
-      expect(verdict(rules, { command })).toBe(expected);
-    },
-  );
+  ])("under the rules %j gives %s the verdict %i (F31, F32, F23)", (rules, command, expected) => {
+    expect(verdict(rules, { command })).toBe(expected);
+  });
 
-  it("can be allowed by first argument, which must match exactly except for case", () => {
+  it("accepts a first argument that a rule such as +select|0 names, only on an exact, case-insensitive match", () => {
     const verdictFor = (firstArgument?: string): Verdict =>
       verdict(
         ["+select|0", "+select|Ten"],
@@ -68,7 +65,7 @@ describe("commands", () => {
   });
 
   it.each(["auth", "hello", "quit", "reset"])(
-    "%s is allowed for every user unless it is denied by name (S05, F5)",
+    "allows %s for every user unless a rule denies that command by name (S05, F5)",
     (command) => {
       expect(verdict([], { command })).toBe(Verdict.Allowed);
       expect(verdict(["+@all", "-@connection"], { command })).toBe(Verdict.Allowed);
@@ -79,7 +76,7 @@ describe("commands", () => {
     },
   );
 
-  it("that are allowed for at least some arguments are reported by mayRun (S20)", () => {
+  it("in mayRun() passes if the user may run the command with at least some arguments (S20)", () => {
     const user = userWith("+get", "+select|0", "(+set ~x)", "-hello");
     const may = (name: string): boolean => user.mayRun(catalogue.find(name)?.id ?? -1);
     expect(["get", "select", "set", "auth", "hello", "del"].map(may)).toEqual([
@@ -93,7 +90,7 @@ describe("commands", () => {
   });
 });
 
-describe("keys", () => {
+describe("the permission check of keys", () => {
   it.each([
     [["~a*"], "abc", ReadWrite, Verdict.Allowed],
     [["~a*"], "b", Read, Verdict.Key],
@@ -102,7 +99,7 @@ describe("keys", () => {
     [["%R~a*"], "abc", ReadWrite, Verdict.Key],
     [["%W~a*"], "abc", Write, Verdict.Allowed],
     [["%W~a*"], "abc", Read, Verdict.Key],
-    // Two patterns are not combined: a single pattern must allow the whole access.
+    // A read-only and a write-only pattern that differ do not add up: one pattern must allow both reading and writing.
     [["%R~a*", "%W~*c"], "abc", ReadWrite, Verdict.Key],
     [["%R~a*", "%W~a*"], "abc", ReadWrite, Verdict.Allowed],
     // For a key that is neither read nor written (as by EXISTS), any matching pattern is enough.
@@ -114,7 +111,7 @@ describe("keys", () => {
     [[], "x", Read, Verdict.Key],
     [["~"], "", Read, Verdict.Allowed],
   ])(
-    "with the rules %j, the key %j with access %i gets verdict %i (F21, F36)",
+    "under the rules %j gives the key %j with access mode %i the verdict %i (F21, F36)",
     (rules, key, access, expected) => {
       expect(verdict(["+get", ...rules], { command: "get", keys: [key], access: [access] })).toBe(
         expected,
@@ -122,7 +119,7 @@ describe("keys", () => {
     },
   );
 
-  it("are binary: they may contain newlines, NUL bytes and invalid UTF-8 (D10)", () => {
+  it("handles keys that contain newlines, NUL bytes and invalid UTF-8 (D10)", () => {
     const key = "app:\n\0\xff\xfe";
     expect(verdict(["+get", "~app:*"], { command: "get", keys: [key] })).toBe(Verdict.Allowed);
     expect(verdict(["+get", "~app:\n*"].slice(0, 1), { command: "get", keys: [key] })).toBe(
@@ -130,7 +127,7 @@ describe("keys", () => {
     );
   });
 
-  it("allow a command that reads every key only if the selector that allows the command may read every key", () => {
+  it("allows a command that reads all keys only if one selector grants both the command and read access to all keys", () => {
     const all = { command: "get", keys: [""], access: [KeyAccess.ReadAll] };
     expect(verdict(["+get", "~*"], all)).toBe(Verdict.Allowed);
     expect(verdict(["+get", "%R~*"], all)).toBe(Verdict.Allowed);
@@ -139,13 +136,13 @@ describe("keys", () => {
     expect(verdict(["+get", "~a*", "(+set ~*)"], all)).toBe(Verdict.Key);
   });
 
-  it("that cannot be determined require access to all keys (S07)", () => {
+  it("requires access to all keys when the keys of a command cannot be determined (S07)", () => {
     const unknown = { command: "get", keys: [""], access: [KeyAccess.Unknown] };
     expect(verdict(["+get", "~*"], unknown)).toBe(Verdict.Allowed);
     expect(verdict(["+get", "~", "~a*", "%RW~?*"], unknown)).toBe(Verdict.Key);
   });
 
-  it("are all checked, and the first denied key is reported", () => {
+  it("reports the index of the first denied key in a multi-key command", () => {
     const user = userWith("+mget", "~a");
     expect(user.check(request(catalogue, { command: "mget", keys: ["a", "a", "b", "c"] }))).toBe(
       Verdict.Key,
@@ -154,7 +151,7 @@ describe("keys", () => {
   });
 });
 
-describe("channels", () => {
+describe("the permission check of channels", () => {
   const channels = (names: string[], channelsArePatterns = false): RequestWords => ({
     command: channelsArePatterns ? "psubscribe" : "subscribe",
     channels: names,
@@ -165,13 +162,14 @@ describe("channels", () => {
     [["&news.*"], ["news.a"], false, Verdict.Allowed],
     [["&news.*"], ["news.a", "other"], false, Verdict.Channel],
     [["allchannels"], ["other"], false, Verdict.Allowed],
-    // A subscription pattern must equal the rule's pattern. Glob matching could allow more channels than the rule does.
+    // A PSUBSCRIBE pattern must equal the rule's pattern literally. A pattern that merely matched the rule could cover channels
+    // that the rule denies.
     [["&news.*"], ["news.*"], true, Verdict.Allowed],
     [["&news.*"], ["news.a*"], true, Verdict.Channel],
     [["&*"], ["*"], true, Verdict.Allowed],
     [[], ["x"], false, Verdict.Channel],
   ])(
-    "with the rules %j, access to %j (as patterns: %s) gets verdict %i (F39)",
+    "under the rules %j gives a subscription to %j (PSUBSCRIBE: %s) the verdict %i (F39)",
     (rules, names, arePatterns, expected) => {
       expect(verdict(["+@pubsub", ...rules], channels(names, arePatterns))).toBe(expected);
       const user = userWith("+@pubsub", ...rules);
@@ -183,7 +181,7 @@ describe("channels", () => {
   );
 });
 
-describe("selectors", () => {
+describe("the permission check of a user with selectors", () => {
   const rules = ["+@read", "~a*", "(~b* +set)", "(%R~c* +get &x +subscribe)"];
   it.each([
     ["get", "a1", Read, Verdict.Allowed],
@@ -194,13 +192,13 @@ describe("selectors", () => {
     ["get", "b1", Read, Verdict.Key],
     ["del", "b1", Write, Verdict.Command],
   ])(
-    "the command %s on the key %s with access %i gets verdict %i (F30)",
+    "gives the command %s on the key %s with access mode %i the verdict %i (F30)",
     (command, key, access, expected) => {
       expect(verdict(rules, { command, keys: [key], access: [access] })).toBe(expected);
     },
   );
 
-  it("that all deny a request report the highest-ranking kind of denial, then the last denied key, as Redis does", () => {
+  it("reports, when all selectors deny a request, the denial of the selector that got furthest through the command, keys and channels, as Redis does", () => {
     const user = userWith("+mget", "~a", "(+mget ~a ~b)", "(+set ~a)");
     expect(user.check(request(catalogue, { command: "mget", keys: ["a", "b", "c"] }))).toBe(
       Verdict.Key,
@@ -214,7 +212,7 @@ describe("selectors", () => {
 });
 
 describe("an unrestricted user", () => {
-  it("is recognized from its root rules or from a single selector", () => {
+  it("is one whose root rules, or one of whose selectors, allow all commands, keys and channels", () => {
     expect(userWith("+@all", "~*", "&*").isUnrestricted).toBe(true);
     expect(userWith("(+@all ~* &*)").isUnrestricted).toBe(true);
     expect(userWith("+@fast", "+@slow", "~*", "&*").isUnrestricted).toBe(true);

@@ -24,7 +24,7 @@ function lines(list: readonly string[], words: RequestWords): readonly string[] 
   return explainAccess(userWith(list), request(catalogue, words)).lines;
 }
 
-describe("an explanation", () => {
+describe("the explanation of an ACL verdict", () => {
   it.each([
     [["+@read", "-get"], "get", "own rules: no: 'get' is denied by '-get'"],
     [["+@all", "-@dangerous"], "keys", "own rules: no: 'keys' is denied by '-@dangerous'"],
@@ -44,11 +44,11 @@ describe("an explanation", () => {
         "by name",
     ],
     [["-auth"], "auth", "own rules: no: 'auth' is denied by '-auth'"],
-  ])("for the rules %j names the rule that allows or denies %s", (list, command, expected) => {
+  ])("names which of the rules %j allows or denies %s", (list, command, expected) => {
     expect(lines(list, { command })[1]).toBe(expected);
   });
 
-  it("names the first argument that allows a command", () => {
+  it("names the first-argument rule, such as +select|1, that allows a command", () => {
     const list = ["+select|0", "+select|1"];
     expect(lines(list, { command: "select", firstArgument: "1" })[1]).toBe(
       "own rules: yes: 'select' is allowed by '+select|1'",
@@ -58,7 +58,7 @@ describe("an explanation", () => {
     );
   });
 
-  it("covers the keys, the channels and every selector", () => {
+  it("has a line for the command, each key and each channel, for the root rules and for each selector", () => {
     const list = ["+@all", "%R~a*", "~b", "&news.*", "(+get ~* &x)"];
     const words = {
       command: "get",

@@ -22,7 +22,7 @@ describe("the glob pattern of an ACL rule", () => {
     ["app:*", "application", false],
     ["*", "x", true],
     ["**", "x", true],
-    // As in Redis, an empty text is matched only by the empty pattern.
+    // As in Redis, the empty string matches only the empty pattern, so it does not even match "*".
     ["*", "", false],
     ["**", "", false],
     ["a*", "a", true],
@@ -65,15 +65,18 @@ describe("the glob pattern of an ACL rule", () => {
     ["$", "$", true],
     ["a$", "a", false],
     ["[\x80-\xff]", "\x90", true],
-    // Characters are signed in C: 0xff is -1, so this range covers 0xff and everything up to "a".
+    // Redis compares bytes as signed chars, so 0xff is -1 and this range runs from -1 to "a". It includes "B" but not "b".
     ["[a-\xff]", "b", false],
     ["[a-\xff]", "B", true],
-  ])("%j matches the text %j: %s (S11, D10)", (pattern, text, expected) => {
-    expect(matches(pattern, text)).toBe(expected);
-    expect(redisGlob(pattern, text)).toBe(expected);
-  });
+  ])(
+    "given as %j and matched against %j yields %s, as in Redis (S11, D10)",
+    (pattern, text, expected) => {
+      expect(matches(pattern, text)).toBe(expected);
+      expect(redisGlob(pattern, text)).toBe(expected);
+    },
+  );
 
-  it("agrees with the recursive matcher for any pattern and text", async () => {
+  it("gives the same result as Redis's recursive matching algorithm for random patterns and texts", async () => {
     const letters = (alphabet: string): fc.Arbitrary<string> =>
       fc
         .array(fc.constantFrom(...alphabet.split("")), { maxLength: 10 })
@@ -84,7 +87,7 @@ describe("the glob pattern of an ACL rule", () => {
     await fc.assert(property, { numRuns: scaled(20_000) });
   });
 
-  it("needs at most as many comparisons per key byte as its longest literal run has bytes (S11)", () => {
+  it("needs, for each byte of the key, no more comparisons than the length of the pattern's longest star-free part (S11)", () => {
     const stars = ruleGlob(`${"a*".repeat(400)}b`);
     expect(stars.matches(Buffer.alloc(1_000_000, "a"), 0, 1_000_000)).toBe(false);
     expect(stars.looks).toBeLessThanOrEqual(401 + 1_000_000);
@@ -93,7 +96,7 @@ describe("the glob pattern of an ACL rule", () => {
     expect(run.looks).toBeLessThanOrEqual(51 + 51 * 1_000);
   });
 
-  it("is fast where the recursive matcher takes exponential time (S11)", () => {
+  it("with 500 stars is matched against a 1 MB key within 2 s of CPU time, although a recursive matcher would take exponential time (S11)", () => {
     const key = Buffer.alloc(1_000_000, 0x61);
     const pattern = ruleGlob(`${"a*".repeat(500)}b`);
     // Measures this thread's CPU time, because wall-clock time on a busy machine includes other work.

@@ -16,7 +16,7 @@ describe("A glob pattern", () => {
   test.each([
     ["", "", true],
     ["", "a", false],
-    // Redis does not even try a pattern on an empty text.
+    // As in Redis, the empty string matches only the empty pattern, so it does not even match "*".
     ["*", "", false],
     ["*", "a", true],
     ["a*", "a", true],
@@ -38,26 +38,26 @@ describe("A glob pattern", () => {
     ["\\*", "a", false],
     ["a\\", "a\\", true],
     ["[\x80-\xff]", "\x90", true],
-    // Bytes are compared as signed numbers: 0xff is -1, so this range is -1 to 97.
+    // As in Redis, bytes are compared as signed numbers: 0xff is -1, so this range is -1 to 97 and includes "A" but not "b".
     ["[a-\xff]", "b", false],
     ["[a-\xff]", "A", true],
-  ] as const)("%j matches the text %j: %s", (pattern, text, expected) => {
+  ] as const)("given as %j and matched against %j yields %s", (pattern, text, expected) => {
     expect(matches(pattern, text)).toBe(expected);
   });
 
-  test("folds case only when asked to", () => {
+  test("ignores case only with the ignoreCase option", () => {
     expect(matches("GeT*", "getrange")).toBe(false);
     expect(matches("GeT*", "getrange", true)).toBe(true);
     expect(matches("[A-C]*", "bx", true)).toBe(true);
     expect(matches("[X]", "x", true)).toBe(true);
   });
 
-  test("recognizes the pattern that matches everything", () => {
+  test("reports matchesAll only if it is a single *", () => {
     expect(new Glob(Buffer.from("*")).matchesAll).toBe(true);
     expect(new Glob(Buffer.from("**")).matchesAll).toBe(false);
   });
 
-  test("S11: may have GLOB_BYTES_MAX bytes and not one more", () => {
+  test("may be GLOB_BYTES_MAX bytes long, and throws a RangeError if it is longer (S11)", () => {
     expect(() => new Glob(Buffer.alloc(GLOB_BYTES_MAX, "a"))).not.toThrow();
     expect(() => new Glob(Buffer.alloc(GLOB_BYTES_MAX + 1, "a"))).toThrow(RangeError);
   });
@@ -71,7 +71,7 @@ describe("A glob pattern", () => {
     ["*ab", "xxab", 6],
     ["a[bc]", "ac", 4],
   ])(
-    "matching %s against %s adds %i comparisons to a script's work budget, a count that must not change between versions",
+    "given as %s and matched against %s counts %i comparisons, a number that must stay the same between versions because scripts are charged for it",
     (pattern, text, looks) => {
       const glob = new Glob(Buffer.from(pattern));
       glob.matches(Buffer.from(text), 0, text.length);
@@ -79,7 +79,7 @@ describe("A glob pattern", () => {
     },
   );
 
-  test("S11: takes steps in proportion to pattern times text, however many stars it has", () => {
+  test("with 200 stars is matched in a number of steps bounded by the pattern length times the text length (S11)", () => {
     let steps = 0;
     const counted = new Proxy(Buffer.from("a*".repeat(200) + "b"), {
       get: (target, name) => {
@@ -90,12 +90,12 @@ describe("A glob pattern", () => {
     });
     const text = Buffer.alloc(2000, "a");
     expect(new Glob(counted).matches(text, 0, text.length)).toBe(false);
-    // The recursive matcher needs an exponential number of steps here.
+    // A naive recursive matcher would need an exponential number of steps for this pattern.
     expect(steps).toBeLessThan(401 * 2000 * 4);
   });
 });
 
-/** The obvious, exponential matcher, for literals, `?` and `*`. */
+/** A naive recursive matcher that serves as the reference. It supports literals, `?` and `*`, and may take exponential time. */
 function matchesSlowly(pattern: string, text: string): boolean {
   if (pattern === "") return text === "";
   if (pattern[0] === "*") {
@@ -131,6 +131,9 @@ test.each([
   ["doc:one:*", "pay:", null],
   ["do", "doc:", null],
   ["doc:1", "", "doc:1"],
-])("the pattern %s narrows the prefix %s to %s", (pattern, prefix, narrowed) => {
-  expect(new Glob(Buffer.from(pattern)).narrow(prefix)).toBe(narrowed);
-});
+])(
+  "The texts that match the glob pattern %s and start with %s share the prefix %s (null if there are none)",
+  (pattern, prefix, narrowed) => {
+    expect(new Glob(Buffer.from(pattern)).narrow(prefix)).toBe(narrowed);
+  },
+);

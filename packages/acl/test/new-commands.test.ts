@@ -25,8 +25,8 @@ function may(table: UserTable, command: string): boolean {
   return table.get("u")?.check(request(newer, { command })) === Verdict.Allowed;
 }
 
-describe("commands that a later version adds (S10)", () => {
-  it("are listed for the startup warning under either policy, but not before the known commands are recorded", () => {
+describe("commands that a later Ferrite version adds (S10)", () => {
+  it("are listed by newCommands() under both the allow and the deny policy, but only if the older version recorded which commands it knew", () => {
     for (const policy of ["allow", "deny"] as const) {
       expect(upgraded(policy).newCommands()).toEqual([
         "getex",
@@ -38,7 +38,7 @@ describe("commands that a later version adds (S10)", () => {
     expect(createUserTable(newer).newCommands()).toEqual([]);
   });
 
-  it("are included in categories immediately under the allow policy", () => {
+  it("are covered by existing category rules at once under the allow policy", () => {
     const table = upgraded("allow", "+@all", "-@admin");
     expect([may(table, "getex"), may(table, "config"), may(table, "config|get")]).toEqual([
       true,
@@ -48,7 +48,7 @@ describe("commands that a later version adds (S10)", () => {
   });
 
   it.each([[["+@all"]], [["+@write", "+@slow"]], [["+@all", "-@admin", "+@string"]]])(
-    "are excluded from %j under the deny policy, while known commands stay allowed",
+    "are not granted by the rules %j under the deny policy, while the older commands stay allowed",
     (rules) => {
       const table = upgraded("deny", ...rules);
       expect([may(table, "getex"), may(table, "config"), may(table, "set")]).toEqual([
@@ -60,7 +60,7 @@ describe("commands that a later version adds (S10)", () => {
     },
   );
 
-  it("can be granted by name under the deny policy, before or after a rule for their category", () => {
+  it("can be granted by name under the deny policy, and stay granted until a later rule removes their category", () => {
     const table = upgraded("deny", "+@all");
     table.setUser("u", ["+getex"], 0);
     expect(may(table, "getex")).toBe(true);
@@ -75,7 +75,7 @@ describe("commands that a later version adds (S10)", () => {
     expect(may(copy, "getex")).toBe(false);
   });
 
-  it("are allowed once they are marked as known, and the users are reported as changed", () => {
+  it("are allowed once they are added to the list of known commands, which reports the affected users as changed", () => {
     const table = upgraded("deny", "+@all");
     const before = table.get("u");
     const outcome = table.setCommandPolicy({
@@ -91,7 +91,7 @@ describe("commands that a later version adds (S10)", () => {
     expect(table.byId(before?.id ?? -1)).toBe(table.get("u"));
   });
 
-  it("are named as the reason of the denial", () => {
+  it("are explained as denied by the acl-new-commands setting under the deny policy", () => {
     const user = upgraded("deny", "+@all").get("u");
     if (user === undefined) throw new Error("the user is not there");
     expect(explainAccess(user, request(newer, { command: "getex" })).lines[1]).toBe(
@@ -104,10 +104,13 @@ describe("commands that a later version adds (S10)", () => {
     [{ policy: "deny" }],
     [{ policy: "deny", known: [5] }],
     ["deny"],
-  ])("make the restore of a user table fail if its stored policy is malformed: %j", (commands) => {
-    const record = { ...createUserTable(newer).record(), commands };
-    expect(() => createUserTable(newer).restore(record)).toThrow(
-      expect.objectContaining({ code: "MALFORMED_USERS" }),
-    );
-  });
+  ])(
+    "are governed by a stored policy, and restoring the user table fails if that policy is malformed, as in %j",
+    (commands) => {
+      const record = { ...createUserTable(newer).record(), commands };
+      expect(() => createUserTable(newer).restore(record)).toThrow(
+        expect.objectContaining({ code: "MALFORMED_USERS" }),
+      );
+    },
+  );
 });

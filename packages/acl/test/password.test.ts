@@ -9,12 +9,12 @@ import {
 } from "../src/password.ts";
 
 const salt = Buffer.from("00112233445566778899aabbccddeeff", "hex");
-/** Few iterations keep the tests fast. No test depends on the number. */
+/** The PBKDF2 iteration count, kept low so that the tests run fast. */
 const iterations = 10;
 const password = Buffer.from("correct horse");
 
-describe("a stored password", () => {
-  it("names its scheme, iterations, salt and hash, and never holds the password", async () => {
+describe("a stored password hash", () => {
+  it("consists of the scheme, iteration count, salt and hash, and does not contain the password", async () => {
     const stored = await hashPassword(password, { salt, iterations });
     expect(stored).toMatch(/^pbkdf2-sha256\$10\$00112233445566778899aabbccddeeff\$[0-9a-f]{64}$/);
     expect(stored).not.toContain("horse");
@@ -28,7 +28,7 @@ describe("a stored password", () => {
     }
   });
 
-  it("differs with the salt and with the iterations", async () => {
+  it("changes when the salt or the iteration count changes", async () => {
     const one = await hashPassword(password, { salt, iterations });
     const otherSalt = Uint8Array.from(salt).toReversed();
     expect(await hashPassword(password, { salt: otherSalt, iterations })).not.toBe(one);
@@ -36,12 +36,12 @@ describe("a stored password", () => {
     expect(more.split("$")[3]).not.toBe(one.split("$")[3]);
   });
 
-  it("is based on the password's SHA-256 digest, which Redis's # rules contain", () => {
+  it("is derived from fastDigest(), the same SHA-256 digest that Redis uses in its #<hash> rules", () => {
     const hex = createHash("sha256").update(password).digest("hex");
     expect(fastDigest(password).toString("hex")).toBe(hex);
   });
 
-  it("can be created and verified from the digest alone (S15)", async () => {
+  it("can be created and verified from the password's SHA-256 digest alone (S15)", async () => {
     const stored = await hashPassword(password, { salt, iterations });
     const digest = fastDigest(password);
     expect(hashDigestSync(digest, { salt, iterations })).toBe(stored);
@@ -49,7 +49,7 @@ describe("a stored password", () => {
     expect(verifyDigestSync(fastDigest(Buffer.from("wrong")), stored)).toBe(false);
   });
 
-  it("cannot be used as the password, and neither can its digest (S13, S15)", async () => {
+  it("is not accepted as the password, and neither is the password's SHA-256 digest (S13, S15)", async () => {
     const stored = await hashPassword(password, { salt, iterations });
     const digest = fastDigest(password);
     for (const stolen of [stored, `#${stored}`, digest.toString("hex"), digest]) {

@@ -33,8 +33,8 @@ async function errorOf(rules: readonly string[], nowMs = 0): Promise<string> {
   return prepared.ok ? "" : prepared.errorText;
 }
 
-describe("passwords in a rule change", () => {
-  it("become slow hashes, each with its own salt, and no plaintext remains (S13, F19, D2)", async () => {
+describe("passwords in ACL SETUSER rules", () => {
+  it("are replaced by PBKDF2 hashes, each with its own salt, so that no plaintext remains (S13, F19, D2)", async () => {
     const prepared = await prepareRules([">secret", "on", ">other"], undefined, passwordWork());
     if (!prepared.ok) throw new Error(prepared.errorText);
     expect(prepared.rules).toEqual([
@@ -45,7 +45,7 @@ describe("passwords in a rule change", () => {
     expect(prepared.rules.join(" ")).not.toMatch(/secret|other/);
   });
 
-  it("given as a Redis SHA-256 hash accept the password but not the hash itself (S15, S13)", async () => {
+  it("can be given as a Redis SHA-256 hash, after which the password authenticates but the hash does not (S15, S13)", async () => {
     const [stored] = await passwordsAfter([`#${sha256("secret")}`]);
     expect(await verifyPassword(Buffer.from("secret"), stored)).toBe(true);
     for (const stolen of [sha256("secret"), `#${sha256("secret")}`, stored, `#${stored}`]) {
@@ -70,13 +70,16 @@ describe("passwords in a rule change", () => {
     [["resetpass", ">b"]],
     [["nopass", "resetpass", ">b"]],
     [["reset", ">b"]],
-  ])("are removed by %j, and the other password remains (S15, F30)", async (change) => {
-    const [only, ...more] = await passwordsAfter([">a", ">b"], change);
-    expect(more).toEqual([]);
-    expect(await verifyPassword(Buffer.from("b"), only)).toBe(true);
-  });
+  ])(
+    "can be removed with %j, which leaves the user with only the second of two passwords (S15, F30)",
+    async (change) => {
+      const [only, ...more] = await passwordsAfter([">a", ">b"], change);
+      expect(more).toEqual([]);
+      expect(await verifyPassword(Buffer.from("b"), only)).toBe(true);
+    },
+  );
 
-  it("must exist at the point where a rule removes them", async () => {
+  it("can be removed only if the user has them at that point in the list of rules", async () => {
     for (const rules of [
       ["<a"],
       [">a", "resetpass", "<a"],
@@ -98,20 +101,23 @@ describe("passwords in a rule change", () => {
     `#${"A".repeat(64)}`,
     "#pbkdf2-sha256$x",
     ">".padEnd(PASSWORD_BYTES_MAX + 2, "x"),
-  ])("are refused if invalid, without being echoed in the error: %#", async (rule) => {
-    const error = await errorOf([rule]);
-    expect(error).toContain(`'${rule[0]}(redacted)'`);
-    expect(error).not.toContain(rule.slice(1, 20));
-  });
+  ])(
+    "are refused if the hash is malformed or the password is too long, and are not echoed in the error (case %#)",
+    async (rule) => {
+      const error = await errorOf([rule]);
+      expect(error).toContain(`'${rule[0]}(redacted)'`);
+      expect(error).not.toContain(rule.slice(1, 20));
+    },
+  );
 
-  it("may be long and hold any byte (F16)", async () => {
+  it("may be up to PASSWORD_BYTES_MAX bytes long and may contain any byte (F16)", async () => {
     const password = "\0\xff ".repeat(1_000);
     const [stored] = await passwordsAfter([`>${password}`]);
     expect(await verifyPassword(Buffer.from(password, "latin1"), stored)).toBe(true);
     expect(await errorOf([`>${"x".repeat(PASSWORD_BYTES_MAX)}`])).toBe("");
   });
 
-  it("are limited in number before any of them is hashed", async () => {
+  it("are limited to 16 per user, and more than PASSWORD_RULES_MAX password rules are refused before any hashing", async () => {
     const many = Array.from({ length: PASSWORD_RULES_MAX + 1 }, (_, number) => `>${number}`);
     const work = passwordWork();
     expect(await prepareRules(many, undefined, work)).toMatchObject({
@@ -146,7 +152,7 @@ describe("passwords in a rule change", () => {
     expect(await errorOf(["(>secret +get)"])).not.toContain("secret");
   });
 
-  it("propagate a hashing failure to the caller", async () => {
+  it("make prepareRules() reject with the hash function's error if hashing fails", async () => {
     const busy = { ...passwordWork(), hash: () => Promise.reject(new Error("busy")) };
     await expect(prepareRules([">a"], undefined, busy)).rejects.toThrow("busy");
     const malformed = {
@@ -157,7 +163,7 @@ describe("passwords in a rule change", () => {
   });
 });
 
-describe("expiry times in a rule change", () => {
+describe("expiry times in ACL SETUSER rules", () => {
   it.each([
     [["expire-at", "90"], ["expire-at=90"]],
     [["expire-at=90"], ["expire-at=90"]],
@@ -168,21 +174,24 @@ describe("expiry times in a rule change", () => {
     [["expire-in=10"], ["expire-at=15"]],
     [["expire-in", "0"], ["expire-at=0"]],
     [["max-clients=5"], ["max-clients=5"]],
-  ])("%j are rewritten as %j, which means the same on every node", async (rules, expected) => {
-    const prepared = await prepareRules(rules, undefined, passwordWork(4_500));
-    expect(prepared).toEqual({ ok: true, rules: expected });
-  });
+  ])(
+    "given as %j are normalized to %j, so that no rule depends on the clock of the node that applies it",
+    async (rules, expected) => {
+      const prepared = await prepareRules(rules, undefined, passwordWork(4_500));
+      expect(prepared).toEqual({ ok: true, rules: expected });
+    },
+  );
 
   it.each([["expire-at"], ["expire-in", "on"], ["expire-in=-5"], ["expire-at", "1.5"]])(
-    "%j is refused as an invalid time",
+    "given as %j are refused as invalid",
     async (...rules) => {
       expect(await errorOf(rules)).toContain("A whole number is required, 0 for none");
     },
   );
 });
 
-describe("other rules in a change", () => {
-  it("pass through unchanged, with each selector joined into one rule", async () => {
+describe("ACL SETUSER rules other than passwords and expiry times", () => {
+  it("pass through prepareRules() unchanged, except that a selector split over several arguments is joined into one rule", async () => {
     const rules = [
       "on",
       "RESETKEYS",

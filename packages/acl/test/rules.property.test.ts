@@ -27,8 +27,8 @@ function line(table: UserTable): string {
 
 const ruleLists = fc.array(rules(catalogue), { maxLength: 12 });
 
-describe("for any rules", () => {
-  it("a printed user parses back unchanged as a line, as rules and as a file", async () => {
+describe("for random lists of ACL rules", () => {
+  it("a user's printed description yields the same user when it is read back as a user line, as SETUSER rules or from an ACL file", async () => {
     const property = fc.property(ruleLists, (list) => {
       const table = createUserTable(catalogue);
       applyAll(table, list);
@@ -53,7 +53,7 @@ describe("for any rules", () => {
     await fc.assert(property, { numRuns: scaled(1_000) });
   });
 
-  it("the verdict matches the Redis reference model, also after a restore or after printing and parsing", async () => {
+  it("the permission check agrees with a reference model of Redis, even after the user is restored or is printed and parsed again", async () => {
     const property = fc.property(
       ruleLists,
       fc.array(requests(catalogue), { minLength: 8, maxLength: 8 }),
@@ -77,7 +77,7 @@ describe("for any rules", () => {
     await fc.assert(property, { numRuns: scaled(1_500) });
   });
 
-  it("an allowed request implies mayRun, and an unrestricted user is allowed every request", async () => {
+  it("mayRun() is true for the command of every allowed request, and an unrestricted user is allowed every request", async () => {
     const property = fc.property(ruleLists, requests(catalogue), (list, words) => {
       const table = createUserTable(catalogue);
       applyAll(table, list);
@@ -90,7 +90,7 @@ describe("for any rules", () => {
     await fc.assert(property, { numRuns: scaled(1_000) });
   });
 
-  it("two tables that get the same changes are equal, even if some changes are refused", async () => {
+  it("two user tables that receive the same changes end up equal, even if some changes are refused", async () => {
     const property = fc.property(fc.array(ruleLists, { maxLength: 4 }), (changes) => {
       const tables = [createUserTable(catalogue), createUserTable(catalogue)];
       for (const [number, list] of changes.entries()) {
@@ -103,8 +103,8 @@ describe("for any rules", () => {
   });
 });
 
-describe("random input", () => {
-  it("is accepted or refused with an error message, and never throws", async () => {
+describe("ACL SETUSER with a random name and random strings as rules", () => {
+  it("never throws, and either succeeds or returns a one-line error and changes nothing", async () => {
     const words = fc.string({ unit: "binary-ascii", maxLength: 8 });
     const property = fc.property(words, fc.array(words, { maxLength: 4 }), (name, list) => {
       const table = createUserTable(catalogue);

@@ -5,7 +5,7 @@ import { storedForm } from "./support/stored-password.ts";
 
 const catalogue = testCatalogue();
 
-/** Returns the part of the user's line after "user u", or the error. */
+/** Applies the rules to a new user "u". Returns the user's ACL LIST line without the leading "user u", or the error text. */
 function after(...rules: string[]): string {
   const table = createUserTable(catalogue);
   const outcome = table.setUser("u", rules, 0);
@@ -28,7 +28,7 @@ describe("a new user", () => {
   });
 });
 
-describe("flags and passwords", () => {
+describe("flag and password rules", () => {
   it.each([
     [["on"], "on resetchannels -@all"],
     [["ON", "off"], NONE],
@@ -38,7 +38,7 @@ describe("flags and passwords", () => {
     [["skip-sanitize-payload", "Sanitize-Payload"], "off sanitize-payload resetchannels -@all"],
     [["on", "nopass", "~a", "+get", "reset"], "off sanitize-payload resetchannels -@all"],
     [[""], NONE],
-  ])("%j is printed as %j (F18, F20)", (rules, line) => {
+  ])("given as %j are printed as %j (F18, F20)", (rules, line) => {
     expect(after(...rules)).toBe(line);
   });
 
@@ -52,7 +52,7 @@ describe("flags and passwords", () => {
     [["nopass", "resetpass"], NONE],
     [[`#${one}`, `#${two}`, `!${one}`], `off #${two} resetchannels -@all`],
   ])(
-    "passwords are printed in the order they were added, without duplicates or removed ones, case %# (F30)",
+    "are printed with the passwords in the order they were added, omitting duplicate and removed passwords (case %#) (F30)",
     (rules, line) => {
       expect(after(...rules)).toBe(line);
     },
@@ -65,7 +65,7 @@ describe("flags and passwords", () => {
   });
 
   it.each([">secret", "<secret", `#${"a".repeat(64)}`, `!${"a".repeat(64)}`])(
-    "%s is refused if it has not been hashed, and is not echoed in the error (S13, S15, D2)",
+    "such as %s are refused because they have not been converted to a PBKDF2 hash, and are not echoed in the error (S13, S15, D2)",
     (rule) => {
       expect(after(rule)).toBe(
         error(`${rule[0]}(redacted)`, "Passwords have to be hashed before they come here"),
@@ -74,7 +74,7 @@ describe("flags and passwords", () => {
   );
 
   it.each(["#abc", "!abc", `#${"A".repeat(64)}`, "#pbkdf2-sha256$1$00$00", "#pbkdf2-sha1$1$00$00"])(
-    "%s is refused as an invalid hash",
+    "such as %s are refused because the hash is malformed",
     (rule) => {
       expect(after(rule)).toContain("The password hash must be exactly 64 characters");
     },
@@ -100,14 +100,14 @@ describe("key patterns", () => {
     [["allkeys", "%R~*"], error("%R~*", afterAll)],
     [["~a b"], error("~a b", SYNTAX)],
     [["~a\r\nb"], error("~a  b", SYNTAX)],
-    // The error omits everything after a NUL byte, because C strings end there.
+    // The error quotes the rule only up to the NUL byte, as Redis does because C strings end there.
     [["~a\0b"], error("~a", SYNTAX)],
-  ])("%j is printed as %j (F21, F30)", (rules, line) => {
+  ])("given as %j produce the user line or error %j (F21, F30)", (rules, line) => {
     expect(after(...rules)).toBe(line);
   });
 
   it.each(["%", "%R", "%RW", "%RWa", "%~a", "%X~a", "%RR~a", "%RWR~a", "%Ra~b"])(
-    "%s is a syntax error, not a pattern and not a crash (S06)",
+    "that are malformed, such as %s, are refused with a syntax error (S06)",
     (rule) => {
       expect(after(rule)).toBe(error(rule, SYNTAX));
     },
@@ -124,7 +124,7 @@ describe("channel patterns", () => {
     [["&"], "off resetchannels & -@all"],
     [["&*", "&a"], error("&a", afterAll)],
     [["&a b"], error("&a b", SYNTAX)],
-  ])("%j is printed as %j", (rules, line) => {
+  ])("given as %j produce the user line or error %j", (rules, line) => {
     expect(after(...rules)).toBe(line);
   });
 });
@@ -151,12 +151,15 @@ describe("command rules", () => {
     [["+get", "+@all", "-get"], "+@all -get"],
     [["+@all", "-@dangerous", "+debug"], "+@all -@dangerous +debug"],
     [["+debug", "+@all", "-@dangerous"], "+@all -@dangerous"],
-    // Removing a category may affect a command that is added later, even if it changes nothing today.
+    // "-@hyperloglog" is kept although it changes nothing today, because it may apply to a command that is added later.
     [["+@all", "-@hyperloglog"], "+@all -@hyperloglog"],
     [["+@read", "-@string"], "-@all +@read -@string"],
-  ])("%j is printed as %j, without expanding categories (F22, F23, F24)", (rules, commands) => {
-    expect(after(...rules)).toBe(`off resetchannels ${commands}`);
-  });
+  ])(
+    "given as %j are printed as %j, without expanding categories (F22, F23, F24)",
+    (rules, commands) => {
+      expect(after(...rules)).toBe(`off resetchannels ${commands}`);
+    },
+  );
 
   it.each([
     [["+client"], "-@all +client"],
@@ -169,9 +172,9 @@ describe("command rules", () => {
     [["+client|kill", "+client|list"], "-@all +client|kill +client|list"],
     [["+@all", "-config", "+config|get"], "+@all -config +config|get"],
     [["+@slow", "-@admin"], "-@all +@slow -@admin"],
-    // Once "+@admin" is dropped, "-config|get" has no effect and is dropped too.
+    // "-@admin" cancels "+@admin". That leaves "-config|get" without effect, so neither of those two rules is printed.
     [["+@string", "+@admin", "-config|get", "-@admin"], "-@all +@string -@admin"],
-  ])("%j with subcommands is printed as %j (F25, D9)", (rules, commands) => {
+  ])("that involve subcommands, given as %j, are printed as %j (F25, D9)", (rules, commands) => {
     expect(after(...rules)).toBe(`off resetchannels ${commands}`);
   });
 
@@ -185,7 +188,7 @@ describe("command rules", () => {
     [["+@all", "+select|0"], "+@all"],
     [["+@all", "+select|0", "-select"], "+@all -select"],
     [["+@fast", "-select", "+select|0"], "-@all +@fast -select +select|0"],
-  ])("%j with first arguments is printed as %j", (rules, commands) => {
+  ])("that allow a first argument, given as %j, are printed as %j", (rules, commands) => {
     expect(after(...rules)).toBe(`off resetchannels ${commands}`);
   });
 
@@ -211,12 +214,15 @@ describe("command rules", () => {
     ["foo", SYNTAX],
     [" +get", SYNTAX],
     ["*", SYNTAX],
-  ])("%s is refused with Redis's error message (F26)", (rule, reason) => {
-    expect(after(rule)).toBe(error(rule, reason));
-  });
+  ])(
+    "that are invalid, such as %s, are refused with Redis's error message (F26)",
+    (rule, reason) => {
+      expect(after(rule)).toBe(error(rule, reason));
+    },
+  );
 });
 
-describe("AUTH, HELLO, QUIT and RESET, which every user may run", () => {
+describe("rules for AUTH, a command that every user may run by default,", () => {
   it.each([
     [["-auth"], "-@all -auth"],
     [["+@all", "-auth"], "+@all -auth"],
@@ -224,9 +230,12 @@ describe("AUTH, HELLO, QUIT and RESET, which every user may run", () => {
     [["-auth", "+auth"], "-@all +auth"],
     [["-auth", "+@connection"], "-@all +@connection"],
     [["-auth", "-@all"], "-@all"],
-  ])("%j is printed as %j, which preserves a denial by name (S05)", (rules, commands) => {
-    expect(after(...rules)).toBe(`off resetchannels ${commands}`);
-  });
+  ])(
+    "given as %j are printed as %j, so that an explicit -auth is kept until a later rule overrides it (S05)",
+    (rules, commands) => {
+      expect(after(...rules)).toBe(`off resetchannels ${commands}`);
+    },
+  );
 });
 
 describe("selectors", () => {
@@ -243,11 +252,11 @@ describe("selectors", () => {
     [["(+select|0)"], "(resetchannels -@all +select|0)"],
     [[`(~"a" +get)`], selector],
     [[`("~a\\x29" '~b"' +get)`], `("~a)" "~b\\"" resetchannels -@all +get)`],
-  ])("%j is printed as %s (F30)", (rules, printed) => {
+  ])("given as %j are printed as %s (F30)", (rules, printed) => {
     expect(after(...rules)).toBe(`${NONE} ${printed}`);
   });
 
-  it("are removed only by clearselectors and reset", () => {
+  it("are removed by clearselectors and reset, but not by resetkeys or -@all", () => {
     expect(after("(~a)", "~b", "resetkeys", "-@all")).toBe(`${NONE} (~a resetchannels -@all)`);
     expect(after("(~a)", "clearselectors")).toBe(NONE);
     expect(after("(~a)", "reset")).toBe("off sanitize-payload resetchannels -@all");
@@ -263,11 +272,11 @@ describe("selectors", () => {
     [")", SYNTAX],
     ["a)", SYNTAX],
     [`(~a"b +get)`, SYNTAX],
-  ])("%s is refused", (rule, reason) => {
+  ])("that are invalid, such as %s, are refused", (rule, reason) => {
     expect(after(rule)).toBe(error(rule, reason));
   });
 
-  it("never echo a possible password in an error", () => {
+  it("and other malformed rules are redacted in the error if they may contain a password", () => {
     expect(after("(>secret)")).toBe(error("((redacted))", SYNTAX));
     expect(after("(~a >secret +get)")).toBe(error("((redacted))", SYNTAX));
     expect(after('(~"a >secret b" &c\0d)')).toBe(error("((redacted))", SYNTAX));
@@ -285,20 +294,20 @@ describe("selectors", () => {
     [["(~a)b"], "(~a)b"],
     [["(~a +get", "x"], "(~a +get"],
     [["(~a", "(+get"], "(+get"],
-  ])("%j is refused as unclosed", (rules, start) => {
+  ])("given as %j are refused because of an unmatched parenthesis", (rules, start) => {
     expect(after(...rules)).toBe(
       `ERR Unmatched parenthesis in acl selector starting at '${start}'.`,
     );
   });
 });
 
-describe("rules that Redis does not have", () => {
+describe("the Ferrite-specific rules expire-at, max-clients and ops-per-sec", () => {
   it.each([
     [["expire-at=90"], "off expire-at=90 resetchannels -@all"],
     [["max-clients=5", "ops-per-sec=100"], "off max-clients=5 ops-per-sec=100 resetchannels -@all"],
     [["EXPIRE-AT=90", "max-clients=5", "expire-at=0", "max-clients=0"], NONE],
     [["expire-at=90", "ops-per-sec=1", "reset"], "off sanitize-payload resetchannels -@all"],
-  ])("%j are printed as %j", (rules, line) => {
+  ])("given as %j are printed as %j", (rules, line) => {
     expect(after(...rules)).toBe(line);
   });
 
@@ -308,7 +317,7 @@ describe("rules that Redis does not have", () => {
     "max-clients=x",
     "ops-per-sec=1e3",
     "expire-at=12345678901",
-  ])("%s is refused as an invalid number", (rule) => {
+  ])("are refused if the value is not a valid whole number, as in %s", (rule) => {
     expect(after(rule)).toBe(error(rule, "A whole number is required, 0 for none"));
   });
 });

@@ -22,7 +22,7 @@ function errorOf(outcome: ApplyOutcome): string {
   return outcome.errorText;
 }
 
-describe("a new table", () => {
+describe("a new user table", () => {
   it("contains only Redis's default user, at revision 0", () => {
     const table = createUserTable(catalogue);
     expect(lines(table)).toEqual([DEFAULT_LINE]);
@@ -45,12 +45,12 @@ describe("setting a user", () => {
     expect(after?.id).toBe(before?.id);
   });
 
-  it("counts as a change even if nothing differs", () => {
+  it("increments the table's revision even if the user stays the same", () => {
     const table = tableWith(["alice", "on"], ["alice"]);
     expect(table.revision).toBe(2);
   });
 
-  it("applies all rules or none (F27, D5)", () => {
+  it("with one invalid rule applies none of the rules (F27, D5)", () => {
     const table = tableWith(["alice", "on", "+get"]);
     const hash = table.stateHash();
     expect(errorOf(table.setUser("alice", ["off", "~x", "+nosuch", "+set"], 0))).toContain(
@@ -72,7 +72,7 @@ describe("setting a user", () => {
     }
   });
 
-  it("never reuses an ID, even for a later user with the same name", () => {
+  it("assigns a new user an unused ID, even if a deleted user had the same name", () => {
     const table = tableWith(["alice"], ["bob"]);
     const ids = [table.get("alice")?.id, table.get("bob")?.id];
     table.deleteUsers(["alice", "bob"]);
@@ -81,7 +81,7 @@ describe("setting a user", () => {
     expect(table.byId(1)).toBeUndefined();
   });
 
-  it("provides the fields for ACL GETUSER", () => {
+  it("makes its flags and selectors available in the form that ACL GETUSER reports", () => {
     const table = tableWith(["u", "on", "nopass", "skip-sanitize-payload", "%R~a", "~b", "&c"]);
     table.setUser("u", ["+@read", "(~* &* +get)"], 0);
     expect(table.get("u")?.flags()).toEqual(["on", "nopass", "skip-sanitize-payload"]);
@@ -91,7 +91,7 @@ describe("setting a user", () => {
     ]);
   });
 
-  it("can be dry-run with a client's raw rules, before passwords are hashed", () => {
+  it("can be dry-run with checkRules(), which accepts unhashed passwords and changes nothing", () => {
     const table = tableWith(["alice", "on"]);
     const hash = table.stateHash();
     const check = (...rules: string[]): string | null => table.checkRules("alice", rules, 1_000);
@@ -105,7 +105,7 @@ describe("setting a user", () => {
 });
 
 describe("deleting users", () => {
-  it("counts each existing user once (F98)", () => {
+  it("returns the number of deleted users, ignoring unknown and repeated names (F98)", () => {
     const table = tableWith(["alice"], ["bob"], ["carol"]);
     const alice = table.get("alice");
     const outcome = table.deleteUsers(["alice", "nobody", "bob", "alice"]);
@@ -114,13 +114,13 @@ describe("deleting users", () => {
     expect(table.all().map(({ name }) => name)).toEqual(["carol", "default"]);
   });
 
-  it("changes nothing if they do not exist", () => {
+  it("changes nothing if none of the named users exists", () => {
     const table = tableWith(["alice"]);
     expect(table.deleteUsers(["nobody"])).toEqual({ ok: true, change: null, count: 0 });
     expect(table.revision).toBe(1);
   });
 
-  it("deletes no user if the default user is among those named", () => {
+  it("is refused entirely if the list includes the default user", () => {
     const table = tableWith(["alice"]);
     expect(errorOf(table.deleteUsers(["alice", "default"]))).toBe(
       "ERR The 'default' user cannot be removed",
@@ -132,7 +132,7 @@ describe("deleting users", () => {
 describe("replacing all users", () => {
   const alice = "user alice on ~a resetchannels -@all +get";
 
-  it("keeps only the listed users, and existing names keep their IDs (F51)", () => {
+  it("keeps only the listed users, and a user that already existed keeps its ID (F51)", () => {
     const table = tableWith(["alice", "on"], ["bob"], ["same", "on"]);
     const before = { alice: table.get("alice"), bob: table.get("bob"), same: table.get("same") };
     const same = "user same on resetchannels -@all";
@@ -155,10 +155,10 @@ describe("replacing all users", () => {
   it.each([
     ["a malformed line", ["nonsense"], "ERR User 2 of the list: A line begins with"],
     ["an unknown command", ["user u +nosuch"], "Unknown command or category"],
-    ["plaintext", ["user u >secret"], "have to be hashed"],
+    ["a plaintext password", ["user u >secret"], "have to be hashed"],
     ["an unclosed selector", ["user u (~a"], "parenthesis"],
-    ["a user twice", ["user u", "user u"], "ERR User 3 of the list is there twice"],
-  ])("with %s changes nothing (F55)", (_, more, text) => {
+    ["the same user twice", ["user u", "user u"], "ERR User 3 of the list is there twice"],
+  ])("is refused and changes nothing if the list contains %s (F55)", (_, more, text) => {
     const table = tableWith(["alice", "on"]);
     const hash = table.stateHash();
     const error = errorOf(table.replaceAll([DEFAULT_LINE, ...more], 0));
@@ -174,7 +174,7 @@ describe("replacing all users", () => {
     expect(table.get("default")?.isUnrestricted).toBe(false);
   });
 
-  it("with initial users (seed) takes effect only if the users have never been changed", () => {
+  it("through seed(), which installs the initial users, takes effect only if the table has never been changed", () => {
     const table = createUserTable(catalogue);
     expect(table.seed([DEFAULT_LINE, alice], 0)).toMatchObject({
       count: 2,
@@ -185,7 +185,7 @@ describe("replacing all users", () => {
   });
 });
 
-describe("expiring users", () => {
+describe("users with an expiry time", () => {
   it("are removed when they expire, and the table reports the next expiry time", () => {
     const table = tableWith(["a", "expire-at=20"], ["b", "expire-at=10"], ["c"]);
     expect(table.nextExpiryMs).toBe(10_000);
@@ -200,7 +200,7 @@ describe("expiring users", () => {
     expect(table.nextExpiryMs).toBe(Infinity);
   });
 
-  it("cannot have an expiry time in the past, and cannot be the default user", () => {
+  it("are refused if that time has passed or if the user is the default user", () => {
     const table = tableWith(["a", "expire-at=20"]);
     expect(errorOf(table.setUser("b", ["expire-at=5"], 5_000))).toBe(
       "ERR Error in ACL SETUSER modifier 'expire-at=5': The time of expiry has already passed",
@@ -240,21 +240,21 @@ describe("a serialized user table", () => {
     expect(copy.stateHash()).toBe(table.stateHash());
   });
 
-  it("has a different state hash after a user changes", () => {
+  it("yields a different state hash after one of its users changes", () => {
     const table = full();
     const before = table.stateHash();
     table.setUser("alice", ["off"], 0);
     expect(table.stateHash()).not.toBe(before);
   });
 
-  it("from a version with more commands fails closed, with an error that names the user (S08)", () => {
+  it("whose rules name a command unknown to this version is refused, and the error names the user (S08)", () => {
     const older = createUserTable(testCatalogue(["debug"]));
     older.setUser("keep", ["on"], 0);
     expect(() => older.restore(full().record())).toThrow(/stored user "alice" cannot be read/);
     expect(older.get("keep")).toBeDefined();
   });
 
-  it("is restored unchanged by a version with different commands, so that nodes of both versions agree", () => {
+  it("with category rules is restored unchanged by a version that has a different set of commands", () => {
     const record = tableWith(["u", "+@all", "-@hyperloglog", "-@admin", "-get"]).record();
     const newer = createUserTable(testCatalogue(["debug", "config"]));
     newer.restore(record);
@@ -283,7 +283,7 @@ describe("a serialized user table", () => {
       },
     ],
     [
-      "an id twice",
+      "a duplicate ID",
       {
         format: 1,
         revision: 0,
@@ -295,7 +295,7 @@ describe("a serialized user table", () => {
       },
     ],
     [
-      "a name twice",
+      "a duplicate name",
       {
         format: 1,
         revision: 0,
@@ -330,10 +330,10 @@ describe("a serialized user table", () => {
   });
 });
 
-describe("limits", () => {
+describe("the user table's limit", () => {
   const limited = (limits: Partial<AclLimits>): UserTable => createUserTable(catalogue, limits);
 
-  it("usersMax still allows updates at the limit, and deleting a user frees a slot (F29)", () => {
+  it("usersMax refuses an additional user, but allows updating a user or adding one after a deletion (F29)", () => {
     const table = limited({ usersMax: 2 });
     expect(table.setUser("a", [], 0).ok).toBe(true);
     expect(errorOf(table.setUser("b", [], 0))).toBe("ERR There are at most 2 users");
@@ -344,14 +344,14 @@ describe("limits", () => {
     expect(errorOf(table.replaceAll(more, 0))).toBe("ERR There are at most 2 users");
   });
 
-  it("nameBytesMax refuses a longer user name", () => {
+  it("nameBytesMax refuses a user name that is too long", () => {
     const table = limited({ nameBytesMax: 3 });
     expect(table.setUser("abc", [], 0).ok).toBe(true);
     expect(errorOf(table.setUser("abcd", [], 0))).toBe("ERR A user's name has at most 3 bytes");
     expect(errorOf(table.replaceAll([DEFAULT_LINE], 0))).toContain("at most 3 bytes");
   });
 
-  it("rulesPerUserMax counts commands, keys and channels of all selectors", () => {
+  it("rulesPerUserMax counts the command, key and channel rules of the user and of its selectors", () => {
     const table = limited({ rulesPerUserMax: 4 });
     const rules = ["+get", "~a", "&b", "(~c)"];
     expect(table.setUser("a", rules, 0).ok).toBe(true);
@@ -360,7 +360,7 @@ describe("limits", () => {
     expect(table.setUser("a", ["clearselectors", "~d"], 0).ok).toBe(true);
   });
 
-  it("rulesPerUserMax quickly refuses a selector of any length", () => {
+  it("rulesPerUserMax refuses 200,000 patterns, inside or outside a selector, within 2 s of CPU time", () => {
     const table = createUserTable(catalogue);
     const patterns = Array.from({ length: 200_000 }, (_, number) => `~${number}`);
     // Measures this thread's CPU time, because wall-clock time on a busy machine includes other work.
@@ -372,7 +372,7 @@ describe("limits", () => {
     expect((user + system) / 1000).toBeLessThan(2_000);
   });
 
-  it("patternBytesMax refuses a longer key pattern, channel pattern or first argument (S11)", () => {
+  it("patternBytesMax refuses a key pattern, channel pattern or first argument that is too long (S11)", () => {
     const table = limited({ patternBytesMax: 3 });
     expect(table.setUser("a", ["~abc", "&abc", "+select|123"], 0).ok).toBe(true);
     for (const rule of ["~abcd", "%R~abcd", "&abcd", "+select|1234", "(~abcd)"]) {
@@ -380,20 +380,20 @@ describe("limits", () => {
     }
   });
 
-  it("selectorsPerUserMax refuses a selector beyond the limit", () => {
+  it("selectorsPerUserMax refuses an additional selector once the user has that many", () => {
     const table = limited({ selectorsPerUserMax: 2 });
     expect(table.setUser("a", ["()", "()"], 0).ok).toBe(true);
     expect(errorOf(table.setUser("a", ["()"], 0))).toContain("at most 2 selectors");
   });
 
-  it("passwordsPerUserMax refuses a new password beyond the limit, but accepts one that the user has", () => {
+  it("passwordsPerUserMax refuses an additional password, but allows adding an existing password again", () => {
     const table = limited({ passwordsPerUserMax: 2 });
     expect(table.setUser("a", [`#${storedForm(1)}`, `#${storedForm(2)}`], 0).ok).toBe(true);
     expect(errorOf(table.setUser("a", [`#${storedForm(3)}`], 0))).toContain("at most 2 passwords");
     expect(table.setUser("a", [`#${storedForm(2)}`], 0).ok).toBe(true);
   });
 
-  it("userBytesMax limits the size of one user's rules, and tableBytesMax that of all users' rules", () => {
+  it("userBytesMax caps the size of one user's rules, and tableBytesMax caps the total size for all users", () => {
     const line = "user a off resetchannels -@all";
     const table = limited({ userBytesMax: line.length });
     expect(table.setUser("a", [], 0).ok).toBe(true);

@@ -46,14 +46,14 @@ const seconds = (records: readonly { ts: string }[]): number[] =>
   records.map(({ ts }) => (Date.parse(ts) - Date.UTC(2026, 0, 2)) / 1000);
 
 describe("ferrite audit tail", () => {
-  it("shows the newest records of all nodes, sorted by time", async () => {
+  it("shows the newest -n records of each node, merged in order of time", async () => {
     const nodes = await FakeNodes.start(AUDIT_LOGS);
     const { code, records } = await audit(nodes, "tail", "-n", "2");
     expect(code).toBe(0);
     expect(seconds(records)).toEqual([20, 50, 60, 70]);
   });
 
-  it("shows the requested number of records, even if one reply holds fewer", async () => {
+  it("shows as many records per node as -n asks for, even if that takes several requests", async () => {
     const { records } = await audit(await FakeNodes.start(AUDIT_LOGS), "tail", "-n", "4");
     expect(seconds(records)).toEqual([5, 10, 20, 30, 50, 60, 70]);
   });
@@ -67,7 +67,7 @@ describe("ferrite audit tail", () => {
     );
   });
 
-  it("reports an unreachable node and exits with an error", async () => {
+  it("reports an unreachable node, shows the other node's records and exits with code 1", async () => {
     const nodes = await FakeNodes.start(AUDIT_LOGS);
     await nodes.stopOne("n2");
     const { code, world, records } = await audit(nodes, "tail");
@@ -119,9 +119,9 @@ describe("ferrite audit tail", () => {
 
   it.each([
     ["joins", "n3", later(2), [1, 2]],
-    ["has moved", "n2", [...AUDIT_LOGS.n2, ...later(2)], [4, 5]],
+    ["changes its address", "n2", [...AUDIT_LOGS.n2, ...later(2)], [4, 5]],
   ])(
-    "--follow prints the records of a member that %s while it runs",
+    "--follow prints the records of a member that %s after the command has started",
     async (_, name, records, sequences) => {
       const nodes = await FakeNodes.start(AUDIT_LOGS);
       const world = new FakeWorld();
@@ -149,7 +149,8 @@ describe("ferrite audit tail", () => {
       await expect.poll(() => requestCount("n1 FERRITE.AUDIT FOLLOW")).toBeGreaterThan(before);
     };
     nodes.lines.delete("n2");
-    // On the first reconnect the CLI learns of the removal. On the second, its last connection to n2 closes.
+    // n1 is restarted twice. On the first reconnect to n1, the CLI learns that n2 was removed. On the second, it closes its
+    // connection to n2.
     for (let time = 0; time < 2; time++) await reconnect();
     const last = requestCount("n2");
     await reconnect();
@@ -158,7 +159,7 @@ describe("ferrite audit tail", () => {
     expect(requestCount("n2")).toBe(last);
   });
 
-  it("--follow reports how many records a node deleted before they were read", async () => {
+  it("--follow reports how many records a node deleted before the CLI could read them", async () => {
     const nodes = await FakeNodes.start(AUDIT_LOGS);
     const world = new FakeWorld();
     const exited = run(["audit", "tail", "--follow", "--port", String(nodes.port("n1"))], world);
@@ -170,7 +171,7 @@ describe("ferrite audit tail", () => {
     expect(world.errors).toContain("n2: 2 records before 6 were deleted before they could be read");
   });
 
-  it("authenticates on every node with a password that is given once", async () => {
+  it("authenticates to the other nodes with the same password, and reports a wrong password", async () => {
     const nodes = await FakeNodes.start(AUDIT_LOGS);
     nodes.password = "sesame";
     const world = new FakeWorld();
@@ -213,14 +214,14 @@ describe("ferrite audit search", () => {
       [20, 30, 50],
     ],
     [["--user", "alice", "--action", "acl.*"], [50]],
-  ])("%j finds the matching records on all nodes", async (args, found) => {
+  ])("with the arguments %j finds the matching records on all nodes", async (args, found) => {
     const nodes = await FakeNodes.start(AUDIT_LOGS);
     const { code, records } = await audit(nodes, "search", ...args);
     expect(seconds(records)).toEqual(found);
     expect(code).toBe(0);
   });
 
-  it("starts reading at the time given by --since", async () => {
+  it("with --since skips the older records instead of fetching the whole audit log", async () => {
     const records = Array.from({ length: 500 }, (_, at) => ({ seconds: at }));
     const nodes = await FakeNodes.start({ n1: records });
     const { records: found } = await audit(nodes, "search", "--since", "2026-01-02T00:08:15Z");
@@ -240,13 +241,13 @@ describe("ferrite audit search", () => {
     ["--since", "2026-01-02T03:04:05"],
     ["--outcome", "maybe"],
     ["--limit", "0"],
-  ])("refuses %s %s", async (flag, value) => {
+  ])("refuses the invalid option %s %s", async (flag, value) => {
     const world = new FakeWorld();
     expect(await run(["audit", "search", flag, value], world)).toBe(1);
     expect(world.errors).toContain(flag);
   });
 
-  it("accepts a timestamp, a date or a relative time", () => {
+  it("accepts a timestamp, a date or a relative time such as 2h as a time bound", () => {
     const at = moment(() => Date.UTC(2026, 0, 2));
     expect(at("2h")).toBe("2026-01-01T22:00:00.000000000Z");
     expect(at("1d")).toBe("2026-01-01T00:00:00.000000000Z");
@@ -255,7 +256,7 @@ describe("ferrite audit search", () => {
   });
 });
 
-describe("Records from other machines", () => {
+describe("Audit records received from a node", () => {
   it("cannot inject terminal control characters or crash the formatter", () => {
     const [line = ""] = auditLogLines("n1", [{ seconds: 0, user: "a\u001b[2J", reason: "x\ny" }]);
     const record = readRecord(line)!;
@@ -268,7 +269,7 @@ describe("Records from other machines", () => {
     expect(recordFilter({ user: "x" })(record)).toBe(false);
   });
 
-  it("keep the order of their node when its clock was set back", () => {
+  it("keep that node's order when they are merged by time, even if the node's clock was set back", () => {
     const read = (times: number[]): NonNullable<ReturnType<typeof readRecord>>[] =>
       auditLogLines(
         "n",
@@ -310,7 +311,7 @@ describe("ferrite audit verify", () => {
     ]);
   });
 
-  it("names the first broken record: file, line, sequence and what is wrong (S51)", async () => {
+  it("reports the file, line and sequence number of the first tampered record, and what is wrong with it (S51)", async () => {
     const lines = auditLogLines("n1", AUDIT_LOGS.n1);
     const directory = auditLogDirectory("audit", lines.with(2, lines[2].replace("eve", "adm")));
     const { code, world } = await verify(directory);
@@ -321,7 +322,7 @@ describe("ferrite audit verify", () => {
     ]);
   });
 
-  it("checks an audit log against the anchor given by --anchor (S51)", async () => {
+  it("detects a truncated audit log by comparing it with --anchor, the sequence number and hash of a known record (S51)", async () => {
     const lines = auditLogLines("n1", AUDIT_LOGS.n1);
     const anchor = `5:${hashOf(lines[4])}`;
     expect((await verify(auditLogDirectory("a", lines), "--anchor", anchor)).code).toBe(0);
@@ -335,7 +336,7 @@ describe("ferrite audit verify", () => {
     expect(JSON.parse(cut.world.output)).toMatchObject([{ problem: { kind: "cut", sequence: 3 } }]);
   });
 
-  it("checks several audit logs against the anchors that the cluster has recorded (S51)", async () => {
+  it("with --node checks each audit log against its anchor, the record hash that its node committed to the cluster (S51)", async () => {
     const nodes = await FakeNodes.start(AUDIT_LOGS);
     const one = auditLogDirectory("one", nodes.lines.get("n1")!);
     const two = auditLogDirectory("two", nodes.lines.get("n2")!);
@@ -370,7 +371,7 @@ describe("ferrite audit verify", () => {
     [["x", "--anchor", "5:abc"], "64 hex digits"],
     [["x", "--node", "nohost"], "host:port"],
     [[], "missing required argument"],
-  ])("%j is refused with a reason", async (args, message) => {
+  ])("refuses the arguments %j and gives the reason", async (args, message) => {
     const { code, world } = await verify(...args);
     expect(code).toBe(1);
     expect(world.errors).toContain(message);

@@ -8,7 +8,10 @@ import { FakeWorld } from "../fixtures/fake-world.ts";
 const CLUSTER = "0f8fad5b-d9cb-469f-a165-70867728950e";
 const OTHER = "7c9e6679-7425-40de-944b-e07fc1f90ae7";
 
-/** Builds an archive from a short notation: "10" is a backup, and "11-20" is a log part. */
+/**
+ * Builds an archive listing from a short notation: "10" is a backup at index 10, and "11-20" is a file with Raft log entries 11 to
+ * 20.
+ */
 function contents(text: string): ArchiveContents {
   const names = (text.match(/\S+/g) ?? []).map((word) => {
     const [first, last] = word.split("-").map(Number);
@@ -26,9 +29,12 @@ it.each([
   ["9 100", [9, 100]],
   ["10 11-20 21-30", [30]],
   ["10 11-20 15 40 50", [20, 40, 50]],
-])("for the archive %j, the log can resume after one of the indexes %j", (text, ends) => {
-  expect(contents(text).ends).toEqual(ends);
-});
+])(
+  "given the archive %j, the archiver can resume copying the Raft log after any of the indexes %j",
+  (text, ends) => {
+    expect(contents(text).ends).toEqual(ends);
+  },
+);
 
 it.each([
   ["", 5, 5],
@@ -39,9 +45,12 @@ it.each([
   ["10 11-20 41-50 51-60", 60, 40],
   ["10 11-20 41-50 45 51-60", 60, null],
   ["41-50 70", 50, null],
-])("in the archive %j, the log after %i needs a backup at index %j", (text, after, lacking) => {
-  expect(contents(text).lackingBackup(after)).toBe(lacking);
-});
+])(
+  "given the archive %j, resuming the Raft log after index %i requires a new backup at index %j or later (null: no backup)",
+  (text, after, lacking) => {
+    expect(contents(text).lackingBackup(after)).toBe(lacking);
+  },
+);
 
 describe("The backups that the log archiver takes", () => {
   const take = vi.fn<() => Promise<{ index: number }>>();
@@ -53,7 +62,7 @@ describe("The backups that the log archiver takes", () => {
   });
   afterEach(() => void vi.useRealTimers());
 
-  /** Runs for the given time, and returns the seconds at which a backup started. */
+  /** Advances the fake clock one second at a time, and returns the seconds at which a backup started. */
   async function begunWithin(seconds: number): Promise<readonly number[]> {
     const begun: number[] = [];
     for (let second = 0; second < seconds; second++) {
@@ -66,25 +75,25 @@ describe("The backups that the log archiver takes", () => {
     return begun;
   }
 
-  it("are repeated until a backup reaches the index from which the archived log continues", async () => {
+  it("are repeated until one of them is at or beyond the requested log index", async () => {
     take.mockResolvedValueOnce({ index: 4 }).mockResolvedValue({ index: 5 });
     backups.need(5);
     expect(await begunWithin(10)).toEqual([0, 2]);
   });
 
-  it("are not taken if the request for a backup is withdrawn, as after a change of cluster", async () => {
+  it("are not taken once the request for a backup is withdrawn", async () => {
     backups.need(5000);
     backups.need(null);
     expect(await begunWithin(10)).toEqual([]);
   });
 
-  it("are retried with exponential backoff of at most one minute", async () => {
+  it("are retried after a failure with exponential backoff, capped at one minute", async () => {
     take.mockRejectedValue(new CliError("refused", "the store is away"));
     backups.need(5);
     expect(await begunWithin(200)).toEqual([0, 2, 6, 14, 30, 62, 122, 182]);
   });
 
-  it("rethrow an unexpected error, so that the program exits", async () => {
+  it("are not retried after an unexpected error, which is rethrown to the archiver", async () => {
     take.mockRejectedValue(new TypeError("a defect"));
     backups.need(5);
     await backups.look();

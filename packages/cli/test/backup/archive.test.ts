@@ -10,13 +10,13 @@ import { FakeWorld } from "../fixtures/fake-world.ts";
 import { OneNode } from "../user/one-node.ts";
 import { askNode } from "./ask-node.ts";
 
-/** A long timeout, for busy machines. */
+/** Options for vi.waitFor(). The timeout is long so that the tests also pass on a busy machine. */
 const SOON = { timeout: 120_000, interval: 50 };
 const SECRET = { FERRITE_BACKUP_KEY: "one key" };
 let folder = "";
 let target = "";
 let node: OneNode;
-/** A time at which the key "a" had the value 2. */
+/** The target of point-in-time restores: a time at which the key "a" had the value 2. */
 let moment = "";
 let momentIndex = 0;
 
@@ -82,7 +82,7 @@ function lastIndexOf(part: string): number {
   return Number(/(\d+)\.part$/.exec(part)?.[1]);
 }
 
-/** Waits until the archive contains all earlier writes. */
+/** Waits until the archived Raft log contains every entry that the node has applied so far. */
 async function archived(): Promise<void> {
   const index = await appliedIndex();
   const ends = (): number[] => parts().map(lastIndexOf);
@@ -104,7 +104,7 @@ beforeAll(async () => {
   await askNode(node.port, ["SET", "a", "3"]);
   await archived();
   expect(await first.stop()).toBe(0);
-  // A second run resumes where the first stopped, without a new backup.
+  // A second archiver run must resume where the first stopped. It takes no new backup, so it prints nothing.
   const second = archive();
   await askNode(node.port, ["SET", "a", "4"]);
   await archived();
@@ -117,7 +117,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-it("restores the latest state, a point in time and a log index", async () => {
+it("restore recovers the latest state from an archive, or the state at --to-time or --to-index", async () => {
   expect((await restored("newest")).errors).toBe("");
   expect(await valueIn("newest")).toBe("4");
   expect((await restored("then", "--to-time", moment)).errors).toBe("");
@@ -128,12 +128,13 @@ it("restores the latest state, a point in time and a log index", async () => {
   expect(await valueIn("there")).toBe("2");
 });
 
-it("reports a target outside the archive, and a gap in the log", async () => {
+it("restore reports a --to-time outside the archived period, and a gap in the archived Raft log", async () => {
   const late = await restored("late", "--to-time", "2999-01-01T00:00:00Z");
   expect(late.errors).toContain("the archive ends before that point, at index");
   const early = await restored("early", "--to-time", "2001-01-01T00:00:00Z");
   expect(early.errors).toContain("contains no backup from before that point");
-  // The test cannot simply remove the first part, because a slow backup may contain all of its entries.
+  // Creates the gap by removing the log file that holds momentIndex. Removing the first log file may not create one, because a slow
+  // backup may already cover all of its entries.
   const name = parts().find((part) => lastIndexOf(part) >= momentIndex) ?? "";
   renameSync(join(target, name), join(folder, name));
   const gap = await restored("gap");
@@ -143,7 +144,7 @@ it("reports a target outside the archive, and a gap in the log", async () => {
   renameSync(join(folder, name), join(target, name));
 });
 
-it("rolls forward from a named backup, and refuses a target before it", async () => {
+it("restore replays the archived log on top of a given backup file, and refuses a restore point earlier than that backup", async () => {
   const path = join(target, backups()[0] ?? "");
   for (const words of [
     ["--to-time", "2001-01-01T00:00:00Z"],
@@ -158,7 +159,7 @@ it("rolls forward from a named backup, and refuses a target before it", async ()
   expect(await valueIn("named")).toBe("4");
 });
 
-it("restores one chosen cluster from a folder that also has backups of earlier clusters", async () => {
+it("restore requires --from-cluster if the folder holds backups of several clusters, and restores the chosen cluster", async () => {
   const [own = ""] = backups();
   const [, cluster = ""] = own.split("-");
   const older = [
@@ -184,7 +185,7 @@ it("restores one chosen cluster from a folder that also has backups of earlier c
   for (const path of older) rmSync(path);
 });
 
-it("takes a new backup when the node no longer has the log", async () => {
+it("the archiver takes a new backup when the node has discarded Raft log entries that are not archived yet", async () => {
   const value = "v".repeat(64 * 1024);
   for (let count = 0; count < 48; count++) await askNode(node.port, ["SET", "large", value]);
   await askNode(node.port, ["SET", "a", "5"]);
@@ -198,7 +199,7 @@ it("takes a new backup when the node no longer has the log", async () => {
   expect(await valueIn("before")).toBe("2");
 });
 
-it("deletes the archived log files that follow a backup when it deletes that backup", async () => {
+it("when --keep deletes an old backup, the archiver also deletes the archived log files that belong to that backup", async () => {
   const before = parts();
   const fourth = archive("--every", "1h", "--keep", "1");
   await vi.waitFor(() => expect(fourth.world.output).toContain("removed ferrite-"), SOON);
@@ -207,7 +208,7 @@ it("deletes the archived log files that follow a backup when it deletes that bac
   expect((await restored("last")).errors).toBe("");
 });
 
-it("archives the writes made while the archiver was stopped, even if its new run starts with a backup", async () => {
+it("a restarted archiver archives the writes that it missed, even if it begins by taking a backup", async () => {
   await askNode(node.port, ["SET", "a", "6"]);
   const index = await appliedIndex();
   await askNode(node.port, ["SET", "a", "7"]);
@@ -222,7 +223,7 @@ it.each([
   ["the first", [], 0],
   ["a scheduled", ["--every", "1h"], 1],
 ])(
-  "keeps archiving the log while %s backup is stored, even if that takes longer than the node keeps the log in memory",
+  "the archiver keeps copying the Raft log while it stores %s backup, so a slow backup leaves no gap in the log",
   async (name, words, existingBackups) => {
     if (existingBackups === 0) target = join(folder, "slow");
     const slow = { begun: Promise.withResolvers<void>(), mayEnd: Promise.withResolvers<void>() };
@@ -285,14 +286,14 @@ describe("an archive whose encryption key changes", () => {
     for (const text of warnings) expect(text).toContain("is not encrypted with this key");
   });
 
-  it("restores to a point in an encrypted log that follows a plaintext backup", async () => {
+  it("restores from an unencrypted backup and a later encrypted log only with --allow-plaintext", async () => {
     const words = ["--to-index", indexes.get("old") ?? "", ...keyFile("old")];
     expect((await restored("plain", ...words)).errors).toContain(".backup is not encrypted");
     expect((await restored("plain", ...words, "--allow-plaintext")).errors).toBe("");
     expect(await valueIn("plain")).toBe("before old");
   });
 
-  it("restores to a point between the backups of two keys when both keys are given", async () => {
+  it("needs both keys to restore a point after the last backup with the old key and before the first with the new key", async () => {
     const words = ["--to-index", indexes.get("new") ?? "", ...keyFile("old")];
     expect((await restored("both", ...words)).errors).toContain(
       ".part was encrypted with another key",
@@ -301,7 +302,7 @@ describe("an archive whose encryption key changes", () => {
     expect(await valueIn("both")).toBe("before new");
   });
 
-  it("prompts for each key on a terminal", async () => {
+  it("makes restore prompt for each of the two keys on a terminal", async () => {
     const world = new FakeWorld();
     world.typed = ["the old key", "the new key"];
     const nodeFlags = ["--dir", join(folder, "typed"), "--node-name", "n1"];

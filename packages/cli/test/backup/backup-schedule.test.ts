@@ -13,7 +13,7 @@ async function promisesHeld(): Promise<number> {
   return queryObjects(Promise, { format: "count" });
 }
 
-it("does not leak promises of finished pauses", async () => {
+it("the backup scheduler's pause() does not leak promises after it has resolved", async () => {
   await untilStopped(new FakeWorld(), async (pause) => {
     const before = await promisesHeld();
     for (let count = 0; count < PAUSES; count++) await pause(0);
@@ -21,7 +21,7 @@ it("does not leak promises of finished pauses", async () => {
   });
 });
 
-it("ends the current pause and all later pauses on SIGTERM", async () => {
+it("on SIGTERM, the backup scheduler's pending pause() and all later ones return at once and report the signal", async () => {
   const world = new FakeWorld();
   await untilStopped(world, async (pause) => {
     expect(await pause(-1)).toBe(false);

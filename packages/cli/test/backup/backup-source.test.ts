@@ -11,7 +11,10 @@ function encoded(reply: Reply): string {
   return `*${reply.length}\r\n${reply.map(encoded).join("")}`;
 }
 
-/** Returns the ports of a leader, a connected follower that replies with `refusal`, and a healthy follower. */
+/**
+ * Starts three fake nodes and returns their ports: the leader n0, the follower n1, which replies to PING with the error `refusal`,
+ * and the healthy follower n2.
+ */
 async function threeNodes(refusal: string): Promise<readonly number[]> {
   const ports: number[] = [];
   const members = (): Reply =>
@@ -46,7 +49,7 @@ it.each([
   ["CLUSTERDOWN behind", 0, 2],
   ["NOPERM no ping", 0, 1],
 ])(
-  "when n1 replies %s, a backup requested through n%i is read from n%i",
+  "when the follower n1 replies to PING with %s, a backup requested from n%i is read from n%i",
   async (refusal, asked, read) => {
     const ports = await threeNodes(refusal);
     const flags = { host: "127.0.0.1", port: ports[asked], timeout: 60_000, json: false };

@@ -49,8 +49,8 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-describe("backup and restore", () => {
-  it("restores keys, expiry times, values and users into a new cluster", async () => {
+describe("ferrite backup", () => {
+  it("writes a file from which ferrite restore recreates keys, values, expiry times and users in a new cluster", async () => {
     const taken = await command(["backup", "whole.backup", "--port", node.port, "--json"]);
     expect(taken.errors).toBe("");
     expect(taken.code).toBe(0);
@@ -101,7 +101,7 @@ describe("backup and restore", () => {
     }
   });
 
-  it("--keep deletes only old backups and stale partial files", async () => {
+  it("with --keep deletes old backups and stale partial files, and leaves other files alone", async () => {
     writeFileSync(join(folder, "notes.txt"), "mine");
     const target = join(folder, "many");
     for (let count = 0; count < 3; count++) {
@@ -127,7 +127,7 @@ describe("backup and restore", () => {
     expect(names.filter((name) => name.endsWith(".partial"))).toEqual(["b.0123abcd.partial"]);
   });
 
-  it("writes the backup to standard output and the summary to standard error", async () => {
+  it('with "-" as the destination writes the backup to standard output and the summary to standard error', async () => {
     const world = new FakeWorld();
     expect(await run(["backup", "-", "--port", node.port], world)).toBe(0);
     expect(world.printed).toEqual([]);
@@ -135,7 +135,7 @@ describe("backup and restore", () => {
     expect(Buffer.concat(world.bytes).subarray(0, 8).toString()).toBe("FERRITEB");
   });
 
-  it("refuses a user who may not read all keys", async () => {
+  it("fails for a user without read access to all keys", async () => {
     await askNode(node.port, ["ACL", "SETUSER", "narrow", "on", "~app:*", "+@all", ">secret"]);
     const environment = { FERRITE_PASSWORD: "secret" };
     const args = ["backup", "no.backup", "--port", node.port, "--user", "narrow"];
@@ -145,7 +145,7 @@ describe("backup and restore", () => {
   });
 });
 
-describe("an invalid backup is refused with a specific error", () => {
+describe("an encrypted backup", () => {
   const backup = (): Buffer => readFileSync(join(folder, "sealed.backup"));
   const verify = async (bytes: Buffer, key = "one key"): Promise<CommandResult> => {
     writeFileSync(join(folder, "changed.backup"), bytes);
@@ -161,12 +161,12 @@ describe("an invalid backup is refused with a specific error", () => {
     expect(errors).toBe("");
   });
 
-  it("a valid encrypted backup contains no plaintext and opens with its key", async () => {
+  it("contains no plaintext and passes verification with its key", async () => {
     expect(backup().includes("value 17")).toBe(false);
     expect((await verify(backup())).errors).toBe("");
   });
 
-  it("when it is truncated at any position", async () => {
+  it("is reported as incomplete if it is truncated near its start, middle or end", async () => {
     const intact = backup();
     for (const length of [
       intact.length - 1,
@@ -180,7 +180,7 @@ describe("an invalid backup is refused with a specific error", () => {
     }
   });
 
-  it("when its header or body is corrupt, or extra data follows it", async () => {
+  it("is refused if its header or body is corrupt, or if extra data follows it", async () => {
     const intact = backup();
     for (const at of [30, intact.length - 1, Math.floor(intact.length / 2)]) {
       const bytes = Buffer.from(intact);
@@ -192,7 +192,7 @@ describe("an invalid backup is refused with a specific error", () => {
     );
   });
 
-  it("when its file is missing", async () => {
+  it("that does not exist is reported as missing", async () => {
     const missing = await command(["backup", "verify", "missing.backup"], {});
     expect([missing.code, missing.errors]).toEqual([
       1,
@@ -200,7 +200,7 @@ describe("an invalid backup is refused with a specific error", () => {
     ]);
   });
 
-  it("when it has another file type or a newer format, or the key is wrong or missing", async () => {
+  it("is refused with a specific error for a wrong file type, a newer format, a wrong key or a missing key", async () => {
     expect((await verify(Buffer.from("REDIS0011"))).errors).toContain("is not a Ferrite backup");
     expect((await verify(Buffer.from("REDIS0011 and more of it"))).errors).toContain(
       "is not a Ferrite backup; it is an RDB file",
@@ -214,7 +214,7 @@ describe("an invalid backup is refused with a specific error", () => {
     expect((await verify(backup(), "")).errors).toContain("is encrypted: its key is needed");
   });
 
-  it("restore refuses a non-empty directory and leaves it unchanged", async () => {
+  it("is not restored into a non-empty directory, which keeps its files", async () => {
     const result = await command(["restore", "sealed.backup", "--dir", "."], {
       environment: { FERRITE_BACKUP_KEY: "one key" },
     });
@@ -223,15 +223,15 @@ describe("an invalid backup is refused with a specific error", () => {
   });
 });
 
-describe("the metric for the last backup", () => {
+describe("the metric for the time of the last successful backup", () => {
   const storedSeconds = async (): Promise<number> =>
     Number(/^ferrite_backup_last_success_timestamp_seconds (.+)$/m.exec(await node.metrics())![1]);
   const backUp = (...words: string[]): Promise<CommandResult> =>
     command(["backup", ...words, "--port", node.port]);
 
-  it("advances only when a current backup has been stored", async () => {
+  it("advances after a backup to a file, but not after a failed backup, a --stale backup or a backup to standard output", async () => {
     const before = await storedSeconds();
-    // The destination is refused only after the node has supplied its snapshot.
+    // A FIFO is refused as the destination only after the node has supplied its snapshot, so this backup fails late.
     execFileSync("mkfifo", [join(folder, "pipe")]);
     expect((await backUp("pipe")).code).not.toBe(0);
     expect((await backUp("metric-stale.backup", "--stale")).code).toBe(0);
@@ -245,7 +245,7 @@ describe("the metric for the last backup", () => {
     expect(await storedSeconds()).toBeLessThan(Date.now() / 1000 + 1);
   });
 
-  it("causes only a warning if the backup's user has no permission to update it", async () => {
+  it("may be denied to the user who takes the backup, in which case the backup succeeds with a warning", async () => {
     const rules = ["on", ">secret", "~*", "+@all", "-ferrite.backup|stored"];
     await askNode(node.port, ["ACL", "SETUSER", "narrow", ...rules]);
     const words = ["backup", "narrow.backup", "--port", node.port, "--user", "narrow"];

@@ -56,7 +56,7 @@ function flipByte(path: string, fromEnd: number): void {
   writeFileSync(path, bytes);
 }
 
-it("refuses a backup client that does not read the segment files", async () => {
+it("a node with cold values refuses a backup request from an older CLI, which would not fetch the segment files", async () => {
   const [plain, stale] = await askNode(
     tiered.port,
     ["FERRITE.BACKUP", "BEGIN"],
@@ -90,7 +90,7 @@ describe("a backup to a single file", () => {
     ["is truncated", (path: string) => truncateSync(path, 1000)],
     ["data after its end", (path: string) => writeFileSync(path, "x", { flag: "a" })],
   ])(
-    "is refused with the error '%s' if it was changed outside its segments, and the restore leaves no file behind",
+    "is refused with the error '%s' if it is corrupted outside the embedded segment files, and the failed restore leaves no file behind",
     async (text, change) => {
       change((await backUp(["bad.backup"])).path);
       expect(await tiered.failure(["backup", "verify", "bad.backup"])).toContain(text);
@@ -101,7 +101,7 @@ describe("a backup to a single file", () => {
 });
 
 describe("a backup folder", () => {
-  it("stores each segment once, and prunes those that no kept backup needs", async () => {
+  it("stores each segment file once across backups, and --keep deletes the segment files that no remaining backup needs", async () => {
     const first = await backUp(["kept/", "--keep", "2"]);
     expect(first.new_segment_files).toBe(first.segments);
     await tiered.write(writesOf("b"));
@@ -120,7 +120,7 @@ describe("a backup folder", () => {
     expect(await restored("kept/")).toEqual(await tiered.expected());
   });
 
-  it("names the segment that is corrupt, replaced or missing, and stores a missing one again", async () => {
+  it("fails verification with the name of a corrupt, replaced or missing segment file, and the next backup uploads the missing file again", async () => {
     await backUp(["harmed/"]);
     const [other, path] = filesIn("harmed", ".segment");
     const subject = `segment ${Number.parseInt(basename(path), 10)} of `;
@@ -138,13 +138,13 @@ describe("a backup folder", () => {
     expect(await tiered.ferrite(["backup", "verify", "harmed/"])).toContain("intact");
   });
 
-  it("is needed to verify a backup whose segments are separate files, so verifying from standard input fails", async () => {
+  it("keeps segments in separate files, so one of its backup files cannot be verified on its own from standard input", async () => {
     const world = tiered.newWorld();
     world.piped = readFileSync((await backUp(["piped/"])).path);
     expect(await tiered.failure(["backup", "verify", "-"], world)).toContain("in separate files");
   });
 
-  it("shares no segment between encryption keys, and refuses a plaintext segment in an encrypted backup", async () => {
+  it("does not reuse unencrypted segment files for an encrypted backup, and fails verification if one is swapped in", async () => {
     const plain = await backUp(["keys/"]);
     const plainFiles = filesIn("keys", ".segment");
     await tiered.write([["SET", "later", "1"]]);
@@ -163,7 +163,7 @@ describe("a backup folder", () => {
     expect(errors).toContain("has other contents");
   });
 
-  it("restores into an encrypted node without writing plaintext", async () => {
+  it("can be restored into a node with encryption at rest without leaving plaintext on disk", async () => {
     await backUp(["sealed/"], tiered.newWorld(SECRET));
     const settings = {
       "at-rest-encryption": "yes",
@@ -176,7 +176,7 @@ describe("a backup folder", () => {
     expect(await tiered.contentsOf("at-rest", settings)).toEqual(await tiered.expected());
   });
 
-  it("prunes no segment while the segment list of any backup is missing", async () => {
+  it("keeps an older backup restorable under --keep, and warns, if the file that lists that backup's segments is missing", async () => {
     const old = await backUp(["unlisted/"]);
     const atOld = await tiered.expected();
     rmSync(filesIn("unlisted", ".list")[0]);
@@ -187,7 +187,7 @@ describe("a backup folder", () => {
     expect(await restored(old.path)).toEqual(atOld);
   });
 
-  it("gets a self-contained backup file if it already has a newer backup", async () => {
+  it("receives a self-contained backup file, which shares no segment files, if it already holds a backup with a higher log index", async () => {
     await backUp(["overtaken/"]);
     writeFileSync(filesIn("overtaken", ".list")[0], JSON.stringify({ index: 2 ** 40, files: [] }));
     await tiered.write([["SET", "later", "2"]]);
@@ -198,7 +198,7 @@ describe("a backup folder", () => {
   });
 });
 
-it("S3 keeps the segments of a failed backup for the next one, which uploads only the rest", async () => {
+it("after a backup to S3 fails midway, the next backup reuses the uploaded segment files and uploads only the rest", async () => {
   const { s3 } = await startS3();
   const world = (): ReturnType<TieredNode["newWorld"]> =>
     tiered.newWorld(process.env as Record<string, string>);
@@ -217,14 +217,14 @@ it("S3 keeps the segments of a failed backup for the next one, which uploads onl
   await tiered.write(writesOf("a", 2));
   const putsBefore = s3.puts.length;
   const second = await backUp([LOCATION, "--keep", "1"], world());
-  // The two extra uploads are the segment list and the backup.
+  // Besides the new segment files, two objects are uploaded: the list of segments and the backup file.
   expect(s3.puts.length - putsBefore).toBe(second.new_segment_files + 2);
   expect(second.new_segment_files).toBeLessThan(second.segments);
   expect(stored(".segment")).toHaveLength(second.segments);
   expect(await restored(LOCATION, world())).toEqual(await tiered.expected());
 });
 
-describe("an export", () => {
+describe("ferrite export", () => {
   async function imported(file: string): ReturnType<typeof contentsAt> {
     const node = await OneNode.start();
     onTestFinished(() => node.stop());
@@ -232,10 +232,13 @@ describe("an export", () => {
     return await contentsAt(node.port);
   }
 
-  it.each(["node", "export.backup", "export/"])("of %s includes every value", async (source) => {
-    if (source !== "node") await backUp([source]);
-    const from = source === "node" ? ["--port", tiered.port] : ["--backup", source];
-    await tiered.ferrite(["export", "all.rdb", ...from]);
-    expect(await imported("all.rdb")).toEqual(await tiered.expected());
-  });
+  it.each(["node", "export.backup", "export/"])(
+    "includes every value, in memory or on disk, when its source is '%s'",
+    async (source) => {
+      if (source !== "node") await backUp([source]);
+      const from = source === "node" ? ["--port", tiered.port] : ["--backup", source];
+      await tiered.ferrite(["export", "all.rdb", ...from]);
+      expect(await imported("all.rdb")).toEqual(await tiered.expected());
+    },
+  );
 });

@@ -14,7 +14,7 @@ import {
   writesOf,
 } from "./tiered-node.ts";
 
-/** Commands that read cold values when they are replayed, and that leave the segments almost empty. */
+/** Writes whose replay must read cold values. They also delete most keys, which leaves the segment files almost empty. */
 const CHANGES = [
   ["APPEND", "a:1", "more"],
   ["HSET", "a:hash", "another", "field"],
@@ -30,7 +30,10 @@ async function infoField({ port }: TieredNode, name: string): Promise<number> {
   return Number(new RegExp(`^${name}:(\\d+)`, "m").exec(info as string)?.[1]);
 }
 
-/** Archives the log while the steps run, then restores the state after each of them. */
+/**
+ * Archives the Raft log while the steps run, then restores to the index after each step. Returns the restored and the expected
+ * contents.
+ */
 async function restoredPoints(tiered: TieredNode, steps: readonly (() => Promise<void>)[]) {
   const world = tiered.newWorld();
   const archiving = run(["backup", "kept/", "--archive", "1s", "--port", tiered.port], world);
@@ -48,7 +51,7 @@ async function restoredPoints(tiered: TieredNode, steps: readonly (() => Promise
   };
   await vi.waitFor(() => expect(lastArchived()).toBeGreaterThanOrEqual(indexes.at(-1)!), SOON);
   world.fakeProcess.emit("SIGTERM");
-  // A gap in the log would have caused a warning and another backup.
+  // A gap in the archived log would have printed a warning, so empty error output shows that there was none.
   expect([await archiving, world.errors]).toEqual([0, ""]);
 
   expect(await tiered.ferrite(["backup", "verify", "kept/"])).toContain("intact");
@@ -61,7 +64,7 @@ async function restoredPoints(tiered: TieredNode, steps: readonly (() => Promise
   return { restored, expected };
 }
 
-it("restores any point of a log whose commands read the backup's cold values", async () => {
+it("point-in-time recovery replays commands that read cold values from the backup's segment files", async () => {
   const tiered = await new TieredNode().start();
   onTestFinished(() => tiered.close());
   await tiered.write(writesOf("a"));
@@ -70,11 +73,11 @@ it("restores any point of a log whose commands read the backup's cold values", a
   expect(restored).toEqual(expected);
 });
 
-it("restores a log in which values move to disk and segments are compacted, from a backup without cold values", async () => {
+it("point-in-time recovery from a backup without cold values replays a log in which values move to disk and segment files are compacted", async () => {
   const tiered = await new TieredNode().start();
   onTestFinished(() => tiered.close());
   await tiered.write([["CONFIG", "SET", "debug-spill-bytes", "0"]]);
-  // The values total three times `maxmemory`.
+  // The values total three times `maxmemory`, which forces most of them to disk.
   const keys = Array.from({ length: 3000 }, (_, at) => `key:${at}`);
   const fill = (): Promise<void> =>
     tiered.write(keys.map((key) => ["SET", key, valueOf(key, 4096)]));
@@ -82,7 +85,7 @@ it("restores a log in which values move to disk and segments are compacted, from
     const writtenBytes = (): Promise<number> => infoField(tiered, "tiering_written_bytes");
     const before = await writtenBytes();
     await tiered.write([["DEL", ...keys.filter((_, at) => at % 4 !== 0)]]);
-    // Memory is now far from full, so only compaction writes this much.
+    // After the deletion no more values need to move to disk, so another 1 MiB of disk writes shows that compaction has run.
     await vi.waitFor(
       async () => expect(await writtenBytes()).toBeGreaterThan(before + 2 ** 20),
       SOON,
@@ -92,7 +95,7 @@ it("restores a log in which values move to disk and segments are compacted, from
   expect(restored).toEqual(expected);
 });
 
-it("omits a script that reads a lost value through an undeclared key, and keeps the writes before and after it", async () => {
+it("ferrite recover skips a script that reads a lost cold value through an undeclared key, and keeps the writes before and after the script", async () => {
   const tiered = await new TieredNode().start();
   onTestFinished(() => tiered.close());
   await tiered.write([["SET", "lost", valueOf("lost", 4096)]]);
@@ -126,7 +129,7 @@ describe("ferrite recover", () => {
   const tiered = new TieredNode();
   const pathOf = (name: string): string => join(tiered.folder, name);
   let confirmation: readonly string[] = [];
-  /** The segment files of the keys `old:*`, which the log after the snapshot does not read. */
+  /** The segment files that hold the keys `old:*`. No log entry after the last snapshot reads these keys. */
   let oldFiles: readonly string[] = [];
 
   function words(name: string, ...more: readonly string[]): readonly string[] {
@@ -160,7 +163,7 @@ describe("ferrite recover", () => {
   });
   afterAll(() => tiered.close());
 
-  it("rewrites the segments with the new encryption keys, and recreates later segments from the log", async () => {
+  it("recovers all data and keeps it encrypted, recreating from the Raft log the missing or corrupt segment files written after the snapshot", async () => {
     copy("whole");
     const later = filesBelow(pathOf("data/cold")).filter((path) => !snapshotFiles.includes(path));
     expect(later.length).toBeGreaterThan(1);
@@ -180,9 +183,10 @@ describe("ferrite recover", () => {
     expect(await tiered.contentsOf("whole", settings)).toEqual(await tiered.expected());
   });
 
-  it("reports the keys of a corrupt segment as lost, and keeps its readable values", async () => {
+  it("reports the unreadable keys of a corrupt segment file as lost, and recovers all other keys", async () => {
     copy("harmed");
-    // A segment file of more than 32,000 bytes holds more than 15 of the string values.
+    // Picks a segment file with more than 15 values (over 32,000 bytes), so that losing the whole file would exceed the bound
+    // below.
     const path = inCopy(
       "harmed",
       oldFiles.findLast((file) => statSync(file).size > 32_000)!,
@@ -196,7 +200,7 @@ describe("ferrite recover", () => {
     );
     const { output } = world;
     const lost = Number(/^lost +(\d+) keys/m.exec(output)?.[1]);
-    // One encrypted block of 16 KiB holds parts of up to ten values.
+    // The flipped bit destroys one encrypted 16 KiB block, which holds parts of at most ten values.
     expect(lost).toBeGreaterThan(0);
     expect(lost).toBeLessThanOrEqual(10);
     const [contents, expected] = [
@@ -208,7 +212,7 @@ describe("ferrite recover", () => {
     expect(/^lost keys +(.*)/m.exec(output)?.[1].split(", ")).toHaveLength(lost);
   });
 
-  it("takes corrupt and missing values from another survivor's directory", async () => {
+  it("with --values-from replaces corrupt and missing values with copies from another surviving node's data directory", async () => {
     copy("merged");
     copy("other");
     const large = oldFiles.findLast((file) => statSync(file).size > 32_000)!;
@@ -228,7 +232,7 @@ describe("ferrite recover", () => {
     expect(await tiered.contentsOf("merged", settings)).toEqual(await tiered.expected());
   });
 
-  it("omits and reports the commands of the log that need a missing value", async () => {
+  it("skips and reports the commands in the Raft log that read a value whose segment file is missing", async () => {
     copy("lacking");
     for (const path of snapshotFiles) rmSync(inCopy("lacking", path), { force: true });
     const world = tiered.newWorld();

@@ -29,13 +29,13 @@ async function watchedFolder() {
   const allSyncs = vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, "datasync");
   allSyncs.mockImplementation(async function (this: FileHandle) {
     fdatasyncSync(this.fd);
-    // Tests share a process, in which an earlier one may still sync a file of its own.
+    // Counts only syncs of files in this directory, because an earlier test in the same process may still be syncing its own file.
     if (isIn(directory, this)) await syncs();
   });
   return { directory, syncs, store: new FolderStore(directory) };
 }
 
-test("a backup is synced every 4 MiB while it is written", async () => {
+test("FolderStore syncs a backup file to disk after every 4 MiB that it writes", async () => {
   const { store, syncs } = await watchedFolder();
   await new FolderStore(await temporaryFolder()).write("other", Readable.from(pieces));
   expect(await store.write("backup", Readable.from(pieces))).toBe(9 * 1024 * 1024);
@@ -43,7 +43,7 @@ test("a backup is synced every 4 MiB while it is written", async () => {
   expect((await readFile(store.pathOf("backup"))).equals(Buffer.concat(pieces))).toBe(true);
 });
 
-test("leaves no backup file if an intermediate sync fails", async () => {
+test("FolderStore leaves no file behind if a sync fails in the middle of a write", async () => {
   const { directory, store, syncs } = await watchedFolder();
   syncs.mockRejectedValueOnce(Object.assign(new Error("no space left"), { code: "ENOSPC" }));
   await expect(store.write("backup", Readable.from(pieces))).rejects.toMatchObject({
@@ -53,7 +53,7 @@ test("leaves no backup file if an intermediate sync fails", async () => {
   expect(await readdir(directory)).toEqual([]);
 });
 
-test("replaces a regular file or a link to one, but not a pipe or a file descriptor", async () => {
+test("FolderStore overwrites a regular file or a symlink to one, but refuses a FIFO or a symlink to /dev/fd", async () => {
   const store = new FolderStore(await temporaryFolder());
   const write = (name: string): Promise<number> =>
     store.write(name, Readable.from([Buffer.from("new")]));

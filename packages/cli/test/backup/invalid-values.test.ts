@@ -1,4 +1,7 @@
-/** A bug has left one invalid value in a node's snapshot. Every tool must name its key and recover all other keys. */
+/**
+ * Simulates a bug that leaves one invalid value in a node's snapshot. Every tool must name the affected key, and recovery must save
+ * all other keys.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
@@ -11,7 +14,7 @@ const KEY = Buffer.from("user:7");
 const NAMED = '"user:7" in database 0';
 let backupErrors = "";
 
-/** Makes the first field of the hash longer than the whole value, just before each snapshot. */
+/** Corrupts the hash just before each snapshot, by giving its first field a length that exceeds the size of the whole value. */
 function plantDefect(): void {
   // eslint-disable-next-line typescript/unbound-method -- it is called with its receiver below.
   const { beginSnapshot } = Keyspace.prototype;
@@ -55,7 +58,7 @@ it("an invalid value keeps the node from starting, and the suggested recovery co
   expect(await tiered.contentsOf("data")).toEqual(await tiered.expected());
 });
 
-it("a backup with an invalid value is verified, exported and restored without that key", async () => {
+it("backup verify, export and restore report the key of an invalid value as lost, and restore keeps all other keys", async () => {
   for (const words of [
     ["backup", "verify", "unchecked.backup"],
     ["export", "keys.rdb", "--backup", "unchecked.backup"],

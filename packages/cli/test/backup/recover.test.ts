@@ -83,13 +83,16 @@ it.each([
   [["--before", "48211"], "It must be a log position like 48211.1"],
   [["--before", "3.0"], "It must be a log position like 48211.1"],
   [["--before", "48211.1"], "not 48211"],
-])("recover leaves the cluster ID unchanged with the options %j", async (words, text) => {
-  const { output, errors } = await recover("old", ...words);
-  expect(output + errors).toContain(text);
-  expect(idOf("old")).toBe(clusterId);
-});
+])(
+  "recover with the options %j prints a report or a usage error, and keeps the cluster ID",
+  async (words, text) => {
+    const { output, errors } = await recover("old", ...words);
+    expect(output + errors).toContain(text);
+    expect(idOf("old")).toBe(clusterId);
+  },
+);
 
-it("recovers the whole log as a new cluster that is still encrypted", async () => {
+it("recover turns a surviving node into a new cluster that has all logged writes and is still encrypted at rest", async () => {
   cpSync(join(folder, "old"), join(folder, "left"), { recursive: true });
   const world = await recover("left", "--yes-i-give-up-the-other-members", clusterId);
   expect(world.errors).toBe("");
@@ -111,7 +114,8 @@ it("recovers the whole log as a new cluster that is still encrypted", async () =
 it("an interrupted recovery keeps the node from starting, and a second run completes it", async () => {
   cpSync(join(folder, "old"), join(folder, "half"), { recursive: true });
   await recover("half", "--yes-i-give-up-the-other-members", clusterId);
-  // Recreates the state after the new directory was complete and before any file was moved.
+  // Simulates a crash after recovery has written the new data to the subdirectory "recovered", but before it has moved any file
+  // into place.
   const [half, aside] = [join(folder, "half"), join(folder, "half/before-recovery-1")];
   cpSync(join(folder, "old"), join(folder, "again"), { recursive: true });
   const fresh = join(folder, "again/recovered");

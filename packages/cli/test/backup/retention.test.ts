@@ -6,7 +6,10 @@ import { outdatedBackups } from "../../src/backup/take-backup.ts";
 const HOUR_MS = 3_600_000;
 const FIRST_MS = Date.UTC(2026, 11, 31, 23, 59, 58);
 
-/** Takes a backup at each hour, prunes after each one, and returns the hours of the remaining backups. */
+/**
+ * Simulates a backup at each of the given times (in hours), pruning with `--keep 3` after each. Returns the times of the remaining
+ * backups.
+ */
 function retained(hours: readonly number[], everyHours: number | null): readonly number[] {
   const retention = { keep: 3, everyMs: everyHours === null ? null : everyHours * HOUR_MS };
   const names = hours.map((hour, at) => backupName("0123abcd", at, FIRST_MS + hour * HOUR_MS));
@@ -21,28 +24,28 @@ function retained(hours: readonly number[], everyHours: number | null): readonly
 
 const WITH_BURST = [0, 24, 48, 50, 50.1, 50.2, 50.3, 50.4];
 
-it("keeps the newest backups if they are roughly on schedule", () => {
+it("--keep 3 retains the three newest daily backups, even if they are slightly off schedule", () => {
   expect(retained([0, 24, 47.5, 72, 95], 24)).toEqual([47.5, 72, 95]);
 });
 
-it("a burst of backups displaces at most one backup of the previous days", () => {
+it("a burst of unscheduled backups displaces only the oldest of three daily backups", () => {
   expect(retained(WITH_BURST, 24)).toEqual([24, 48, 50.2, 50.3, 50.4]);
 });
 
-it("deletes a burst of backups once newer backups exist", () => {
+it("a burst of unscheduled backups is deleted once three newer daily backups exist", () => {
   expect(retained([...WITH_BURST, 74.4, 98.4, 122.4], 24)).toEqual([74.4, 98.4, 122.4]);
 });
 
-it("with hourly backups, the kept files still cover the retained days and number fewer than twice the limit", () => {
+it("with hourly backups on a daily schedule, --keep 3 retains the three newest backups and two that are about a day apart", () => {
   const hours = Array.from({ length: 100 }, (_, hour) => hour);
   expect(retained(hours, 24)).toEqual([66, 88, 97, 98, 99]);
 });
 
-it("without an interval, keeps the newest backups regardless of their spacing", () => {
+it("without --every, --keep retains the newest backups regardless of their spacing", () => {
   expect(retained(WITH_BURST, null)).toEqual([50.2, 50.3, 50.4]);
 });
 
-it("orders backups from the same second by index", () => {
+it("backups taken in the same second are ordered by their log index", () => {
   const files = [10, 9, 100].map((index) => ({
     name: backupName("0123abcd", index, 0),
     sizeBytes: 1,

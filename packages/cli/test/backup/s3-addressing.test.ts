@@ -1,4 +1,7 @@
-/** Bucket names, and whether a request has its bucket in the host name or in the path. */
+/**
+ * Tests which S3 bucket names are accepted, and whether requests put the bucket in the host name (virtual-hosted style) or in the
+ * path.
+ */
 import { writeFileSync } from "node:fs";
 import { globalAgent } from "node:http";
 import type { LookupFunction } from "node:net";
@@ -14,7 +17,7 @@ const VIRTUAL = { AWS_S3_ADDRESSING_STYLE: "virtual" };
 const toLoopback: LookupFunction = (_name, { all }, done) =>
   done(null, all === true ? [{ address: "127.0.0.1", family: 4 }] : "127.0.0.1", 4);
 
-/** Starts the mock under a host name. Every name resolves to it, without DNS. */
+/** Starts the S3 mock with a host name as its endpoint. A stubbed DNS lookup resolves every host name to the loopback address. */
 async function startNamedS3(variables: Readonly<Record<string, string>> = {}): Promise<S3Fixture> {
   const fixture = await startS3({ ...KEYS, ...variables });
   const { options } = globalAgent as unknown as { options: { lookup?: LookupFunction } };
@@ -37,7 +40,7 @@ async function hostFor({ s3, world }: S3Fixture, bucket: string = BUCKET): Promi
   return s3.lastHeaders.host!.split(":")[0];
 }
 
-// The expected hosts are those of botocore 1.45, on which the AWS CLI is built.
+// The expected hosts match the behavior of botocore 1.45, the library behind the AWS CLI.
 it.each([
   ["", DOMAIN],
   ["s3 =\n  addressing_style = auto", DOMAIN],
@@ -46,13 +49,16 @@ it.each([
   ["s3 =\n\taddressing_style=virtual\r\nregion = auto", `${BUCKET}.${DOMAIN}`],
   ["sts =\n  addressing_style = virtual", DOMAIN],
   ["[profile other]\ns3 =\n  addressing_style = virtual", DOMAIN],
-])("with %j in the profile, sends requests to %s", async (lines, host) => {
-  const fixture = await startNamedS3();
-  writeFileSync(join(fixture.home, "config"), `[default]\n${lines}\n`);
-  expect(await hostFor(fixture)).toBe(host);
-});
+])(
+  "with %j in the AWS profile, the S3 client sends requests to the host %s",
+  async (lines, host) => {
+    const fixture = await startNamedS3();
+    writeFileSync(join(fixture.home, "config"), `[default]\n${lines}\n`);
+    expect(await hostFor(fixture)).toBe(host);
+  },
+);
 
-it("takes the addressing style from a variable before the profile", async () => {
+it("AWS_S3_ADDRESSING_STYLE takes precedence over the addressing style in the AWS profile", async () => {
   const fixture = await startNamedS3(VIRTUAL);
   expect(await hostFor(fixture)).toBe(`${BUCKET}.${DOMAIN}`);
   writeFileSync(join(fixture.home, "config"), "[default]\ns3 =\n  addressing_style = virtual\n");
@@ -60,7 +66,7 @@ it("takes the addressing style from a variable before the profile", async () => 
   expect(await hostFor(fixture)).toBe(DOMAIN);
 });
 
-it("puts the bucket into the path if it cannot be part of the host name", async () => {
+it("the S3 client falls back to path-style requests if the endpoint is an IP address or the bucket name is not valid in a host name", async () => {
   expect(await hostFor(await startS3({ ...KEYS, ...VIRTUAL }))).toBe("127.0.0.1");
   expect(await hostFor(await startNamedS3(VIRTUAL), "shop_backups")).toBe(DOMAIN);
 });
@@ -69,7 +75,7 @@ it.each([
   ["", false],
   ["path", true],
 ])(
-  "for AWS itself, the addressing style %j forces path-style requests: %s",
+  "without a custom endpoint, the addressing style %j sets forcesPathStyle to %s",
   async (style, forcesPathStyle) => {
     await startS3({
       ...KEYS,
@@ -80,7 +86,7 @@ it.each([
   },
 );
 
-it("sends a backup to the store in the profile's services section", async () => {
+it("the S3 endpoint in a profile's [services] section overrides the profile's endpoint_url, and a missing section is an error", async () => {
   const [other, fixture] = [
     await startS3(),
     await startS3({ ...KEYS, AWS_ENDPOINT_URL: "", AWS_DEFAULT_PROFILE: "shop" }),
@@ -97,20 +103,20 @@ it("sends a backup to the store in the profile's services section", async () => 
   expect(other.s3.lastHeaders).toEqual({});
 });
 
-it("rejects an unknown addressing style", async () => {
+it("the S3 client rejects an unknown addressing style", async () => {
   const { open } = await startS3({ ...KEYS, AWS_S3_ADDRESSING_STYLE: "dns" });
   await expect(open()).rejects.toThrow("must be auto, virtual or path");
 });
 
 it.each(["shop_backups", "Legacy.Bucket", "_a-", "b", "x".repeat(255)])(
-  "accepts the bucket name %s",
+  "the S3 client accepts the bucket name %s",
   async (bucket) => {
     expect(await hostFor(await startNamedS3(), bucket)).toBe(DOMAIN);
   },
 );
 
 it.each(["", ".", "..", "a b", "a?b", "a#b", "user@host", "x".repeat(256)])(
-  "rejects the bucket name %j",
+  "the S3 client rejects the bucket name %j",
   async (bucket) => {
     const { world } = await startS3();
     await expect(s3Location(world, `s3://${bucket}/shop/`)).rejects.toThrow(

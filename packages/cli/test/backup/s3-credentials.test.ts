@@ -1,4 +1,7 @@
-/** The sources of S3 credentials. STS, the Pod Identity agent and the metadata service are one mock on loopback. */
+/**
+ * Tests where the S3 client gets its credentials. One mock server on loopback stands in for AWS STS, the EKS Pod Identity agent and
+ * the EC2 metadata service.
+ */
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { createServer, type IncomingMessage } from "node:http";
@@ -51,7 +54,10 @@ async function startIssuer(): Promise<Issuer> {
   return issuer;
 }
 
-/** Each function sets up a credential source, or rotates the identity that the source presents. */
+/**
+ * Each function configures one credential source. Calling it again with another `identity` rotates the token or session name that
+ * the client sends.
+ */
 const ROLES: Record<string, (home: string, url: string, identity: string) => void> = {
   "EKS web identity": (home, _, identity) => {
     writeFileSync(join(home, "token"), identity);
@@ -84,7 +90,7 @@ const ROLES: Record<string, (home: string, url: string, identity: string) => voi
 };
 
 it.each(Object.keys(ROLES))(
-  "uses %s and renews its credentials when they expire",
+  "the S3 client gets credentials through %s and renews them when they expire",
   async (source) => {
     const { s3, home, open } = await startS3({});
     const issuer = await startIssuer();
@@ -102,7 +108,7 @@ it.each(Object.keys(ROLES))(
   },
 );
 
-it("does not query the metadata service in the test environment", async () => {
+it("the test setup disables the EC2 metadata service, so the S3 client finds no credentials by default", async () => {
   const { open } = await startS3({});
   const issuer = await startIssuer();
   await expect(open()).rejects.toThrow("no credentials for S3: set AWS_ACCESS_KEY_ID");
@@ -110,7 +116,7 @@ it("does not query the metadata service in the test environment", async () => {
 });
 
 it.each(Object.keys(ROLES))(
-  "treats a failure of %s as fatal only at startup, and never quotes the reply",
+  "a failure to get credentials through %s is a configuration error at first, is a temporary error after one success, and never leaks the reply",
   async (source) => {
     const { home, open } = await startS3({});
     const issuer = await startIssuer();
@@ -128,30 +134,33 @@ it.each(Object.keys(ROLES))(
 const OWN_KEYS = KEY_LINES.replace(ACCESS_KEY, "own-key");
 const KEYS_AND_ROLE = `[default]\n${OWN_KEYS}role_arn = ${ROLE}\n`;
 
-// The expected results are those of botocore 1.45, on which the AWS CLI is built.
+// The expected results match the behavior of botocore 1.45, the library behind the AWS CLI.
 it.each([
-  ["itself as the source", "source_profile = default", "Credential=own-key/"],
+  ["itself as the source_profile", "source_profile = default", "Credential=own-key/"],
   [
-    "another source",
+    "another source_profile",
     `source_profile = base\n[profile base]\n${KEY_LINES}`,
     `Credential=${ACCESS_KEY}/`,
   ],
   [
-    "a source that also has keys and a role",
+    "a source_profile that also has keys and a role",
     `source_profile = base\n[profile base]\n${KEY_LINES}role_arn = ${ROLE}2\nsource_profile = base`,
     `Credential=${ACCESS_KEY}/`,
   ],
-])("assumes the role of a profile with keys and %s", async (_, lines, proof) => {
-  const { s3, home, open } = await startS3({});
-  const issuer = await startIssuer();
-  writeFileSync(join(home, "config"), KEYS_AND_ROLE + lines);
-  await (await open()).list();
-  expect(s3.lastHeaders["x-amz-security-token"]).toBe("session-1");
-  expect(issuer.proof).toContain(proof);
-  expect(issuer.proof).toContain(`RoleArn=${encodeURIComponent(ROLE)}&`);
-});
+])(
+  "the S3 client assumes the role of a profile that has both access keys and a role_arn, with %s",
+  async (_, lines, proof) => {
+    const { s3, home, open } = await startS3({});
+    const issuer = await startIssuer();
+    writeFileSync(join(home, "config"), KEYS_AND_ROLE + lines);
+    await (await open()).list();
+    expect(s3.lastHeaders["x-amz-security-token"]).toBe("session-1");
+    expect(issuer.proof).toContain(proof);
+    expect(issuer.proof).toContain(`RoleArn=${encodeURIComponent(ROLE)}&`);
+  },
+);
 
-it("assumes a role from the config file with the profile's keys from the credentials file", async () => {
+it("the S3 client assumes a role from the config file, using the same profile's access keys from the credentials file", async () => {
   const { s3, home, open } = await startS3({ AWS_PROFILE: "shop" });
   const issuer = await startIssuer();
   writeFileSync(join(home, "config"), `[profile shop]\nrole_arn = ${ROLE}\nsource_profile = shop`);
@@ -172,7 +181,7 @@ it.each([
   ["web_identity_token_file = /nonexistent", "its role was not assumed"],
   ["source_profile: default", "line 5: the AWS SDK ignores this line"],
 ])(
-  "fails instead of using the profile's keys or the instance role if the profile's role is configured with %j",
+  "if a profile's role is misconfigured with %j, the S3 client fails instead of falling back to the profile's keys or the instance role",
   async (lines, message) => {
     const { home, open } = await startS3({});
     const issuer = await startIssuer();
@@ -183,7 +192,7 @@ it.each([
   },
 );
 
-it("prefers keys in variables to a profile's role", async () => {
+it("the S3 client prefers access keys in environment variables to a profile's role", async () => {
   const { home, open } = await startS3();
   const issuer = await startIssuer();
   writeFileSync(join(home, "config"), `${KEYS_AND_ROLE}source_profile = default`);
@@ -194,13 +203,13 @@ it("prefers keys in variables to a profile's role", async () => {
 it.each([
   ["AWS_CONFIG_FILE", "credentials"],
   ["AWS_SHARED_CREDENTIALS_FILE", "config"],
-])("treats %s=/dev/null as an empty file", async (name, otherFile) => {
+])("the S3 client treats %s=/dev/null as an empty file", async (name, otherFile) => {
   const { home, open } = await startS3({ [name]: "/dev/null" });
   writeFileSync(join(home, otherFile), PROFILE);
   expect(await (await open()).list()).toEqual([]);
 });
 
-it("runs credential_process, and does not quote its command line when it fails", async () => {
+it("the S3 client runs a profile's credential_process, and keeps its command line out of the error if it fails", async () => {
   const { home, open } = await startS3({});
   const json = JSON.stringify({ Version: 1, AccessKeyId: ACCESS_KEY, SecretAccessKey: SECRET_KEY });
   writeFileSync(join(home, "config"), `[default]\ncredential_process = echo '${json}'\n`);
@@ -212,10 +221,10 @@ it("runs credential_process, and does not quote its command line when it fails",
 it.each([
   ["indented keys", PROFILE.replaceAll("aws_", "  aws_")],
   ["colons in another profile", `${PROFILE}[other]\nregion: other\n`],
-  ["CRLF", PROFILE.replaceAll("\n", "\r\n")],
+  ["CRLF line endings", PROFILE.replaceAll("\n", "\r\n")],
   ["a Windows-1252 comment", Buffer.from(`# Schlüssel\n${PROFILE}`, "latin1")],
   ["nested settings", `[default]\nsts =\n  region = nested\n${KEY_LINES}[other]\nregion = other\n`],
-])("reads a credentials file with %s", async (_, contents) => {
+])("the S3 client reads a credentials file with %s", async (_, contents) => {
   const { s3, home, open } = await startS3({});
   writeFileSync(join(home, "credentials"), contents);
   expect(await (await open()).list()).toEqual([]);
@@ -223,21 +232,24 @@ it.each([
 });
 
 it.each([
-  ["colons", PROFILE.replaceAll(" =", ":"), "line 2: the AWS SDK ignores"],
+  ["colons instead of equals signs", PROFILE.replaceAll(" =", ":"), "line 2: the AWS SDK ignores"],
   ["upper-case keys", PROFILE.replaceAll("aws_", "AWS_"), "line 2: the AWS SDK ignores"],
-  ["two spaces in a title", "[profile  default]\n", "line 1: the AWS SDK ignores"],
-  ["UTF-16", Buffer.from(`\ufeff${PROFILE}`, "utf16le"), "must be saved as UTF-8"],
-])("refuses a file with %s instead of using the machine's role", async (_, contents, message) => {
-  const { home, open } = await startS3({});
-  const issuer = await startIssuer();
-  ROLES["an instance role"](home, issuer.url, "");
-  writeFileSync(join(home, "config"), contents);
-  await expect(open()).rejects.toThrow(message);
-  expect(issuer.sessions).toBe(0);
-});
+  ["two spaces in a section header", "[profile  default]\n", "line 1: the AWS SDK ignores"],
+  ["UTF-16 encoding", Buffer.from(`\ufeff${PROFILE}`, "utf16le"), "must be saved as UTF-8"],
+])(
+  "the S3 client refuses an AWS config file with %s instead of falling back to the instance role",
+  async (_, contents, message) => {
+    const { home, open } = await startS3({});
+    const issuer = await startIssuer();
+    ROLES["an instance role"](home, issuer.url, "");
+    writeFileSync(join(home, "config"), contents);
+    await expect(open()).rejects.toThrow(message);
+    expect(issuer.sessions).toBe(0);
+  },
+);
 
 it.each(["AWS_PROFILE", "AWS_DEFAULT_PROFILE"])(
-  "prefers variables to the profile in %s",
+  "access keys and the region in environment variables override the profile that %s selects",
   async (name) => {
     const { s3, home, open } = await startS3({ ...KEYS, [name]: "shop" });
     writeFileSync(
@@ -261,12 +273,12 @@ it.each([
     "without a user name or password",
   ],
   [{ ...KEYS, AWS_MAX_ATTEMPTS: "many" }, "must be a positive integer"],
-])("rejects the settings %j", async (variables, message) => {
+])("the S3 client rejects the environment variables %j", async (variables, message) => {
   const { open } = await startS3(variables);
   await expect(open()).rejects.toThrow(message);
 });
 
-it("names a credentials file that cannot be read", async () => {
+it("the S3 client names an unreadable credentials file in its error", async () => {
   const { home, open } = await startS3({});
   mkdirSync(join(home, "credentials"));
   const message: unknown = expect.stringContaining(`${home}/credentials cannot be read`);

@@ -1,4 +1,4 @@
-/** The backup commands with a mock of S3. test/e2e/backup-s3.test.ts uses a real server. */
+/** Tests the backup commands against a mock S3 server. test/e2e/backup-s3.test.ts runs them against a real S3-compatible server. */
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => node.stop());
 
-it("keeps the newest backups in a bucket, and verifies one from there", async () => {
+it("backup --keep 3 leaves three backups in an S3 bucket, and backup verify accepts each new backup from the bucket", async () => {
   const { s3 } = await startS3();
   setVariables({ AWS_ENDPOINT_URL: `${s3.endpoint}/` });
   for (let count = 0; count < 4; count++) {
@@ -31,7 +31,7 @@ it("keeps the newest backups in a bucket, and verifies one from there", async ()
 });
 
 it.each(["--every", "--archive"])(
-  "%s exits when credentials in variables have expired",
+  "backup %s exits with an error when the S3 credentials in environment variables have expired",
   async (flag) => {
     const { s3, world } = await startS3({ ...KEYS, AWS_SESSION_TOKEN: "old" });
     s3.fault = { request: /^/, count: Infinity, status: 400, body: errorXml("ExpiredToken") };
@@ -40,7 +40,7 @@ it.each(["--every", "--archive"])(
   },
 );
 
-it("archives the log with credentials that were renewed", async () => {
+it("backup --archive picks up renewed S3 credentials from the credentials file without a restart", async () => {
   const { s3, world, home } = await startS3({});
   const file = join(home, "credentials");
   const renew = (secret: string): void => {

@@ -1,4 +1,7 @@
-/** With default options, a backup leaks no plaintext, a stalled archive is detectable, and a restore repeats no fencing token. */
+/**
+ * Tests that, with default options, a backup of an encrypted cluster is never plaintext, a stalled log archive shows in the
+ * metrics, and a restored cluster never reissues a fencing token.
+ */
 import { randomBytes } from "node:crypto";
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -47,7 +50,7 @@ afterAll(async () => {
 });
 
 it.each([[["-"]], [["refused/"]], [["refused/", "--every", "1h"]], [["refused/", "--archive"]]])(
-  "`backup %s` refuses to back up an encrypted cluster without a key",
+  "`backup %s` fails without a backup key if the cluster is encrypted at rest",
   async (words) => {
     mkdirSync(join(folder, "refused"), { recursive: true });
     const { world, status } = ferrite(["backup", ...words, "--port", node.port], {});
@@ -57,7 +60,7 @@ it.each([[["-"]], [["refused/"]], [["refused/", "--every", "1h"]], [["refused/",
   },
 );
 
-it("restores an encrypted cluster into a plaintext directory only with --allow-plaintext", async () => {
+it("restore writes the backup of an encrypted cluster to an unencrypted data directory only with --allow-plaintext", async () => {
   expect(await ferrite(["backup", "sealed.backup", "--port", node.port]).status).toBe(0);
   const words = ["restore", "sealed.backup", "--dir", "unsealed"];
   mkdirSync(join(folder, "unsealed"));
@@ -68,13 +71,13 @@ it("restores an encrypted cluster into a plaintext directory only with --allow-p
   expect(await ferrite([...words, "--allow-plaintext"]).status).toBe(0);
 });
 
-it("--allow-plaintext backs up an encrypted cluster without a key", async () => {
+it("backup --allow-plaintext needs no backup key, even if the cluster is encrypted at rest", async () => {
   const words = ["backup", "plain.backup", "--allow-plaintext", "--port", node.port];
   expect(await ferrite(words, {}).status).toBe(0);
   expect(await ferrite(["backup", "verify", "plain.backup"], {}).status).toBe(0);
 });
 
-it("the metric for the archive's next due time advances only while the log is archived, and a restore repeats no fencing token", async () => {
+it("the metric for when the next log archive is due advances only while archiving succeeds, and each restored cluster issues higher fencing tokens than any before", async () => {
   expect(await dueSeconds()).toBe(0);
   const { world, status } = ferrite(["backup", "kept/", "--archive", "1s", "--port", node.port]);
   const kept = join(folder, "kept");

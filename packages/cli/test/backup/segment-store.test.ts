@@ -1,4 +1,7 @@
-/** Pruning segments while other backups are in progress or were interrupted. */
+/**
+ * Tests which segment files (files of values stored on disk) are pruned from a backup folder while other backups are running or
+ * were interrupted.
+ */
 import { randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -23,7 +26,10 @@ interface Upload {
   readonly beforeRead?: (id: number) => Promise<unknown>;
 }
 
-/** Stores the segments of a backup, but not the backup's own file. */
+/**
+ * Uploads a backup's segment files but not the backup file itself, which simulates a backup that is still running or was
+ * interrupted.
+ */
 function upload(index: number, ids: readonly number[], how: Upload = {}) {
   const { ageMs = 0, text = "value", beforeRead } = how;
   const bytes = Buffer.from(text);
@@ -43,7 +49,10 @@ function upload(index: number, ids: readonly number[], how: Upload = {}) {
   });
 }
 
-/** Returns the IDs of the segments that remain. */
+/**
+ * Prunes the folder and returns the IDs of the remaining segments. IDs from `openId` upward are never pruned, because a later
+ * snapshot may need them.
+ */
 async function prune(openId: number): Promise<readonly number[]> {
   const needsSegments = (): Promise<boolean> => Promise.resolve(false);
   const warn = (text: string): never => expect.unreachable(text);
@@ -52,27 +61,27 @@ async function prune(openId: number): Promise<readonly number[]> {
   return names.filter((name) => name.endsWith(".segment")).map((name) => Number.parseInt(name, 10));
 }
 
-it("keeps the segments of a backup in progress, including those that it found in the folder", async () => {
+it("pruning keeps the segments of a running backup, including a segment that it reuses from an abandoned backup", async () => {
   await upload(1, [1, 2], { ageMs: ABANDONED_MS + 2000 });
   const added = await upload(2, [2, 3, 4], { beforeRead: () => prune(10) });
   expect(added?.count).toBe(2);
   expect(await prune(10)).toEqual([2, 3, 4]);
 });
 
-it("keeps the segments of an interrupted backup until it counts as abandoned", async () => {
+it("pruning keeps the segments of an interrupted backup until that backup is older than ABANDONED_MS", async () => {
   await upload(1, [1], { ageMs: ABANDONED_MS + 2000 });
   await upload(2, [2], { ageMs: ABANDONED_MS - 3_600_000 });
   expect(await prune(10)).toEqual([2]);
 });
 
-it("keeps segments that no backup lists yet if a later snapshot may need them", async () => {
+it("pruning keeps a failed backup's segments if their IDs are so high that a later snapshot may need them", async () => {
   const beforeRead = (id: number): Promise<void> =>
     id === 4 ? Promise.reject(new Error("the node has gone")) : Promise.resolve();
   await expect(upload(1, [1, 2, 3, 4], { beforeRead })).rejects.toThrow("the node has gone");
   expect(await prune(2)).toEqual([2, 3]);
 });
 
-it("does not reuse a stored segment that has the same ID but different contents", async () => {
+it("a backup does not reuse a stored segment that has the same ID but different contents", async () => {
   await upload(1, [1]);
   expect((await upload(1, [1], { text: "other" }))?.count).toBe(1);
   expect((await upload(2, [1]))?.count).toBe(0);

@@ -1,4 +1,4 @@
-/** Archives that have been tampered with or corrupted. */
+/** Tests how verify, restore and export handle an archive (backups plus Raft log files) that is corrupt or has been tampered with. */
 import {
   cpSync,
   existsSync,
@@ -86,7 +86,7 @@ beforeEach(() => {
 
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-it("verifies a folder up to the end of its log", async () => {
+it("backup verify checks an archive up to its last archived log index, and reports that index", async () => {
   const { output, ...rest } = await ferrite([...VERIFY, "--require-encryption"]);
   expect(rest).toEqual({ status: 0, errors: "" });
   expect(output).toContain(`reaches index ${lastIndex()}, 2`);
@@ -97,14 +97,17 @@ it("verifies a folder up to the end of its log", async () => {
 it.each([
   ["the archive lacks entries", (path: string) => rmSync(path)],
   ["is truncated at byte", (path: string) => truncateSync(path, readFileSync(path).length - 1)],
-])("verify detects a problem that would fail a restore: %s", async (text, corrupt) => {
-  corrupt(files(".part").at(-2)!);
-  expect(await ferrite(VERIFY)).toEqual({
-    status: 1,
-    output: "",
-    errors: expect.stringContaining(text),
-  });
-});
+])(
+  "backup verify fails with '%s' if an archived log file is missing or truncated",
+  async (text, corrupt) => {
+    corrupt(files(".part").at(-2)!);
+    expect(await ferrite(VERIFY)).toEqual({
+      status: 1,
+      output: "",
+      errors: expect.stringContaining(text),
+    });
+  },
+);
 
 it.each([
   [".backup", "restore"],
@@ -128,7 +131,7 @@ it.each([
 );
 
 it.each([".backup", ".part"])(
-  "refuses a plaintext %s file if a passphrase is typed at the prompt",
+  "backup verify refuses a plaintext %s file in an encrypted archive, even when the key is typed at the prompt",
   async (ending) => {
     const path = files(ending).at(-1)!;
     await makePlain(path);
@@ -138,7 +141,7 @@ it.each([".backup", ".part"])(
   },
 );
 
-it("reads a plaintext archive without a key, unless encryption is required", async () => {
+it("backup verify accepts an entirely plaintext archive without a key, unless --require-encryption is given", async () => {
   for (const path of files("")) await makePlain(path);
   expect(await ferrite(VERIFY, worldWith(""))).toMatchObject({ status: 0, errors: "" });
   expect(await ferrite([...VERIFY, "--require-encryption"], worldWith(""))).toEqual(
@@ -146,7 +149,7 @@ it("reads a plaintext archive without a key, unless encryption is required", asy
   );
 });
 
-it("refuses --require-encryption with --header-only, and in an export without --backup", async () => {
+it("--require-encryption is refused together with verify --header-only, and in an export without --backup", async () => {
   const header = await ferrite([...VERIFY, "--header-only", "--require-encryption"]);
   expect(header.errors).toContain("cannot be used with");
   expect((await ferrite(["export", "--require-encryption"])).errors).toContain("needs --backup");

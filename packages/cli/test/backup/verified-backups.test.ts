@@ -1,4 +1,4 @@
-/** A backup counts as successful only after verification, and corruption loses only the affected values. */
+/** Tests that a backup counts as successful only after it has been verified, and that corruption loses only the affected values. */
 import { existsSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { Readable } from "node:stream";
@@ -20,7 +20,7 @@ type Contents = Readonly<Record<string, string>>;
 type Variables = Readonly<Record<string, string>>;
 
 const SECRET = { FERRITE_BACKUP_KEY: "one key" };
-/** The most values that one block of 16 KiB can overlap, given strings of 2000 bytes and the small collections. */
+/** The maximum number of test values (2000-byte strings and small collections) that one corrupt 16 KiB block can affect. */
 const VALUES_PER_BLOCK = 14;
 let tiered: TieredNode;
 let counter = 0;
@@ -53,7 +53,7 @@ function overwrite(path: string, at: number, change: (bytes: Buffer) => unknown)
 
 const flipBit = (bytes: Buffer): number => (bytes[0] ^= 1);
 
-/** The keys that the errors name, in the form of `contentsAt`. */
+/** Returns the lost keys named in the error output, each as "<database> <key>", the format that `contentsAt` uses. */
 function lostKeysIn(errors: string): string[] {
   const matches = errors.matchAll(/lost key "(.*)" in database (\d+)/g);
   return Array.from(matches, ([, name, database]) => `${database} ${name}`).toSorted();
@@ -71,7 +71,10 @@ async function imported(file: string): Promise<Contents> {
   return await contentsAt(node.port);
 }
 
-/** Checks that verify, restore and export name the same lost keys and save all others. Returns the lost keys. */
+/**
+ * Checks that verify, restore and export report the same lost keys, and that restore and export keep all other keys. Returns the
+ * lost keys.
+ */
 async function salvage(source: string, variables: Variables = {}): Promise<readonly string[]> {
   const name = `restored-${++counter}`;
   const outcomes = [];
@@ -91,13 +94,13 @@ async function salvage(source: string, variables: Variables = {}): Promise<reado
   return lost;
 }
 
-/** Returns a function that counts the reports from which the node sets its backup metric. */
+/** Returns a function that counts the `FERRITE.BACKUP STORED` commands, with which the CLI reports a successful backup to the node. */
 function watchReports(): () => number {
   const spy = vi.spyOn(NodeSession.prototype, "askOne");
   return () => spy.mock.calls.filter((words) => words[1] === "STORED").length;
 }
 
-describe("with an intact node", () => {
+describe("when the node's own data is intact", () => {
   beforeAll(startNode);
   afterAll(() => tiered.close());
 
@@ -106,7 +109,7 @@ describe("with an intact node", () => {
     ["truncated", (path: string) => truncateSync(path, statSync(path).size - 1)],
     ["corrupt", (path: string) => overwrite(path, -30, flipBit)],
     ["corrupt in its header", (path: string) => overwrite(path, 20, flipBit)],
-  ])("a segment file that is %s is stored again", async (name, change) => {
+  ])("the next backup replaces a stored segment file that is %s", async (name, change) => {
     await backUp([`${name}/`, "--keep", "1"], SECRET);
     change(filesIn(name, ".segment")[0]);
     const { status, report } = await backUp([`${name}/`, "--keep", "1"], SECRET);
@@ -132,7 +135,7 @@ describe("with an intact node", () => {
     ["corrupt", 200, "something else entirely"],
     ["unreadable", 403, errorXml("AccessDenied")],
   ])(
-    "a new S3 object that is %s is removed, and the older backup stays",
+    "a new backup in S3 that turns out to be %s when it is read back is deleted, and the older backup is kept",
     async (_, status, body) => {
       const { s3 } = await startS3();
       const variables = process.env as Variables;
@@ -153,7 +156,7 @@ describe("with an intact node", () => {
     ["lying/", ".segment."],
     ["lying/named.backup", ".backup."],
   ])(
-    "the target %s keeps its previous backup if the disk corrupts a new %s file",
+    "a backup to %s fails and leaves the previous backup intact if the disk corrupts the new %s file",
     async (target, kind) => {
       rmSync(join(tiered.folder, "lying"), { recursive: true, force: true });
       const path = (await backUp([target])).report["path"] as string;
@@ -210,7 +213,7 @@ describe("with an intact node", () => {
     expect(existsSync(join(tiered.folder, "invalid.rdb"))).toBe(false);
   });
 
-  it("a backup that is too large to load counts as successful only with --checksums-only", async () => {
+  it("a backup that is too large to verify in memory fails and prunes nothing, unless --checksums-only is given", async () => {
     await backUp(["small/"]);
     const reports = watchReports();
     vi.spyOn(process, "constrainedMemory").mockReturnValue(1);
@@ -221,7 +224,7 @@ describe("with an intact node", () => {
     expect([status, reports(), filesIn("small", ".backup").length]).toEqual([0, 1, 1]);
   });
 
-  it("--keep retains the new backup even if another backup's name has a later time", async () => {
+  it("--keep retains the new backup even if another backup's file name has a timestamp in the future", async () => {
     const path = (await backUp(["clock/"])).report["path"] as string;
     writeFileSync(join(path, "..", basename(path).replace(/-\d{8}T/, "-29990101T")), "");
     const { report } = await backUp(["clock/", "--keep", "1"]);
@@ -232,18 +235,21 @@ describe("with an intact node", () => {
     ["plain/", {}],
     ["sealed/", SECRET],
     ["sealed.backup", SECRET],
-  ])("a flipped bit in %s loses only the values in its block", async (target, variables) => {
-    const { report } = await backUp([target], variables);
-    const path = target.endsWith("/")
-      ? filesIn(target, ".segment").at(-1)!
-      : (report["path"] as string);
-    overwrite(path, -20_000, flipBit);
-    const lost = await salvage(target, variables);
-    expect(lost.length).toBeGreaterThan(0);
-    expect(lost.length).toBeLessThanOrEqual(VALUES_PER_BLOCK);
-  });
+  ])(
+    "a flipped bit in the backup %s loses no more values than fit in one 16 KiB block",
+    async (target, variables) => {
+      const { report } = await backUp([target], variables);
+      const path = target.endsWith("/")
+        ? filesIn(target, ".segment").at(-1)!
+        : (report["path"] as string);
+      overwrite(path, -20_000, flipBit);
+      const lost = await salvage(target, variables);
+      expect(lost.length).toBeGreaterThan(0);
+      expect(lost.length).toBeLessThanOrEqual(VALUES_PER_BLOCK);
+    },
+  );
 
-  it("a missing segment file loses only its own values", async () => {
+  it("a segment file missing from a backup loses no more keys than one segment holds", async () => {
     await backUp(["lacking/"]);
     rmSync(filesIn("lacking", ".segment").at(-1)!);
     const lost = await salvage("lacking/");
@@ -251,7 +257,7 @@ describe("with an intact node", () => {
     expect(lost.length).toBeLessThanOrEqual(33);
   });
 
-  it("a backup verifies while flushed keys are still being freed", async () => {
+  it("a backup taken right after FLUSHDB ASYNC, while the flushed keys may still be in memory, passes verification", async () => {
     const sets = Array.from({ length: 20_000 }, (_, at) => [`flushed:${at}`, "1"]).flat();
     await tiered.write([
       ["SELECT", "5"],
@@ -263,7 +269,7 @@ describe("with an intact node", () => {
   });
 });
 
-describe("with a value that is lost on the node", () => {
+describe("when one value is corrupt on the node's disk", () => {
   const TARGETS = ["fresh/", "one.backup"];
 
   function loseValue(key: string, value: string): void {
@@ -281,12 +287,12 @@ describe("with a value that is lost on the node", () => {
   });
   afterAll(() => tiered.close());
 
-  it("a backup to a folder that already has the value's segment is complete", async () => {
+  it("a backup loses nothing if its folder already holds an intact copy of that value's segment file", async () => {
     expect((await backUp(["older/"])).status).toBe(0);
     expect(await salvage("older/")).toEqual([]);
   });
 
-  it("two partly corrupt copies of a segment combine into a complete backup", async () => {
+  it("a backup loses nothing if the node's copy and the folder's copy of the segment file are corrupt in different places", async () => {
     const [withValue] = filesIn("data/cold").filter((path) =>
       readFileSync(path).includes(valueOf("a 0 4 0", 2004)),
     );
@@ -301,17 +307,20 @@ describe("with a value that is lost on the node", () => {
     expect(await salvage("older/")).toEqual([]);
   });
 
-  it.each(TARGETS)("a backup to %s names the key and saves all others", async (target) => {
-    const reports = watchReports();
-    const { status, errors, report } = await backUp([target]);
-    expect([status, lostKeysIn(errors), report["lost_keys"], reports()]).toEqual([
-      1,
-      ["0 a:3"],
-      1,
-      0,
-    ]);
-    expect(await salvage(target)).toEqual(["0 a:3"]);
-  });
+  it.each(TARGETS)(
+    "a backup to %s reports that value's key as lost, saves all other keys and exits with code 1",
+    async (target) => {
+      const reports = watchReports();
+      const { status, errors, report } = await backUp([target]);
+      expect([status, lostKeysIn(errors), report["lost_keys"], reports()]).toEqual([
+        1,
+        ["0 a:3"],
+        1,
+        0,
+      ]);
+      expect(await salvage(target)).toEqual(["0 a:3"]);
+    },
+  );
 
   it("a backup with a lost key prunes no older backup", async () => {
     expect((await backUp(["fresh/", "--keep", "1"])).status).toBe(1);
@@ -329,13 +338,13 @@ describe("with a value that is lost on the node", () => {
     expect(await salvage(LOCATION, variables)).toEqual(["0 a:3"]);
   });
 
-  it("an export names the key and saves all others", async () => {
+  it("an export reports that value's key as lost and saves all other keys", async () => {
     const errors = await tiered.failure(["export", "lost.rdb", "--port", tiered.port]);
     expect(lostKeysIn(errors)).toEqual(["0 a:3"]);
     expect(await imported("lost.rdb")).toEqual(await expectedWithout(["0 a:3"]));
   });
 
-  it("everything works again once the key is deleted", async () => {
+  it("backups and exports succeed again once that value's key is deleted", async () => {
     await tiered.write([["DEL", "a:3"]]);
     for (const target of TARGETS) {
       expect(await backUp([target])).toMatchObject({ status: 0, errors: "" });
@@ -345,7 +354,7 @@ describe("with a value that is lost on the node", () => {
     expect(await imported("deleted.rdb")).toEqual(await tiered.expected());
   });
 
-  it("a collection that has lost several pages is named once", async () => {
+  it("a collection that is corrupt in several places is reported as one lost key", async () => {
     for (const at of [0, 11]) loseValue("a:queue", valueOf(valueOf(`a queue ${at}`, 40), 6000));
     for (const target of ["pages/", "pages.backup"]) {
       const { errors, report } = await backUp([target]);
@@ -358,11 +367,14 @@ describe("with a value that is lost on the node", () => {
   });
 });
 
-describe("with an archived log after a backup that lacks a value", () => {
+describe("when a value is corrupt in a backup that is followed by an archived Raft log", () => {
   beforeAll(startNode);
   afterAll(() => tiered.close());
 
-  /** Archives the request, and then removes the only value of a stored segment. */
+  /**
+   * Takes a backup with the key "large" and archives `request` in the log after it. Then corrupts the backup's segment file for
+   * "large".
+   */
   async function archive(folder: string, request: readonly string[]): Promise<void> {
     await tiered.write([["SET", "large", valueOf(folder, 200_000)]]);
     const world = tiered.newWorld();
@@ -383,14 +395,14 @@ describe("with an archived log after a backup that lacks a value", () => {
     overwrite(largest, -30, flipBit);
   }
 
-  it("nothing is lost if the log deletes the key", async () => {
+  it("verify and restore succeed if the archived log deletes that value's key", async () => {
     await archive("deleted", ["DEL", "large"]);
     await tiered.ferrite(["backup", "verify", "deleted/"]);
     await tiered.ferrite(["restore", "deleted/", "--dir", "without", "--node-name", "n1"]);
     expect(await tiered.contentsOf("without")).toEqual(await tiered.expected());
   });
 
-  it("a restore works up to the entry that needs the value", async () => {
+  it("a restore fails at the log entry that reads the value, and the --to-index that it suggests restores all other keys", async () => {
     await archive("appended", ["APPEND", "large", "x"]);
     const words = ["restore", "appended/", "--dir", "before", "--node-name", "n1"];
     const index = /use --to-index (\d+)/.exec(await tiered.failure(words))![1];
@@ -399,7 +411,7 @@ describe("with an archived log after a backup that lacks a value", () => {
   });
 });
 
-it("the report of lost keys counts all of them, but lists only a limited number of names and reasons", () => {
+it("the report of lost keys lists a limited number of names and reasons, and says how many more keys were lost", () => {
   const losses = new Losses();
   for (let at = 0; at < NAMED_KEYS_MAX + 2; at++) {
     losses.onLost({ database: 0, name: Buffer.from(`key:${at}`) });

@@ -54,7 +54,7 @@ describe("certificates", () => {
     expect(certificate.validFromDate.getTime()).toBeLessThan(Date.now() - 60_000);
   });
 
-  it("can leave out the loopback names", async () => {
+  it("omit the loopback addresses when they are issued with loopback: false", async () => {
     const pair = await issueNodeCertificate(await createAuthority(), {
       name: "node-1",
       loopback: false,
@@ -62,12 +62,12 @@ describe("certificates", () => {
     expect(new X509Certificate(pair.certificatePem).checkIP("127.0.0.1")).toBeUndefined();
   });
 
-  it("S31: for a client allow only client use", async () => {
+  it("for a client allow only client authentication (S31)", async () => {
     const pair = await issueClientCertificate(await createAuthority(), { name: "app" });
     expect(new X509Certificate(pair.certificatePem).keyUsage).toEqual([CLIENT_AUTH]);
   });
 
-  it("have serial numbers that differ and are positive", async () => {
+  it("get distinct, positive serial numbers", async () => {
     const authority = await createAuthority();
     const first = await issueClientCertificate(authority, { name: "app" });
     const second = await issueClientCertificate(authority, { name: "app" });
@@ -96,12 +96,12 @@ describe("certificates", () => {
     ["a\0b", /as in a host name/],
     ["10.0.0.1", /is an address/],
     ["n".repeat(65), /the maximum is 64/],
-  ])("refuse the name %j", async (name, message) => {
+  ])("are not issued for the invalid node name %j", async (name, message) => {
     await expect(issueNodeCertificate(await createAuthority(), { name })).rejects.toThrow(message);
   });
 
   it.each(["host:6379", "*.example.org", "a b", "a,DNS:b", `${"x".repeat(64)}.org`])(
-    "refuse the host %j",
+    "are not issued for the invalid host %j",
     async (host) => {
       const options = { name: "node-1", hosts: [host] };
       await expect(issueNodeCertificate(await createAuthority(), options)).rejects.toThrow(
@@ -110,7 +110,7 @@ describe("certificates", () => {
     },
   );
 
-  it("refuse more hosts or days than the limits allow", async () => {
+  it("are not issued for too many hosts, or for a validity outside 1 to 36500 days", async () => {
     const authority = await createAuthority();
     const hosts = Array.from({ length: HOSTS_MAX + 1 }, (_, i) => `h${i}`);
     await expect(issueNodeCertificate(authority, { name: "n", hosts })).rejects.toThrow(
@@ -166,7 +166,7 @@ describe("ferrite certs", () => {
     );
   });
 
-  it("refuses a reserved name and an invalid --days", async () => {
+  it("refuses the reserved node name ca, and a --days that is not a number", async () => {
     await run("init", "--out", directory);
     await expect(run("node", "ca", "--out", directory, "--force")).rejects.toThrow(
       /cannot be named/,
@@ -192,7 +192,7 @@ describe("ferrite certs", () => {
     expect(readFileSync(first.certFile, "utf8")).not.toBe(firstText);
   });
 
-  it("reissues development certificates that lack a name or were signed by another CA", async () => {
+  it("reissues development certificates that lack the loopback addresses or were signed by another CA", async () => {
     const options = { directory: join(directory, "dev"), nodeNames: ["node-1"] };
     const client = { directory: options.directory, name: "dev" };
     const { certFile, caFile } = (await ensureDevelopmentCertificates(options)).get("node-1")!;
@@ -217,7 +217,7 @@ describe("ferrite certs", () => {
     expect(new X509Certificate(readFileSync(clientFiles.certFile)).keyUsage).toEqual([CLIENT_AUTH]);
   });
 
-  it("names the path in a file system error", async () => {
+  it("names the file or directory that it cannot create in the error", async () => {
     writeFileSync(join(directory, "file"), "");
     const out = join(directory, "file", "certs");
     await expect(run("init", "--out", out)).rejects.toThrow(`${join(out, "ca.key")} cannot be`);

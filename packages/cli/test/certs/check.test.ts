@@ -35,13 +35,13 @@ async function check(...args: string[]): Promise<{ code: number; text: string }>
   return { code, text: `${world.output}\n${world.errors}` };
 }
 
-/** Returns the flags for a certificate, its key and the CA, with the default file names. */
+/** Returns the --cert, --key and --ca arguments for `<stem>.crt`, `<stem>.key` and `ca.crt`. */
 function pair(stem: string): string[] {
   return ["--cert", path(`${stem}.crt`), "--key", path(`${stem}.key`), "--ca", path("ca.crt")];
 }
 
 describe("ferrite certs check", () => {
-  it("accepts a node certificate as server and peer, and a client certificate as client", async () => {
+  it("accepts a node certificate for the server and peer roles, and a client certificate for the client role", async () => {
     const node = await check(...pair("n1"), "--node-name", "n1");
     expect(node.code).toBe(0);
     expect(node.text).toContain("as a server, for clients: good");
@@ -51,13 +51,13 @@ describe("ferrite certs check", () => {
     expect(client.text).toContain("as a client, for nodes: good");
   });
 
-  it("(S31) explains why a client certificate cannot be used by a peer", async () => {
+  it("refuses a client certificate for the peer role because it lacks serverAuth (S31)", async () => {
     const result = await check(...pair("client-app"), "--as", "peer");
     expect(result.code).toBe(1);
     expect(result.text).toMatch(/as a peer, for other nodes: refused\n.*does not allow serverAuth/);
   });
 
-  it("(S31) refuses a peer certificate for another name, unless --allowed-san matches it", async () => {
+  it("refuses a peer certificate that does not cover --node-name, unless --allowed-san matches one of its names (S31)", async () => {
     const wrong = await check(...pair("n1"), "--as", "peer", "--node-name", "n2");
     expect(wrong.code).toBe(1);
     expect(wrong.text).toContain('does not cover the name "n2"');
@@ -71,7 +71,7 @@ describe("ferrite certs check", () => {
     );
   });
 
-  it("(S35) reports a revoked certificate and an expired revocation list", async () => {
+  it("reports a revoked certificate and an expired revocation list (S35)", async () => {
     const result = await check(...pair("client-gone"), "--crl", path("ca.crl"));
     expect(result.code).toBe(1);
     expect(result.text).toMatch(/A node that trusts --ca rejects it: .*was revoked/);
@@ -105,16 +105,19 @@ describe("ferrite certs check", () => {
       (file) => writeFileSync(file, readFileSync(path("n1.crt")).subarray(0, 200)),
       /./,
     ],
-  ])("(S33) reports a certificate file that %s", async (_what, corrupt, message) => {
-    const file = path("damaged.crt");
-    corrupt(file);
-    const result = await check("--cert", file, "--key", path("n1.key"));
-    expect(result.code).toBe(1);
-    expect(result.text).toContain(file);
-    expect(result.text).toMatch(message);
-  });
+  ])(
+    "fails (S33) and names the certificate file if that file %s",
+    async (_what, corrupt, message) => {
+      const file = path("damaged.crt");
+      corrupt(file);
+      const result = await check("--cert", file, "--key", path("n1.key"));
+      expect(result.code).toBe(1);
+      expect(result.text).toContain(file);
+      expect(result.text).toMatch(message);
+    },
+  );
 
-  it("(S33) reports an expired certificate", async () => {
+  it("reports an expired certificate (S33)", async () => {
     const nowMs = Date.now() - 20 * DAY_MS;
     const authority = await createAuthority({ nowMs });
     const old = await issueNodeCertificate(authority, { name: "old", days: 10, nowMs });
@@ -128,7 +131,7 @@ describe("ferrite certs check", () => {
     expect(result.text).toMatch(/expired (9|10) days ago/);
   });
 
-  it("warns about a key that other users can read, and supports -o json", async () => {
+  it("lists a warning in its JSON output if other users can read the key file", async () => {
     writeFileSync(path("open.key"), readFileSync(path("n1.key")));
     chmodSync(path("open.key"), 0o644);
     const args = ["--cert", path("n1.crt"), "--key", path("open.key"), "--ca", path("ca.crt")];
@@ -145,7 +148,7 @@ describe("ferrite certs check", () => {
     });
   });
 
-  it("reads a passphrase from a file, and reports a wrong one", async () => {
+  it("decrypts the key with --key-passphrase-file, and reports a wrong passphrase without printing it", async () => {
     writeFileSync(path("pass"), "one two\n");
     writeFileSync(path("nope"), "three\n");
     await certs("client", "sealed", "--key-passphrase-file", path("pass"), "--out", directory);
@@ -157,7 +160,7 @@ describe("ferrite certs check", () => {
     expect(wrong.text).not.toContain("three");
   });
 
-  it("reads certificate, CA and key from one file, as Vault templates write them", async () => {
+  it("accepts one PEM file with the certificate, the CA and the key, as Vault templates produce", async () => {
     const all = ["n1.crt", "ca.crt", "n1.key"].map((name) => readFileSync(path(name), "utf8"));
     writeFileSync(path("all.pem"), all.join("\n"), { mode: 0o600 });
     const args = ["--cert", path("all.pem"), "--key", path("all.pem"), "--ca", path("ca.crt")];
@@ -166,7 +169,7 @@ describe("ferrite certs check", () => {
     expect(result.text).not.toContain("refused");
   });
 
-  it("(S34) accepts old and new certificates with a bundle of both CAs and their revocation lists", async () => {
+  it("accepts certificates from both the old and the new CA during a CA rotation, given bundles of both CAs and both revocation lists (S34)", async () => {
     const next = path("next");
     await certs("init", "--out", next);
     await certs("node", "roll", "--out", directory);
@@ -237,7 +240,7 @@ describe("ferrite certs check --connect", () => {
     expect(result.text).toContain("names DNS:n1, DNS:localhost");
   });
 
-  it("reports that the server rejects the client certificate, during or after the handshake", async () => {
+  it("reports a server's rejection of the client certificate, under both TLS 1.2 and TLS 1.3", async () => {
     for (const maxVersion of ["TLSv1.3", "TLSv1.2"] as const) {
       const ca = readFileSync(path("foreign/ca.pem"));
       const port = await serve({ requestCert: true, rejectUnauthorized: true, ca, maxVersion });

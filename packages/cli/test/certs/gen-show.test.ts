@@ -68,7 +68,7 @@ describe("ferrite certs gen", () => {
     expect(statSync(path("node1")).mode & 0o777).toBe(0o700);
   });
 
-  it("--if-missing keeps a complete set of files, and refuses an incomplete set", async () => {
+  it("with --if-missing leaves a complete set of certificate files unchanged, and fails on an incomplete set", async () => {
     const words = ["gen", "node1", "--client", "app", "--if-missing", "--out", directory] as const;
     await certs(...words);
     const before = readFileSync(path("node1", "cert.pem"), "utf8");
@@ -78,7 +78,7 @@ describe("ferrite certs gen", () => {
     await expect(certs(...words)).rejects.toThrow("exists and was left as it is");
   });
 
-  it("changes nothing if a file already exists, and names that file", async () => {
+  it("without --force changes nothing if an output file already exists, and names that file in the error", async () => {
     await certs("gen", "node1", "--out", directory);
     const before = readFileSync(path("ca.pem"), "utf8");
     await expect(certs("gen", "node1", "node2", "--out", directory)).rejects.toThrow(
@@ -90,7 +90,7 @@ describe("ferrite certs gen", () => {
     expect(readFileSync(path("ca.pem"), "utf8")).not.toBe(before);
   });
 
-  it("--discard-ca-key writes no CA key", async () => {
+  it("with --discard-ca-key writes no CA key, so no further certificate can be issued", async () => {
     await certs("gen", "node1", "--discard-ca-key", "--out", directory);
     expect(files()).toEqual(["ca-index.json", "ca.pem", "node1/cert.pem", "node1/key.pem"]);
     await expect(certs("client", "app", "--out", directory)).rejects.toThrow(/no .*ca-key.pem/);
@@ -99,7 +99,7 @@ describe("ferrite certs gen", () => {
     ).rejects.toThrow(/leaves no key/);
   });
 
-  it("creates a layout that client, renew and revoke can use", async () => {
+  it("creates a directory that the subcommands client, renew and revoke can work with", async () => {
     await certs("gen", "node1", "--out", directory);
     await certs("client", "app", "--out", directory);
     expect(existsSync(path("client-app", "cert.pem"))).toBe(true);
@@ -111,16 +111,20 @@ describe("ferrite certs gen", () => {
   });
 
   it.each<[string, string[], RegExp]>([
-    ["a node twice", ["n1", "N1"], /named twice/],
+    ["a node name given twice", ["n1", "N1"], /named twice/],
     ["a reserved name", ["ca"], /cannot be named "ca"/],
-    ["a bad host", ["n1=a b"], /neither a DNS name nor an IP address/],
+    ["an invalid host", ["n1=a b"], /neither a DNS name nor an IP address/],
     [
       "too many nodes",
       Array.from({ length: NODES_MAX + 1 }, (_, at) => `n${at}`),
       /exceed the maximum of 100/,
     ],
-    ["nodes that outlive the CA", ["n1", "--days", "20", "--ca-days", "10"], /would outlast/],
-  ])("refuses %s and leaves nothing behind", async (_what, words, message) => {
+    [
+      "node certificates that would outlive the CA",
+      ["n1", "--days", "20", "--ca-days", "10"],
+      /would outlast/,
+    ],
+  ])("refuses %s and does not create the output directory", async (_what, words, message) => {
     await expect(certs("gen", ...words, "--out", path("new"))).rejects.toThrow(message);
     expect(existsSync(path("new"))).toBe(false);
   });
@@ -132,7 +136,7 @@ describe("a CA key with a passphrase", () => {
     await certs("init", "--ca-passphrase-file", path("pass"), "--out", directory);
   });
 
-  it("is encrypted on disk, and takes its passphrase from a file, a prompt or standard input", async () => {
+  it("is encrypted on disk, and is unlocked with a passphrase from a file, a prompt or standard input", async () => {
     expect(readFileSync(path("ca.key"), "utf8")).toContain("BEGIN ENCRYPTED PRIVATE KEY");
     await certs("node", "n1", "--ca-passphrase-file", path("pass"), "--out", directory);
     const world = new FakeWorld();
@@ -144,7 +148,7 @@ describe("a CA key with a passphrase", () => {
     await certsIn(piped, "revoke", "app", "--ca-passphrase-file", "-", "--out", directory);
   });
 
-  it("is named in the error for a missing or wrong passphrase, which is never printed", async () => {
+  it("cannot be used if the passphrase is missing, wrong or empty, and the error does not reveal the passphrase", async () => {
     await expect(certs("node", "n1", "--out", directory)).rejects.toThrow(
       /ca.key is encrypted, and there is no terminal.*--ca-passphrase-file/,
     );
@@ -159,7 +163,7 @@ describe("a CA key with a passphrase", () => {
     expect(existsSync(path("n1.crt"))).toBe(false);
   });
 
-  it.skipIf(!hasOpenssl)("can be opened by openssl", async () => {
+  it.skipIf(!hasOpenssl)("can be decrypted by openssl with that passphrase only", async () => {
     const passin = `file:${path("pass")}`;
     expect(
       openssl("pkey", "-in", path("ca.key"), "-passin", passin, "-noout", "-check").status,
@@ -219,7 +223,7 @@ describe("ferrite certs show", () => {
     }
   });
 
-  it("supports -o json and reads DER", async () => {
+  it("reads a DER-encoded certificate, and prints JSON with -o json", async () => {
     await certs("init", "--out", directory);
     await certs("crl", "--out", directory);
     const certificate = new X509Certificate(readFileSync(path("ca.crt")));
@@ -257,8 +261,8 @@ describe("ferrite certs show", () => {
   });
 });
 
-describe("subject alternative names of clients", () => {
-  it("(S30) are the given names, or by default the client's name as a DNS name", async () => {
+describe("the subject alternative names of a client certificate", () => {
+  it("are those given by --dns, --uri and --email, or else the client's name if it is a valid DNS name (S30)", async () => {
     await certs("init", "--out", directory);
     await certs("client", "svc_app", "--out", directory);
     await certs("client", "app", "--out", directory);
@@ -292,7 +296,7 @@ describe("subject alternative names of clients", () => {
     [["a", "--uri", `spiffe://x/${"a".repeat(2048)}`], /is not a URI/],
     [["a", "--email", "nobody"], /is not an e-mail address/],
     [["a", "--email", "a@b c"], /is not an e-mail address/],
-  ])("(S30) refuses %j", async (words, message) => {
+  ])("are validated (S30), so `certs client` refuses the arguments %j", async (words, message) => {
     await certs("init", "--out", directory);
     await expect(certs("client", ...words, "--out", directory)).rejects.toThrow(message);
   });

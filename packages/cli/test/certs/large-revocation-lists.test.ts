@@ -1,4 +1,4 @@
-/** Revocation lists that have grown for years, or that another program has numbered. */
+/** Tests certificate revocation lists (CRLs) that have thousands of entries, or a very large CRL number assigned by openssl. */
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -9,7 +9,7 @@ import { readRevocationList, signRevocationList } from "../../src/certs/revocati
 import { certs } from "./certs-runner.ts";
 import { hasOpenssl, openssl } from "./openssl.ts";
 
-/** A number of revocations that is larger than the certificate library can parse. */
+/** More revocations than the X.509 library's own CRL parser can handle. */
 const COUNT = 3000;
 const YEAR_2051_MS = Date.UTC(2051, 0, 2, 3, 4, 5);
 
@@ -69,7 +69,7 @@ describe("A revocation list of thousands of certificates", () => {
 
 describe.skipIf(!hasOpenssl)("A revocation list written by openssl", () => {
   it.each(["80000000", "0102030405060708", "7E".repeat(20), "FF".repeat(20)])(
-    "is shown with its CRL number %s, which a revocation increments unless it is the maximum",
+    "is shown with its CRL number %s, and `certs crl` increments that number unless it is already the maximum",
     async (number) => {
       writeFileSync(path("index.txt"), "");
       writeFileSync(path("number"), `${number}\n`);

@@ -56,7 +56,7 @@ async function newAuthority(...options: string[]): Promise<void> {
 }
 
 describe("ferrite certs renew", () => {
-  it("(S33) keeps subject, names and usage, replaces dates, serial and key, and saves the old pair as .old", async () => {
+  it("keeps the subject, names and key usage, replaces the dates, serial number and key, and saves the old certificate and key as .old files (S33)", async () => {
     await newAuthority();
     const uri = "spiffe://example.org/ferrite/node-1";
     await certs(
@@ -91,7 +91,7 @@ describe("ferrite certs renew", () => {
     }
   });
 
-  it("finds a node by name even if a folder has the same name", async () => {
+  it("treats its argument as a node name even if the working directory has a folder with that name", async () => {
     await newAuthority();
     await certs("node", "node-1", "--out", directory);
     mkdirSync(path("node-1"));
@@ -118,7 +118,7 @@ describe("ferrite certs renew", () => {
     ).rejects.toThrow("--keep-key reuses the existing key");
   });
 
-  it("(S34) switches to another CA only with --new-authority", async () => {
+  it("signs with a different CA only if --new-authority is given (S34)", async () => {
     await newAuthority();
     await certs("node", "node-1", "--out", directory);
     const other = path("new-ca");
@@ -128,7 +128,7 @@ describe("ferrite certs renew", () => {
     await certs(...asked, "--new-authority");
     const authority = new X509Certificate(readFileSync(join(other, "ca.crt")));
     expect(certificate("node-1.crt").verify(authority.publicKey)).toBe(true);
-    // The certificate is recorded in the index of the CA that signed it.
+    // Revoking through the new CA works because the renewal recorded the certificate in that CA's index of issued certificates.
     await certs("revoke", "node-1", "--ca-dir", other, "--out", directory);
     expect(existsSync(join(other, "ca.crl"))).toBe(true);
   });
@@ -150,7 +150,7 @@ describe("ferrite certs renew", () => {
     expect(certificate("node-1.crt").checkPrivateKey(key)).toBe(true);
   });
 
-  it("keeps the old pair and leaves no temporary files if the new pair cannot be installed", async () => {
+  it("keeps the old certificate and key, and leaves no temporary files, if the new ones cannot be installed", async () => {
     await newAuthority();
     await certs("node", "node-1", "--out", directory);
     const files = readdirSync(directory);
@@ -186,7 +186,7 @@ describe("ferrite certs renew", () => {
 });
 
 describe("ferrite certs revoke", () => {
-  it("(S35) revokes all valid certificates with the given name, and increments the CRL number", async () => {
+  it("revokes all valid certificates with the given name, and increments the CRL number (S35)", async () => {
     await newAuthority();
     await certs("client", "app", "--out", directory);
     await certs("client", "other", "--out", directory);
@@ -214,7 +214,7 @@ describe("ferrite certs revoke", () => {
     expect(statSync(path("ca-index.json")).mode & 0o777).toBe(0o600);
   });
 
-  it("accepts several files or serial numbers at once, even if they are not in the index", async () => {
+  it("accepts several certificate files or serial numbers at once, even if ca-index.json does not list them", async () => {
     await newAuthority();
     await certs("node", "node-1", "--out", directory);
     await certs("renew", "node-1", "--out", directory);
@@ -227,7 +227,7 @@ describe("ferrite certs revoke", () => {
     await expect(certs("revoke", app, "--out", directory)).rejects.toThrow(/already revoked on/);
   });
 
-  it("keeps the revocations in the CRL when the index is lost", async () => {
+  it("keeps earlier revocations in the CRL when ca-index.json is lost", async () => {
     await newAuthority();
     await certs("client", "app", "--out", directory);
     await certs("revoke", "app", "--out", directory);
@@ -255,7 +255,7 @@ describe("ferrite certs revoke", () => {
     expect(index().certificates.every((entry) => entry.revokedAt === null)).toBe(true);
   });
 
-  it("refuses a corrupt index, and another CA's index or CRL", async () => {
+  it("refuses a corrupt ca-index.json, and a ca-index.json or CRL that belongs to another CA", async () => {
     await newAuthority();
     await certs("client", "app", "--out", directory);
     const good = readFileSync(path("ca-index.json"), "utf8");
@@ -299,21 +299,24 @@ describe("ferrite certs revoke", () => {
     expect(index().crlNumber).toBe(names.length);
   });
 
-  it.each(["0", "3651", "x"])("refuses --days %s for a CRL", async (days) => {
-    expect(CRL_DAYS_MAX).toBe(3650);
-    await expect(certs("crl", "--days", days, "--out", directory)).rejects.toThrow(/1 to 3650/);
-  });
+  it.each(["0", "3651", "x"])(
+    "refuses %s as the number of days for which a CRL is valid",
+    async (days) => {
+      expect(CRL_DAYS_MAX).toBe(3650);
+      await expect(certs("crl", "--days", days, "--out", directory)).rejects.toThrow(/1 to 3650/);
+    },
+  );
 });
 
-describe("the directory lock", () => {
-  it("names the process that holds it, and the file to remove if it is stale", async () => {
+describe("the lock on a certificate directory", () => {
+  it("fails with the holder's process ID while it is held, names the file to remove if it is stale, and is released after use", async () => {
     const lock = path("lock");
     writeFileSync(lock, `${process.pid}\n`);
     await expect(withLock(lock, () => Promise.resolve(), 50)).rejects.toThrow(
       `Process ${process.pid} is using this directory. Wait for it to finish or, if it is not ` +
         `running on any machine, remove ${lock}.`,
     );
-    // No process has this ID, which is above the operating system's maximum.
+    // This process ID is above the operating system's maximum, so the lock counts as stale.
     writeFileSync(lock, "2147483646\n");
     await expect(withLock(lock, () => Promise.resolve())).rejects.toThrow(
       /left a stale lock and is no longer running. Remove/,
@@ -327,13 +330,13 @@ describe("the directory lock", () => {
   });
 });
 
-describe("DER integers", () => {
+describe("the DER integer codec", () => {
   it.each<[bigint, number[]]>([
     [0n, [2, 1, 0]],
     [127n, [2, 1, 0x7f]],
     [128n, [2, 2, 0, 0x80]],
     [65_536n, [2, 3, 1, 0, 0]],
-  ])("%s is encoded and decoded", (value, bytes) => {
+  ])("encodes %s to the expected bytes and decodes it again", (value, bytes) => {
     expect([...encodeDerInteger(value)]).toEqual(bytes);
     expect(decodeDerInteger(Uint8Array.from(bytes))).toBe(value);
   });
@@ -350,7 +353,7 @@ describe("DER integers", () => {
 
 describe.skipIf(!hasOpenssl)("openssl", () => {
   it.each(["ecdsa-p256", "ecdsa-p384", "rsa-2048", "ed25519"])(
-    "(S35) verifies %s CRLs and certificates, and rejects a revoked certificate",
+    "accepts (S35) the CRL and the certificates that Ferrite creates with %s keys, but rejects a revoked certificate",
     async (algorithm) => {
       await newAuthority("--algorithm", algorithm);
       for (const name of ["good", "bad"]) {

@@ -55,10 +55,10 @@ printf '%s\\n' "\${COMPREPLY[@]}"`;
       ["bash", "zsh", "fish"],
     ],
     [["user", "show", ""], []],
-    // The word after an option is its value, even if it is also a command name.
+    // Here "audit" is the value of --user, not the audit command, so the options of status are still offered.
     [["status", "--user", "audit", "--wat"], ["--watch"]],
     [["status", "--watch", "--js"], ["--json"]],
-  ])("%j is completed to %j", (words, completions) => {
+  ])("completes the last word of %j to %j", (words, completions) => {
     expect(offered(...words).toSorted()).toEqual([...completions].toSorted());
   });
 

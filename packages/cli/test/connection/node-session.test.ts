@@ -9,7 +9,7 @@ it.each([
   ["resetAndDestroy", 0, /was reset \(.*add --tls/],
   ["resetAndDestroy", 1, /was reset$/],
 ] as const)(
-  "suggests TLS only if the server has never replied: the server calls %s after %i replies",
+  "a connection error suggests TLS only if the server has never replied (the server calls socket.%s() after %i replies)",
   async (how, replyCount, message) => {
     const server = createServer((socket) => {
       let left = replyCount;

@@ -14,17 +14,20 @@ describe.each(["import --from", "status --host", "audit verify trail --node"])(
       "redis://user:12/secret@localhost",
       "user:secret@localhost:1",
       "redis://localhost?password=secret",
-    ])("refuses %s without echoing the password", async (url) => {
-      const world = new FakeWorld();
-      expect(await run([...command.split(" "), url], world)).toBe(1);
-      expect(world.errors).toContain("a password in a URL is visible to all users");
-      expect(world.errors).not.toContain("secret");
-    });
+    ])(
+      "refuses the address %s because it contains a password, and does not echo the password",
+      async (url) => {
+        const world = new FakeWorld();
+        expect(await run([...command.split(" "), url], world)).toBe(1);
+        expect(world.errors).toContain("a password in a URL is visible to all users");
+        expect(world.errors).not.toContain("secret");
+      },
+    );
   },
 );
 
 it.each(["redis://user@[::1]:7", "redis://user:@[::1]:7"])(
-  "accepts the URL %s, which has no password",
+  "parseLocation() accepts the URL %s, which has a user name but no password",
   (url) => {
     expect(parseLocation(url)).toEqual({ host: "::1", port: 7, user: "user", tls: false });
   },

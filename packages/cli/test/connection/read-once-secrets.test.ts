@@ -1,4 +1,7 @@
-/** Commands that open several connections, with secrets that can be read only once (prompts, standard input, pipes). */
+/**
+ * Tests that commands that open several connections read each secret only once, because a prompt, standard input or a pipe cannot
+ * be read again.
+ */
 import { execFileSync, spawn } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -55,7 +58,7 @@ describe.each([
     return [...command(), "--port", node.tlsPort, "--sni", "box", ...tls];
   }
 
-  it("prompts once for the passphrase and once for the password", async () => {
+  it("prompts only once for the TLS key's passphrase and once for the user's password", async () => {
     const { code, errors, prompts } = await node.run(words(), {
       typed: ["of the key", "of the user"],
     });
@@ -67,7 +70,7 @@ describe.each([
     ["of the user", ["--login-password-file", "-", "--key-passphrase-file"], "passphrase"],
     ["of the key", ["--key-passphrase-file", "-", "--login-password-file"], "password"],
   ])(
-    "reads the secret '%s' from standard input and the other secret from a file",
+    "reads one secret ('%s') from standard input and the other from a file",
     async (secret, options, file) => {
       const result = await node.run([...words(), ...options, path(file)], { piped: `${secret}\n` });
       expect(result).toMatchObject({ code: 0, errors: "" });

@@ -78,12 +78,12 @@ describe("RetryingSession", () => {
     );
   });
 
-  it("does not retry any other error", async () => {
+  it("does not retry a permanent error such as NOPERM", async () => {
     const session = await openSession(await serverReplying("-NOPERM no\r\n"));
     await expect(session.askOne("SET", "a", "1")).rejects.toThrow("NOPERM no");
   });
 
-  it("fails a pending request immediately when it is closed", async () => {
+  it("fails a pending request instead of retrying it when the session is closed", async () => {
     const session = await openSession(await serverReplying(null));
     const pending = session.ask([["PING"]]);
     session.close();

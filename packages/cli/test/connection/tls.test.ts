@@ -52,23 +52,26 @@ async function list(...options: string[]): Promise<CommandResult> {
   return node.run(["user", "list", "--port", node.tlsPort, ...options]);
 }
 
-describe("commands over TLS", () => {
+describe("the CLI over TLS", () => {
   it.each([
     ["status", PATIENTLY],
     ["user", ["list"]],
     ["audit", ["tail"]],
-  ])("ferrite %s presents its certificate and verifies the node's", async (command, words) => {
-    const result = await node.run([
-      command,
-      ...words,
-      "--port",
-      node.tlsPort,
-      ...caFlags(),
-      ...clientFlags(),
-    ]);
-    expect(result).toMatchObject({ code: 0, errors: "" });
-    expect(result.printed.length).toBeGreaterThan(0);
-  });
+  ])(
+    "runs ferrite %s with a client certificate, and verifies the node's certificate",
+    async (command, words) => {
+      const result = await node.run([
+        command,
+        ...words,
+        "--port",
+        node.tlsPort,
+        ...caFlags(),
+        ...clientFlags(),
+      ]);
+      expect(result).toMatchObject({ code: 0, errors: "" });
+      expect(result.printed.length).toBeGreaterThan(0);
+    },
+  );
 
   it("accepts a rediss:// URL instead of host, port and --tls", async () => {
     const host = `rediss://127.0.0.1:${node.tlsPort}`;
@@ -85,7 +88,7 @@ describe("commands over TLS", () => {
     expect(status.code).toBe(0);
   });
 
-  it("derives the TLS ports of other members from the first node's port offset", async () => {
+  it("derives another member's TLS port by adding the difference between the first node's TLS and plaintext ports", async () => {
     const result = await node.run([
       "status",
       ...PATIENTLY,
@@ -114,7 +117,7 @@ describe("commands over TLS", () => {
     );
   });
 
-  it("reads UTF-16 files with CRLF and leading text, as PowerShell and editors save them", async () => {
+  it("reads certificate and key files in UTF-16 with CRLF line endings and leading text, as PowerShell may save them", async () => {
     const files = ["ca.crt", "client-ops.crt", "client-ops.key"].map((name) => {
       const text = `0 s:CN = ops\r\n${readFileSync(path(name), "utf8").replaceAll("\n", "\r\n")}`;
       writeFileSync(path(`saved-${name}`), `\ufeff${text}`, { encoding: "utf16le", mode: 0o600 });
@@ -125,7 +128,7 @@ describe("commands over TLS", () => {
     expect(result).toMatchObject({ code: 0, errors: "" });
   });
 
-  it("opens a key with a passphrase", async () => {
+  it("decrypts the client key with --key-passphrase-file, and reports a missing or wrong passphrase", async () => {
     const pass = ["--key-passphrase-file", path("pass")];
     expect(await list(...caFlags(), ...clientFlags("client-locked"), ...pass)).toMatchObject({
       code: 0,
@@ -145,7 +148,7 @@ describe("commands over TLS", () => {
     expect(wrong.errors).not.toContain("let me out");
   });
 
-  it("refuses a node certificate with another CA or another name, or that cannot be verified", async () => {
+  it("refuses a node whose certificate is not signed by --cacert or a system CA, or does not cover the --sni name", async () => {
     const foreign = await list("--cacert", path("other/ca.crt"), ...clientFlags());
     expect(foreign).toMatchObject({ code: 1 });
     expect(foreign.errors).toContain("is not signed by --cacert");
@@ -187,7 +190,7 @@ describe("commands over TLS", () => {
     expect(server.code).toBe(0);
   });
 
-  it("explains a mix-up of the plaintext port and the TLS port", async () => {
+  it("explains the mistake when TLS is used on the plaintext port, or plaintext on the TLS port", async () => {
     const plain = await node.run(["user", "list", "--port", node.port, ...caFlags()]);
     expect(plain.code).toBe(1);
     expect(plain.errors).toMatch(/does not use TLS|does the port use TLS|if the port uses TLS/);
@@ -230,7 +233,7 @@ describe("commands over TLS", () => {
     [["--host", "http://h"], /begins with redis/],
     [["--host", "rediss://u:secret@h"], /visible to all users/],
     [["--host", "rediss://h/1"], /the URL cannot select a database/],
-  ])("refuses %j", async (options, message) => {
+  ])("refuses the options %j with an explanation", async (options, message) => {
     const result = await list(...options);
     expect(result.code).toBe(1);
     expect(result.errors).toMatch(message);
@@ -255,7 +258,7 @@ describe("ferrite certs renew on a running node", () => {
     return new X509Certificate(report.shown ?? "").serialNumber;
   }
 
-  it("(S33) takes effect without a restart, and no handshake fails meanwhile", async () => {
+  it("takes effect without a restart, and no TLS handshake fails during the switch (S33)", async () => {
     const before = await presentedSerial();
     await certs("renew", "box", "--out", join(node.directory, "certs"));
     const renewed = new X509Certificate(readFileSync(path("box.crt"))).serialNumber;
@@ -277,7 +280,7 @@ describe("ferrite certs renew on a running node", () => {
 });
 
 describe("ferrite audit verify", () => {
-  it("requests the recorded anchors from a node given as a rediss:// URL", async () => {
+  it("connects over TLS when --node is a rediss:// URL", async () => {
     const auditLog = join(node.directory, "data", "audit");
     const options = [
       "--node",
@@ -286,12 +289,13 @@ describe("ferrite audit verify", () => {
       ...clientFlags(),
     ];
     const result = await node.run(["audit", "verify", auditLog, ...options]);
-    // A node without peers may have no anchor yet. This only checks that the connection succeeded.
+    // The verification itself may fail, because a single node may not have committed an anchor (a hash of its audit log) yet. Only
+    // the connection is checked.
     expect(result.errors).not.toMatch(/certificate|TLS|connection refused/);
   });
 });
 
-describe("node addresses", () => {
+describe("the CLI's connection handling", () => {
   it.each([
     ["h", { host: "h", port: null, user: null, tls: false }],
     ["h:7", { host: "h", port: 7, user: null, tls: false }],
@@ -300,7 +304,7 @@ describe("node addresses", () => {
     ["[::1]", { host: "::1", port: null, user: null, tls: false }],
     ["redis://h:7", { host: "h", port: 7, user: null, tls: false }],
     ["rediss://ops@[::1]:7/0", { host: "::1", port: 7, user: "ops", tls: true }],
-  ])("%s is parsed into host, port, user and TLS flag", (text, location) => {
+  ])("parses the address %s into host, port, user and TLS flag", (text, location) => {
     expect(parseLocation(text)).toEqual(location);
   });
 
@@ -308,7 +312,7 @@ describe("node addresses", () => {
     expect(() => parseLocation("h:65536")).toThrow("A port is at most 65535.");
   });
 
-  it("defaults to the TLS port with TLS, and any TLS option enables TLS", () => {
+  it("enables TLS for --tls, --cacert or a rediss:// URL, and then uses 6380 as the default port", () => {
     const flags = { host: "h", timeout: 1, json: false };
     expect(resolveFlags(flags)).toMatchObject({ port: 6379, tls: false });
     expect(resolveFlags({ ...flags, tls: true })).toMatchObject({ port: 6380, tls: true });

@@ -1,4 +1,4 @@
-/** Startup timeouts of a development cluster. */
+/** Tests the startup timeouts of the local cluster that `ferrite dev` runs. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,7 +8,10 @@ import { planCluster } from "../../src/dev/plan.ts";
 import { BALANCE_STALL_MS_MAX, untilBalanced } from "../../src/start/shard-balance.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 
-/** A fake node that reports that it is loading, sends a warning that the test reacts to, and becomes ready shortly after. */
+/**
+ * The script of a fake node. It reports that it is starting, sends a warning (on which the test advances the clock), and is ready
+ * 300 ms later.
+ */
 const NODE = `
   const status = { nodeId: "a", role: "leader", term: 1, leaderId: "a", notReady: null };
   status.balance = { declaredCount: 2, revision: 1, isSettled: true, failure: null };
@@ -22,7 +25,7 @@ const NODE = `
   setTimeout(() => process.send({ kind: "started" }), 300);
 `;
 
-it("does not time out while a node loads its data or slots are moving", async () => {
+it("the startup of a development cluster does not time out while a node is loading its data or hash slots are being rebalanced", async () => {
   const dataDirectory = mkdtempSync(join(tmpdir(), "ferrite-cluster-"));
   onTestFinished(() => rmSync(dataDirectory, { recursive: true, force: true }));
   const clock = vi.spyOn(performance, "now").mockReturnValue(0);
@@ -51,7 +54,7 @@ it("does not time out while a node loads its data or slots are moving", async ()
   expect(await cluster.untilLeadersKnown(new AbortController().signal)).toHaveLength(2);
 });
 
-it("stops waiting for the slots to be balanced when the slot map does not change for too long", async () => {
+it("untilBalanced() gives up once the slot map has not changed for BALANCE_STALL_MS_MAX", async () => {
   const clock = vi.spyOn(performance, "now").mockReturnValue(0);
   onTestFinished(() => clock.mockRestore());
   const revisions = [1, 2, 3, 3, 3, 3];

@@ -1,4 +1,7 @@
-/** How a drill (a failure exercise) controls the nodes of `ferrite dev`, and what happens to them when the drill disconnects. */
+/**
+ * Tests how `ferrite drill`, which injects failures, controls the nodes of `ferrite dev`, and what happens to those nodes when the
+ * drill disconnects.
+ */
 import { connect } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { run } from "../../src/program.ts";
@@ -12,7 +15,7 @@ async function control(dev: Dev): Promise<DevControl> {
   return found;
 }
 
-it("lets one drill at a time kill and start nodes, and restarts the nodes that it leaves down", async () => {
+it("ferrite dev lets only one drill at a time control its nodes, and restarts a killed node when that drill disconnects", async () => {
   const dev = await startDev();
   await dev.printed("Ctrl-C stops all nodes.");
   const [, second] = nodePids(dev.dataDirectory);
@@ -33,7 +36,7 @@ it("lets one drill at a time kill and start nodes, and restarts the nodes that i
   expect(nodePids(dev.dataDirectory).filter(isAlive)).toEqual([]);
 });
 
-it("keeps running when a drill kills all nodes, and refuses invalid requests", async () => {
+it("ferrite dev keeps running when a drill kills its only node, and refuses invalid control requests", async () => {
   const dev = await startDev({}, ["--nodes", "1", "--no-tls"]);
   await dev.printed("Ctrl-C stops it.");
   const drill = await control(dev);
@@ -58,11 +61,11 @@ it("keeps running when a drill kills all nodes, and refuses invalid requests", a
   expect(await dev.exited).toBe(0);
 });
 
-it("survives a drill that is killed before it reads its reply", async () => {
+it("ferrite dev keeps running when a drill disconnects without reading its reply", async () => {
   const dev = await startDev({}, ["--nodes", "1", "--no-tls"]);
   await dev.printed("Ctrl-C stops it.");
   const socket = connect(`${dev.dataDirectory}/control`);
-  // Closing a socket with unread data causes a reset error on the other side.
+  // Leaves the reply unread, so that closing the socket causes a connection reset in `ferrite dev`.
   socket.pause();
   socket.write('{"do":"kill","node":"node1"}\n');
   await dev.printed("Drill: node1 was killed");
@@ -74,7 +77,7 @@ it("survives a drill that is killed before it reads its reply", async () => {
   expect(await dev.exited).toBe(0);
 });
 
-it("fails a drill's request if `ferrite dev` is killed before reading it", async () => {
+it("a drill's request fails if `ferrite dev` is killed before it has read the request", async () => {
   const dev = await startDev({}, ["--nodes", "1", "--no-tls"]);
   await dev.printed("Ctrl-C stops it.");
   const drill = await control(dev);
@@ -84,7 +87,7 @@ it("fails a drill's request if `ferrite dev` is killed before reading it", async
   await expect(pending).rejects.toThrow("`ferrite dev` has exited");
 });
 
-it("refuses to run a drill on anything but a development cluster, and explains why", async () => {
+it("ferrite drill refuses to run on anything but a development cluster, and explains why", async () => {
   const world = new FakeWorld();
   expect(await run(["drill", "stop-all", "--data-dir", "/not/there"], world)).toBe(1);
   expect(world.errors).toBe(

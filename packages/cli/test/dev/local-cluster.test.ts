@@ -1,4 +1,7 @@
-/** The development cluster in the working directory: client commands find it, and a second `ferrite dev` leaves it alone. */
+/**
+ * Tests that client commands connect by default to the development cluster in the working directory, and that a second `ferrite
+ * dev` refuses to start that cluster again.
+ */
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Command } from "commander";
@@ -34,16 +37,19 @@ describe("The development cluster in the working directory", () => {
     ["status", ...PATIENTLY],
     ["member", "list"],
     ["audit", "tail"],
-  ])("is the default target of %s %s, which prints a notice about it", async (...args) => {
-    const { world, code } = await ferrite(...args);
-    expect([code, world.complaints]).toEqual([
-      0,
-      [
-        `ferrite: connecting to 127.0.0.1:${node.port}, node2 of the cluster in .ferrite (use ` +
-          "--port for another node)",
-      ],
-    ]);
-  });
+  ])(
+    "is the default target of `ferrite %s %s`, which prints the address that it chose",
+    async (...args) => {
+      const { world, code } = await ferrite(...args);
+      expect([code, world.complaints]).toEqual([
+        0,
+        [
+          `ferrite: connecting to 127.0.0.1:${node.port}, node2 of the cluster in .ferrite (use ` +
+            "--port for another node)",
+        ],
+      ]);
+    },
+  );
 
   it.each([
     ["--port", "2"],
@@ -60,7 +66,7 @@ describe("The development cluster in the working directory", () => {
     expect(world.complaints[0]).toContain("connecting to 127.0.0.1:1, node2");
   });
 
-  it("is not started twice, and the error suggests a command for a second cluster", async () => {
+  it("makes a second `ferrite dev` fail with an error that shows how to start a separate cluster", async () => {
     const { world, code } = await ferrite("dev", "--no-tls");
     expect([code, world.complaints]).toEqual([
       1,
@@ -74,7 +80,7 @@ describe("The development cluster in the working directory", () => {
     ]);
   });
 
-  it("is ignored if its configuration file is missing, but is still not started twice", async () => {
+  it("is ignored by client commands if its configuration file is missing, but still blocks a second `ferrite dev`", async () => {
     rmSync(join(node.directory, ".ferrite/node2.conf"));
     const world = new FakeWorld();
     world.workingDirectory = node.directory;

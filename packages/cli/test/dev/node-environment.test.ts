@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { nodeEnvironment } from "../../src/dev/dev-command.ts";
 import { startDev } from "./started-dev.ts";
 
-it("passes variables with shared settings on to the nodes, and lists the other settings variables as ignored", () => {
+it("ferrite dev passes environment variables that apply to all nodes on to them, and lists per-node, overridden and misspelled variables as ignored", () => {
   const shared = { LANG: "C", FERRITE_AUTH_TOKEN: "t", FERRITE_TLS_AUTH_CLIENTS: "yes" };
   const ignored = [
     "FERRITE_AUTH_TOKN",
@@ -24,7 +24,7 @@ it("passes variables with shared settings on to the nodes, and lists the other s
   });
 });
 
-it("reports ignored variables and invalid values before it starts a node", async () => {
+it("ferrite dev reports ignored environment variables and invalid values before it starts any node", async () => {
   const dev = await startDev({ FERRITE_NODE_NAME: "mine", FERRITE_MAXMEMORY: "plenty" });
   expect(await dev.exited).not.toBe(0);
   expect(dev.output()).toContain("ignoring FERRITE_NODE_NAME.");

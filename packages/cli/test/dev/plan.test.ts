@@ -45,7 +45,7 @@ function read(content: string): NodeConfig {
   return parseConfig({ file: { path: "f", content } }, host).config;
 }
 
-describe("the plan of a development cluster", () => {
+describe("the configuration that ferrite dev generates for its nodes", () => {
   it("has the documented ports", () => {
     const ports = planCluster(options()).map(({ name, port, tlsPort, peerPort, httpPort }) => [
       name,
@@ -61,7 +61,7 @@ describe("the plan of a development cluster", () => {
     ]);
   });
 
-  it("shifts every port by the same amount, and no two are equal", () => {
+  it("shifts all ports along with the base port, and never uses a port twice", () => {
     const plain = planCluster(options({ nodes: 5 }));
     const shifted = planCluster(options({ nodes: 5, basePort: 7379 }));
     expect(
@@ -78,7 +78,7 @@ describe("the plan of a development cluster", () => {
     );
   });
 
-  it("writes configuration files that a node reads back, even with special characters", () => {
+  it("is read back correctly by a node, even if paths and values contain special characters", () => {
     const plan = planCluster(options({ dataDirectory: '/srv/a "b"\\c/d' }));
     const certificates = { certFile: "/c/my cert", keyFile: "/c/k", caFile: "/c/ca" };
     const password = `x "y" \\ \u0001 #é '`;
@@ -106,7 +106,7 @@ describe("the plan of a development cluster", () => {
   });
 
   it.each(["sentinel-port", "sentinel-tls-port"])(
-    "gives each node its own value of the Sentinel setting %s",
+    "gives each node a different port for the Sentinel setting %s",
     (name) => {
       const nodes = planCluster(options());
       const settings = [{ name, value: "26379", flag: `--set ${name}` }];
@@ -117,7 +117,7 @@ describe("the plan of a development cluster", () => {
   );
 
   it.each(["semantic-cache-port", "answers-port"])(
-    "gives each node its own value of the semantic cache setting %s",
+    "gives each node a different port for the semantic cache setting %s",
     (name) => {
       const plan = planCluster(options());
       const settings = [
@@ -144,7 +144,7 @@ describe("the plan of a development cluster", () => {
     expect(config).toMatchObject({ peers: [], peerTlsCertFile: null, tlsPort: 6380 });
   });
 
-  it("without TLS opens no TLS port, but still uses TLS between nodes", () => {
+  it("with --no-tls has no TLS port for clients, but still uses TLS between nodes", () => {
     const plan = planCluster(options({ tls: false }));
     const certificates = { certFile: "/c/c", keyFile: "/c/k", caFile: "/c/ca" };
     const config = read(configText(plan[0], { nodes: plan, certificates, settings: [] }));
@@ -152,8 +152,8 @@ describe("the plan of a development cluster", () => {
   });
 });
 
-describe("the data directory", () => {
-  it("gets certificates and private configuration files, and keeps the certificates", async () => {
+describe("the data directory of a development cluster", () => {
+  it("gets certificates and owner-only configuration files, and keeps the same certificates on the next start", async () => {
     const dataDirectory = join(temporaryDirectory(), "deep", "data");
     const devOptions = options({ dataDirectory });
     const plan = planCluster(devOptions);
@@ -171,7 +171,7 @@ describe("the data directory", () => {
     expect(client[2]).toContain("PRIVATE KEY");
   });
 
-  it("is refused with advice if it holds a cluster of another size", async () => {
+  it("is refused, with advice on what to do, if it holds a cluster with a different number of nodes", async () => {
     const dataDirectory = temporaryDirectory();
     for (const name of ["node1", "node2", "node3"]) mkdirSync(join(dataDirectory, name));
     const devOptions = options({ dataDirectory, nodes: 5 });
@@ -181,7 +181,7 @@ describe("the data directory", () => {
     );
   });
 
-  it("keeps its cluster size after one node's data is deleted", async () => {
+  it("still requires the original number of nodes after one node's data has been deleted", async () => {
     const dataDirectory = temporaryDirectory();
     const prepare = (nodes: number): Promise<void> => {
       const devOptions = options({ dataDirectory, nodes });
@@ -193,7 +193,7 @@ describe("the data directory", () => {
     await expect(prepare(3)).resolves.toBeUndefined();
   });
 
-  it("rotates a log file that exceeds the size limit", async () => {
+  it("has a node's log file rotated at startup once that file exceeds LOG_FILE_BYTES_MAX", async () => {
     const dataDirectory = temporaryDirectory();
     const devOptions = options({ dataDirectory, nodes: 1 });
     const [node] = planCluster(devOptions);
@@ -214,8 +214,8 @@ async function occupyPort(host: string): Promise<number> {
   return (server.address() as { port: number }).port;
 }
 
-describe("ports", () => {
-  it("in use are reported with their purpose and their node", async () => {
+describe("the port check of ferrite dev", () => {
+  it("reports each port that is in use with its purpose and its node", async () => {
     const port = await occupyPort("127.0.0.1");
     const [node] = planCluster(options({ nodes: 1, basePort: 20_000 }));
     const taken = await takenPorts([{ ...node, port, tlsPort: port, httpPort: port }]);
@@ -226,13 +226,13 @@ describe("ports", () => {
     ]);
   });
 
-  it("for clients also count as in use if they are bound on IPv6", async () => {
+  it("reports a client port as in use even if it is bound only on IPv6", async () => {
     const port = await occupyPort("::1");
     const [node] = planCluster(options({ nodes: 1, basePort: 20_000 }));
     expect(await takenPorts([{ ...node, port }])).toEqual([`${port} (clients of node1)`]);
   });
 
-  it("for peers are not checked for a single node", async () => {
+  it("skips the peer port if the cluster has a single node", async () => {
     const port = await occupyPort("127.0.0.1");
     const [node] = planCluster(options({ nodes: 1, basePort: 20_000 }));
     const plan = { ...node, port: 0, tlsPort: 0, httpPort: 0, peerPort: port };
@@ -241,14 +241,14 @@ describe("ports", () => {
     expect(taken).toBe(`${port} (peers of node1)`);
   });
 
-  it("freeBasePort finds a base port for the whole cluster, or returns null", async () => {
+  it("finds a higher free base port for the whole cluster, or returns null if there is none", async () => {
     const free = await freeBasePort(options({ nodes: 1, basePort: 21_000 }));
     expect(free).toBeGreaterThan(21_000);
     expect(await freeBasePort(options({ basePort: 55_000 }))).toBeNull();
   });
 });
 
-describe("log lines on the screen", () => {
+describe("the terminal output of ferrite dev", () => {
   it.each<[string, string]>([
     ['{"level":"warn","time":"t","node":"n","msg":"slow disk"}', "warn slow disk"],
     [
@@ -261,11 +261,11 @@ describe("log lines on the screen", () => {
     ['{"a":1}', '{"a":1}'],
     ["\u001b[2Jgone", " [2Jgone"],
     ["x".repeat(1000), `${"x".repeat(300)}...`],
-  ])("the line %j is shown as %j", (line, shown) => {
+  ])("shows a node's log line %j as %j", (line, shown) => {
     expect(shortLogLine(line)).toBe(shown);
   });
 
-  it("lastLogLines returns the tail of a long log, and reports an unreadable one", async () => {
+  it("gets the last lines of a long log file from lastLogLines(), or a notice if the file is unreadable", async () => {
     const path = join(temporaryDirectory(), "log");
     writeFileSync(path, Array.from({ length: 5000 }, (_, at) => `line ${at}\n`).join(""));
     expect(await lastLogLines(path, 2)).toEqual(["line 4998", "line 4999"]);
@@ -273,8 +273,8 @@ describe("log lines on the screen", () => {
   });
 });
 
-describe("with shards", () => {
-  it("numbers the nodes across shards, and gives each its shard's peers and the first shard's nodes", () => {
+describe("a development cluster with several shards", () => {
+  it("numbers its nodes consecutively across shards, and gives each node its peers in the same shard and the nodes of the first shard", () => {
     const nodes = planCluster(options({ shards: 2 }));
     const certificates = { certFile: "c", keyFile: "k", caFile: "a" };
     const [first, further] = [nodes[0], nodes[3]].map((node) =>
@@ -290,7 +290,7 @@ describe("with shards", () => {
     });
   });
 
-  it("has distinct ports up to its limit of nodes, and refuses more", () => {
+  it("uses distinct ports for up to 15 nodes, and refuses more nodes", () => {
     const ports = planCluster(options({ shards: 5 })).flatMap((node) => [
       node.port,
       node.tlsPort,

@@ -18,7 +18,8 @@ describe("ferrite dev", () => {
     );
     const pids = nodePids(dev.dataDirectory);
     expect(pids).toHaveLength(3);
-    // Warnings during startup go only to the log file.
+    // The fake node's startup warning ("only pretends") goes only to the log file. A warning after startup, triggered below, is
+    // printed.
     expect(dev.output()).not.toContain("only pretends");
     process.kill(pids[1], "SIGUSR2");
     await dev.printed("node2 | warn something is odd");
@@ -67,7 +68,7 @@ describe("ferrite dev", () => {
     expect(dev.output()).not.toContain("restart it");
   });
 
-  it("leaves no node behind when it is killed itself", async () => {
+  it("stops all nodes even if ferrite dev itself is killed with SIGKILL", async () => {
     const dev = await startDev();
     await dev.printed("Ctrl-C stops all nodes.");
     const pids = nodePids(dev.dataDirectory);
@@ -77,7 +78,7 @@ describe("ferrite dev", () => {
     expect(stops).toHaveLength(3);
   });
 
-  it("kills nodes that do not stop on a second Ctrl-C", async () => {
+  it("kills hanging nodes when Ctrl-C is pressed a second time", async () => {
     const dev = await startDev({ FAKE_NODE_HANGS: "node1,node2,node3" });
     await dev.printed("Ctrl-C stops all nodes.");
     const pids = nodePids(dev.dataDirectory);
@@ -101,7 +102,7 @@ describe("ferrite dev", () => {
     expect(await dev.exited).toBe(0);
   });
 
-  it("exits when too few nodes can start, and stops the rest", async () => {
+  it("stops the running node and exits with code 1 when only one of three nodes can start", async () => {
     const dev = await startDev({ FAKE_NODE_FAILS: "node2,node3" });
     expect(await dev.exited).toBe(1);
     expect(dev.output()).toContain("ferrite: only 1 of 3 nodes are running");
@@ -130,7 +131,7 @@ describe("ferrite dev", () => {
     );
   });
 
-  it("accepts a setting that needs the generated certificates", async () => {
+  it("accepts a setting such as http-tls, which is valid only once the certificates have been generated", async () => {
     const dev = await startDev({}, ["--nodes", "1", "--set", "http-tls=yes"]);
     await dev.printed("Ctrl-C stops it.");
     expect(dev.output()).toMatch(/curl --cacert \S+ca\.crt 'https:/);

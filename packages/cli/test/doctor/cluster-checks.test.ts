@@ -1,4 +1,4 @@
-/** Checks that compare the replies of several nodes. */
+/** Tests the checks of `ferrite doctor` that compare the replies of several nodes. */
 import { expect, it } from "vitest";
 import { clusterChecks } from "../../src/doctor/cluster-checks.ts";
 import {
@@ -66,18 +66,18 @@ function member(name: string, answer: ExaminedNode | string): ExaminedMember {
   return { name, isLearner: false, startCommand: `start ${name}`, answer };
 }
 
-/** Returns each warning and error as `state check`. */
+/** Returns each warning and error as "<severity> <name of the check>". The check named "answer" tests whether a node replies. */
 function problems(members: readonly ExaminedMember[]): string[] {
   return clusterChecks(members).flatMap(({ state, check }) =>
     state === "good" ? [] : [`${state} ${check}`],
   );
 }
 
-it("finds no problem in a healthy cluster", () => {
+it("ferrite doctor finds no problem in a healthy cluster", () => {
   expect(problems(NAMES.map((name) => up(name)))).toEqual([]);
 });
 
-it("reports how close the cluster is to losing its quorum, and which node to start", () => {
+it("ferrite doctor warns and names the node to start when one of three nodes is down, and reports an error when the quorum is lost", () => {
   const cut = ["n3"];
   const one = [up("n1", { cut }), up("n2", { cut }), member("n3", "connection refused")];
   expect(problems(one)).toEqual(["error answer", "warning quorum"]);
@@ -90,7 +90,7 @@ it("reports how close the cluster is to losing its quorum, and which node to sta
   expect(problems([up("n1"), up("n2")])).toEqual(["warning quorum"]);
 });
 
-it("does not count a node as down if only the CLI cannot reach it", () => {
+it("ferrite doctor counts an unreachable node as down only if the other nodes cannot reach it either", () => {
   expect(problems([up("n1"), up("n2"), member("n3", "no reply within 15000 ms")])).toEqual([
     "warning answer",
   ]);
@@ -99,7 +99,7 @@ it("does not count a node as down if only the CLI cannot reach it", () => {
   expect(problems(hanging)).toEqual(["error answer", "warning quorum"]);
 });
 
-it("does not advise starting a node that connects to the others", () => {
+it("ferrite doctor suggests a network test instead of starting a node that can connect out but cannot be reached", () => {
   const cause = "it connects from 10.0.0.3, but n2 cannot connect to it";
   const results = clusterChecks([
     up("n1", { cut: ["n3"] }),
@@ -112,7 +112,7 @@ it("does not advise starting a node that connects to the others", () => {
   );
 });
 
-it("does not count a node of another cluster that replies at a member's address", () => {
+it("ferrite doctor counts a member as down if a node of another cluster replies at its address", () => {
   const found = NAMES.map((name): ExaminedMember => {
     const recovered = up(name, name === "n1" ? { clusterId: "new" } : { cut: ["n1"] });
     const { answer } = recovered;
@@ -124,7 +124,7 @@ it("does not count a node of another cluster that replies at a member's address"
   expect(first?.symptom).toBe("n1 does not respond: a different node responds at its address");
 });
 
-it("detects broken links, dropped pings, and differences in clocks, versions and settings", () => {
+it("ferrite doctor detects broken links, suspected nodes, clock skew, and differences in versions and settings", () => {
   expect(problems([up("n1", { cut: ["n2"] }), up("n2"), up("n3")])).toEqual(["error links"]);
   expect(problems([up("n1"), up("n2", { suspected: ["n3"] }), up("n3")])).toEqual([
     "warning links",
@@ -139,7 +139,7 @@ it("detects broken links, dropped pings, and differences in clocks, versions and
   ]);
 });
 
-it("advises how to align a setting: without a restart if possible, and on the safer value", () => {
+it("for a setting that differs between nodes, ferrite doctor suggests CONFIG SET where possible, and picks the safer value of a security setting", () => {
   const advice = (name: string, ...values: readonly string[]): string | null | undefined => {
     const members = NAMES.map((node, at) => up(node, { settings: { [name]: values[at] ?? "" } }));
     return clusterChecks(members).find(({ check }) => check === "settings-alike")?.command;

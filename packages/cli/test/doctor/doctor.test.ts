@@ -1,4 +1,4 @@
-/** `ferrite doctor` with a running node, and with the configuration file of a stopped one. */
+/** Tests `ferrite doctor` against a running node, and with --config against the configuration file of a stopped node. */
 import { writeFileSync } from "node:fs";
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { createServer as createTlsServer } from "node:tls";
@@ -44,7 +44,7 @@ async function listening(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-it("finds no errors on a healthy node, and prints a summary line", async () => {
+it("ferrite doctor finds no errors on a healthy node, and prints a summary line", async () => {
   const result = await node.run(["doctor", "--port", node.port]);
   expect(result).toMatchObject({ code: 0, errors: "" });
   expect(result.printed.join("\n")).toMatch(/^0 errors, \d+ warnings?, \d+ checks passed/m);
@@ -55,7 +55,7 @@ it("finds no errors on a healthy node, and prints a summary line", async () => {
   }
 });
 
-it("reports a node that accepts connections but does not reply as paused or stuck", async () => {
+it("ferrite doctor reports a node as paused or stuck if it accepts connections but does not reply", async () => {
   const port = await listening(createServer((socket) => socket.resume()));
   const stuck = await node.run(["doctor", "--port", String(port), "--timeout", "500", "--json"]);
   expect([stuck.code, errorsIn(stuck)]).toEqual([1, ["answer"]]);
@@ -65,7 +65,7 @@ it("reports a node that accepts connections but does not reply as paused or stuc
 });
 
 it.each(["LOADING", "CLUSTERDOWN"])(
-  "explains a node that replies to AUTH with %s",
+  "ferrite doctor explains that a node that replies to AUTH with %s cannot authenticate clients yet",
   async (word) => {
     const port = await listening(
       createServer((socket) => socket.resume().end(`-${word} wait\r\n`)),
@@ -77,7 +77,7 @@ it.each(["LOADING", "CLUSTERDOWN"])(
   },
 );
 
-it("exits with 1 if the connection is refused, and with 2 on an authentication or usage error", async () => {
+it("ferrite doctor exits with code 1 if the connection is refused, and with code 2 on an authentication or usage error", async () => {
   const server = createServer();
   const port = await listening(server);
   server.close();
@@ -90,14 +90,14 @@ it("exits with 1 if the connection is refused, and with 2 on an authentication o
   expect((await node.run(["doctor", "--port", "none"])).code).toBe(2);
 });
 
-it("--security runs the full checklist, and --strict fails on its warnings", async () => {
+it("ferrite doctor --security prints the security checklist, whose warnings cause a failure only with --strict", async () => {
   const words = ["doctor", "--port", node.port, "--security"];
   const result = await node.run(words);
   expect(result.code).toBe(0);
   expect(result.printed.join("\n")).toMatch(
     /warning users-default .*without a password\n {2}why: .*\n {2}run: {2}ferrite user set admin on/,
   );
-  // Without --port, the suggested command would go to the local development cluster or to port 6379.
+  // The suggested commands must include --port, or they would go to the local development cluster or to port 6379.
   expect(result.printed.join("\n")).toContain(
     `ferrite user passwd admin --generate --port ${node.port} && ferrite user set default off --port ${node.port}\n`,
   );
@@ -105,7 +105,7 @@ it("--security runs the full checklist, and --strict fails on its warnings", asy
   expect((await node.run([...words, "--strict"])).code).toBe(1);
 });
 
-it("--config reports an invalid setting with its line number, and a missing file", async () => {
+it("ferrite doctor --config reports an invalid setting with its line number, and exits with code 2 if the file is missing", async () => {
   const file = join(node.directory, "wrong.conf");
   writeFileSync(file, "port 6379\nelection-timeout-ms soon\nrequirepass hush-hush\n");
   const result = await node.run(["doctor", "--config", file, "--json"]);
@@ -115,7 +115,7 @@ it("--config reports an invalid setting with its line number, and a missing file
   expect((await node.run(["doctor", "--config", "/not/there.conf"])).code).toBe(2);
 });
 
-it("--config reports a port that is in use, and finds a peer with another CA", async () => {
+it("ferrite doctor --config reports a port that is in use, and a peer whose certificate is from another CA", async () => {
   const make = (name: string, nodeNames: readonly string[]) =>
     ensureDevelopmentCertificates({ directory: join(node.directory, name), nodeNames });
   const [ours, theirs] = [await make("ours", ["a", "b"]), await make("theirs", ["c"])];

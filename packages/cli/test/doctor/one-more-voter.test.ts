@@ -7,10 +7,13 @@ it.each([
   [["oslo", "bergen"], "add node3   # then start node3"],
   [["node1", "node2", "learner"], "promote learner"],
   [["node1", "node2", "standby7"], "add node3   # then start node3"],
-])("to add a voter to the members %j, the doctor advises: %s", (names, advice) => {
-  const members = names.map((name) => {
-    const isStandby = name.startsWith("standby");
-    return { name, isLearner: isStandby || name === "learner", isStandby };
-  });
-  expect(oneMoreVoter(members)).toBe(`ferrite member ${advice}`);
-});
+])(
+  "to add a voting member to a cluster with the members %j, ferrite doctor suggests: ferrite member %s",
+  (names, advice) => {
+    const members = names.map((name) => {
+      const isStandby = name.startsWith("standby");
+      return { name, isLearner: isStandby || name === "learner", isStandby };
+    });
+    expect(oneMoreVoter(members)).toBe(`ferrite member ${advice}`);
+  },
+);

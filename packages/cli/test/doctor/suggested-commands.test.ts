@@ -32,7 +32,7 @@ function suggested(command: string, situation: Situation = {}): string | null {
     .command;
 }
 
-it("adds the doctor's connection options to each suggested ferrite command that connects", () => {
+it("ferrite doctor adds its own connection options to each suggested ferrite command that connects to a node", () => {
   const given = { port: 7000 };
   expect(suggested("ferrite user set a '&*' && ferrite user passwd a   # note", { given })).toBe(
     "ferrite user set a '&*' --host 10.0.0.1 --port 7000 && ferrite user passwd a --host 10.0.0.1 --port 7000   # note",
@@ -45,7 +45,7 @@ it("adds the doctor's connection options to each suggested ferrite command that 
   );
 });
 
-it("omits the options that the folder of `ferrite init` provides, but only for hosts of that folder's cluster", () => {
+it("a suggested command omits the connection options stored in the cluster folder that `ferrite init` created, unless the host is not in that cluster", () => {
   expect(suggested("ferrite status", { given: LOGIN, folder: FOLDER })).toBe(
     "ferrite status --host a",
   );
@@ -57,7 +57,7 @@ it("omits the options that the folder of `ferrite init` provides, but only for h
   );
 });
 
-it("suggests verifying the backups at the location set by `ferrite init`, and suggests no command that cannot run", () => {
+it("the suggested `backup verify` uses the backup location from `ferrite init`, and commands that cannot work in the current setup are not suggested", () => {
   const backups = { state: "manual", check: "backups", node: "a" } as const;
   const ofOldNode = "ferrite backup verify FILE";
   expect(suggested(ofOldNode, { ...backups, folder: FOLDER })).toBe(
@@ -71,7 +71,7 @@ it("suggests verifying the backups at the location set by `ferrite init`, and su
   expect(suggested("ferrite drill rotate-certs", drills)).toBeNull();
 });
 
-it("points redis-cli at the affected nodes", () => {
+it("a suggested redis-cli command gets the host and port of each affected node", () => {
   const to = (host: number, words: string): string =>
     `redis-cli -h 10.0.0.${host} -p 6379 ${words}`;
   expect(suggested("redis-cli ferrite.state check")).toBe(to(1, "ferrite.state check"));
@@ -84,7 +84,7 @@ it("points redis-cli at the affected nodes", () => {
   expect(suggested("dmesg   # errors", { node: "b" })).toBe("dmesg   # on the node's host; errors");
 });
 
-it("names the source of the password, never the password", () => {
+it("a suggested redis-cli command reads the password from its file, its variable or a prompt, and never contains the password", () => {
   const command = "redis-cli -h 10.0.0.1 -p 6380 --tls --cacert ca.pem --user admin";
   const info = (loginPasswordFile: string | undefined): string | null =>
     suggested("redis-cli info", {

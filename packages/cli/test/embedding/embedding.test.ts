@@ -16,7 +16,7 @@ import {
 } from "../../src/embedding/start-cluster.ts";
 import { EmbeddedCluster } from "../../src/embedding/embedded-cluster.ts";
 
-describe("the URL of a node", () => {
+describe("the client URL of an embedded node", () => {
   const open = { requirepass: "", unixSocket: null };
 
   it.each([
@@ -24,7 +24,7 @@ describe("the URL of a node", () => {
     [{ resp: ["0.0.0.0:20379"], tls: [] }, "redis://127.0.0.1:20379"],
     [{ resp: ["[::]:20379"], tls: [] }, "redis://[::1]:20379"],
     [{ resp: [], tls: ["localhost:6380"] }, "rediss://localhost:6380"],
-  ])("with the addresses %j is %s", (addresses, url) => {
+  ])("for the listen addresses %j is %s", (addresses, url) => {
     expect(clientUrl(addresses, open)).toBe(url);
   });
 
@@ -42,18 +42,18 @@ describe("the URL of a node", () => {
 });
 
 describe("settings of an embedded node", () => {
-  it("use the configuration file's names, and default to a free port and no HTTP", () => {
+  it("use the same names as the configuration file, and default to any free port and no HTTP listener", () => {
     const config = embeddedConfig({ dir: "data", maxclients: 7, "lease-reads": true });
     expect(config).toMatchObject({ port: 0, httpPort: null, maxClients: 7, leaseReads: true });
   });
 
-  it("are named in the error if they are invalid", () => {
+  it("are named in the error if they are unknown or have an invalid value", () => {
     expect(() => embeddedConfig({ maxclients: "many", prot: 1 })).toThrow(
       /"prot"[^]*settings: maxclients/,
     );
   });
 
-  it("are refused, not ignored, outside the `settings` option", async () => {
+  it("are refused, not ignored, if they are passed to startNode() outside its `settings` option", async () => {
     const misplaced: object = { requirepass: "x" };
     await expect(startNode(misplaced)).rejects.toThrow(/no option requirepass, only settings/);
   });
@@ -68,7 +68,7 @@ describe("settings of an embedded node", () => {
     await expect(startNode(options)).rejects.toThrow(text);
   });
 
-  it("are not taken from the environment", () => {
+  it("are not read from environment variables", () => {
     process.env["FERRITE_MAXCLIENTS"] = "9";
     try {
       expect(embeddedConfig({}).maxClients).toBe(parseConfig({}, HOST).config.maxClients);
@@ -80,7 +80,7 @@ describe("settings of an embedded node", () => {
 
 const HOST = { hostname: "host", workingDirectory: "/", isTerminal: false };
 
-describe("the plan of a cluster", () => {
+describe("the generated configuration of an embedded cluster", () => {
   const files = { certFile: "/c.crt", keyFile: "/c.key", caFile: "/ca.crt" };
 
   it("gives each node its own ports and the addresses of its peers", () => {
@@ -100,14 +100,14 @@ describe("the plan of a cluster", () => {
     expect(second).toMatchObject({ dataDir: "/data/node2", peerTlsCertFile: "/c.crt" });
   });
 
-  it("refuses settings that the plan manages itself, such as the port", () => {
+  it("refuses settings that it assigns itself, such as the port", () => {
     expect(() => checkClusterSettings({ port: 6379 })).toThrow(/port cannot be set/);
     expect(() => checkClusterSettings({ maxmemory: "1mb" })).not.toThrow();
   });
 });
 
 it.each([0, 500])(
-  "starting a cluster fails after a timeout of %d ms if not all nodes join",
+  "starting an embedded cluster fails after a timeout of %d ms if not all nodes have joined",
   async (timeoutMs) => {
     const directory = mkdtempSync(join(tmpdir(), "ferrite-embedding-"));
     onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
@@ -124,8 +124,8 @@ it.each([0, 500])(
   },
 );
 
-describe("ports of embedded nodes", () => {
-  it("are free, and reserved within this process until they are released", async () => {
+describe("ports reserved for embedded nodes", () => {
+  it("can be bound, lie in the allowed range, and are distinct even if they are reserved concurrently", async () => {
     const lists = await Promise.all(Array.from({ length: 20 }, () => reservePorts(6)));
     const ports = lists.flat();
     expect(new Set(ports).size).toBe(120);
