@@ -1,4 +1,4 @@
-/** A response is late relative to the member's usual response times, not after a fixed timeout. */
+/** The failure detector judges a response as late by comparing it with the member's usual response times, not with a fixed timeout. */
 import { describe, expect, it } from "vitest";
 import {
   PHI_MAX,
@@ -20,7 +20,7 @@ function lateAfterMs(times: ResponseTimes): number {
 
 const quick = Array.from({ length: RESPONSES_KEPT }, () => 1);
 
-describe("the response timeout", () => {
+describe("the failure detector's adaptive response timeout", () => {
   it("is between 50 and 100 ms if responses are fast and steady", () => {
     expect(lateAfterMs(after(...quick))).toBeGreaterThan(50);
     expect(lateAfterMs(after(...quick))).toBeLessThan(100);

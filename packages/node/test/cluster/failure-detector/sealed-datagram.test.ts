@@ -1,4 +1,4 @@
-/** Authentication of probe datagrams. */
+/** Tests the authentication of the datagrams with which the failure detector probes other members. */
 import { randomBytes } from "node:crypto";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -17,7 +17,10 @@ const SESSION = "0f".repeat(16);
 const PING: ProbeMessage = { kind: "ping", nonce: 7, target: B };
 const NOW_MS = 10_000;
 
-/** A sends to B. Both have the key, and B knows A's session from their link. */
+/**
+ * Sets up a sender A and a recipient B. Both have the authentication key, and B already knows A's session ID, as it would from
+ * their peer connection.
+ */
 function pair(): {
   seal: (message?: ProbeMessage, to?: string) => Buffer;
   open: (datagram: Buffer, nowMs?: number) => ReturnType<Opener["open"]>;
@@ -39,7 +42,7 @@ function pair(): {
   };
 }
 
-describe("a datagram", () => {
+describe("a failure detector datagram", () => {
   it("is verified by its recipient and identifies its sender", () => {
     const { seal, open } = pair();
     expect(open(seal())).toEqual({ from: A, message: PING });

@@ -1,6 +1,6 @@
 /**
- * The time from when a leader hangs with its links open until a follower's first pre-vote. Uses replicas and their probers on virtual
- * time.
+ * These tests measure how soon the followers react when the leader hangs while its connections stay open. The replicas and their
+ * failure detectors run on virtual time.
  */
 import { expect, it } from "vitest";
 import { CheckSchedule } from "../../../src/cluster/failure-detector/check-schedule.ts";
@@ -10,14 +10,17 @@ import { TestCluster, type TestNode } from "../replica/cluster.ts";
 const DATAGRAM_MS = 0.5;
 /** Long enough to collect the response times that failure detection needs. */
 const WARM_UP_MS = 5000;
-/** The times at which the leader hangs. They cover the interval between two heartbeats, and between two checks by an idle follower. */
+/**
+ * The offsets after the warm-up at which the leader hangs. They span both the heartbeat interval and the interval at which an idle
+ * follower checks the leader, so that the worst timing is included.
+ */
 const MOMENTS_MS = Array.from({ length: 25 }, (_, at) => at * 11);
 const DEFAULT_USER = 1;
 
 class PingedCluster extends TestCluster {
   readonly #bytes = new Map<string, number>();
   readonly #probers = new Map<string, { readonly prober: Prober; readonly looks: CheckSchedule }>();
-  /** The paused node. */
+  /** The node that hangs: all messages to and from it are dropped. */
   hung: TestNode | null = null;
 
   constructor() {
@@ -76,7 +79,7 @@ class PingedCluster extends TestCluster {
   }
 }
 
-/** One cluster for each offset, just before its leader hangs. */
+/** Creates one cluster for each offset, and runs it until the moment at which its leader is to hang. */
 function clustersAt(momentsMs: readonly number[]): readonly PingedCluster[] {
   return momentsMs.map((momentMs) => {
     const cluster = new PingedCluster();
@@ -86,7 +89,7 @@ function clustersAt(momentsMs: readonly number[]): readonly PingedCluster[] {
   });
 }
 
-/** The longest time until a pre-vote, over all offsets. */
+/** Returns the longest time from the leader's hang until a follower starts a pre-vote, over all offsets in MOMENTS_MS. */
 function untilPreVoteMs(whenHung: (follower: TestNode) => void): number {
   const tookMs = clustersAt(MOMENTS_MS).map((cluster) => {
     const followers = cluster.followers();
@@ -116,16 +119,16 @@ function writeContinuously(cluster: TestCluster, node: TestNode): () => number {
   return () => repliedMs;
 }
 
-it("An idle cluster starts a pre-vote before the shortest election timeout", () => {
+it("A follower in an idle cluster starts a pre-vote within 450 ms after the leader hangs", () => {
   expect(untilPreVoteMs(() => undefined)).toBeLessThan(450);
 });
 
-it("An idle cluster starts a pre-vote sooner when a client's write is waiting", () => {
+it("A follower in an idle cluster starts a pre-vote within 230 ms after the leader hangs if a client's write is waiting", () => {
   const write = (follower: TestNode): void => void follower.write(DEFAULT_USER, "SET", "a", "b");
   expect(untilPreVoteMs(write)).toBeLessThan(230);
 });
 
-it("Clients that write continuously wait less than 250 ms for the next leader", () => {
+it("Clients that write continuously get replies again within 250 ms after the leader hangs", () => {
   const tookMs = clustersAt([0, 13, 26, 39, 52]).map((cluster) => {
     const repliedMs = cluster.followers().map((node) => writeContinuously(cluster, node));
     cluster.run(1000);

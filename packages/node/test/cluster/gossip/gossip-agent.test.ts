@@ -1,4 +1,7 @@
-/** Validation of the contents of gossip messages. The network has already verified their signatures. */
+/**
+ * Tests how the gossip agent validates the contents of messages. Signatures are left out, because the network layer verifies them
+ * first.
+ */
 import { describe, expect, it } from "vitest";
 import { GossipAgent, type DropReason } from "../../../src/cluster/gossip/gossip-agent.ts";
 import { AUTHOR_MESSAGES, PAYLOAD_BYTES_MAX } from "../../../src/cluster/gossip/limits.ts";
@@ -134,7 +137,7 @@ describe.each(GOSSIP_TOPICS)("a misbehaving member on the topic %s", (topic) => 
     }
     expect(taken).toBe(AUTHOR_MESSAGES.burst);
     expect(receiver.dropped()).toEqual({ tooMany: flood - taken });
-    // A new key does not reset the limit, but waiting does.
+    // The member cannot reset its rate limit by changing its key. It may send again only after some time has passed.
     const renamed = { ...MISBEHAVING, key: "44".repeat(32) };
     receiver.follow(HONEST, renamed);
     expect(receiver.say(renamed.key, update)).toBe(false);
@@ -164,7 +167,7 @@ describe.each(GOSSIP_TOPICS)("a misbehaving member on the topic %s", (topic) => 
   });
 });
 
-it("gossiped node facts that carry another member's name are dropped", () => {
+it("a gossiped status update is dropped if its author uses another member's name", () => {
   const receiver = new Receiver();
   const before = receiver.agent.heard();
   expect(receiver.say(MISBEHAVING.key, { topic: "facts", facts: factsOf(HONEST.name) })).toBe(
@@ -174,7 +177,7 @@ it("gossiped node facts that carry another member's name are dropped", () => {
   expect(receiver.dropped()).toEqual({ untrue: 1 });
 });
 
-it("a member that restarts with a new key loses its earlier state, such as having left", () => {
+it("the recorded state of a member, such as that it has left, is reset when the member restarts with a new key", () => {
   const cluster = new SimulatedCluster(3);
   const [first, second] = cluster.members;
   cluster.clock.run(5000);

@@ -1,4 +1,4 @@
-/** Gossip as a node runs it: in a worker thread per member, over loopback. */
+/** Tests gossip as a real node runs it: each member has its own worker thread and connects over the loopback interface. */
 import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
@@ -16,12 +16,12 @@ import { factsOf } from "./support/simulated-cluster.ts";
 
 const TIMEOUT_MS = 40_000;
 /**
- * This short timeout is only for the test that waits for the warning. The other tests use a long one, so that a busy machine is not
- * mistaken for a firewall.
+ * How long a member may hear from no other member before it warns. Only the test that waits for this warning uses such a short
+ * time. In the other tests, a busy machine could trigger the warning by mistake.
  */
 const UNREACHABLE_WARNING_MS = 4000;
 
-/** Fakes the peer links, which deliver each member's introduction to the others. */
+/** Fakes the peer connections, which deliver each member's introduction (its gossip key and address) to the other members. */
 class Links {
   readonly members: NodeIdentity[] = [];
   readonly said = new Map<string, GossipIntroduction | null>();
@@ -105,7 +105,7 @@ async function until(condition: () => boolean): Promise<void> {
 }
 
 describe("the gossip service", () => {
-  it("reports each member's status, suspicions and departure", async () => {
+  it("reports a member's status, which members suspect it of having failed, and that it has left", async () => {
     const links = new Links();
     const [one, two, silent] = [new Member(links), new Member(links), new Member(links)];
     for (const { service } of [one, two]) service.begin();
@@ -135,7 +135,7 @@ describe("the gossip service", () => {
     expect(one.row(liar).state).toBe("unknown");
   });
 
-  it("warns once if no member is reachable, and recovers when one is", async () => {
+  it("warns once if no other member is reachable, and recovers when a member becomes reachable", async () => {
     const links = new Links();
     const [one, other] = [new Member(links, [0], UNREACHABLE_WARNING_MS), new Member(links)];
     other.service.begin();
@@ -153,7 +153,7 @@ describe("the gossip service", () => {
     links.said.set(id, real);
     links.notify();
     await until(() => one.service.problem === null);
-    // A neighbour's facts arrive some time after it connects.
+    // The other member's status arrives some time after the connection opens, so the test has to wait for it.
     await until(() => one.row(other).state === "alive");
   });
 

@@ -30,8 +30,9 @@ afterEach(async () => {
 });
 
 /**
- * Admits the hostile member, but not as a neighbour: a neighbour that does not subscribe is disconnected within seconds, which would
- * cut the tests short.
+ * Makes `one` accept messages from `other` and from the hostile member. By default the hostile member is not a neighbour (a peer to
+ * which a connection is kept), because a neighbour that subscribes to no topic is disconnected within seconds, which would cut the
+ * tests short.
  */
 function follow(one: Listener, other: Listener, ...neighbours: Neighbour[]): void {
   const { key } = other.network;
@@ -86,7 +87,7 @@ function forged(author: string): RPC.Message {
   };
 }
 
-it("a neighbour that connects but does not subscribe is disconnected", async () => {
+it("a neighbouring member that connects but subscribes to no gossip topic is disconnected", async () => {
   takeAsNeighbour();
   const connection = await hostile.connect(
     Number(victim.address.split(":")[1]),
@@ -154,7 +155,7 @@ it.each([
   async (_, rpc) => {
     await send(repeat(RPC.encode(rpc), 20_000));
     await until(() => victim.network.counters.floodsEnded > 0);
-    // The sender is banned for a while.
+    // The sender is now banned for a while, so hardly any of a second flood is received.
     const { floodsEnded, bytesReceived } = victim.network.counters;
     await send(repeat(RPC.encode(rpc), 1000)).catch(() => undefined);
     expect(victim.network.counters.floodsEnded).toBe(floodsEnded);
@@ -164,7 +165,8 @@ it.each([
 );
 
 it("an oversized or malformed frame is not buffered", async () => {
-  // The hostile member's writes end when it is disconnected.
+  // The writes below return only when the hostile member is disconnected. As a neighbour that does not subscribe, it is
+  // disconnected within seconds.
   takeAsNeighbour();
   await send([randomBytes(1000)]);
   let written = 0;
@@ -173,7 +175,7 @@ it("an oversized or malformed frame is not buffered", async () => {
       for (; written < 100; written++) yield randomBytes(1024 * 1024);
     })(),
   );
-  // Unread data stays with the sender, because of backpressure.
+  // The attacked node does not read the large frames, so backpressure stops the sender after a few of them.
   expect(written).toBeLessThan(5);
   await expectOnlyFriend();
 });

@@ -11,7 +11,7 @@ function introduced(member: typeof HONEST, publicKey: KeyObject, proof: string):
   return { ...member, introduction: { key, proof, address: "127.0.0.1:7946" } };
 }
 
-it("an introduction that claims another member's key is rejected", () => {
+it("a member's announcement of its gossip key is rejected if the key belongs to another member or the signature is invalid", () => {
   const { publicKey, privateKey } = generateKeyPairSync("ed25519");
   const proof = sign(null, provenText(HONEST.id), privateKey).toString("hex");
   const honest = introduced(HONEST, publicKey, proof);

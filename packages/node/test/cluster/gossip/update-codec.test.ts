@@ -18,7 +18,10 @@ function pack(...fields: readonly unknown[]): Uint8Array {
   return packr.pack([STAMP.incarnation, STAMP.sequence, ...fields]);
 }
 
-/** The fields of a `facts` message, in the codec's order. `changes` overrides them by index. */
+/**
+ * Returns the fields of a `facts` message (a member's status), in the order in which they are encoded. `changes` overrides fields
+ * by index.
+ */
 function factFields(changes: Readonly<Record<number, unknown>> = {}): readonly unknown[] {
   const fields = ["n1", "0.1.0", 2, "leader", 5, [1, 2, 3], 30, ["h:1", null, "h:2", null]];
   return fields.map((field, at) => (at in changes ? changes[at] : field));
@@ -62,7 +65,7 @@ describe("encoded gossip updates", () => {
     });
   });
 
-  it("may have more fields than this version knows", () => {
+  it("are accepted if they have extra fields that this version does not know", () => {
     expect(decodeGossipUpdate("facts", pack(...factFields(), "later", [1]))).not.toBeNull();
     expect(decodeGossipUpdate("announcements", pack("leaving", "later"))).not.toBeNull();
   });
@@ -72,11 +75,11 @@ describe("encoded gossip updates", () => {
     ["a name with a terminal escape sequence", { 0: "n1\u001b[2J" }],
     ["a name that is too long", { 0: "n".repeat(254) }],
     ["a version that is a number", { 1: 1 }],
-    ["a level below 0", { 2: -1 }],
+    ["a feature level below 0", { 2: -1 }],
     ["an unknown role", { 3: "king" }],
     ["a fractional index", { 4: 1.5 }],
     ["an index that is not a number", { 4: Number.NaN }],
-    ["an incomplete load", { 5: [1] }],
+    ["incomplete load statistics", { 5: [1] }],
     ["a certificate lifetime out of range", { 6: Number.MAX_SAFE_INTEGER }],
     ["addresses without a port", { 7: ["h", null, "h:2", null] }],
     ["no address for clients", { 7: [null, null, "h:2", null] }],

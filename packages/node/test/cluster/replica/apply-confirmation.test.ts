@@ -66,20 +66,20 @@ beforeEach(() => {
   );
 });
 
-/** Delivers a query and runs a round. */
+/** Delivers a node's request to confirm that all members have applied an index, and lets the leader process it. */
 function add(from: string, query: { readonly requestId: number; readonly index: number }): void {
   settlements.add(from, query);
   settlements.work();
 }
 
-/** Delivers a member's applied index and runs a round. */
+/** Delivers a member's report of its applied index, and lets the leader process it. */
 function applied(from: string, index: number): void {
   settlements.applied(from, index);
   settlements.work();
 }
 
 describe("the leader's confirmation that all members have applied a change", () => {
-  it("is sent once every member has reported it, without a leadership check (S09)", () => {
+  it("is sent without a leadership check once every member has reported that it applied the change (S09)", () => {
     add("a", { requestId: 1, index: 7 });
     expect([asked(), pushes]).toEqual([["b 7", "c 7"], 1]);
     applied("b", 7);
@@ -96,7 +96,7 @@ describe("the leader's confirmation that all members have applied a change", () 
     expect(answered).toEqual(["b 1"]);
   });
 
-  it("waits until the leader itself has applied it", () => {
+  it("waits until the leader itself has applied the change", () => {
     appliedIndex = 6;
     add("b", { requestId: 1, index: 7 });
     applied("c", 7);
@@ -116,7 +116,7 @@ describe("the leader's confirmation that all members have applied a change", () 
     expect(answered).toEqual(["a 1"]);
   });
 
-  it("is not sent by a leader that no quorum confirms, even if all members are inactive", () => {
+  it("is not sent if the leadership check fails or the leader steps down, even if all other members are inactive", () => {
     active = new Map([
       ["b", false],
       ["c", false],
@@ -141,7 +141,7 @@ describe("the leader's confirmation that all members have applied a change", () 
     expect(answered).toEqual(["a 1"]);
   });
 
-  it("repeats a query that may be lost, with one query per member at a time", () => {
+  it("sends each member one query at a time for its applied index, and repeats a query that gets no response", () => {
     add("a", { requestId: 1, index: 7 });
     add("a", { requestId: 2, index: 9 });
     settlements.work();
@@ -153,7 +153,7 @@ describe("the leader's confirmation that all members have applied a change", () 
     expect(asked().slice(4)).toEqual(["b 9"]);
   });
 
-  it("is dropped on a leader change, and not started by a follower", () => {
+  it("is abandoned when the leader changes, and is never sent by a follower", () => {
     add("a", { requestId: 1, index: 7 });
     settlements.leaderChanged();
     applied("b", 7);
@@ -163,7 +163,7 @@ describe("the leader's confirmation that all members have applied a change", () 
     expect(answered).toEqual([]);
   });
 
-  it("keeps a limited number of pending requests, for a limited time", () => {
+  it("is not sent for requests that exceed the limit on pending requests or have waited for too long", () => {
     for (let requestId = 0; requestId <= SETTLEMENTS_MAX; requestId++) {
       settlements.add("b", { requestId, index: 7 });
     }
@@ -177,7 +177,7 @@ describe("the leader's confirmation that all members have applied a change", () 
   });
 });
 
-describe("a member that is queried for an applied index", () => {
+describe("a member that is asked whether it has applied a log index", () => {
   it("responds once to each requester, as soon as it has applied the requested index", () => {
     const reported: string[] = [];
     const reports = new AppliedReports((to, index) => void reported.push(`${to} ${index}`));
@@ -247,14 +247,14 @@ describe("a node that waits for all members to apply a change", () => {
     expect(queries).toEqual(["c 50 7"]);
   });
 
-  it("stops waiting at the deadline, because by then any member that lacks the change rejects all credentials", () => {
+  it("stops waiting at the deadline, even without a response from the leader", () => {
     add(7, 300);
     nowMs = 300;
     waiters.tick();
     expect(ends).toEqual(["done 7"]);
   });
 
-  it("is notified if the node stops first", () => {
+  it("ends the wait as stopped, not as done, if the node shuts down first", () => {
     add(7);
     waiters.stop();
     waiters.tick();

@@ -13,7 +13,7 @@ let nowMs: number;
 let applied: number[];
 let queue: ApplyQueue;
 
-/** Each entry has ten commands and takes a millisecond. */
+/** In the fake state machine below, each log entry has ten commands and takes one millisecond to apply. */
 const COMMANDS = 10;
 let ran: number;
 const machine = {
@@ -53,10 +53,10 @@ beforeEach(() => {
 });
 
 describe("the apply queue", () => {
-  it("applies until the round's time is used up, and resumes there (limit: APPLY_MS_MAX)", () => {
+  it("applies commands until the time budget of a call is used up, and continues in the next call (limit: APPLY_MS_MAX)", () => {
     queue.apply(MACHINE, LISTENER, budget(1000, 2.05));
     expect(applied).toEqual([1, 2]);
-    // The clock is checked only every few commands.
+    // The queue checks the clock only every few commands, so it may overrun the budget slightly.
     expect(ran).toBeGreaterThan(20);
     expect(ran).toBeLessThan(25);
     queue.apply(MACHINE, LISTENER, budget(1000, 3));
@@ -66,7 +66,7 @@ describe("the apply queue", () => {
     expect(queue.isEmpty).toBe(true);
   });
 
-  it("applies a bounded number of commands per round (limit: applyRecordsPerRound)", () => {
+  it("applies a bounded number of commands per call (limit: applyRecordsPerRound)", () => {
     queue.apply(MACHINE, LISTENER, budget(25, Infinity));
     expect([applied, ran]).toEqual([[1, 2], 25]);
   });

@@ -1,4 +1,4 @@
-/** Followers that lag further behind than the leader's in-memory log reaches. */
+/** Tests followers that lag so far behind that the entries they need are no longer in the leader's in-memory log cache. */
 import { describe, expect, it } from "vitest";
 import { BACKLOG_SNAPSHOTS_MAX } from "../../../src/cluster/replica/backlog/log-retention.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
@@ -28,7 +28,7 @@ function setUp() {
     leader.replica.snapshots.takeNow();
     cluster.run(500);
   };
-  /** Returns the snapshot bytes that were sent. */
+  /** Heals the partition, waits until the lagging follower has caught up, and returns the number of snapshot bytes that were sent. */
   const catchUp = (): number => {
     cluster.heal();
     cluster.runUntil("catching up", () => lagging.appliedIndex >= leader.replica.core.lastIndex());
@@ -75,7 +75,7 @@ describe("a leader's log on disk", () => {
     expect(catchUp()).toBeGreaterThan(0);
   });
 
-  it("supplies the entries after a snapshot even if twenty times the size of the log cache was written while the follower installed it", () => {
+  it("supplies the entries that follow a snapshot, even if writes of twenty times the log cache's size arrive while the follower installs that snapshot", () => {
     const { cluster, leader, lagging, other, write, leave, catchUp } = setUp();
     leave();
     write(3 * WRITES);
@@ -97,8 +97,8 @@ describe("a leader's log on disk", () => {
   });
 });
 
-describe("a follower whose apply is paused", () => {
-  it("accepts only as many backlog entries as fit into its log cache and one replication window", () => {
+describe("a follower that has paused applying entries", () => {
+  it("accepts only as many missed entries as fit into its log cache and the leader's window of in-flight messages", () => {
     const { cluster, lagging, write, leave, catchUp } = setUp();
     leave();
     write(30);

@@ -18,7 +18,10 @@ let nowMs = 0;
 let heldCount = 0;
 let confirmation: string | null = null;
 let backups: Backups;
-/** The contents of the snapshot's segment files, whose IDs start at 1. Null stands for an unreadable segment. */
+/**
+ * The contents of the snapshot's segment files, which hold the values that were moved to disk. Segment IDs start at 1. Null stands
+ * for an unreadable segment.
+ */
 let segmentTexts: readonly (string | null)[] = [];
 let coldHolds = 0;
 let segmentReads = 0;
@@ -89,7 +92,7 @@ it("retains a snapshot until its backup ends", () => {
   expect(read("a")).toMatch(/^ERR there is no such backup/);
 });
 
-it("serves the segment files after the snapshot, reads each only once, and retains them until the backup ends", () => {
+it("serves a backup's segment files after its snapshot, reads each file only once, and retains the files until the backup ends", () => {
   segmentTexts = ["defgh", "ij", null];
   expect(begin("a", true, true)).toBe(META);
   expect([0, 3, 6, 8].map((offset) => read("a", offset))).toEqual(["abc", "def", "gh", "ij"]);
@@ -99,13 +102,13 @@ it("serves the segment files after the snapshot, reads each only once, and retai
   expect(coldHolds).toBe(0);
 });
 
-it("refuses a backup client that would not fetch the values on disk, and retains nothing for it", () => {
+it("refuses a backup that omits the segment files if the node has values on disk, and retains no files for that backup", () => {
   segmentTexts = ["defgh"];
   expect(begin("a")).toMatch(/^ERR this node has values on disk/);
   expect([heldCount, coldHolds]).toEqual([0, 0]);
 });
 
-it("releases an idle backup, and keeps one that is read slowly", () => {
+it("releases the snapshot of an idle backup, and keeps the snapshot of a backup that is read slowly", () => {
   begin("left");
   begin("slow");
   nowMs = BACKUP_IDLE_MS;
@@ -125,7 +128,7 @@ it("runs at most BACKUPS_MAX backups at a time", () => {
   expect(begin("another")).toBe(META);
 });
 
-it("reuses the slot of a backup whose client has disconnected, the least recently read first", () => {
+it("reuses the slots of backups whose clients have disconnected, starting with the backup that was least recently read", () => {
   for (const name of ["there", "gone, and read on", "gone", "there too"]) begin(name);
   nowMs = 1;
   read("gone, and read on");
@@ -139,7 +142,7 @@ it("reuses the slot of a backup whose client has disconnected, the least recentl
   expect(begin("another")).toMatch(/^ERR 4 backups are being read/);
 });
 
-it("reuses the backup slot of a disconnected client that was streaming the log", () => {
+it("reuses the slot of a backup client that disconnected while it was streaming the Raft log", () => {
   backups.follow("gone", readerOf("gone"));
   for (let count = 0; count < FOLLOWERS_MAX; count++) {
     expect(backups.follow(`f${count}`, readerOf(""))).toBe(null);
@@ -147,14 +150,14 @@ it("reuses the backup slot of a disconnected client that was streaming the log",
   expect(backups.follow("another", readerOf(""))).toMatch(/^ERR 16 clients already follow/);
 });
 
-it("without a quorum, allows only a backup that may be stale", () => {
+it("refuses an up-to-date backup without a quorum, but allows a backup that may be stale", () => {
   confirmation = "CLUSTERDOWN no leader";
   expect(begin("a")).toBe(confirmation);
   expect(heldCount).toBe(0);
   expect(begin("a", false)).toBe(META);
 });
 
-it("frees the backup slot of a client that stops streaming the log", () => {
+it("frees the slot of a backup client that stops streaming the Raft log", () => {
   for (let count = 0; count < 2 * FOLLOWERS_MAX; count++) {
     expect(backups.follow(`f${count}`, readerOf(""))).toBe(null);
     backups.end(`f${count}`);

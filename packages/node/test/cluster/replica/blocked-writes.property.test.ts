@@ -1,4 +1,7 @@
-/** Clients of one node block, disconnect and are unblocked in random order, while the node's links and disk fail. */
+/**
+ * Clients of one node block, disconnect and are unblocked in random order, while the node's network connections fail and its disk
+ * fills up.
+ */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -21,7 +24,7 @@ class World {
   readonly node: TestNode;
   readonly other: TestNode;
   readonly workers: Worker[] = [];
-  /** The number of replies to each CLIENT UNBLOCK. */
+  /** The number of replies to each CLIENT UNBLOCK, which must end up as exactly one. */
   readonly unblocks: number[] = [];
   #jobs = 0;
 
@@ -100,7 +103,7 @@ const steps = fc.array(
   { maxLength: 30, size: "max" },
 );
 
-it("every request gets one correct reply, no job is duplicated, and no wait is leaked", async () => {
+it("under random faults, each CLIENT UNBLOCK gets one reply, no job is duplicated, and only clients that still wait remain registered as blocked", async () => {
   await fc.assert(
     fc.property(fc.boolean(), steps, (isAtLeader, all) => {
       const world = new World(isAtLeader);

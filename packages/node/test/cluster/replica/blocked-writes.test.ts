@@ -41,7 +41,7 @@ function elementsOn({ replica }: TestNode): string[] {
   return elements;
 }
 
-/** Expects that no node has failed and all have the same state. */
+/** Lets the cluster catch up, expects all running nodes to have the same state hash, and stops them. */
 function expectSameState(cluster: TestCluster): void {
   cluster.settle();
   const up = cluster.nodes.filter(({ isUp }) => isUp);
@@ -66,8 +66,8 @@ it("clients blocked on 20,000 keys are served in order, from the key that has el
   expectSameState(cluster);
 });
 
-describe("blocked clients of a node that stops", () => {
-  it("get CLUSTERDOWN if they certainly were not served", () => {
+describe("when a node stops, its blocked clients", () => {
+  it("get CLUSTERDOWN if it is certain that they were not served", () => {
     const cluster = readyCluster();
     const waiting = blpop(cluster, cluster.followers()[0]);
     untilBlocked(cluster, 1);
@@ -77,7 +77,7 @@ describe("blocked clients of a node that stops", () => {
     );
   });
 
-  it("get UNKNOWNOUTCOME if a pending write of this node may serve them", () => {
+  it("get UNKNOWNOUTCOME if a push that is still pending on that node may have served them", () => {
     const cluster = readyCluster();
     const [node] = cluster.followers();
     const waiting = blpop(cluster, node);
@@ -115,7 +115,7 @@ describe("a blocked client whose wait is cancelled", () => {
     expect([...outcomes]).toEqual(['[null,1,["a"]]', '["$1\\r\\na\\r\\n",0,[]]']);
   });
 
-  it("is released without an error by a node that cannot write, and removed from the wait queue later", () => {
+  it("is released without an error while its node's disk is full, and is removed from the wait queue once the node can write again", () => {
     const cluster = readyCluster();
     const [node] = cluster.followers();
     const client = blpop(cluster, node);
@@ -132,8 +132,8 @@ describe("a blocked client whose wait is cancelled", () => {
   });
 });
 
-describe("clients of all nodes that block on a list", () => {
-  it("share one wait queue and are served in its order", () => {
+describe("clients that block on the same list, on any node,", () => {
+  it("share one cluster-wide wait queue and are served in the order in which they blocked", () => {
     const cluster = readyCluster();
     const waiting: WaitingClient[] = [];
     for (let round = 0; round < 3; round++) {
@@ -152,7 +152,7 @@ describe("clients of all nodes that block on a list", () => {
     expectSameState(cluster);
   });
 
-  it("are served within the log entry of the push if the push comes from their own node", () => {
+  it("are served without an additional log entry if the push comes from their own node", () => {
     const cluster = readyCluster();
     const [, node] = cluster.followers();
     const client = blpop(cluster, node);
@@ -202,7 +202,7 @@ describe("clients of all nodes that block on a list", () => {
     expectSameState(cluster);
   });
 
-  it("get each element at most once when a node is killed, and only an element that the killed node has claimed can be lost", () => {
+  it("get each element at most once when a node is killed, and lose no element if that node had not yet received the push", () => {
     for (let killedAfterMs = 0; killedAfterMs < 12; killedAfterMs += 1) {
       const cluster = readyCluster();
       const leader = cluster.leader();
@@ -223,7 +223,8 @@ describe("clients of all nodes that block on a list", () => {
       const given = [next.answer, lost.answer].filter((answer) => answer !== null);
       const all = [...given, ...elementsOn(leader).map((element) => pair("q", element))];
       expect(new Set(all).size).toBe(all.length);
-      // An element that the killed node has claimed can be lost, as with any LPOP whose node dies.
+      // If the killed node had received the push, it may have popped the element for its client. That element is then lost, as with
+      // any LPOP whose node dies.
       if (!hadReceived) expect(all.toSorted()).toEqual([pair("q", "a"), pair("q", "b")]);
       expect(all.length).toBeGreaterThan(0);
       expectSameState(cluster);
@@ -277,7 +278,7 @@ describe("clients of all nodes that block on a list", () => {
     expectSameState(cluster);
   });
 
-  it("keep their order when the first client's node is late to claim its element (limit: CLAIM_STANDS_MS)", () => {
+  it("are served in order even if the first client's node is late in requesting the element for its client (limit: CLAIM_STANDS_MS)", () => {
     const cluster = readyCluster();
     const leader = cluster.leader();
     const [slow, quick] = cluster.followers();
@@ -297,7 +298,7 @@ describe("clients of all nodes that block on a list", () => {
     expectSameState(cluster);
   });
 
-  it("consume no element after disconnecting, at any stage of its delivery", () => {
+  it("consume no element if they disconnect before the reply, however far the delivery has progressed", () => {
     for (let leftAfterMs = 0; leftAfterMs < 12; leftAfterMs += 1) {
       const cluster = readyCluster();
       const [node, other] = cluster.followers();
@@ -319,7 +320,7 @@ describe("clients of all nodes that block on a list", () => {
     }
   });
 
-  it("return an element that was popped after they disconnected, once their node can write again", () => {
+  it("have an element that was popped for them pushed back if they disconnected, once their node can write again", () => {
     const cluster = readyCluster();
     const [node, other] = cluster.followers();
     const leaving = blpop(cluster, node);

@@ -1,6 +1,6 @@
 /**
- * Tests slow commands on virtual time. A node that runs one sends busy notices, which postpone some timeouts of its peers but must
- * not postpone others.
+ * Tests slow commands on virtual time. A node that runs a slow command sends its peers "busy notices" to show that it is alive.
+ * These postpone elections and request timeouts, but must not extend the leader's lease or the time for which ACL state is trusted.
  */
 import { describe, expect, it } from "vitest";
 import { BUSY_NOTICE_MS } from "../../../src/cluster/failure-detector/limits.ts";
@@ -21,7 +21,7 @@ function busyTime() {
     leader: () => node.leader,
   });
   busy.observer = { turnBegins: () => undefined, turnEnds: () => undefined };
-  /** Returns whether apply pauses afterwards. */
+  /** Simulates applying entries for `durationMs`, and returns whether the node then pauses before it applies more entries. */
   const apply = (durationMs: number): boolean => {
     busy.commandBegins();
     busy.applied(node.nowMs, (node.nowMs += durationMs));
@@ -61,7 +61,10 @@ function settledCluster() {
   cluster.settle();
   cluster.run(1000);
   const leader = cluster.leader();
-  /** Every node receives busy notices from the others. */
+  /**
+   * Runs the cluster for `durationMs` while every node receives busy notices from the other nodes. The notices name `named` as the
+   * leader.
+   */
   const runBusy = (durationMs: number, named: TestNode = leader): void => {
     for (let passedMs = 0; passedMs < durationMs; passedMs += BUSY_NOTICE_MS) {
       for (const { id, replica } of cluster.nodes) {
@@ -75,8 +78,8 @@ function settledCluster() {
   return { cluster, leader, follower: cluster.followers()[0], runBusy };
 }
 
-describe("a silent leader that sends busy notices", () => {
-  it("keeps its term, and pending requests do not time out meanwhile", () => {
+describe("a leader that sends nothing but notices that it is busy with a slow command", () => {
+  it("keeps its term, and requests that wait for it do not time out", () => {
     const { cluster, leader, follower, runBusy } = settledCluster();
     const term = leader.replica.core.term();
     cluster.drops = (from) => from === leader.id;
@@ -89,7 +92,7 @@ describe("a silent leader that sends busy notices", () => {
     expect([write.outcome, reads, leader.replica.core.term()]).toEqual([":1\r\n", [null], term]);
   });
 
-  it("loses its lease, and the ACL state becomes stale as usual", () => {
+  it("still loses its read lease, and all nodes refuse credentials once their ACL state is stale", () => {
     const { cluster, leader, runBusy } = settledCluster();
     cluster.runUntil("a lease", () => leader.replica.mayReadNow("lease", 0));
     cluster.isolate(leader);
@@ -101,7 +104,7 @@ describe("a silent leader that sends busy notices", () => {
     }
   });
 
-  it("is replaced after BUSY_MS_MAX", () => {
+  it("is replaced once it has been busy for longer than BUSY_MS_MAX", () => {
     const { cluster, leader, follower, runBusy } = settledCluster();
     cluster.isolate(leader);
     runBusy(BUSY_MS_MAX);
@@ -110,7 +113,7 @@ describe("a silent leader that sends busy notices", () => {
     expect(follower.replica.core.term()).toBeGreaterThan(leader.replica.core.term());
   });
 
-  it("is replaced as usual if the notices name another leader", () => {
+  it("is replaced within the usual election time if the notices name a different node as leader", () => {
     const { cluster, leader, follower, runBusy } = settledCluster();
     cluster.isolate(leader);
     runBusy(4 * cluster.limits.electionTimeoutMs, follower);
@@ -118,7 +121,7 @@ describe("a silent leader that sends busy notices", () => {
   });
 });
 
-it("a node with an apply backlog keeps accepting credentials, unless the backlog contains ACL changes", () => {
+it("a follower that lags in applying entries keeps accepting credentials, unless the unapplied entries contain an ACL change", () => {
   const { cluster, leader, follower, runBusy } = settledCluster();
   const { access } = follower.replica;
   leader.write(0, "SET", "k", "v");

@@ -22,7 +22,7 @@ beforeEach(() => {
   capacity = new CapacityCheck(machine);
 });
 
-describe("the leader's capacity check before an append", () => {
+describe("the leader's check that a batch of writes fits into the keyspace", () => {
   it("reserves the worst-case size of all unapplied entries (limit: blockBytesMax)", () => {
     expect(capacity.isFor(62, 0)).toBe(true);
     expect(capacity.isFor(63, 0)).toBe(false);
@@ -36,7 +36,7 @@ describe("the leader's capacity check before an append", () => {
     expect(capacity.isFor(32, 0)).toBe(false);
   });
 
-  it("fails on a new leader with a mostly full keyspace until that leader has applied the entries of earlier terms", () => {
+  it("rejects writes on a new leader whose keyspace is mostly full, until that leader has applied the entries of earlier terms", () => {
     capacity.leaderChanged(9);
     blockBytes = MAX / 4;
     expect(capacity.isFor(1, 0)).toBe(true);
@@ -46,7 +46,7 @@ describe("the leader's capacity check before an append", () => {
     expect(capacity.isFor(1, 0)).toBe(true);
   });
 
-  it("reserves nothing per write if members refuse writes to a full keyspace themselves", () => {
+  it("reserves no fixed overhead per write if each member refuses writes to a full keyspace when it applies them", () => {
     refusesWhenFull = true;
     capacity.leaderChanged(9);
     blockBytes = MAX - 100 * KIBIBYTE;

@@ -63,7 +63,7 @@ describe("a listener for a membership change", () => {
     expect(reported).toEqual(["1 waiting"]);
   });
 
-  it("gets the last known phase of a change that a snapshot skipped", () => {
+  it("gets the last known phase if a later change appears first, as after a snapshot, and gets null if its change is unknown", () => {
     followers.saw(change(1, "catchingUp"));
     follow(1, "over");
     followers.saw(change(3, "asked"));
@@ -73,7 +73,7 @@ describe("a listener for a membership change", () => {
     expect(reported).toEqual(["1 catchingUp", null]);
   });
 
-  it("gets the current phase when the node stops, unless it was cancelled", () => {
+  it("gets the current phase when the node stops, unless the listener was cancelled", () => {
     followers.saw(change(1, "waiting"));
     follow(1, "over")();
     follow(1, "over");

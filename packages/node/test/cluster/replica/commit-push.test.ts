@@ -5,7 +5,7 @@ import {
   STREAM_SCORE_MIN,
 } from "../../../src/cluster/replica/writes/commit-push.ts";
 
-/** A leader whose rounds and timers run in virtual time. */
+/** A fake leader that runs CommitPush on virtual time and counts the commit notifications that it sends. */
 class Leader {
   pushes = 0;
   #nowMs = 0;
@@ -49,20 +49,20 @@ class Leader {
 }
 
 describe("a separate message that notifies followers of the commit index", () => {
-  it("is sent once if no entry is appended before the next round", () => {
+  it("is sent once if no entry is appended between two checks of the commit index", () => {
     const leader = new Leader();
     expect([leader.push.check(5, 5), leader.pushes]).toEqual([true, 0]);
     expect([leader.push.check(5, 5), leader.pushes]).toEqual([false, 1]);
     expect([leader.push.check(5, 5), leader.pushes]).toEqual([false, 1]);
   });
 
-  it("is skipped if an entry is appended before the next round", () => {
+  it("is skipped if an entry, which carries the commit index anyway, is appended before the next check", () => {
     const leader = new Leader();
     expect([leader.push.check(5, 5), leader.push.check(5, 6)]).toEqual([true, false]);
     expect(leader.pushes).toBe(0);
   });
 
-  it("follows each occasional write without delay", () => {
+  it("is sent after every write if writes are infrequent", () => {
     expect(new Leader().write(100, 5)).toBe(100);
   });
 
@@ -82,7 +82,7 @@ describe("a separate message that notifies followers of the commit index", () =>
     expect(leader.write(10, 0.125)).toBe(10);
   });
 
-  it("is not delayed when writes alternate between nodes", () => {
+  it("is sent after every write if rapid writes come alternately from two nodes", () => {
     expect(new Leader().write(100, 0.125, (write) => (write % 2 === 0 ? "a" : "b"))).toBe(100);
   });
 });

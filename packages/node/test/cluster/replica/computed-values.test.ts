@@ -1,4 +1,7 @@
-/** FETCH_OR_COMPUTE in a cluster: only one client computes, whichever nodes the clients use. */
+/**
+ * Tests FETCH_OR_COMPUTE in a cluster: only one client is asked to compute a missing value, even if the clients use different
+ * nodes.
+ */
 import { expect, test } from "vitest";
 import { COMPUTE_MS } from "../../../src/engine/commands/computations.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
@@ -38,7 +41,7 @@ function end(cluster: TestCluster): void {
   for (const node of cluster.nodes) node.replica.stop();
 }
 
-test("the waiting clients get the computed value", () => {
+test("clients that wait in FETCH_OR_COMPUTE get the value that another client has computed", () => {
   const { cluster, clients } = fetching();
   write(cluster, "FETCH_OR_COMPUTE_RESULT", "k", "value", "5000");
   cluster.runUntil("all answers", () => clients.every(({ answer }) => answer !== null));
@@ -47,7 +50,7 @@ test("the waiting clients get the computed value", () => {
   end(cluster);
 });
 
-test("the waiting clients get the computation's error, and the next request computes again", () => {
+test("clients that wait in FETCH_OR_COMPUTE get the computing client's error, and the next client is asked to compute again", () => {
   const { cluster, clients } = fetching();
   write(cluster, "FETCH_OR_COMPUTE_ERROR", "k", "no\r\nluck");
   cluster.runUntil("all answers", () => clients.every(({ answer }) => answer !== null));

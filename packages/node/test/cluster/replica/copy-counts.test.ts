@@ -32,7 +32,7 @@ function follower(): {
 }
 
 describe("WAIT on a leader", () => {
-  it("sends entries whose replication was deferred at once, but only if too few replicas have the write", () => {
+  it("triggers immediate replication to lagging followers, but only if too few replicas have the write", () => {
     let expedited = 0;
     const progress = new Map([
       ["a", { matchIndex: 7 }],
@@ -62,7 +62,7 @@ describe("WAIT on a leader", () => {
 });
 
 describe("WAIT on a follower", () => {
-  it("queries the leader with half the timeout, and replies with the highest known count on timeout", () => {
+  it("queries the leader with half of its timeout, and replies with the highest known replica count when the timeout expires", () => {
     const { counts, sent, time } = follower();
     const replies: number[] = [];
     counts.wait({ index: 7, wanted: 5, timeoutMs: 200 }, (count) => replies.push(count));
@@ -85,7 +85,7 @@ describe("WAIT on a follower", () => {
     expect(replies).toEqual([2]);
   });
 
-  it("replies without asking the leader if the commit index proves that enough replicas have the write", () => {
+  it("replies without waiting for the leader's response if the commit index proves that enough replicas have the write", () => {
     const { counts } = follower();
     const replies: number[] = [];
     counts.wait({ index: 7, wanted: 1, timeoutMs: 0 }, (count) => replies.push(count));
@@ -93,7 +93,7 @@ describe("WAIT on a follower", () => {
     expect(replies).toEqual([1]);
   });
 
-  it("queries the new leader after a leader change", () => {
+  it("repeats its query after a leader change", () => {
     const { counts, sent } = follower();
     counts.wait({ index: 9, wanted: 2, timeoutMs: 0 }, () => undefined);
     counts.leaderChanged();

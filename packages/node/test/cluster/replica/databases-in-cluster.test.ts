@@ -1,4 +1,4 @@
-/** Keys with the same names in several databases are independent, on three replicas. */
+/** Tests, in a cluster of three nodes, that keys with the same name in different databases are independent. */
 import { describe, expect, it } from "vitest";
 import { FEATURE_LEVEL_MAX, LEVEL_0_2 } from "../../../src/engine/feature-level.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
@@ -55,7 +55,7 @@ describe("keys in several databases", () => {
     expectSameState(cluster);
   });
 
-  it("expire per database, as do hash fields, and MOVE and FLUSHDB affect only the databases that they address", () => {
+  it("expire independently in each database, as do hash fields, and are affected by MOVE and FLUSHDB only in the addressed databases", () => {
     const cluster = readyCluster();
     const [node] = cluster.followers();
     const writes = [0, 1, 15].flatMap((database) => [
@@ -79,7 +79,7 @@ describe("keys in several databases", () => {
     expectSameState(cluster);
   });
 
-  it("are swapped with their expiries by SWAPDB, also on a node that gets a snapshot before or after it", () => {
+  it("are swapped together with their expiry times by SWAPDB, also on a node that catches up from a snapshot before or after the swap", () => {
     const cluster = readyCluster({ snapshotLogBytes: 4096 });
     const [node, away] = cluster.followers();
     const expired: boolean[][] = [];
@@ -130,7 +130,7 @@ describe("keys in several databases", () => {
     expectSameState(cluster);
   });
 
-  it("wake only clients blocked in the same database, and an element popped for a disconnected client returns to that database", () => {
+  it("wake only clients that are blocked in the same database, and get back an element that was popped for a disconnected client", () => {
     const cluster = readyCluster();
     const [one, other] = cluster.followers();
     const waiting = waitAt(cluster, one, ["BLPOP", "q", "0"], Infinity, 1);

@@ -30,7 +30,7 @@ function ticks(
 describe("disk stall detection (R50)", () => {
   const write = { hardState: null, entries: [] };
 
-  it("reports a stall when the oldest write exceeds the timeout, and reports the recovery", () => {
+  it("reports a stall when the oldest pending write exceeds the timeout, and reports when the disk recovers", () => {
     const parts = watched();
     parts.disk.hang();
     let done = 0;
@@ -65,7 +65,7 @@ describe("disk stall detection (R50)", () => {
     expect(ticks(parts, 11, 10).at(-1)).toBe("begun");
   });
 
-  it("counts a log reset as a write", () => {
+  it("also reports a stall when a reset of the Raft log hangs", () => {
     const parts = watched();
     parts.disk.hang();
     parts.watch.reset({ index: 5, term: 1 }, () => undefined);
@@ -73,7 +73,7 @@ describe("disk stall detection (R50)", () => {
     expect(ticks(parts, 11, 10).at(-1)).toBe("begun");
   });
 
-  it("does not mistake a process pause for a stall, because each tick counts for at most tickMsMax", () => {
+  it("does not mistake a process pause for a disk stall, because the time between two ticks counts as at most tickMsMax", () => {
     const parts = watched();
     parts.disk.hang();
     parts.watch.submit(write, () => undefined);
@@ -81,7 +81,7 @@ describe("disk stall detection (R50)", () => {
     expect(ticks(parts, 1, 10)).toEqual(["begun"]);
   });
 
-  it("does not mistake a full disk for a stall, and restarts the timeout when space is free", () => {
+  it("does not mistake a full disk for a stall, and restarts the timeout when the disk has space again", () => {
     const parts = watched();
     parts.disk.hang();
     parts.watch.submit(write, () => undefined);
@@ -117,7 +117,7 @@ describe("a leader whose disk hangs (R50)", () => {
     );
   }
 
-  it("is replaced within two election timeouts, and all writes go through the new one", () => {
+  it("is replaced within two election timeouts, after which writes succeed on every node", () => {
     const cluster = new TestCluster(3);
     const old = hangLeader(cluster);
     const begunMs = cluster.nowMs;
@@ -198,7 +198,7 @@ describe("a leader whose disk hangs (R50)", () => {
     expect(terms(cluster)).toEqual(before);
   });
 
-  it("steps down when the followers' disks recover before its own", () => {
+  it("steps down if all disks hang and the followers' disks recover first", () => {
     const cluster = new TestCluster(3);
     cluster.settle();
     const leader = cluster.leader();

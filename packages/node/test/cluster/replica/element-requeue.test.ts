@@ -1,4 +1,4 @@
-/** Elements that were popped for disconnected clients are pushed back. */
+/** Tests that an element is pushed back to its list or sorted set if the client for which it was popped has disconnected. */
 import { beforeEach, expect, it } from "vitest";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { GIVE_BACK_GATHER_MS } from "../../../src/cluster/replica/blocking/element-requeue.ts";
@@ -35,7 +35,7 @@ const LARGE = Array.from({ length: 40 }, (_, at) =>
   String(at).padEnd(at === 17 ? PORTION_BYTES_MAX + 1 : PORTION_BYTES_MAX / 10, "."),
 );
 
-it("a sorted set member that is pushed back keeps a score that was written after the pop", () => {
+it("a sorted set member that is pushed back after a disconnect does not overwrite a score that was written after the pop", () => {
   write("ZADD", "q", "1", "moved", "2", "other");
   abandon("BZMPOP 0 1 q MIN COUNT 2");
   write("ZADD", "q", "9", "moved");
@@ -44,7 +44,7 @@ it("a sorted set member that is pushed back keeps a score that was written after
 });
 
 it.each([0, 0.5, 1.5])(
-  "a list regains its order when clients disconnect %d ms apart",
+  "a list regains its original order when clients that popped from it disconnect %d ms apart, before their replies",
   (apartMs) => {
     const jobs = ["a", "b", "c", "d", "e", "f", "g", "h"];
     write("RPUSH", "q", ...jobs);
@@ -57,7 +57,7 @@ it.each([0, 0.5, 1.5])(
   },
 );
 
-it("a list regains its order when blocked clients disconnect", () => {
+it("a list keeps its order when blocked clients disconnect just as elements are pushed for them", () => {
   const workers = [1, 2, 3].map(() => waitAt(cluster, node, ["BLPOP", "q", "0"]));
   cluster.run(100);
   node.write(DEFAULT_USER_ID, "RPUSH", "q", "a", "b", "c", "d");
@@ -66,7 +66,7 @@ it("a list regains its order when blocked clients disconnect", () => {
   expect(write("LPOP", "q", "100")).toBe(listOf(["a", "b", "c", "d"]));
 });
 
-it("a stream of disconnects delays the pushing back of elements only briefly (limit: GIVE_BACK_GATHER_MS)", () => {
+it("a continuous series of disconnects delays the return of a popped element to its list only briefly (limit: GIVE_BACK_GATHER_MS)", () => {
   write("RPUSH", "q", "a");
   abandon("BLPOP q 0");
   const next = waitAt(cluster, node, ["BLPOP", "q", "0"]);
@@ -78,7 +78,7 @@ it("a stream of disconnects delays the pushing back of elements only briefly (li
 });
 
 it.each(["LEFT", "RIGHT"])(
-  "elements that do not fit into one write are all pushed back to the %s, even after a full disk (limit: PORTION_BYTES_MAX)",
+  "popped elements that do not fit into one write are all pushed back to the %s end of their list, even if the disk is full for a while (limit: PORTION_BYTES_MAX)",
   (end) => {
     for (const element of LARGE) write("RPUSH", "q", element);
     abandon(`BLMPOP 0 1 q ${end} COUNT 39`);
@@ -102,7 +102,7 @@ it("sorted set members that do not fit into one write are all pushed back with t
   expect(scores).toEqual(LARGE.map((_, at) => `$${String(at).length}\r\n${at}\r\n`));
 });
 
-it("an element that cannot be pushed back is reported, and the other elements are pushed back", () => {
+it("an element that is too large to be pushed back is reported as a failure, and the other elements are still pushed back", () => {
   write("RPUSH", "q", "a");
   write("RPUSH", "q", ".".repeat(COMMAND_BYTES_MAX - 40));
   write("RPUSH", "q", "b");

@@ -24,7 +24,7 @@ let bytesProposed: Uint8Array[];
 let proposals: Proposals;
 let writer: EntryWriter;
 
-/** These tests apply nothing, and the keyspace has no limit. */
+/** A minimal fake of the state machine is enough, because these tests apply no entries and set no limit on the keyspace. */
 const EMPTY_MACHINE = {
   keyspace: { blockBytes: 0, blockBytesMax: Infinity },
   appliedIndex: 0,
@@ -94,8 +94,8 @@ function sendAgain(): void {
   proposals.pump(writer.sendOwn, 0);
 }
 
-describe("a leader's own batches", () => {
-  it("are appended once per term, however often they are resent", () => {
+describe("the write batches of a leader's own clients", () => {
+  it("are appended to the Raft log only once per term, however often they are resent", () => {
     write();
     write();
     sendAgain();
@@ -112,7 +112,7 @@ describe("a leader's own batches", () => {
     expect(Buffer.from(bytesProposed[0]).equals(bytesProposed[1])).toBe(true);
   });
 
-  it("are appended again if one was appended before its predecessor (R12)", () => {
+  it("are appended again in the right order if a batch was appended before its predecessor (R12)", () => {
     leader = OTHER;
     write();
     expect(forwarded).toHaveLength(1);
@@ -122,7 +122,8 @@ describe("a leader's own batches", () => {
     expect(proposed).toEqual(["2 in 3"]);
     sendAgain();
     expect(proposed).toEqual(["2 in 3", "1 in 3"]);
-    // Apply skips the second batch.
+    // Simulates that the state machine skips batch 2, because it precedes batch 1 in the log. Both batches must then be appended
+    // again.
     proposals.misplaced();
     proposals.pump(writer.sendOwn, 0);
     expect(proposed.slice(2)).toEqual(["1 in 3", "2 in 3"]);

@@ -1,4 +1,7 @@
-/** Three replicas on virtual time at their memory limit: all evict the same keys, and keep those in use. */
+/**
+ * Tests three replicas at their memory limit, on virtual time. All of them must evict the same keys, and keep the keys that clients
+ * use.
+ */
 import { afterEach, expect, it } from "vitest";
 import type { EvictionPolicy } from "../../../src/engine/commands/setting-declarations.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
@@ -43,7 +46,7 @@ function expectAcknowledged(writes: readonly Pending<string>[]): void {
   for (const { outcome } of writes) expect(outcome).toMatch(/^(?:\+OK|:1)\r\n$/);
 }
 
-/** Writes through all nodes in turn. */
+/** Sets the keys numbered `from` up to `to`, and sends each pipeline of writes to the next node in turn. */
 function fill(from: number, to: number, ...options: readonly string[]): void {
   for (let at = from; at < to; at += PIPELINE_LENGTH) {
     const node = cluster.nodes[(at / PIPELINE_LENGTH) % 3];
@@ -84,7 +87,7 @@ it.each(["allkeys-lru", "allkeys-lfu", "allkeys-random"] as const)(
   },
 );
 
-it("evicts keys of every database", () => {
+it("eviction removes keys from every database", () => {
   started("allkeys-lru");
   for (let at = 0; at < 2400; at += PIPELINE_LENGTH) {
     const node = cluster.nodes[(at / PIPELINE_LENGTH) % 3];
@@ -111,7 +114,7 @@ it.each(["allkeys-lru", "allkeys-lfu"] as const)(
     const used = Array.from({ length: 30 }, (_, at) => `key:${at * 20}`);
     for (let round = 0; round < 20; round++) {
       cluster.run(1000);
-      // Only a follower sees these reads.
+      // Simulates reads on one follower, so the leader, which chooses the keys to evict, does not see them directly.
       const { keyspace } = followers[round % 2].replica;
       for (const key of used) {
         const bytes = Buffer.from(key);
@@ -128,7 +131,7 @@ it.each(["allkeys-lru", "allkeys-lfu"] as const)(
 );
 
 it.each(["volatile-lru", "volatile-lfu", "volatile-random"] as const)(
-  "%s: keys without an expiry are kept, and writes are not delayed when nothing is left to evict",
+  "%s: keys without an expiry are kept, and writes still complete when nothing is left to evict",
   (policy) => {
     started(policy);
     fill(0, 400);
@@ -137,7 +140,8 @@ it.each(["volatile-lru", "volatile-lfu", "volatile-random"] as const)(
     for (let at = 0; at < 400; at++) expect(has(leader(), `key:${at}`)).toBe(true);
     fill(1000, 2000);
     expect(leader().replica.keyspace.volatileSize).toBe(0);
-    // A real server would refuse these writes (server/redis/dispatch/command-runner.ts). The replica applies those that reach it.
+    // A real server would refuse these writes, because memory is full (server/redis/dispatch/command-runner.ts). This test bypasses
+    // that check, so the replica applies them.
     fill(2000, 2080);
     expectSameState(Infinity);
   },
@@ -156,13 +160,13 @@ it("volatile-ttl: keys that expire first are evicted first", () => {
   expect(left(0)).toBeGreaterThan(370);
 });
 
-it("uses the lowest memory limit of all members", () => {
+it("eviction keeps the data below the lowest memory limit of any member", () => {
   started("allkeys-lru", [LIMIT_BYTES, LIMIT_BYTES / 2, LIMIT_BYTES]);
   fill(0, 1200);
   expectSameState(LIMIT_BYTES / 2);
 });
 
-/** Gives every node a fake search index whose size follows the size of the data with a delay of up to `lagMs`. */
+/** Gives every node a fake search index that is as large as the data. The index's size is updated only every `lagMs`. */
 function addIndexes(lagMs: number): void {
   for (const { replica } of cluster.nodes) {
     let bytes = 0;
@@ -175,7 +179,7 @@ function addIndexes(lagMs: number): void {
   }
 }
 
-it("evicts just enough for a new search index, although the index shrinks with a delay", () => {
+it("eviction frees just enough memory for a new search index, although the index shrinks only some time after keys are evicted", () => {
   started("allkeys-lru");
   fill(0, 1200);
   addIndexes(300);
@@ -184,7 +188,7 @@ it("evicts just enough for a new search index, although the index shrinks with a
   expect(leader().replica.keyspace.dataBytes).toBeGreaterThan(LIMIT_BYTES * 0.45);
 });
 
-it("respects the limit of a follower that reaches it only because of its search indexes", () => {
+it("eviction respects a follower's memory limit that is exceeded only when the search indexes are counted", () => {
   started("allkeys-lru", [0, 0, 0]);
   cluster.nodes.find((node) => node !== leader())!.replica.eviction.limits.own = LIMIT_BYTES;
   fill(0, 720);
@@ -194,7 +198,7 @@ it("respects the limit of a follower that reaches it only because of its search 
   expectSameState(LIMIT_BYTES / 2);
 });
 
-it("evicts nothing after the switch to noeviction, even with evictions in flight", () => {
+it("no key is evicted after the switch to noeviction, even if evictions were in flight", () => {
   started("allkeys-lru");
   fill(0, 600);
   const { replica } = leader();
@@ -208,7 +212,7 @@ it("evicts nothing after the switch to noeviction, even with evictions in flight
   expectSameState(Infinity);
 });
 
-it("evicts large collections, and no more keys than necessary", () => {
+it("eviction removes large collections, and leaves more than half of the memory limit in use", () => {
   started("allkeys-lru");
   for (let set = 0; set < 35; set++) {
     const members = Array.from({ length: 1000 }, (_, at) => `member:${at}:${set}`);
@@ -225,7 +229,7 @@ it("evicts large collections, and no more keys than necessary", () => {
   expect(has(leader(), "set:34")).toBe(true);
 });
 
-it("serves the clients of all nodes fairly when writes outpace evictions", () => {
+it("the clients of all nodes are served fairly when writes arrive faster than eviction frees memory", () => {
   started("allkeys-lru");
   const batches = cluster.nodes.map(() => 0);
   let slowestMs = 0;

@@ -15,7 +15,7 @@ function range(text: string): { buffer: Buffer; start: number; end: number } {
   return { buffer: Buffer.from(text), start: 0, end: text.length };
 }
 
-/** The keys in the entries, prefixed with their database number unless it is 0. */
+/** Returns the keys that the given log entries list for expiry. Each key is prefixed with its database number, unless that is 0. */
 function keysIn(entries: readonly Buffer[]): string[] {
   const reader = new BatchReader();
   const keys: string[] = [];
@@ -38,7 +38,7 @@ describe("the leader's expiry scan", () => {
     cycle = new ExpiryCycle();
   });
 
-  /** A hash with `count` fields that expire at `deadlineMs`, and one that stays. */
+  /** Adds a hash with `count` fields that expire at `deadlineMs`, and one field that never expires. */
   function addHash(key: string, count: number, deadlineMs: number): void {
     const { hashes } = keyspace;
     hashes.edit(range(key), 0, NOW_MS);
@@ -54,7 +54,7 @@ describe("the leader's expiry scan", () => {
     keyspace.hashes.sweep(keyspace.find(buffer, start, end, nowMs), nowMs);
   }
 
-  it("lists only hashes with expired fields", () => {
+  it("lists a hash for cleanup only once some of its fields have expired", () => {
     expect(hasWork(keyspace)).toBe(false);
     addHash("due", 2, NOW_MS + 10);
     addHash("later", 2, NOW_MS + 11);
@@ -63,7 +63,7 @@ describe("the leader's expiry scan", () => {
     expect(keysIn(cycle.tick(keyspace, NOW_MS + 11, 100))).toEqual(["due"]);
   });
 
-  it("lists more expired keys per scan when there were more writes, up to a limit, and keeps each log entry at the usual size", () => {
+  it("lists more expired keys after a period with more writes, up to a limit, and splits them into log entries of the usual size", () => {
     const most = EXPIRY_SHARES_MAX * EXPIRY_KEYS_PER_CYCLE;
     for (let n = 0; n < 2 * most; n++) {
       keyspace.setString(range(`k${n}`), range("v"), { expireAtMs: NOW_MS, nowMs: NOW_MS });
@@ -75,7 +75,7 @@ describe("the leader's expiry scan", () => {
     for (const entry of looks.flat()) expect(keysIn([entry])).toHaveLength(EXPIRY_KEYS_PER_CYCLE);
   });
 
-  it("doubles the number of entries per scan while it finds many expired keys, as long as apply keeps up", () => {
+  it("doubles the number of log entries per scan while it finds many expired keys, and produces fewer when unapplied entries pile up", () => {
     for (let n = 0; n < 2 * BACKLOG_SHARES_MAX * EXPIRY_KEYS_PER_CYCLE; n++) {
       keyspace.setString(range(`k${n}`), range("v"), { expireAtMs: NOW_MS, nowMs: NOW_MS });
     }
@@ -93,7 +93,7 @@ describe("the leader's expiry scan", () => {
     expect(hashesOfEntries(1000, 10)).toEqual([2, 2, 2, 2]);
   });
 
-  it("lists keys and hashes with their database", () => {
+  it("lists expired keys and hashes under the database that holds them", () => {
     for (const database of [0, 1, 15]) {
       keyspace.database = database;
       addHash("h", 1, NOW_MS);
@@ -111,7 +111,7 @@ describe("the leader's expiry scan", () => {
     ).toEqual(["h", "15:h"]);
   });
 
-  it("soon rescans a hash with more expired fields than one entry removes", () => {
+  it("lists a hash again after 10 ms if it has more expired fields than one log entry can remove", () => {
     addHash("h", SWEPT_FIELDS_MAX + 1, NOW_MS);
     expect(keysIn(cycle.tick(keyspace, NOW_MS + 1, 0))).toEqual(["h"]);
     sweep("h", NOW_MS + 1);

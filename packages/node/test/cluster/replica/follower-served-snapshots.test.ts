@@ -1,4 +1,4 @@
-/** Snapshots that followers serve, so that the leader need not send its own. */
+/** Tests how a lagging follower gets its snapshot from another follower, so that the leader does not have to send a snapshot itself. */
 import type { SnapshotMeta } from "@ferrite/raft";
 import { beforeEach, describe, expect, it } from "vitest";
 import {
@@ -15,7 +15,7 @@ import type { DelegatedChunk, PeerPayload } from "../../../src/cluster/replica/t
 import { TestCluster, type TestNode } from "./cluster.ts";
 
 const LIMITS = {
-  /** High enough that only the test triggers snapshots. */
+  /** This threshold is so high that no node takes a snapshot on its own because of the size of its log. */
   snapshotLogBytes: 1_000_000,
   logCacheBytesMax: 8000,
   snapshotChunkBytes: 2000,
@@ -26,7 +26,7 @@ interface Scene {
   readonly leader: TestNode;
   readonly lagging: TestNode;
   readonly other: TestNode;
-  /** The number of payloads sent, by kind. */
+  /** The number of peer messages sent, by kind. */
   readonly sent: Map<string, number>;
 }
 
@@ -62,7 +62,7 @@ function kindOf(payload: PeerPayload): string {
   return payload.kind === "raft" ? payload.message.kind : payload.kind;
 }
 
-/** Drops the selected payloads. Dropped payloads are still counted. */
+/** Drops the peer messages that `drops` selects. Dropped messages are still counted in `sent`. */
 function dropping({ cluster }: Scene, drops: TestCluster["drops"]): void {
   const count = cluster.drops;
   cluster.drops = (from, to, payload) => {
@@ -71,7 +71,7 @@ function dropping({ cluster }: Scene, drops: TestCluster["drops"]): void {
   };
 }
 
-/** Waits until the lagging follower has caught up, and expects the leader's state. */
+/** Waits until the lagging follower has caught up, and expects it to have a snapshot and the same state as the leader. */
 function caughtUp({ cluster, leader, lagging }: Scene): void {
   cluster.runUntil(
     "catching up",
@@ -91,7 +91,7 @@ describe("a follower that lags behind", () => {
     expect(scene.other.replica.snapshots.sentBytes).toBe(scene.other.disk.snapshot?.bytes.length);
   });
 
-  it("gets a new snapshot from the other follower if no node has a recent one", () => {
+  it("gets a newly taken snapshot from the other follower if no node has a recent snapshot", () => {
     const scene = lagBehind("nobody");
     const { latestIndex } = scene.leader.replica.snapshots;
     expect(latestIndex).toBeLessThan(scene.leader.replica.core.status().firstIndex - 1);
@@ -102,7 +102,7 @@ describe("a follower that lags behind", () => {
     expect(scene.sent.get("snapshotOffer")).toBeGreaterThan(1);
   });
 
-  it("gets the leader's snapshot if only the leader has a recent one", () => {
+  it("gets the leader's snapshot if only the leader has a recent snapshot", () => {
     const scene = lagBehind("the leader");
     const { latestIndex } = scene.other.replica.snapshots;
     scene.cluster.heal();
@@ -119,7 +119,7 @@ describe("a follower that lags behind", () => {
     expect(scene.leader.replica.snapshots.sentBytes).toBeGreaterThan(0);
   });
 
-  it("gets the leader's snapshot if the other follower has no link to it", () => {
+  it("gets the leader's snapshot if the other follower cannot reach the lagging follower", () => {
     const scene = lagBehind();
     scene.cluster.heal();
     scene.cluster.cut(scene.other, scene.lagging);
@@ -137,7 +137,7 @@ describe("a follower that lags behind", () => {
     expect(scene.leader.replica.snapshots.sentBytes).toBeGreaterThan(0);
   });
 
-  it("gets the leader's snapshot from the start if the other follower dies during the transfer", () => {
+  it("starts over with the leader's snapshot if the other follower dies during the transfer", () => {
     const scene = lagBehind();
     dropping(scene, (_from, _to, { kind }) => {
       if (kind === "chunkBytes" && scene.sent.get("chunkBytes") === 3) {
@@ -152,7 +152,7 @@ describe("a follower that lags behind", () => {
     expect(scene.cluster.nowMs - startedAtMs).toBeLessThan(3000);
   });
 
-  it("continues with the same file when chunks are lost", () => {
+  it("still gets the whole snapshot from the other follower when some chunks are lost", () => {
     const scene = lagBehind();
     let seen = 0;
     dropping(
@@ -166,13 +166,14 @@ describe("a follower that lags behind", () => {
     expect(scene.leader.replica.snapshots.sentBytes).toBe(0);
   });
 
-  it("gets the leader's snapshot if the offered file is gone", () => {
+  it("gets the leader's snapshot if the file that the other follower offered has been deleted", () => {
     const scene = lagBehind();
     dropping(scene, (_from, _to, { kind }) => {
       if (kind === "snapshotOffer") scene.other.disk.snapshot = null;
       return false;
     });
-    // The failed read is reported, because the file is that node's newest snapshot.
+    // The other follower reports the failed read as a failure, because the missing file is its newest snapshot. Collect these
+    // reports here, so that they do not fail the test.
     const failures: string[] = [];
     scene.cluster.failures.push = (...reported) => failures.push(...reported);
     scene.cluster.heal();
@@ -286,7 +287,7 @@ describe("a follower that serves snapshots", () => {
     ]);
   });
 
-  it("serves only snapshots that it has offered in this incarnation", () => {
+  it("serves only snapshots that it has offered since its last restart", () => {
     const { server: made, responses, reads, read } = snapshotServer();
     read();
     made.asked("a", ask);
@@ -315,7 +316,7 @@ describe("a follower that serves snapshots", () => {
     expect(reads).toHaveLength(1);
   });
 
-  it("remembers only its newest offers", () => {
+  it("serves only the OFFERS_MAX snapshots that it offered most recently", () => {
     const { server: made, reads, read } = snapshotServer();
     for (let index = 9; index <= 9 + OFFERS_MAX; index++) {
       newest = { ...META, index };
@@ -328,7 +329,7 @@ describe("a follower that serves snapshots", () => {
     expect(reads).toHaveLength(2);
   });
 
-  it("limits the size and the number of concurrent reads", () => {
+  it("limits the size of each read and the number of concurrent reads", () => {
     const { server: made, responses, reads, read } = snapshotServer();
     made.asked("a", ask);
     read({ lengthBytes: READ_BYTES_MAX + 1 });
@@ -345,7 +346,7 @@ describe("a follower that serves snapshots", () => {
   });
 });
 
-describe("the snapshot fetcher", () => {
+describe("a follower that fetches snapshot chunks from another follower", () => {
   function snapshotFetcher(): {
     readonly fetcher: SnapshotFetcher;
     readonly asked: Extract<PeerPayload, { kind: "chunkRead" }>[];
@@ -401,7 +402,7 @@ describe("the snapshot fetcher", () => {
     expect(received).toHaveLength(1);
   });
 
-  it("requests a re-announced chunk again only after a disconnect or a timeout", () => {
+  it("requests a chunk that the leader announces again only if the source has disconnected or the first request has timed out", () => {
     const { fetcher: made, asked, clock } = snapshotFetcher();
     made.announced(notice(0));
     made.announced(notice(0));
@@ -417,7 +418,7 @@ describe("the snapshot fetcher", () => {
     expect(asked).toHaveLength(3);
   });
 
-  it("remembers no more announced chunks than its limit, and forgets the oldest", () => {
+  it("remembers at most WANTED_MAX announced chunks, and ignores the data of a chunk that it has forgotten", () => {
     const { fetcher: made, asked, received } = snapshotFetcher();
     for (let place = 0; place <= WANTED_MAX; place++) made.announced(notice(2 * place));
     const data = new Uint8Array(2);

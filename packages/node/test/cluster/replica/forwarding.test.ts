@@ -24,7 +24,7 @@ function batch(sequence: number, incarnation = 100): Buffer {
   return builder.seal({ nodeBytes: uuidBytes(PEER), incarnation, sequence, aclRevision: 0 });
 }
 
-/** The outcome for a received batch: the reason for its refusal, "appended" or "known". */
+/** Delivers a batch and returns the outcome: the reason for its refusal, "appended", or "known" if it was ignored as a duplicate. */
 function receive(sequence: number, incarnation?: number): string {
   const before = appended.length;
   const refusal = forwarded.receive(PEER, PEER_KEY, batch(sequence, incarnation));
@@ -56,8 +56,8 @@ beforeEach(() => {
   });
 });
 
-describe("the commit index", () => {
-  it("is sent at once to a node with waiting clients, until all its batches are committed", () => {
+describe("the leader's commit index", () => {
+  it("is sent at once to a node that has forwarded write batches, until all of these batches are committed", () => {
     receive(1);
     receive(2);
     expedited = [];
@@ -66,13 +66,13 @@ describe("the commit index", () => {
   });
 });
 
-describe("a leader that receives forwarded batches", () => {
+describe("a leader that receives write batches forwarded by another node", () => {
   it("appends a node's batches in order, starting at any sequence number", () => {
     expect([receive(7), receive(8), receive(9)]).toEqual(["appended", "appended", "appended"]);
     expect(appended).toEqual(["100.7", "100.8", "100.9"]);
   });
 
-  it("sends an appended batch at once to the node that forwarded it", () => {
+  it("replicates a newly appended batch at once to the node that forwarded it", () => {
     receive(7);
     expect(expedited).toEqual([PEER]);
     receive(7);
@@ -80,7 +80,7 @@ describe("a leader that receives forwarded batches", () => {
     expect(expedited).toEqual([PEER]);
   });
 
-  it("refuses a batch without its predecessor, and accepts it after the predecessor", () => {
+  it("refuses a batch whose predecessor is missing, and accepts it once the predecessor has arrived", () => {
     receive(7);
     expect(receive(9)).toBe("gap");
     expect([receive(8), receive(9)]).toEqual(["appended", "appended"]);
@@ -102,27 +102,27 @@ describe("a leader that receives forwarded batches", () => {
     expect(receive(10)).toBe("appended");
   });
 
-  it("expects the successor of the batches that were applied under another leader", () => {
+  it("skips batches that were already applied under another leader, and continues with the next sequence number", () => {
     receive(7);
     applied = 9;
     expect(receive(8)).toBe("known");
     expect(receive(10)).toBe("appended");
   });
 
-  it("restarts at an earlier sequence number when the node resends from there after a gap", () => {
+  it("appends batches again if the node resends them from a sequence number before the first batch that this leader received", () => {
     receive(7);
     receive(8);
     expect([receive(6), receive(7), receive(8)]).toEqual(["appended", "appended", "appended"]);
   });
 
-  it("restarts the sequence for a new incarnation of the node", () => {
+  it("accepts sequence numbers from 1 again after the forwarding node has restarted", () => {
     receive(7);
     receive(8);
     applied = 8;
     expect([receive(1, 101), receive(2, 101)]).toEqual(["appended", "appended"]);
   });
 
-  it("forgets its appended batches on a leader change, because they may be lost", () => {
+  it("appends a resent batch again after a leader change, because the first copy may have been lost", () => {
     receive(7);
     forwarded.forget();
     expect(receive(7)).toBe("appended");
@@ -139,7 +139,7 @@ describe("a leader that receives forwarded batches", () => {
     expect(receive(1)).toBe("busy");
   });
 
-  it("drops a malformed batch, or one that is not from its sender", () => {
+  it("drops a batch that is malformed or names a node other than its sender as its origin", () => {
     expect(forwarded.receive(PEER, PEER_KEY, Buffer.from("nonsense"))).toBeNull();
     expect(forwarded.receive(PEER, "somebody else....", batch(1))).toBeNull();
     expect(appended).toEqual([]);

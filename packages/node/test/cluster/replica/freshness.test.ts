@@ -20,7 +20,10 @@ function refusal(): string | null {
   return freshness.refusal();
 }
 
-/** Ticks until `atMs`. If `answer` is given, it completes the oldest confirmation request on each tick. */
+/**
+ * Advances time to `atMs` in ticks of 10 ms. If `answer` is given, each tick completes the oldest confirmation request with it:
+ * null for success, or an error text.
+ */
 function runTo(atMs: number, answer?: string | null): void {
   for (; nowMs < atMs; nowMs += 10) {
     freshness.tick();
@@ -54,7 +57,7 @@ beforeEach(() => {
   );
 });
 
-describe("ACL state that became stale during slow commands", () => {
+describe("ACL state that became stale while nodes ran slow commands", () => {
   beforeEach(() => {
     knowsLeader = true;
     runTo(nowMs + 10, null);
@@ -62,7 +65,7 @@ describe("ACL state that became stale during slow commands", () => {
     busyMs += 11_000;
   });
 
-  it("is not used, and requests wait until it is confirmed again", async () => {
+  it("is not used, and requests wait until the state is confirmed to be up to date", async () => {
     expect(refusal()).toMatch(/^CLUSTERDOWN/);
     const delay = freshness.delay();
     runTo(nowMs + 20, null);
@@ -72,8 +75,8 @@ describe("ACL state that became stale during slow commands", () => {
 
   it.each([
     ["the leader is lost", () => (knowsLeader = false)],
-    ["the bound has passed outside of slow commands", () => (nowMs += 9000)],
-  ])("causes requests to be refused once %s", async (_name, change) => {
+    ["the staleness bound has passed, not counting slow commands", () => (nowMs += 9000)],
+  ])("causes waiting requests to be refused once %s", async (_name, change) => {
     const delay = freshness.delay();
     change();
     freshness.tick();
@@ -83,8 +86,8 @@ describe("ACL state that became stale during slow commands", () => {
   });
 });
 
-describe("the freshness of a node's ACL state", () => {
-  it("is unknown until a majority has confirmed it once", () => {
+describe("a node's trust that its ACL state is up to date", () => {
+  it("begins only with the first confirmation by a majority", () => {
     freshness.tick();
     expect(refusal()).toMatch(/^CLUSTERDOWN .* since it was started/);
     expect(freshness.stalenessMs).toBe(Infinity);
@@ -105,7 +108,7 @@ describe("the freshness of a node's ACL state", () => {
     );
   });
 
-  it("is reported with a different error if the leader is reachable, and that error states the value of stalenessMs", () => {
+  it("expires with a different error, which includes the age of the last confirmation, if the leader is reachable", () => {
     freshness.tick();
     requests[0](null);
     nowMs += 12_345;
@@ -117,7 +120,7 @@ describe("the freshness of a node's ACL state", () => {
     expect(freshness.stalenessMs).toBe(12_345);
   });
 
-  it("lasts while confirmations succeed, and returns when they resume", () => {
+  it("lasts while confirmations succeed, ends when they keep failing, and returns when they succeed again", () => {
     runTo(1_100_000, null);
     expect(refusal()).toBeNull();
     requests = [];
@@ -127,7 +130,7 @@ describe("the freshness of a node's ACL state", () => {
     expect(refusal()).toBeNull();
   });
 
-  it("is confirmed by one request at a time, and by at most one request per second", () => {
+  it("is renewed with one confirmation request at a time, about once per second", () => {
     runTo(1_010_000);
     expect(requests).toHaveLength(1);
     let asked = 0;
@@ -137,11 +140,11 @@ describe("the freshness of a node's ACL state", () => {
       if (request !== undefined) asked++;
       request?.(null);
     }
-    // There are eleven requests in ten seconds, because the first response is to an old request.
+    // The count is eleven in ten seconds, not ten, because it includes the request that was already pending before the loop.
     expect(asked).toBe(11);
   });
 
-  it("is confirmed again after an eighth of a short staleness bound, and a new bound takes effect at once", () => {
+  it("follows a lowered staleness bound at once, and is then renewed after an eighth of that bound", () => {
     freshness.tick();
     requests.shift()!(null);
     freshness.maxStalenessMs = 800;
@@ -160,14 +163,14 @@ describe("the freshness of a node's ACL state", () => {
     expect(requests).toHaveLength(1);
   });
 
-  it("expires even without a tick, because the process may have been paused", () => {
+  it("expires even if no timer tick has run, as after a process pause", () => {
     freshness.tick();
     requests[0](null);
     nowMs += 3_600_000;
     expect(refusal()).toMatch(/^CLUSTERDOWN/);
   });
 
-  it("can be discarded, and is then restored only by a later request", () => {
+  it("can be discarded, and is then restored only by a confirmation that was requested afterwards", () => {
     freshness.tick();
     requests.shift()!(null);
     nowMs += 2000;
@@ -180,13 +183,13 @@ describe("the freshness of a node's ACL state", () => {
     expect(refusal()).toBeNull();
   });
 
-  it("expires a second after a wall clock jump, unless a later request confirms it", () => {
+  it("expires one second after a wall clock jump, until a confirmation that was requested after the jump arrives", () => {
     freshness.tick();
     requests.shift()!(null);
     nowMs += 1200;
     freshness.tick();
     freshness.renew();
-    // Completes a request from before the jump.
+    // This completes a request that was made before the jump, so it must not count as a renewal.
     requests.shift()!(null);
     nowMs += RENEWAL_MS_MAX - 1;
     expect(refusal()).toBeNull();

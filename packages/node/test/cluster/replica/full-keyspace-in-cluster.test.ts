@@ -3,7 +3,7 @@ import { TestCluster, type Pending } from "./cluster.ts";
 
 const DEFAULT_USER_ID = 0;
 
-it("writes through all nodes get OOM when the keyspace is full, and no node stops or diverges (limit: blockBytesMax)", () => {
+it("writes on any node get OOM when the keyspace is full, and no node stops or diverges (limit: blockBytesMax)", () => {
   const cluster = new TestCluster(3, { timeoutMs: 500 }, 16);
   cluster.settle();
   cluster.runUntil("a level", () =>

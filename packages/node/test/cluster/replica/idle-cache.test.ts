@@ -1,4 +1,7 @@
-/** An idle node releases its log cache, unless a follower or an archiver may need it. */
+/**
+ * An idle node releases its in-memory cache of Raft log entries, unless a lagging follower or a log archiver may still need the
+ * entries.
+ */
 import { expect, it } from "vitest";
 import {
   CACHE_IDLE_MS,
@@ -26,7 +29,7 @@ function setUp(logCacheBytesMax = RELEASED_CACHE_BYTES_MAX) {
 
 const isCached = ({ replica }: TestNode): boolean => replica.core.logBytes() >= VALUE_BYTES;
 
-it("releases the log cache on every idle node, and fills it again afterwards", () => {
+it("every node releases its log cache when idle, and fills it again when writes resume", () => {
   const { cluster, leader, followers, write, idle } = setUp();
   const nodes = [leader, ...followers];
   for (let round = 0; round < 2; round++) {
@@ -40,8 +43,12 @@ it("releases the log cache on every idle node, and fills it again afterwards", (
 });
 
 it.each([
-  ["a small cache", RELEASED_BYTES_MIN / 2, RELEASED_CACHE_BYTES_MAX],
-  ["a cache whose limit was raised", RELEASED_BYTES_MIN, RELEASED_CACHE_BYTES_MAX + 1],
+  ["a log cache that holds little data", RELEASED_BYTES_MIN / 2, RELEASED_CACHE_BYTES_MAX],
+  [
+    "a log cache whose size limit is above RELEASED_CACHE_BYTES_MAX",
+    RELEASED_BYTES_MIN,
+    RELEASED_CACHE_BYTES_MAX + 1,
+  ],
 ])("an idle node keeps %s", (_, bytes, limit) => {
   const { leader, write, idle } = setUp(limit);
   write(bytes);
@@ -49,7 +56,7 @@ it.each([
   expect(isCached(leader)).toBe(true);
 });
 
-it("keeps the leader's cache until a partitioned follower has caught up", () => {
+it("an idle leader keeps its log cache until a partitioned follower has caught up", () => {
   const { cluster, leader, followers, write, idle } = setUp();
   cluster.isolate(followers[0]);
   write(RELEASED_BYTES_MIN);
@@ -61,7 +68,7 @@ it("keeps the leader's cache until a partitioned follower has caught up", () => 
   expect(isCached(leader)).toBe(false);
 });
 
-it("keeps the cache of a node whose log an archiver has read", () => {
+it("an idle node keeps its log cache if a log archiver has read entries from that node", () => {
   const { leader, followers, write, idle } = setUp();
   const { backups } = followers[0].replica.snapshots;
   backups.follow("archiver", { hasGone: () => false });

@@ -6,9 +6,9 @@ const CYCLES = 20;
 const LIFE_MS = 5000;
 
 it.each([1, 3])(
-  "an idle cluster of %i nodes removes many expired keys as fast as a busy cluster does",
+  "an idle cluster of %i nodes removes a large backlog of expired keys without slowing down to the idle scan interval",
   (size) => {
-    // A tick fires before the next scan is due, like a real timer that is slightly early.
+    // With ticks of 5 ms, a tick also fires before the next expiry scan is due, as a real timer does when it is slightly early.
     const cluster = new TestCluster(size, { tickMs: 5 });
     cluster.settle();
     const leader = cluster.leader();
@@ -17,14 +17,15 @@ it.each([1, 3])(
     const written = leader.write(0, "EVAL", script, "0");
     cluster.runUntil("the keys", () => written.outcome !== null);
     expect(leader.replica.keyspace.size).toBe(count);
-    // The first scan may take 100 ms to start. Later scans follow every 10 or 20 ms instead of every 100 ms.
+    // The first expiry scan may take 100 ms to start. While expired keys remain, later scans must follow every 10 or 20 ms, not
+    // every 100 ms.
     cluster.run(LIFE_MS + 100 + CYCLES * 20);
     for (const { replica } of cluster.nodes) expect(replica.keyspace.size).toBe(0);
     for (const { replica } of cluster.nodes) replica.stop();
   },
 );
 
-it("expired keys do not pile up even if more keys expire per scan than one expiry entry can remove", () => {
+it("expired keys do not pile up even if more keys expire between two scans than one log entry can remove", () => {
   const cluster = new TestCluster(1, { tickMs: 10 });
   cluster.settle();
   const leader = cluster.leader();

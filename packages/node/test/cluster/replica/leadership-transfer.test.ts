@@ -1,4 +1,7 @@
-/** Leadership operations requested at any node (R51). Writes are held during a transfer, never failed. */
+/**
+ * Tests leadership transfers and step-downs, which can be requested at any node (R51). A transfer delays writes, but never fails
+ * them.
+ */
 import { describe, expect, it } from "vitest";
 import {
   QUESTIONS_MAX,
@@ -88,7 +91,7 @@ describe("a transfer of leadership", () => {
     expect(cluster.leader()).toBe(ahead);
   });
 
-  it("is refused if the target is down or unknown, or there is no other node", () => {
+  it("is refused if the target is down or unknown, or if the cluster has only one node", () => {
     const { cluster, followers } = settled();
     followers[1].kill();
     cluster.run(1000);
@@ -102,7 +105,7 @@ describe("a transfer of leadership", () => {
     expect(outcomeOf(alone, ask(alone, alone.leader(), TRANSFER))).toBe("nobody");
   });
 
-  it("is retried until its timeout, without failing any write", () => {
+  it("is retried until its timeout if the target never receives TimeoutNow, and fails no write meanwhile", () => {
     const { cluster, leader, followers } = settled();
     let reported = 0;
     cluster.drops = (_from, _to, payload) => {
@@ -163,7 +166,7 @@ describe("a transfer of leadership", () => {
     expect(outcomeOf(cluster, pending)).toBe("timeout");
   });
 
-  it("times out beyond QUESTIONS_MAX pending requests, and when the node stops", () => {
+  it("fails with a timeout at once if QUESTIONS_MAX requests are already pending, or if the node stops", () => {
     const { cluster, leader, followers } = settled();
     leader.kill();
     followers[0].kill();

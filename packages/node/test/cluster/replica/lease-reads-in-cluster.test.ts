@@ -1,4 +1,4 @@
-/** Lease reads and bounded reads on complete replicas: when a node may serve them locally. */
+/** Tests, on complete replicas, when a node may serve a lease read or a bounded-staleness read locally, without asking other nodes. */
 import { encodeConfiguration, EntryKind } from "@ferrite/raft";
 import { describe, expect, it, vi } from "vitest";
 import { LEASE_IDLE_MS_MAX } from "../../../src/cluster/replica/reads/follower-lease.ts";
@@ -47,8 +47,8 @@ function writeDurationMs(cluster: TestCluster, node: TestNode): number {
   return cluster.nowMs - startMs;
 }
 
-describe("a follower's lease", () => {
-  it("is renewed without a gap, and never serves linearizable reads", () => {
+describe("a follower's read lease", () => {
+  it("is renewed without a gap while clients read, but does not allow local reads at the level linearizable", () => {
     const { cluster, holder } = withHolder();
     const counts = readAllTheTime(cluster, holder);
     cluster.run(2000);
@@ -56,7 +56,7 @@ describe("a follower's lease", () => {
     expect(holder.replica.mayReadNow("linearizable", 0)).toBe(false);
   });
 
-  it("lets a read wait for a stored write without asking for a read index", () => {
+  it("makes a read wait until a write in the follower's log is applied, without a ReadIndex request to the leader", () => {
     const { cluster, leader, holder } = withHolder();
     leader.write(0, "SET", "key", "value");
     cluster.runUntil("the stored write", () => !holder.replica.mayReadNow("lease", 0));
@@ -72,7 +72,7 @@ describe("a follower's lease", () => {
   });
 
   it.each([500, 5000])(
-    "pauses writes once when its holder dies, with an election timeout of %i ms",
+    "delays only one write when that follower dies, for less than 400 ms with an election timeout of %i ms",
     (electionTimeoutMs) => {
       const { cluster, leader, holder } = withHolder({ electionTimeoutMs });
       holder.kill();
@@ -83,7 +83,7 @@ describe("a follower's lease", () => {
     },
   );
 
-  it("does not pause writes after a planned stop", () => {
+  it("does not delay writes if the follower gives it up before a planned stop", () => {
     const { cluster, leader, holder } = withHolder();
     holder.replica.followerLease.stop();
     expect(holder.replica.mayReadNow("lease", 0)).toBe(false);
@@ -93,7 +93,7 @@ describe("a follower's lease", () => {
     expect(writeDurationMs(cluster, leader)).toBeLessThan(20);
   });
 
-  it("is revoked for a leadership transfer, which does not wait for it to expire", () => {
+  it("is revoked for a leadership transfer, so that the transfer does not have to wait for the lease to expire", () => {
     const { cluster, leader, holder } = withHolder();
     const term = leader.replica.core.term();
     leader.replica.handOver();
@@ -101,7 +101,7 @@ describe("a follower's lease", () => {
     expect(holder.replica.core.term()).toBe(term + 1);
   });
 
-  it("lapses when no client uses it", () => {
+  it("lapses when no client uses it, so that the follower's death does not delay writes", () => {
     const { cluster, leader, holder } = withHolder();
     cluster.run(LEASE_IDLE_MS_MAX + 400);
     holder.kill();
@@ -118,7 +118,7 @@ describe("a follower's lease", () => {
   });
 });
 
-describe("a lease holder that delays commits", () => {
+describe("a follower with a read lease that delays commits", () => {
   function withDistantHolder(latencyMs: number, limits = {}) {
     const parts = withHolder(limits);
     const { cluster, leader, holder } = parts;
@@ -130,7 +130,7 @@ describe("a lease holder that delays commits", () => {
     return { ...parts, counts, isSuspended, writes };
   }
 
-  it("loses its lease, and then confirms its reads without slowing writes", () => {
+  it("loses its lease, after which writes are fast again and the follower confirms its reads with the leader", () => {
     const { cluster, leader, holder, counts, isSuspended, writes } = withDistantHolder(10);
     expect(Math.min(...writes(SLOW_COMMITS_MAX - 1))).toBeGreaterThan(20);
     expect(isSuspended()).toBe(false);
@@ -192,7 +192,7 @@ describe("a lease holder that delays commits", () => {
   });
 });
 
-describe("with lease-reads auto", () => {
+describe("depending on the lease-reads setting,", () => {
   function switchTo(cluster: TestCluster, level: string): void {
     const outcomes: unknown[] = [];
     const changes = [["defaultReadConsistency", level]] as const;
@@ -201,7 +201,7 @@ describe("with lease-reads auto", () => {
     expect(outcomes).toEqual([null]);
   }
 
-  it("nodes use leases only while the cluster's default is lease", () => {
+  it("nodes use leases only while the default read consistency is lease (lease-reads: auto)", () => {
     const cluster = new TestCluster(3);
     cluster.settle();
     const counts = cluster.nodes.map((node) => readAllTheTime(cluster, node));
@@ -218,7 +218,7 @@ describe("with lease-reads auto", () => {
     expect(usesLeases()).toEqual([true, true, true]);
   });
 
-  it("a failover waits until the followers' lease promises have expired, which takes less than the election timeout", () => {
+  it("a failover takes 240 to 400 ms, because the followers vote for no other node until the dead leader's lease has expired (lease-reads: auto)", () => {
     const { cluster, leader, holder } = withHolder({ leaseReads: "auto" });
     cluster.run(1000);
     leader.kill();
@@ -230,23 +230,26 @@ describe("with lease-reads auto", () => {
   it.each([
     ["auto", false],
     [true, true],
-  ] as const)("a learner with lease-reads %s holds a lease: %s", (leaseReads, holds) => {
-    const cluster = new TestCluster(3, { leaseReads });
-    cluster.settle();
-    const learner = cluster.addNode("00000000-0000-4000-8000-000000000004");
-    learner.start();
-    const { core } = cluster.leader().replica;
-    const configuration = { ...core.status().configuration, learners: [learner.id] };
-    core.propose(encodeConfiguration(configuration), EntryKind.Configuration);
-    cluster.runUntil("a learner", () => learner.replica.role() === "learner");
-    const counts = readAllTheTime(cluster, learner);
-    cluster.run(1000);
-    expect(counts.atOnce > 0).toBe(holds);
-  });
+  ] as const)(
+    "a learner may get a read lease (lease-reads: %s, gets a lease: %s)",
+    (leaseReads, holds) => {
+      const cluster = new TestCluster(3, { leaseReads });
+      cluster.settle();
+      const learner = cluster.addNode("00000000-0000-4000-8000-000000000004");
+      learner.start();
+      const { core } = cluster.leader().replica;
+      const configuration = { ...core.status().configuration, learners: [learner.id] };
+      core.propose(encodeConfiguration(configuration), EntryKind.Configuration);
+      cluster.runUntil("a learner", () => learner.replica.role() === "learner");
+      const counts = readAllTheTime(cluster, learner);
+      cluster.run(1000);
+      expect(counts.atOnce > 0).toBe(holds);
+    },
+  );
 });
 
 describe("lease reads", () => {
-  it("are served locally by the leader after the first few", () => {
+  it("are served locally by the leader once its first reads have obtained a lease", () => {
     const { cluster, leader, followers } = settled();
     const counts = readAllTheTime(cluster, leader);
     cluster.run(200);
@@ -257,13 +260,14 @@ describe("lease reads", () => {
     expect(followers.map((node) => node.replica.mayReadNow("lease", 0))).toEqual([false, false]);
   });
 
-  it("stop on a partitioned leader before another leader is elected", () => {
+  it("have stopped on a partitioned leader by the time another leader is elected", () => {
     const { cluster, leader } = settled();
     readAllTheTime(cluster, leader);
     cluster.run(500);
     expect(leader.replica.mayReadNow("lease", 0)).toBe(true);
     cluster.isolate(leader);
-    // The followers see their links break. If they had not promised to respect the lease, they would elect another leader at once.
+    // The followers see their connections to the leader close. If they had not promised to respect its lease, they would elect
+    // another leader at once.
     for (const node of cluster.nodes) {
       if (node !== leader) node.replica.onDisconnected(leader.id);
     }
@@ -295,8 +299,8 @@ describe("lease reads", () => {
   });
 });
 
-describe("bounded reads", () => {
-  it("are served locally by a follower while its last confirmation is within the bound", () => {
+describe("bounded-staleness reads", () => {
+  it("are served locally by a follower only if it was confirmed to be up to date within the staleness bound", () => {
     const { cluster, followers } = settled(false);
     const [follower] = followers;
     cluster.runUntil("a confirmation", () => follower.replica.mayReadNow("bounded", 50));
@@ -305,14 +309,15 @@ describe("bounded reads", () => {
     expect(follower.replica.mayReadNow("bounded", 2000)).toBe(true);
   });
 
-  it("are not served by a follower whose messages are lost, although it receives heartbeats", () => {
+  it("are not served by a follower whose outgoing messages are lost, although it receives heartbeats", () => {
     const { cluster, leader, followers } = settled(false);
     const [mute] = followers;
     cluster.cut(mute, leader);
     const heard = (): number => mute.replica.service.leaderSilenceMs();
     leader.write(0, "SET", "a", "1");
     cluster.run(3000);
-    // Heartbeats still arrive, but their commit index is capped at the follower's match index.
+    // Heartbeats still arrive, but they do not prove that the follower is up to date, because their commit index is capped at its
+    // match index.
     expect(heard()).toBeLessThan(200);
     expect(mute.replica.mayReadNow("bounded", 2000)).toBe(false);
     let answer: string | null | undefined;

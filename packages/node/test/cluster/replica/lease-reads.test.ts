@@ -1,4 +1,4 @@
-/** When a leader may trust its lease, given late ticks and unreliable clocks (R29). */
+/** Tests when a leader may trust its read lease, given late timer ticks and unreliable clocks (R29). */
 import { leaseLengthTicks } from "@ferrite/raft";
 import { describe, expect, it } from "vitest";
 import { LeaseReads } from "../../../src/cluster/replica/reads/lease-reads.ts";
@@ -13,9 +13,9 @@ interface Bench {
   readonly clock: { wallMs: number; monotonicMs: number };
   readonly jumps: number[];
   applied: number;
-  /** The process pauses this long before it next reads the wall clock. */
+  /** Simulates a process pause of this length just before the next read of the wall clock. */
   pausesMs: number;
-  /** Lets time pass, and ticks as the driver does. */
+  /** Runs `count` timer ticks, and advances both clocks by TICK_MS before each one. */
   tick(count?: number): void;
   pass(ms: number): void;
 }
@@ -68,21 +68,21 @@ function bench(limits: { leaseReads?: boolean; electionTimeoutMs?: number } = {}
 }
 
 describe("lease reads", () => {
-  it("are served by a leader that holds a lease and has applied all that is committed", () => {
+  it("are served only by a leader that holds a lease and has applied all committed entries", () => {
     const test = bench();
     expect(test.reads.holds()).toBe(true);
     test.applied = 8;
     expect(test.reads.holds()).toBe(false);
   });
 
-  it("request a lease when there is none", () => {
+  it("make the leader request a lease if it has none", () => {
     const test = bench();
     test.core.left = 0;
     expect(test.reads.holds()).toBe(false);
     expect(test.core.wanted).toBe(1);
   });
 
-  it("need leadership, lease-reads and a long enough election timeout", () => {
+  it("are not served by a follower, with lease-reads off, or if the election timeout is too short for a lease", () => {
     const test = bench();
     test.core.role = "follower";
     expect(test.reads.holds()).toBe(false);
@@ -98,7 +98,7 @@ describe("lease reads", () => {
     expect(test.reads.holds()).toBe(false);
   });
 
-  it("measure the lease from the tick at which it was requested", () => {
+  it("count the lease's duration from the tick at which the lease was requested", () => {
     const test = bench();
     test.core.left = LENGTH - 20;
     test.pass(LENGTH * TICK_MS - 20 * TICK_MS - 1);
@@ -112,12 +112,13 @@ describe("lease reads", () => {
     test.pass(300);
     test.tick(10);
     test.core.left = LENGTH - 11;
-    // Counted in ticks, the lease is still valid (11 of 22). By the clock it has expired (410 ms, of 220 ms allowed).
+    // Counted in ticks, the lease is still valid, because only 11 of its 22 ticks have passed. By the clock it has expired, because
+    // 410 ms have passed and it lasts 220 ms.
     expect(test.reads.holds()).toBe(false);
   });
 
   it.each([31, -31])(
-    "are not served after the wall clock jumped by %i ms, which may be a system suspend",
+    "are not served after the wall clock has jumped by %i ms, because a jump may mean that the system was suspended",
     (ms) => {
       const test = bench();
       test.clock.wallMs += ms;
@@ -139,7 +140,7 @@ describe("lease reads", () => {
     expect(test.jumps).toEqual([]);
   });
 
-  it("do not mistake a pause between reading the two clocks for a jump", () => {
+  it("do not mistake a process pause between reading the wall clock and the monotonic clock for a clock jump", () => {
     const test = bench();
     test.pausesMs = 2000;
     test.tick(3);
@@ -176,8 +177,8 @@ describe("lease reads", () => {
   });
 });
 
-describe("bounded reads", () => {
-  it("need a confirmation within the bound, or a lease", () => {
+describe("bounded-staleness reads", () => {
+  it("are served only if the node holds a lease or was confirmed to be up to date within the staleness bound", () => {
     const test = bench();
     test.core.left = 0;
     const now = test.clock.monotonicMs;

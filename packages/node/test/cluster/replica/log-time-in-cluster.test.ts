@@ -1,4 +1,7 @@
-/** The log's time, from which linearizable reads know that a key has definitely expired. */
+/**
+ * Asks the node to advance the time that is recorded in the Raft log, and returns the error text or null. A linearizable read
+ * relies on that time to know that a key has definitely expired.
+ */
 import { expect, it } from "vitest";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
@@ -10,7 +13,7 @@ function confirmTime(cluster: TestCluster, node: TestNode): string | null {
   return results[0];
 }
 
-it("any node can advance the time in the log to the current time", () => {
+it("any node can advance the time that is recorded in the Raft log to the current time", () => {
   const cluster = new TestCluster(3);
   cluster.settle();
   for (const node of [cluster.leader(), ...cluster.followers()]) {
@@ -22,12 +25,12 @@ it("any node can advance the time in the log to the current time", () => {
   }
 });
 
-it("a partitioned node cannot confirm that a key has expired, and replies CLUSTERDOWN with a message about the read", () => {
+it("a partitioned node replies CLUSTERDOWN to a read because it cannot confirm that the key has expired", () => {
   const cluster = new TestCluster(3);
   cluster.settle();
   const [alone] = cluster.followers();
   cluster.isolate(alone);
-  // The first attempt times out, and the second is refused.
+  // Two attempts cover both ways of failing: the first times out, and the second is refused.
   for (let time = 0; time < 2; time++) {
     expect(confirmTime(cluster, alone)).toMatch(/^CLUSTERDOWN a key of this read has just expired/);
   }

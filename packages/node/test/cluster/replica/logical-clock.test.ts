@@ -16,7 +16,7 @@ describe("the cluster's clock as one node sees it", () => {
     expect(time.clock.nowMs()).toBe(1_000_007);
   });
 
-  it("advances from the leader's time, regardless of the local wall clock", () => {
+  it("advances on a follower from the time that the leader last sent, regardless of the local wall clock", () => {
     const time = machine();
     time.clock.heard(5_000_000);
     time.wallMs -= 900_000;
@@ -24,7 +24,7 @@ describe("the cluster's clock as one node sees it", () => {
     expect(time.clock.nowMs()).toBe(5_000_030);
   });
 
-  it("never goes back, after a wall clock change, an applied entry or a leader change", () => {
+  it("does not go backwards when the wall clock is set back, or when a new leader's time is earlier than an applied entry", () => {
     const time = machine();
     time.clock.lead(true);
     expect(time.clock.nowMs()).toBe(1_000_000);
@@ -47,7 +47,7 @@ describe("the cluster's clock as one node sees it", () => {
     expect(time.clock.nowMs()).toBe(1_000_010);
   });
 
-  it("runs 10% slower on a leader whose wall clock is behind, until that clock catches up", () => {
+  it("runs 10% slower on a leader whose wall clock is behind the cluster's clock, until the wall clock has caught up", () => {
     const time = machine();
     time.clock.applied(1_001_000);
     time.clock.lead(true);
@@ -59,14 +59,14 @@ describe("the cluster's clock as one node sees it", () => {
     expect([0, 1000, 9000, 1000].map(after)).toEqual([1_001_000, 1_001_900, 1_010_000, 1_011_000]);
   });
 
-  it("drops the local time when it first receives a leader's time", () => {
+  it("switches from the local wall clock to the leader's time when that first arrives, even if it is earlier", () => {
     const time = machine();
     expect(time.clock.nowMs()).toBe(1_000_000);
     time.clock.heard(5000);
     expect(time.clock.nowMs()).toBe(5000);
   });
 
-  it("goes back to the time of a leader that stays far behind, but not because of delayed frames", () => {
+  it("goes back to the leader's time if that stays far behind, but not for single delayed messages, and never before the last applied entry", () => {
     const time = machine();
     time.clock.applied(1000);
     time.clock.heard(900_000);

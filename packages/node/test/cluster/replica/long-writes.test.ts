@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { TestCluster } from "./cluster.ts";
 
-/** How many followers have been sent the commit of a write before the leader applies it. */
+/** Returns how many followers were sent the commit index of a write before the leader applied that write. */
 function notifiedBeforeApply(cluster: TestCluster, mayTakeLong: boolean): number {
   const leader = cluster.leader();
   const index = leader.appliedIndex + 1;
@@ -22,7 +22,7 @@ function notifiedBeforeApply(cluster: TestCluster, mayTakeLong: boolean): number
 }
 
 it.each([3, 5])(
-  "in a cluster of %i, a majority learns of a commit before the leader applies it, but only for a slow write",
+  "in a cluster of %i, a majority is notified of a commit before the leader applies the write, but only if the write is expected to be slow",
   (size) => {
     const cluster = new TestCluster(size);
     cluster.settle();

@@ -1,4 +1,4 @@
-/** Apply waits while a node serves many blocked readers, and replication continues meanwhile. */
+/** While a node serves a large number of blocked readers, it applies no further entries, but it continues to replicate. */
 import { expect, it } from "vitest";
 import { xread } from "../../../src/engine/commands/stream/xread.ts";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
@@ -37,7 +37,7 @@ function readNext({ replica }: TestNode, replies: string[], timeoutMs: number): 
   replica.runBlocking(xread, argv, client, timeoutMs);
 }
 
-it("many blocked readers are served over several rounds and before the next write, even if their timeout passes meanwhile", () => {
+it("many clients blocked in XREAD are served in several portions before the next write is applied, even if their timeout passes meanwhile", () => {
   const cluster = readyCluster();
   const leader = cluster.leader();
   const replies: string[] = [];
@@ -63,7 +63,7 @@ it("many blocked readers are served over several rounds and before the next writ
   expect(late).toEqual([expect.stringMatching(/second\r\n$/)]);
 });
 
-it("many blocked consumers get NOGROUP over several rounds when their stream expires", () => {
+it("many clients blocked in XREADGROUP all get NOGROUP, in several portions, when their stream expires", () => {
   const cluster = readyCluster();
   const leader = cluster.leader();
   leader.write(0, "XGROUP", "CREATE", "s", "g", "$", "MKSTREAM");
@@ -81,18 +81,20 @@ it("many blocked consumers get NOGROUP over several rounds when their stream exp
   expect(new Set(cluster.nodes.map(({ replica }) => replica.machine.stateHash())).size).toBe(1);
 });
 
-it("a reader times out even if other readers are being served at every tick", () => {
+it("a client blocked in XREAD times out even if the node is busy checking other blocked readers at every timer tick", () => {
   const cluster = readyCluster();
   const leader = cluster.leader();
   const replies: string[] = [];
   for (let count = 0; count < READERS; count++) readNext(leader, [], Infinity);
   readNext(leader, replies, 100);
-  // Each write makes the node check all readers, and serves none. The writes share one entry.
+  // Each INCR of the watched key makes the node check all readers without serving any of them. All these writes share one log
+  // entry.
   const writes = Array.from({ length: 50 }, () => leader.write(0, "INCR", "s"));
   let hasTicked = false;
   leader.onTick = () => void (hasTicked = true);
   let rounds = 0;
-  // Each write takes three rounds, and ticks occur only after the first.
+  // Checking the readers takes three passes of the replica's loop per write. This holds the node back so that timer ticks occur
+  // only after the first pass, when the check is under way.
   leader.isSendingBehind = () => {
     if (writes[0].outcome === null) return false;
     if (rounds % 3 === 0 && !hasTicked) return true;

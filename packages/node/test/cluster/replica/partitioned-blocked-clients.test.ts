@@ -1,4 +1,4 @@
-/** Blocked clients of a node that cannot write, or that receives nothing for longer than the write timeout. */
+/** Tests blocked clients of a node that cannot write, or that receives no messages for longer than the write timeout. */
 import { beforeEach, expect, it } from "vitest";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
@@ -35,7 +35,7 @@ it("a disconnected client is cleaned up even if its removal from the wait queue 
   expect(node.replica.mayOweElements).toBe(false);
 });
 
-it("CLIENT UNBLOCK gets one reply, and an element that was popped meanwhile is pushed back", () => {
+it("on a partitioned node, CLIENT UNBLOCK gets exactly one reply, and an element that was popped for the client meanwhile is pushed back", () => {
   const replies: boolean[] = [];
   node.write(DEFAULT_USER_ID, "RPUSH", "q", "job");
   worker.request.unblock("timeout", (hasEnded) => replies.push(hasEnded));
@@ -45,7 +45,7 @@ it("CLIENT UNBLOCK gets one reply, and an element that was popped meanwhile is p
   expect([replies, popped.outcome]).toEqual([[false], "$3\r\njob\r\n"]);
 });
 
-it("on timeout, a blocking pop gets NOSPACE because it can be undone, and a blocking move gets UNKNOWNOUTCOME", () => {
+it("when they time out on a node with a full disk, a blocking pop gets NOSPACE because it can be undone, and a blocking move gets UNKNOWNOUTCOME", () => {
   cluster.drops = () => false;
   const [pops, moves] = [
     ["BLPOP", "jobs", "0"],
@@ -64,7 +64,7 @@ it("on timeout, a blocking pop gets NOSPACE because it can be undone, and a bloc
   expect(popped.map(({ outcome }) => outcome)).toEqual(["$5\r\nfirst\r\n", "$4\r\nlast\r\n"]);
 });
 
-it("a blocked client that is missing from an installed snapshot gets UNKNOWNOUTCOME", () => {
+it("a blocked client gets UNKNOWNOUTCOME if its node installs a snapshot whose wait queue no longer contains that client", () => {
   cluster.isolate(node);
   cluster.run(2 * TIMEOUT_MS);
   for (let at = 0; at < 200; at++) {

@@ -1,4 +1,7 @@
-/** An entry can be applied over several rounds, but snapshots and shutdown must see it completely applied. */
+/**
+ * A log entry with several commands can be applied over several rounds (passes of the replica's loop), but a snapshot or a shutdown
+ * must never see it half applied.
+ */
 import { describe, expect, it } from "vitest";
 import type { SnapshotCallback } from "../../../src/cluster/replica/snapshots/saves.ts";
 import { TestCluster, type Pending, type TestNode } from "./cluster.ts";
@@ -6,12 +9,12 @@ import { TestCluster, type Pending, type TestNode } from "./cluster.ts";
 const COUNTERS = 10;
 const ALL_REPLIES: readonly string[] = Array(COUNTERS).fill(":1\r\n");
 
-/** Writes from several clients that share one log entry. */
+/** Submits one INCR per counter, as if from separate clients. All these writes share one log entry. */
 function writeAll(node: TestNode): readonly Pending<string>[] {
   return Array.from({ length: COUNTERS }, (_, at) => node.write(0, "INCR", `counter:${at}`));
 }
 
-/** Runs `run` inside apply, as soon as the write gets its reply. */
+/** Calls `run` as soon as the write gets its reply, which is while the node is still applying the log entry. */
 function onReply(write: Pending<string>, run: () => void): void {
   let answer: string | null = null;
   Object.defineProperty(write, "outcome", {
@@ -39,16 +42,16 @@ function countersAfterRestart(cluster: TestCluster, node: TestNode): readonly st
 }
 
 describe.each([
-  ["at once", 1_000_000],
-  ["one command per round", 1],
-])("an entry that is applied %s", (_, applyRecordsPerRound) => {
+  ["all at once", 1_000_000],
+  ["one command at a time", 1],
+])("a log entry with several commands that is applied %s", (_, applyRecordsPerRound) => {
   function start(): TestCluster {
     const cluster = new TestCluster(1, { applyRecordsPerRound });
     cluster.settle();
     return cluster;
   }
 
-  it("is complete in a snapshot, even if one of its clients requests the snapshot on getting its reply", () => {
+  it("is completely included in a snapshot, even if a client requests that snapshot from within the reply to one of the commands", () => {
     for (let asker = 0; asker < COUNTERS; asker++) {
       const cluster = start();
       const [node] = cluster.nodes;
@@ -64,7 +67,7 @@ describe.each([
     }
   });
 
-  it("sends no replies during a snapshot request, because they could overwrite the requesting command's arguments", () => {
+  it("produces no replies from within a snapshot request, because they could overwrite the arguments of the requesting command", () => {
     for (const way of ["ask", "takeNow"] as const) {
       const cluster = start();
       const [node] = cluster.nodes;
@@ -81,7 +84,7 @@ describe.each([
     }
   });
 
-  it("is finished when the node stops between its commands or inside a reply callback", () => {
+  it("is applied completely if the node is stopped between two of the commands or from within a reply callback", () => {
     for (const isWithin of [false, true]) {
       const cluster = start();
       const [node] = cluster.nodes;
@@ -96,7 +99,7 @@ describe.each([
   });
 });
 
-describe("between two commands of an entry", () => {
+describe("between two commands of one log entry,", () => {
   function startWithin(): {
     cluster: TestCluster;
     node: TestNode;
@@ -111,7 +114,7 @@ describe("between two commands of an entry", () => {
     return { cluster, node, writes };
   }
 
-  it("a node stops, and reports the error, even if a remaining reply callback throws", () => {
+  it("a node still stops if the reply callback of a remaining command throws, and reports that error", () => {
     const { cluster, node, writes } = startWithin();
     onReply(writes[5], () => {
       throw new Error("a defect");

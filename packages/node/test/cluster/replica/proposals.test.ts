@@ -43,7 +43,7 @@ function make(limits: Partial<ProposalLimits> = {}): Proposals {
   return new Proposals({
     nodeBytes: NODE,
     incarnation: 100,
-    // Sends one batch per round without waiting for more writes, unless a test overrides this.
+    // With gatherMsMax at 0, each call of `pump` sends a batch without waiting for more writes. Some tests override this.
     limits: { ...DEFAULT_REPLICA_LIMITS, gatherMsMax: 0, ...limits },
   });
 }
@@ -77,8 +77,8 @@ beforeEach(() => {
   sent = [];
 });
 
-describe("a node's stream of writes", () => {
-  it("puts all writes since the last round into one batch", () => {
+describe("a node's queue of writes to propose to the leader", () => {
+  it("puts all writes that arrived since it last sent into one batch", () => {
     submit();
     submit();
     proposals.pump(accept, 0);
@@ -126,7 +126,7 @@ describe("a node's stream of writes", () => {
     expect(numbered(sent)).toEqual(["100.1", "100.2", "100.3"]);
   });
 
-  it("delays a batch until it has as many writes as are in flight", () => {
+  it("delays a batch until that batch holds as many writes as are already in flight", () => {
     proposals = make({ gatherMsMax: 10 });
     for (let write = 0; write < 3; write++) submit();
     proposals.pump(accept, 0);
@@ -176,7 +176,7 @@ describe("a node's stream of writes", () => {
     expect(sent.map((batch) => batch.clients.length)).toEqual([2, 1, 1]);
   });
 
-  it("sends writes within gatherMsMax while earlier ones take 100 ms", () => {
+  it("sends each write within gatherMsMax, even while earlier batches stay in flight for 100 ms", () => {
     proposals = make(DEFAULT_REPLICA_LIMITS);
     for (let nowMs = 0; nowMs <= 100; nowMs++) {
       submit(undefined, nowMs);
@@ -186,7 +186,7 @@ describe("a node's stream of writes", () => {
     }
   });
 
-  it("has at most four batches in flight once they reach inflightBatchBytesMax", () => {
+  it("limits the batches in flight by inflightBatchBytesMax, but always allows four batches", () => {
     const sentOf = (inflightBatchBytesMax: number): number => {
       proposals = make({ inflightBatchBytesMax });
       sent = [];
@@ -201,7 +201,7 @@ describe("a node's stream of writes", () => {
     expect(sentOf(6 * sent[0].bytes.length + 1)).toBe(7);
   });
 
-  it("stops delaying a batch once it reaches gatherBytesMax", () => {
+  it("stops delaying a batch once its size reaches gatherBytesMax", () => {
     proposals = make({ gatherMsMax: 10, gatherBytesMax: 1000 });
     submit();
     submit();
@@ -219,7 +219,7 @@ describe("a node's stream of writes", () => {
     expect(sent.map((batch) => batch.clients.length)).toEqual([2, 1]);
   });
 
-  it("reports nothing to send while the leader is unavailable, the window is full or it is backing off", () => {
+  it("reports nothing to send while the leader is unavailable, while too many batches are in flight, or during a back-off", () => {
     proposals = make({ gatherMsMax: 10 });
     submit();
     proposals.pump(() => false, 0);
@@ -234,7 +234,7 @@ describe("a node's stream of writes", () => {
     expect(proposals.hasGathered(199)).toBe(false);
   });
 
-  it("resends all open batches with the same numbers when the leader changes (R12)", () => {
+  it("resends all unapplied batches with the same sequence numbers when the leader changes (R12)", () => {
     submit();
     proposals.pump(accept, 0);
     submit();
@@ -244,7 +244,7 @@ describe("a node's stream of writes", () => {
     expect(numbered(sent)).toEqual(["100.1", "100.2", "100.1", "100.2"]);
   });
 
-  it("resends a batch that has no outcome after resendAfterMs", () => {
+  it("resends a batch that has been neither applied nor refused after resendAfterMs", () => {
     proposals = make({ resendAfterMs: 50 });
     submit();
     proposals.pump(accept, 0);
@@ -268,7 +268,7 @@ describe("a node's stream of writes", () => {
     expect(sent).toHaveLength(2);
   });
 
-  it("hands the clients of a batch to apply only when that batch is the oldest open one", () => {
+  it("returns a batch's waiting clients to the state machine only once, and only for the oldest unapplied batch", () => {
     submit();
     proposals.pump(accept, 0);
     submit();
@@ -279,7 +279,7 @@ describe("a node's stream of writes", () => {
     expect(proposals.take(100, 1)).toBeNull();
   });
 
-  it("R06: replies CLUSTERDOWN for a batch that was never sent, and reuses its number", () => {
+  it("replies CLUSTERDOWN for a batch that times out without having been sent, and reuses its sequence number (R06)", () => {
     submit("*1\r\n$4\r\nPING\r\n", 0);
     proposals.pump(() => false, 0);
     proposals.tick(DEFAULT_REPLICA_LIMITS.timeoutMs);
@@ -289,7 +289,7 @@ describe("a node's stream of writes", () => {
     expect(numbered(sent)).toEqual(["100.1"]);
   });
 
-  it("R06: replies UNKNOWNOUTCOME for a sent batch that times out, never resends it, and starts a new incarnation", () => {
+  it("replies UNKNOWNOUTCOME for a sent batch that times out, never resends it, and numbers later batches from 1 under a new incarnation number (R06)", () => {
     submit("*1\r\n$4\r\nPING\r\n", 0);
     proposals.pump(accept, 0);
     submit("*1\r\n$4\r\nPING\r\n", 9_000);
@@ -302,7 +302,7 @@ describe("a node's stream of writes", () => {
     expect(numbered(sent)).toEqual(["101.1"]);
   });
 
-  it("replies CLUSTERDOWN for a batch whose only attempt was refused", () => {
+  it("replies CLUSTERDOWN for a batch that times out after the leader refused the only attempt to send it", () => {
     submit("*1\r\n$4\r\nPING\r\n", 0);
     proposals.pump(accept, 0);
     refuse(1, 0);
@@ -310,7 +310,7 @@ describe("a node's stream of writes", () => {
     expect(client.failures).toEqual(["CLUSTERDOWN"]);
   });
 
-  it("replies UNKNOWNOUTCOME if only one of several attempts was refused", () => {
+  it("replies UNKNOWNOUTCOME for a batch that times out after the leader refused only one of two attempts to send it", () => {
     submit("*1\r\n$4\r\nPING\r\n", 0);
     proposals.pump(accept, 0);
     proposals.sendAllAgain();
@@ -320,7 +320,7 @@ describe("a node's stream of writes", () => {
     expect(client.failures).toEqual(["UNKNOWNOUTCOME"]);
   });
 
-  it("backs off after a refusal", () => {
+  it("waits until the retry time before it resends a batch that the leader refused", () => {
     submit();
     proposals.pump(accept, 0);
     refuse(1, 20);
@@ -330,7 +330,7 @@ describe("a node's stream of writes", () => {
     expect(sent).toHaveLength(2);
   });
 
-  it("resends from the oldest open batch when the leader reports a gap", () => {
+  it("resends all unapplied batches, oldest first, when the leader reports a gap in the sequence numbers", () => {
     for (let batch = 0; batch < 3; batch++) {
       submit();
       proposals.pump(accept, 0);
@@ -341,7 +341,7 @@ describe("a node's stream of writes", () => {
     expect(numbered(sent)).toEqual(["100.1", "100.2", "100.3"]);
   });
 
-  it("closes a batch at its size limit, so that one entry stays a bounded piece of work", () => {
+  it("starts a new batch at the size limit, so that the size of each log entry stays bounded", () => {
     proposals = make({ batchBytesMax: 200 });
     for (let write = 0; write < 10; write++) submit(`*1\r\n$60\r\n${"x".repeat(60)}\r\n`);
     proposals.pump(accept, 0);
@@ -349,7 +349,7 @@ describe("a node's stream of writes", () => {
     for (const batch of sent) expect(batch.bytes.length).toBeLessThanOrEqual(200 + 100);
   });
 
-  it("refuses an oversized command, and refuses writes to a full queue with an error that says they were not applied", () => {
+  it("refuses an oversized command, and refuses writes while it is full, with an error that says they were not applied", () => {
     proposals = make({ commandBytesMax: 100, queueBytesMax: 300 });
     expect(submit("x".repeat(101))).toContain("100");
     let error: string | null = null;
@@ -357,7 +357,7 @@ describe("a node's stream of writes", () => {
     expect(error).toMatch(/^CLUSTERDOWN .*proposal-queue-bytes.*not applied/);
   });
 
-  it("lets a pipeline fill the queue up to half its size, and always grants it at least SHARE_BYTES_MIN", () => {
+  it("lets a client's pipeline use whatever is free of half the queue, and always at least SHARE_BYTES_MIN", () => {
     proposals = make({ queueBytesMax: 1_000_000 });
     submit("x".repeat(300_000));
     expect(proposals.shareBytes).toBeCloseTo(200_000, -3);
@@ -375,7 +375,7 @@ describe("a node's stream of writes", () => {
     expect(submit()).toBeNull();
   });
 
-  it("fails all writes in order when the node stops", () => {
+  it("fails all writes when the node stops, with UNKNOWNOUTCOME if they were sent and with CLUSTERDOWN if not", () => {
     submit();
     proposals.pump(accept, 0);
     submit();
@@ -385,7 +385,7 @@ describe("a node's stream of writes", () => {
     expect(proposals.queuedBytes).toBeLessThan(100);
   });
 
-  it("replies UNKNOWNOUTCOME for batches that an installed snapshot contains, and continues after them", () => {
+  it("replies UNKNOWNOUTCOME for batches that an installed snapshot already contains, and continues with the later batches", () => {
     for (let batch = 0; batch < 3; batch++) {
       submit();
       proposals.pump(accept, 0);
@@ -398,7 +398,7 @@ describe("a node's stream of writes", () => {
     expect(numbered(sent).at(-1)).toBe("100.4");
   });
 
-  it("continues its numbering after a snapshot, even with no open batch", () => {
+  it("continues its sequence numbers after a snapshot that contained all of its pending batches", () => {
     submit("*1\r\n$4\r\nPING\r\n", 0);
     proposals.pump(accept, 0);
     proposals.jumpTo(1);
@@ -411,7 +411,7 @@ describe("a node's stream of writes", () => {
     expect(numbered(sent).at(-1)).toBe("100.2");
   });
 
-  it("leaves its batches unchanged when a snapshot contains no batch of this incarnation", () => {
+  it("leaves its batches pending when an installed snapshot contains none of them", () => {
     submit();
     proposals.pump(accept, 0);
     proposals.jumpTo(0);
@@ -428,7 +428,7 @@ describe("a node's stream of writes", () => {
     refuse(1, 60_000);
   }
 
-  it("moves the batches after an abandoned batch to a new incarnation, so that no sequence number is used twice", () => {
+  it("renumbers the batches that follow a timed-out batch under a new incarnation number, so that no sequence number is used twice", () => {
     refusedBeforeSent();
     submit("*1\r\n$4\r\nPING\r\n", 6_000);
     proposals.pump(accept, 6_000);
@@ -440,11 +440,11 @@ describe("a node's stream of writes", () => {
     proposals.sendAllAgain();
     proposals.pump(accept, 10_000);
     expect(numbered(sent)).toEqual(["101.1", "101.2"]);
-    // The original bytes must stay unchanged, because a log or a link may still refer to them.
+    // The original bytes must stay unchanged, because the Raft log or a peer connection may still refer to them.
     expect(handedOut).toEqual(before);
   });
 
-  it("R06: replies CLUSTERDOWN for the batches after a refused batch, because they cannot be applied", () => {
+  it("replies CLUSTERDOWN for the batches that follow a refused batch, because they cannot have been applied (R06)", () => {
     submit("*1\r\n$4\r\nPING\r\n", 0);
     proposals.pump(accept, 0);
     submit("*1\r\n$4\r\nPING\r\n", 0);
@@ -456,7 +456,7 @@ describe("a node's stream of writes", () => {
     expect(client.failures).toEqual(["UNKNOWNOUTCOME", "CLUSTERDOWN", "CLUSTERDOWN"]);
   });
 
-  it("fails all writes when the node stops, including those sent after a refused batch", () => {
+  it("replies CLUSTERDOWN for a refused batch and for the batches sent after it when the node stops", () => {
     refusedBeforeSent();
     proposals.failAll();
     expect(client.failures).toEqual(["CLUSTERDOWN", "CLUSTERDOWN"]);
@@ -476,7 +476,7 @@ describe("a large command", () => {
     expect(sent.map(({ mayTakeLong }) => mayTakeLong)).toEqual([false, true, false]);
   });
 
-  it("is limited by the bytes in flight and not by the number of batches", () => {
+  it("is held back by the limit on bytes in flight, but not by the limit on the number of batches", () => {
     proposals = make({ inflightBatchesMax: 4, inflightBatchBytesMax: 6 * POOLED_BYTES_MIN });
     for (let count = 0; count < 8; count++) submit(large);
     proposals.pump(accept, 0);

@@ -22,7 +22,7 @@ function harness(): {
 }
 
 describe("linearizable reads", () => {
-  it("share one read index per round", () => {
+  it("share one ReadIndex request if they arrive together", () => {
     const { ask, pump, requested, reads, results } = harness();
     ask();
     ask();
@@ -69,7 +69,7 @@ describe("linearizable reads", () => {
     expect(reads.freshAsOfMs).toBe(40);
   });
 
-  it("R21: are served only when the state machine has reached their index", () => {
+  it("are served only when the state machine has reached their read index (R21)", () => {
     const { ask, pump, reads, results } = harness();
     ask();
     pump();
@@ -80,7 +80,7 @@ describe("linearizable reads", () => {
     expect(results).toEqual([null]);
   });
 
-  it("R29: are not served by another request's confirmation", () => {
+  it("are not served on a confirmation that belongs to another request (R29)", () => {
     const { ask, pump, reads, results } = harness();
     ask();
     pump();
@@ -89,7 +89,7 @@ describe("linearizable reads", () => {
     expect(results).toEqual([]);
   });
 
-  it("R54: are retried without a client error when the leader is lost", () => {
+  it("are retried without a client error when the leader is lost (R54)", () => {
     const { ask, pump, reads, results, requested } = harness();
     ask();
     pump();
@@ -110,7 +110,7 @@ describe("linearizable reads", () => {
     expect(requested).toEqual([1, 2]);
   });
 
-  it("fail with CLUSTERDOWN if not confirmed within the timeout from their arrival", () => {
+  it("fail with CLUSTERDOWN if they are not confirmed within the timeout, which counts from their arrival", () => {
     const { ask, pump, reads, results } = harness();
     ask(0);
     pump(0);
@@ -121,7 +121,7 @@ describe("linearizable reads", () => {
   });
 });
 
-describe("waiting for replicas (WAIT)", () => {
+describe("the WAIT command", () => {
   it("replies at once when enough replicas have the write", () => {
     const waiters = new CopiesWaiters();
     const counts: number[] = [];

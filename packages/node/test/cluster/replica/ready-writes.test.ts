@@ -1,4 +1,4 @@
-/** When a node sends messages that depend on a disk write, with and without free disk space. */
+/** Tests when a node may send Raft messages that depend on a disk write, both with and without free disk space. */
 import type { Message, Ready } from "@ferrite/raft";
 import { expect, it } from "vitest";
 import { ReadyWrites, type FillingLog } from "../../../src/cluster/replica/writes/ready-writes.ts";
@@ -27,7 +27,10 @@ function ready(parts: Partial<Ready>): Ready {
   return { hardState: null, entries: [], messagesAfterPersist: [], ...parts } as unknown as Ready;
 }
 
-/** Runs against a log that persists only votes, and only through `keepVote`. */
+/**
+ * Uses a Raft log whose normal writes never finish, so that only `keepVote` can persist anything. Returns the messages that were
+ * sent and the votes that were persisted.
+ */
 function run(isFull: boolean): { readonly sent: string[]; readonly kept: unknown[] } {
   const sent: string[] = [];
   const kept: unknown[] = [];
@@ -58,7 +61,7 @@ function run(isFull: boolean): { readonly sent: string[]; readonly kept: unknown
   return { sent, kept };
 }
 
-it("a vote response waits for earlier entries unless the disk is full; an append response always waits", () => {
+it("a vote response waits until earlier entries are on disk, unless the disk is full, and an append response always waits", () => {
   expect(run(false)).toEqual({ sent: [], kept: [] });
   const vote = { term: 2, vote: "b" };
   expect(run(true)).toEqual({ sent: ["voteResponse", "voteResponse"], kept: [vote, vote] });

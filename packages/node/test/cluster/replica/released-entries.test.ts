@@ -3,7 +3,7 @@ import { LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
 import { TestCluster } from "./cluster.ts";
 import { waitAt } from "./waiting-client.ts";
 
-it("an entry that XNACK releases goes at once to one consumer that is blocked in XREADGROUP CLAIM on another node", () => {
+it("a stream entry that XNACK releases is delivered at once to exactly one consumer that is blocked in XREADGROUP CLAIM on another node", () => {
   const cluster = new TestCluster(3, { timeoutMs: 2000 });
   cluster.settleAtLevel(LEVEL_0_4);
   const write = (line: string): void => {

@@ -4,7 +4,7 @@ import { RenamedWrites } from "../../../src/cluster/replica/writes/renamed-write
 import type { WritePath } from "../../../src/cluster/replica/write-path.ts";
 import { withAudience, withoutMemory } from "../../../src/engine/state-machine/command-record.ts";
 
-it("A renamed write command keeps the metadata in front of it in its log record", () => {
+it("A renamed write command is logged under its original name, and keeps the metadata that precedes it in the log record", () => {
   const submitted: Buffer[] = [];
   const path = {
     submitRecord: (buffer: Buffer, start: number, end: number) => {

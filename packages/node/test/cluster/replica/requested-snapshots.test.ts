@@ -23,7 +23,7 @@ function ask(): SnapshotCallback[] {
   return results;
 }
 
-it("a requested snapshot is durable when it is reported, and is reused if nothing has changed", () => {
+it("a requested snapshot is on disk by the time the request completes, and is reused by a second request if nothing has changed", () => {
   write("a");
   const index = node.appliedIndex;
   const results = ask();
@@ -36,7 +36,7 @@ it("a requested snapshot is durable when it is reported, and is reused if nothin
   expect(ask()).toEqual([result]);
 });
 
-it("a snapshot request during a running snapshot gets the next snapshot, which includes all earlier writes", () => {
+it("a snapshot request that arrives while a snapshot is being taken gets the next snapshot, which includes all writes before the request", () => {
   write("a");
   const early = ask();
   write("b");

@@ -83,17 +83,20 @@ const once = die(NO_PROGRESS);
 const otherTerm = { ...PLACE, term: 2 };
 
 it.each([
-  ["one death", once, false],
-  ["two deaths", die(once), true],
+  ["one crash", once, false],
+  ["two crashes", die(once), true],
   ["a restart in safe mode", afterRestart(die(once)), true],
   ["crashes in different commands", die(die(NO_PROGRESS, { ...PLACE, command: 2 })), false],
   ["a success between two crashes", die(afterFinishing(once, PLACE)), false],
   ["crashes in an entry that is not on disk", die(die(NO_PROGRESS, otherTerm), otherTerm), false],
-])("decides whether to enter safe mode after %s", (_name, progress, isHolding) => {
-  expect(start({ progress }).isHolding).toBe(isHolding);
-});
+])(
+  "a node enters safe mode only if the same command in its log crashed it twice in a row (case: %s)",
+  (_name, progress, isHolding) => {
+    expect(start({ progress }).isHolding).toBe(isHolding);
+  },
+);
 
-it("refuses to skip a command that this node has applied before, and retries the command later", () => {
+it("a node in safe mode refuses to skip a command that it has applied successfully before, and retries the command later", () => {
   let nowMs = 0;
   const safeMode = start({ hasFinished: () => true, monotonicMs: () => nowMs });
   safeMode.tick();
@@ -103,19 +106,19 @@ it("refuses to skip a command that this node has applied before, and retries the
   expect(safeMode.isHolding).toBe(false);
 });
 
-it("refuses to skip a command if the log shows that clients were served long after it", () => {
+it("a node in safe mode refuses to skip a command if the Raft log contains a client's write from long after that command", () => {
   expect(start({ tail: [entry(2, LATE_MS)] }).request("skip", PLACE)).toBeNull();
   expect(start({ tail: [entry(2, LATE_MS + 1)] }).request("skip", PLACE)).toContain("long after");
 });
 
-it("refuses to skip a command if a learner has stopped replying", () => {
+it("a node in safe mode refuses to skip a command if a learner has stopped replying", () => {
   let nowMs = 0;
   const safeMode = start({ monotonicMs: () => nowMs });
   nowMs = REPLY_AGE_MS_MAX + 1;
   expect(safeMode.request("skip", PLACE)).toContain("no reply from peer");
 });
 
-it("does not vote if it cannot store the vote", () => {
+it("a node in safe mode does not vote to skip a command if it cannot store the vote", () => {
   const votes = Array.from({ length: SKIP_VOTES_MAX }, (_, at): SkipVote => ({
     index: 2 + at,
     command: 1,
@@ -128,7 +131,7 @@ it("does not vote if it cannot store the vote", () => {
   }
 });
 
-it("keeps its vote on a command until it receives a member's durable decision", () => {
+it("a node that has voted to skip a command applies it only after a member that takes part in the vote has refused the skip", () => {
   const safeMode = start();
   expect(safeMode.request("skip", PLACE)).toBeNull();
   expect(safeMode.request("retry", PLACE)).toContain("already voted");

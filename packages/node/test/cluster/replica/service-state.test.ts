@@ -27,7 +27,7 @@ function follower(serveStaleData = true): {
 }
 
 describe("a node without contact with a leader", () => {
-  it("refuses writes at once after the write timeout, until a leader makes contact", () => {
+  it("refuses writes immediately once the leader has been silent for longer than the write timeout, until a leader makes contact", () => {
     const { service, ticks } = follower();
     ticks(TIMEOUT_MS / TICK_MS);
     expect(service.writeRefusal()).toBeNull();
@@ -58,14 +58,14 @@ describe("a node without contact with a leader", () => {
     expect(service.leaderSilenceMs()).toBe(TIMEOUT_MS + 1);
   });
 
-  it("refuses nothing while it is the leader", () => {
+  it("refuses neither reads nor writes if it is the leader itself", () => {
     const { service, ticks, office } = follower(false);
     office.leads = true;
     ticks((2 * TIMEOUT_MS) / TICK_MS);
     expect([service.writeRefusal(), service.readRefusal()]).toEqual([null, null]);
   });
 
-  it("starts the timeout when it steps down, however long it was the leader", () => {
+  it("counts the leader's silence only from the moment at which it stepped down as leader itself", () => {
     const { service, ticks, office } = follower(false);
     office.leads = true;
     ticks((2 * TIMEOUT_MS) / TICK_MS);

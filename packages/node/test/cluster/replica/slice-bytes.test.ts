@@ -6,7 +6,7 @@ function taken(slice: SliceBytes, ...texts: string[]): Buffer {
   return slice.take();
 }
 
-describe("the buffers for the slices of a snapshot", () => {
+describe("the buffers in which the slices of a snapshot are written to disk", () => {
   it("are not overwritten until they are returned", () => {
     const slice = new SliceBytes(8);
     const [first, second] = [taken(slice, "ab", "c"), taken(slice, "def")];
@@ -27,7 +27,7 @@ describe("the buffers for the slices of a snapshot", () => {
     expect(buffers.size).toBe(2);
   });
 
-  it("are reused as before after a large value has needed a larger buffer", () => {
+  it("are still reused after a large value has needed a larger buffer", () => {
     const slice = new SliceBytes(8);
     const usual = taken(slice, "a");
     slice.giveBack(usual);

@@ -24,7 +24,10 @@ function write({ cluster, leader }: Scene, keys: number): void {
   cluster.run(500);
 }
 
-/** The follower is about to be sent a snapshot. Its memory limit is `limitFactor` times the size of its data. */
+/**
+ * Returns a cluster with a follower that lags so far behind that it is about to be sent a snapshot. The follower's memory limit is
+ * `limitFactor` times the size of its data, and 0 means no limit.
+ */
 function behind(limitFactor: number): Scene {
   const cluster = new TestCluster(3, { logCacheBytesMax: 8000, snapshotChunkBytes: 2000 });
   cluster.settle();
@@ -38,14 +41,14 @@ function behind(limitFactor: number): Scene {
   return scene;
 }
 
-/** The snapshot is on the follower's disk but not loaded yet. */
+/** Runs the cluster until the snapshot is on the follower's disk, but has not been loaded yet. */
 function received(limitFactor: number): Scene {
   const scene = behind(limitFactor);
   scene.cluster.runUntil("a snapshot", () => scene.follower.disk.snapshot !== null);
   return scene;
 }
 
-/** Runs a read that has already passed the server's checks. */
+/** Counts the node's keys with a read that goes straight to the replica, as if it had already passed the server's checks. */
 function countKeys({ replica }: TestNode): string {
   const reply = new RespReply();
   replica.runRead(
@@ -63,7 +66,7 @@ function expectServing({ cluster, leader, follower }: Scene): void {
   expect(follower.replica.machine.stateHash()).toBe(leader.replica.machine.stateHash());
 }
 
-describe("while a received snapshot is loaded", () => {
+describe("while a follower loads a snapshot that it has received,", () => {
   it.each([
     ["there is no memory limit", 0],
     ["old and new keys fit into memory together", 2.5],
@@ -83,7 +86,7 @@ describe("while a received snapshot is loaded", () => {
     expectServing(scene);
   });
 
-  it("a snapshot request gets the received snapshot, not a snapshot of the emptied keyspace", () => {
+  it("a request to take a snapshot returns the received snapshot, not a snapshot of the emptied keyspace", () => {
     const scene = received(1.5);
     const { snapshots } = scene.follower.replica;
     const results: SnapshotCallback[] = [];
@@ -93,7 +96,7 @@ describe("while a received snapshot is loaded", () => {
     expect(results).toMatchObject([{ ok: true, snapshot: { keys: NEW_KEYS } }]);
   });
 
-  it("a node that has discarded its keys stops if loading fails, and restarts from its disk", () => {
+  it("the follower stops if loading fails after it has discarded its old keys, and recovers from its disk on restart", () => {
     const scene = behind(1.5);
     const { cluster, follower } = scene;
     follower.disk.readsSnapshots = false;
@@ -111,7 +114,7 @@ describe("while a received snapshot is loaded", () => {
 });
 
 it.each([0, 1.5])(
-  "a local snapshot is no longer reported as running once a received snapshot supersedes it (memory limit factor %d)",
+  "a node no longer reports that it is taking a snapshot once a received snapshot supersedes that one (maxmemory: %d times the data size)",
   (limitFactor) => {
     const scene = behind(limitFactor);
     const { disk, replica } = scene.follower;

@@ -131,7 +131,7 @@ beforeEach(() => {
 });
 
 describe("a received snapshot", () => {
-  it("becomes a state machine at its index once it is complete and durable", () => {
+  it("is restored into a state machine at the snapshot's index once it is complete and on disk", () => {
     installer.chunk(chunk(7, { from: 0, to: 5 }));
     installer.chunk(chunk(7, { from: 5, to: BODY.length }));
     runSteps();
@@ -146,7 +146,7 @@ describe("a received snapshot", () => {
     expect(reported).toEqual([]);
   });
 
-  it("reports a write failure, and is received again from the start", () => {
+  it("is reported as failed if writing it fails, and is then received again from the start", () => {
     store.failNextWrite = true;
     installer.chunk(chunk(7, { from: 0, to: 5 }));
     runSteps();
@@ -156,7 +156,7 @@ describe("a received snapshot", () => {
     expect(reported).toEqual(["failed 7: no room", "stored 7 to 0", "restored 7 at 7"]);
   });
 
-  it("is abandoned halfway once the log reaches its index, so that it does not block local snapshots", () => {
+  it("is abandoned mid-transfer once the node has caught up to the snapshot's index through the Raft log", () => {
     installer.chunk(chunk(7, { from: 0, to: 5 }));
     installer.caughtUp(6);
     expect(installer.isReceiving).toBe(true);
@@ -168,7 +168,7 @@ describe("a received snapshot", () => {
     expect(reported).toEqual(["restored 9 at 9"]);
   });
 
-  it("is not abandoned after its last chunk, because the Raft core waits for it", () => {
+  it("is not abandoned once its last chunk has arrived, because the Raft core is waiting for the installation", () => {
     installer.chunk(chunk(7));
     installer.caughtUp(9);
     expect(installer.isReceiving).toBe(true);

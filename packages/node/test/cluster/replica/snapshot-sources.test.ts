@@ -1,4 +1,4 @@
-/** Which of the followers' snapshot offers a leader accepts. */
+/** Tests which snapshots a leader accepts when followers offer to serve them to a lagging node. */
 import type { RaftCoreApi } from "@ferrite/raft";
 import { describe, expect, it } from "vitest";
 import {
@@ -10,7 +10,10 @@ import type { PeerPayload, SnapshotOffer } from "../../../src/cluster/replica/tr
 const COMMIT = 532;
 const MINIMUM = 430;
 
-/** `b` is asked for a snapshot for `c` and responds with `offer`. `found` is undefined until the leader has decided. */
+/**
+ * The leader asks follower `b` to serve a snapshot to node `c`, and `b` responds with `offer`. In the result, `found` is the
+ * accepted snapshot, null if the offer was rejected, or undefined while the leader has not decided.
+ */
 function asked(offer: SnapshotOffer, clock = { nowMs: 0 }) {
   const sent: PeerPayload[] = [];
   const follower = { state: "replicate", active: true, matchIndex: COMMIT };
@@ -50,8 +53,8 @@ function ready(index: number, sizeBytes = 10): SnapshotOffer {
   return { state: "ready", incarnation: 7, meta: { index, term: 3, sizeBytes, configuration } };
 }
 
-describe("a leader", () => {
-  it("accepts a snapshot between the minimum index and its commit index", () => {
+describe("a leader that looks for a follower to serve a snapshot", () => {
+  it("accepts an offered snapshot whose index lies between the required minimum and the leader's commit index", () => {
     expect(offered(ready(MINIMUM))).toMatchObject({ meta: { index: MINIMUM } });
     expect(offered(ready(COMMIT))).toMatchObject({ source: { node: "b", incarnation: 7 } });
     expect(offered(ready(MINIMUM - 1))).toBeNull();
@@ -59,9 +62,9 @@ describe("a leader", () => {
   });
 
   it.each([
-    ["eight election timeouts for a chunk in the middle", 500, 900],
-    ["after the last chunk for as long as loading the snapshot may take", 1e9, 50_900],
-  ])("waits for a follower that serves a snapshot: %s", (_what, endBytes, givenUpAtMs) => {
+    ["after eight election timeouts if chunks remain to be sent", 500, 900],
+    ["only after the time needed to load the snapshot if the last chunk was sent", 1e9, 50_900],
+  ])("gives up on a transfer that makes no progress %s", (_what, endBytes, givenUpAtMs) => {
     const clock = { nowMs: 0 };
     const { sources, found } = asked(ready(COMMIT, 1e9), clock);
     const range = { offsetBytes: endBytes - 1, lengthBytes: 1, done: endBytes === 1e9 };
@@ -71,7 +74,7 @@ describe("a leader", () => {
     expect(clock.nowMs).toBe(givenUpAtMs);
   });
 
-  it("rejects a snapshot beyond its commit index, which no other node could replace if its source died", () => {
+  it("rejects an offered snapshot beyond the leader's commit index, because no other node could replace that snapshot if its source died", () => {
     expect(offered(ready(COMMIT + 1))).toBeNull();
     expect(offered({ state: "beingTaken", index: COMMIT + 1 })).toBeNull();
   });

@@ -65,12 +65,12 @@ function snapshotOf(behind: number): { readonly bytes: Buffer; readonly bufferCo
   return { bytes, bufferCount: buffers.size };
 }
 
-describe("a snapshot of many slices", () => {
+describe("a snapshot that is written in many slices", () => {
   it("is identical on a slow and a fast disk, and uses few buffers on both", () => {
     const [prompt, lagging] = [snapshotOf(0), snapshotOf(3)];
     expect(prompt.bytes.length).toBeGreaterThan(10 * SLICE_BYTES);
     expect(lagging.bytes.equals(prompt.bytes)).toBe(true);
-    // The header has its own buffer.
+    // The counts are one buffer for the header, two that alternate, and one more for each write by which the disk lags.
     expect([prompt.bufferCount, lagging.bufferCount]).toEqual([1 + 2, 1 + 2 + 3]);
   });
 

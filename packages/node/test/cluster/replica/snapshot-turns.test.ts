@@ -1,4 +1,4 @@
-/** Members stagger their snapshots, and none exceeds the log threshold. */
+/** Members take their snapshots at staggered times, but no member lets its Raft log grow past the size threshold for a snapshot. */
 import { describe, expect, it } from "vitest";
 import {
   isSnapshotDue,
@@ -10,7 +10,7 @@ const THRESHOLD_BYTES = 64 * 1024;
 interface Member {
   latestIndex: number;
   loggedBytes: number;
-  /** The log positions of its snapshots, in bytes. */
+  /** The total number of log bytes that had been written when this member took each of its snapshots. */
   takenAt: number[];
 }
 
@@ -29,7 +29,7 @@ class Cluster {
     }));
   }
 
-  /** Writes `snapshots` times the log threshold. */
+  /** Appends entries of `entryBytes` each, until their total size is `snapshots` times the snapshot threshold. */
   write(snapshots: number, entryBytes: number): void {
     const end = this.#logBytes + snapshots * THRESHOLD_BYTES;
     while (this.#logBytes < end) {
@@ -40,7 +40,7 @@ class Cluster {
     }
   }
 
-  /** The smallest distance between two snapshots, in log bytes. */
+  /** Returns the smallest distance between any two snapshots in the cluster, measured in bytes written to the log. */
   closest(): number {
     const taken = this.members.flatMap(({ takenAt }) => takenAt).toSorted((a, b) => a - b);
     return Math.min(...taken.slice(1).map((bytes, at) => bytes - (taken[at] ?? 0)));
@@ -62,8 +62,8 @@ describe("Snapshots of the members", () => {
   it.each([
     ["a new cluster of three", 3, 0],
     ["a new cluster of five", 5, 0],
-    ["members that took their last snapshot at the same index", 3, 1000],
-  ])("are spread evenly in %s", (_name, count, latestIndex) => {
+    ["a cluster whose members took their last snapshot at the same index", 3, 1000],
+  ])("are staggered evenly in %s", (_name, count, latestIndex) => {
     for (const entryBytes of [100, 1000, 3000]) {
       const cluster = new Cluster(count, latestIndex);
       cluster.write(10, entryBytes);
@@ -72,7 +72,7 @@ describe("Snapshots of the members", () => {
     }
   });
 
-  it("are spread again after one member has installed another's snapshot", () => {
+  it("are staggered again after one member has installed another member's snapshot", () => {
     const cluster = new Cluster(3);
     cluster.write(3, 100);
     const [, source, receiver] = cluster.members;
@@ -81,7 +81,7 @@ describe("Snapshots of the members", () => {
     expect(cluster.closest()).toBeGreaterThan(THRESHOLD_BYTES / 6);
   });
 
-  it("of a single node are due exactly at the log threshold", () => {
+  it("are not staggered in a single-node cluster, where a snapshot is due exactly at the log size threshold", () => {
     const log = { latestIndex: 7, appliedIndex: 9, thresholdBytes: 100 };
     expect(isSnapshotDue({ position: 0, members: 1 }, { ...log, loggedBytes: 99 })).toBe(false);
     expect(isSnapshotDue({ position: 0, members: 1 }, { ...log, loggedBytes: 100 })).toBe(true);

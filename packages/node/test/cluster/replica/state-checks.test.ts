@@ -44,8 +44,8 @@ function check(cluster: TestCluster, node: TestNode): StateVerdict {
   return outcome as unknown as StateVerdict;
 }
 
-describe("a check of the members' states (R32)", () => {
-  it("reports equal states when requested at any node, during writes", () => {
+describe("a consistency check that compares the members' state hashes (R32)", () => {
+  it("reports equal states whichever node requests it, even while writes are in flight", () => {
     const cluster = filled(3);
     for (const node of cluster.nodes) {
       const writes = cluster.nodes.map((each) => each.write(0, "SET", "k7", each.id));
@@ -68,7 +68,7 @@ describe("a check of the members' states (R32)", () => {
   });
 
   it.each(["a follower", "the leader"])(
-    "stops only %s if one bit of that node's memory differs",
+    "stops %s, and no other node, if one bit of that node's data is flipped",
     (who) => {
       const cluster = filled(3);
       const leader = cluster.leader();
@@ -116,7 +116,7 @@ describe("a check of the members' states (R32)", () => {
     });
   });
 
-  it("ignores a restarted node's report from before the restart", () => {
+  it("does not stop a restarted node again because of the hash that the node reported before its restart", () => {
     const cluster = filled(3);
     const wrong = cluster.followers()[0];
     flip(wrong, "k42");
@@ -136,7 +136,7 @@ describe("a check of the members' states (R32)", () => {
     });
   });
 
-  it("does not disturb a running snapshot, and is then incomplete", () => {
+  it("is incomplete if a member is taking a snapshot, and succeeds once that snapshot has ended", () => {
     const cluster = filled(3);
     const { keyspace } = cluster.followers()[0].replica.machine;
     const snapshot = keyspace.beginSnapshot();
@@ -145,7 +145,7 @@ describe("a check of the members' states (R32)", () => {
     expect(check(cluster, cluster.leader()).outcome).toBe("equal");
   });
 
-  it("computes the hash in time slices, and reports busy if a new snapshot interrupts it", () => {
+  it("computes the hash in time slices, and reports the member as busy if the computation is aborted, as for a new snapshot", () => {
     const cluster = filled(3);
     const { machine } = cluster.leader().replica;
     const written: string[] = [];
@@ -187,13 +187,13 @@ describe("a check of the members' states (R32)", () => {
     expect(outcome).toContain("CLUSTERDOWN");
   });
 
-  it("reports equal in a single-node cluster", () => {
+  it("reports equal states in a single-node cluster", () => {
     const cluster = filled(1);
     expect(check(cluster, cluster.nodes[0]).outcome).toBe("equal");
   });
 });
 
-describe("a write that throws", () => {
+describe("a write that throws an exception", () => {
   /** Makes the next SET on the node throw. */
   function plantDefect(node: TestNode): void {
     vi.spyOn(node.replica.machine.keyspace, "setStringFast").mockImplementationOnce(() => {
@@ -201,7 +201,7 @@ describe("a write that throws", () => {
     });
   }
 
-  it("on one node stops that node, long before the next periodic check", () => {
+  it("on only one node triggers a consistency check that stops that node, long before the next periodic check", () => {
     const cluster = filled(3, { stateCheckIntervalMs: 600_000 });
     const [wrong] = cluster.followers();
     plantDefect(wrong);
@@ -214,7 +214,7 @@ describe("a write that throws", () => {
     expect(members.filter(({ state }) => state === "different")).toMatchObject([{ id: wrong.id }]);
   });
 
-  it("on all nodes stops none, and triggers at most one check a minute until the states are found equal", () => {
+  it("on all nodes stops no node, and triggers at most one consistency check a minute, until a check after the last exception finds equal states", () => {
     const cluster = filled(3, { stateCheckIntervalMs: 600_000 });
     const { checks } = cluster.leader().replica;
     const reported = vi.spyOn(cluster.failures, "push").mockReturnValue(0);

@@ -12,53 +12,61 @@ function evaluate(
   return [verdict.outcome, ...verdict.members.map(({ id, state }) => `${id}:${state}`)].join(" ");
 }
 
-describe("the verdict about the members' states (R32)", () => {
+describe("the verdict of comparing the members' state hashes (R32)", () => {
   const three = ["a", "b", "c"];
 
   it.each<[string, Readonly<Record<string, string>>, string]>([
     [
-      "equal if all three states match",
+      "is equal if all three states match",
       { a: "1", b: "1", c: "1" },
       "equal a:equal b:equal c:equal",
     ],
     [
-      "different if one of three states differs",
+      "is different if one of three states differs",
       { a: "1", b: "2", c: "1" },
       "different a:equal b:different c:equal",
     ],
     [
-      "a report is missing: never equal",
+      "is incomplete if a member has not reported",
       { a: "1", b: "1" },
       "incomplete a:equal b:equal c:unknown",
     ],
     [
-      "a busy member: never equal",
+      "is incomplete if a member is too busy to compute its hash",
       { a: "1", b: "1", c: BUSY },
       "incomplete a:equal b:equal c:unknown",
     ],
-    ["one report is not a majority", { a: "1" }, "incomplete a:unknown b:unknown c:unknown"],
     [
-      "undecided if two states differ and the third is missing",
+      "is incomplete if only one of three members has reported",
+      { a: "1" },
+      "incomplete a:unknown b:unknown c:unknown",
+    ],
+    [
+      "is undecided if two states differ and the third is missing",
       { a: "1", b: "2" },
       "undecided a:unknown b:unknown c:unknown",
     ],
-    ["all differ", { a: "1", b: "2", c: "3" }, "undecided a:unknown b:unknown c:unknown"],
     [
-      "all members are busy",
+      "is undecided if all three states differ",
+      { a: "1", b: "2", c: "3" },
+      "undecided a:unknown b:unknown c:unknown",
+    ],
+    [
+      "is incomplete if all members are busy",
       { a: BUSY, b: BUSY, c: BUSY },
       "incomplete a:unknown b:unknown c:unknown",
     ],
-    ["no reports", {}, "incomplete a:unknown b:unknown c:unknown"],
+    ["is incomplete if no member has reported", {}, "incomplete a:unknown b:unknown c:unknown"],
   ])("%s", (_, reports, expected) => {
     expect(evaluate(reports, three)).toBe(expected);
   });
 
-  it("is undecided if the only two voters differ", () => {
+  it("is undecided if the cluster has only two voters and their states differ", () => {
     expect(evaluate({ a: "1", b: "2" }, ["a", "b"])).toBe("undecided a:unknown b:unknown");
     expect(evaluate({ a: "1", b: "1" }, ["a", "b"])).toBe("equal a:equal b:equal");
   });
 
-  it("compares learners but does not count them towards the majority", () => {
+  it("includes the learners' states, but does not count learners towards the majority", () => {
     expect(evaluate({ a: "1", b: "2", c: "2" }, ["a"], ["b", "c"])).toBe(
       "different a:equal b:different c:different",
     );
@@ -67,7 +75,7 @@ describe("the verdict about the members' states (R32)", () => {
     );
   });
 
-  it("needs three equal states among five voters, so two voters may differ", () => {
+  it("is decided among five voters only if three of them have the same state", () => {
     const five = [...three, "d", "e"];
     expect(evaluate({ a: "1", b: "1", c: "2", d: "2", e: "1" }, five)).toContain(
       "different a:equal",

@@ -1,8 +1,11 @@
-/** Suspecting the leader causes an early election if the leader is really gone, and nothing otherwise. */
+/**
+ * A follower's suspicion that the leader has failed causes an early election if the leader is really gone, and has no effect
+ * otherwise.
+ */
 import { expect, it } from "vitest";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
-/** Returns the virtual time until another node is leader. `notice` is called for each follower. */
+/** Isolates the leader, calls `notice` for each follower, and returns the virtual time that passes until another node is elected. */
 function replacedAfterMs(notice: (follower: TestNode, leaderId: string) => void): number {
   const cluster = new TestCluster(3);
   cluster.settle();
@@ -22,7 +25,7 @@ function replacedAfterMs(notice: (follower: TestNode, leaderId: string) => void)
   return passedMs;
 }
 
-it("A leader that is gone is replaced long before the election timeout", () => {
+it("An unreachable leader is replaced in less than a third of the usual time if the followers suspect that it has failed", () => {
   const byTimeoutMs = replacedAfterMs(() => undefined);
   const bySuspicionMs = replacedAfterMs((node, leaderId) => {
     node.replica.leaderSuspected(leaderId);

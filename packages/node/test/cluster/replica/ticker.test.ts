@@ -1,4 +1,7 @@
-/** Ticks reach a replica before any other event, and never cover more time than has passed. */
+/**
+ * The ticker delivers elapsed timer ticks to a replica before any other event, and never delivers more ticks than the elapsed time
+ * allows.
+ */
 import { describe, expect, it } from "vitest";
 import { Ticker } from "../../../src/cluster/replica/rounds/ticker.ts";
 
@@ -6,22 +9,22 @@ const TICK_MS = 10;
 
 interface Bench {
   readonly ticker: Ticker;
-  /** The tick counts and messages that the replica received, in order. */
+  /** Everything that the replica received, in order: a number for each delivery of that many ticks, and "heard" for each message. */
   readonly reported: (number | string)[];
   /** How late the timer was each time. */
   readonly lateMs: number[];
   readonly missed: number[];
   /** The number of ticks until work is due. */
   dueTicks: number;
-  /** The process pauses this long inside the next `fired` callback. */
+  /** Simulates a process pause of this length inside the next `fired` callback. */
   freezesInRingMs: number;
-  /** Advances time. Due timers fire, and a round follows every tick. */
+  /** Advances time and fires the timers that are due. Each delivery of ticks is followed by a simulated pass of the replica's loop. */
   pass(ms: number): void;
   /** Pauses the process, including its timers. */
   freeze(ms: number): void;
   observe(): void;
   timers(): number;
-  /** The number of full ticks, as opposed to those that reach only the Raft core. */
+  /** Returns how often the ticker has called `tick`, which advances the whole replica. Calls of `idled` do not count. */
   rounds(): number;
 }
 
@@ -109,14 +112,14 @@ function bench(dueTicks = Infinity): Bench {
   return self;
 }
 
-describe("the ticks of a replica", () => {
+describe("the timer ticks of a replica", () => {
   it("arrive one by one while work is due at every tick", () => {
     const test = bench(1);
     test.pass(50);
     expect(test.reported).toEqual([1, 1, 1, 1, 1, 1]);
   });
 
-  it("report how late they are, even if a message arrives first", () => {
+  it("come with a report of how late the timer fired after a process pause, even if a message arrives first", () => {
     const test = bench(5);
     test.pass(70);
     test.freeze(400);
@@ -138,7 +141,7 @@ describe("the ticks of a replica", () => {
     },
   );
 
-  it("report a pause that begins inside the timer callback", () => {
+  it("come with a report of the delay even if the process pause begins inside the timer callback", () => {
     const test = bench(5);
     test.freezesInRingMs = 2000;
     test.pass(50);
@@ -156,7 +159,7 @@ describe("the ticks of a replica", () => {
     expect(test.timers()).toBe(5);
   });
 
-  it("that have elapsed are delivered before an event that wakes the replica", () => {
+  it("are delivered before a message that wakes an idle replica, if they elapsed before that message", () => {
     const test = bench();
     test.pass(47);
     test.observe();
@@ -165,7 +168,7 @@ describe("the ticks of a replica", () => {
     expect(test.reported).toEqual([1, 4, "heard", "heard", 21]);
   });
 
-  it("reach the whole replica, not only the Raft core, every 250 ms however often events wake it", () => {
+  it("advance the whole replica every 250 ms, however often messages wake it in between", () => {
     const test = bench();
     for (let count = 0; count < 100; count++) {
       test.pass(20);
@@ -184,7 +187,7 @@ describe("the ticks of a replica", () => {
     expect(test.reported).toEqual([1, 3, "heard", 1, 1]);
   });
 
-  it("stop short of the tick at which work is due when a message arrives after a process pause, so that the message is handled first", () => {
+  it("are delivered only up to the tick before work is due when a message arrives after a process pause, so that the message is handled first", () => {
     const test = bench(5);
     test.freeze(60_000);
     test.observe();

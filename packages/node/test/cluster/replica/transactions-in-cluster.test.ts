@@ -1,4 +1,7 @@
-/** Transactions and WATCH on complete replicas on virtual time: no interleaving loses an update. */
+/**
+ * Tests that transactions with WATCH lose no update, however they interleave with other writes. The tests run complete replicas on
+ * virtual time.
+ */
 import { afterEach, expect, it } from "vitest";
 import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 import type { ReplicaLimits } from "../../../src/cluster/replica/options.ts";
@@ -36,7 +39,7 @@ function spread(): void {
   cluster.settle();
 }
 
-it("a write through another node aborts EXEC, whether or not it has been applied here yet", () => {
+it("a write to a watched key on another node aborts EXEC, whether or not the watching client's node has applied that write yet", () => {
   const { others } = started();
   const [here, there] = others;
   replyOf(there.write(0, "SET", "stock", "5"));
@@ -85,7 +88,7 @@ it("the expiry of a watched key aborts EXEC", () => {
   client.watch("lease");
   cluster.run(200);
   expect(replyOf(client.execute("SET mine 2"))).toBe(NIL);
-  // Removing a key that had already expired at WATCH does not abort EXEC.
+  // The key has already expired when it is watched again, so its later removal must not abort EXEC.
   client.watch("lease");
   cluster.run(5000);
   expect(client.hasWatchedKeyChanged).toBe(false);
@@ -120,7 +123,7 @@ it("the eviction of a watched key aborts EXEC", () => {
   expect(replies.map((reply) => replyOf(reply) === NIL)).toEqual(gone);
 });
 
-it("a transaction that is resent to a new leader is checked at its new log position", () => {
+it("a transaction that is resent to a new leader is aborted only if its watched key has changed in the meantime", () => {
   for (const hasWatchedKeyChanged of [false, true]) {
     const { leader, others } = started();
     const [here, there] = others;
@@ -144,7 +147,7 @@ it("a transaction that is resent to a new leader is checked at its new log posit
   }
 });
 
-it("installing a snapshot aborts the node's open watches, and later transactions are checked as on other nodes", () => {
+it("installing a snapshot marks the node's watched keys as changed, and WATCH works normally on that node afterwards", () => {
   const { leader, others } = started({ snapshotLogBytes: 20_000, logCacheBytesMax: 10_000 });
   const [late, there] = others;
   for (let at = 0; at < 20; at++) replyOf(there.write(0, "SET", `k${at}`, "1"));

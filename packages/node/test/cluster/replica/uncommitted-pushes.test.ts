@@ -6,7 +6,7 @@ import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { BatchBuilder, BatchKind, uuidBytes } from "../../../src/engine/state-machine/batch.ts";
 import { inDatabase } from "../../../src/engine/state-machine/command-record.ts";
 
-it("lists the keys that uncommitted LPUSH, RPUSH and ZADD commands of other nodes write to, in every database", () => {
+it("the scan for uncommitted pushes lists the keys that other nodes' LPUSH, RPUSH and ZADD commands write to, in every database", () => {
   const builder = new BatchBuilder(BatchKind.Commands);
   for (const [database, ...words] of [
     [0, "RPUSH", "q", "a"],

@@ -1,4 +1,7 @@
-/** After an upgrade, no start replays entries under the rules of an earlier release. */
+/**
+ * Members take a snapshot after an upgrade, so that a later restart does not have to replay log entries that an earlier release
+ * wrote.
+ */
 import { expect, it } from "vitest";
 import { FEATURE_LEVEL_MAX, RELEASED_LEVEL } from "../../../src/engine/feature-level.ts";
 import { TestCluster } from "./cluster.ts";
@@ -28,7 +31,7 @@ it("every member takes one snapshot when an upgrade raises the feature level", (
   expect(taken()).toEqual([0, 1, 1]);
 });
 
-it("a new cluster takes no upgrade snapshot", () => {
+it("the members of a newly formed cluster take no snapshot when it reaches its first feature level", () => {
   const cluster = new TestCluster(3);
   cluster.settleAtLevel(FEATURE_LEVEL_MAX);
   cluster.run(2000);

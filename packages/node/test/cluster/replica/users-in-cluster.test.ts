@@ -60,7 +60,7 @@ describe("an ACL change in a cluster", () => {
     },
   );
 
-  it("rehashes a password once, whichever nodes propose it, unless the password was changed or deleted", () => {
+  it("that rehashes a password succeeds only once if two nodes propose it, and fails if the password was changed or the user deleted", () => {
     const stored = (iterations: number, salt: string): string =>
       `pbkdf2-sha256$${iterations}$${salt.repeat(16)}$${"ab".repeat(32)}`;
     const [old, better, other, changed] = [
@@ -95,7 +95,7 @@ describe("an ACL change in a cluster", () => {
   it("is acknowledged only when the slowest reachable member has applied it (S09)", () => {
     const leader = cluster.leader();
     const [origin, slow] = cluster.followers();
-    // Simulates a member whose apply lags: it acknowledges entries but does not learn of commits.
+    // Simulates a member that lags in applying entries: it acknowledges them, but never learns that they are committed.
     const before = slow.appliedIndex;
     cluster.rewrite = (to, payload) => {
       if (to !== slow.id || payload.kind !== "raft") return payload;
@@ -135,7 +135,7 @@ describe("an ACL change in a cluster", () => {
     expect(slow.userNames()).toEqual(["default"]);
   });
 
-  it("fails at once with an error that names the invalid rule, and changes nothing", () => {
+  it("fails with an error that names the rule if a rule is invalid, and changes nothing", () => {
     expect(ended(cluster.nodes[1].propose({ ...BOB, rules: ["nonsense"] }))).toEqual({
       ok: false,
       errorText: "ERR Error in ACL SETUSER modifier 'nonsense': Syntax error",
@@ -153,7 +153,7 @@ describe("an ACL change in a cluster", () => {
     expect(pending.endedAtMs - startedAtMs).toBeLessThan(300);
   });
 
-  it("is applied once although everything is sent twice and responses are lost", () => {
+  it("is applied only once even if it is resent and responses are lost", () => {
     const [origin] = cluster.followers();
     let lost = 0;
     cluster.drops = (_from, _to, payload) =>
@@ -173,7 +173,7 @@ describe("an ACL change in a cluster", () => {
     expect(lost).toBeGreaterThan(2);
   });
 
-  it("is acknowledged if the leader dies before all members have confirmed it", () => {
+  it("is still acknowledged if the leader dies before all members have confirmed it", () => {
     const [origin, other] = cluster.followers();
     const leader = cluster.leader();
     cluster.drops = (_from, _to, payload) => payload.kind === "appliedAnswer";
@@ -189,7 +189,7 @@ describe("an ACL change in a cluster", () => {
     expect(pending.endedAtMs - killedAtMs).toBeLessThan(BOUND_MS);
   });
 
-  it("is acknowledged after the staleness bound if no member's confirmation arrives (S09)", () => {
+  it("is acknowledged only after acl-max-staleness-ms if no member's confirmation arrives (S09)", () => {
     const [origin, other] = cluster.followers();
     cluster.drops = (_from, _to, payload) => payload.kind === "appliedAnswer";
     const startedAtMs = cluster.nowMs;
@@ -216,7 +216,7 @@ describe("an ACL change in a cluster", () => {
     });
   });
 
-  it("applies one list of initial users when all nodes propose theirs at once", () => {
+  it("that creates the initial users takes effect only once if all nodes propose their own list at the same time", () => {
     const pending = cluster.nodes.map((node, at) =>
       node.propose({
         kind: "seed",
@@ -231,7 +231,7 @@ describe("an ACL change in a cluster", () => {
     expect(cluster.nodes.map((node) => node.replica.access.users().revision)).toEqual([1, 1, 1]);
   });
 
-  it("removes an expired user on all nodes automatically", () => {
+  it("that gives a user an expiry time removes the user on all nodes at that time", () => {
     const atSeconds = 1_700_000_000 + Math.floor(cluster.nowMs / 1000) + 3;
     const leftMs = atSeconds * 1000 - 1_700_000_000_000 - cluster.nowMs;
     const rules = ["on", `expire-at=${atSeconds}`];
@@ -255,7 +255,7 @@ describe("writes that are in flight", () => {
     let deletion: Pending<unknown> | null = null;
     for (let round = 0; round < 60; round++) {
       for (const node of writers) {
-        // Like the server, submit no write for a user that this node knows to be deleted.
+        // Like the real server, the test submits no write for a user that this node knows to be deleted.
         const users = node.replica.access.users();
         if (users.byId(bob) !== undefined) writes.push(node.write(bob, "INCR", "n"));
       }
@@ -273,11 +273,11 @@ describe("writes that are in flight", () => {
     expect(counts).toEqual(Array.from({ length: 9 }, () => applied));
   });
 
-  it("are not inherited by a new user of the same name (S03)", () => {
+  it("are refused if their user is deleted and then created again under the same name (S03)", () => {
     const bob = makeBob();
     const [writer] = cluster.followers();
     const leader = cluster.leader();
-    // The write is delayed while the user is replaced.
+    // Dropping the forwarded write delays it until the user has been deleted and created again.
     cluster.drops = (from, _to, payload) => from === writer.id && payload.kind === "forward";
     const late = writer.write(bob, "INCR", "n");
     cluster.run(10);
@@ -291,7 +291,7 @@ describe("writes that are in flight", () => {
     expect(ended(writer.write(next, "INCR", "n"))).toBe(":1\r\n");
   });
 
-  it("cannot be internal records, which only nodes may write", () => {
+  it("are refused if a client disguises them as internal log records, which only nodes may write", () => {
     const { replica } = cluster.nodes[0];
     const bytes = Buffer.from("\0*3\r\n$7\r\nacl.set\r\n$3\r\neve\r\n$2\r\non\r\n");
     const client = {
@@ -303,7 +303,7 @@ describe("writes that are in flight", () => {
   });
 });
 
-describe("credentials", () => {
+describe("clients' credentials", () => {
   it("are refused with Redis' LOADING error while a node starts", () => {
     const [node] = cluster.followers();
     node.kill();
@@ -315,7 +315,7 @@ describe("credentials", () => {
   });
 
   it.each(["leader", "follower"] as const)(
-    "are refused by a partitioned %s within the staleness bound after a missed change, and accepted again when it reconnects (S09)",
+    "are refused by a partitioned %s within acl-max-staleness-ms after it missed an ACL change, and accepted again when it reconnects (S09)",
     (role) => {
       makeBob();
       const alone = role === "leader" ? cluster.leader() : cluster.followers()[0];
@@ -340,7 +340,7 @@ describe("credentials", () => {
         "credentials accepted",
         () => alone.replica.access.credentialsRefusal() === null,
       );
-      // The node has caught up before it accepts credentials.
+      // The node must have applied the deletion of bob before it accepts credentials again.
       expect(alone.userNames()).toEqual(["default"]);
     },
   );
@@ -364,7 +364,7 @@ describe("credentials", () => {
     expect(mute.replica.access.credentialsRefusal()).toMatch(/^CLUSTERDOWN/);
   });
 
-  it("are accepted by a member with a hung disk until its replication window is exhausted", () => {
+  it("are accepted by a member whose disk hangs, until so many entries are unacknowledged that the leader stops sending more", () => {
     const [full] = cluster.followers();
     const leader = cluster.leader();
     const credentials = (): string | null => full.replica.access.credentialsRefusal();
@@ -382,7 +382,7 @@ describe("credentials", () => {
     );
   });
 
-  it("are accepted during elections that take less time than the staleness bound", () => {
+  it("are still accepted during an election that takes less time than acl-max-staleness-ms", () => {
     const leader = cluster.leader();
     leader.kill();
     const up = cluster.nodes.filter((node) => node.isUp);
@@ -392,7 +392,7 @@ describe("credentials", () => {
     }
   });
 
-  it("have a staleness bound that can be changed at runtime", () => {
+  it("are refused sooner by a partitioned node if acl-max-staleness-ms is lowered at runtime", () => {
     const [alone] = cluster.followers();
     cluster.isolate(alone);
     alone.replica.access.maxStalenessMs = 400;
@@ -412,7 +412,7 @@ describe("credentials", () => {
 });
 
 describe("a node that rejoins", () => {
-  it("gets the users from the log before it accepts credentials", () => {
+  it("gets the ACL users that it missed from the Raft log before it accepts credentials", () => {
     const [node] = cluster.followers();
     node.kill();
     makeBob();
@@ -424,7 +424,7 @@ describe("a node that rejoins", () => {
     expect(node.userNames()).toEqual(["bob", "default"]);
   });
 
-  it("gets the users from the leader's snapshot, and notifies its listeners (S09)", () => {
+  it("gets the ACL users that it missed from a snapshot, and notifies the listeners for user changes (S09)", () => {
     cluster = new TestCluster(3, {
       aclMaxStalenessMs: BOUND_MS,
       electionTimeoutMs: 200,

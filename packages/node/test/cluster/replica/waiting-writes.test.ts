@@ -21,12 +21,12 @@ function receive(from: string, text: string): void {
   waiting.receive(from, Buffer.from(text));
 }
 
-it("admits batches in arrival order, so that small ones do not overtake a large one", () => {
+it("write batches that wait for free memory are admitted in arrival order, so that small batches do not overtake a large one", () => {
   receive("b", "large");
   receive("c", "s");
   expect(waiting.mayTakeOwn(1)).toBe(false);
   receive("b", "t");
-  // The sender resends the batch, because it got no outcome.
+  // The sender resends the batch, because it has had no response. The duplicate must not be admitted as well.
   receive("b", "large");
   freeBytes = 4;
   waiting.work();
@@ -44,7 +44,7 @@ it("admits batches in arrival order, so that small ones do not overtake a large 
   expect(taken).toHaveLength(4);
 });
 
-it("does not wait for a batch of the leader itself that is no longer retried", () => {
+it("a write batch that waits for free memory is not held up by an earlier batch of the leader that is no longer retried", () => {
   expect(waiting.mayTakeOwn(1)).toBe(false);
   receive("b", "x");
   expect(waiting.work()).toBe(false);

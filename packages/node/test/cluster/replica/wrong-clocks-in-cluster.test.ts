@@ -1,4 +1,4 @@
-/** The cluster's time when wall clocks are wrong. */
+/** Tests how the cluster's time, which timestamps log entries and expires keys, behaves when wall clocks are wrong. */
 import { expect, it } from "vitest";
 import { CATCH_UP_RATE } from "../../../src/cluster/replica/clocks/logical-clock.ts";
 import { CLOCK_OFFSET_MS_MAX } from "../../../src/cluster/replica/clocks/majority-clock.ts";
@@ -20,7 +20,10 @@ function write(cluster: TestCluster, node: TestNode, ...words: readonly string[]
   cluster.runUntil("a write", () => pending.outcome !== null);
 }
 
-/** Expects that every running node and the log are `aheadMs` ahead of the true time. */
+/**
+ * Expects that the cluster's time on every running node, and the timestamp of a new log entry, are `aheadMs` ahead of the true
+ * time.
+ */
 function expectAhead(cluster: TestCluster, aheadMs: number): void {
   write(cluster, cluster.leader(), "SET", "now", "1");
   const times = cluster.nodes
@@ -68,7 +71,7 @@ it("a node that starts with a wrong clock uses it neither as follower nor as lea
   expectAhead(cluster, 0);
 });
 
-it("the cluster's time follows at once if all clocks are set ahead", () => {
+it("the cluster's time jumps ahead if the wall clocks of all nodes are set ahead", () => {
   const cluster = settled();
   for (const node of cluster.nodes) node.clockOffsetMs = HOUR_MS;
   cluster.run(1000);
@@ -76,7 +79,7 @@ it("the cluster's time follows at once if all clocks are set ahead", () => {
 });
 
 it.each([1, 3])(
-  "keys still expire after the clocks of %i nodes are set back to the true time",
+  "keys still expire on time in a cluster of %i after all wall clocks are set back by 20 seconds",
   (size) => {
     const cluster = settled(size);
     const aheadMs = 20_000;
@@ -90,7 +93,8 @@ it.each([1, 3])(
     expect(keys()).toEqual(cluster.nodes.map(() => 2));
     cluster.run(600);
     expect(keys()).toEqual(cluster.nodes.map(() => 1));
-    // A reported clock counts until two newer reports have arrived.
+    // The cluster's time runs slower until the true time has caught up. The extra 15 seconds are needed because a node's old clock
+    // reading counts until two newer reports from that node have arrived.
     cluster.run(aheadMs / (1 - CATCH_UP_RATE) + 15_000);
     expectAhead(cluster, 0);
   },

@@ -4,7 +4,7 @@ import { measureConvergence } from "./measure.ts";
 const FORMED_MS_MAX = 2000;
 const SPREAD_MS_MAX = 100;
 
-it("three members converge in under two seconds, and an update spreads in under 100 ms", () => {
+it("three members discover each other by gossip in under two seconds, and an update reaches all of them in under 100 ms", () => {
   const { formedMs, spreadMs } = measureConvergence(3, 5);
   expect(formedMs).toBeLessThan(FORMED_MS_MAX);
   expect(spreadMs).toBeLessThan(SPREAD_MS_MAX);

@@ -65,7 +65,7 @@ describe("the segment files that hold values on disk", () => {
     expect([...store.files.keys()]).toEqual([4]);
   });
 
-  it("are kept for PEER_HOLD_MS after a peer's last read", () => {
+  it("are kept for PEER_HOLD_MS after a peer has last read from the snapshot that refers to them", () => {
     const { tier, store, keyspace, sweep } = withFiles({ a: 300 });
     tier.peerHolds.snapshotRead(1);
     removeText(keyspace, "a");
@@ -88,7 +88,7 @@ describe("the segment files that hold values on disk", () => {
     expect([...store.files.keys()]).toEqual([1]);
   });
 
-  it("are kept while a peer reads further segments, but not while it repeats the same read", () => {
+  it("are kept while a peer makes progress in reading them, but not while it only repeats the same read", () => {
     const { tier, store, keyspace, sweep } = withFiles({ a: 300, b: 300, gone: 300 });
     const [a, b] = tier.segments();
     const filesAfterReading = (segment: typeof a): number => {
@@ -118,7 +118,7 @@ describe("the segment files that hold values on disk", () => {
     expect(filesAfterTransfer(PEER_HOLDS_MAX + 1)).toBe(0);
   });
 
-  it("are scrubbed starting after the last file that the previous process scrubbed", () => {
+  it("are scrubbed (checked for corruption) starting after the last file that was scrubbed before the restart", () => {
     const saved: number[] = [];
     const { test, store } = withFiles(
       { a: 300, b: 300, c: 300 },
@@ -131,7 +131,7 @@ describe("the segment files that hold values on disk", () => {
     expect(saved).toEqual([3, 1]);
   });
 
-  it("trigger a snapshot once a new snapshot would free enough disk space", () => {
+  it("make the node want a new snapshot once that would allow enough unneeded files to be deleted", () => {
     const { tier, tiering, keyspace, sweep } = withFiles({ small: 60_000, large: 2 * MIB });
     tier.files.snapshotSaved(tier.segments());
     const wanted = ["small", "large"].map((key) => {
@@ -142,7 +142,7 @@ describe("the segment files that hold values on disk", () => {
     expect(wanted).toEqual([false, true]);
   });
 
-  it("stay readable in memory on a full disk, and are written once it has space", () => {
+  it("are served from memory while the disk is full, and are written once the disk has space", () => {
     const { test, tier, store, tiering, seal } = withFiles({});
     store.writeError = Object.assign(new Error("full"), { code: "ENOSPC" });
     seal("a", 300);
@@ -159,7 +159,7 @@ describe("the segment files that hold values on disk", () => {
     expect([tier.shortage, store.files.size, tiering.lackingBytes("a")]).toEqual([null, 1, 300]);
   });
 
-  it("stop reporting a full disk once the delayed files are written, even if newer ones are pending", () => {
+  it("no longer cause a full disk to be reported once the delayed files are written, even if newer files are still pending", () => {
     const { test, tier, store, seal } = withFiles({});
     store.writeError = Object.assign(new Error("full"), { code: "ENOSPC" });
     seal("a", 300);
@@ -175,7 +175,7 @@ describe("the segment files that hold values on disk", () => {
     expect(shortages).toEqual([true, false]);
   });
 
-  it("are scrubbed one at a time, which finds corruption in files that no client has read", () => {
+  it("are scrubbed (checked for corruption) one at a time, so that corruption is found in files that no client has read", () => {
     const { test, tier, store } = withFiles({ a: 300, b: 300 });
     store.files.get(2)!.bytes = Buffer.alloc(300);
     const corruptAfter = (milliseconds: number): number[] => {
@@ -188,7 +188,7 @@ describe("the segment files that hold values on disk", () => {
     expect(corruptAfter(SWEEP_MS)).toEqual([2]);
   });
 
-  it("are scrubbed no faster than SCRUBBED_BYTES_PER_MS", () => {
+  it("are scrubbed (checked for corruption) no faster than SCRUBBED_BYTES_PER_MS", () => {
     const pauseMs = SCRUB_INTERVAL_MS_MIN + 4 * SWEEP_MS;
     const { test, store } = withFiles({ large: pauseMs * SCRUBBED_BYTES_PER_MS, b: 300 });
     const readsAfter = (milliseconds: number): number => {
@@ -201,7 +201,7 @@ describe("the segment files that hold values on disk", () => {
     ]);
   });
 
-  it("are checked for deletion less often when there are too many for the rate SWEPT_FILES_PER_MS", () => {
+  it("are checked for deletion less often when there are so many that the checks would exceed SWEPT_FILES_PER_MS", () => {
     const names = Array.from({ length: 2 * SWEEP_MS * SWEPT_FILES_PER_MS }, (_, at) => `k${at}`);
     const { tier, sweep } = withFiles(Object.fromEntries(names.map((name) => [name, 300])));
     const sweeps = vi.spyOn(tier.files, "sweep");
@@ -218,7 +218,7 @@ describe("the segment files that hold values on disk", () => {
     expect(listings).toHaveBeenCalledTimes(1);
   });
 
-  it("that a snapshot needs are requested in groups of OBTAINED_AT_ONCE", () => {
+  it("are fetched from a peer in groups of OBTAINED_AT_ONCE when a received snapshot needs them", () => {
     const { tier } = withFiles({});
     const fetches = vi.spyOn(tier.fetcher, "fetch").mockImplementation(() => undefined);
     const segments = Array.from({ length: OBTAINED_AT_ONCE + 1 }, (_, at) => ({
@@ -235,7 +235,7 @@ describe("the segment files that hold values on disk", () => {
     expect(outcomes).toEqual([null]);
   });
 
-  it("are served to peers with at most SERVED_READS_MAX concurrent reads, each limited to one chunk and to the end of the file", () => {
+  it("are served to peers with at most SERVED_READS_MAX concurrent reads, and not for reads that exceed one chunk or the end of the file", () => {
     const { tier, store, sent } = withFiles({ a: 2 * MIB });
     const ask = (offsetBytes: number, lengthBytes: number): void => {
       const range = { ...tier.segments()[0], offsetBytes, lengthBytes };
@@ -265,7 +265,7 @@ function loaded({ tier, tiering, store }: TestTier, key: string): ColdWait {
 }
 
 describe("a value that was loaded from disk", () => {
-  it("is unpinned after PINNED_MS_MAX if no request has claimed it", () => {
+  it("is dropped from memory after PINNED_MS_MAX if its request has not resumed by then", () => {
     const { test, store, tiering } = withFiles({ large: MIB });
     tiering.loadKeys(["large"], true, () => undefined);
     store.finish();
@@ -275,7 +275,7 @@ describe("a value that was loaded from disk", () => {
     expect(tiering.lackingBytes("large")).toBe(MIB);
   });
 
-  it("stays pinned until the write batches that were open when its request was dispatched have finished", () => {
+  it("stays pinned in memory until the write batch that holds its request has finished", () => {
     const { test, tiering, proposals } = withFiles({ large: MIB });
     tiering.releaseAfterWrites(loaded(test, "large"));
     proposals.begunBatches = 1;
@@ -288,8 +288,8 @@ describe("a value that was loaded from disk", () => {
   });
 });
 
-describe("apply", () => {
-  it("keeps the values of a request pinned while its entry is interrupted", () => {
+describe("a node that applies log entries while values are on disk", () => {
+  it("keeps a request's loaded values pinned in memory while a log entry is only partly applied", () => {
     const { test, node, tiering } = withFiles({ large: MIB });
     tiering.releaseAfterWrites(loaded(test, "large"));
     const entry = node.entry(BatchKind.Commands, [request("SET a 1"), request("SET b 1")]);
@@ -301,7 +301,7 @@ describe("apply", () => {
     }
   });
 
-  it("waits for the on-disk values of an entry, and a leader that has waited LEADER_WAIT_MS_MAX transfers leadership", () => {
+  it("waits until the values that an entry needs are loaded, and transfers leadership if it has waited longer than LEADER_WAIT_MS_MAX as leader", () => {
     const { test, node, store, tiering } = withFiles({ a: 300 });
     const entry = node.entry(BatchKind.Commands, [request("APPEND a w")]);
     expect(tiering.gate.admits(entry, node.machine)).toBe(false);
@@ -313,7 +313,7 @@ describe("apply", () => {
     expect(tiering.gate.admits(entry, node.machine)).toBe(true);
   });
 
-  it("waits before an entry that moves values to disk while UNWRITTEN_SEGMENTS_MAX segments are still unwritten", () => {
+  it("delays an entry that moves more values to disk while UNWRITTEN_SEGMENTS_MAX segment files are still unwritten", () => {
     const { test, node, store, tiering, seal } = withFiles({});
     const parameters = spillRecord({ segmentBytes: 4096, compacts: false, isExhausted: false });
     const admits = (): boolean =>
@@ -328,11 +328,11 @@ describe("apply", () => {
   });
 });
 
-it("apply pauses while modified values that must return to disk are still waiting to be written", () => {
+it("a node applies no further entries while modified values that must return to disk are still waiting to be written", () => {
   const { test, node } = withFiles({ long: MIB });
   const entry = (): ReturnType<ColdMachine["entry"]> =>
     node.entry(BatchKind.Commands, [request("DEL other")]);
-  // A memory ceiling that leaves no space for data sends every value back to disk.
+  // This memory ceiling is so low that it leaves no space for data, so every modified value goes back to disk.
   node.ceilingBytes = 48 * MIB;
   node.apply(["SETRANGE long 0 x"]);
   expect(test.tiering.gate.admits(entry(), node.machine)).toBe(false);

@@ -10,7 +10,7 @@ const VALUE_BYTES = 1024;
 const SEGMENT = Buffer.from(Array.from({ length: 2 * JOINED_BYTES_MAX }, (_, at) => at % 251));
 const valueAt = (offset: number): Buffer => SEGMENT.subarray(offset, offset + VALUE_BYTES);
 
-/** Reads the values at these offsets, checks them, and returns the reads that the disk has seen. */
+/** Reads the values at these offsets and checks their bytes. Returns a description of each read that reached the disk. */
 function readsFor(offsets: number[], file: Buffer | Error = SEGMENT): string[] {
   const seen: string[] = [];
   const reads = new JoinedReads({
@@ -37,7 +37,7 @@ function readsFor(offsets: number[], file: Buffer | Error = SEGMENT): string[] {
 }
 
 describe("reads of values that are adjacent on disk", () => {
-  it("are merged into one read in any order, across gaps of up to GAP_BYTES_MAX", () => {
+  it("are merged into one disk read, in whichever order they were requested, if the gap between them is at most GAP_BYTES_MAX", () => {
     const near = VALUE_BYTES + GAP_BYTES_MAX;
     expect(readsFor([near, 2 * near + 1, 0])).toEqual([
       `range 0+${near + VALUE_BYTES}`,
@@ -45,7 +45,7 @@ describe("reads of values that are adjacent on disk", () => {
     ]);
   });
 
-  it("are split at JOINED_BYTES_MAX", () => {
+  it("are merged into disk reads of at most JOINED_BYTES_MAX", () => {
     const length = JOINED_BYTES_MAX / VALUE_BYTES + 1;
     expect(readsFor(Array.from({ length }, (_, at) => at * VALUE_BYTES))).toEqual([
       `range 0+${JOINED_BYTES_MAX}`,

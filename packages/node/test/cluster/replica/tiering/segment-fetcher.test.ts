@@ -48,7 +48,7 @@ function setUp() {
   return { fetcher, state, asked, outcomes, fetch, reply, pass };
 }
 
-describe("the fetcher of segments", () => {
+describe("a node that fetches segment files (files of values on disk) from its peers", () => {
   it("does not ask for a queued segment that the node has obtained meanwhile", () => {
     const { fetcher, state, asked, outcomes, fetch } = setUp();
     state.hasRoom = false;
@@ -70,7 +70,7 @@ describe("the fetcher of segments", () => {
     expect(outcomes).toEqual([null]);
   });
 
-  it("runs FETCHES_MAX fetches at once, and starts none while disk writes are backlogged", () => {
+  it("runs at most FETCHES_MAX fetches at once, and starts none while disk writes are backlogged", () => {
     const { fetcher, state, asked, outcomes, fetch, reply } = setUp();
     for (let id = 1; id <= FETCHES_MAX + 1; id++) fetch(id);
     expect(asked).toHaveLength(FETCHES_MAX);
@@ -93,7 +93,7 @@ describe("the fetcher of segments", () => {
     expect(outcomes).toEqual(["unanswered"]);
   });
 
-  it("waits CONNECT_TIMEOUT_MS for a connection, but only once", () => {
+  it("waits CONNECT_TIMEOUT_MS for a connection to a peer, and then fails further fetches without waiting again", () => {
     const { state, outcomes, fetch, pass } = setUp();
     state.isConnected = false;
     fetch(1);
@@ -104,7 +104,7 @@ describe("the fetcher of segments", () => {
     expect(outcomes).toEqual(["unanswered", "unanswered"]);
   });
 
-  it("returns the previous failure for FETCH_RETRY_MS, and then asks the peers again", () => {
+  it("fails a repeated fetch of a segment with the previous error for FETCH_RETRY_MS, and then asks the peers again", () => {
     const { asked, outcomes, fetch, reply, pass } = setUp();
     fetch();
     reply("dropped");

@@ -15,7 +15,10 @@ import { ColdMachine } from "../../../engine/state-machine/cold-machine.ts";
 import { removeText, setText } from "../../../../../storage/test/keyspace/keyspace-model.ts";
 import { TestTier } from "./test-tier.ts";
 
-/** A node without peers. Each list of lengths becomes one segment, and the keys are k0, k1 and so on. */
+/**
+ * Creates a node without peers, so that no other copy is available for repairs. Each list of value lengths becomes one segment
+ * file, and the keys are k0, k1 and so on.
+ */
 function withSegments(...segments: readonly (readonly number[])[]) {
   const test: TestTier = new TestTier(() => node.machine);
   const node: ColdMachine = new ColdMachine(test.tier);
@@ -38,8 +41,8 @@ function withSegments(...segments: readonly (readonly number[])[]) {
   return { tier, store, keyspace, pass };
 }
 
-describe("the repair of a segment without an intact copy", () => {
-  it("counts all lost values, lists LOST_KEYS_NAMED_MAX of their keys, and forgets a deleted key", () => {
+describe("the repair of a corrupt segment file of which no peer has a copy", () => {
+  it("counts all lost values, lists at most LOST_KEYS_NAMED_MAX of their keys, and stops counting a value once its key is deleted", () => {
     const lengths = Array.from({ length: LOST_KEYS_NAMED_MAX + 2 }, () => 300);
     const { tier, store, keyspace, pass } = withSegments(lengths);
     store.files.get(1)!.bytes.fill(0, 300);
@@ -52,7 +55,7 @@ describe("the repair of a segment without an intact copy", () => {
     expect(tier.repairs.lost().count).toBe(LOST_KEYS_NAMED_MAX);
   });
 
-  it("gives a backup the file's bytes unchanged if only unused bytes are corrupt", () => {
+  it("passes the file to a backup unchanged if the corruption affects only a deleted value", () => {
     const { tier, store, keyspace, pass } = withSegments([300, 300]);
     const { segment, bytes } = store.files.get(1)!;
     bytes[0] ^= 1;
@@ -78,7 +81,7 @@ describe("the repair of a segment without an intact copy", () => {
     expect([tier.repairs.lost().count, tier.files.corruptIds.size]).toEqual([0, 0]);
   });
 
-  it("is repeated no faster than RETRIED_BYTES_PER_MS", () => {
+  it("is retried after a pause that grows with the file's size (limit: RETRIED_BYTES_PER_MS)", () => {
     const { tier, store, pass } = withSegments([1000 * RETRIED_BYTES_PER_MS]);
     store.files.clear();
     const fetches = vi.spyOn(tier.fetcher, "fetch");
@@ -90,7 +93,7 @@ describe("the repair of a segment without an intact copy", () => {
     expect(fetches).toHaveBeenCalled();
   });
 
-  it("looks for lost values in at most SCANNED_BYTES_MAX of segments per scan", () => {
+  it("searches at most SCANNED_BYTES_MAX of segment files for lost values in each pass", () => {
     const half = SCANNED_BYTES_MAX / 2;
     const { tier, store, pass } = withSegments([half], [half], [300]);
     store.files.clear();
@@ -101,10 +104,13 @@ describe("the repair of a segment without an intact copy", () => {
   });
 });
 
-describe("a command whose value is lost", () => {
+describe("a logged command that needs a value which was lost from disk", () => {
   const place = { index: 7, command: 2 };
 
-  /** `judge` takes the current time and, if the other member replies, the state that this member reports. */
+  /**
+   * Returns `judge`, which sets the time, optionally delivers the state that the other member reports for the command, and returns
+   * this node's verdict and the state of its vote.
+   */
   function setUp(recoveredIndex: number) {
     let nowMs = 0;
     const ports = { nodeId: "a", save: () => true, send: () => undefined };
@@ -122,20 +128,20 @@ describe("a command whose value is lost", () => {
     return judge;
   }
 
-  it("gets this node's vote to be skipped after LOST_VALUE_WAIT_MS", () => {
+  it("makes this node vote to skip it after LOST_VALUE_WAIT_MS", () => {
     const judge = setUp(6);
     expect(judge(LOST_VALUE_WAIT_MS - 1, "pending")).toBe("waiting pending");
     expect(judge(LOST_VALUE_WAIT_MS, "pending")).toBe("waiting voted");
   });
 
-  it("keeps waiting if a member's last reply is outdated, and stops the node if that member has applied the command", () => {
+  it("keeps waiting while another member's last reply is outdated, and marks this node as behind once that member reports having applied the command", () => {
     const judge = setUp(6);
     judge(1, "pending");
     expect(judge(LOST_VALUE_WAIT_MS_MAX)).toBe("waiting pending");
     expect(judge(LOST_VALUE_WAIT_MS_MAX, "applied")).toBe("behind pending");
   });
 
-  it("stops the node after LOST_VALUE_WAIT_MS_MAX if an earlier process may have applied it", () => {
+  it("is judged impossible to replay after LOST_VALUE_WAIT_MS_MAX if this node may have applied it before its restart", () => {
     const judge = setUp(7);
     expect(judge(LOST_VALUE_WAIT_MS_MAX - 1, "pending")).toBe("waiting pending");
     expect(judge(LOST_VALUE_WAIT_MS_MAX, "pending")).toBe("unreplayable pending");

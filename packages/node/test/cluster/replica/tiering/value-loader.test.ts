@@ -57,7 +57,7 @@ describe("the loader of values on disk", () => {
     expect(has(1)).toBe(false);
   });
 
-  it("queues client loads beyond the limit on pinned bytes in order, but never an internal load", () => {
+  it("queues clients' loads in arrival order once the limit on values pinned in memory is reached, but never queues an internal load", () => {
     const { reads, finish, load } = setUp();
     const loads = [3000, 3000, 100, 100].map((bytes, id) => load([placeOf(id, bytes)]));
     load([placeOf(9)], false);
@@ -69,7 +69,7 @@ describe("the loader of values on disk", () => {
     expect(loads.map(({ isDone }) => isDone)).toEqual([true, true, true, false]);
   });
 
-  it("evicts the least recently used values, and all values if the limit is lowered far enough", () => {
+  it("evicts the least recently used values from its cache, and all values if the cache limit is lowered far enough", () => {
     const { loader, limits, finish, has, load } = setUp();
     for (let id = 1; id <= 20; id++) {
       const loading = load([placeOf(id)]);
