@@ -4,7 +4,7 @@ import {
   ImportTable,
 } from "../../../src/engine/state-machine/imports-in-apply.ts";
 
-test("a running import keeps expired keys from being removed until it has been idle for IMPORT_IDLE_MS_MAX", () => {
+test("a running import prevents the removal of expired keys until the import has been idle for longer than IMPORT_IDLE_MS_MAX", () => {
   const table = new ImportTable();
   table.begin("id", 0);
   expect(table.renew("id", IMPORT_IDLE_MS_MAX)).toBeDefined();
@@ -13,7 +13,7 @@ test("a running import keeps expired keys from being removed until it has been i
   expect([table.renew("id", endMs + 1), table.record()]).toEqual([undefined, null]);
 });
 
-test("the serialized import table keeps the sequence numbers and eviction count from the moment it was taken", () => {
+test("a serialized import table restores the sequence numbers and eviction count as they were at serialization", () => {
   const table = new ImportTable();
   table.begin("id", 0);
   table.renew("id", 0)!.sequences[1] = -7;

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { ColdMachine } from "./cold-machine.ts";
 
-it("an import counts the entries that Redis 7.0 replicates as XCLAIM as read by their consumer group", () => {
+it("an import counts stream entries as read by their consumer group when Redis 7.0 replicates the read as XCLAIM", () => {
   const node = new ColdMachine();
   node.apply([1, 2, 3, 4, 5].map((id) => `XADD s ${id}-0 a b`));
   node.apply(["XGROUP CREATE s g 0", "XREADGROUP GROUP g c COUNT 1 STREAMS s >"]);

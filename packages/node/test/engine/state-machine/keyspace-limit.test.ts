@@ -1,4 +1,4 @@
-/** Behaviour at the limit of a keyspace's addressable memory, which is small here. */
+/** Tests what happens when a keyspace runs out of addressable memory. The tests lower that limit to 16 MiB. */
 import { describe, expect, it } from "vitest";
 import { EntryKind, type Entry } from "@ferrite/raft";
 import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
@@ -72,7 +72,7 @@ function restoredFrom(source: StateMachine): StateMachine {
 }
 
 describe("members with different memory fragmentation", () => {
-  it("apply the same writes, up to the last write that a leader would admit", () => {
+  it("reach the same state when writes fill the keyspace almost to its size limit", () => {
     const fragmented = machine();
     let count = 0;
     while (fragmented.keyspace.reservedBytes < (CHUNKS_MAX - 1) * MEBIBYTE) {
@@ -94,7 +94,7 @@ describe("members with different memory fragmentation", () => {
   });
 });
 
-describe("a member that runs out of memory in apply", () => {
+describe("a member that runs out of memory while applying a write", () => {
   it("stops with an error that says what to do", () => {
     const overfill = (): void => {
       const target = machine();

@@ -26,7 +26,7 @@ class RecordingPrefetcher {
 
   readonly current = { set: vi.fn<(...known: unknown[]) => void>(), forget: vi.fn<() => void>() };
 
-  /** As a simple stand-in, a key's hash is its length. */
+  /** Returns the key's length as a stand-in for its hash. */
   add(key: Uint8Array, start: number, end: number): number {
     this.ranges.push([start, end]);
     this.#added.push(Buffer.from(key.subarray(start, end)).toString());
@@ -60,7 +60,7 @@ function readerOf(records: readonly Buffer[]): BatchReader {
 }
 
 describe("prefetching the keys of upcoming commands", () => {
-  it("covers the current record and the next ones, without moving the reader", () => {
+  it("covers the current record of a batch and the records after it, without advancing the batch reader", () => {
     const prefetcher = new RecordingPrefetcher();
     const reader = readerOf([
       request("SET runs 1"),
@@ -129,7 +129,7 @@ describe("prefetching the keys of upcoming commands", () => {
     expect(prefetcher.fetched).toHaveLength(16);
   });
 
-  it("hands out each parsed request once, with the hash of its key, until it is cleared", () => {
+  it("returns each parsed request only once, passes on the hash of its key, and discards the remaining requests on clear()", () => {
     const prefetcher = new RecordingPrefetcher();
     const [first, second] = [request("GET key"), request("PING")];
     const bytes = Buffer.concat([first, second, first]);
@@ -157,7 +157,7 @@ describe("prefetching the keys of upcoming commands", () => {
     }
   });
 
-  it("reads nothing when the prefetcher is not useful", () => {
+  it("prefetches no key when the prefetcher reports that prefetching would not help", () => {
     const prefetcher = new RecordingPrefetcher();
     prefetcher.isOfUse = false;
     const bytes = request("GET k");
@@ -166,7 +166,7 @@ describe("prefetching the keys of upcoming commands", () => {
     expect(prefetcher.ranges).toEqual([]);
   });
 
-  it("makes progress and stays within bounds on any bytes", async () => {
+  it("makes progress and stays within bounds on corrupt or truncated requests", async () => {
     const whole = Buffer.concat(["GET a", "MSET b 1 c 2", "EVALSHA s 1 d"].map(request));
     const position = fc.nat(whole.length - 1);
     await fc.assert(

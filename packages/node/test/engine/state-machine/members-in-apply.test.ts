@@ -87,7 +87,7 @@ function apply(data: Uint8Array, kind: EntryKind = EntryKind.Normal, heard = lis
   machine.apply({ index, term: 1, kind, data }, heard);
 }
 
-/** An entry of a kind that only a leader creates. */
+/** Builds a log entry of a kind that only a leader creates. */
 function leaderEntry(
   kind: typeof BatchKind.Raise | typeof BatchKind.Leader,
   ...words: string[]
@@ -105,7 +105,7 @@ function raise(level: number, version = "7.8.9"): void {
   apply(leaderEntry(BatchKind.Raise, InternalWrite.RaiseLevel, String(level), version));
 }
 
-/** A batch of a node with one record. */
+/** Builds the next batch from node number `origin`, with a single record. */
 function batch(origin: number, record: Buffer, userId = NODE_ACTOR_ID, aclRevision = 0): Buffer {
   const sequence = (sequences.get(origin) ?? 0) + 1;
   sequences.set(origin, sequence);
@@ -136,8 +136,8 @@ const REMOVE: MemberWrite = {
   asLearner: false,
 };
 
-describe("the feature level in the log (O13)", () => {
-  it("blocks membership writes until it is reached", () => {
+describe("the state machine's handling of feature levels (O13)", () => {
+  it("rejects membership writes until the cluster reaches level 1", () => {
     expect(written(1, REMOVE, 0)).toMatchObject({ ok: false });
     expect(machine.members.change).toBeNull();
     raise(1);
@@ -145,7 +145,7 @@ describe("the feature level in the log (O13)", () => {
     expect(changes).toBe(2);
   });
 
-  it("stops a node that does not support it, with an error that names the version to run", () => {
+  it("stops the node at an unsupported level, with an error that names the version to run", () => {
     raise(1);
     expect(() => raise(20, "3.0.0")).toThrow(
       "the cluster is at feature level 20, this version knows levels up to 1; run version 3.0.0 or later on this node",
@@ -158,7 +158,7 @@ describe("the feature level in the log (O13)", () => {
     expect(() => raise(1)).toThrow(/levels up to 0; run version 7\.8\.9 or later/);
   });
 
-  it("also stops a node that does not support it when it arrives in a snapshot", () => {
+  it("also stops the node when the unsupported level arrives in a snapshot", () => {
     const later = newMachine(50);
     later.members.raise(50, "9.9.9");
     const body = encodeHeader(later.header());
@@ -168,23 +168,26 @@ describe("the feature level in the log (O13)", () => {
     expect(() => reader.write(body)).toThrow(/feature level 50.*run version 9\.9\.9 or later/);
   });
 
-  it.each([2, 8])("is refused in a log or snapshot if no release had it: %i", (level) => {
-    machine = newMachine(FEATURE_LEVEL_MAX);
-    const advice = /only development builds .* run version 0\.3\.0/;
-    expect(() => raise(level)).toThrow(advice);
-    const header = newMachineAt(level).header();
-    const at = { index: 1, term: 1, configuration: THREE };
-    expect(() => newMachine(FEATURE_LEVEL_MAX).restoreHeader(header, at)).toThrow(advice);
-  });
+  it.each([2, 8])(
+    "refuses level %i, which only development builds used, in a log entry or a snapshot",
+    (level) => {
+      machine = newMachine(FEATURE_LEVEL_MAX);
+      const advice = /only development builds .* run version 0\.3\.0/;
+      expect(() => raise(level)).toThrow(advice);
+      const header = newMachineAt(level).header();
+      const at = { index: 1, term: 1, configuration: THREE };
+      expect(() => newMachine(FEATURE_LEVEL_MAX).restoreHeader(header, at)).toThrow(advice);
+    },
+  );
 
-  it("never decreases", () => {
+  it("never lowers the level", () => {
     machine = newMachine(30);
     raise(30, "3.0.0");
     raise(20, "2.0.0");
     expect([machine.members.level, machine.members.levelVersion]).toEqual([30, "3.0.0"]);
   });
 
-  it("uses a snapshot format from level 1 on that versions without a member table refuse", () => {
+  it("switches to snapshot format 3 at level 1, so that versions without a member table refuse the snapshot", () => {
     const header = (): unknown => decodeMessagePack(encodeHeader(machine.header()).subarray(4));
     expect(header()).toMatchObject({ format: 2 });
     raise(1);
@@ -198,9 +201,9 @@ describe("the feature level in the log (O13)", () => {
   });
 
   it.each([
-    ["of members", InternalWrite.LeadMembers, '{"write":"something new"}'],
-    ["of a later version", "members.something", "{}"],
-  ])("stops a node at an unknown leader write %s", (_what, name, text) => {
+    ["a new kind of membership write", InternalWrite.LeadMembers, '{"write":"something new"}'],
+    ["a write name from a later version", "members.something", "{}"],
+  ])("stops a node at a leader-only write that it does not know: %s", (_what, name, text) => {
     raise(1);
     expect(() => apply(leaderEntry(BatchKind.Leader, name, text))).toThrow(
       /does not know; run the version/,
@@ -225,7 +228,7 @@ describe("permissions for membership writes", () => {
     expect(machine.members.levelVersion).toBe("7.8.9");
   });
 
-  it("only a node may write an announcement, and only its own", () => {
+  it("a member's announcement of its own record is accepted only from that node, not from a user or another node", () => {
     const { record } = machine.members.all()[0];
     expect(written(1, { write: "announce", record }, 0)).toEqual({
       ok: false,
@@ -268,7 +271,7 @@ function newMachineAt(level: number): StateMachine {
 }
 
 describe("a member that is removed", () => {
-  it("loses its audit log anchor and its session at that log position, and its late writes are never applied (R12)", () => {
+  it("loses its audit log anchor, and no write that arrives from it later is applied, even after a snapshot restore (R12)", () => {
     raise(1);
     const set = Buffer.from("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\n1\r\n");
     const first = batch(3, set);
@@ -294,7 +297,7 @@ describe("a member that is removed", () => {
 });
 
 describe("a snapshot", () => {
-  it("without a member table restores the founders", () => {
+  it("without a member table restores the cluster's initial members", () => {
     const { members: _none, ...old } = newMachine().header();
     raise(1);
     machine.restoreHeader(old, { index: 9, term: 1, configuration: THREE });

@@ -1,4 +1,7 @@
-/** Log records of earlier releases must still store what they stored then. Records at feature level 12 behave as in Redis 8.8. */
+/**
+ * Replaying a log record of an earlier release must store the same data as that release did. From feature level 12 (release 0.4)
+ * on, records behave as in Redis 8.8.
+ */
 import { expect, it } from "vitest";
 import { encodeWords } from "../../../../../test/compat/requests.ts";
 import { LEVEL_0_1, LEVEL_0_3, LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
@@ -62,13 +65,16 @@ it.each([
   ["return server == redis", "nonexistent global", ":1"],
   ["return type(cjson.new().decode_array_with_array_mt)", "nil", "function"],
   ["return cjson.encode(setmetatable({}, {__is_cjson_array = true}))", "{}", "[]"],
-])("%s", (code, older, current) => {
-  const script = `local call = redis.call ${code}`;
-  expect(ask(nodeAt(LEVEL_0_3), "EVAL", script, "0")).toContain(older);
-  expect(ask(nodeAt(LEVEL_0_4), "EVAL", script, "0")).toContain(current);
-});
+])(
+  "a script gives the old result at the feature level of release 0.3, and the Redis 8.8 result at that of release 0.4: %s",
+  (code, older, current) => {
+    const script = `local call = redis.call ${code}`;
+    expect(ask(nodeAt(LEVEL_0_3), "EVAL", script, "0")).toContain(older);
+    expect(ask(nodeAt(LEVEL_0_4), "EVAL", script, "0")).toContain(current);
+  },
+);
 
-it("marks a record with the Redis version to emulate only if its command is affected and the cluster has older members", () => {
+it("marks a script's log record, but not a string command's, with the Redis version to emulate at the feature level of release 0.3, and not at that of 0.1 or 0.4", () => {
   const mark = versionMarkFor(LEVEL_0_3, "scripting");
   expect(olderRedisOf(LEVEL_0_3, mark)).toMatchObject({ version: "8.6.0", hasLongDoubles: false });
   expect(olderRedisOf(LEVEL_0_4, mark)).toBeUndefined();

@@ -5,7 +5,7 @@ import { fc, test } from "../../cluster/replica/fast-check.ts";
 
 const step = fc.tuple(fc.constantFrom("set", "set", "set", "delete", "delete", "clear"), fc.nat(5));
 
-it("behaves like a Map, including iteration order", async () => {
+it("ReleasingMap behaves like a Map, including iteration order", async () => {
   await test(
     fc.property(fc.array(step, { minLength: 30 }), (steps) => {
       const ours = new ReleasingMap<number, object>();
@@ -25,7 +25,7 @@ it("behaves like a Map, including iteration order", async () => {
   );
 });
 
-it("skips entries that are deleted during iteration", () => {
+it("ReleasingMap skips entries that are deleted during iteration", () => {
   const map = new ReleasingMap<number, { id: number }>();
   for (const id of [1, 2, 3, 4]) map.set(id, { id });
   const seen: number[] = [];
@@ -38,7 +38,7 @@ it("skips entries that are deleted during iteration", () => {
 });
 
 it.each([3, 2000, 20_000])(
-  "keeps the order of %i entries through many insertions and deletions",
+  "ReleasingMap keeps the order of %i entries through many insertions and deletions",
   (size) => {
     const map = new ReleasingMap<number, number>();
     const gone = 3 * Math.max(size, DELETIONS_MIN);
@@ -50,7 +50,7 @@ it.each([3, 2000, 20_000])(
   },
 );
 
-it("iterates over entries that are added meanwhile, despite many deletions", () => {
+it("ReleasingMap visits entries that are added during iteration, even after many deletions", () => {
   const map = new ReleasingMap<number, null>();
   const count = 3 * DELETIONS_MIN;
   map.set(0, null);
@@ -63,7 +63,7 @@ it("iterates over entries that are added meanwhile, despite many deletions", () 
   expect(seen).toEqual(Array.from({ length: count }, (_, key) => key));
 });
 
-it("leaves less than a tenth of a Map's garbage in the old generation", () => {
+it("ReleasingMap leaves less than a tenth as much garbage in V8's old generation as a Map does", () => {
   const source = new URL("../../../src/engine/state-machine/releasing-map.ts", import.meta.url);
   const program = `
     import { getHeapSpaceStatistics } from "node:v8";

@@ -70,7 +70,7 @@ function sweep(...keys: readonly string[]): number {
 }
 
 describe("an expired key", () => {
-  it("is reported once, when the leader's expiry entry names it", () => {
+  it("is reported once, when the leader's log entry removes it, and not when it is read", () => {
     given("SET k v PX 10", "SET other v");
     nowMs += 11;
     run("GET k");
@@ -88,14 +88,17 @@ describe("an expired key", () => {
     ["RENAME other k", ["new k", "changed other", "rename_from other", "changed k", "rename_to k"]],
     ["DEL k", []],
     ["LPUSHX k a", null],
-  ])("is reported when a write replaces it: %s", (request, then) => {
-    given("SET k v PX 10", "SET other v");
-    nowMs += 11;
-    run(request);
-    // If the write does not replace the expired key, the key stays until the leader removes it.
-    expect(reported).toEqual(then === null ? [] : ["changed k", "expired k", ...then]);
-    expect(sweep("k")).toBe(then === null ? 1 : 0);
-  });
+  ])(
+    "is reported before the events of a write that replaces or deletes it, and not by any other write: %s",
+    (request, then) => {
+      given("SET k v PX 10", "SET other v");
+      nowMs += 11;
+      run(request);
+      // If the write does not replace the expired key, the key stays until the leader removes it.
+      expect(reported).toEqual(then === null ? [] : ["changed k", "expired k", ...then]);
+      expect(sweep("k")).toBe(then === null ? 1 : 0);
+    },
+  );
 });
 
 describe("expired hash fields", () => {

@@ -7,7 +7,7 @@ import { ColdMachine, transaction } from "./cold-machine.ts";
 
 const MIB = 1024 * 1024;
 const MAX_MEMORY_BYTES = 16 * MIB;
-/** With no free disk quota, the memory limit that apply uses is one sixteenth below `maxmemory`. */
+/** When no disk quota is left, the state machine limits the data in memory to 15/16 of `maxmemory`. */
 const LIMIT_BYTES = 15 * MIB;
 const KEYS = Array.from({ length: 20 }, (_, at) => `k${at}`);
 const LONG = "x".repeat(3000);
@@ -17,7 +17,10 @@ const words = (count: number, word: (at: number) => string): string =>
 const member = (at: number): string => String(at).padEnd(100, "m");
 const script = (text: string, key: string): Buffer => encodeRequest(["EVAL", text, "0", key]);
 
-/** The values of all `KEYS` are on disk, `maxdisk` is 0, and the data in memory leaves `freeBytes` below the limit. */
+/**
+ * Creates a state machine with the values of all `KEYS` on disk, `maxdisk` set to 0, and `freeBytes` of memory left below the
+ * limit.
+ */
 function coldMachine(create: (key: string) => string, freeBytes: number): ColdMachine {
   const cold = new ColdMachine();
   const { keyspace, settings } = cold.machine;
@@ -43,13 +46,13 @@ const set = (key: string): string => `SADD ${key} ${words(400, member)}`;
 describe("at the memory limit, a write to a value on disk leaves that value on disk", () => {
   it.each<[string, (key: string) => string, (key: string) => string | Buffer]>([
     ["HDEL of a packed hash", packedHash, (key) => `HDEL ${key} f1`],
-    ["HDEL of a page", session, (key) => `HDEL ${key} a`],
+    ["HDEL of a hash that is stored in pages", session, (key) => `HDEL ${key} a`],
     ["HEXPIRE that converts a packed hash", packedHash, (key) => `HEXPIRE ${key} 99 FIELDS 1 f1`],
     ["LPOP", list, (key) => `LPOP ${key}`],
     ["LREM", list, (key) => `LREM ${key} 0 ${member(200)}`],
     ["SREM", set, (key) => `SREM ${key} ${words(20, member)}`],
     [
-      "SMOVE that splits a page",
+      "SMOVE that splits a storage page of the set",
       (key) => `${set(key)}${key}`,
       (key) => `SMOVE ${key} k${(Number(key.slice(1)) + 1) % 20} ${member(399)}${key}`,
     ],
@@ -64,7 +67,7 @@ describe("at the memory limit, a write to a value on disk leaves that value on d
       (key) => `JSON.DEL ${key} $.a`,
     ],
     [
-      "a transaction that also renames it",
+      "a transaction that also renames the key",
       packedHash,
       (key) => transaction(`HDEL ${key} f1`, `RENAME ${key} new${key}`),
     ],
@@ -87,7 +90,7 @@ describe("at the memory limit, a write to a value on disk leaves that value on d
   });
 });
 
-it("modified values stay in memory until the limit is reached", () => {
+it("on-disk values that a write modifies move into memory until the memory limit is reached", () => {
   const cold = coldMachine(session, 16_000);
   cold.apply(KEYS.map((key) => `HDEL ${key} a`));
   const { keyspace } = cold.machine;
@@ -95,7 +98,7 @@ it("modified values stay in memory until the limit is reached", () => {
   expect(keyspace.sizes.totalBytes).toBeLessThanOrEqual(LIMIT_BYTES);
 });
 
-it("modified values stay in memory beyond the limit while the leader has disk quota to move other values", () => {
+it("on-disk values that a write modifies move into memory even beyond the memory limit, if disk quota is left for moving other values out", () => {
   const cold = coldMachine(session, -MIB);
   cold.machine.settings.change(["maxdisk", String(MIB)]);
   cold.apply(KEYS.map((key) => `HDEL ${key} a`));
@@ -109,7 +112,7 @@ it("a queue on disk can be drained at the memory limit", () => {
   expect(cold.apply(["DEL k0"])).toBe(":0\r\n");
 });
 
-it("a large in-memory value that replaces an on-disk value does not move to disk beyond the quota", () => {
+it("a large in-memory value that is renamed over an on-disk value is not moved to disk when no disk quota is left", () => {
   const cold = coldMachine(packedHash, -MIB);
   cold.apply(["RENAME filler k0"]);
   expect(cold.machine.keyspace.cold.segments.liveBytes).toBeLessThan(MIB);

@@ -26,7 +26,7 @@ const RUNS_PER_FAMILY = rounds(atDepth(1, 6));
 const STOPS = 24;
 const STOPS_PER_SNAPSHOT = 6;
 
-/** ARGV holds how the script ends, and then each command as its number of words and those words. */
+/** ARGV[1] selects how the script ends. The commands to run follow, each as a word count and then the words. */
 const SCRIPT = `
   local at = 2
   while at <= #ARGV do
@@ -63,7 +63,7 @@ function randomRequest(workload: RandomWorkload, random: Prng, stops: boolean): 
   return transactionOf([...before.map(encodeWords), last, ...writes().map(encodeWords)]);
 }
 
-/** Copies the value of one key to another keyspace in small chunks, as a move of slots does. */
+/** Copies the value of one key to another keyspace in small chunks, as a slot migration does. */
 class RunningMove {
   readonly #target = new Keyspace({ hashSeed: 2 });
   readonly #source: Keyspace;
@@ -158,7 +158,7 @@ function run(family: string, random: Prng): void {
 
 afterEach(() => vi.restoreAllMocks());
 
-it("leaves no trace of a stopped script or transaction", () => {
+it("a script or transaction that is stopped partway leaves the state unchanged", () => {
   for (let round = 0; round < RUNS_PER_FAMILY * FAMILIES.length; round++) {
     const family = FAMILIES[round % FAMILIES.length];
     try {
@@ -189,13 +189,13 @@ const DEFECTS: readonly (readonly [string, family: string, RegExp, () => void])[
     () => vi.spyOn(EntryJournal.prototype, "preservePart").mockReturnValue(true),
   ],
   [
-    "a filter writes outside the bytes that it has named",
+    "a sketch writes outside the byte range that it has declared",
     "cms",
     /the keys/,
     () => vi.spyOn(SketchValue.prototype, "openAt").mockReturnValue(),
   ],
   [
-    "WATCH stamps keep the changes",
+    "the change stamps of WATCH are not rolled back",
     "string",
     /the state/,
     () => vi.spyOn(ChangeStamps.prototype, "rollBack").mockReturnValue(),
@@ -207,16 +207,19 @@ const DEFECTS: readonly (readonly [string, family: string, RegExp, () => void])[
     () => vi.spyOn(SearchIndexes.prototype, "capture").mockReturnValue(() => undefined),
   ],
   [
-    "a move keeps the changes of a list",
+    "a slot migration keeps the rolled-back changes of a list",
     "list",
     /the moved value|a value|a step|rank/,
     () => vi.spyOn(TreeWatchers.prototype, "dropNotified").mockReturnValue(),
   ],
 ];
 
-it.each(DEFECTS)("detects a deliberate bug that %s", (_name, family, message, plant) => {
-  plant();
-  expect(() => {
-    for (let seed = 0; seed < 20; seed++) run(family, new Prng(seed));
-  }).toThrow(message);
-});
+it.each(DEFECTS)(
+  "the rollback property test detects a deliberate bug: %s",
+  (_name, family, message, plant) => {
+    plant();
+    expect(() => {
+      for (let seed = 0; seed < 20; seed++) run(family, new Prng(seed));
+    }).toThrow(message);
+  },
+);

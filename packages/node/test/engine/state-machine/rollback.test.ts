@@ -14,7 +14,7 @@ function evaluate(node: ColdMachine, script: string): string {
   return node.apply([encodeWords(["EVAL", script, "0"])]);
 }
 
-/** A node on which no request may copy more than 1 MiB. */
+/** Creates a node, runs the scripts on it, and then limits each request to 1 MiB of memory. */
 function nodeAfter(...scripts: readonly string[]): ColdMachine {
   const node = new ColdMachine();
   for (const script of scripts) expect(evaluate(node, script)).not.toMatch(/^-/);
@@ -22,10 +22,10 @@ function nodeAfter(...scripts: readonly string[]): ColdMachine {
   return node;
 }
 
-describe("the memory of the undo journal", () => {
+describe("the undo journal that is kept for rollbacks", () => {
   const MANY_KEYS = "for i = 1, 3000 do redis.call('SET', i, string.rep('v', 1000)) end";
 
-  it("counts against request-memory-limit", () => {
+  it("counts towards request-memory-limit", () => {
     const node = nodeAfter(MANY_KEYS);
     const before = node.machine.keyspace.stateHash();
     const lines = Array.from({ length: 3000 }, (_, at) => `SET ${at + 1} short`);
@@ -48,7 +48,7 @@ describe("the memory of the undo journal", () => {
       `${MANY_KEYS} redis.call('SELECT', 1) redis.call('SET', 'k', 1)`,
       "FLUSHDB",
     ],
-  ])("holds no copy of %s that is deleted", (_name, fill, line) => {
+  ])("holds no copy of the data when a script deletes %s", (_name, fill, line) => {
     const node = nodeAfter(fill);
     const { keyspace } = node.machine;
     const before = keyspace.stateHash();
@@ -76,23 +76,26 @@ describe("the memory of the undo journal", () => {
     ["CF.RESERVE k 2000000;CF.ADD k a", "CF.ADD k b"],
     ["CF.RESERVE k 2000000;CF.ADD k a", "CF.DEL k a"],
     ["CMS.INITBYDIM k 200000 4", "CMS.INCRBY k a 3"],
-  ])("holds only the changed bytes after %s for %s", (fill, line) => {
-    const node = new ColdMachine();
-    node.apply(fill.split(";"));
-    node.machine.settings.change(["request-memory-limit", String(MIB)]);
-    const { keyspace } = node.machine;
-    const bufferOf = (): Buffer => keyspace.valueBuffer(findText(keyspace, "k", 0));
-    const [buffer, before] = [bufferOf(), keyspace.stateHash()];
-    const abort = encodeWords(["EVAL", "redis.abort('no')", "0"]);
-    expect(node.apply([transactionOf([encodeWords(line.split(" ")), abort])])).toContain(
-      "redis.abort: no",
-    );
-    expect(keyspace.stateHash()).toBe(before);
-    expect(node.apply([transaction(line, "SET other 1")])).toMatch(/^\*2/);
-    expect(bufferOf() === buffer).toBe(true);
-  });
+  ])(
+    "holds only the changed bytes of a large value that is created by %s and modified by %s",
+    (fill, line) => {
+      const node = new ColdMachine();
+      node.apply(fill.split(";"));
+      node.machine.settings.change(["request-memory-limit", String(MIB)]);
+      const { keyspace } = node.machine;
+      const bufferOf = (): Buffer => keyspace.valueBuffer(findText(keyspace, "k", 0));
+      const [buffer, before] = [bufferOf(), keyspace.stateHash()];
+      const abort = encodeWords(["EVAL", "redis.abort('no')", "0"]);
+      expect(node.apply([transactionOf([encodeWords(line.split(" ")), abort])])).toContain(
+        "redis.abort: no",
+      );
+      expect(keyspace.stateHash()).toBe(before);
+      expect(node.apply([transaction(line, "SET other 1")])).toMatch(/^\*2/);
+      expect(bufferOf() === buffer).toBe(true);
+    },
+  );
 
-  it("stops growing once the changes of a long string exceed its length", () => {
+  it("still rolls back a long string after changes whose total size exceeds the string's length", () => {
     const node = nodeAfter("redis.call('SET', 'k', string.rep('v', 100000))");
     const before = node.machine.keyspace.stateHash();
     const script =
@@ -112,13 +115,13 @@ describe("a script", () => {
     expect(evaluate(node, "return redis.call('GET', 'k')")).toBe("$1\r\n2\r\n");
   });
 
-  it("stays cached after it was stopped", () => {
+  it("stays in the script cache after it calls redis.abort", () => {
     const node = new ColdMachine();
     evaluate(node, "redis.abort('no')");
     expect(node.machine.scripts.cache.byText("redis.abort('no')")).toBeDefined();
   });
 
-  it("truncates a long message of redis.abort, and may call redis.abort without a message", () => {
+  it("may call redis.abort with a long message (which is truncated), an error reply, or no message", () => {
     const node = new ColdMachine();
     expect(evaluate(node, "redis.abort(string.rep('x', 70000))")).toMatch(/: x{65536} script/);
     expect(evaluate(node, "redis.abort(redis.error_reply('NO funds'))")).toContain(
@@ -127,7 +130,7 @@ describe("a script", () => {
     expect(evaluate(node, "redis.abort()")).toContain("no reason given");
   });
 
-  it("keeps its earlier writes and has no redis.abort in a log of release 0.3.0", () => {
+  it("keeps its writes when a limit stops it, and has no redis.abort, at the feature level of release 0.3.0", () => {
     const node = new ColdMachine(undefined, 11);
     expect(evaluate(node, "redis.call('SET', 'k', 1) return string.rep('x', 1e8)")).toMatch(
       /limit/,
@@ -140,7 +143,7 @@ describe("a script", () => {
   });
 });
 
-it("keeps a list if the transaction that would rename, read and delete it exceeds the work limit", () => {
+it("a list survives when the transaction that would rename, read and delete it exceeds the work limit", () => {
   const node = nodeAfter("for i = 1, 100000 do redis.call('RPUSH', 'queue', i) end");
   node.machine.settings.change(["request-work-limit", "2"]);
   expect(node.apply([transaction("RENAME queue taken", "LRANGE taken 0 -1", "DEL taken")])).toMatch(
@@ -152,36 +155,39 @@ it("keeps a list if the transaction that would rename, read and delete it exceed
 it.each([
   ["the order of the script cache", "SET k 1"],
   ["a blocking command in the next transaction", "XREADGROUP GROUP g c BLOCK 0 STREAMS s >"],
-])("leaves no trace of a skipped script in %s", (_name, line) => {
-  const script = "return redis.call('GET', 'lost')";
-  const hashes = [true, false].map((hasTried) => {
-    const node = new ColdMachine({
-      sealed: () => undefined,
-      read: () => {
-        throw new KeyspaceError("COLD_UNREADABLE", "the value is corrupt");
-      },
+])(
+  "a script that is attempted and then skipped because of an unreadable value has no effect on %s",
+  (_name, line) => {
+    const script = "return redis.call('GET', 'lost')";
+    const hashes = [true, false].map((hasTried) => {
+      const node = new ColdMachine({
+        sealed: () => undefined,
+        read: () => {
+          throw new KeyspaceError("COLD_UNREADABLE", "the value is corrupt");
+        },
+      });
+      for (const each of [script, "return 1"]) evaluate(node, each);
+      node.apply([`SET lost ${"v".repeat(1000)}`, "XGROUP CREATE s g $ MKSTREAM"]);
+      node.moveToDisk("lost");
+      const records = [encodeWords(["EVAL", script, "0"]), transaction(line)];
+      const entry = node.entry(BatchKind.Commands, records);
+      const listener = {
+        awaitsValues: true,
+        batch: () => null,
+        commandThrew: (name: string) => expect.unreachable(`${name} threw`),
+        expired: () => undefined,
+        usersChanged: () => undefined,
+        membersChanged: () => undefined,
+      };
+      if (hasTried) node.machine.apply(entry, listener);
+      expect(node.machine.awaited?.command).toBe(hasTried ? 1 : undefined);
+      node.machine.apply(withoutCommand(entry, 1), listener);
+      expect(node.machine.waiting.clients.count).toBe(0);
+      return node.machine.metadataHash();
     });
-    for (const each of [script, "return 1"]) evaluate(node, each);
-    node.apply([`SET lost ${"v".repeat(1000)}`, "XGROUP CREATE s g $ MKSTREAM"]);
-    node.moveToDisk("lost");
-    const records = [encodeWords(["EVAL", script, "0"]), transaction(line)];
-    const entry = node.entry(BatchKind.Commands, records);
-    const listener = {
-      awaitsValues: true,
-      batch: () => null,
-      commandThrew: (name: string) => expect.unreachable(`${name} threw`),
-      expired: () => undefined,
-      usersChanged: () => undefined,
-      membersChanged: () => undefined,
-    };
-    if (hasTried) node.machine.apply(entry, listener);
-    expect(node.machine.awaited?.command).toBe(hasTried ? 1 : undefined);
-    node.machine.apply(withoutCommand(entry, 1), listener);
-    expect(node.machine.waiting.clients.count).toBe(0);
-    return node.machine.metadataHash();
-  });
-  expect(hashes[0]).toBe(hashes[1]);
-});
+    expect(hashes[0]).toBe(hashes[1]);
+  },
+);
 
 it.each([
   [12, true],
@@ -199,7 +205,7 @@ it.each([
   keyspace.checkInvariants();
 });
 
-it("leaves no key behind when COPY cannot read its source value from disk", () => {
+it("a script is rolled back completely when its COPY cannot read the source value from disk", () => {
   const values = new CheckedValues();
   const node = new ColdMachine(values);
   node.apply([`SET from ${"v".repeat(300)} PX 5000`]);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { Sessions } from "../../../src/engine/state-machine/sessions.ts";
 
-describe("replicated sessions", () => {
+describe("the session table, which deduplicates each node's write batches,", () => {
   it("accepts a node's batches in order", () => {
     const sessions = new Sessions();
     expect([1, 2, 3].map((sequence) => sessions.advance("a", 7, sequence))).toEqual([
@@ -11,7 +11,7 @@ describe("replicated sessions", () => {
     ]);
   });
 
-  it("R12: accepts a batch that was proposed twice only once", () => {
+  it("R12: reports a batch as a duplicate when it is proposed a second time", () => {
     const sessions = new Sessions();
     sessions.advance("a", 7, 1);
     expect(sessions.advance("a", 7, 1)).toBe("duplicate");
@@ -25,13 +25,13 @@ describe("replicated sessions", () => {
     expect(sessions.advance("a", 7, 3)).toBe("next");
   });
 
-  it("accepts a new incarnation of a node only if it starts with its first batch", () => {
+  it("accepts a new incarnation (process run) of a node only if it starts with sequence number 1", () => {
     const sessions = new Sessions();
     expect(sessions.advance("a", 7, 2)).toBe("gap");
     expect(sessions.advance("a", 7, 1)).toBe("next");
   });
 
-  it("ends an incarnation permanently when a higher one begins", () => {
+  it("refuses batches from a node's earlier incarnation (process run) once a later one has begun", () => {
     const sessions = new Sessions();
     sessions.advance("a", 7, 1);
     expect(sessions.advance("a", 8, 1)).toBe("next");

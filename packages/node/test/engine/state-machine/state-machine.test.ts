@@ -99,7 +99,7 @@ function has(target: StateMachine, key: string): boolean {
 }
 
 describe("the replicated state machine", () => {
-  it("gives the replies to the node that has the clients, and the same state to all", () => {
+  it("returns the replies on the node that the clients are connected to, and reaches the same state on another node", () => {
     const here = machine();
     const otherMachine = machine();
     const applied = entry(1, {
@@ -126,7 +126,7 @@ describe("the replicated state machine", () => {
     );
   });
 
-  it("takes its time only from the log, and never moves it back", () => {
+  it("takes the current time only from log entries, and never lets that time go backwards", () => {
     const target = machine();
     target.apply(
       entry(1, { commands: [["SET", "k", "v", "PX", "100"]], timeMs: 5000 }),
@@ -143,7 +143,7 @@ describe("the replicated state machine", () => {
     ).toBe("$-1\r\n");
   });
 
-  it("removes the keys of an expiry entry, unless they were written again meanwhile", () => {
+  it("removes the keys that the leader lists as expired, unless they were written again meanwhile", () => {
     const target = machine();
     target.apply(
       entry(1, {
@@ -193,7 +193,7 @@ describe("the replicated state machine", () => {
     ["LPOP gone", 0],
     ["SET gone new XX", 0],
   ])(
-    "counts an expired key once, whether a write or an expiry entry removes it: %s",
+    "counts an expired key once, whether a write or the leader's log entry removes it: %s",
     (line, byTheWrite) => {
       const target = machine();
       const counts: number[] = [];
@@ -211,7 +211,7 @@ describe("the replicated state machine", () => {
     },
   );
 
-  it("removes expired hash fields, and the key with its last field", () => {
+  it("removes expired hash fields, and deletes the key when its last field expires", () => {
     const target = machine();
     const commands = [
       ["HSET", "some", "a", "1", "b", "2"],

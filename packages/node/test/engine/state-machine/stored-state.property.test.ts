@@ -1,4 +1,4 @@
-/** Whatever commands have stored must load from a snapshot unchanged, without a repair. */
+/** Any state that commands can produce must load from a snapshot unchanged, without needing a repair. */
 import { afterEach, expect, it, vi } from "vitest";
 import { Prng } from "../../../../../test/compat/prng.ts";
 import { scaled } from "../../../../../test/depth.ts";
@@ -26,7 +26,10 @@ function summaryOf(machine: StateMachine): unknown {
   };
 }
 
-/** One node takes snapshots while the commands run, and the other restarts from its own again and again. */
+/**
+ * Runs random commands on two nodes. One takes snapshots while the commands run, and the other repeatedly restarts from its own
+ * snapshots.
+ */
 function run(family: string, random: Prng, plant?: (node: ColdMachine) => void): void {
   const [steady, restarted] = [new ColdMachine(), new ColdMachine()];
   plant?.(steady);
@@ -50,7 +53,7 @@ function run(family: string, random: Prng, plant?: (node: ColdMachine) => void):
 
 afterEach(() => vi.restoreAllMocks());
 
-it("loads every state that random commands leave, with values in memory and on disk", () => {
+it("a snapshot restores the state that random commands produce, with values in memory and on disk", () => {
   for (let round = 0; round < RUNS_PER_FAMILY * FAMILIES.length; round++) {
     const family = FAMILIES[round % FAMILIES.length];
     try {
@@ -66,39 +69,42 @@ it("loads every state that random commands leave, with values in memory and on d
 const DEFECTS: readonly (readonly [string, family: string, RegExp, (node: ColdMachine) => void])[] =
   [
     [
-      "RESTORE leaves a hash out of the calendar",
+      "RESTORE leaves a hash out of the index of expiring fields",
       "hash",
       /is not listed/,
       ({ machine }) => vi.spyOn(machine.keyspace.hashes.paged, "ensureListed").mockReturnValue(),
     ],
     [
-      "RENAME leaves the old name in the calendar",
+      "RENAME leaves the old name in the index of expiring fields",
       "hash",
       /is listed whose fields/,
       ({ machine }) => vi.spyOn(machine.keyspace.hashes.paged, "leaveKey").mockReturnValue(),
     ],
     [
-      "SWAPDB leaves the calendars in place",
+      "SWAPDB does not swap the indexes of expiring fields",
       "hash",
       /listed/,
       ({ machine }) =>
         vi.spyOn(machine.keyspace.hashes.paged.calendar, "exchange").mockReturnValue(),
     ],
     [
-      "a deleted cold value still counts in its segment",
+      "a deleted on-disk value still counts towards its segment file",
       "string",
       /miscounted/,
       ({ machine }) => vi.spyOn(machine.keyspace.cold.segments, "release").mockReturnValue(),
     ],
   ];
 
-it.each(DEFECTS)("detects a deliberate bug that %s", (_name, family, message, plant) => {
-  expect(() => {
-    for (let seed = 0; seed < 10; seed++) run(family, new Prng(seed), plant);
-  }).toThrow(message);
-});
+it.each(DEFECTS)(
+  "the snapshot property test detects a deliberate bug: %s",
+  (_name, family, message, plant) => {
+    expect(() => {
+      for (let seed = 0; seed < 10; seed++) run(family, new Prng(seed), plant);
+    }).toThrow(message);
+  },
+);
 
-it("keeps replicas equal on a log of release 0.3.0 in which RESTORE dropped a hash from the index of field deadlines", () => {
+it("replicas stay equal when they replay a log of release 0.3.0 in which RESTORE dropped a hash from the index of expiring fields", () => {
   const [replaying, restarted] = [0, 1].map(() => new ColdMachine(undefined, 11));
   for (const node of [replaying, restarted]) {
     node.apply(["HSET h b 1", "HEXPIRE h 7200 FIELDS 1 b"]);

@@ -41,7 +41,7 @@ it("a published message counts the subscribers of all shards, and PUBSUB counts 
   expect(table.names("channel", null)).toEqual(["alpha", "news"]);
 });
 
-it("an update must name the version that it builds on, and an empty version removes that sender's counts", () => {
+it("an update of subscriber counts must name the version that it builds on, and an empty version removes the sender's counts", () => {
   const table = filled();
   expect(table.apply(["b", "0", "2", "channel", "news", "0"])).toMatch(/^ERR/);
   expect(table.apply(["b", "1", "2", "channel", "news", "0"])).toBe(0);
@@ -88,7 +88,7 @@ function feedOf(names: readonly string[]) {
   return { table, feed, commit, results };
 }
 
-it("large updates are split, and names beyond the limits are left out", () => {
+it("a large update of subscriber counts is split, and channels are left out if their name is too long or the table is full", () => {
   const count = SUBSCRIBER_TABLE_BYTES_MAX / COUNTED_NAME_BYTES_MAX;
   const names = Array.from({ length: count }, (_, at) =>
     `${at}`.padEnd(COUNTED_NAME_BYTES_MAX, "x"),
@@ -109,7 +109,7 @@ it("a node sends its subscriber counts again after the leader has removed them",
   expect(table.receivers(NEWS)).toBe(1);
 });
 
-it(`if the log is slow, the wait for the subscriber counts to be committed ends after ${COUNT_WAIT_TICKS} ticks`, () => {
+it(`if an update of subscriber counts is not committed, the wait for it times out after ${COUNT_WAIT_TICKS} ticks`, () => {
   const { feed } = feedOf(["news"]);
   let [ticks, releasedAt] = [0, 0];
   feed.whenCurrent(() => (releasedAt = ticks));

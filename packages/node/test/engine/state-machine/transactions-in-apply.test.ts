@@ -84,7 +84,7 @@ function record({ commands, changes = 0, watched = [], aclRevision = 0 }: Transa
   return Buffer.concat([bytes, ...keys]);
 }
 
-/** The next entry of the node's session. */
+/** Builds the next log entry from `records`, with the next sequence number of the node's session. */
 function entry(machine: StateMachine, records: readonly Buffer[], timeMs?: number): Entry {
   const index = machine.appliedIndex + 1;
   const sequence = machine.sessions.sequenceOf(NODE.toString("latin1"), 1) + 1;
@@ -111,7 +111,7 @@ function apply(machine: StateMachine, records: readonly Buffer[], timeMs?: numbe
   return reply.takePending().toString();
 }
 
-describe("a transaction in apply", () => {
+describe("a transaction that the state machine applies", () => {
   it("runs all of its commands despite errors, and runs its reads only on its client's node", () => {
     const machine = newMachine();
     const answer = apply(machine, [
@@ -135,7 +135,7 @@ describe("a transaction in apply", () => {
     expect(silent.stateHash()).toBe(machine.stateHash());
   });
 
-  it("does not run if a watched key has changed, even in the same entry", () => {
+  it("does not run if a watched key has changed, even if the change is in the same log entry", () => {
     const machine = newMachine();
     apply(machine, [request("SET stock 5")]);
     const changes = machine.changes.stamps.count;
@@ -151,7 +151,7 @@ describe("a transaction in apply", () => {
     expect(apply(machine, [request("SET stock 4"), again, request("GET stock")])).toContain(NIL);
   });
 
-  it("does not run when a watched key has expired by the entry's time, removed or not", () => {
+  it("does not run if a watched key has expired by the log entry's timestamp, whether or not the key has been removed yet", () => {
     for (const removes of [false, true]) {
       const machine = newMachine();
       apply(machine, [request("SET lease 1 PX 50")], 5000);
@@ -187,7 +187,7 @@ describe("a transaction in apply", () => {
     }
   });
 
-  it("checks watched keys the same way after a log replay and after a snapshot", () => {
+  it("gives the same WATCH result on the original node and on a node restored from its snapshot", () => {
     const machine = newMachine();
     for (let at = 0; at < 50; at++) apply(machine, [request(`SET k${at} v`)]);
     const changes = machine.changes.stamps.count;
@@ -220,7 +220,7 @@ describe("a transaction in apply", () => {
     expect(restored.stateHash()).toBe(machine.stateHash());
   });
 
-  it("rechecks each command's permissions if the users have changed, and runs the allowed ones", () => {
+  it("has each command's permissions rechecked if the ACL users have changed, and runs the commands that are still allowed", () => {
     const machine = newMachine();
     machine.users.setUser("default", ["-set", "resetkeys", "~a", "~n"], 1);
     const late =
@@ -240,7 +240,7 @@ describe("a transaction in apply", () => {
     expect([0, 1].map((database) => machine.keyspace.sizeOf(database))).toEqual([1, 1]);
   });
 
-  it("replies with an error to a malformed record, and continues", () => {
+  it("gets an error reply if its log record is malformed, and the next record is still applied", () => {
     const machine = newMachine();
     const whole = record({ commands: ["SET a 1"] });
     const cut = whole.subarray(0, 20);
@@ -254,7 +254,7 @@ describe("a transaction in apply", () => {
     );
   });
 
-  it("runs nothing of a record that is truncated or has forged lengths", () => {
+  it("runs no command if its log record is truncated or has forged lengths", () => {
     const machine = newMachine();
     const watched = [{ key: "w", wasThere: false }];
     const whole = record({ commands: ["SET a 1", "GET a"], watched });
@@ -272,13 +272,13 @@ describe("a transaction in apply", () => {
     expect(apply(machine, [whole])).toMatch(/^\*2\r\n\+OK\r\n\+here GET \d+\r\n$/);
   });
 
-  it("does not track changed keys in a log of the first release", () => {
+  it("needs no change tracking for WATCH at the feature level of the first release, so a write is not counted", () => {
     const machine = newMachine(LEVEL_FIRST_RELEASE);
     apply(machine, [request("SET a 1")]);
     expect(machine.changes.stamps.count).toBe(0);
   });
 
-  it("is logged with the original names of renamed commands", () => {
+  it("is written to the Raft log with the original names of renamed commands", () => {
     const watched = [{ key: "k", wasThere: false }];
     const typed = record({ commands: ["PUT k 1", "GET k"], watched });
     const own = renameInTransaction(typed, (argv) =>

@@ -43,7 +43,7 @@ interface Record {
 let machine: StateMachine;
 let changes: UsersChange[];
 let sequences: Map<string, number>;
-/** The denials reported to clients before their replies. */
+/** The ACL denials that the state machine has reported, each as "command: error text". */
 let denials: string[];
 
 function newMachine(): StateMachine {
@@ -132,8 +132,8 @@ beforeEach(() => {
   sequences = new Map();
 });
 
-describe("a write at its position in the log", () => {
-  it("that is denied is reported to its client's node, for ACL LOG and the audit log (S12, F92)", () => {
+describe("a client's write, when it is applied from the Raft log,", () => {
+  it("is reported to the client's node if it is denied, for ACL LOG and the audit log (S12, F92)", () => {
     const bob = makeBob();
     const before = machine.users.revision;
     apply([change({ kind: "delete", names: ["bob"] })]);
@@ -141,13 +141,14 @@ describe("a write at its position in the log", () => {
     expect(denials).toEqual([`set: ${GONE.slice(1, -2)}`]);
   });
 
-  it("is not checked again while the users are unchanged", () => {
+  it("gets no second permission check if the ACL users have not changed since it was proposed", () => {
     const bob = makeBob();
-    // Bob lacks this permission, but apply trusts the server's check at the same revision.
+    // Bob lacks this permission. The write succeeds because the state machine trusts the check that the server made at the same ACL
+    // revision.
     expect(apply([command(bob, "APPEND", "other", "v")])).toBe(":1\r\n");
   });
 
-  it("is not applied after its user's deletion, although it was checked before (S03, S09)", () => {
+  it("is refused if its user was deleted after the first permission check (S03, S09)", () => {
     const bob = makeBob();
     const before = machine.users.revision;
     expect(apply([change({ kind: "delete", names: ["bob"] }, 0)])).toBe(":1\r\n");
@@ -155,7 +156,7 @@ describe("a write at its position in the log", () => {
     expect(machine.keyspace.size).toBe(0);
   });
 
-  it("is checked again after a change in the same batch (S03)", () => {
+  it("has its permissions checked again after an ACL change in the same batch (S03)", () => {
     const bob = makeBob();
     const replies = apply([
       command(bob, "SET", "k", "v"),
@@ -165,7 +166,7 @@ describe("a write at its position in the log", () => {
     expect(replies).toBe(`+OK\r\n:1\r\n${GONE}`);
   });
 
-  it("of a deleted user is not attributed to a new user of the same name (S03)", () => {
+  it("is refused if its user was deleted, even if a new user has the same name (S03)", () => {
     const bob = makeBob();
     const before = machine.users.revision;
     apply([change({ kind: "delete", names: ["bob"] })]);
@@ -175,7 +176,7 @@ describe("a write at its position in the log", () => {
     expect(apply([command(next, "SET", "k", "v")], { revision: before })).toBe("+OK\r\n");
   });
 
-  it("gets Redis' error if the user's permissions were reduced meanwhile, and runs if they still allow it", () => {
+  it("gets Redis' NOPERM error if the recheck after an ACL change denies it, and runs if the user's permissions allow it", () => {
     const bob = makeBob("+append");
     apply([change({ kind: "set", name: "eve", rules: ["on"] })]);
     const replies = apply(
@@ -195,7 +196,7 @@ describe("a write at its position in the log", () => {
     );
   });
 
-  it("is refused from the moment its user expires, before the cluster has removed it", () => {
+  it("is refused from the moment its user expires, even before the cluster has removed that user", () => {
     const bob = makeBob("expire-at=5");
     expect(apply([command(bob, "SET", "k", "v")], { timeMs: 4999 })).toBe("+OK\r\n");
     expect(apply([command(bob, "SET", "k", "w")], { timeMs: 5000 })).toBe(
@@ -221,8 +222,8 @@ describe("a write at its position in the log", () => {
   });
 });
 
-describe("an ACL change in the log", () => {
-  it("returns the user table's result, and notifies listeners before anything later runs", () => {
+describe("an ACL change in the Raft log", () => {
+  it("notifies listeners before its reply is sent, and replies with a count of changed users or an error", () => {
     const order: string[] = [];
     const reply = new RespReply();
     const client = {
@@ -285,11 +286,11 @@ describe("an ACL change in the log", () => {
     expect(record.users.map(([, line]) => line).join("")).toContain("\xfe");
   });
 
-  it("cannot contain a word that is not a byte string", () => {
+  it("is refused if it contains a character that does not fit in one byte", () => {
     expect(() => change({ kind: "set", name: "bob", rules: ["~\u20ac"] })).toThrow(RangeError);
   });
 
-  it("removes expired users by the entry's time", () => {
+  it("removes the users that have expired by the log entry's timestamp", () => {
     makeBob("expire-at=5");
     const expiry = { kind: BatchKind.UserExpiry, timeMs: 4999 };
     apply([], expiry);
@@ -299,7 +300,7 @@ describe("an ACL change in the log", () => {
     expect(changes.map(({ kind }) => kind)).toEqual(["set", "expire"]);
   });
 
-  it("replies with an error to a malformed internal write, and continues with the next", () => {
+  it("gets an error reply if its record is malformed, and the next record is still applied", () => {
     const replies = apply([
       { bytes: Buffer.from("\0nonsense"), userId: NODE_ACTOR_ID },
       { bytes: Buffer.from("\0*1\r\n$3\r\nfoo\r\n"), userId: NODE_ACTOR_ID },
@@ -318,7 +319,7 @@ describe("audit log anchors (checkpoints of each node's audit log)", () => {
     userId: NODE_ACTOR_ID,
   });
 
-  it("are kept per node, and never go back (S50)", () => {
+  it("are kept per node, and cannot be moved back or rewritten (S50)", () => {
     expect(apply([anchor(5, "aa"), anchor(9, "bb"), anchor(9, "bb")])).toBe(
       "+OK\r\n+OK\r\n+OK\r\n",
     );
@@ -371,7 +372,7 @@ describe("a snapshot's header", () => {
     expect(copy.stateHash()).toBe(machine.stateHash());
   });
 
-  it("makes the state hash depend on the users", () => {
+  it("restores users that are part of the state hash", () => {
     const empty = machine.stateHash();
     apply([change({ kind: "set", name: "bob", rules: [] })]);
     const otherMachine = newMachine();
@@ -436,7 +437,7 @@ describe("search indexes", () => {
     [["%W~a:*"], "a:", false],
     [["(+get ~a:*)"], "a:", false],
   ])(
-    "with the rules %j, an index of the prefixes '%s' is allowed: %s",
+    "can be created only by a user who may read all indexed keys: rules %j, prefixes '%s', allowed: %s",
     (rules, prefixes, isAllowed) => {
       const reply = create(makeBob("+@search", ...rules), prefixes);
       expect(reply).toMatch(isAllowed ? /^\+OK/ : /^-NOPERM .* read all keys with the prefixes/);
@@ -445,7 +446,7 @@ describe("search indexes", () => {
     },
   );
 
-  it("can be dropped only by a user who may read their keys, and with DD only by one who may also write them", () => {
+  it("can be dropped only by a user who may read the indexed keys, and with DD only by a user who may also write those keys", () => {
     create(0, "a:");
     ask(0, "HSET a:1 g x");
     expect(ask(makeBob("+@search"), "FT.DROPINDEX i")).toMatch(/^-NOPERM/);
@@ -463,7 +464,7 @@ describe("search indexes", () => {
     "FT.ALIASUPDATE own i",
     "FT.ALIASUPDATE other j",
     "FT.ALIASDEL other",
-  ])("allow %s only to a user who may read their keys", (line) => {
+  ])("allow %s only to a user who may read the indexed keys", (line) => {
     machine.members.restore({ ...machine.members.record(), level: LEVEL_0_3 });
     create(0, "a:");
     ask(0, "FT.CREATE j PREFIX 1 b: SCHEMA g TAG");

@@ -62,7 +62,7 @@ it("blocked clients survive a snapshot, with their IDs", () => {
   expect(() => restored.restore(clients.record())).toThrow(TypeError);
 });
 
-it("blocked clients are refused when the queued requests are too large (limit: WAITING_BYTES_MAX)", () => {
+it("a further blocked client is refused when the queued requests would exceed WAITING_BYTES_MAX", () => {
   const clients = new WaitingClients();
   const large = client("one", "k".repeat(WAITING_BYTES_MAX / 4));
   const taken = Array.from({ length: 5 }, () => clients.add(large));

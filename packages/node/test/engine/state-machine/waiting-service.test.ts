@@ -1,4 +1,7 @@
-/** Long wait queues with clients of three nodes: the order of service, and the key lookups that it takes. */
+/**
+ * Tests long queues of blocked clients from three nodes: the order in which the clients are served, and how many key lookups that
+ * takes.
+ */
 import { createHash } from "node:crypto";
 import { EntryKind } from "@ferrite/raft";
 import { expect, it, vi } from "vitest";
@@ -35,7 +38,7 @@ class WaitQueues {
     configuration: { voters: ["a"], votersOutgoing: [], learners: [], learnersNext: [] },
     members: [],
   });
-  /** The IDs of blocked clients. */
+  /** The IDs of the blocked clients that have been served, in order. */
   readonly served: number[] = [];
   readonly offered: number[] = [];
   timeMs = 1000;
@@ -48,7 +51,10 @@ class WaitQueues {
     return [...this.machine.waiting.clients.all()].filter((waiter) => waiter.node === node);
   }
 
-  /** Applies client commands and the node's own records as one entry, pausing wherever possible. Returns the number of pauses. */
+  /**
+   * Applies client commands (strings) and internal records (buffers) as one log entry, pausing wherever possible. Returns the
+   * number of pauses.
+   */
   apply(node: string, records: readonly (string | Buffer)[]): number {
     const { machine, timeMs } = this;
     const builder = new BatchBuilder(BatchKind.Commands);
@@ -176,9 +182,9 @@ const RARE_COMMANDS = [
   "PEXPIRE s 50",
 ];
 
-// The expected hash comes from the release with feature level 7. Serving clients differently changes the state, so it needs a new
-// level.
-it("a random workload serves, notifies and marks as present the same clients as at feature level 7", () => {
+// The expected hash comes from the version with feature level 7. Any change to how blocked clients are served changes the
+// replicated state, so it needs a new feature level.
+it("a random workload of blocking commands serves and notifies the same clients, and leaves the same wait queues, as at feature level 7", () => {
   let draws = 0;
   const draw = (count: number): number => mixedNumber(++draws) % count;
   const queues = new WaitQueues();

@@ -54,7 +54,7 @@ describe.each([
     (_one, layer) => layer,
   );
 
-  it("has symmetric links, without duplicates and within its capacity", () => {
+  it("has symmetric links, no duplicate links, and no more links per vector than its capacity", () => {
     for (const layer of layers) {
       for (const vector of all.filter((one) => topLayerOf(one) >= layer)) {
         const ends = endsOf(links, vector, layer);

@@ -23,7 +23,7 @@ function problemOf(work: () => unknown): TextFileError {
   throw new Error("it was taken");
 }
 
-describe("Decodes the same text from every format that editors and shells save", () => {
+describe("decodeText returns the same text for every format that editors and shells save", () => {
   test.each<[string, Buffer]>([
     ["UTF-8", Buffer.from(TEXT)],
     ["UTF-8 with a BOM (Notepad, Excel)", Buffer.from(`\ufeff${TEXT}`)],
@@ -31,19 +31,19 @@ describe("Decodes the same text from every format that editors and shells save",
     ["line ends of old Macs", Buffer.from(TEXT.replaceAll("\n", "\r"))],
     ["UTF-16LE with a BOM (PowerShell's >)", Buffer.from(`\ufeff${TEXT}`, "utf16le")],
     [
-      "the same with Windows line ends",
+      "UTF-16LE with a BOM and Windows line ends",
       Buffer.from(`\ufeff${TEXT}`.replaceAll("\n", "\r\n"), "utf16le"),
     ],
     ["UTF-16BE with a BOM", utf16be(`\ufeff${TEXT}`)],
     ["two files joined, each with a BOM", Buffer.from(`\ufeff${TEXT.replace("\n", "\r\n\ufeff")}`)],
-    ["joined by copy a+b of Windows", Buffer.from(`${TEXT}\x1a`)],
+    ["a trailing Ctrl-Z, as the Windows command copy a+b leaves", Buffer.from(`${TEXT}\x1a`)],
   ])("%s", (_form, bytes) => {
     expect(decodeText(bytes, FILE)).toBe(TEXT);
     expect(decodeText(bytes, FILE, "latin1")).toBe(TEXT);
   });
 });
 
-describe("Refuses binary files and ambiguous encodings, and names the cause", () => {
+describe("decodeText refuses binary files and ambiguous encodings, and names the cause", () => {
   test.each<[string, Buffer, string, number | null]>([
     ["Windows-1252", Buffer.from(`a 1\r\n${TEXT}`, "latin1"), "line 2 is in Windows-1252", 2],
     ["UTF-32", Buffer.concat([Buffer.from("fffe0000", "hex"), utf32("a b")]), "UTF-32", 1],
@@ -81,7 +81,7 @@ test("An empty file is decoded as an empty string", () => {
   expect(decodeText(Buffer.alloc(0), FILE)).toBe("");
 });
 
-test("Comments of a PEM file may be in any encoding", () => {
+test("Text that is not UTF-8, such as a comment in a PEM file, is accepted when the caller allows Latin-1", () => {
   expect(decodeText(Buffer.from("Autorit\xe9\r\n-----", "latin1"), FILE, "latin1")).toBe(
     "Autorité\n-----",
   );

@@ -57,43 +57,43 @@ test("Line endings are normalized and the byte order mark is removed", async () 
   expect(readTextFileSync(path, OPTIONS)).toBe("one\ntwo\n");
 });
 
-describe("A read error names the file, the reason and the fix", () => {
-  test("a missing file", async () => {
+describe("A read error names the file and the problem", () => {
+  test("for a missing file, and suggests a fix", async () => {
     const path = join(directory, "users.acl");
     expect(await refusal(path)).toContain(
       `${path} cannot be read: it does not exist; correct the path`,
     );
   });
 
-  test("a file that Notepad saved with an extra .txt extension", async () => {
+  test("for a file that Notepad saved with an extra .txt extension, and suggests a fix", async () => {
     const path = file("node.conf.txt", "").replace(/\.txt$/, "");
     expect(await refusal(path)).toContain(`${path}.txt is there: rename it`);
   });
 
-  test("a directory", async () => {
+  test("for a directory", async () => {
     expect(await refusal(directory)).toContain("it is a directory");
   });
 
-  test("a file that is larger than the limit", async () => {
+  test("for a file that is larger than the size limit", async () => {
     expect(await refusal(file("c", "x".repeat(101)))).toContain(
       "cannot be read: it has more than 100 bytes",
     );
   });
 
-  test("a pipe, unless the caller accepts pipes", async () => {
+  test("for a pipe, if the caller does not accept pipes", async () => {
     const pipe = join(directory, "pipe");
     execFileSync("mkfifo", [pipe]);
     expect(await refusal(pipe)).toContain("it is not a regular file");
   });
 
-  test("the error describes the file in the words that the caller passed", async () => {
+  test("using the description of the file that the caller passed", async () => {
     const path = join(directory, "none");
     const name = `tls-cert-file ${path}`;
     expect(await refusal(path, { ...OPTIONS, name })).toContain(`${name} cannot be read`);
   });
 });
 
-test("A pipe is read to its end, and no further than the limit", async () => {
+test("A pipe is read to its end, and is refused if it holds more than the size limit", async () => {
   const run = (count: number, bytesMax: number): string => {
     const script = `import { readFileBytesSync } from ${JSON.stringify(new URL("../../../src/platform/files/index.ts", import.meta.url))};
       try { console.log(readFileBytesSync("/dev/stdin", { bytesMax: ${bytesMax}, acceptsPipe: true }).bytes.length) }

@@ -42,7 +42,7 @@ describe("Replacing a file", () => {
     expect(readdirSync(directory)).toEqual(["acl.conf"]);
   });
 
-  test("(F50) overwrites an existing file, and drops its wider permissions", async () => {
+  test("(F50) overwrites an existing file, and restricts its permissions to the owner", async () => {
     const path = join(temporaryDirectory(), "acl.conf");
     writeFileSync(path, "something longer");
     chmodSync(path, 0o666);
@@ -58,7 +58,7 @@ describe("Replacing a file", () => {
     expect(statSync(directory).mode & 0o777).toBe(0o700);
   });
 
-  test("(F62) concurrent writers leave one complete file", async () => {
+  test("(F62) leaves one complete file when several writers run concurrently", async () => {
     const directory = temporaryDirectory();
     const path = join(directory, "acl.conf");
     const texts = Array.from({ length: 20 }, (_, index) => String(index).repeat(20_000));
@@ -91,7 +91,7 @@ describe("Replacing a file", () => {
     expect(readdirSync(directory)).toEqual(["acl.conf"]);
   });
 
-  test.skipIf(isRoot)("(F60) an unwritable directory gives a clear error", async () => {
+  test.skipIf(isRoot)("(F60) gives a clear error for an unwritable directory", async () => {
     const directory = temporaryDirectory();
     chmodSync(directory, 0o500);
     const path = join(directory, "acl.conf");
@@ -100,7 +100,7 @@ describe("Replacing a file", () => {
     );
   });
 
-  test("(F60) a read-only file system gives a clear error", ({ skip }) => {
+  test("(F60) gives a clear error on a read-only file system", ({ skip }) => {
     const directory = temporaryDirectory();
     const path = join(directory, "acl.conf");
     const script = `
@@ -112,7 +112,7 @@ describe("Replacing a file", () => {
     return undefined;
   });
 
-  test("(F60) a path under /proc or a device gives a clear error", async () => {
+  test("(F60) gives a clear error for a path under /proc or under a device", async () => {
     await expect(replaceFile("/proc/ferrite/acl.conf", Buffer.from("x"))).rejects.toMatchObject({
       code: "FILE_NOT_WRITTEN",
       message: expect.stringContaining("/proc/ferrite/acl.conf is not written: "),

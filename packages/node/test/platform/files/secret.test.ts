@@ -26,7 +26,7 @@ test("A secret may begin with the magic bytes of an archive or document", () => 
   }
 });
 
-describe("A file that holds no secret is refused", () => {
+describe("A file that does not hold exactly one line with a secret is refused", () => {
   test.each([
     ["an empty file", "", "is empty"],
     ["a line end only", "\r\n", "is empty"],

@@ -31,7 +31,7 @@ let writer: number;
 let output: LineOutput;
 let lostBefore: number;
 
-/** A real non-blocking pipe, like the stdout pipe of a Node.js process. */
+/** Creates a real non-blocking pipe, like the stdout pipe of a Node.js process. */
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "ferrite-line-output-"));
   const pipe = join(directory, "pipe");
@@ -145,7 +145,7 @@ describe("log lines to a file", () => {
   });
   afterEach(() => closeSync(descriptor));
 
-  it("are written intact and in order, by another thread because the disk may stall", async () => {
+  it("are written intact and in order", async () => {
     for (const line of lines) output.write(line);
     await output.flush(60_000);
     expect(readFileSync(file, "utf8")).toBe(lines.join(""));

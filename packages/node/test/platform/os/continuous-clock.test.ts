@@ -6,8 +6,8 @@ import {
 } from "../../../src/platform/os/continuous-clock.ts";
 
 /**
- * The largest error in measuring the first system suspension. It is two steps because both readings of the boot clock are rounded
- * down.
+ * The largest possible error in the measured length of a system suspension. It is two ticks of the boot clock, because the readings
+ * before and after the suspension are both rounded down.
  */
 const LOST_MS_MAX = 2 * BOOT_CLOCK_STEP_MS;
 const MINUTE_MS = 60_000;
@@ -49,7 +49,7 @@ describe("the continuous clock (monotonic time that includes system suspensions)
     expect(bootClockReads).toBe(0);
   });
 
-  it("counts each suspension at the next check, with a total error of at most two boot clock steps", () => {
+  it("adds each suspension at the next check, with a total error of at most two ticks of the boot clock", () => {
     for (let night = 1; night <= 5; night++) {
       sleptMs += MINUTE_MS;
       const missingMs = runningMs + sleptMs - clock.checkedMs();
@@ -77,8 +77,9 @@ describe("the continuous clock (monotonic time that includes system suspensions)
     expect(clock.checkedMs() - runningMs).toBeCloseTo(MINUTE_MS, -2);
   });
 
-  it("uses real clock sources that agree on the elapsed time", async () => {
-    // The process may stall between two readings, so the running clock is read before and after the others.
+  it("relies on system clocks that roughly agree on the elapsed time", async () => {
+    // The process may stall between two readings, so the monotonic clock is read both before and after the boot clock and the wall
+    // clock.
     const read = (): number[] => [
       machineTime.runningMs(),
       machineTime.sinceBootMs(),

@@ -8,7 +8,7 @@ const BUFFERS = 4096;
 const BUFFER_BYTES = 32 * 1024;
 
 it.runIf(header.glibcVersionRuntime !== undefined)(
-  "returns the memory pages of freed buffers to the operating system, even between live buffers",
+  "freeMemoryRelease returns the memory pages of freed buffers to the operating system, even if they lie between live buffers",
   () => {
     const buffers = Array.from({ length: BUFFERS }, (): Buffer | null =>
       Buffer.alloc(BUFFER_BYTES, 1),

@@ -8,7 +8,10 @@ import {
 
 const GARBAGE = GARBAGE_BYTES_MIN;
 
-/** Returns the zero-based intervals at whose end a collection begins. */
+/**
+ * Feeds IdleWatch one memory overhead sample per interval, and returns the indexes of the intervals after which it asks for a
+ * garbage collection.
+ */
 function collections(
   overheads: readonly number[],
   busyIntervals: readonly number[] = [],

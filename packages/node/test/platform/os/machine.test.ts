@@ -44,7 +44,8 @@ describe("A trial bind that checks whether a port is available", () => {
     }
   });
 
-  // Uses an address that no other process uses: a port that is free on ::1 may be in use on 127.0.0.1.
+  // Listens on OWN_ADDRESS, which no other process uses, instead of 127.0.0.1, where another process may hold a port that is free
+  // on ::1.
   it.each([OWN_ADDRESS, "::1"])("reports which address is already in use: %s", async (host) => {
     const port = await listening({ host });
     const problem = await listenProblem(wanted(port, OWN_ADDRESS, "::1"));

@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { OldestEntries } from "../../../src/platform/os/oldest-entries.ts";
 
-it("returns the first key of a map after any deletes, sets and clears", async () => {
+it("OldestEntries returns the first key of a map after any sequence of deletes, sets and clears", async () => {
   const step = fc.tuple(fc.constantFrom("set", "set", "delete", "evict", "clear"), fc.nat(12));
   await fc.assert(
     fc.property(fc.array(step, { minLength: 50 }), (steps) => {
@@ -18,7 +18,7 @@ it("returns the first key of a map after any deletes, sets and clears", async ()
   );
 });
 
-it("returns all keys in order across several prefetched batches", () => {
+it("OldestEntries returns all 3,000 keys of a map in insertion order as they are deleted one by one", () => {
   const keys = Array.from({ length: 3000 }, (_, key) => key);
   const map = new Map(keys.map((key) => [key, {}]));
   const oldest = new OldestEntries(map);

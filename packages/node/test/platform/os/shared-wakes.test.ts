@@ -2,7 +2,7 @@ import { describe, expect, it, vi } from "vitest";
 import { everyInterval, msToSharedWake } from "../../../src/platform/os/shared-wakes.ts";
 
 describe("periodic work", () => {
-  it("runs at multiples of its interval, whenever it was scheduled", () => {
+  it("runs at multiples of its interval, regardless of when it was scheduled", () => {
     expect(msToSharedWake(250, 1000)).toBe(250);
     expect(msToSharedWake(250, 1100)).toBe(150);
     expect(msToSharedWake(500, 1100)).toBe(400);

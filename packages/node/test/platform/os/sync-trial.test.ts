@@ -11,7 +11,7 @@ function temporaryDirectory(): string {
   return directory;
 }
 
-it("measures the disk's sync latency, and leaves no files", async () => {
+it("the sync measurement reports the disk's sync latency, and leaves no files behind", async () => {
   const directory = temporaryDirectory();
   const trial = await trySync(directory);
   expect(trial?.syncs).toBeGreaterThan(0);
@@ -25,7 +25,7 @@ it("the sync measurement gives up at its timeout, and fails if it cannot create 
   await expect(trySync("/proc/ferrite")).rejects.toMatchObject({ code: "ENOENT" });
 });
 
-it("the clock check measures wall clock steps, and ignores system suspensions and small delays between clock readings", () => {
+it("ClockSteps measures jumps of the wall clock, and ignores system suspensions and small delays between clock readings", () => {
   const time = { wall: 1_700_000_000_000, boot: 50_000 };
   const steps = new ClockSteps({ wallMs: () => time.wall, sinceBootMs: () => time.boot });
   const pass = (durationMs: number): void => {

@@ -19,7 +19,7 @@ async function failureOf(work: Promise<unknown>): Promise<CertificateError> {
 
 describe("Startup with invalid TLS files (S33)", () => {
   it.each(MATRIX)(
-    "fails with $what, and reports the cause",
+    "fails and reports the cause in this case: $what",
     async ({ code, expectedMessage, corrupt, files }) => {
       const world = new CredentialWorld();
       const given = files?.(world) ?? world.files;
@@ -50,7 +50,7 @@ describe("A reload of invalid TLS files (S33)", () => {
   const reloadable = MATRIX.filter(({ what }) => !what.startsWith("a file where a directory"));
 
   it.each(reloadable)(
-    "keeps the old certificate and key with $what, and reports the failure once",
+    "keeps the old certificate and key, and reports the failure once, in this case: $what",
     async (bad) => {
       const world = new CredentialWorld();
       const files = bad.files?.(world) ?? world.files;
@@ -75,7 +75,7 @@ describe("A reload of invalid TLS files (S33)", () => {
   );
 });
 
-/** Advances the clock past each retry pause as soon as it begins. */
+/** Waits for `work`, and advances the fake clock past each pause that a reload makes before it retries a possibly half-written file. */
 async function skipPauses<T>(world: CredentialWorld, work: Promise<T>): Promise<T> {
   let isDone = false;
   const done = work.finally(() => {

@@ -40,8 +40,8 @@ function client(issuer: Made, usages: readonly string[] | undefined = [CLIENT_AU
   return makeCertificate({ subject, issuer, ...(usages === undefined ? {} : { usages }) });
 }
 
-describe("A certificate chain", () => {
-  it("is valid if it leads to a trusted CA, directly or through intermediates in any order", () => {
+describe("Certificate chain verification", () => {
+  it("accepts a chain that leads to a trusted CA, directly or through intermediates in any order", () => {
     const middle = makeAuthority("Middle", { issuer: root });
     const low = makeAuthority("Low", { issuer: middle });
     expect(verify([client(root)])).toBeNull();
@@ -51,7 +51,7 @@ describe("A certificate chain", () => {
     expect(verify([leaf, middle, low, root])).toBeNull();
   });
 
-  it("may end at a trusted intermediate CA", () => {
+  it("accepts a chain that ends at a trusted intermediate CA", () => {
     const middle = makeAuthority("Middle", { issuer: root });
     const leaf = client(middle);
     expect(verify([leaf], [middle])).toBeNull();
@@ -62,7 +62,7 @@ describe("A certificate chain", () => {
     });
   });
 
-  it("continues to the root if both the root and an intermediate are trusted", () => {
+  it("also checks the root if both the root and an intermediate are trusted", () => {
     const old = makeAuthority("Old", { untilMs: Date.now() - 1000 });
     const middle = makeAuthority("Middle", { issuer: root });
     expect(verify([client(middle)], [root, middle])).toBeNull();
@@ -70,7 +70,7 @@ describe("A certificate chain", () => {
     expect(verify([client(below)], [old, below])).toMatchObject({ reason: "expired" });
   });
 
-  it("is completed from the cache if only its leaf is presented, as on a resumed session (S35)", () => {
+  it("completes a chain from cached intermediates if only the leaf is presented, as on a resumed session (S35)", () => {
     const cache = new ChainCache();
     const middle = makeAuthority("Middle", { issuer: root });
     const leaf = client(middle);
@@ -79,25 +79,25 @@ describe("A certificate chain", () => {
     expect(verify([leaf], [root], "client", cache)).toBeNull();
   });
 
-  it("is reported as missing if no certificate was presented", () => {
+  it("reports a missing certificate if none was presented", () => {
     expect(verify([])).toMatchObject({ reason: "missing" });
   });
 
-  it("is refused if no trusted CA signed it, even if its CA has the name of a trusted one", () => {
+  it("refuses a chain that no trusted CA signed, even if its CA has the same name as a trusted CA", () => {
     const impostor = makeAuthority("Root");
     expect(verify([client(impostor)])).toMatchObject({ reason: "untrusted" });
     expect(verify([client(impostor), impostor])).toMatchObject({ reason: "untrusted" });
     expect(verify([client(root)], [])).toMatchObject({ reason: "untrusted" });
   });
 
-  it("is refused if an issuer may not sign certificates", () => {
+  it("refuses a chain in which an issuer may not sign certificates", () => {
     const signer = client(root);
     expect(verify([client(signer), signer])).toMatchObject({ reason: "untrusted" });
     const marked = makeAuthority("No signing", { issuer: root, authority: { keyUsage: 0x02 } });
     expect(verify([client(marked), marked])).toMatchObject({ reason: "untrusted" });
   });
 
-  it("obeys a CA's path length constraint", () => {
+  it("enforces a CA's path length constraint", () => {
     const narrow = makeAuthority("Narrow", { authority: { pathLength: 0 } });
     const middle = makeAuthority("Middle", { issuer: narrow });
     expect(verify([client(narrow)], [narrow])).toBeNull();
@@ -113,7 +113,7 @@ describe("A certificate chain", () => {
     expect(verify([client(after), after], [before])).toBeNull();
   });
 
-  it("is refused if it is longer than CHAIN_LENGTH_MAX", () => {
+  it("refuses a chain that is longer than CHAIN_LENGTH_MAX", () => {
     const chain: Made[] = [];
     for (let count = 0; count < CHAIN_LENGTH_MAX; count++) {
       chain.unshift(makeAuthority(`Level ${count}`, { issuer: chain[0] ?? root }));
@@ -123,7 +123,7 @@ describe("A certificate chain", () => {
     expect(verify([client(chain[0] ?? root), ...chain])).toMatchObject({ reason: "untrusted" });
   });
 
-  it("is refused if any certificate is expired or not yet valid", () => {
+  it("refuses a chain in which any certificate is expired or not yet valid", () => {
     const past = Date.now() - 1000;
     const future = Date.now() + DAY_MS;
     expect(verify([makeNode("n", root, { untilMs: past })])).toMatchObject({ reason: "expired" });
@@ -136,14 +136,14 @@ describe("A certificate chain", () => {
     expect(verify([client(old)], [old])).toMatchObject({ reason: "expired" });
   });
 
-  it("uses a renewed CA certificate with the same key instead of an expired one", () => {
+  it("prefers a renewed CA certificate to an expired one with the same key", () => {
     const old = makeAuthority("Middle", { issuer: root, untilMs: Date.now() - 1000 });
     const renewed = makeAuthority("Middle", { issuer: root, keys: old.keys });
     expect(verify([client(old), old, renewed])).toBeNull();
     expect(verify([client(old), renewed, old])).toBeNull();
   });
 
-  it("obeys extended key usage: a client certificate is not valid for a server or a peer (S31)", () => {
+  it("enforces extended key usage: a client certificate is not valid for a server or a peer (S31)", () => {
     const one = client(root);
     expect(verify([one], [root], "client")).toBeNull();
     expect(verify([one], [root], "server")).toMatchObject({ reason: "wrongUse" });
@@ -152,25 +152,25 @@ describe("A certificate chain", () => {
     expect(verify([makeNode("n", root)], [root], "both")).toBeNull();
   });
 
-  it("without extended key usage is valid for clients and servers, as in OpenSSL, but not for peers (S31)", () => {
+  it("accepts a certificate without extended key usage for clients and servers, as OpenSSL does, but not for peers (S31)", () => {
     const open = makeCertificate({ issuer: root });
     expect(verify([open], [root], "client")).toBeNull();
     expect(verify([open], [root], "server")).toBeNull();
     expect(verify([open], [root], "both")).toMatchObject({ reason: "wrongUse" });
   });
 
-  it("ignores anyExtendedKeyUsage, as OpenSSL does", () => {
+  it("does not accept anyExtendedKeyUsage in place of client authentication, which matches OpenSSL", () => {
     expect(verify([client(root, ["2.5.29.37.0"])])).toMatchObject({ reason: "wrongUse" });
   });
 
-  it("obeys the extended key usage of its CAs", () => {
+  it("enforces the extended key usage of the CAs in the chain", () => {
     const servers = makeAuthority("Servers only", { issuer: root, usages: [SERVER_AUTH] });
     const leaf = makeNode("n", servers);
     expect(verify([leaf, servers], [root], "server")).toBeNull();
     expect(verify([leaf, servers], [root], "client")).toMatchObject({ reason: "wrongUse" });
   });
 
-  it("is reported as malformed if a certificate has a duplicate extension", () => {
+  it("reports a certificate with a duplicate extension as malformed", () => {
     const twice = makeCertificate({
       issuer: root,
       dnsNames: ["a"],
@@ -179,7 +179,7 @@ describe("A certificate chain", () => {
     expect(verify([twice])).toMatchObject({ reason: "malformed" });
   });
 
-  it("may have a leaf with an empty subject, as in SPIFFE, unless it is self-signed (S30)", () => {
+  it("accepts a leaf with an empty subject, as in SPIFFE, unless the leaf is self-signed or expired (S30)", () => {
     const nameless = makeCertificate({ subject: sequence(), issuer: root, usages: [CLIENT_AUTH] });
     expect(verify([nameless])).toBeNull();
     const alone = makeCertificate({ subject: sequence(), usages: [CLIENT_AUTH] });
@@ -188,7 +188,7 @@ describe("A certificate chain", () => {
     expect(verify([ended])).toMatchObject({ reason: "expired" });
   });
 
-  it("is refused, without throwing, if a CA's key cannot be parsed (S30)", () => {
+  it("refuses a chain, without throwing, if a CA's key cannot be parsed (S30)", () => {
     const middle = makeAuthority("Middle", { issuer: root });
     const curve = Buffer.from("06082a8648ce3d030107", "hex");
     const der = Buffer.from(middle.der);
@@ -199,7 +199,7 @@ describe("A certificate chain", () => {
     expect(verify([broken])).toMatchObject({ reason: "untrusted" });
   });
 
-  it("is refused if its issuers form a cycle", () => {
+  it("refuses a chain whose issuers form a cycle", () => {
     const a = makeAuthority("A");
     const b = makeAuthority("B", { issuer: a });
     const aAgain = makeAuthority("A", { issuer: b, keys: a.keys });

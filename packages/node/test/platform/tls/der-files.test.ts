@@ -3,7 +3,7 @@ import { derBlocks } from "../../../src/platform/tls/pem.ts";
 import { octets, sequence } from "./der-maker.ts";
 
 it.each(["", "\n", "\r\n", "\x1a"])(
-  "reads complete DER blocks that are followed by %j, whatever the last byte of a block is",
+  "derBlocks reads complete DER blocks that are followed by %j, regardless of a block's last byte",
   (trailer) => {
     for (let last = 0; last < 256; last++) {
       const block = sequence(octets(Buffer.of(last, last)));
@@ -14,7 +14,7 @@ it.each(["", "\n", "\r\n", "\x1a"])(
   },
 );
 
-it("rejects a file that is truncated, empty or has trailing data", () => {
+it("derBlocks rejects a file that is truncated, is empty or has trailing data", () => {
   const block = sequence(octets(Buffer.from("abc")));
   const followed = Buffer.concat([block, Buffer.from("\nx")]);
   for (const file of [block.subarray(0, -1), followed, Buffer.from("\n"), Buffer.alloc(0)]) {

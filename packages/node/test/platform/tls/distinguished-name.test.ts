@@ -53,7 +53,7 @@ const NAMES: readonly (readonly Buffer[])[] = [
     sequence(set(attribute(COMMON_NAME, printable("b")), attribute(ORGANIZATION, ia5("a")))),
   ],
   [parts([DOMAIN, ia5("example")], [DOMAIN, ia5("org")])],
-  // This value contains the separator that the normalized form of a name uses.
+  // This value contains the separator of the normalized form, so careless normalization would make it equal to the next name.
   [common(utf8('A",550403="B'))],
   [parts([COMMON_NAME, utf8("A")], [COMMON_NAME, utf8("B")])],
 ];
@@ -91,7 +91,7 @@ describe("Two distinguished names", () => {
     }
   });
 
-  it("make a certificate self-issued if its subject and issuer are equal", () => {
+  it("make a certificate self-issued if they are its subject and issuer and are equal after normalization", () => {
     const issuer = makeCertificate({ subject: common(printable("EXAMPLE  root")), keys });
     const renewed = makeCertificate({ subject: common(utf8("Example Root")), issuer });
     const other = makeCertificate({ subject: common(utf8("Example Root 2")), issuer });

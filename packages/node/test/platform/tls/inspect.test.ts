@@ -6,7 +6,7 @@ import { CredentialWorld, NODE_NAME } from "./credential-world.ts";
 const nowMs = Date.now();
 
 describe("Inspecting a set of TLS files", () => {
-  it("describes valid files", async () => {
+  it("describes the certificate chain, the CAs and the revocation lists if the files are valid", async () => {
     const world = new CredentialWorld();
     const crlFile = world.write("list.crl", makeList(world.authority, { revoked: [1n, 2n] }));
     const files = { ...world.files, crlFile };

@@ -16,11 +16,11 @@ const PASSPHRASE = "pässword with spaces ";
 
 describe("A private key", () => {
   const forms: readonly (readonly [string, () => Keys, "pkcs1" | "pkcs8" | "sec1"])[] = [
-    ["of ECDSA in PKCS #8", ecKeys, "pkcs8"],
-    ["of ECDSA in SEC 1", ecKeys, "sec1"],
-    ["of RSA in PKCS #1", () => rsaKeys(2048), "pkcs1"],
-    ["of RSA in PKCS #8", () => rsaKeys(2048), "pkcs8"],
-    ["of Ed25519 in PKCS #8", edKeys, "pkcs8"],
+    ["for ECDSA in PKCS #8", ecKeys, "pkcs8"],
+    ["for ECDSA in SEC 1", ecKeys, "sec1"],
+    ["for RSA in PKCS #1", () => rsaKeys(2048), "pkcs1"],
+    ["for RSA in PKCS #8", () => rsaKeys(2048), "pkcs8"],
+    ["for Ed25519 in PKCS #8", edKeys, "pkcs8"],
   ];
 
   it.each(forms)("%s is accepted", async (_what, make, type) => {
@@ -121,7 +121,7 @@ describe("CA certificates", () => {
     await expect(world.open("peers", { files })).rejects.toThrow(/authorities\/bad.pem/);
   });
 
-  it("are refused if their directory is missing, is empty, is too large or is not a directory", async () => {
+  it("are refused if the CA directory is missing, is empty, has too many files or is not a directory", async () => {
     const world = new CredentialWorld();
     const files = { ...world.files, caDirectory: world.path("authorities") };
     await expect(world.open("peers", { files })).rejects.toMatchObject({ code: "missingFile" });

@@ -20,7 +20,7 @@ const COUNT = 20_000;
 const REASON = reasonCode(4);
 const LAST = FIRST_OF_MANY + BigInt(COUNT - 1);
 
-/** A node whose revocation list is large enough to be parsed in a worker thread. */
+/** A test environment for TLS credentials whose revocation list is large enough to be parsed in a worker thread. */
 class ListedWorld extends CredentialWorld {
   readonly withList: CredentialWorld["files"] = { ...this.files, crlFile: this.path("list.crl") };
 
@@ -30,7 +30,7 @@ class ListedWorld extends CredentialWorld {
     this.write("list.crl", list);
   }
 
-  /** Opens the credentials with a list that is small enough to be parsed inline. */
+  /** Opens the credentials with a revocation list that is small enough to be parsed on the main thread. */
   async openWithSmall(options: ListOptions = {}): ReturnType<CredentialWorld["open"]> {
     this.write("list.crl", makeList(this.authority, { ...options, number: 1 }));
     return await this.open("peers", { files: this.withList });
@@ -39,7 +39,7 @@ class ListedWorld extends CredentialWorld {
 
 const cpuMs = ({ user, system }: NodeJS.CpuUsage): number => (user + system) / 1000;
 
-describe("A revocation list of many certificates with reasons (S35)", () => {
+describe("A large revocation list whose entries have reason codes (S35)", () => {
   it("is parsed off the event loop", async () => {
     const world = new ListedWorld();
     const credentials = await world.openWithSmall();
@@ -51,7 +51,7 @@ describe("A revocation list of many certificates with reasons (S35)", () => {
     expect(share).toBeLessThan(0.6);
   });
 
-  it("keeps rejecting revoked certificates while the list that replaces it is being parsed", async () => {
+  it("leaves the previous list in force while it is being parsed, so that revoked certificates are still rejected", async () => {
     const world = new ListedWorld();
     const revoked = makeNode("revoked", world.authority, { serial: LAST });
     const next = makeNode("next", world.authority, { serial: LAST + 1n });

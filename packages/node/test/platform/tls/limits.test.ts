@@ -75,13 +75,14 @@ describe("The limits on TLS files", () => {
       return names === "all" ? -1 : (names?.size ?? 0);
     };
     expect(namesFor(LINKS_MAX)).toBe(LINKS_MAX + 1);
-    // The link beyond the limit is not followed.
+    // The chain is one symlink longer than LINKS_MAX. The last symlink is not followed, so the number of watched names does not
+    // grow.
     expect(namesFor(LINKS_MAX + 1)).toBe(LINKS_MAX + 1);
   });
 });
 
 describe("The limits on presented chains", () => {
-  it("ignore certificates beyond PRESENTED_MAX", () => {
+  it("cause certificates after the first PRESENTED_MAX to be ignored", () => {
     const middle = makeAuthority("Middle", { issuer: root });
     const leaf = makeNode("leaf", middle);
     const noise = Array.from({ length: PRESENTED_MAX }, () => leaf);
@@ -104,7 +105,7 @@ describe("The limits on presented chains", () => {
     expect(CHAIN_STEPS_MAX).toBeLessThan(1000);
   });
 
-  it("evict the least recently used intermediate from the cache", () => {
+  it("include a cache size, beyond which the oldest cached intermediate is evicted", () => {
     const cache = new ChainCache();
     const certificate = (fingerprint256: string, { der }: Made): X509Certificate =>
       ({ fingerprint256, raw: der }) as X509Certificate;

@@ -1,4 +1,4 @@
-/** Name constraints give the same results as `openssl verify`. */
+/** Checks that Ferrite enforces X.509 name constraints with the same results as `openssl verify`. */
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -121,7 +121,7 @@ const CASES: readonly (readonly [string, Buffer, readonly Leaf[]])[] = [
 ];
 
 describe("A CA with name constraints", () => {
-  it.each(CASES)("%s: agrees with OpenSSL", (_what, value, leaves) => {
+  it.each(CASES)("allows the same certificates as in OpenSSL: %s", (_what, value, leaves) => {
     const root = makeAuthority("Root");
     const middle = makeAuthority("Middle", {
       issuer: root,

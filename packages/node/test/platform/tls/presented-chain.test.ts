@@ -93,8 +93,8 @@ describe("The chain that a client presented", () => {
 
   it("does not leak memory after the connection closes", async () => {
     const [count, certificateBytes] = [100, 80_000];
-    // A leaked certificate always takes six times its size in memory. The measurement is retried because a process sometimes grows
-    // that much without a leak.
+    // A leak would cost six times the certificate's size per handshake, so the limit is set at twice that size. The measurement is
+    // retried because a process sometimes grows beyond the limit without a leak.
     const limitBytes = count * certificateBytes * 2;
     const grownBytes: number[] = [];
     while (grownBytes.length < 4 && !grownBytes.some((bytes) => bytes < limitBytes)) {
@@ -111,8 +111,8 @@ function evaluate(socket: TLSSocket, credentials: LiveCredentials): VerifiedChai
 }
 
 /**
- * Returns the server-side sockets of connections whose client presented the certificate `client` and the CA certificates in
- * `above`.
+ * Opens `count` connections that present the certificate `client` and the CA certificates in `above`, and returns the server-side
+ * sockets.
  */
 async function acceptedSockets(
   credentials: LiveCredentials,
@@ -152,7 +152,7 @@ interface Dial {
   readonly session?: Buffer;
 }
 
-/** Stays connected until the test ends. Returns the session ticket, or null for a resumed session. */
+/** Opens a TLS connection that stays open until the test ends. Returns the session ticket, or null for a resumed session. */
 async function handshake({ version, ...options }: Dial): Promise<Buffer | null> {
   const socket = connect({
     ...options,

@@ -1,4 +1,7 @@
-/** Revocation lists from other tools, verified by Ferrite and by `openssl verify -crl_check`. */
+/**
+ * Checks that Ferrite and `openssl verify -crl_check` reach the same verdict on revocation lists in the forms that other tools
+ * write.
+ */
 import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import { CertificateError } from "../../../src/platform/tls/errors.ts";
@@ -44,7 +47,10 @@ function withEntry(extensions: Buffer): string {
   return makeList(root, { revoked: [{ serial: leaf.serial, extensions }] });
 }
 
-/** Returns the verdict of a node that has only this list and that refuses certificates without a usable list (tls-crl-stale). */
+/**
+ * Returns the verdict on `leaf` of a node that has only this revocation list and that refuses certificates without a usable list
+ * (tls-crl-stale refuse).
+ */
 async function verdict(list: string | Buffer): Promise<ListVerdict> {
   const world = new CredentialWorld(root);
   const files = { ...world.files, crlFile: world.write("ca.crl", list) };
@@ -64,7 +70,7 @@ const CASES: readonly (readonly [string, ListVerdict, string])[] = [
   ["with the CA's exact name", "revoked", makeList(root, { revoked: [leaf.serial] })],
   ["that does not name the certificate", "good", makeList(root, { revoked: [1n] })],
   [
-    "with the name in another string type, as Go writes it",
+    "with the issuer name in another string type, as Go writes it,",
     "revoked",
     makeList(root, {
       revoked: [leaf.serial],
@@ -72,7 +78,7 @@ const CASES: readonly (readonly [string, ListVerdict, string])[] = [
     }),
   ],
   [
-    "with the name in other case and with other spaces",
+    "with different case and spacing in the issuer name",
     "revoked",
     makeList(root, {
       revoked: [leaf.serial],
@@ -87,7 +93,7 @@ const CASES: readonly (readonly [string, ListVerdict, string])[] = [
       issuerName: nameWith(printable, "Example Org", "ExampleRoot"),
     }),
   ],
-  ["with a reason", "revoked", withEntry(reasonCode(1))],
+  ["with a revocation reason", "revoked", withEntry(reasonCode(1))],
   ["with the reason removeFromCRL", "good", withEntry(reasonCode(8))],
   [
     "with an unknown critical extension in an entry",
@@ -97,13 +103,16 @@ const CASES: readonly (readonly [string, ListVerdict, string])[] = [
   ["with two reasons", "revoked", withEntry(Buffer.concat([reasonCode(1), reasonCode(8)]))],
 ];
 
-/** A delta list that is not marked critical. OpenSSL releases differ in whether they treat it as a full list. */
+/** A delta CRL whose delta indicator is not marked critical. OpenSSL releases differ in whether they treat it as a full list. */
 const UNMARKED_CHANGES = makeList(root, {
   number: 2,
   extensions: [extension("2.5.29.27", integer(1))],
 });
 
-/** Indirect lists. OpenSSL accepts them, and ignores entries that belong to another CA. */
+/**
+ * Indirect CRLs, which list certificates of other CAs. OpenSSL accepts them and ignores those entries, whereas Ferrite refuses
+ * them.
+ */
 const INDIRECT: readonly (readonly [string, string])[] = [true, false].map((isCritical) => {
   const issuer = sequence(der(0xa4, nameOf("Other")));
   return [`${isCritical}`, withEntry(extension("2.5.29.29", issuer, isCritical))];
@@ -120,18 +129,18 @@ const NUMBERS: readonly bigint[] = [
 ];
 
 describe("A revocation list from another tool (S35)", () => {
-  it.each(CASES)("%s: Ferrite's verdict is %s", async (_name, expected, list) => {
+  it.each(CASES)("%s gives the verdict '%s' in Ferrite", async (_name, expected, list) => {
     expect(await verdict(list)).toBe(expected);
   });
 
   it.skipIf(!hasOpenssl).each(CASES)(
-    "%s: the verdict of OpenSSL is also %s",
+    "%s gives the verdict '%s' in OpenSSL too",
     (_name, expected, list) => {
       expect(opensslVerdict(root, leaf, list)).toBe(expected);
     },
   );
 
-  it("is refused if it is a delta list, even if that is not marked critical", async () => {
+  it("is refused if it is a delta CRL, even if its delta indicator is not marked critical", async () => {
     expect(await verdict(UNMARKED_CHANGES)).toBe("refused");
   });
 
@@ -139,14 +148,19 @@ describe("A revocation list from another tool (S35)", () => {
     expect(await verdict(list)).toBe("refused");
   });
 
-  it.each(NUMBERS)("reports its CRL number of up to twenty bytes: %s", async (number) => {
-    const list = makeList(root, { number, nextUpdateMs: Date.now() - 1000 });
-    const world = new CredentialWorld(root);
-    await world.open("peers", { files: { ...world.files, crlFile: world.write("ca.crl", list) } });
-    const reported = world.eventsOf("expired").map(({ ending }) => ending.name);
-    expect(reported).toEqual([`revocation list number ${number}`]);
-    if (hasOpenssl) expect(opensslListNumber(list)).toBe(number);
-  });
+  it.each(NUMBERS)(
+    "is reported on expiry with its CRL number, which may have up to twenty bytes: %s",
+    async (number) => {
+      const list = makeList(root, { number, nextUpdateMs: Date.now() - 1000 });
+      const world = new CredentialWorld(root);
+      await world.open("peers", {
+        files: { ...world.files, crlFile: world.write("ca.crl", list) },
+      });
+      const reported = world.eventsOf("expired").map(({ ending }) => ending.name);
+      expect(reported).toEqual([`revocation list number ${number}`]);
+      if (hasOpenssl) expect(opensslListNumber(list)).toBe(number);
+    },
+  );
 
   it("supersedes a list of the same date if its CRL number is higher, even for numbers beyond 64 bits", async () => {
     const thisUpdateMs = Date.now() - DAY_MS;

@@ -66,7 +66,7 @@ describe("A revocation list (S35)", () => {
     expect(check(list, [good])).toBeNull();
   });
 
-  it("is read from PEM and DER, several per file, with serial numbers of any length", () => {
+  it("is read from PEM or DER, may share its file with other lists, and may hold short and long serial numbers", () => {
     const bad = makeNode("bad", root, { serial: 0xff00112233445566778899aabbccddeen });
     const small = makeNode("small", root, { serial: 5n });
     const options = { revoked: [bad.serial, small.serial] };
@@ -107,7 +107,7 @@ describe("A revocation list (S35)", () => {
     expect(check(otherKind, [leaf])).toBeNull();
   });
 
-  it("has its signature verified for every type of CA key", () => {
+  it("has its signature verified for ECDSA, RSA and Ed25519 CA keys", () => {
     for (const keys of [ecKeys(), rsaKeys(2048), edKeys()]) {
       const authority = makeAuthority("Any", { keys });
       const leaf = makeNode("leaf", authority);
@@ -152,7 +152,7 @@ describe("A revocation list (S35)", () => {
     expect(check(open, [good], "refuse")).toBeNull();
   });
 
-  it("that is missing for a CA rejects that CA's certificates only with tls-crl-stale refuse", () => {
+  it("is required for every CA only if tls-crl-stale is set to refuse", () => {
     const other = makeAuthority("Other");
     const leaf = makeNode("leaf", other);
     const authorities = [root, other];
@@ -162,7 +162,7 @@ describe("A revocation list (S35)", () => {
     });
   });
 
-  it("reinstates a certificate with the reason removeFromCRL", () => {
+  it("does not revoke a certificate that it lists with the reason removeFromCRL", () => {
     const leaf = makeNode("leaf", root);
     const withReason = (code: number): string =>
       makeList(root, { revoked: [{ serial: leaf.serial, extensions: reasonCode(code) }] });

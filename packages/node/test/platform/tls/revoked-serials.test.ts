@@ -19,8 +19,8 @@ function numbers(name: string): readonly Buffer[] {
   });
 }
 
-describe("The serial numbers of a revocation list", () => {
-  it("are exactly those of its entries", () => {
+describe("The revoked serial numbers that are parsed from a revocation list", () => {
+  it("are exactly the serial numbers in the list's entries", () => {
     const revoked = numbers("revoked");
     const known = new Set(revoked.map(serialText));
     const serials = readRevokedSerials(Buffer.concat(revoked.map((each) => entry(each))));
@@ -39,7 +39,7 @@ describe("The serial numbers of a revocation list", () => {
     ]);
   });
 
-  it("are all refused if one entry is malformed or too long", () => {
+  it("cannot be parsed at all if one entry is malformed or has an overlong serial number", () => {
     const good = entry(Buffer.from([1]), sequence(reasonCode(1)));
     for (const bad of [
       good.subarray(0, -1),

@@ -42,7 +42,7 @@ describe("a pattern of peer-allowed-san", () => {
     ["spiffe://example.org/ferrite/*", dns("spiffe://example.org/ferrite/a"), false],
     ["spiffe://*.org/{name}", uri("spiffe://example.org/node-1"), true],
     ["spiffe://*.org/{name}", uri("spiffe://example.org/node-2"), false],
-  ])("matching %s against the name %o returns %s", (pattern, name, expected) => {
+  ])("such as %s is matched against the name %o with the result %s", (pattern, name, expected) => {
     expect(matches(pattern, name)).toBe(expected);
   });
 
@@ -58,7 +58,7 @@ describe("a pattern of peer-allowed-san", () => {
     expect(matches("{name}.ferrite.local", dns("{name}.ferrite.local"), "$&")).toBe(false);
   });
 
-  it("does not match a label with a separator or special character", async () => {
+  it("does not let its wildcard match a DNS label that contains a separator or special character", async () => {
     await fc.assert(
       fc.property(
         fc.string(),
@@ -77,8 +77,8 @@ describe("a pattern of peer-allowed-san", () => {
   });
 });
 
-describe("the canonical form of a name", () => {
-  it("lowercases only the case-insensitive parts", () => {
+describe("the canonical form of a subject alternative name", () => {
+  it("is in lower case, except for the path of a URI", () => {
     expect(canonicalName(dns("A.B"))).toBe("dns:a.b");
     expect(canonicalName(uri("SPIFFE://A.b/C"))).toBe("uri:spiffe://a.b/C");
     expect(canonicalName(uri("spiffe://a.b"))).toBe("uri:spiffe://a.b");

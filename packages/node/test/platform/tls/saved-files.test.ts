@@ -23,14 +23,17 @@ const FORMS: readonly (readonly [string, Rewrite])[] = [
   ["with a byte order mark", (pem) => `\ufeff${pem}`],
   ["with Windows line ends", (pem) => pem.replaceAll("\n", "\r\n")],
   ["with the line ends of old Macs", (pem) => pem.replaceAll("\n", "\r")],
-  ["in UTF-16, as > of PowerShell writes it", (pem) => utf16(pem.replaceAll("\n", "\r\n"))],
+  [
+    "in UTF-16, as PowerShell redirection writes them",
+    (pem) => utf16(pem.replaceAll("\n", "\r\n")),
+  ],
   ["in UTF-16BE", (pem) => utf16(pem).swap16()],
   ["after text that begins with 0", (pem) => `0 s:CN = node1\n   i:CN = ca\n${pem}`],
   ["after text in Windows-1252", (pem) => Buffer.from(`Autorit\xe9 de test\n${pem}`, "latin1")],
   ["with trailing text", (pem) => `${pem}\nBag Attributes\n    friendlyName: node1\n`],
   ["with trailing whitespace", (pem) => pem.replaceAll("\n", "  \t\n")],
   ["indented, as in YAML", (pem) => `tls.crt: |\n${pem.replaceAll(/^/gm, "    ")}`],
-  ["on one line, as an unquoted variable gives it", (pem) => pem.replaceAll("\n", " ")],
+  ["on one line, as an unquoted shell variable expands", (pem) => pem.replaceAll("\n", " ")],
   [String.raw`with \n written out, as env files have it`, (pem) => JSON.stringify(pem)],
   [String.raw`with \r\n written out`, (pem) => JSON.stringify(pem.replaceAll("\n", "\r\n"))],
 ];
@@ -72,7 +75,7 @@ describe("Certificates, keys, CAs and revocation lists are accepted", () => {
     await expect(world.open()).resolves.toBeDefined();
   });
 
-  it("with the certificate's key among others in its file", async () => {
+  it("if the key file holds other keys besides the certificate's key", async () => {
     const world = new CredentialWorld();
     const made = makeNode(NODE_NAME, world.authority);
     const other = edKeys().privateKey.export({ type: "pkcs8", format: "pem" });
@@ -101,7 +104,7 @@ describe("A certificate in OpenSSL's TRUSTED CERTIFICATE format", () => {
     expect(world.alarms).toHaveLength(1);
   });
 
-  it("is refused if it has trust or reject settings, and the error names it", async () => {
+  it("is refused if it has trust or reject settings, and the error says which certificate it is", async () => {
     const world = new CredentialWorld();
     const serverAuth = identifier("1.3.6.1.5.5.7.3.1");
     for (const settings of [aux(sequence(serverAuth)), aux(der(0xa0, serverAuth), alias)]) {
@@ -114,7 +117,7 @@ describe("A certificate in OpenSSL's TRUSTED CERTIFICATE format", () => {
   });
 });
 
-describe("A file of the wrong type causes an error that names its type and the command that converts it", () => {
+describe("A TLS file of the wrong type causes an error that explains the mistake", () => {
   const pkcs7 = sequence(identifier("1.2.840.113549.1.7.2"), der(0xa0, sequence()));
   const padding = octets(Buffer.alloc(300));
   const pkcs12 = sequence(integer(3), sequence(identifier("1.2.840.113549.1.7.1"), padding));
@@ -132,7 +135,12 @@ describe("A file of the wrong type causes an error that names its type and the c
     ["PKCS#7", "node.crt", block("PKCS7", pkcs7), /pkcs7\): .*openssl pkcs7 -in .* -print_certs/],
     ["PKCS#7 in DER", "node.crt", pkcs7, /pkcs7\): .*openssl pkcs7 -inform der -in/],
     ["a Java key store", "node.crt", jks, /Java key store .*keytool -importkeystore/],
-    ["a request", "node.crt", block("CERTIFICATE REQUEST", request), /request\): .* the CA issued/],
+    [
+      "a certificate signing request",
+      "node.crt",
+      block("CERTIFICATE REQUEST", request),
+      /request\): .* the CA issued/,
+    ],
     [
       "a certificate signing request in DER",
       "node.crt",
@@ -155,7 +163,7 @@ describe("A file of the wrong type causes an error that names its type and the c
     ["text", "node.crt", "see the wiki\n", /holds no certificate in PEM form/],
     ["truncated DER", "node.crt", Buffer.from("3082012030820100a003", "hex"), /truncated/],
     [
-      "dashes of a word processor",
+      "PEM whose dashes a word processor has replaced",
       "node.crt",
       makeAuthority("x").pem.replaceAll("--", "\u2013"),
       /truncated or corrupt/,
@@ -211,11 +219,11 @@ describe("A passphrase", () => {
   });
 });
 
-describe("A chain without its intermediate certificate", () => {
+describe("A certificate file that lacks the intermediate CA", () => {
   const root = makeAuthority("Root");
   const middle = makeAuthority("Middle", { issuer: root });
 
-  it("causes a warning on load that names the missing CA", async () => {
+  it("causes a warning that names the missing CA when it is loaded for client connections", async () => {
     const world = new CredentialWorld();
     world.write("ca.crt", root.pem);
     world.writePair(makeNode(NODE_NAME, middle));
@@ -229,14 +237,14 @@ describe("A chain without its intermediate certificate", () => {
     expect(world.alarms).toHaveLength(1);
   });
 
-  it("is complete if the intermediate is in the CA file, because OpenSSL adds it", async () => {
+  it("causes no warning if the intermediate is in the CA file, because OpenSSL then adds it to the chain", async () => {
     const world = new CredentialWorld();
     world.write("ca.crt", root.pem + middle.pem);
     world.writePair(makeNode(NODE_NAME, middle));
     expect((await world.open("clients")).health().warnings).toEqual([]);
   });
 
-  it("is refused for peers, and the error names the missing CA", async () => {
+  it("is refused for peer connections, and the error names the missing CA", async () => {
     const world = new CredentialWorld();
     world.write("ca.crt", root.pem);
     world.writePair(makeNode(NODE_NAME, middle));

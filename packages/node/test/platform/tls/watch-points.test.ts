@@ -42,7 +42,7 @@ function kubernetesSecret(files: Readonly<Record<string, string>>, generation: s
 }
 
 describe("The directory entries that are watched for changes to a path", () => {
-  it("are in its nearest existing directory, even if the file does not exist yet", () => {
+  it("are in the path's nearest existing directory, even if the file does not exist yet", () => {
     writeFileSync(join(root, "a.crt"), "");
     expect(pointsOf(join(root, "a.crt"), join(root, "b.key"))).toEqual({ "": ["a.crt", "b.key"] });
     expect(pointsOf(join(root, "later", "a.crt"))).toEqual({ "": ["later"] });
@@ -63,7 +63,7 @@ describe("The directory entries that are watched for changes to a path", () => {
     expect(pointsOf(`${join(root, "link")}/`)).toEqual({ "": ["link", "real"], "/real": "all" });
   });
 
-  it("are finite for a symlink cycle", () => {
+  it("include each link of a symlink cycle once", () => {
     symlinkSync("b", join(root, "a"));
     symlinkSync("a", join(root, "b"));
     expect(pointsOf(join(root, "a"))).toEqual({ "": ["a", "b"] });
@@ -71,7 +71,7 @@ describe("The directory entries that are watched for changes to a path", () => {
 });
 
 describe("A secret that Kubernetes replaces (S33)", () => {
-  it("is reloaded as soon as its symlink is swapped, certificate and key together", async () => {
+  it("has its certificate and key reloaded together as soon as its symlink is swapped", async () => {
     const world = new CredentialWorld();
     const first = makeNode(NODE_NAME, world.authority);
     const second = makeNode(NODE_NAME, world.authority);

@@ -25,13 +25,13 @@ function nextChange(credentials: WatchedCredentials): Promise<CredentialChange> 
   });
 }
 
-/** A new certificate and key, which tests write one after the other, as Vault's agent does. */
+/** Creates a new certificate and key for the node, for use in a rotation. */
 function rotated(world: CredentialWorld): Made {
   return makeNode(NODE_NAME, world.authority);
 }
 
 describe("Certificates that change while the node runs (S33)", () => {
-  it("are reloaded once after file change notifications, and listeners are notified", async () => {
+  it("are reloaded only once after several file change notifications, and listeners are notified", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     const made = rotated(world);
@@ -195,7 +195,7 @@ describe("CONFIG SET of TLS files", () => {
     expect(await credentials.reload("signal")).toMatchObject({ result: "refused" });
   });
 
-  it("starts using the new files as soon as they are validated", async () => {
+  it("switches to the new files after they have been validated", async () => {
     const world = new CredentialWorld();
     const credentials = await world.open();
     const made = rotated(world);
@@ -240,7 +240,8 @@ describe("Expiring certificates", () => {
     world.writePair(
       makeNode(NODE_NAME, world.authority, {
         fromMs: LAST_YEAR_MS,
-        // The certificate expires between two checks, because a check with exactly 30 days left would report 30 days.
+        // The extra two seconds keep the expiry from coinciding with a periodic check. A check with exactly 30 days left would
+        // report 30 days instead of 29.
         untilMs: world.clock.nowMs() + 40 * DAY_MS + 2000,
       }),
     );
@@ -281,12 +282,13 @@ describe("Expiring certificates", () => {
     expect(world.eventsOf("expiring").map(({ daysLeft }) => daysLeft)).toEqual([4, 19]);
   });
 
-  it("are not reported before their automatic renewal is due, if they are short-lived", async () => {
+  it("are not reported while an automatic renewal can still be expected, if they are short-lived", async () => {
     const world = new CredentialWorld();
     const [fromMs, untilMs] = [Date.now() - DAY_MS, Date.now() + 2 * DAY_MS];
     world.writePair(makeNode(NODE_NAME, world.authority, { fromMs, untilMs }));
     const credentials = await world.open();
-    // Vault's agent renews when about a tenth of the lifetime is left.
+    // Vault's agent renews a certificate when about a tenth of its lifetime is left, so a warning before then would be a false
+    // alarm.
     world.clock.advance(1.8 * DAY_MS);
     expect(world.events).toEqual([]);
     expect(credentials.health().endsSoon).toBe(false);
@@ -295,7 +297,7 @@ describe("Expiring certificates", () => {
     expect(credentials.health().endsSoon).toBe(true);
   });
 
-  it("are reported for CA certificates too", async () => {
+  it("are reported even if they are CA certificates", async () => {
     const world = new CredentialWorld();
     const ending = makeAuthority("Ending", {
       fromMs: LAST_YEAR_MS,
@@ -309,7 +311,7 @@ describe("Expiring certificates", () => {
     expect(credentials.health().authoritiesUntilMs).toHaveLength(2);
   });
 
-  it("are reported only when they expire if no warning thresholds are set", async () => {
+  it("cause no further advance warning once the warning thresholds are removed, but are still reported when they expire", async () => {
     const world = new CredentialWorld();
     const untilMs = Date.now() + DAY_MS;
     world.writePair(makeNode(NODE_NAME, world.authority, { fromMs: LAST_YEAR_MS, untilMs }));

@@ -12,7 +12,7 @@ import { SlowLoop } from "../../platform/os/counted-loops.ts";
 import { until } from "../../server/redis/support/until.ts";
 import { blob, SearchedDocuments } from "./searched-documents.ts";
 
-/** Returns a KeyFollower that has begun to scan keys whose values are on disk, one key per step. */
+/** Moves `count` values to disk and starts a KeyFollower, which feeds keys to an index. Its scan visits one key per step. */
 function following(count: number, valueBytes = 300) {
   const test: TestTier = new TestTier(() => node.machine);
   const node: ColdMachine = new ColdMachine(test.tier);
@@ -57,7 +57,7 @@ describe("an index over documents on disk", () => {
     expect(keys.filter((key) => test.tiering.lackingBytes(key) === 0)).toEqual([]);
   });
 
-  it("reports that it is behind while a value is unreadable, and retries the value after RETRY_MS", async () => {
+  it("reports that it is not up to date while a value is unreadable, and retries that value after RETRY_MS", async () => {
     const { test, follower, loop, read, load } = following(2);
     const file = test.store.files.get(1)!;
     test.store.files.delete(1);
@@ -104,7 +104,7 @@ describe("a search of documents on disk", () => {
     },
   );
 
-  /** A search may keep (pin) about 10 of these 100 documents in memory at a time. */
+  /** Creates 100 documents of 2 KB. After `moveToDisk()`, a search may keep only about 10 of them in memory at a time. */
   async function withLargeDocuments() {
     const node = new SearchedDocuments();
     const { keyspace, segments } = node.evaluator;
@@ -120,7 +120,7 @@ describe("a search of documents on disk", () => {
     return { node, segments, moveToDisk };
   }
 
-  it("aggregates more documents than it may keep in memory without blocking reads, and uses the same work budget as in memory", async () => {
+  it("needs no blocking reads to aggregate more documents than it may keep in memory, and costs the same work as an in-memory search", async () => {
     const { node, segments, moveToDisk } = await withLargeDocuments();
     const words =
       "FT.AGGREGATE i * LOAD 3 $.kind AS k GROUPBY 1 @k REDUCE SUM 1 @n AS sum SORTBY 1 @k";

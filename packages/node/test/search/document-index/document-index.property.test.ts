@@ -1,4 +1,4 @@
-/** Random writes and queries, compared with a model that tests every document. */
+/** Runs random writes and queries, and compares the results with a model that checks every document against the query. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";

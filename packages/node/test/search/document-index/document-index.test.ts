@@ -34,7 +34,7 @@ describe("An index that is being built", () => {
     expect(await search).toMatch(/^-TRYAGAIN this node is still building the index \(\d+% done\)/);
   });
 
-  it("returns TRYAGAIN to a search that cannot wait, unless the database is small enough to index at once", () => {
+  it("returns TRYAGAIN to a search that cannot wait, unless few enough keys are left to index them immediately", () => {
     const node = indexed("SCHEMA n NUMERIC", { inlineBuildKeysMax: 500 });
     fill(node, 501);
     expect(node.ask("FT.SEARCH i * LIMIT 0 0")).toMatch(/^-TRYAGAIN/);
@@ -81,7 +81,7 @@ describe("FT.INFO", () => {
     expect(await infoOf(node, "num_docs")).toBe(3000);
   });
 
-  it("reports a new index as still indexing only after a long wait, and never reports a rebuild as indexing", async () => {
+  it("reports a new index as still indexing when its wait times out, but returns TRYAGAIN during a rebuild after FT.ALTER", async () => {
     const loop = new SlowLoop();
     const node = new SearchedDocuments({ inlineBuildKeysMax: 500 }, loop);
     onTestFinished(() => node.indexes.close());
@@ -98,7 +98,7 @@ describe("FT.INFO", () => {
     expect(await late).toMatch(/^-TRYAGAIN/);
   });
 
-  it("waits for an index that already existed when the node started, and never reports too few documents", async () => {
+  it("returns TRYAGAIN instead of too low a document count while an index that existed at startup is being rebuilt", async () => {
     const loop = new SlowLoop();
     const node = indexed("SCHEMA n NUMERIC", {}, loop);
     fill(node, 11_000);
@@ -160,14 +160,14 @@ describe("A search", () => {
     }
   });
 
-  it("finds a term by its suffix after many postings were added for other terms", async () => {
+  it("finds tags by their suffix in an index of 300 documents with three distinct tags", async () => {
     const node = indexed("SCHEMA t TAG");
     for (let n = 0; n < 300; n++) node.ask(`HSET d:${n} t ${["ant", "bee", "cat"][n % 3]}`);
     expect(await node.keys("@t:{*ee}", "LIMIT", "0", "0")).toEqual([100]);
     expect(await node.keys("@t:{*at}", "LIMIT", "0", "0")).toEqual([100]);
   });
 
-  it("uses work budget in proportion to its matches, not to the size of the index, and stops at the work limit", async () => {
+  it("stays within a small work limit if it matches few documents of a large index, and exceeds that limit if it matches most of them", async () => {
     const node = indexed("SCHEMA n NUMERIC t TAG");
     fill(node, 5000);
     node.evaluator.settings.current = { ...node.evaluator.settings.current, workMsMax: 1 };
@@ -175,7 +175,7 @@ describe("A search", () => {
     expect(await node.keys("-@t:{tag12}")).toMatch(/^-ERR the request exceeds the work limit/);
   });
 
-  it("finds the documents of the new database after SWAPDB", async () => {
+  it("finds the documents of the swapped-in database after SWAPDB", async () => {
     const node = indexed("SCHEMA n NUMERIC");
     fill(node, 3);
     node.ask("MOVE d:1 1");
@@ -250,7 +250,10 @@ describe("A large vector field", () => {
     return node;
   }
 
-  /** A search that cannot wait compares every vector. */
+  /**
+   * Checks that a normal search returns the exact nearest neighbours. The reference is a search that cannot wait for the worker
+   * thread, and therefore compares every vector.
+   */
   async function expectExact(node: SearchedDocuments, filter: string): Promise<void> {
     const words = [
       "i",

@@ -24,13 +24,13 @@ function limitMemory({ evaluator: { settings } }: SearchedDocuments, bytes: numb
   settings.current = { ...settings.current, requestMemoryBytesMax: bytes };
 }
 
-it("refuses an infix whose comparison with a long word would take quadratic time", async () => {
+it("the work limit stops an infix query whose comparison with a long word would take quadratic time", async () => {
   const node = indexed(["a".repeat(400_000)]);
   expect(await node.keys("*aab*")).toEqual([0]);
   expect(await node.keys(`*ab${"a".repeat(50_000)}*`)).toMatch(/^-.*work/);
 });
 
-it("stems the words of a document once, however many operands need their positions", async () => {
+it("a query stems each word of a document only once, regardless of how many query terms need word positions", async () => {
   const node = indexed(["foxes jumping"]);
   await node.keys("*");
   const stemOf = vi.spyOn(DocumentWords.prototype, "stemOf");
@@ -39,7 +39,7 @@ it("stems the words of a document once, however many operands need their positio
   expect(stemOf).toHaveBeenCalledTimes(2);
 });
 
-it("charges a phrase query only for the memory of the largest text", async () => {
+it("a phrase query is charged for the memory of one document's text at a time, not for all documents together", async () => {
   const node = indexed(Array.from({ length: 10 }, () => "x y ".repeat(5000)));
   limitMemory(node, 1_000_000);
   expect(await node.keys('"x y"', "LIMIT", "0", "0")).toEqual([10]);
@@ -47,14 +47,14 @@ it("charges a phrase query only for the memory of the largest text", async () =>
   expect(await node.keys('"x y"')).toContain("request-memory-limit");
 });
 
-it("does not charge a prefix query for the same memory again in each merge pass", async () => {
+it("a prefix query that merges the matches of 300 words is not charged for the same memory again in each merge pass", async () => {
   const words = Array.from({ length: 300 }, (_, at) => `w${at}`).join(" ");
   const node = indexed(Array.from({ length: 100 }, () => words));
   limitMemory(node, 1_200_000);
   expect(await node.keys("w*", "LIMIT", "0", "0")).toEqual([100]);
 });
 
-it("intersects INFIELDS with a clause's field list once, and shares the result among the clause's words", () => {
+it("the query parser intersects INFIELDS with a clause's field list once, and shares the result among the clause's words", () => {
   const index = parseDefinition("i SCHEMA t TEXT u TEXT v TEXT".split(" "));
   const options = { dialect: 2, parameters: new Map(), fields: [1, 2] };
   const { filter } = parseQuery("@t|u:(x y)", index, options);
@@ -64,14 +64,14 @@ it("intersects INFIELDS with a clause's field list once, and shares the result a
   expect(lists[0]).toBe(lists[1]);
 });
 
-it("applies NOOFFSETS and NOFIELDS to an index that was created by release 0.2.0 too", async () => {
+it("NOOFFSETS and NOFIELDS also apply to an index that was created by release 0.2.0", async () => {
   const definition = "NOOFFSETS NOFIELDS SCHEMA t TEXT u TEXT";
   const node = indexed(["x y", "y x"], definition, LEVEL_0_3 - 1);
   expect(await node.keys('"x y"')).toEqual([2, "d0", "d1"]);
   expect(await node.keys("@u:x")).toEqual([2, "d0", "d1"]);
 });
 
-it("charges the work budget for comparing the fields in which a word occurs with a long field list", async () => {
+it("a query with a long field list is charged work for comparing that list with the fields in which a word occurs", async () => {
   const names = Array.from({ length: 256 }, (_, at) => `f${at}`);
   const node = indexed([], `SCHEMA ${names.map((name) => `${name} TEXT`).join(" ")}`);
   const fields = names.slice(0, 128).flatMap((name) => [name, "x"]);
@@ -83,7 +83,7 @@ it("charges the work budget for comparing the fields in which a word occurs with
   expect(await node.keys(`@${names.slice(128).join("|")}:x`)).toMatch(/^-.*work/);
 });
 
-it("charges the memory budget for the vector distances of each hit", async () => {
+it("a vector range query is charged memory for the distances that it yields for each hit", async () => {
   const node = indexed([], "SCHEMA v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2");
   for (let at = 0; at < 200; at++) node.send(["HSET", `d${at}`, "v", blob([0])]);
   const ranges = Array.from(

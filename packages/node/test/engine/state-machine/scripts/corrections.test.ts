@@ -1,4 +1,4 @@
-/** Script fixes that apply from a feature level on, because older members must compute the same results below it. */
+/** Tests two edge cases in which scripts must behave as in Redis, at the feature level of release 0.1. */
 import { expect, it } from "vitest";
 import { encodeWords } from "../../../../../../test/compat/requests.ts";
 import { LEVEL_0_1 } from "../../../../src/engine/feature-level.ts";
@@ -28,7 +28,7 @@ it("In a script, SORT BY a constant returns a set in sorted order, as in Redis",
   expect(asked(LEVEL_0_1, "LIMIT", "1", "3")).toEqual(["9 a aa", "9 a aa"]);
 });
 
-it("A running function cannot register others, as in Redis", () => {
+it("A running function cannot register other functions, as in Redis", () => {
   const library = `#!lua name=l
 local register = redis.register_function
 register('f', function() register('g', function() end) return 'done' end)

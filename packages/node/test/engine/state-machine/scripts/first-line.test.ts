@@ -18,7 +18,7 @@ describe("the first line of a script", () => {
     ["#!lua name=x\n", "Unknown lua shebang option: name=x"],
     ["#!lua flags=no-writes,\n", "Unexpected flag in script shebang: "],
     ["#!lua flags=No-Writes\n", "Unexpected flag in script shebang: No-Writes"],
-  ])("%j", (text, facts) => {
+  ])("is parsed or rejected as expected in %j", (text, facts) => {
     expect(readScript(text)).toEqual(facts);
   });
 });
@@ -34,7 +34,7 @@ describe("the first line of a library", () => {
     ["#!lua\n", "Library name was not given"],
     ["#!lua name=a b\n", "Invalid metadata value given: b"],
     ["#!lua name=a name=b\n", "Invalid metadata value, name argument was given multiple times"],
-  ])("%j", (text, facts) => {
+  ])("is parsed or rejected as expected in %j", (text, facts) => {
     expect(readLibrary(text)).toEqual(facts);
   });
 });

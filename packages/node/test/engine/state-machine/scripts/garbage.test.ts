@@ -96,7 +96,7 @@ describe("A script's garbage", () => {
     expect(prepared(4 * MIB).evaluate(`${script} return 1`)).toBe(":1\r\n");
   });
 
-  it("keeps collectgarbage('count') between the live memory and the limit", () => {
+  it("leaves collectgarbage('count') between the size of the live data and the memory limit", () => {
     const script = "local s = text(1000, 1) waste(20) return collectgarbage('count')";
     const kilobytes = Number(
       prepared(4 * MIB)
@@ -107,13 +107,13 @@ describe("A script's garbage", () => {
     expect(kilobytes).toBeLessThan(4096);
   });
 
-  it("is bounded by the work limit", () => {
+  it("cannot be produced forever, because the work limit stops the script", () => {
     const script = "local s = text(1000, 1) while true do local t = s .. 'x' end";
     expect(prepared().evaluate(script)).toContain("its limit (request-work-limit)");
   });
 });
 
-describe("A script gets the memory error if it holds too much", () => {
+describe("A script gets the memory error if it holds too much memory", () => {
   it.each([
     ["in values", "t[i] = text(100, i)"],
     ["in keys", "t[text(100, i)] = true"],
@@ -155,14 +155,14 @@ describe("A script gets the memory error if it holds too much", () => {
     expect(prepared(4 * MIB).evaluate(`waste(6); ${script} return 1`)).toContain(OUT_OF_MEMORY);
   });
 
-  it("after only a few garbage collections, even if its memory grows slowly", () => {
+  it("and reaches that error with little garbage collection work, even if its memory grows slowly", () => {
     const { node, evaluate } = prepared(16 * MIB);
     const script = "local t for i = 1, 1e9 do t = { t } local a, b, c = {}, {}, {} end";
     expect(evaluate(script)).toContain(OUT_OF_MEMORY);
     expect(node.budget.workNs).toBeLessThan(1e9);
   });
 
-  it("in calls that are nested deeper than NESTED_GENERATIONS_MAX", () => {
+  it("or if garbage collections interrupt more than NESTED_GENERATIONS_MAX nested calls that are still running", () => {
     const nested = (levels: number): string =>
       `local function f(n) waste(5) if n > 1 then pcall(f, n - 1) end end f(${levels}) return 1`;
     const { evaluate } = prepared(4 * MIB);
@@ -201,14 +201,15 @@ describe("A garbage collection", () => {
       return process.memoryUsage().heapUsed;
     };
     const before = heapBytes();
-    // ARGV stays alive until the next script runs.
+    // The script stores the strings in ARGV, which stays alive until the next script runs, so that they are still on the heap when
+    // it is measured.
     const reply = evaluate(`for i = 1, ${count} do ${keep} end return #ARGV`);
     expect(reply).toBe(`:${count}\r\n`);
     expect(heapBytes() - before).toBeLessThan(10 * MIB);
     expect(evaluate("return 1")).toBe(":1\r\n");
   });
 
-  it("gives the same result after other scripts and after a snapshot", () => {
+  it("leaves the same memory count and work cost, even after another script has run or the scripts were restored from a snapshot", () => {
     const body = "local t = {} for i = 1, 30 do t[i] = text(20, i) waste(1) end";
     const count = "return tostring(collectgarbage('count'))";
     const library = `#!lua name=l\n${HELPERS} local kept = { 'a string of the library' }

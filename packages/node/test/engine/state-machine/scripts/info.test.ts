@@ -18,7 +18,7 @@ function bulk(...lines: readonly string[]): string {
   return `$${text.length}\r\n${text}\r\n`;
 }
 
-it("INFO in a script returns exactly these bytes at this feature level, in every later version", () => {
+it("INFO in a script returns a fixed text at the feature level of release 0.1, which later versions must not change", () => {
   const run = nodeAt(LEVEL_0_1);
   run("SET", "a", "1");
   run("SET", "b", "1", "EX", "100");
@@ -42,7 +42,7 @@ it.each([
   expect(run(command, script, "0", "replication")).toBe(bulk("# Replication"));
 });
 
-it("nodes with different roles and clocks store the same INFO text", () => {
+it("nodes with different roles and clocks reach the same state when a script stores the output of INFO", () => {
   const cluster = new TestCluster(3);
   for (const [at, node] of cluster.nodes.entries()) node.clockOffsetMs = 7 * at;
   cluster.runUntil("the level", () =>

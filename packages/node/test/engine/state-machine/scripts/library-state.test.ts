@@ -1,4 +1,4 @@
-/** Each call of a function finds its library as it was loaded, whatever has run on this node. */
+/** Every function call must find its library in the state that it had right after loading, whatever has run on the node before. */
 import { afterEach, expect, it, vi } from "vitest";
 import { encodeWords } from "../../../../../../test/compat/requests.ts";
 import { Runtimes } from "../../../../src/engine/state-machine/scripts/runtimes.ts";
@@ -74,7 +74,7 @@ it.each([
     "return table.remove(t, 1)",
   ],
 ])(
-  "a function that changes %s fails, although the library is loaded for each call",
+  "a function that changes %s fails, even though its library is reloaded for each call",
   (_what, around, body) => {
     expect(callThrice(around, body)).toEqual({ replies: [REFUSED], loads: 3 });
   },
@@ -88,11 +88,11 @@ it.each([
     "local f for i = 1, 5e4 do local g = f f = function() return g end end",
     "return f and 1",
   ],
-])("a library with %s is loaded for each call", (_what, around, body) => {
+])("a library that holds %s is reloaded for each call", (_what, around, body) => {
   expect(callThrice(around, body)).toEqual({ replies: [":1\r\n"], loads: 3 });
 });
 
-it("a library of very many functions is loaded, replaced and called", () => {
+it("a library of 20,000 functions can be loaded, replaced and called", () => {
   const code =
     "local function f() return 1 end for i = 1, 2e4 do redis.register_function('f' .. i, f) end";
   const run = load(code);

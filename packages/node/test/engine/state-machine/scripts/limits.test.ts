@@ -15,7 +15,10 @@ import { Evaluator } from "../../commands/evaluator.ts";
 const STEP_LIMIT_ERROR =
   /^-ERR the script has reached its limit \(interpreter steps\) and was ended/;
 
-/** Old log entries are replayed with these limits. The tests of the budget are in `../budget`. */
+/**
+ * Creates an evaluator at a feature level from before request budgets. Old log entries are replayed with the step and memory limits
+ * that this file tests. Request budgets are tested in `../budget`.
+ */
 function withoutBudget(): Evaluator {
   const evaluator = new Evaluator({ nowMs: () => 1_800_000_000_000 });
   evaluator.featureLevel = LEVEL_0_2 - 1;
@@ -58,7 +61,7 @@ describe("A script that never terminates", () => {
     expect(sorted).toBeLessThan(100);
   });
 
-  it("is charged for the keys of other databases that its commands skip", () => {
+  it("is charged for the keys of other databases that FLUSHDB and RANDOMKEY have to skip", () => {
     const run = prepared();
     const fill =
       "redis.call('SELECT', 1) for i = 1, 10000 do redis.call('SET', ARGV[1] .. i, 1) end";
@@ -94,7 +97,7 @@ describe("A script that never terminates", () => {
     expect(calls).toBeLessThan(10_000);
   });
 
-  it("is charged for the names that it scans, even if none matches", () => {
+  it("is charged for the keys, fields and members that it scans, even if none matches", () => {
     const run = prepared();
     const fill = `for i = 1, 5000 do redis.call('SET', ARGV[1] .. i, 1) redis.call('HSET', 'h', ARGV[1] .. i, 1)
       redis.call('SADD', 's', ARGV[1] .. i) redis.call('ZADD', 'z', i, ARGV[1] .. i) end`;
@@ -122,13 +125,13 @@ describe("Closures that a script creates", () => {
     `for i = 1, ${count} do local ${names} local f = function() return ${names} end end`;
   const library = `#!lua name=l\n${closures(50_000)} redis.register_function('f', function() return 7 end)`;
 
-  it("count towards its memory", () => {
+  it("count towards the script's memory limit", () => {
     const run = prepared();
     expect(run("EVAL", `${closures(1000)} return 1`, "0")).toBe(":1\r\n");
     expect(run("EVAL", closures(50_000), "0")).toContain("its limit (lua-memory-limit)");
   });
 
-  it("count towards memory while a library is being loaded", () => {
+  it("count towards the memory limit while a library is being loaded", () => {
     expect(prepared()("FUNCTION", "LOAD", library)).toMatch(/^-ERR .*lua-memory-limit/);
   });
 });
@@ -155,7 +158,7 @@ describe("The script cache", () => {
     expect(run("EVAL", `${scripts[0]}-`, "0")).toContain(`can have ${SCRIPT_BYTES_MAX} bytes`);
   });
 
-  it("refuses SCRIPT LOAD beyond its limits", () => {
+  it("refuses SCRIPT LOAD once the number or total size of loaded scripts reaches its limit", () => {
     const run = prepared();
     for (let at = 0; at < LOADED_SCRIPTS_MAX; at++) run("SCRIPT", "LOAD", `return ${at}`);
     expect(run("SCRIPT", "LOAD", "return 'more'")).toContain("SCRIPT FLUSH forgets all");

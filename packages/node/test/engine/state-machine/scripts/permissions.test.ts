@@ -18,7 +18,7 @@ function asked(script: string): string {
 }
 
 describe("A script", () => {
-  it("has its user's permissions, whatever keys it has declared", () => {
+  it("is restricted by its user's ACL rules for commands, keys and channels", () => {
     expect(asked("return redis.call('GET', 'open:1')")).toBe("$-1");
     expect(asked("return redis.call('GET', 'closed')")).toBe(
       "-ERR ACL failure in script: No permissions to access a key",
@@ -43,7 +43,7 @@ describe("A script", () => {
     expect(allowed("DEL", "open:1")).toBe("$-1");
   });
 
-  it("that is read-only cannot call commands that Redis replicates", () => {
+  it("that is read-only cannot call PUBLISH, PFCOUNT or SET, which Redis replicates", () => {
     const evaluator = new Evaluator({ nowMs: () => NOW_MS });
     for (const call of ["'PUBLISH', 'a', 'b'", "'PFCOUNT', 'a'", "'SET', 'a', 'b'"]) {
       const request = encodeWords(["EVAL_RO", `return redis.call(${call})`, "0"]);

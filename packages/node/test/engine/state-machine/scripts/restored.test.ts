@@ -5,7 +5,7 @@ import { Evaluator } from "../../commands/evaluator.ts";
 
 const LIBRARY = "#!lua name=l\nredis.register_function('f', function(keys) return keys[1] end)";
 
-it("A node restored from a snapshot has the scripts and functions, and evicts them in the same order", () => {
+it("A node restored from a snapshot has the same scripts and functions as the original, and evicts scripts in the same order", () => {
   const nodes = [new Evaluator({ nowMs: () => 1 }), new Evaluator({ nowMs: () => 1 })];
   const [original, restored] = nodes;
   const run = (node: Evaluator, ...words: string[]): string =>

@@ -1,4 +1,7 @@
-/** Each of these scripts takes few steps, but without a work limit it would block every node for minutes or hours. */
+/**
+ * The error of a script that a limit has stopped. The scripts in this file take few interpreter steps, but without a work limit
+ * they could block every node for minutes or hours.
+ */
 import { Keyspace } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
 import { encodeWords } from "../../../../../../test/compat/requests.ts";
@@ -13,7 +16,7 @@ const STEPS_MAX = 100_000;
 
 function newNode(): Evaluator {
   const node = new Evaluator({ nowMs: () => 1_800_000_000_000 });
-  // All nodes use the hash seed of `restored`, as the nodes of a cluster share one.
+  // Uses the same hash seed as the `restored` helper, because all nodes of a cluster share one seed.
   node.keyspace = new Keyspace({ hashSeed: 7 });
   return node;
 }
@@ -59,7 +62,7 @@ const LUA_CASES: readonly (readonly [string, string, number, string])[] = [
   ["a piece of a long string", LONG, 300, "string.format('%.1s', s)"],
   ["an unterminated string", "local s = string.rep('a', 2e6)", 210, "pcall(struct.unpack, 's', s)"],
   [
-    "huge numbers as texts",
+    "huge numbers that are converted to strings",
     "local t = {} for i = 1, 1000 do t[i] = 1e300 end",
     20,
     "table.concat(t)",
@@ -100,7 +103,7 @@ const LUA_CASES: readonly (readonly [string, string, number, string])[] = [
   ],
 ];
 
-describe("A script is charged for", () => {
+describe("A script is stopped because it is charged for the work caused by", () => {
   it.each(LUA_CASES)("%s", (_, first, count, repeated) => {
     const script = `${first} for i = 1, ${count} do ${repeated} end return 1`;
     expect(run(limited(newNode(), LEVEL_0_1), "EVAL", script, "0")).toMatch(ENDED);
@@ -133,8 +136,8 @@ const COMMAND_CASES: readonly (readonly [string, string, string])[] = [
     `${big("'SET', 'w1', s")} call('APPEND', 'w1', 'b') call('RPUSH', 'k', 1)`,
     "SORT k BY w* ALPHA",
   ],
-  ["long names of keys", big("'SET', s:sub(-1e5), 1"), "KEYS *b"],
-  ["long names of members", big("'SADD', 'k', s:sub(-1e5)"), "SSCAN k 0 MATCH *b"],
+  ["long key names", big("'SET', s:sub(-1e5), 1"), "KEYS *b"],
+  ["long set members", big("'SADD', 'k', s:sub(-1e5)"), "SSCAN k 0 MATCH *b"],
   [
     "geo members that are skipped",
     many(2000, "'GEOADD', 'k', i / 1e4, 0, i"),
@@ -143,14 +146,14 @@ const COMMAND_CASES: readonly (readonly [string, string, string])[] = [
   ["pending entries that are skipped", PENDING, "XPENDING k g IDLE 999 - + 1"],
   ["pending entries that are not claimed", PENDING, "XAUTOCLAIM k g d 999 0 COUNT 50"],
   [
-    "groups that are measured",
+    "consumer groups that MEMORY USAGE measures",
     `call('XADD', 'k', 1, 'f', 1) ${many(1000, "'XGROUP', 'CREATE', 'k', i, 0")}`,
     "MEMORY USAGE k",
   ],
-  ["a filter that is created", "", "BF.RESERVE k 0.01 1000000, DEL k"],
+  ["a Bloom filter that is created", "", "BF.RESERVE k 0.01 1000000, DEL k"],
   ["rows of a sketch", "call('CMS.INITBYDIM', 'k', 1, 30000)", "CMS.INCRBY k a 1"],
   [
-    "fingerprints that find no free bucket",
+    "cuckoo filter insertions that find no free bucket",
     `call('CF.RESERVE', 'k', 4, 'MAXITERATIONS', 20000, 'EXPANSION', 0) ${many(9, "'CF.ADD', 'k', 'a'")}`,
     "CF.ADD k a",
   ],
@@ -163,7 +166,10 @@ const COMMAND_CASES: readonly (readonly [string, string, string])[] = [
   ["numbers of thousands of digits", "", "INCRBYFLOAT k 1e4900, INCRBYFLOAT k 1e4900, DEL k"],
   ["a keyspace that is flushed", "", "FLUSHALL, FLUSHALL, FLUSHALL"],
 ];
-/** The step limit alone would allow more iterations. */
+/**
+ * How often each script repeats its commands. The step limit alone would allow more iterations, so only the charge for the commands
+ * can stop the script.
+ */
 const ROUNDS = 100;
 
 describe.each(COMMAND_CASES)("A script's commands are charged for %s", (_, stored, repeated) => {
@@ -187,7 +193,7 @@ describe.each(COMMAND_CASES)("A script's commands are charged for %s", (_, store
   });
 });
 
-describe("A library", () => {
+describe("A function library", () => {
   const library = `#!lua name=l
     local s = ('\\0'):rep(5e6) for i = 1, 5000 do local first = ('%.1s'):format(s) end
     redis.register_function('f', function() return 7 end)`;
@@ -211,7 +217,7 @@ describe.each([LEVEL_0_1])("At feature level %i", (level) => {
     `${LONG} local t = {} for i = 1, 600 do t[i] = s end return t`,
     `${LONG} local t = {} for i = 1, 600 do t[i] = { ok = s } end return t`,
     `${EMPTIED} local u = { set = t } local v = {} for i = 1, 1e4 do v[i] = u end return v`,
-  ])("an endless or huge reply is an error: %s", (script) => {
+  ])("a cyclic or huge return value gives an error: %s", (script) => {
     expect(evaluated(script)).toMatch(/^-ERR what the script returns would take more than 512 MiB/);
   });
 
@@ -240,7 +246,7 @@ describe.each([LEVEL_0_1])("At feature level %i", (level) => {
     expect(evaluated(script)).toContain("its limit (lua-memory-limit)");
   });
 
-  it("finds a long substring after many near matches", () => {
+  it("string.find finds a long substring after many near matches", () => {
     const script = `local w = string.rep('a', 99) .. 'b' local s = string.rep('a', 300) .. 'b'
       return { s:find(w, 1, true), s:find(w, 203, true) or 0, s:find(w .. 'c', 1, true) or 0 }`;
     expect(evaluated(script)).toBe("*3\r\n:202\r\n:0\r\n:0\r\n");
