@@ -1,4 +1,4 @@
-/** Tests re-encryption on a real disk, with the log, snapshots and an encrypted file of a fake node. */
+/** Tests how a node re-encrypts its files. The node is a fake, but its Raft log, snapshots and ACL file are real files on disk. */
 import {
   ColdFiles,
   FileSnapshotStore,
@@ -40,7 +40,7 @@ import { temporaryDirectory } from "../authorization/temporary-directory.ts";
 const CLUSTER = { clusterId: "cluster-1", groupId: 0 };
 const SEALED = { kind: "acl", name: "acl.conf", clusterId: CLUSTER.clusterId };
 const CANARY = "canary-on-disk-55b1";
-/** Polling options that are generous enough for a busy machine. */
+/** A long timeout for polling, so that the tests do not fail on a busy machine. */
 const SOON = { timeout: 60_000 };
 
 function newKey(id: number): AtRestKey {
@@ -227,7 +227,7 @@ describe("the disk of a node that is switched to encryption", () => {
     expect(state.taken).toBe(1);
   });
 
-  it("makes an encrypted copy of the newest snapshot if nothing was written since, and deletes the log before it (S40)", async () => {
+  it("makes an encrypted copy of the newest snapshot if nothing was written since that snapshot, and deletes the log segments that it covers (S40)", async () => {
     const body = Buffer.from(`${CANARY} `.repeat(100_000));
     const before = await world(null);
     await before.append(1);
@@ -251,7 +251,7 @@ describe("the disk of a node that is switched to encryption", () => {
 });
 
 describe("the disk of a node whose key is changed", () => {
-  it("rewraps every file in place, including the ACL file, so that the new key alone can open all files (S40)", async () => {
+  it("rewraps the data key of every file in place, including the ACL file, so that the new key alone can open all files (S40)", async () => {
     const [old, fresh] = [newKey(1), newKey(2)];
     const node = await world(keysOf(old, []));
     const body = Buffer.from(`${CANARY} `.repeat(1000));
@@ -294,7 +294,7 @@ describe("the disk of a node whose key is changed", () => {
     );
   });
 
-  it("reports pending work under the old key until the snapshots that were started with it have ended", async () => {
+  it("reports pending work under the old key until every snapshot that was started with that key is committed or aborted", async () => {
     const [old, fresh] = [newKey(1), newKey(2)];
     const { disk, directory, snapshots } = await world(keysOf(old, []));
     const given = await begun(snapshots, metaAt(1));
@@ -354,7 +354,7 @@ describe("the files that hold cold values (values moved to disk)", () => {
     for (const each of samples) expect(await holds(cold, each)).toBe(true);
   });
 
-  it("need the old key while one of them is still being written, and only the new key afterwards (S40)", async () => {
+  it("need the old key while a file is still being written with it, and only the new key after re-encryption (S40)", async () => {
     const [old, fresh] = [newKey(1), newKey(2)];
     const { disk, cold } = await world(keysOf(old, []));
     const keys = keysOf(fresh, [old]);
@@ -389,7 +389,7 @@ describe("the files that hold cold values (values moved to disk)", () => {
       expect(verified).toEqual([1]);
       expect((await disk.listCold())[1].nodeKeyIds).toEqual([fresh.id]);
       rmSync(path);
-      // Starting a second rewrite avoids waiting for the first one's retry delay.
+      // The test starts a second re-encryption, so that it need not wait for the first one to retry.
       const again = rewrite(disk, keys);
       await expect.poll(() => again.isSettled, SOON).toBe(true);
       expect(again.failures).toEqual([]);
@@ -398,7 +398,7 @@ describe("the files that hold cold values (values moved to disk)", () => {
 });
 
 describe("a copy of a snapshot", () => {
-  it("leaves the original intact if it fails", async () => {
+  it("leaves the existing snapshot intact if copying fails", async () => {
     const { snapshots } = await world(null);
     await takeSnapshot(snapshots, metaAt(1), Buffer.from("body"));
     await expect(copySnapshot(snapshots, metaAt(7))).rejects.toThrow(/no snapshot at index 7/);

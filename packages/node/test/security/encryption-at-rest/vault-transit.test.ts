@@ -58,8 +58,8 @@ function failing(status: number, ...errors: readonly string[]): Pick<FakeVault, 
   return { failsWith: { status, errors } };
 }
 
-describe("Vault's transit engine", () => {
-  it("wraps and unwraps, and reports the key and its version", async () => {
+describe("the client of Vault's transit engine", () => {
+  it("wraps and unwraps a secret, also after a key rotation, and reports the key's name and version", async () => {
     const { source, vault } = await world();
     const wrapped = await source.wrap(SECRET, CONTEXT);
     expect(wrapped).toMatchObject({ by: "vault", keyId: "transit/ferrite:v1" });
@@ -78,14 +78,14 @@ describe("Vault's transit engine", () => {
     expect(refusal.message).toMatch(/status 400.*message authentication failed/);
   });
 
-  it("reports a key version that was retired", async () => {
+  it("reports that the key version is too old if Vault has retired the version that wrapped the secret", async () => {
     const { source, vault } = await world();
     const wrapped = await source.wrap(SECRET, CONTEXT);
     vault.minDecryptionVersion = vault.rotate();
     expect((await refusalOf(source.unwrap(wrapped, CONTEXT))).message).toMatch(/too old/);
   });
 
-  it("reads its token in any common encoding, and refuses an invalid CA file", async () => {
+  it("reads a token file with quotes, whitespace, a byte order mark or UTF-16, and refuses an invalid CA file", async () => {
     const { source, vault, tokenFile, options } = await world();
     const forms = [`"${vault.token}"\n`, `\ufeff${vault.token}\r\n`, ` ${vault.token} \n\n`];
     for (const text of forms) {
@@ -102,7 +102,7 @@ describe("Vault's transit engine", () => {
     );
   });
 
-  it("rereads its token for each request, because an agent may replace it", async () => {
+  it("rereads the token file for each request, because Vault Agent may replace the token", async () => {
     const { source, vault, tokenFile } = await world();
     await source.wrap(SECRET, CONTEXT);
     vault.token = "hvs.another";
@@ -119,7 +119,7 @@ describe("Vault's transit engine", () => {
     expect((await source.wrap(SECRET, CONTEXT)).keyId).toBe("team-a/transit/ferrite.prod:v1");
   });
 
-  it("trusts only the configured CA over TLS", async () => {
+  it("trusts a TLS server with a private CA only if that CA is configured", async () => {
     const tls = makeTlsFiles(temporaryDirectory(), "localhost");
     const { source, options } = await world({ tls }, { caCertFile: tls.caFile });
     await source.wrap(SECRET, CONTEXT);
@@ -148,7 +148,7 @@ describe("Vault's transit engine", () => {
   });
 });
 
-describe("The error names the cause if a request to Vault fails", () => {
+describe("the error of a failed request to Vault", () => {
   it.each([
     ["an invalid token", { token: "hvs.x" }, "VAULT_REFUSED", /403.*expired, or its pol/],
     ["a sealed Vault", { isSealed: true }, "VAULT_UNAVAILABLE", /sealed or in maintenance/],
@@ -166,7 +166,7 @@ describe("The error names the cause if a request to Vault fails", () => {
       /500.*1 error: \* disk/,
     ],
     ["a redirect", { redirectsTo: "https://a" }, "VAULT_REFUSED", /active node's address/],
-  ] as const)("for %s", async (_, change, code, message) => {
+  ] as const)("names the cause in the case of %s", async (_, change, code, message) => {
     const { source, vault } = await world();
     Object.assign(vault, change);
     const refusal = await refusalOf(source.wrap(SECRET, CONTEXT));
@@ -174,7 +174,7 @@ describe("The error names the cause if a request to Vault fails", () => {
     expect(refusal.message).toMatch(message);
   });
 
-  it("for a missing mount or key", async () => {
+  it("reports a missing mount, and status 403 for a missing key", async () => {
     const { options } = await world();
     const mount = new VaultTransit({ ...options, mount: "elsewhere" });
     expect((await refusalOf(mount.wrap(SECRET, CONTEXT))).message).toMatch(/no such mount or key/);
@@ -182,7 +182,7 @@ describe("The error names the cause if a request to Vault fails", () => {
     expect((await refusalOf(key.wrap(SECRET, CONTEXT))).message).toMatch(/403/);
   });
 
-  it("for a timeout and for a refused connection", async () => {
+  it("reports a timeout or a refused connection", async () => {
     const { options, vault } = await world();
     vault.latencyMs = 1000;
     const hasty = new VaultTransit({ ...options, timeoutMs: 200 });
@@ -194,7 +194,7 @@ describe("The error names the cause if a request to Vault fails", () => {
     expect(gone.message).toMatch(/cannot be reached at http:\/\/127\.0\.0\.1:\d+: ECONNREFUSED/);
   });
 
-  it("and does not reveal the token or the secret, even if the server echoes them", async () => {
+  it("does not reveal the token or the secret, even if the server echoes them", async () => {
     const { source, vault } = await world();
     const token = vault.token;
     const plaintext = SECRET.toString("base64");
@@ -207,7 +207,7 @@ describe("The error names the cause if a request to Vault fails", () => {
     }
   });
 
-  it("for a token that is not a valid header value", async () => {
+  it("names the token file's setting if the token is not a valid header value", async () => {
     const { source, tokenFile } = await world();
     for (const text of ["a\r\nx-evil: 1", "\n", "käse"]) {
       writeFileSync(tokenFile, text);
@@ -218,7 +218,7 @@ describe("The error names the cause if a request to Vault fails", () => {
     }
   });
 
-  it("for a server that is not Vault", async () => {
+  it("says so if the server does not respond like Vault", async () => {
     const { source, vault } = await world();
     vault.failsWith = { status: 200, errors: [] };
     expect((await refusalOf(source.wrap(SECRET, CONTEXT))).message).toMatch(
@@ -226,7 +226,7 @@ describe("The error names the cause if a request to Vault fails", () => {
     );
   });
 
-  it("for a keyring that was wrapped with another key", async () => {
+  it("reports that the secret was wrapped with a key other than the configured one", async () => {
     const { source } = await world();
     const wrapped = await source.wrap(SECRET, CONTEXT);
     const other = { ...wrapped, keyId: "transit/ferrite2:v1" };
@@ -255,7 +255,7 @@ describe("a node that starts while Vault is unavailable", () => {
     expect(waits).toEqual([expect.stringMatching(/sealed/)]);
   });
 
-  it("gives up at its timeout, and says what to do", async () => {
+  it("gives up after the timeout, and tells the operator to start it again when Vault responds", async () => {
     const { source, vault } = await world();
     vault.isSealed = true;
     let nowMs = 0;
@@ -286,7 +286,7 @@ describe("a node that starts while Vault is unavailable", () => {
   });
 });
 
-describe("the settings", () => {
+describe("the settings for encryption at rest", () => {
   it("determine which source provides the key-encryption key", async () => {
     const warn = (): void => undefined;
     const key = randomBytes(32).toString("base64");

@@ -127,14 +127,14 @@ describe("a node that finds a user recovery request in its data directory", () =
     expect(await refusalOf(path)).toContain("it belongs to user");
   });
 
-  it("requires the request to be encrypted with the node's keys if it uses encryption at rest", async () => {
+  it("requires the request to be encrypted with the node's keys if the node uses encryption at rest", async () => {
     const node = { atRest: newKeys() };
     expect(await refusalOf(writeRequest(), node)).toContain("is not encrypted");
     expect(await refusalOf(writeRequest({}, newKeys()), node)).toContain("key");
   });
 
   it.each([-1.1, 10])(
-    "refuses a request whose date is %d request lifetimes from now",
+    "refuses a request whose creation time differs from now by %d times the lifetime of a request",
     async (lifetimes) => {
       const createdAtMs = Date.now() + Math.round(lifetimes * REQUEST_LIFETIME_MS);
       expect(await refusalOf(writeRequest({ createdAtMs }))).toContain("within the last 15000 ms");
@@ -208,12 +208,12 @@ describe("the command that makes a recovery request", () => {
     await expect(recover()).rejects.toThrow("is not the data directory of a node");
   });
 
-  it("names the operating system user that must run it", async () => {
+  it("refuses to run as an operating system user other than the node's user or root", async () => {
     vi.spyOn(process, "geteuid").mockReturnValue(OTHER_USER);
     await expect(recover()).rejects.toThrow("as the user that runs the node, or as root");
   });
 
-  it("writes a request file that only the node's user can read, and removes it if no node reads it", async () => {
+  it("writes a request file that only the node's user can read, and removes the file if no node claims the request", async () => {
     if (IS_ROOT) chownSync(join(directory, "identity.json"), OTHER_USER, OTHER_USER);
     const { uid } = statSync(join(directory, "identity.json"));
     const reply = recover();

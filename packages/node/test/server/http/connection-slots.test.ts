@@ -1,4 +1,4 @@
-/** An HTTP port whose connection slots are all in use. */
+/** Tests how the HTTP port behaves when its connection slots (http-connections-max) are all in use. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
@@ -24,14 +24,14 @@ function post(bodyBytes: number): string {
   return `POST /insert HTTP/1.1\r\nhost: x\r\ncontent-length: ${bodyBytes}\r\n\r\n${"x".repeat(bodyBytes)}`;
 }
 
-describe.each(["in the clear", "over TLS"])("%s", (way) => {
+describe.each(["in the clear", "over TLS"])("an HTTP port that serves %s", (way) => {
   let server: HttpServerHandle;
   let ca: string;
   let countMax: number;
   let isLeaving: boolean;
   let refusals: number;
   let doneCount: number;
-  /** The callbacks of liveness probes that wait for the log worker. */
+  /** The callbacks of liveness probes that are waiting for the Raft log's worker thread to reply to a ping. */
   let pings: (() => void)[];
   let sockets: Socket[];
 
@@ -128,14 +128,14 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     expect(await ask(await open(), post(1))).toMatch(/^HTTP\/1\.1 200 /);
   });
 
-  it("a draining node responds, and then closes the connection", async () => {
+  it("responds and then closes the connection while the node is draining", async () => {
     const [withSlot] = await takeAllSlots();
     isLeaving = true;
     withSlot.write(post(1));
     expect(await untilClosed(withSlot)).toMatch(/^HTTP\/1\.1 200 .*connection: close.*done$/is);
   });
 
-  it("does not run requests pipelined after a connection's last response", async () => {
+  it("does not run pipelined requests that follow the response that closes the connection", async () => {
     const [withSlot] = await takeAllSlots();
     [isLeaving, doneCount] = [true, 0];
     withSlot.write(post(1).repeat(3));
@@ -143,7 +143,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     expect(doneCount).toBe(1);
   });
 
-  it("unauthenticated clients keep at most half of the slots", async () => {
+  it("lets unauthenticated clients keep at most half of the slots", async () => {
     countMax = 4;
     const first = await open();
     for (const socket of [first, await open()])
@@ -196,7 +196,7 @@ it.each([
   [{}, 10_138, 256],
   [{ httpConnectionsMax: 10 }, 10_138, 10],
 ])(
-  "the HTTP connection limit is derived from the file descriptors that maxclients leaves: settings %o, descriptor limit %s",
+  "the HTTP connection limit depends on the file descriptors that remain after maxclients: settings %o, descriptor limit %s",
   (change, files, slots) => {
     const config = { ...testConfig(), maxClients: 10_000, maxClientsReserved: 5, ...change };
     expect(httpConnectionLimit(config, files)).toBe(slots);
@@ -209,7 +209,7 @@ it.each([
   [12_466, 100],
   [10_138, 16],
 ])(
-  "the limit on open files of cold values is derived from the file descriptors that connections leave: descriptor limit %s",
+  "the limit on open files for cold values (values moved to disk) depends on the file descriptors that remain after connections: descriptor limit %s",
   (files, limit) => {
     const config = { ...testConfig(), maxClients: 10_000, maxClientsReserved: 5 };
     expect(coldOpenFilesLimit(config, files)).toBe(limit);

@@ -66,7 +66,7 @@ it("serves a request that arrived in time while the event loop was blocked", asy
   await blocked.close();
 });
 
-it("also times out a request whose body trickles in", async () => {
+it("times out a request whose body trickles in", async () => {
   const slow = await new FakeNode().start({
     requestTimeoutMs: 100,
     loadApi: () => Promise.resolve((request) => void request.resume()),
@@ -87,12 +87,12 @@ it("O01 /startupz reports the progress of an unfinished startup", async () => {
   node.startupProblem = "applying the log: 7 %";
   expect(await get("/startupz")).toEqual([503, "applying the log: 7 %\n"]);
   node.startupProblem = null;
-  // The startup probe does not depend on other nodes.
+  // The startup probe passes even without a leader, because it must not depend on other nodes.
   node.loseLeader();
   expect(await get("/startupz")).toEqual([200, "ok\n"]);
 });
 
-describe("O03 readiness", () => {
+describe("O03 the readiness probe", () => {
   it("passes if a leader is known, few entries are left to apply, and no other check fails", async () => {
     expect(await get("/readyz")).toEqual([200, "ok\n"]);
     expect(await get("/readyz?verbose")).toEqual([
@@ -157,7 +157,7 @@ describe("O03 readiness", () => {
       "CLUSTERDOWN this node has had no contact",
     ],
   ])(
-    "fails if %s, with the reason even without ?verbose, and PING gives the same reason",
+    "fails for a node if %s, gives the reason even without ?verbose, and supplies the same reason for PING's error",
     async (...row) => {
       const [, breakNode, line, refusal] = row;
       expect(node.readiness.refusal()).toBeNull();
@@ -183,7 +183,7 @@ describe("O03 readiness", () => {
   });
 });
 
-describe("O02 liveness", () => {
+describe("O02 the liveness probe", () => {
   it("does not depend on a leader, disk space or draining", async () => {
     node.leader = null;
     node.draining = true;
@@ -192,13 +192,13 @@ describe("O02 liveness", () => {
     expect(await get("/health")).toEqual([200, "ok\n"]);
   });
 
-  it("fails if the log worker does not respond in time, while /health passes", async () => {
+  it("fails if the Raft log's worker thread does not respond in time, while /health passes", async () => {
     node.ping = () => undefined;
     expect(await get("/livez")).toEqual([503, "the log worker has not responded for 30 ms\n"]);
     expect((await get("/health"))[0]).toBe(200);
   });
 
-  it("ignores a response of the log worker that arrives after the timeout", async () => {
+  it("ignores a response from the Raft log's worker thread that arrives after the timeout", async () => {
     let late: () => void = () => undefined;
     node.ping = (onAnswer) => (late = onAnswer);
     expect((await get("/livez"))[0]).toBe(503);
@@ -219,7 +219,7 @@ describe("Expired or invalid certificates", () => {
     expect(text).toContain("readyz check passed");
   });
 
-  it("have metrics for their expiry, reloads and refusal, labelled with what the certificate is used for", async () => {
+  it("have metrics for their expiry, their reloads and any refused reload, labelled by purpose and without the subject or file path", async () => {
     node.certificates = [
       {
         use: "peers",
@@ -306,26 +306,26 @@ describe("metrics", () => {
   });
 });
 
-describe("bad requests", () => {
-  it("an unknown path gets 404, and is not echoed in the response", async () => {
+describe("error handling in the HTTP server", () => {
+  it("responds to an unknown path with 404, and does not echo the path", async () => {
     expect(await get("/nope-<script>")).toEqual([404, "not found\n"]);
   });
 
-  it("methods other than GET get 404", async () => {
+  it("responds with 404 to a POST or DELETE on a metrics or probe path", async () => {
     expect((await get("/metrics", { method: "POST", body: "x" }))[0]).toBe(404);
     expect((await get("/livez", { method: "DELETE" }))[0]).toBe(404);
   });
 
-  it("headers beyond the limit are refused", async () => {
+  it("refuses headers that exceed the size limit", async () => {
     const request = `GET /health HTTP/1.1\r\nhost: x\r\nx: ${"a".repeat(HTTP_LIMITS.headerBytesMax)}\r\n\r\n`;
     expect(await statusLineOf(request)).toMatch(/^HTTP\/1\.1 431 /);
   });
 
-  it("a request that is not HTTP is refused", async () => {
+  it("refuses a request that is not HTTP", async () => {
     expect(await statusLineOf("*1\r\n$4\r\nPING\r\n")).toMatch(/^HTTP\/1\.1 400 /);
   });
 
-  it("an internal error gives a response without details, and is reported to the node", async () => {
+  it("responds without details if an internal error occurs, and reports the error to the node", async () => {
     const errors: string[] = [];
     const broken = await new FakeNode().start({
       liveness: {
@@ -342,15 +342,15 @@ describe("bad requests", () => {
   });
 });
 
-describe("starting and stopping", () => {
-  it("starting on a port that is in use fails with an error that names the port", async () => {
+describe("the HTTP server", () => {
+  it("fails to start on a port that is in use, with an error that names the port", async () => {
     await expect(node.start({ port: server.address.port })).rejects.toMatchObject({
       code: "EADDRINUSE",
       port: server.address.port,
     });
   });
 
-  it("close() also closes connections that clients keep open", async () => {
+  it("closes even keep-alive connections when it is closed", async () => {
     const other = await node.start();
     const socket = connect(other.address.port, "127.0.0.1");
     await new Promise((resolve) => socket.once("connect", resolve));

@@ -51,7 +51,7 @@ it("the API is loaded once by the first API request, and not by a probe", async 
   expect(loads).toBe(1);
 });
 
-it("the API is loaded shortly after startup, before an upgrade can replace its files", async () => {
+it("the API's code is loaded shortly after startup even without a request, so that an upgrade cannot replace its files first", async () => {
   await vi.advanceTimersByTimeAsync(API_LOADED_AFTER_MS);
   expect(loads).toBe(1);
   expect(await get("/stats")).toBe("answered");
@@ -75,7 +75,7 @@ it("a node that is never idle loads the API after API_LOADED_WITHIN_MS", async (
   expect(loads).toBe(1);
 });
 
-it("reports a failed load, and retries on the next request", async () => {
+it("a failed load of the API is reported, and the next request retries the load", async () => {
   failures = 2;
   await vi.advanceTimersByTimeAsync(API_LOADED_AFTER_MS);
   expect(await get("/stats")).toBe("internal error\n");

@@ -55,12 +55,12 @@ it("the metrics text has the current value of a metric that is set by another me
   expect(user + system).toBeCloseTo(all, 7);
 });
 
-it("collection yields to the event loop between subsystems once its time slice is used up", async () => {
+it("metrics collection yields to the event loop once its time slice is used up, but only between subsystems (name prefixes)", async () => {
   expect(await turnsOf(HTTP_LIMITS.scrapeSliceMs / 10, 0)).toEqual([0, 0, 0, 0, 0]);
   expect(await turnsOf(HTTP_LIMITS.scrapeSliceMs, 0)).toEqual([0, 0, 1, 2, 2]);
 });
 
-it("collection stops yielding to the event loop if other work makes the ticks long", async () => {
+it("metrics collection stops yielding to the event loop if other work makes the ticks long", async () => {
   const { scrapeSliceMs, scrapeYieldingMsMax } = HTTP_LIMITS;
   expect(await turnsOf(scrapeSliceMs, scrapeYieldingMsMax)).toEqual([0, 0, 1, 1, 1]);
 });

@@ -24,7 +24,7 @@ function get(path: string): string {
   return `GET ${path} HTTP/1.1\r\nhost: x\r\n\r\n`;
 }
 
-/** Reads `count` responses and returns their bodies, which are in brackets. */
+/** Reads `count` responses and returns their bodies. The test server puts each body in square brackets. */
 async function responses(socket: Socket, count: number): Promise<readonly string[]> {
   const bodies: string[] = [];
   let text = "";
@@ -37,15 +37,15 @@ async function responses(socket: Socket, count: number): Promise<readonly string
   return bodies;
 }
 
-describe.each(["in the clear", "over TLS"])("%s", (way) => {
+describe.each(["in the clear", "over TLS"])("an HTTP port that serves %s", (way) => {
   let server: HttpServerHandle;
   let ca: string;
   let sockets: Socket[];
   let begun: { readonly url: string; readonly turn: number }[];
-  /** The responses to requests for /held. */
+  /** The responses to requests for /held, which the server leaves open until a test ends them. */
   let held: ServerResponse[];
   let bodyBytes: number;
-  /** The ticks in which request bodies ended. */
+  /** The event loop tick in which the server finished reading each request body. */
   let endTurns: number[];
   let turn: number;
   let counting: NodeJS.Immediate;
@@ -88,7 +88,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
           });
         }),
     });
-    // The routes are loaded with the first request.
+    // The first request loads the API's routes, so it is sent before the test starts counting.
     await responses(sent(await open(), post("")), 1);
     begun = [];
     countTurns();
@@ -108,8 +108,8 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
   }
 
   /**
-   * Checks the number of requests that started per tick. The bound is twice the limit: the throttle tracks ticks only once its
-   * budget is used up, so one tick can hold the rest of one budget plus a full one.
+   * Checks how many requests started in each event loop tick. The throttle refills its budget of requests only after the budget is
+   * used up, so one tick can spend the rest of one budget plus a full one. The bound is therefore twice the limit.
    */
   function expectThrottled(): void {
     const counts = [...Map.groupBy(begun, (each) => each.turn).values()].map((all) => all.length);
@@ -133,7 +133,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     expectThrottled();
   });
 
-  it("also serves a pipeline whose client reads late, after the server has paused reading", async () => {
+  it("serves a whole pipeline even if the client reads the responses so late that the server has paused reading", async () => {
     const bodies = Array.from({ length: 600 }, (_, at) => String(at).padEnd(30_000));
     const socket = sent(await open(), bodies.map(post).join(""));
     for (let before = -1; before !== begun.length;) {
@@ -156,7 +156,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     expect(new Set(endTurns).size).toBeGreaterThan(2);
   });
 
-  it("reads a body with very many lines over several ticks, intact", async () => {
+  it("reads a body with very many lines over several ticks, and delivers it intact", async () => {
     const body = "ab\n".repeat(5 * requestsPerTickMax * HTTP_LIMITS.pieceLinesMax);
     expect(await responses(sent(sockets[0], post(body)), 1)).toEqual([body]);
     expect(endTurns.at(-1)).toBeGreaterThanOrEqual(begun[0].turn + 3);
@@ -172,7 +172,7 @@ describe.each(["in the clear", "over TLS"])("%s", (way) => {
     }
   });
 
-  it("a probe is served before queued POSTs, and before all queued requests if it has a new connection", async () => {
+  it("serves a probe before queued POSTs, and also before queued GETs if the probe arrives on a new connection", async () => {
     while (sockets.length < 4 * requestsPerTickMax)
       await responses(sent(await open(), post("")), 1);
     const [kept, ...others] = sockets;

@@ -1,4 +1,4 @@
-/** Pub/sub between servers, whose messages travel directly and not through the log. */
+/** Tests pub/sub across nodes. Messages travel directly from node to node, and not through the Raft log. */
 import { expect, it } from "vitest";
 import {
   CLIENT_ORDER_RETRY_MS,
@@ -67,7 +67,7 @@ it("one connection's messages arrive on every node in order, and its replies sta
   for (const client of listening) expect(await client.expectBytes(all)).toBe(all);
 });
 
-it("PUBLISH runs after earlier writes, and later writes do not wait for other nodes", async () => {
+it("PUBLISH waits for its connection's earlier writes, but later writes do not wait for other nodes to confirm the message", async () => {
   const [one, other] = await startNodes(2);
   const listening = await subscriber(other, "SUBSCRIBE", "c");
   one.test.replica.autoCommit = false;
@@ -115,7 +115,7 @@ it(`a message waits at most ${HELD_MS_MAX} ms for the receiving node to apply it
   expect(await listening.reply()).toBe(message("c", "x"));
 });
 
-it("the PUBLISH reply counts the subscribers of the remaining nodes if a link breaks while it waits", async () => {
+it("if the link to one node breaks while PUBLISH waits, the reply counts the subscribers of the remaining nodes", async () => {
   const [one, other, third] = await startNodes(3);
   await subscriber(other, "SUBSCRIBE", "c");
   const listening = await subscriber(third, "SUBSCRIBE", "c");
@@ -127,12 +127,12 @@ it("the PUBLISH reply counts the subscribers of the remaining nodes if a link br
   expect(await one.client.reply()).toBe(":1\r\n");
 });
 
-it("counts each message once for every member that may have missed it", async () => {
+it("the `unconfirmed` counter counts each message once for every node that may have missed it", async () => {
   const [one, other, third] = await startNodes(3);
   const { counters } = one.test.server.pubsub;
   await one.client.ask("PUBLISH", "c", "for all");
   expect(counters.unconfirmed).toBe(0);
-  // The link is up, but its queue is full.
+  // Makes every send to the other node fail, as happens when the link is up but its queue is full.
   const send = one.post.send.bind(one.post);
   one.post.send = (to, word) => to !== other.post.id && send(to, word);
   one.client.send("PUBLISH c x", "PUBLISH c y");
@@ -150,7 +150,7 @@ it("counts each message once for every member that may have missed it", async ()
   expect(counters.unconfirmed).toBe(5);
 });
 
-it(`a stalled node delays publishers at most ${PEER_REPLY_MS_MAX} ms, and only once`, async () => {
+it(`a stalled node delays one PUBLISH by at most ${PEER_REPLY_MS_MAX} ms, and delays no more until it responds again`, async () => {
   const [one, other] = await startNodes(3);
   const listening = await subscriber(other, "SUBSCRIBE", "c");
   other.post.isPaused = true;
@@ -169,7 +169,7 @@ it(`a stalled node delays publishers at most ${PEER_REPLY_MS_MAX} ms, and only o
   await expect.poll(() => one.client.ask("PUBLISH", "c", "third")).toBe(":1\r\n");
 });
 
-it("drops a stale batch that arrives after a newer one, and accepts batches from a restarted node", async () => {
+it("a node drops an old batch of messages that arrives after a newer one, but accepts batches from a sender that has restarted", async () => {
   const [one, other] = await startNodes(2);
   const listening = await subscriber(other, "SUBSCRIBE", "c");
   const sent: Parameters<NonNullable<TestPubSubTransport["receiver"]>["received"]>[1][] = [];
@@ -186,7 +186,7 @@ it("drops a stale batch that arrives after a newer one, and accepts batches from
   expect(await listening.reply()).toBe(message("c", "again"));
 });
 
-it("PUBSUB NUMSUB counts the subscriber connection of an ioredis Cluster client only on the node that it is connected to", async () => {
+it("PUBSUB NUMSUB includes the subscriber connection of an ioredis Cluster client only when it runs on the node that holds that connection", async () => {
   const nodes = await startNodes(2);
   const counts = (): Promise<string[]> =>
     Promise.all(
@@ -226,7 +226,7 @@ it("PUBSUB counts the subscriptions of all nodes", async () => {
   );
 });
 
-it("delivers a message of megabytes, and cleanly refuses one beyond peer-frame-bytes-max", async () => {
+it("a message of several megabytes is delivered, and a message too large for peer-frame-bytes-max is refused with an error", async () => {
   const MEBIBYTE = 1024 * 1024;
   const [one, other] = await startNodes(2, { config: { peerFrameBytesMax: 6 * MEBIBYTE } });
   const listening = await subscriber(other, "SUBSCRIBE", "c");
@@ -239,7 +239,7 @@ it("delivers a message of megabytes, and cleanly refuses one beyond peer-frame-b
   expect(await one.client.ask("PUBLISH", "c", "z")).toBe(":1\r\n");
 });
 
-it("stops reading from a pipelining publisher once heldAnswersMax replies wait for other nodes", async () => {
+it("a node stops reading from a pipelining publisher once heldAnswersMax of its replies are waiting for other nodes", async () => {
   const [one, other] = await startNodes(2, { limits: { heldAnswersMax: 4 } });
   await subscriber(other, "SUBSCRIBE", "c");
   other.post.isPaused = true;
@@ -253,7 +253,7 @@ it("stops reading from a pipelining publisher once heldAnswersMax replies wait f
   expect(await one.client.expectBytes(replies)).toBe(replies);
 });
 
-it("a transaction's messages are sent after its writes, and their replies count only local subscribers", async () => {
+it("messages published in a transaction are delivered after its writes are applied, and its PUBLISH replies count only local subscribers", async () => {
   const [one, other] = await startNodes(2);
   const here = await subscriber(one, "SUBSCRIBE", "c");
   const there = await subscriber(other, "SUBSCRIBE", "c");
@@ -270,7 +270,10 @@ it("a transaction's messages are sent after its writes, and their replies count 
   expect(await there.reply()).toBe(message("c", "x"));
 });
 
-/** Starts two nodes. The first has written, sent `WAIT 1`, and learned that the second has the write on disk. */
+/**
+ * Starts two nodes. A client of the first node has written a key and sent `WAIT 1`. The second node has the write on disk, but has
+ * not applied it yet.
+ */
 async function waitingForAll(timeoutMs: number): Promise<Node[]> {
   const [one, other] = await startNodes(2);
   const { replica } = one.test;
@@ -285,7 +288,7 @@ async function waitingForAll(timeoutMs: number): Promise<Node[]> {
 
 const WAITED = ":1\r\n$6\r\nbehind\r\n";
 
-it("WAIT for all other nodes replies when they have applied the write", async () => {
+it("a WAIT that asks for all other nodes replies only when they have applied the write", async () => {
   const [one, other] = await waitingForAll(0);
   expect(one.client.receivedBytes).toBe(0);
   other.post.apply(one.test.replica.index);
@@ -325,7 +328,7 @@ it("a node with stale ACL state closes the subscribers to which it cannot delive
   });
 });
 
-it("a node that has missed a message closes the subscribers of that kind of channel, unless they subscribed after the loss", async () => {
+it("a node that has missed a PUBLISH closes its subscribers, except those that subscribed after the loss or only to shard channels", async () => {
   const [one, other] = await startNodes(3);
   const early = await subscriber(other, "PSUBSCRIBE", "c*");
   const ofShard = await subscriber(other, "SSUBSCRIBE", "c");

@@ -25,16 +25,16 @@ const listener = fc.record({
 });
 const burst = fc.record({
   channel: fc.constantFrom(...CHANNELS),
-  /** Some sizes fill or exceed the buffer that messages share. */
+  /** The two large sizes fill or exceed the buffer that consecutive messages share. */
   bytes: fc.oneof({ weight: 9, arbitrary: fc.nat(200) }, fc.constantFrom(30_000, 70_000)),
   /**
-   * The number of messages that arrive in one batch from another node, after a message on the previous channel. With 0, one message
-   * is published locally.
+   * With 0, a single message is published locally. Otherwise a batch arrives from another node, with one message on the previous
+   * burst's channel and then this many messages on `channel`.
    */
   inBatch: fc.nat(4),
   /** The pause between this burst and the next: none, a nextTick, or an event loop tick. */
   pause: fc.constantFrom("none", "none", "event", "turn"),
-  /** Whether a separate push to all clients follows the burst. */
+  /** Whether a push that is not a pub/sub message is sent to all clients after the burst. */
   isFollowed: fc.boolean(),
 });
 
@@ -78,7 +78,7 @@ it("every subscriber receives its messages intact and in order, however they are
       fc.array(burst, { minLength: 1, maxLength: 30 }),
       async (listeners, bursts) => {
         const { test, deliverAll } = await startReceiver();
-        // This makes the order in which patterns are matched deterministic.
+        // An extra client subscribes to all patterns first, so that the server matches the patterns in a known order.
         const first = await test.connect();
         for (const pattern of Object.keys(PATTERNS)) await first.ask("PSUBSCRIBE", pattern);
         const clients: RawClient[] = [];
@@ -158,7 +158,8 @@ it("a burst that exceeds a subscriber's output limit closes that subscriber befo
   const greedy = await subscribed(test, "a", "b");
   const other = await subscribed(test, "b");
   const text = "x".repeat(1024 - 2);
-  // Bytes that the kernel accepts at once do not count against the limit.
+  // This small burst exceeds the limit but does not close the subscriber, because bytes that the kernel accepts at once are not
+  // counted.
   for (let count = 0; count < 8; count++) publish(test, "a", text);
   for (let count = 0; count < 8; count++) expect(await greedy.reply()).toContain(text);
   for (let bytes = 0; bytes < PUSHED_STEP_BYTES; bytes += text.length) publish(test, "a", text);
@@ -168,7 +169,7 @@ it("a burst that exceeds a subscriber's output limit closes that subscriber befo
   expect(test.warnings).toEqual(["closing client that does not read its replies"]);
 });
 
-it("a stalled subscriber receives everything when it resumes, while publishing continues", async () => {
+it("a subscriber that stops reading while messages are published receives all of them when it resumes", async () => {
   const test = await startTestServer({
     config: { otherOutputBufferLimits: { pubsub: { hardBytes: 0, softBytes: 0, softSeconds: 0 } } },
   });
@@ -191,7 +192,7 @@ it("a stalled subscriber receives everything when it resumes, while publishing c
   for (const client of [slow, quick]) expect((await client.expectBytes(all)) === all).toBe(true);
 });
 
-it("TLS subscribers receive the same bytes as plaintext ones, uncorrupted", async () => {
+it("a TLS subscriber receives the same bytes as a plaintext subscriber", async () => {
   const fixture = await TlsFixture.create();
   const credentials = new TestCredentials(fixture.credentials.server, [fixture.authority]);
   const test = await startTestServer({ credentials });
@@ -210,7 +211,7 @@ it("TLS subscribers receive the same bytes as plaintext ones, uncorrupted", asyn
   for (const client of listeners) expect((await client.expectBytes(all)) === all).toBe(true);
 });
 
-/** `deliverAll` simulates a batch from another node, and returns the receiver count of each message. */
+/** Starts a server. The returned `deliverAll` simulates a batch from another node, and returns the receiver count of each message. */
 async function startReceiver() {
   const messages = relayWithoutPeers();
   const send = vi.spyOn(messages, "send");

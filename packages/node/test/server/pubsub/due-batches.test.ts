@@ -42,7 +42,7 @@ it("a batch for very many subscribers is delivered over several ticks, is acknow
   expect(state).toMatchObject({ given: "abcd", answers: [[many, many, many], [many]] });
 });
 
-it("delivers queued large batches one per tick", () => {
+it("large batches that are queued are delivered one per event loop tick", () => {
   const { state, due, add, turn } = bench(1);
   state.isBehind = true;
   for (const name of "abc") add([name], BATCH_BYTES_MAX);
@@ -54,7 +54,7 @@ it("delivers queued large batches one per tick", () => {
   expect(state.given).toBe("ab");
 });
 
-it("queues at most DUE_BYTES_MAX bytes of batches for delivery", () => {
+it("once the queued batches reach DUE_BYTES_MAX bytes, the oldest is delivered even though sending to subscribers is behind", () => {
   const { state, add } = bench(1);
   state.isBehind = true;
   add(["a"], DUE_BYTES_MAX / 2);

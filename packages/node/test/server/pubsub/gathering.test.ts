@@ -32,7 +32,7 @@ function started() {
   return test;
 }
 
-it("does not delay a batch if fewer than GATHER_MESSAGES_MIN messages are expected", () => {
+it("a batch is not delayed if fewer than GATHER_MESSAGES_MIN messages are expected", () => {
   const { gathering } = started();
   gathering.begin(GATHER_MESSAGES_MIN - 1);
   expect(gathering.isOn).toBe(false);
@@ -40,7 +40,7 @@ it("does not delay a batch if fewer than GATHER_MESSAGES_MIN messages are expect
   expect(gathering.isOn).toBe(true);
 });
 
-it("ends the delay exactly once, as soon as all expected messages have arrived", () => {
+it("a batch's delay ends exactly once, as soon as all expected messages have arrived", () => {
   const test = started();
   test.gathering.begin(10);
   test.gathering.reached(9);
@@ -51,7 +51,7 @@ it("ends the delay exactly once, as soon as all expected messages have arrived",
   expect(test.ended).toBe(1);
 });
 
-it("ends the delay after GATHER_MS_MAX, and skips the next delays if few of the expected messages arrived", () => {
+it("a batch's delay ends after GATHER_MS_MAX, and the next batches are not delayed if fewer than half of the expected messages arrived", () => {
   const test = started();
   const { gathering } = test;
   gathering.begin(10);
@@ -71,7 +71,7 @@ it("ends the delay after GATHER_MS_MAX, and skips the next delays if few of the 
   expect(gathering.isOn).toBe(true);
 });
 
-it("publishers that got their replies together share the next batch, and local subscribers are flushed with it", () => {
+it("publishers that got their replies together share the next batch, and the output to local subscribers is flushed when that batch is sent", () => {
   const turn: (() => void)[] = [];
   const batches: { requestId: number; count: number }[] = [];
   const post: PubSubTransport = {

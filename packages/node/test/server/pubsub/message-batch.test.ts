@@ -22,13 +22,13 @@ function written(): Buffer {
   return bytes;
 }
 
-it("a batch round-trips its messages and their highest log index", () => {
+it("an encoded batch decodes to the same messages, and to the highest Raft log index that any of them must wait for", () => {
   const bytes = written();
   expect(readHead(bytes)).toEqual({ incarnation: 12, afterIndex: 9 });
   expect(readMessages(bytes)).toEqual(MESSAGES);
 });
 
-it("reads only the complete messages of a truncated batch", () => {
+it("decoding a truncated batch returns only its complete messages", () => {
   const bytes = written();
   for (const length of [0, 7, 15]) expect(readHead(bytes.subarray(0, length))).toBeNull();
   for (const [length, count] of [
@@ -43,13 +43,13 @@ it("reads only the complete messages of a truncated batch", () => {
   }
 });
 
-it("stops reading at an invalid length", () => {
+it("decoding a batch stops at an invalid length field", () => {
   const bytes = written();
   bytes.writeUInt32LE(0xffff_ffff, 17);
   expect(readMessages(bytes)).toEqual([]);
 });
 
-it("encodes the receiver counts as an empty buffer if all counts are zero", () => {
+it("the receiver counts of a batch are encoded as an empty buffer if all of them are zero", () => {
   expect(countsOf([0, 0])).toHaveLength(0);
   expect([...countsOf([0, 258])]).toEqual([0, 0, 0, 0, 2, 1, 0, 0]);
 });

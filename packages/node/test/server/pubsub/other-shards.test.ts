@@ -6,7 +6,7 @@ import { FakeShards } from "../../cluster/shards/fake-shards.ts";
 import { request, type RawClient } from "../redis/support/raw-client.ts";
 import { startTestServer } from "../redis/support/test-server.ts";
 
-/** With two shards, the slots of "low" and "high" belong to the first and the second. */
+/** With two shards, the key LOW hashes to a slot of the first shard, and HIGH to a slot of the second. */
 const [LOW, HIGH] = ["{b}low", "{a}high"];
 let network: FakeShards;
 
@@ -47,26 +47,29 @@ describe("In a sharded cluster", () => {
   it.each([
     ["the next message", "a1"],
     ["a node of a third shard that received it", "none"],
-  ])("%s reveals that a message from another shard was lost", async (_cause, publishesAgain) => {
-    network = new FakeShards(["a1", "a2", "b1", "c1"]);
-    const [a1, b1] = [await start("a1"), await start("b1"), await start("a2"), await start("c1")];
-    const subscriber = await b1.clientAfter("SUBSCRIBE", "c");
-    network.dead.add("b1");
-    const publisher = await a1.clientAfter("PUBLISH", "c", "lost");
-    network.dead.delete("b1");
-    if (publishesAgain === "a1") await publisher.ask("PUBLISH", "c", "next");
-    else network.dead.add("a1");
-    await expect
-      .poll(
-        () => {
-          b1.test.server.runMaintenance();
-          return b1.test.server.pubsub.counters.interruptedClients;
-        },
-        { interval: 10 },
-      )
-      .toBe(1);
-    expect(await subscriber.rest()).toBe("");
-  });
+  ])(
+    "a node learns from %s that it has missed a message from another shard, and closes its subscriber",
+    async (_cause, publishesAgain) => {
+      network = new FakeShards(["a1", "a2", "b1", "c1"]);
+      const [a1, b1] = [await start("a1"), await start("b1"), await start("a2"), await start("c1")];
+      const subscriber = await b1.clientAfter("SUBSCRIBE", "c");
+      network.dead.add("b1");
+      const publisher = await a1.clientAfter("PUBLISH", "c", "lost");
+      network.dead.delete("b1");
+      if (publishesAgain === "a1") await publisher.ask("PUBLISH", "c", "next");
+      else network.dead.add("a1");
+      await expect
+        .poll(
+          () => {
+            b1.test.server.runMaintenance();
+            return b1.test.server.pubsub.counters.interruptedClients;
+          },
+          { interval: 10 },
+        )
+        .toBe(1);
+      expect(await subscriber.rest()).toBe("");
+    },
+  );
 
   it("SPUBLISH stays in its shard", async () => {
     const client = await (await start("a1")).test.connect();
@@ -100,7 +103,7 @@ describe("In a sharded cluster", () => {
     expect(await caching.reply()).toBe(">2\r\n$10\r\ninvalidate\r\n_\r\n");
   });
 
-  it("keys that await cleanup in a slot of another shard cause no keyspace events", async () => {
+  it("leftover keys in a slot that has moved to another shard cause no keyspace events", async () => {
     const { shards, test, clientAfter } = await start("a1");
     const listener = await clientAfter("SUBSCRIBE", "__keyevent@0__:expired");
     shards.update({ cleanupIndex: 5 });

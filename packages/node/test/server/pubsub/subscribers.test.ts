@@ -56,7 +56,7 @@ it("ACL rules restrict channels, patterns must match a rule literally, and revok
   expect(await other.ask("PING")).toContain("pong");
 });
 
-it("closes a subscriber that does not read once it reaches its hard output limit, without affecting others", async () => {
+it("a subscriber that does not read is closed when it reaches its hard output limit, without affecting other subscribers", async () => {
   const test = await startTestServer({
     config: {
       otherOutputBufferLimits: {
@@ -82,7 +82,7 @@ it("closes a subscriber that does not read once it reaches its hard output limit
   expect(test.warnings).toEqual(["closing client that does not read its replies"]);
 });
 
-it("closes a subscriber that stays above its soft limit for too long", async () => {
+it("a subscriber that stays above its soft output limit for too long is closed", async () => {
   const limit = { hardBytes: 0, softBytes: 100, softSeconds: 60 };
   const test = await startTestServer({ config: { otherOutputBufferLimits: { pubsub: limit } } });
   const client = await test.connect();
@@ -99,7 +99,7 @@ it("closes a subscriber that stays above its soft limit for too long", async () 
   expect(test.server.pubsub.counters.droppedClients).toBe(1);
 });
 
-it("publishes keyspace events per notify-keyspace-events, and does not collect them without subscribers", async () => {
+it("keyspace events are published as notify-keyspace-events specifies, and are not collected while there are no subscribers", async () => {
   const test = await startTestServer();
   test.change({ notifyKeyspaceEvents: 2 | 4096 | 8192 });
   expect(test.server.keyEvents.listens).toBe(false);

@@ -15,7 +15,7 @@ function denied(user: string, command: string): string {
 const WRONGPASS = "-WRONGPASS invalid username-password pair or user is disabled.\r\n";
 
 describe("with requirepass", () => {
-  it("only the commands that Redis allows run before AUTH", async () => {
+  it("ordinary commands get NOAUTH before AUTH, but RESET and QUIT run, as in Redis", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     for (const words of [["PING"], ["GET", "a"], ["SET", "a", "1"], ["CLIENT", "ID"], ["INFO"]]) {
@@ -72,7 +72,7 @@ describe("with requirepass", () => {
     expect(await client.ask("PING")).toBe(NOAUTH);
   });
 
-  it("HELLO explains how to log in, and logs in with its AUTH option", async () => {
+  it("HELLO without credentials explains how to log in, and HELLO with the AUTH option logs the client in", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     expect(await client.ask("HELLO", "3")).toMatch(
@@ -115,7 +115,7 @@ describe("with requirepass", () => {
     expect(await other.ask("AUTH", "wrong")).toBe(WRONGPASS);
   });
 
-  it("the server reads only a little more input from a client whose password is being checked", async () => {
+  it("the server reads only a bounded amount of further input from a client while its password is being checked", async () => {
     const test = await startTestServer({ config });
     const client = await test.connect();
     client.write(request("AUTH", "wrong").repeat(2 * WAITING_INPUT_BYTES_MAX));
@@ -123,7 +123,7 @@ describe("with requirepass", () => {
     expect(test.server.counters.netInputBytes).toBeLessThan(5 * WAITING_INPUT_BYTES_MAX);
   });
 
-  it("a changed requirepass keeps existing logins, and applies to clients that never logged in (F7, F8)", async () => {
+  it("changing the password keeps existing logins valid, but connected clients that never logged in must now authenticate (F7, F8)", async () => {
     const test = await startTestServer({});
     const never = await test.connect();
     expect(await never.ask("PING")).toBe("+PONG\r\n");
@@ -159,13 +159,14 @@ describe("users", () => {
     expect(await alice.ask("DEL", "a:1")).toBe(":1\r\n");
   });
 
-  it("cannot complete a change to a user if they lost the permission while the change was being prepared (S03)", async () => {
+  it("cannot complete an ACL SETUSER if they lose the permission for it while the command is in progress (S03)", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     await admin.ask("ACL", "SETUSER", "boss", "on", "nopass", "+@all", "~*");
     const boss = await test.connect();
     await boss.ask("AUTH", "boss", "x");
-    // Simulates a command that has passed the permission check and is hashing passwords.
+    // The test calls `propose` directly, to simulate an ACL SETUSER that passed the permission check earlier and has been hashing
+    // passwords since.
     const client = [...test.server.clients()].find((one) => one.user === "boss")!;
     await admin.ask("ACL", "SETUSER", "boss", "-acl|setuser");
     const proposal = { kind: "set", name: "eve", rules: ["on", "nopass", "+@all"] } as const;
@@ -177,7 +178,7 @@ describe("users", () => {
     expect(test.access.state.users().get("eve")).toBeUndefined();
   });
 
-  it("lose their connections when deleted or disabled, without affecting others (S09, D16, F43, F44)", async () => {
+  it("lose their connections when they are deleted or disabled, without affecting other users (S09, D16, F43, F44)", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     for (const name of ["alice", "bob", "carol"]) {
@@ -211,7 +212,7 @@ describe("users", () => {
     expect(await admin.ask("GET", "a")).toBe("$1\r\n1\r\n");
   });
 
-  it("that are recreated under the same name do not inherit connections (S09)", async () => {
+  it("that are deleted and recreated under the same name do not keep their old connections (S09)", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     await admin.ask("ACL", "SETUSER", "alice", "on", "nopass", "+@all", "~*");
@@ -249,7 +250,7 @@ describe("users", () => {
     expect(await slow.ask("GET", "a")).toBe("$-1\r\n");
   });
 
-  it("can still SELECT beyond their rate limit", async () => {
+  it("can still run SELECT after they have exceeded their rate limit", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     await admin.ask("ACL", "SETUSER", "slow", "on", "nopass", "+@all", "~*", "ops-per-sec=1");
@@ -277,7 +278,7 @@ describe("users", () => {
     expect(await second.ask("AUTH", "one", "x")).toBe(OK);
   });
 
-  it("are refused by a node with stale ACL state", async () => {
+  it("get CLUSTERDOWN from a node with stale ACL state, except for FERRITE.STATUS and CLUSTER INFO", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     test.access.state.refusal = "CLUSTERDOWN no contact";
@@ -293,7 +294,7 @@ describe("users", () => {
     expect(await client.ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("get LOADING from a starting node, also for PING, except for commands that need no permissions", async () => {
+  it("get LOADING from a starting node, even for PING, but can still run harmless commands such as ECHO, TIME and INFO", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const loading = "LOADING Redis is loading the dataset in memory";
@@ -358,7 +359,7 @@ describe("the audit log", () => {
     expect(reported).not.toMatch(/pbkdf2-sha256\$/);
   });
 
-  it("with audit-on-failure block, causes logins and changes to be refused while it cannot be written (S52)", async () => {
+  it('blocks logins, ACL and CONFIG changes and dangerous commands while it cannot be written, if audit-on-failure is "block" (S52)', async () => {
     const test = await startTestServer();
     const client = await test.connect();
     test.access.audit.refusalText = "ERR the audit log cannot be written";

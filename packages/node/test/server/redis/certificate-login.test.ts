@@ -87,7 +87,7 @@ describe("login by client certificate (S30, F86)", () => {
     expect(test.access.guard.counters.deniedCertificates).toBe(2);
   });
 
-  it("refuses a certificate with two names or no name of the configured kind", async () => {
+  it("refuses a certificate that has two names, or none, of the kind that tls-auth-clients-user selects", async () => {
     const test = await start({ config: { tlsAuthClientsUser: "SAN-URI" } });
     expect(await refusal(test, alice)).toMatch(
       /^-NOAUTH this certificate names no user: .* 2 names/,
@@ -160,7 +160,7 @@ describe("login by client certificate (S30, F86)", () => {
     expect(test.server.admissionControl.unauthenticated).toBe(1);
   });
 
-  it("does not count a client with a certificate login as unauthenticated (S23)", async () => {
+  it("does not count a client that logged in by certificate as unauthenticated (S23)", async () => {
     const test = await start({ config: { requirepass: "secret" } });
     const client = await test.connectTls(alice);
     await client.ask("PING");

@@ -5,7 +5,7 @@ import { CertificateReview } from "../../../src/server/redis/listeners/tls-servi
 
 const SLICE_MS = 5;
 
-/** Starts a recheck of connections whose certificates have these fingerprints, on a manual clock. */
+/** Prepares a recheck of connections whose certificates have these fingerprints. Its clock advances only by the given costs. */
 function reviewOf(fingerprints: readonly string[], costs: { lookMs: number; clockMs?: number }) {
   const connections = fingerprints.map((fingerprint) => ({
     fingerprint,

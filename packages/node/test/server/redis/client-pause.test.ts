@@ -3,7 +3,7 @@ import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
 describe("CLIENT PAUSE", () => {
-  it("WRITE delays writes, and the later commands of their connections, until CLIENT UNPAUSE", async () => {
+  it("in WRITE mode delays writes, and the later commands of their connections, until CLIENT UNPAUSE", async () => {
     const test = await startTestServer();
     const administrator = await test.connect();
     const client = await test.connect();
@@ -18,7 +18,7 @@ describe("CLIENT PAUSE", () => {
     expect(await client.expectBytes(rest)).toBe(rest);
   });
 
-  it("WRITE lets read-only scripts run, also in a transaction", async () => {
+  it("in WRITE mode lets read-only scripts run, also in a transaction", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const other = await test.connect();
@@ -26,7 +26,7 @@ describe("CLIENT PAUSE", () => {
     await client.ask("CLIENT", "PAUSE", "100000", "WRITE");
     const hash = await client.ask("SCRIPT", "LOAD", reading("1"));
     expect(await client.ask("EVALSHA", hash.split("\r\n")[1], "0")).toBe(":1\r\n");
-    // This script is not cached yet.
+    // A read-only script also runs during the pause if it is not in the script cache yet.
     expect(await client.ask("EVAL", reading("2"), "0")).toBe(":2\r\n");
     expect(await client.ask("EVAL_RO", "return 3", "0")).toBe(":3\r\n");
     await client.ask("MULTI");
@@ -38,7 +38,7 @@ describe("CLIENT PAUSE", () => {
     expect(await held).toBe(":5\r\n");
   });
 
-  it("ALL delays every command until its timeout", async () => {
+  it("in ALL mode delays even a PING until the pause times out", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const startedMs = performance.now();
@@ -78,7 +78,7 @@ describe("CLIENT PAUSE", () => {
     expect(await held).toBe("+OK\r\n");
   });
 
-  it("forgets a paused client that disconnects", async () => {
+  it("removes a paused client that disconnects", async () => {
     const test = await startTestServer();
     const administrator = await test.connect();
     const client = await test.connect();

@@ -1,4 +1,7 @@
-/** Requests that exceed their time budget in an event loop tick. With a budget of 0, each long request gets its own tick. */
+/**
+ * Tests the time budget for client requests in each event loop tick. With a budget of 0, each potentially slow request ("long
+ * request") gets its own tick.
+ */
 import { describe, expect, it, vi } from "vitest";
 import {
   ClientTurns,
@@ -26,7 +29,7 @@ describe("A long pipeline", () => {
   ])("%s yields to the event loop, and gets all its replies", async (_, commands, reply) => {
     const test = await startWithoutTime();
     const client = await test.connect();
-    // Caches the script, so that later calls need no log entry.
+    // A first run puts the script, if there is one, into the script cache, so that later calls need no Raft log entry.
     client.send(...commands);
     await client.expectBytes(reply);
     const { counters } = test.server;
@@ -39,7 +42,8 @@ describe("A long pipeline", () => {
     expect(await client.expectBytes(reply.repeat(COUNT))).toBe(reply.repeat(COUNT));
     clearImmediate(counting);
     counts.push(counters.commandsProcessed);
-    // Each tick runs at most one long request when input arrives, one at the end of the tick, and the brief commands after them.
+    // A tick runs at most two potentially slow requests, one when input arrives and one at the end of the tick, plus the fast
+    // commands that follow them.
     const perTick = counts.slice(1).map((count, at) => count - counts[at]);
     expect(perTick.reduce((most, count) => Math.max(most, count))).toBeLessThanOrEqual(
       3 * commands.length,
@@ -105,7 +109,7 @@ describe("While the time budget of the event loop tick is used up", () => {
     [["LRANGE", "k", "0", "1"], 0],
     [["NOPE"], 0],
   ])(
-    "pipelined %j requests still run for up to %d bytes of input, and little more input is read",
+    "pipelined %j requests still run for up to %d bytes of input, and the server then soon stops reading from that client",
     async (words, bytes) => {
       const test = await startSpent();
       const client = await test.connect();
@@ -125,16 +129,19 @@ describe("While the time budget of the event loop tick is used up", () => {
     ["empty lines", "\n", 0],
     ["empty requests", "*0\r\n", 0],
     ["writes", "set k v\n", PASSING_BRIEF_BYTES / 8],
-  ])("an unauthenticated client's %s wait too", async (_, one, replyCount) => {
-    const test = await startSpent({ requirepass: "secret" });
-    const client = await test.connect();
-    client.write(one.repeat(8 * WAITING_INPUT_BYTES_MAX));
-    await until(() => test.server.counters.netInputBytes > WAITING_INPUT_BYTES_MAX);
-    const other = await test.connect();
-    for (let asked = 0; asked < 5; asked++) expect(await other.ask("PING")).toMatch(/^-NOAUTH/);
-    expect(test.server.counters.netInputBytes).toBeLessThan(5 * WAITING_INPUT_BYTES_MAX);
-    expect(test.server.counters.errorReplies - 5).toBe(replyCount);
-  });
+  ])(
+    "the server soon stops reading from an unauthenticated client that floods it with %s",
+    async (_, one, replyCount) => {
+      const test = await startSpent({ requirepass: "secret" });
+      const client = await test.connect();
+      client.write(one.repeat(8 * WAITING_INPUT_BYTES_MAX));
+      await until(() => test.server.counters.netInputBytes > WAITING_INPUT_BYTES_MAX);
+      const other = await test.connect();
+      for (let asked = 0; asked < 5; asked++) expect(await other.ask("PING")).toMatch(/^-NOAUTH/);
+      expect(test.server.counters.netInputBytes).toBeLessThan(5 * WAITING_INPUT_BYTES_MAX);
+      expect(test.server.counters.errorReplies - 5).toBe(replyCount);
+    },
+  );
 
   it.each([16 * 1024, 1024 * 1024])(
     "only one of two pipelined reads of a %d-byte value runs",
@@ -187,7 +194,7 @@ it.each([
   [40, 40],
   [5000, 100],
 ])(
-  "after %d ms of writing to subscribers, a single later tick gets a budget of %d ms for requests",
+  "after %d ms of writing to subscribers, the tick after the current one gets a budget of %d ms for requests, and later ticks get the normal budget",
   (tookMs, turnMs) => {
     const ends: (() => void)[] = [];
     const turns = new ClientTurns(10, (run) => ends.push(run));
@@ -203,7 +210,7 @@ it.each([
   },
 );
 
-it("reports the time spent writing to subscribers to the scheduler", async () => {
+it("the server reports the time spent writing to subscribers to the scheduler of client requests", async () => {
   const test = await startTestServer();
   const stretch = vi.spyOn(test.server.turns, "stretch");
   const [listener, speaker] = [await test.connect(), await test.connect()];

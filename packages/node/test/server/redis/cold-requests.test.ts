@@ -9,7 +9,10 @@ import { until } from "./support/until.ts";
 const MIB = 1024 * 1024;
 const CONFIGURATION = { voters: ["a"], votersOutgoing: [], learners: [] };
 
-/** Starts a server on which each key has a string on disk that has the given length and ends with "v". */
+/**
+ * Starts a server with the given keys. The value of each key is a string of the given length that ends with "v" and has been moved
+ * to disk.
+ */
 async function withColdValues(lengths: Readonly<Record<string, number>>) {
   const test = await startTestServer();
   const { replica } = test;
@@ -126,7 +129,7 @@ describe("a request for a cold value (a value that was moved to disk)", () => {
     expect(await monitor.reply()).toContain("INFO");
   });
 
-  it("gets IOERR if its own value is lost, but not if a value that was read ahead is lost", async () => {
+  it("gets IOERR if the file of its own value is missing, but not if the missing file belongs to a later pipelined request", async () => {
     const { cold, client, finish } = await withColdValues({ a: 300, lost: 300 });
     cold.store.files.delete(2);
     client.send(last("a"), "APPEND lost w", "DEL lost");
@@ -137,7 +140,7 @@ describe("a request for a cold value (a value that was moved to disk)", () => {
     expect(await client.reply()).toBe(":1\r\n");
   });
 
-  it("does not leak its disk read error to the next request when it is denied with NOPERM", async () => {
+  it("does not pass its disk read error on to the next request if the request itself is denied with NOPERM", async () => {
     const { cold, client, other, reading, finish } = await withColdValues({ lost: 300, b: 300 });
     cold.store.files.delete(1);
     client.send("GET lost");
@@ -206,11 +209,12 @@ describe("a request for a cold value (a value that was moved to disk)", () => {
     client.send(...keys.map(last), last("large"));
     await finish();
     await reading();
-    // The second load reads only the last small value.
+    // The first batch of disk reads covers the first request and READ_AHEAD_REQUESTS_MAX more. The second batch reads the last
+    // small value, but not the large value, which exceeds the byte limit.
     expect(cold.store.readCount).toBe(1 + READ_AHEAD_REQUESTS_MAX + 1);
   });
 
-  it("serves a lease read of one key without waiting for entries that cannot change that key", async () => {
+  it("does not delay a lease read of a single key that the unapplied log entries cannot change", async () => {
     const { cold, client, test } = await withColdValues({ a: 300 });
     const { replica } = test;
     await client.ask("SET", "hot", "1");
@@ -230,7 +234,7 @@ describe("a request for a cold value (a value that was moved to disk)", () => {
     expect(asked).toHaveBeenCalledWith("missing", true);
   });
 
-  it("does not read a hash from disk to check its fields for expiry", async () => {
+  it("does not read a cold hash from disk for EXISTS merely to check whether its fields have expired", async () => {
     const { cold, client, test } = await withColdValues({});
     const { replica } = test;
     await client.ask("HSET", "cold", "f", "v");

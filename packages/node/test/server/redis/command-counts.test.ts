@@ -18,7 +18,7 @@ it("commands in scripts are counted like direct calls", async () => {
   expect(await calls(client)).toMatchObject({ set: 2, get: 1, eval: 1 });
 });
 
-it("commands of scripts count as refused or failed, as in Redis", async () => {
+it("commands in scripts are counted in rejected_calls or failed_calls, as in Redis", async () => {
   const client = await (await startTestServer()).connect();
   await client.ask("SET", "k", "x");
   const given = ["'set','a'", "'nosuch'", "'subscribe','a'", "'incr','k'", "'get','k'"];
@@ -40,7 +40,7 @@ it("commands of scripts count as refused or failed, as in Redis", async () => {
   expect(text).not.toContain("nosuch");
 });
 
-it("a command with a deferred error reply counts as failed", async () => {
+it("a command whose error reply is produced asynchronously, such as AUTH, counts in failed_calls", async () => {
   const client = await (await startTestServer()).connect();
   await client.ask("AUTH", "nobody", "x");
   await client.ask("HELLO", "3", "AUTH", "nobody", "x");

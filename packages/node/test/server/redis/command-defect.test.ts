@@ -13,7 +13,10 @@ it.each([
   ["client|pause", new Error("planted")],
   ["subscribe", new Error("planted")],
   ["get", new KeyspaceError("INVARIANT", "planted")],
-])("treats the error as fatal if the command %s throws %s", (name, error) => {
-  const command = table.byName(name) as RunnableCommand;
-  expect(() => commandThrew({} as ClientStream, command, error)).toThrow("planted");
-});
+])(
+  "an exception that may leave the node's state inconsistent is rethrown to stop the node: the command %s throws %s",
+  (name, error) => {
+    const command = table.byName(name) as RunnableCommand;
+    expect(() => commandThrew({} as ClientStream, command, error)).toThrow("planted");
+  },
+);

@@ -3,7 +3,10 @@ import { request } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
-/** Requests and redis-server's replies to them. */
+/**
+ * Requests and their expected replies. The replies are redis-server's, except for MIGRATE and CLUSTER MEET, which Ferrite does not
+ * support.
+ */
 const GOLDEN: readonly (readonly [string, string])[] = [
   ["PING", "+PONG\r\n"],
   ["PING hello", "$5\r\nhello\r\n"],
@@ -75,7 +78,7 @@ const GOLDEN: readonly (readonly [string, string])[] = [
 ];
 
 describe("connection and server commands", () => {
-  it.each(GOLDEN)("reply to %s as Redis does", async (line, reply) => {
+  it.each(GOLDEN)("give the expected reply to %s", async (line, reply) => {
     const test = await startTestServer();
     const client = await test.connect();
     expect(await client.ask(...line.split(" "))).toBe(reply);
@@ -135,7 +138,7 @@ describe("CLIENT", () => {
     expect(await other.ask("CLIENT", "LIST", "TYPE", "NORMAL")).toContain("cmd=client|list");
   });
 
-  it("SETINFO refuses unknown attributes and spaces", async () => {
+  it("SETINFO refuses an unknown attribute, and a value that contains a space", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const unknown = "-ERR Unrecognized option 'x'\r\n";
@@ -180,7 +183,7 @@ describe("CLIENT", () => {
     expect(await young.ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("KILL of the caller replies before closing", async () => {
+  it("KILL replies before it closes the caller's own connection", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     client.write(request("CLIENT", "KILL", "ID", "1", "SKIPME", "no") + request("PING"));
@@ -200,7 +203,7 @@ describe("CLIENT", () => {
     expect(await killer.ask("GET", "a")).toBe("$1\r\n1\r\n");
   });
 
-  it("REPLY OFF suppresses replies until REPLY ON, which gets one", async () => {
+  it("REPLY OFF suppresses replies until CLIENT REPLY ON, which itself replies OK", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     client.send("CLIENT REPLY OFF", "PING", "SET a 1", "GET a", "NOPE", "CLIENT REPLY ON", "GET a");
@@ -208,7 +211,7 @@ describe("CLIENT", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("RESET gets a reply after REPLY OFF, but not after REPLY SKIP", async () => {
+  it("REPLY OFF does not suppress the reply to RESET, but REPLY SKIP does", async () => {
     const client = await (await startTestServer()).connect();
     client.send("CLIENT REPLY OFF", "RESET", "CLIENT REPLY SKIP", "RESET", "QUIT");
     expect(await client.rest()).toBe("+RESET\r\n+OK\r\n");
@@ -223,7 +226,7 @@ describe("CLIENT", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("errors suppressed by REPLY OFF and SKIP are still counted in INFO, as in Redis", async () => {
+  it("REPLY OFF and SKIP suppress error replies, but INFO still counts the errors, as in Redis", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     client.send("SET a x", "CLIENT REPLY OFF", "GET", "NOPE", "INCR a", "OBJECT FREQ a");
@@ -237,7 +240,7 @@ describe("CLIENT", () => {
     expect(counted).toMatch(/cmdstat_object\|freq:calls=1,.*failed_calls=1/);
   });
 
-  it("RESET gets a reply although replies were off, and resets the connection's state", async () => {
+  it("REPLY OFF, the client's name and RESP3 are all undone by RESET", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("HELLO", "3", "SETNAME", "me");
@@ -245,7 +248,7 @@ describe("CLIENT", () => {
     expect(await client.expectBytes("+RESET\r\n$-1\r\n")).toBe("+RESET\r\n$-1\r\n");
   });
 
-  it("RESET ends NO-TOUCH and NO-EVICT", async () => {
+  it("NO-TOUCH and NO-EVICT are turned off by RESET", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("CLIENT", "NO-TOUCH", "ON");
@@ -266,7 +269,7 @@ describe("QUIT", () => {
     expect(await other.ask("GET", "a")).toBe("$1\r\n1\r\n");
   });
 
-  it("hides the client from other clients, even if it keeps its side of the connection open", async () => {
+  it("removes the client's subscriptions and hides it from other clients, even if it keeps its side of the connection open", async () => {
     const test = await startTestServer();
     const client = await test.connect({ allowHalfOpen: true });
     client.socket.removeAllListeners("end");
@@ -292,7 +295,7 @@ describe("QUIT", () => {
 });
 
 describe("CONFIG SET", () => {
-  it("echoes an unknown name byte for byte, up to a zero byte", async () => {
+  it("echoes the name of an unknown setting in its error byte for byte, up to the first zero byte", async () => {
     const test = await startTestServer({
       settings: {
         get: () => undefined,

@@ -31,11 +31,14 @@ describe("ACL CAT", () => {
     ["cms", "cms", 6],
     ["topk", "topk", 7],
     ["tdigest", "tdigest", 14],
-  ])("@%s has exactly the %s commands", async (category, prefix, count) => {
-    const lines = (await new AclWorld().ask(["ACL", "CAT", category])).split("\r\n");
-    expect(lines[0]).toBe(`*${count}`);
-    expect(lines.filter((line) => line.startsWith(`${prefix}.`))).toHaveLength(count);
-  });
+  ])(
+    "lists in the category @%s all commands with the prefix %s, and no others",
+    async (category, prefix, count) => {
+      const lines = (await new AclWorld().ask(["ACL", "CAT", category])).split("\r\n");
+      expect(lines[0]).toBe(`*${count}`);
+      expect(lines.filter((line) => line.startsWith(`${prefix}.`))).toHaveLength(count);
+    },
+  );
 
   test("lists the commands and subcommands of a category, whose name is case-insensitive", async () => {
     const world = new AclWorld();
@@ -50,7 +53,7 @@ describe("ACL CAT", () => {
     for (const name of ["eval", "fcall_ro", "script|load"]) expect(scripting).toContain(bulk(name));
   });
 
-  test("(F33) every command and sub-command is in a category", async () => {
+  test("(F33) lists every implemented command and subcommand in at least one category", async () => {
     const world = new AclWorld();
     const replies = await Promise.all(
       world.catalogue.categories.map((category) => world.ask(["ACL", "CAT", category])),
@@ -175,7 +178,7 @@ describe("ACL LOG", () => {
 });
 
 describe("ACL DRYRUN", () => {
-  test("runs the same check as real requests, on the unchanged arguments", async () => {
+  test("passes the named user and the unchanged arguments to the permission check", async () => {
     const world = await worldWith(["bob"]);
     expect(await world.ask(["ACL", "DRYRUN", "bob", "SeT", "k\0\xff", ""])).toBe(OK);
     expect(world.judged?.words).toEqual(["SeT", "k\0\xff", ""]);
@@ -231,7 +234,7 @@ describe("ACL EXPLAIN", () => {
       bulk(text),
     );
 
-  test("names the deciding rule for each part of the request, in each selector", async () => {
+  test("names the deciding rule for the command and for each key, in each of the user's selectors", async () => {
     const world = await worldWith(["bob", "on", "~a*", "+@read", "-mget", "(+mget ~b*)"]);
     world.denied = "c1";
     expect(await world.ask(["ACL", "EXPLAIN", "bob", "MGET", "b1", "c1"], 3)).toBe(
@@ -281,18 +284,21 @@ describe("ACL EXPLAIN", () => {
   });
 });
 
-describe("ACL with a missing, unknown or malformed sub-command", () => {
+describe("the ACL command", () => {
   test.each([
     [["ACL"], "-ERR wrong number of arguments for 'acl' command\r\n"],
     [["ACL", "FOO"], "-ERR unknown subcommand 'FOO'. Try ACL HELP.\r\n"],
     [["ACL", "SETUSER"], "-ERR wrong number of arguments for 'acl|setuser' command\r\n"],
     [["ACL", "DRYRUN", "default"], "-ERR wrong number of arguments for 'acl|dryrun' command\r\n"],
     [["ACL", "WHOAMI", "x"], "-ERR wrong number of arguments for 'acl|whoami' command\r\n"],
-  ])("%j is refused", async (words, expected) => {
-    expect(await new AclWorld().ask(words)).toBe(expected);
-  });
+  ])(
+    "refuses %j, whose subcommand is missing, is unknown or has the wrong number of arguments",
+    async (words, expected) => {
+      expect(await new AclWorld().ask(words)).toBe(expected);
+    },
+  );
 
-  test("HELP names every sub-command", async () => {
+  test("names every subcommand in ACL HELP", async () => {
     const world = new AclWorld();
     const help = await world.ask(["ACL", "HELP"]);
     const container = world.catalogue.find("acl");

@@ -73,7 +73,7 @@ describe("ACL SETUSER", () => {
     expect(await world.ask(["ACL", "SETUSER", "bob"])).toBe("-CLUSTERDOWN no leader is known\r\n");
   });
 
-  test("replies only when the change has been applied", () => {
+  test("does not reply before the change has been applied", () => {
     const world = new AclWorld();
     world.begin(["ACL", "SETUSER", "bob"]);
     expect([world.isWaiting, world.taken()]).toEqual([true, ""]);
@@ -156,7 +156,7 @@ describe("ACL GETUSER", () => {
     expect(await world.ask(["ACL", "GETUSER", "bob"])).toContain(array(bulk("off"), bulk(flag)));
   });
 
-  test("appends Ferrite's own limits to Redis' fields, if they are set", async () => {
+  test("appends the Ferrite-specific fields expire-at and ops-per-sec to Redis' fields, if they are set", async () => {
     const world = await worldWith(["bob", "expire-at=2000000000", "ops-per-sec=50"]);
     const reply = await world.ask(["ACL", "GETUSER", "bob"], 3);
     expect(reply.startsWith("%8\r\n")).toBe(true);
@@ -167,7 +167,7 @@ describe("ACL GETUSER", () => {
 });
 
 describe("ACL DELUSER", () => {
-  test("(F98) deletes all named users that exist in one change, and counts them", async () => {
+  test("(F98) deletes several users in a single change, and counts only the users that existed", async () => {
     const world = await worldWith(["a"], ["b"], ["c"]);
     expect(await world.ask(["ACL", "DELUSER", "a", "b", "nobody", "a"])).toBe(":2\r\n");
     expect(await world.ask(["ACL", "USERS"])).toBe(array(bulk("c"), bulk("default")));
@@ -194,8 +194,8 @@ describe("ACL DELUSER", () => {
   });
 });
 
-describe("ACL SAVE and LOAD", () => {
-  test("SAVE replies when the file is written, or with the error", async () => {
+describe("the ACL file", () => {
+  test("is written by ACL SAVE, which replies with OK or with the write error", async () => {
     const world = new AclWorld();
     expect(await world.ask(["ACL", "SAVE"])).toBe(OK);
     world.saveError = "ERR the file system is read-only";
@@ -203,7 +203,7 @@ describe("ACL SAVE and LOAD", () => {
     expect(world.saves).toBe(2);
   });
 
-  test("(F51) (F99) LOAD replaces all users with those of the file, in one cluster-wide change", async () => {
+  test("(F51) (F99) replaces all users on ACL LOAD, in one cluster-wide change", async () => {
     const world = await worldWith(["old"]);
     world.file = {
       ok: true,
@@ -217,7 +217,7 @@ describe("ACL SAVE and LOAD", () => {
     });
   });
 
-  test("(F55) LOAD changes nothing if a line of the file is invalid, and names the line", async () => {
+  test("(F55) is rejected by ACL LOAD if a line is invalid: nothing changes, and the error names the line", async () => {
     const world = await worldWith(["old"]);
     const changes = world.proposals.length;
     world.file = { ok: false, errorText: "ERR /data/acl.conf:3: no such rule" };
@@ -225,7 +225,7 @@ describe("ACL SAVE and LOAD", () => {
     expect(world.proposals).toHaveLength(changes);
   });
 
-  test("LOAD replies with the error if the change could not be committed", async () => {
+  test("is not loaded if the change cannot be committed, and ACL LOAD replies with that error", async () => {
     const world = new AclWorld();
     world.proposalError = "CLUSTERDOWN no leader is known";
     expect(await world.ask(["ACL", "LOAD"])).toBe("-CLUSTERDOWN no leader is known\r\n");

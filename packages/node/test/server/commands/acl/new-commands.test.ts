@@ -13,7 +13,7 @@ function refusalAt(level: number, ...rules: readonly string[]): string | null {
   return newCommandRefusal({ kind: "set", name: "alice", rules }, catalogue, () => level);
 }
 
-it("ACL rules cannot name a command that members of an older release would refuse", () => {
+it("ACL rules cannot name a new command (FT.ALTER) while some members run an older release that lacks it", () => {
   const before = LEVEL_0_3 - 1;
   const refusal = expect.stringMatching(
     /^REFUSED ACL rules cannot name FT.ALTER until all members run/,
@@ -42,7 +42,7 @@ it("ACL rules are checked against the lowest feature level of all shards that ha
   expect(levelForRules(11, [first, upgraded])).toBe(11);
 });
 
-it("ACL rules that name no new command are accepted at any feature level, including rules for commands of Redis 7.0", () => {
+it("ACL rules that name no newly added command are accepted even at the lowest feature level, including rules for commands of Redis 7.0", () => {
   const rules = [
     "+multi",
     "+eval",

@@ -1,4 +1,7 @@
-/** Tests that the `local` query parameter of the ferrocache API does not change the responses to queries and inserts. */
+/**
+ * Tests that the `local` query parameter does not change the responses to /query and /insert in the semantic cache's HTTP API (the
+ * ferrocache API).
+ */
 import { once } from "node:events";
 import { connect } from "node:net";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -33,7 +36,7 @@ async function post(
   return { status: answer.status, headers: others, body: await answer.text() };
 }
 
-/** Sends the request with and without the parameter, and checks that the responses are equal except for IDs. */
+/** Sends the request with and without `?local=false`, and checks that the responses are equal except for IDs. */
 async function both(
   path: string,
   fields: Fields | string,
@@ -91,7 +94,7 @@ it("an internal error is logged, and its details are not sent to the client", as
   expect(api.warnings.splice(0)).toEqual(["Error: broken", "Error: broken"]);
 });
 
-it("one connection serves requests with and without a query string, however they are fragmented", async () => {
+it("one connection serves pipelined requests with and without a query string, even if they arrive in 50-byte fragments", async () => {
   const socket = connect(api.port, "127.0.0.1");
   await once(socket, "connect");
   let received = "";

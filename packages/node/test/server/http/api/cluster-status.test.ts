@@ -1,4 +1,4 @@
-/** Tests how /cluster/status reports another member, in the terms of the ferrocache API. */
+/** Tests how /cluster/status maps the health of another member to the statuses alive, suspected and dead. */
 import { afterEach, expect, it } from "vitest";
 import type { MemberView } from "../../../../src/cluster/replica/replica-view.ts";
 import {

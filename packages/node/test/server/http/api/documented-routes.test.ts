@@ -145,14 +145,14 @@ describe("every documented operation", () => {
       const { requestBody } = operation;
       if (requestBody === undefined) return null;
       const response = await ask(method, path, { wrong: 1 });
-      // Status 422 is accepted too, because the ferrocache API uses it for such a body.
+      // The semantic cache's HTTP API uses status 422 for such a body, so the test accepts 422 as well as 400.
       const isRefused = response.status === 400 || response.status === 422;
       return isRefused ? await problemOf(operation, response) : `${response.status}`;
     });
     expect(found).toEqual([]);
   });
 
-  it("refuses a query that does not match its schema", async () => {
+  it("refuses query parameters that do not match their schemas", async () => {
     let queries = 0;
     const found = await problems(async ({ method, path, operation }) => {
       const inQuery = (operation.parameters ?? []).filter((parameter) => parameter.in === "query");
@@ -187,7 +187,7 @@ describe("every documented operation", () => {
   });
 });
 
-it("a failed reload request names the invalid file and its problem", async () => {
+it("a request to /admin/reload-certificates fails if the token file is invalid, and names the file and the problem", async () => {
   const path = "/admin/reload-certificates";
   writeFileSync(tokenFile, "ops reed token-of-ops");
   const response = await ask("post", path, undefined, TOKEN);

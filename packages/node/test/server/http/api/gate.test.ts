@@ -48,7 +48,7 @@ describe("if no token is configured", () => {
     ]);
   });
 
-  it("remote clients are refused, even with protected mode off or any token", async () => {
+  it("remote clients are refused, even if protected mode is off or they send a token", async () => {
     api = await ApiFixture.open();
     api.resp.change({ protectedMode: false });
     api.address = REMOTE_ADDRESS;
@@ -59,7 +59,7 @@ describe("if no token is configured", () => {
     expect((await api.ask("/nothing"))[0]).toBe(403);
   });
 
-  it("DNS rebinding and proxied requests do not count as local", async () => {
+  it("requests with a foreign Host header (DNS rebinding) or with proxy headers are not treated as local", async () => {
     api = await ApiFixture.open();
     for (const host of ["localhost:8080", "ferrite.localhost", "127.0.0.1", "[::1]:8080"]) {
       expect(await statusFor({ host })).toBe(200);
@@ -78,7 +78,7 @@ describe("if no token is configured", () => {
     }
   });
 
-  it("admin actions are refused while the users are not loaded", async () => {
+  it("admin actions are refused until the ACL users have been loaded", async () => {
     api = await ApiFixture.open();
     api.resp.access.state.refusal = "LOADING Redis is loading the dataset in memory";
     expect((await api.ask("/cluster/status"))[0]).toBe(200);
@@ -147,7 +147,7 @@ describe("a token", () => {
     expect(api.waits).toHaveLength(before);
   });
 
-  it("is throttled when guessed through a local proxy, but not by local clients", async () => {
+  it("is throttled when it is guessed through a local proxy, but not when a local client guesses it directly", async () => {
     api = await ApiFixture.open({ authToken: TOKEN });
     for (const proxied of [{}, { "x-forwarded-for": REMOTE_ADDRESS }]) {
       expect(api.waits).toEqual([]);
@@ -157,7 +157,7 @@ describe("a token", () => {
     expect(api.waits.length).toBeGreaterThan(0);
   });
 
-  it("keeps its client's connection open when unauthenticated connections are closed", async () => {
+  it("keeps its client's connection alive when half of the connection slots are in use, whereas a wrong token closes the connection", async () => {
     api = await ApiFixture.open({ authToken: TOKEN });
     const url = `http://127.0.0.1:${api.port}`;
     const agent = new Agent({ keepAlive: true, maxFreeSockets: HTTP_LIMITS.connectionsMin });
@@ -187,7 +187,7 @@ describe("a token", () => {
 });
 
 describe("a request from a web page of another origin", () => {
-  it("is refused before any other check, with or without a token", async () => {
+  it("is refused with status 403 by the cross-origin check, even if it carries a token", async () => {
     api = await ApiFixture.open();
     const own = `http://127.0.0.1:${api.port}`;
     expect((await api.ask("/stats", { headers: { origin: own } }))[0]).toBe(200);
@@ -202,7 +202,7 @@ describe("a request from a web page of another origin", () => {
   });
 });
 
-it("is counted in the metrics by reason, like every refusal, without identifying the client", async () => {
+it("the metrics count refused requests by reason, without identifying the client", async () => {
   api = await ApiFixture.open({ authToken: TOKEN });
   await api.ask("/stats", { headers: { origin: "http://evil.example" } });
   for (const token of ["", "wrong-1", "wrong-2"]) await api.ask("/stats", { token });
@@ -217,8 +217,8 @@ it("is counted in the metrics by reason, like every refusal, without identifying
   expect(lines).toContain("ferrite_http_token_file_refused 0");
 });
 
-describe("limits", () => {
-  it("a token is limited to requestsPerSecondMax", async () => {
+describe("the limits on HTTP requests", () => {
+  it("allow each token requestsPerSecondMax requests per second, and refuse further requests with status 429", async () => {
     api = await ApiFixture.open({ authToken: TOKEN });
     const { requestsPerSecondMax } = HTTP_LIMITS;
     const statuses: number[] = [];
@@ -232,7 +232,7 @@ describe("limits", () => {
     expect((await api.fetch("/nothing", { token: TOKEN })).status).toBe(404);
   });
 
-  it("a body is limited in size, and must be JSON with a JSON content type", async () => {
+  it("refuse a body that is too large, is not a valid JSON object or lacks a JSON content type", async () => {
     api = await ApiFixture.open();
     const headers = { "content-type": "application/json" };
     const body = JSON.stringify({ target: "n".repeat(HTTP_LIMITS.bodyBytesMax) });
@@ -251,7 +251,7 @@ describe("limits", () => {
       expect([wrong, (await api.ask(path, { ...post, body: wrong }))[0]]).toEqual([wrong, 400]);
     }
     expect((await api.ask(path, { method: "POST", body: `{"target":"n"}` }))[0]).toBe(415);
-    // A route that takes no body ignores one.
+    // A route that takes no body ignores the body. The status 500 comes from the fixture, whose snapshots always fail.
     expect((await api.ask("/admin/snapshot", { method: "POST", body: "x" }))[0]).toBe(500);
   });
 });

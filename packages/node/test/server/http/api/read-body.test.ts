@@ -8,19 +8,19 @@ function request(headers: Readonly<Record<string, string>> = {}): IncomingMessag
   return Object.assign(new EventEmitter(), { headers, destroyed: false }) as IncomingMessage;
 }
 
-it("keeps references to only a few chunks of a body, however small the chunks are", async () => {
+it("readBody keeps references to only a few chunks of a body, however small the chunks are", async () => {
   const sent = Buffer.from(Array.from({ length: 10_001 }, (_, at) => 1 + (at % 251)));
   const incoming = request();
   const body = readBody(incoming, sent.length);
   const memory = Buffer.from(sent);
   for (let at = 0; at < memory.length; at++) incoming.emit("data", memory.subarray(at, at + 1));
-  // Overwrites the chunk, so that the body is corrupted if the reader still references it.
+  // Overwrites all but the last 256 chunks, so that the body is corrupted if the reader still references the earlier chunks.
   memory.fill(0, 0, memory.length - 256);
   incoming.emit("end");
   expect((await body)?.equals(sent)).toBe(true);
 });
 
-it("refuses a body one byte over the limit as it arrives, or up front by its content-length", async () => {
+it("readBody refuses a body that is one byte over the limit, either as it arrives or in advance from its content-length", async () => {
   const refusal = { statusCode: 413, message: "the body has more than 10 bytes" };
   const incoming = request();
   const body = readBody(incoming, 10);
@@ -30,7 +30,7 @@ it("refuses a body one byte over the limit as it arrives, or up front by its con
   await expect(readBody(request({ "content-length": "11" }), 10)).rejects.toMatchObject(refusal);
 });
 
-it("returns null if the client disconnects before the end", async () => {
+it("readBody returns null if the client disconnects before the body is complete", async () => {
   const incoming = request();
   const body = readBody(incoming, 10);
   incoming.emit("data", Buffer.alloc(5));
@@ -38,7 +38,7 @@ it("returns null if the client disconnects before the end", async () => {
   expect(await body).toBeNull();
 });
 
-it("reads a body that has already arrived completely, with the same limit", async () => {
+it("readBody reads a body that has already arrived completely, and applies the size limit to it too", async () => {
   const [fitting, tooLong] = ["two", "three"].map((last) => {
     const incoming = new IncomingMessage(new Socket());
     for (const part of ["one ", last, null]) incoming.push(part);

@@ -13,7 +13,7 @@ beforeAll(async () => {
 });
 afterAll(() => client.api.close());
 
-it("knows the right spelling of every documented field", () => {
+it("a documented field that is sent in upper case gets an error with the correct spelling", () => {
   const schemas = ROUTES.flatMap(({ query, body, bodyByHand }) => [
     query,
     body,
@@ -29,7 +29,7 @@ it("knows the right spelling of every documented field", () => {
   }
 });
 
-it("reports spelling and JSON errors on routes that have a schema", async () => {
+it("routes that have a schema report misspelt fields and JSON syntax errors", async () => {
   expect(await client.send("POST /admin/log-level", { Level: "debug" })).toBe(
     '400 {"error":"Level: has to be spelled level"}',
   );
@@ -52,16 +52,16 @@ it.each([
   ['["a\\x"]', 4],
   ['["a\t"]', 4],
   ["{} x", 4],
-])("locates the JSON syntax error of %j in column %i", (text, column) => {
+])("the JSON syntax error in %j is reported in column %i", (text, column) => {
   expect(jsonErrorPosition(text)).toBe(`line 1, column ${column}`);
 });
 
-it("checks the syntax of deeply nested JSON and of long strings", () => {
+it("JSON syntax errors are located even after deep nesting or in a very long string", () => {
   expect(jsonErrorPosition("[".repeat(200_000))).toBe("line 1, column 200001");
   expect(jsonErrorPosition(`"${"\\n".repeat(1_000_000)}`)).toBe("line 1, column 2000002");
 });
 
-it("agrees with JSON.parse on validity after any single character is changed", () => {
+it("the JSON syntax check agrees with JSON.parse on validity after any single character is changed", () => {
   const json = '{"a": [1.5e3, -0, {}, [], null], "b\\u00e9\\n": {"c": true}}';
   const isValid = (text: string): boolean => {
     try {
@@ -82,7 +82,7 @@ it.each([
   ["NFC", "NFD"],
   ["NFD", "NFC"],
 ])(
-  "treats a question that is stored in %s and asked in %s as an exact match",
+  "a question that is stored in Unicode form %s and asked in form %s is an exact match",
   async (stored, asked) => {
     const text = "Où est l'École?";
     await client.insert({ cache_scope: stored, query_text: text.normalize(stored) });

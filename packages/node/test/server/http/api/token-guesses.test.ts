@@ -83,7 +83,7 @@ it.each([
   [HTTP_LIMITS.wrongTokensMax - 1, "at once"],
   [HTTP_LIMITS.wrongTokensMax, "waited"],
 ])(
-  "after %d other wrong tokens, the timing of the 401 for an outdated token is: %s",
+  "when an outdated token is sent again after %d other wrong tokens, the timing of its 401 response is: %s",
   async (count, way) => {
     const ask = connection();
     await ask(OLD);

@@ -56,7 +56,8 @@ describe("a token file", () => {
     expect(await status("/admin/drain", READER, "POST")).toBe(403);
     expect(await status("/admin/drain", ADMIN, "POST")).toBe(200);
     expect(await status("/stats", `sha256:${digestOf(ADMIN).toString("hex")}`)).toBe(401);
-    // The token's user is first missing, then has permissions, and is then disabled.
+    // The ACL user "shop", to which this token is mapped, does not exist yet. It is then created with permissions, and finally
+    // disabled.
     expect(await status("/stats", SHOP)).toBe(401);
     resp.access.state.apply({ kind: "set", name: "shop", rules: ["on", "nopass", "+info"] });
     expect(await status("/stats", SHOP)).toBe(200);
@@ -99,7 +100,7 @@ describe("a token file", () => {
     ]);
   });
 
-  it("keeps the previous tokens if it becomes invalid or missing, and reports that once", async () => {
+  it("is ignored if it becomes invalid or missing: the previous tokens stay valid, and each problem is reported once", async () => {
     const { audit, warnings } = await open(FILE);
     write(`${FILE}half a line`);
     for (const breakFile of [() => undefined, () => rmSync(file)]) {
@@ -139,7 +140,7 @@ describe("a token file", () => {
     expect(tokens.find(digestOf(SHOP.toUpperCase()))).toMatchObject({ name: "shop" });
   });
 
-  it("makes the server reject all clients if it has no tokens", async () => {
+  it("makes the server reject requests with status 401 if the file lists no tokens", async () => {
     await open("# later\n");
     expect((await api!.ask("/stats"))[0]).toBe(401);
   });
@@ -190,7 +191,7 @@ it.each([
   expect(read).toThrow(/^tokens, line \d: /);
 });
 
-it("limits the size of a token file", async () => {
+it("a token file that exceeds the size limit is refused", async () => {
   const { bytesMax } = TOKEN_FILE_LIMITS;
   write(FILE.padEnd(bytesMax, " "));
   api = await ApiFixture.open({ authTokenFile: file });
@@ -200,7 +201,7 @@ it("limits the size of a token file", async () => {
   );
 });
 
-it("limits the number of tokens", () => {
+it("a token file with more than 1000 tokens is refused", () => {
   const line = (_: unknown, at: number): string => `a${at} read token-${at}`;
   const lines = Array.from({ length: TOKEN_FILE_LIMITS.tokensMax + 1 }, line);
   expect(parseTokens(lines.slice(1).join("\n"), "")).toHaveLength(TOKEN_FILE_LIMITS.tokensMax);

@@ -74,7 +74,7 @@ it.each([
   expect(await post(path, body)).toEqual([400, error(pattern)]);
 });
 
-it("truncates long strings, and divides the reply size limit among the commands of a request", async () => {
+it("the inspect route truncates long strings, and divides the reply size limit among the commands of a request", async () => {
   await run("SETRANGE k 999999 x");
   const range = ["GETRANGE", "k", "0", "-1"];
   expect(await post("inspect", { commands: [range], string_bytes: 64 })).toMatchObject([
@@ -103,14 +103,14 @@ it("the data routes are not affected by the database or transaction of the conso
   ]);
 });
 
-it("runs no command for another database if the user may not run SELECT", async () => {
+it("an edit of another database changes nothing if the user may not select that database", async () => {
   const cookie = await logIn("zero", "~* +@all db=0");
   expect(await post("edit", { ...SET, database: 1 }, cookie)).toEqual([403, error(/^NOPERM/)]);
   expect(await run("EXISTS k")).toBe("(integer) 0");
 });
 
 it.each(["watch", "multi", "exec", "lrem"])(
-  "changes nothing for a user without %s, and serves the next request",
+  "an edit changes nothing if the user may not run %s, and the session's next request is still served",
   async (lacking) => {
     await run("RPUSH k old");
     const cookie = await logIn("partial", `~* +@all -${lacking}`);
@@ -129,7 +129,7 @@ it.each(["watch", "multi", "exec", "lrem"])(
   },
 );
 
-it("refuses requests beyond the concurrency limit while a request is waiting", async () => {
+it("a session's edits beyond the concurrency limit are refused with status 429 while its earlier edits are waiting", async () => {
   await run("CLIENT PAUSE 60000 WRITE");
   const edits = Array.from({ length: DATA_LIMITS.waitingRequestsMax + 1 }, () => post("edit", SET));
   expect(await Promise.race(edits)).toEqual([429, error(/requests in progress/)]);
@@ -143,7 +143,7 @@ it.each([
   [DATA_LIMITS.editAttemptsMax - 1, 200, '"new"'],
   [DATA_LIMITS.editAttemptsMax, 409, '"old"'],
 ])(
-  "an edit whose key changes %i times after WATCH gets status %i",
+  "an edit that is interrupted %i times by a change of its key after WATCH gets status %i",
   async (changes, status, value) => {
     await run("HSET k field old");
     const ask = Reflect.get(CommandClient.prototype, "ask");
@@ -188,7 +188,7 @@ it.each(["+@all", "+@read +@write"])(
   },
 );
 
-it("refuses an edit if its key is no longer watched, and does not watch a key that the user may not read", async () => {
+it("an edit is refused if the watch on its key was evicted or the key has changed, and a key that the user may not read is not watched", async () => {
   await run("SET k old");
   const watch = { key: "k", commands: [], watch: true };
   const outsider = await logIn("outsider", "~open +@all");

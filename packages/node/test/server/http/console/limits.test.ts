@@ -17,7 +17,7 @@ function openOne(sessions: ConsoleSessions): { readonly cookie: string } {
   return { cookie: sessions.open(new ConsoleSession({ token: null, client: null }), true) };
 }
 
-it("evicts the least recently used session to admit a new session", () => {
+it("the least recently used session is evicted to admit a new session", () => {
   const sessions = new ConsoleSessions("0123456789", () => 0);
   const cookies = Array.from({ length: SESSION_LIMITS.sessionsMax }, () => openOne(sessions));
   expect(sessions.find(cookies[0])).not.toBeNull();
@@ -29,7 +29,7 @@ it("evicts the least recently used session to admit a new session", () => {
   expect(last.cookie).toMatch(/^ferrite-console-01234567=[\w-]{43}; .*; Secure$/);
 });
 
-it("a session expires when idle, and at its maximum age", () => {
+it("a session expires when it has been idle for too long, or when it reaches its maximum age", () => {
   let nowMs = 0;
   const sessions = new ConsoleSessions("0123456789", () => nowMs);
   const idle = openOne(sessions);

@@ -5,7 +5,10 @@ import {
   readMetrics,
 } from "../../../../src/server/http/console/page/metrics-text.ts";
 
-/** A histogram with buckets up to 0.1 s, 1 s and +Inf. */
+/**
+ * Returns a parsed metrics sample whose histogram has buckets up to 0.1 s, 1 s and +Inf. The arguments count the values in each
+ * bucket.
+ */
 function reading(within: number, later: number, never = 0): ReadonlyMap<string, number> {
   const counts = [
     ["0.1", within],
@@ -20,7 +23,7 @@ it("parses metrics, and computes their increase since the last reading", () => {
   const now = reading(1, 0);
   expect(now.get("calls")).toBe(7);
   expect(growth(new Map([["calls", 5]]), now, "calls")).toBe(2);
-  // A counter falls after CONFIG RESETSTAT or a restart.
+  // A counter that has decreased was reset by CONFIG RESETSTAT or a restart, so its whole value counts as the increase.
   expect(growth(new Map([["calls", 9]]), now, "calls")).toBe(7);
 });
 

@@ -27,7 +27,7 @@ function fromPage(cookie = ""): Readonly<Record<string, string>> {
   return cookie === "" ? own : { ...own, cookie };
 }
 
-/** Returns the cookie, or the status and error. */
+/** Logs in, and returns the session cookie, or the HTTP status and error text if the login fails. */
 async function logIn(authorization?: string): Promise<string> {
   const headers = { ...fromPage(), ...(authorization === undefined ? {} : { authorization }) };
   const answer = await api.fetch("/console/login", { method: "POST", headers });
@@ -49,7 +49,7 @@ async function addUser(name: string, rules: string): Promise<void> {
 }
 
 describe("a console session", () => {
-  it("of a local client runs as the default user while that needs no password", async () => {
+  it("runs as the default user for a local client, provided that the default user needs no password", async () => {
     await open();
     const cookie = await logIn();
     expect(await run(cookie, "ACL WHOAMI")).toBe('"default"');
@@ -58,7 +58,7 @@ describe("a console session", () => {
     expect(await logIn()).toMatch(/^403 .*no token is set/);
   });
 
-  it("of a user has that user's permissions, and ends when the user is deleted", async () => {
+  it("has the permissions of the ACL user who logged in, and ends when that user is deleted", async () => {
     await open();
     await addUser("a:b%", "~open* +get +acl|whoami");
     const cookie = await logIn(basic("a%3Ab%25", PASSWORD));
@@ -77,7 +77,7 @@ describe("a console session", () => {
     expect(await run(cookie, "GET open")).toEqual([401, expect.anything()]);
   });
 
-  it("is refused for a wrong password, and never becomes the default user by RESET", async () => {
+  it("is refused for a wrong password, and ends on RESET instead of becoming the default user", async () => {
     await open();
     await addUser("alice", "+@all ~*");
     expect(await logIn(basic("alice", "wrong"))).toMatch(/^401 .*WRONGPASS/);
@@ -99,7 +99,7 @@ describe("a console session", () => {
     expect(await ask(proxied)).toBe(403);
   });
 
-  it("of a token has the token's scopes, cannot run commands, and ends when the token is revoked", async () => {
+  it("that is opened with a token has the token's permissions, cannot run commands, and ends when the token is revoked", async () => {
     const directory = mkdtempSync(join(tmpdir(), "ferrite-console-"));
     const authTokenFile = join(directory, "tokens");
     writeFileSync(authTokenFile, "watcher read 0123456789abcdef", { mode: 0o600 });
@@ -131,7 +131,7 @@ describe("a console session", () => {
 });
 
 describe("the session cookie", () => {
-  it("is refused if the page was loaded for a different user, and its session ends at the next login", async () => {
+  it("is refused if the page was loaded for a different user, and becomes invalid when its browser logs in again", async () => {
     await open();
     await addUser("alice", "+@all ~*");
     const cookie = await logIn(basic("alice", PASSWORD));
@@ -168,7 +168,7 @@ describe("the session cookie", () => {
 });
 
 describe("a command typed in the console", () => {
-  it("is parsed as redis-cli does, and refused with a message if it is invalid", async () => {
+  it("is parsed as in redis-cli, and is refused with status 400 if it is malformed, empty, too long or unsupported", async () => {
     await open();
     const cookie = await logIn();
     expect(await run(cookie, `ECHO "a b\\n"`)).toBe('"a b\\n"');

@@ -1,4 +1,7 @@
-/** Tests that invalid input gets the same errors as in ferrocache, checked in the same order, and that nothing is written. */
+/**
+ * Tests that the semantic cache's HTTP API refuses invalid input with the same errors, in the same order, as ferrocache, the server
+ * whose API it implements.
+ */
 import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
 import { once } from "node:events";
@@ -94,7 +97,7 @@ describe.each(ROUTES)("%s", (path, good) => {
     expect(await send({ embedding: undefined })).toBe(error(422, "embedding: is required"));
   });
 
-  it("refuses a misspelt name of the scope field, and accepts other unknown fields", async () => {
+  it("refuses a misspelling of the field name cache_scope, and accepts other unknown fields", async () => {
     for (const name of [
       "cacheScope",
       "cache-scope",
@@ -127,7 +130,7 @@ describe.each(ROUTES)("%s", (path, good) => {
     expect(await send({ embedding: [1, 1e39] })).toMatch(/^400 .*32 bits/);
   });
 
-  it("refuses lone surrogates and overlong names", async () => {
+  it("refuses a model, scope or conversation name that has a lone surrogate or is too long", async () => {
     expect(await send({ model_id: "\ud83d" })).toMatch(/^400 .*surrogate/);
     expect(await send({ cache_scope: "a\udc00" })).toMatch(/^400 .*surrogate/);
     const longest = "é".repeat(NAME_BYTES_MAX / 2);
@@ -167,7 +170,7 @@ describe("/insert", () => {
     expect(await client.send(`DELETE /entry/${id}`)).toMatch(/^200 /);
   });
 
-  it("requires integer counts, and parts that add up to the response", async () => {
+  it("requires ttl_seconds, tokens and latency_ms to be unsigned 32-bit integers, and parts to be strings that concatenate to the response", async () => {
     for (const name of ["ttl_seconds", "tokens", "latency_ms"]) {
       for (const wrong of [-1, 1.5, "5", 2 ** 32]) {
         expect(await send({ [name]: wrong }), name).toMatch(/^422 /);
@@ -180,7 +183,7 @@ describe("/insert", () => {
     expect(await send({ response: "🙂", parts: ["\ud83d", "\ude42"] })).toMatch(/^400 .*surrogate/);
   });
 
-  it("accepts any characters in names, and gives each name its own namespace", async () => {
+  it("accepts any characters in model, scope and conversation names, and gives each name its own namespace", async () => {
     const names = [
       "a:b",
       ":",
@@ -210,7 +213,7 @@ describe("/insert", () => {
   });
 });
 
-it("an incomplete body changes nothing", async () => {
+it("an insert whose client disconnects in the middle of the body stores nothing", async () => {
   const before = api.answers.count;
   const socket = connect(api.port, "127.0.0.1");
   await once(socket, "connect");

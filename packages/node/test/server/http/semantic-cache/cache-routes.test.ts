@@ -1,6 +1,6 @@
 /**
- * Tests that the semantic cache's routes respond like those of ferrocache, whose API they implement, except where ferrocache is
- * wrong.
+ * Tests the semantic cache's HTTP routes. They implement the API of ferrocache, another cache server, and respond as it does except
+ * where it has bugs.
  */
 import { Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
@@ -40,7 +40,7 @@ describe("/query", () => {
     );
   });
 
-  it("matches the same text regardless of embedding, whitespace and case", async () => {
+  it("matches an entry by its question text, ignoring the embedding and differences in whitespace and case", async () => {
     const id = await client.insert();
     const same = { embedding: [0, 1, 0], query_text: " how do  I return IT? " };
     expect(await client.query(same)).toBe(hit(id, '"similarity":1,"exact_match":true'));
@@ -56,7 +56,7 @@ describe("/query", () => {
     );
   });
 
-  it("prefers an exact match to a similar entry, even if a starting node applies the exact match only during the search", async () => {
+  it("prefers an exact match to a similar entry, even if a node that is catching up applies the exact match's insert only during the search", async () => {
     await client.insert({ query_text: "Is it waterproof?" });
     const id = await client.insert({ embedding: [0, 1] });
     const { answers } = api;
@@ -90,7 +90,7 @@ describe("/query", () => {
     expect(await client.query({ query_text: "How do I return it?" })).toContain('"response":"new"');
   });
 
-  it("returns the previous entry if the newest is deleted during the query", async () => {
+  it("returns the previous entry for a question if the newest entry is deleted during the query", async () => {
     await client.insert({ query_text: "Is it waterproof?", response: "near" });
     await client.insert({ embedding: [0, 1], response: "old" });
     const newest = await client.insert({ embedding: [0, 1] });
@@ -117,7 +117,7 @@ describe("/query", () => {
     );
     expect(await client.query({ cache_scope: "shop" })).toContain("of the scope");
     expect(await client.query({ ...here, conversation_id: "c2" })).toContain("of the scope");
-    // A blank name counts as absent.
+    // A blank scope or conversation ID is treated as if it were absent.
     expect(await client.query({ cache_scope: " ", conversation_id: "" })).toContain('"of all"');
   });
 
@@ -173,7 +173,7 @@ describe("/query", () => {
     );
   });
 
-  it("searches again if entries arrived while the leader confirmed the read, and counts only one query", async () => {
+  it("searches again if entries were applied while the leader was confirming the read, and counts the query only once", async () => {
     const id = await client.insert();
     const { answers, resp } = api;
     const key = answers.byId(id)!;
@@ -192,14 +192,14 @@ describe("/query", () => {
     expect(api.answerCounts.queryDurations.counts.reduce((sum, count) => sum + count)).toBe(1);
   });
 
-  it("returns a miss if the leader's confirmation of the read times out or fails", async () => {
+  it("returns a miss, not an error, if the leader's confirmation of that miss times out or fails", async () => {
     api.confirmation = "CLUSTERDOWN no leader";
     expect(await client.query()).toBe('200 {"hit":false}');
     api.resp.replica.confirmRead = () => undefined;
     expect(await client.query()).toBe('200 {"hit":false}');
   });
 
-  it("needs no leader confirmation for a hit, or with local reads", async () => {
+  it("needs no leader confirmation for a hit, nor for a miss if the read consistency is local", async () => {
     let asked = 0;
     api.resp.replica.confirmRead = () => void asked++;
     await client.insert();
@@ -236,7 +236,7 @@ describe("/query", () => {
 });
 
 describe("/insert", () => {
-  it("stores embeddings in the packed format", async () => {
+  it("stores an embedding in the packed binary format", async () => {
     const embedding = [0.5, -0.25, 0.3, 0.1];
     const { keyspace, nowMs } = api.resp.replica;
     const model = "packed";
@@ -265,7 +265,7 @@ describe("/insert", () => {
     await client.insert({ ...fields, cache_scope: "other" });
   });
 
-  it("accepts only one dimension if two inserts create a namespace at once", async () => {
+  it("accepts only one of two concurrent inserts with different dimensions into an empty namespace", async () => {
     const { replica } = api.resp;
     replica.autoCommit = false;
     const insert = (embedding: readonly number[]): Promise<string> =>
@@ -289,14 +289,14 @@ describe("/insert", () => {
     { ways: ["continues", "begins"], dimensions: [2, 3], statuses: ["200", "400"] },
     { ways: ["begins", "continues"], dimensions: [3, 2], statuses: ["200", "400"] },
   ])(
-    "keeps a single dimension in a namespace whose last entry has expired, if each concurrent insert begins or continues the namespace: $ways",
+    "keeps a single dimension per namespace when two concurrent inserts either still see its last, expired entry (continues) or see it empty (begins): $ways",
     async ({ ways, dimensions, statuses }) => {
       const { replica } = api.resp;
       replica.autoCommit = false;
       const memberOf = vi.spyOn(api.answers, "memberOf");
       const inserts: Promise<string>[] = [];
       for (const [at, way] of ways.entries()) {
-        // Simulates a node that has not removed the expired entry yet.
+        // For "continues", this simulates a node that has not removed the expired entry yet. For "begins", the node sees no entry.
         memberOf.mockReturnValueOnce(way === "begins" ? null : { key: "ended", isLiving: false });
         const embedding = Array<number>(dimensions[at]).fill(1);
         inserts.push(client.send("POST /insert", newEntry({ embedding })));
@@ -306,7 +306,7 @@ describe("/insert", () => {
       replica.commit();
       expect((await Promise.all(inserts)).map((answer) => answer.slice(0, 3))).toEqual(statuses);
       expect(replica.keyspace.size).toBe(statuses.filter((status) => status === "200").length);
-      // No insert was retried.
+      // Each attempt calls `memberOf` once, so two calls prove that neither insert was retried.
       expect(memberOf).toHaveBeenCalledTimes(2);
     },
   );
@@ -324,7 +324,7 @@ describe("/insert", () => {
     expect(api.answers.byId(await second)).not.toBeNull();
   });
 
-  it("responds with 503 without a leader, and 504 if the outcome is unknown", async () => {
+  it("responds with 503 if there is no leader, and with 504 if the outcome of the write is unknown", async () => {
     const insert = (): Promise<string> => client.send("POST /insert", newEntry());
     api.resp.replica.refusal = "CLUSTERDOWN no leader for 10000 ms; the write was not applied";
     expect(await insert()).toMatch(/^503 \{"error":"CLUSTERDOWN /);
@@ -342,7 +342,7 @@ describe("deleting entries", () => {
     expect(await client.send("DELETE /entry/some")).toMatch(/^503 .*LOADING/);
   });
 
-  it("by ID finds an entry that another node has just inserted, and deletes it only once", async () => {
+  it("by ID finds an entry that is not indexed yet, responds with 404 the second time, and refuses a blank ID", async () => {
     const id = await client.insert();
     api.answers.hidden.add(api.answers.byId(id)!);
     expect(await client.send(`DELETE /entry/${id}`)).toBe('200 {"deleted":true}');

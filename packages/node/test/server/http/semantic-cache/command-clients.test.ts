@@ -27,7 +27,8 @@ describe("the internal client of a token", () => {
     resp.replica.autoCommit = false;
     const client = clients.of(caller("a"), "writes");
     expect(clients.of(caller("a"), "writes")).toBe(client);
-    // The first read of a session is linearizable and would wait for the write before it, so it is done here in advance.
+    // A session's first read is linearizable, so it would wait for the uncommitted write before it. This GET gets that first read
+    // out of the way.
     await client.ask(["GET", "k"]);
     const values = Array.from({ length: 100 }, (_, at) => String(at));
     const answers = values.flatMap((value) => [
@@ -63,20 +64,20 @@ describe("the internal client of a token", () => {
     );
   });
 
-  it("fails its pending commands and is replaced if the node closes it", async () => {
+  it("fails its pending commands when the node closes it, and is replaced by a new client", async () => {
     resp.replica.autoCommit = false;
     const client = clients.of(caller("a"), "writes");
     const write = client.ask(["SET", "k", "v"]);
     const read = clients.of(caller("a"), "reads").ask(["WAIT", "1", "0"]);
     for (const view of resp.server.clients()) view.close(false);
-    // The write's outcome is unknown.
+    // The write gets status 504, because it may or may not have been applied.
     await expect(write).rejects.toMatchObject({ statusCode: 504 });
     await expect(read).rejects.toMatchObject({ statusCode: 503 });
     await expect(client.ask(["SET", "k", "v"])).rejects.toMatchObject({ statusCode: 503 });
     expect(clients.of(caller("a"), "writes")).not.toBe(client);
   });
 
-  it("is closed when idle or evicted, but not before its pending replies", async () => {
+  it("is closed when it is idle or evicted, but an evicted client first receives its pending replies", async () => {
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
     const idle = clients.of(caller("idle"), "reads");
     vi.advanceTimersByTime(COMMAND_CLIENT_LIMITS.idleMs);
@@ -95,7 +96,7 @@ describe("the internal client of a token", () => {
     expect(first.isGone).toBe(true);
   });
 
-  it("is kept while internal clients use at most a quarter of maxclients, so that requests need not log in again", () => {
+  it("is kept for later requests until the internal clients exceed a quarter of maxclients, when the oldest is evicted", () => {
     resp.change({ maxClients: 1200 });
     const fleet = Array.from({ length: 300 }, (_, at) => clients.of(caller(`t${at}`), "reads"));
     expect(fleet.filter((client) => client.isGone)).toEqual([]);

@@ -8,8 +8,8 @@ const place = { model: "m", scope: "begun", conversation: "" };
 const elsewhere = { ...place, scope: "other" };
 
 for (let others = 0; others < 6; others++) {
-  it(`refuses another dimension if the namespace's first entry is queued after ${others} unindexed entries`, async () => {
-    // The index handles one key per time slice.
+  it(`an insert with a different dimension is refused even if the namespace's first entry still waits to be indexed behind ${others} other entries`, async () => {
+    // These limits make the index handle only one key per time slice, so that it lags behind the writes.
     const cache = new IndexedCache({ limits: { sliceMs: 1 }, loop: countedLoop(1) });
     const agreement = new DimensionAgreement(cache.index, { keyChanges: () => 0 });
     await cache.index.ready();

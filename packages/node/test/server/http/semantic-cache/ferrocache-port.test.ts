@@ -1,4 +1,7 @@
-/** The port for ferrocache's clients. It serves /health, /metrics and /stats in ferrocache's format, and all other routes unchanged. */
+/**
+ * Tests semantic-cache-port, the extra port for clients written for the ferrocache server. It serves /health, /metrics and /stats
+ * in ferrocache's format, and all other routes as the main HTTP port does.
+ */
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { HttpServerHandle } from "../../../../src/server/http/listener.ts";
 import { startFerrocacheServer } from "../../../../src/server/http/ferrocache-server.ts";
@@ -45,12 +48,12 @@ function get(path: string, token = TOKEN): Promise<Response> {
   return fetch(`http://127.0.0.1:${server.address.port}${path}`, { headers });
 }
 
-it("serves /health without a token", async () => {
+it("the ferrocache port serves /health without a token", async () => {
   const answer = await get("/health", "");
   expect(await answer.text()).toBe('{"status":"ok","node_id":"node-1","entry_count":1}');
 });
 
-it("serves ferrocache's metrics, without tenant names", async () => {
+it("the ferrocache port serves metrics under ferrocache's names, and they reveal no cache scope", async () => {
   const answer = await get("/metrics", "");
   expect(answer.headers.get("content-type")).toBe("text/plain; version=0.0.4; charset=utf-8");
   const text = await answer.text();
@@ -80,7 +83,7 @@ it("serves ferrocache's metrics, without tenant names", async () => {
   expect(text).not.toContain("shop");
 });
 
-it("serves /stats to clients with a token", async () => {
+it("the ferrocache port serves /stats only to clients with a token", async () => {
   expect((await get("/stats", "")).status).toBe(401);
   expect(await (await get("/stats")).json()).toMatchObject({
     entry_count: 1,
@@ -91,13 +94,13 @@ it("serves /stats to clients with a token", async () => {
   expect(await (await get("/answers/stats?x")).json()).toHaveProperty("hnsw");
 });
 
-it("serves all other routes as the HTTP port does", async () => {
+it("the ferrocache port serves all other routes as the main HTTP port does", async () => {
   expect(await (await get("/cluster/status")).json()).toMatchObject({ mode: "single" });
   expect((await get("/nothing")).status).toBe(404);
   expect(api.answerCounts).toMatchObject({ savedTokens: 100, savedMilliseconds: 3000 });
 });
 
-it("reports read repair as enabled only on the ferrocache port", async () => {
+it("/cluster/status reports read_repair_enabled as true only on the ferrocache port", async () => {
   for (const path of ["/cluster/status", "/cluster/status?local=true"]) {
     expect(await (await get(path)).json()).toMatchObject({ read_repair_enabled: true });
   }

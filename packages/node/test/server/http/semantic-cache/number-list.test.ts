@@ -1,4 +1,4 @@
-/** Parsing the numbers of an embedding in any notation. */
+/** Tests that the numbers of an embedding are parsed correctly in any JSON notation. */
 import { array, assert, constantFrom, double, integer, property, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../../test/depth.ts";
@@ -14,7 +14,7 @@ const FORMS: readonly ((number: number, digits: number) => string)[] = [
 ];
 
 describe("a JSON list of numbers", () => {
-  /** Returns null if the body is not JSON. */
+  /** Parses `text` as the rest of an embedding list after its "[". Returns null if the resulting body is not JSON. */
   function read(text: string): readonly number[] | null {
     try {
       const body = parseBody(Buffer.from(`{"embedding":[${text}}`, "latin1"));
@@ -25,7 +25,7 @@ describe("a JSON list of numbers", () => {
     }
   }
 
-  it("is parsed to the same numbers as with JSON.parse", async () => {
+  it("is parsed to the same numbers as with JSON.parse, within 32-bit precision", async () => {
     const number = tuple(
       double({ min: -1, max: 1, noNaN: true }),
       integer({ min: 0, max: 20 }),
@@ -40,7 +40,8 @@ describe("a JSON list of numbers", () => {
         const exact = (JSON.parse(`[${text}`) as number[]).map(Math.fround);
         expect(found).toHaveLength(exact.length);
         for (const [at, wanted] of exact.entries()) {
-          // For a number near the midpoint of two floats, the digits that the parser drops decide the rounding.
+          // The parser drops excess digits, so a number near the midpoint of two 32-bit floats may round the other way. The test
+          // allows that difference.
           const allowed = Math.max(Math.abs(wanted) * 2 ** -23, 2 ** -149);
           expect(Math.abs(found![at] - wanted), texts[at]).toBeLessThanOrEqual(allowed);
         }
@@ -59,7 +60,7 @@ describe("a JSON list of numbers", () => {
     expect(read("]")).toEqual([]);
   });
 
-  it("may have any number of digits and leading zeros", () => {
+  it("may contain numbers with many trailing zeros, or many zeros after the decimal point", () => {
     for (let count = 1; count <= 70; count++) {
       for (const text of [`0.75${"0".repeat(count)}`, `-0.${"0".repeat(count)}375`]) {
         expect(read(`${text},0.5]`), text).toEqual([Math.fround(Number(text)), 0.5]);
@@ -67,7 +68,7 @@ describe("a JSON list of numbers", () => {
     }
   });
 
-  it("is parsed without mistaking any other byte for a digit", () => {
+  it("is refused if a number contains any byte other than a digit, a comma or an exponent marker after its decimal point", () => {
     for (let byte = 0; byte < 256; byte++) {
       for (const before of [1, 15, 16, 31]) {
         const sign = String.fromCharCode(byte);
@@ -77,7 +78,7 @@ describe("a JSON list of numbers", () => {
     }
   });
 
-  it("may have any number of elements with an exponent", () => {
+  it("may contain any number of elements in exponent notation", () => {
     for (const count of [1, 64, 65, 66, 500]) {
       expect(read(`${Array(count).fill("25e-2").join(",")}]`)).toEqual(Array(count).fill(0.25));
     }

@@ -38,7 +38,7 @@ function expectSame(text: string): void {
 }
 
 describe("numbers in a request body", () => {
-  it("of an embedding are parsed into a Float32Array", () => {
+  it("are parsed into a Float32Array if they belong to the embedding", () => {
     const body = parsed('{"embedding" : [ 1, -0.5e1 ,0 ] , "k":[1]}') as object;
     expect(body).toEqual({ embedding: Float32Array.of(1, -5, 0), k: [1] });
   });
@@ -82,7 +82,8 @@ describe("numbers in a request body", () => {
         };
         for (const [at, number] of embedding.entries()) {
           const exact = Math.fround(number);
-          // Near the midpoint of two floats, the tenth digit decides the rounding.
+          // The parser reads only nine significant digits, so a number near the midpoint of two 32-bit floats may round the other
+          // way.
           const isNear =
             Math.abs(read[at] - exact) <= Math.max(Math.abs(exact) * 2 ** -23, 2 ** -149);
           expect(Object.is(read[at], exact) || isNear, `${number}: ${read[at]}`).toBe(true);
@@ -92,7 +93,7 @@ describe("numbers in a request body", () => {
   });
 });
 
-describe("text that only looks like an embedding", () => {
+describe("the body parser, given text that resembles an embedding,", () => {
   it.each([
     '{"a":{"embedding":[1,2]}}',
     '{"a":{"embedding":[1,2]},"embedding":[3]}',
@@ -113,14 +114,14 @@ describe("text that only looks like an embedding", () => {
     '{"embedding":[1],"__proto__":{"model_id":"m"}}',
     "null",
     "",
-  ])("%s", expectSame);
+  ])("behaves like JSON.parse for: %s", expectSame);
 
-  it("is parsed unchanged in arbitrary JSON", async () => {
+  it("behaves like JSON.parse for randomly generated JSON", async () => {
     const name = constantFrom("embedding", '"embedding"', "a", '"embedding":[1]');
     const { tree } = letrec((tie) => ({
       tree: oneof(
         { maxDepth: 4 },
-        // The parser reads nine significant digits exactly.
+        // The integers have at most nine digits, because the parser reads only nine significant digits exactly.
         integer({ min: -999_999_999, max: 999_999_999 }),
         name,
         constant(null),
@@ -131,7 +132,7 @@ describe("text that only looks like an embedding", () => {
     await assert(property(tree, (value) => expectSame(JSON.stringify(value))));
   });
 
-  it("is left to JSON.parse if it is too long", () => {
+  it("behaves like JSON.parse for a list of more than 4096 numbers", () => {
     expectSame(JSON.stringify({ embedding: Array<number>(4097).fill(1) }));
   });
 });

@@ -1,4 +1,4 @@
-/** Permissions to query, insert and delete cache entries, by a user's ACL rules or a token's scopes. */
+/** Tests who may query, insert and delete cache entries, as decided by a user's ACL rules or by a token's permissions. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -54,8 +54,8 @@ async function statuses(client: SemanticCacheClient, id: string): Promise<readon
   return answers.map((answer) => answer.slice(0, 3));
 }
 
-describe("a token with scopes", () => {
-  it("is allowed exactly its scopes, even remotely and with the default user disabled", async () => {
+describe("a token with read, write or admin permission", () => {
+  it("can use exactly the routes that its permission covers, even remotely and with the default user disabled", async () => {
     setUser("default", "off");
     api.address = REMOTE_ADDRESS;
     const id = await root.insert();
@@ -122,7 +122,7 @@ describe("a token with scopes", () => {
     }
   });
 
-  it("has its write retried if the user table changes between the permission check and the apply", async () => {
+  it("has its write retried if the ACL users change after the permission check and before the write is applied", async () => {
     const { replica } = api.resp;
     const text =
       "NOPERM this user was deleted or disabled before the command was applied; it was not applied";
@@ -138,7 +138,7 @@ describe("a token with scopes", () => {
 });
 
 describe("a token that is bound to an ACL user", () => {
-  it("is allowed the namespaces that the user's rules allow", async () => {
+  it("can access only the namespaces that the user's key patterns allow", async () => {
     setUser("shop", "on", "nopass", "%R~answer:m:shop:*", "%W~answer:m:shop:c1:*", "+get", "+set");
     const shop = root.as(TOKENS.shop);
     const own = { cache_scope: "shop" };
@@ -153,7 +153,7 @@ describe("a token that is bound to an ACL user", () => {
     expect(Object.keys(namespaces).toSorted()).toEqual(["m::shop", "m::shop::conv_c1"]);
   });
 
-  it("is denied a namespace whether or not it has entries, and the denial is audited", async () => {
+  it("is denied access to a forbidden namespace whether or not the namespace has entries, and the denial is audited", async () => {
     setUser("shop", "on", "nopass", "%R~answer:m:shop:*", "+get", "+set", "+del");
     const shop = root.as(TOKENS.shop);
     const refused = /^403 \{"error":"NOPERM /;
@@ -214,7 +214,7 @@ describe("a token that is bound to an ACL user", () => {
     expect(await shop.query()).toBe('401 {"error":"unauthorized"}');
   });
 
-  it("has the user's rate limit, not that of the admin routes", async () => {
+  it("is subject to the user's ops-per-sec limit, and not to the rate limit of the admin routes", async () => {
     const many = HTTP_LIMITS.requestsPerSecondMax + 5;
     const ask = async (): Promise<ReadonlySet<string>> => {
       const answers = Array.from({ length: many }, () => root.as(TOKENS.shop).query());

@@ -30,7 +30,7 @@ function only(from: number, count = 1): object {
   return { count, by_similarity: [{ from, count }] };
 }
 
-it("counts hits, misses and exact matches by similarity, and reveals no question text", async () => {
+it("the report counts hits, misses and exact matches by similarity, and reveals no question text", async () => {
   await client.insert();
   await client.insert({
     embedding: [0.6, -0.8],
@@ -62,7 +62,7 @@ it("counts hits, misses and exact matches by similarity, and reveals no question
   expect(JSON.stringify(reported)).not.toContain("return it");
 });
 
-it("covers one namespace or all namespaces, and counts a miss in a conversation for the conversation's scope too", async () => {
+it("the report covers one namespace or all namespaces, and counts a miss in a conversation for the conversation's scope too", async () => {
   const talk = { cache_scope: "a:b", conversation_id: "c" };
   await client.insert(talk);
   await client.query(talk);
@@ -84,7 +84,7 @@ it("covers one namespace or all namespaces, and counts a miss in a conversation 
   expect(await report({ model_id: "m::a:b" })).toMatchObject({ queries: 0, places: [] });
 });
 
-it("suggests no threshold with too little data, and says how much it needs", async () => {
+it("the report suggests no threshold if there is too little data, and says how many queries and entries are needed", async () => {
   const { queries, answers } = SUGGESTED_FROM;
   const wanted = `at least ${queries} queries and ${answers} entries`;
   expect((await report()).suggestion).toEqual({
@@ -93,7 +93,7 @@ it("suggests no threshold with too little data, and says how much it needs", asy
   });
 });
 
-it("lists the most queried namespaces, up to its limit", async () => {
+it("the report lists only the reportedNamespacesMax most queried namespaces", async () => {
   const shown = HTTP_LIMITS.reportedNamespacesMax;
   for (let place = 0; place <= shown; place++) await client.query({ cache_scope: `${place}` });
   await client.query({ cache_scope: `${shown}` });
@@ -103,7 +103,7 @@ it("lists the most queried namespaces, up to its limit", async () => {
   expect(places[0]).toMatchObject({ cache_scope: `${shown}`, queries: 2 });
 });
 
-it("compares entries in at most comparedNamespacesMax namespaces", async () => {
+it("the report compares stored entries with each other in at most comparedNamespacesMax namespaces", async () => {
   const compared: number[] = [];
   const { answers } = api;
   const nearestOthers = answers.nearestOthers.bind(answers);
@@ -118,7 +118,7 @@ it("compares entries in at most comparedNamespacesMax namespaces", async () => {
   expect(compared).toEqual([HTTP_LIMITS.comparedNamespacesMax]);
 });
 
-it("refuses an unknown parameter, a scope without a model, and an overlong name", async () => {
+it("a request for the report is refused if it has an unknown parameter, a scope without a model, or an overlong name", async () => {
   const long = "é".repeat(600);
   const wrong = { model: "m" };
   for (const about of [wrong, { cache_scope: "a" }, { model_id: "m", cache_scope: long }]) {

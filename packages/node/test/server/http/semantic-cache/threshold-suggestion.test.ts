@@ -25,7 +25,7 @@ function asked(leastThreshold: number): NamespaceStats {
   return place;
 }
 
-it("suggests the lowest threshold at which at most 2% of entries match a different entry", () => {
+it("the suggested threshold is the lowest at which at most 2% of entries match a different entry", () => {
   const near = counts([2, 0.93], [2, 0.87], [5, 0.86], [91, 0.4]);
   expect(suggestion(asked(0.92), near)).toEqual({
     threshold: 0.88,
@@ -36,7 +36,7 @@ it("suggests the lowest threshold at which at most 2% of entries match a differe
   });
 });
 
-it("warns if past queries used a lower threshold than the suggested one, and so may have been served wrong entries", () => {
+it("the suggestion warns if past queries used a lower threshold than the suggested one, and so may have been served wrong entries", () => {
   const { threshold, reason } = suggestion(asked(0.7), counts([100, 0.4]));
   expect(threshold).toBe(0.8);
   expect(reason).toMatch(
@@ -44,7 +44,7 @@ it("warns if past queries used a lower threshold than the suggested one, and so 
   );
 });
 
-it("suggests nothing if entries are indistinguishable or there is too little data", () => {
+it("no threshold is suggested if the embeddings cannot distinguish the entries or there is too little data", () => {
   expect(suggestion(asked(0.9), counts([3, 0.995], [97, 0.4]))).toEqual({
     threshold: null,
     reason:
@@ -62,7 +62,7 @@ it("suggests nothing if entries are indistinguishable or there is too little dat
   expect(unasked.reason).toMatch(/too little data: 0 queries/);
 });
 
-it("counts similarities in hundredths without rounding errors", () => {
+it("similarities are counted in buckets of 0.01 without floating-point rounding errors", () => {
   const made = counts([1, 0.29], [1, 0.57], [1, 0.5799999], [1, 1], [1, -0.5]);
   made.add(null);
   expect(made.total).toBe(6);
@@ -70,7 +70,7 @@ it("counts similarities in hundredths without rounding errors", () => {
   expect([made.atLeast(0.29), made.atLeast(0.58), made.atLeast(0)]).toEqual([4, 1, 5]);
 });
 
-it("evicts the least recently queried namespace to track a new namespace", () => {
+it("the statistics of the least recently queried namespace are evicted to make room for a new namespace", () => {
   const namespaces = new QueriedNamespaces();
   const ask = (scope: string): void =>
     namespaces.add({ ...NAMESPACE, scope }, 0.9, { outcome: "miss", similarity: null });

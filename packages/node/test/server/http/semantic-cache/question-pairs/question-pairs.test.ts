@@ -1,6 +1,7 @@
 /**
- * Measures thresholds with a real embedding model, for the table in docs/using/semantic-cache.md. A language model wrote and labelled
- * the questions in pairs.tsv. The second question of a line is the first one `reworded` or `retold`, or is similar but `different`.
+ * Checks the table of similarity thresholds in docs/using/semantic-cache.md against embeddings from a real model. A language model
+ * wrote and labelled the question pairs in pairs.tsv. In a pair labelled `reworded` or `retold`, both questions mean the same. In a
+ * pair labelled `different`, they only look similar.
  */
 import type { ThresholdReport } from "../cache-client.ts";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -93,7 +94,10 @@ async function store({ text, embedding }: Question): Promise<void> {
   await ask("/insert", { embedding, model_id: MODEL, query_text: text, response });
 }
 
-/** Queries by embedding alone with threshold 0. The result is a hit for every threshold up to its similarity. */
+/**
+ * Queries by embedding alone with threshold 0, which returns the nearest entry. That entry would be a hit at every threshold up to
+ * its similarity, so one query covers all rows of the table.
+ */
 async function outcomeOf({ kind, stored, asked }: Pair): Promise<Outcome> {
   const { embedding } = asked;
   const found = await ask<{ response: string; similarity: number }>("/query", {
@@ -117,7 +121,7 @@ function rowFor(threshold: string, outcomes: readonly Outcome[]) {
   return { threshold: Number(threshold), hits: hits.length, text };
 }
 
-it("the documented counts of right, missed and wrong hits match the measured ones, and the node's threshold report agrees", async () => {
+it("the documented counts of correct hits, misses and wrong hits match the measured counts, and the node's threshold report agrees", async () => {
   await each(pairs, ({ stored }) => store(stored));
   const outcomes = await each(pairs, outcomeOf);
   const shown = [...readFileSync(PAGE, "utf8").matchAll(ROW)];
@@ -130,10 +134,11 @@ it("the documented counts of right, missed and wrong hits match the measured one
   for (const { threshold, hits } of rows) {
     expect(thresholds).toContainEqual(expect.objectContaining({ threshold, hits }));
   }
-  // The entries stored so far are all far apart.
+  // The entries stored so far are all far apart. Storing the similar but different questions as well should raise the suggested
+  // threshold.
   const different = pairs.filter(({ kind }) => kind === "different");
   await each(different, ({ asked }) => store(asked));
-  // On a busy machine fewer entries are compared in time, and the report suggests no threshold.
+  // The test polls because a busy machine may compare too few entries in time, and then the report suggests no threshold.
   const suggested = async () => (await ask<ThresholdReport>(path)).suggestion.threshold;
   await expect.poll(suggested).toBeGreaterThan(0.85);
 });
