@@ -1,4 +1,4 @@
-/** Random queries of both dialects, compared with a model that matches and scores every document. */
+/** Runs random queries in dialects 1 and 2, and compares the results with a model that matches and scores every document. */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -49,8 +49,8 @@ const lengthOf = (one: Document): number =>
   sum(FIELDS.map((field) => one[field].length * WEIGHTS[field]));
 
 /**
- * Computes the Okapi BM25 score for the words that pass `test`. A match by stem counts a fifth of its field's weight, but at least
- * 1.
+ * Computes the Okapi BM25 score for the words that pass `test`. Each occurrence counts `share` times its field's weight, but at
+ * least 1. Matches by stem use a share of 0.2.
  */
 function bm25(test: (word: string) => boolean, share = 1): Rate {
   const countIn = (one: Document, field: Field): number => one[field].filter(test).length;

@@ -1,10 +1,10 @@
-/** Queries whose replies are known from RediSearch 2.10, and the places where Ferrite deliberately differs. */
+/** Tests queries whose expected replies come from RediSearch 2.10, and the cases in which Ferrite deliberately differs. */
 import { describe, expect, it, onTestFinished } from "vitest";
 import { LANGUAGES } from "../../../src/engine/search/index-definition.ts";
 import { stemmerOf } from "../../../src/search/document-index/stemmer.ts";
 import { blob, SearchedDocuments } from "./searched-documents.ts";
 
-/** Each document is a JSON text, or the fields of a hash. The keys are d0, d1 and so on. */
+/** Creates an index with the given documents under the keys d0, d1 and so on. Each document is a JSON text or the fields of a hash. */
 function indexed(schema: string, ...documents: readonly (string | Record<string, string>)[]) {
   const node = new SearchedDocuments();
   onTestFinished(() => node.indexes.close());
@@ -35,7 +35,7 @@ function indexed(schema: string, ...documents: readonly (string | Record<string,
 describe("A query without DIALECT", () => {
   const documents = [{ t: "red apple" }, { t: "red", u: "apple" }];
 
-  it("uses dialect 1, unless the default dialect setting names another", async () => {
+  it("uses dialect 1, unless the default dialect is configured differently", async () => {
     const { node, found } = indexed("SCHEMA t TEXT u TEXT", ...documents);
     expect(await found("@t:red apple")).toBe("d0");
     expect(await found("(@t:'apple red')")).toBe("d0");
@@ -47,7 +47,7 @@ describe("A query without DIALECT", () => {
   });
 });
 
-describe("Words", () => {
+describe("Words in a full-text search", () => {
   it("are stemmed in the index's language, except with NOSTEM, VERBATIM or quotes", async () => {
     const { found } = indexed(
       "SCHEMA t TEXT n TEXT NOSTEM",
@@ -104,7 +104,7 @@ describe("Words", () => {
     expect(await found("café–now")).toBe("d0");
   });
 
-  it("with more than 30 combining marks in a row are indexed as they are", async () => {
+  it("are indexed without Unicode normalization if they have more than 30 combining marks in a row", async () => {
     const marked = (count: number) => `e${"\u0301".repeat(count)}`;
     const { found } = indexed("SCHEMA t TEXT", { t: marked(30) }, { t: marked(31) });
     expect([await found("é*"), await found("e*")]).toEqual(["d0", "d1"]);
@@ -117,7 +117,7 @@ describe("A score", () => {
     "Quick alice was beginning to get very tired of sitting by her quick sister on the bank, and of having nothing to do.",
   ];
 
-  // The exact values are those that the tests of redis-py expect from Redis.
+  // The exact values come from the redis-py test suite, which expects them from Redis.
   it.each([
     ["TFIDF", 1],
     ["TFIDF.DOCNORM", 0.14285714285714285],
@@ -166,7 +166,7 @@ describe("A score", () => {
     expect(Number(high) / Number(low)).toBeCloseTo(1.5);
   });
 
-  it("is 0 for tags beyond the first 200 that a pattern expands to, although their documents still match", async () => {
+  it("is 0 for a document that matches only through a tag beyond the first 200 that a prefix expands to", async () => {
     const tags = Array.from({ length: 203 }, (_, at) => ({ g: `tag${1000 + at}` }));
     const { search } = indexed("SCHEMA g TAG", ...tags);
     const reply = await search("@g:{tag*}", "NOCONTENT WITHSCORES LIMIT 199 10");
@@ -211,12 +211,12 @@ describe("An index or query option", () => {
     },
   );
 
-  it("NOINDEX makes a field match nothing", async () => {
+  it("named NOINDEX makes a field match nothing", async () => {
     const { found } = indexed("SCHEMA t TEXT NOINDEX n NUMERIC NOINDEX", ...documents);
     expect([await found("@t:x"), await found("x"), await found("@n:[0 9]")]).toEqual(["", "", ""]);
   });
 
-  it("SORTBY ignores case only for a hash field that is SORTABLE without UNF", async () => {
+  it("named SORTBY ignores case only for a hash field that is SORTABLE without UNF", async () => {
     const both = ["ant", "Bee"].map((text) => ({ s: text, t: text, u: text }));
     const { found } = indexed("SCHEMA s TEXT SORTABLE t TEXT SORTABLE UNF u TEXT", ...both);
     expect(await found("*", "SORTBY s")).toBe("d0 d1");
@@ -229,7 +229,7 @@ describe("An index or query option", () => {
     expect(await json.found("*", "SORTBY s")).toBe("d1 d0");
   });
 
-  it("DIALECT 3 returns all values that a JSON path matches", async () => {
+  it("named DIALECT, when set to 3, returns all values that a JSON path matches", async () => {
     const { search } = indexed("ON JSON SCHEMA $.g[*] AS g TAG", '{"g":["x","y"]}');
     expect(await search("*", "RETURN 2 g $ DIALECT 3")).toEqual([
       1,
@@ -262,7 +262,7 @@ describe("A vector field", () => {
   });
 });
 
-it("formats a numeric field in RETURN from its value, and returns a whole document as stored", async () => {
+it("FT.SEARCH reformats a numeric field that RETURN names (1.0 becomes 1), but returns a whole document as stored", async () => {
   const hashes = indexed("SCHEMA n NUMERIC t TAG", { n: "1.0", t: "1.0" });
   expect(await hashes.search("*", "RETURN 2 n t")).toEqual([1, "d0", ["n", "1", "t", "1.0"]]);
   expect(await hashes.search("*")).toEqual([1, "d0", ["n", "1.0", "t", "1.0"]]);

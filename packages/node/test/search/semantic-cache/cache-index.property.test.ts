@@ -1,4 +1,4 @@
-/** After any key changes, the index gives the same results as a full scan of the keyspace. */
+/** Checks that, after any changes to keys, the semantic cache index gives the same results as a full scan of the keyspace. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -30,12 +30,15 @@ const value = fc
   .map(([numbers, question]) => replyBytes(numbers, question));
 
 /**
- * The size limit for searching a namespace without the worker. The three values select no namespace, small namespaces until they
- * grow, or all namespaces.
+ * Values for `nearNumbersMax`, the size up to which a namespace is searched on the main thread instead of in the worker. With 0 no
+ * namespace qualifies, with 5 only small namespaces do, and with 1000 all do.
  */
 const nearMax = fc.constantFrom(0, 5, 1000);
 
-/** A command, or another event on the node if it starts with "+". */
+/**
+ * The words of a Redis command. If the first word starts with "+", the step is instead an event that `applyStep` simulates, such as
+ * time passing.
+ */
 type Step = readonly (string | Buffer)[];
 const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 8, arbitrary: fc.tuple(fc.constant("SET"), key, value) },
@@ -136,7 +139,7 @@ async function compare(cache: IndexedCache, query: Float32Array, count: number):
   for (const { place, count } of namespaces) expect(count).toBe(all.filter(isOf(place)).length);
 }
 
-test("the index finds exactly the entries that are in the keyspace", async () => {
+test("the semantic cache index finds exactly the entries that are in the keyspace", async () => {
   const asked = fc.tuple(
     fc.array(step, { maxLength: 8 }),
     embedding,

@@ -24,7 +24,7 @@ function makeCache(options: CacheOptions = {}): IndexedCache {
   return cache;
 }
 
-/** Runs the worker's code in this thread. `threads` collects the fake workers that were started. */
+/** Creates a cache whose vector worker is a fake that runs in this thread. `threads` collects the fake workers that were started. */
 function makeLocal(options: CacheOptions = {}): { cache: IndexedCache; threads: LocalVectors[] } {
   const threads: LocalVectors[] = [];
   const startWorker = (): LocalVectors["worker"] => {
@@ -52,7 +52,7 @@ describe("The semantic cache index", () => {
     expect(metrics).toMatch(/\nferrite_answers_vector_bytes [1-9]/);
   });
 
-  it("reports the memory of its entry table: 64 bytes per entry, allocated in chunks of 1,024 entries", async () => {
+  it("reports the memory of its entry table as a metric: 64 bytes per entry, for 2,000 entries rounded up to 2,048", async () => {
     const { cache } = makeLocal();
     for (let id = 0; id < 2000; id++) cache.write(SHOP, `${id}`, [1, 0], `${id}?`);
     await cache.index.ready();
@@ -93,7 +93,7 @@ describe("The semantic cache index", () => {
     expect(threads[0].requests - before).toBeLessThan(2);
   });
 
-  it("starts indexing without a query if many keys are cache entries", async () => {
+  it("starts indexing before the first query if a large share of the keys are cache entries", async () => {
     const { cache } = makeLocal();
     cache.run("SET", "other", "value");
     cache.index.beginIfMany(Math.random);
@@ -115,7 +115,7 @@ describe("The semantic cache index", () => {
     expect((await cache.index.nearest(SHOP, RIGHT, 1)).map(({ key }) => key)).toEqual([living]);
   });
 
-  it("searches past expired entries only down to the similarity threshold", async () => {
+  it("looks beyond expired entries for a live one, but stops at the similarity threshold", async () => {
     const { cache, threads } = makeLocal();
     for (let id = 0; id < 2000; id++) {
       cache.run("PEXPIRE", cache.write(SHOP, `${id}`, [1, id / 200]), "10");
@@ -143,7 +143,8 @@ describe("The semantic cache index", () => {
     const searches = Array.from({ length: 30 }, () => cache.index.within(SHOP, RIGHT, -1));
     const found = await Promise.all(searches).finally(() => clearImmediate(counting));
     expect(found.flat()).toHaveLength(30 * 200);
-    // Ten or eleven entries can be checked in one time slice.
+    // One time slice is enough to check ten or eleven entries, so each of the 30 searches of 200 entries needs more than 16 event
+    // loop ticks.
     expect(turns).toBeGreaterThan(30 * 16);
   });
 
@@ -183,7 +184,7 @@ describe("The semantic cache index", () => {
     }
   });
 
-  it("does not reindex an entry whose expiry alone changed", async () => {
+  it("does not reindex an entry if only its expiry time has changed", async () => {
     const { cache, threads } = makeLocal();
     const key = cache.write(SHOP, "1", [1, 0]);
     await cache.index.ready();
@@ -235,12 +236,12 @@ describe("The semantic cache index", () => {
     expect(metrics).toContain("\nferrite_answers_search_refused 1\n");
     expect(metrics).toContain("\nferrite_answers_vector_losses_total 3\n");
     expect(cache.warnings).toHaveLength(RESTARTS.waitedForMax + 1);
-    // The next worker does not crash.
+    // Runs the pending restart. The new worker does not crash, so similarity search works again.
     for (const run of planned.splice(0)) run();
     expect(await cache.index.nearest(SHOP, RIGHT, 1)).toHaveLength(1);
   });
 
-  it("sends a namespace's vectors to the worker first if that namespace is being searched", async () => {
+  it("sends the vectors of a namespace that is being searched to the worker before those of other namespaces", async () => {
     const { cache, threads } = makeLocal({ limits: { sentBytesMax: 1 } });
     cache.write(SHOP, "0", [1, 0]);
     await cache.index.ready();
@@ -273,7 +274,7 @@ describe("The semantic cache index", () => {
     expect(cache.keyEvents.listens).toBe(false);
   });
 
-  it("does not confuse a deleted entry with a new one that reuses its row", async () => {
+  it("does not confuse a deleted entry with a new entry that reuses its row in the entry table", async () => {
     const { cache, threads } = makeLocal();
     const gone = Array.from({ length: 40 }, (_, id) => cache.write(SHOP, `${id}`, [1, 0]));
     const near = cache.write(SHOP, "near", [1, 1]);
@@ -292,7 +293,7 @@ describe("The semantic cache index", () => {
   });
 });
 
-describe("The limits of the semantic cache index", () => {
+describe("The semantic cache index, at its limits,", () => {
   it("indexes at most answersMax entries, and warns once", async () => {
     const { cache } = makeLocal({ limits: { answersMax: 2 } });
     await cache.index.ready();
@@ -371,7 +372,7 @@ describe("The limits of the semantic cache index", () => {
     expect(codes).toEqual(["TOO_SLOW", "TOO_SLOW", "BUSY"]);
     threads[0].isHeld = false;
     threads[0].answer();
-    // The searches that timed out finish and free their slots.
+    // Once the worker replies, the searches that timed out no longer count towards searchesMax, so a new search is accepted.
     const search = (): Promise<unknown> => cache.index.nearest(SHOP, RIGHT, 1).catch(() => []);
     await expect.poll(search).toHaveLength(1);
   });
@@ -387,12 +388,12 @@ describe("The limits of the semantic cache index", () => {
     const search = cache.index.nearest(SHOP, RIGHT, 1);
     loop.pass(10_000);
     await expect(search).rejects.toMatchObject({ code: "TOO_SLOW" });
-    // Only one search may run at a time, so once the next search is accepted, the first has finished.
+    // searchesMax is 1, so ready() succeeds only after the search that timed out has finished.
     await expect.poll(() => cache.index.ready()).toBeUndefined();
     expect(threads[0].requests - before).toBe(1);
   });
 
-  it("fails a search with STILL_READING while vectors are being sent to the worker", async () => {
+  it("fails a search with STILL_READING if it times out while vectors are still being sent to the worker", async () => {
     const loop = new SlowLoop();
     const { cache, threads } = makeLocal({ limits: { searchMsMax: 20, sentBytesMax: 1 }, loop });
     for (let id = 0; id < 3; id++) cache.run("SET", `answer:gpt-4:shop::${id}`, replyBytes([1, 0]));
@@ -403,7 +404,7 @@ describe("The limits of the semantic cache index", () => {
     await expect(search).rejects.toMatchObject({ code: "STILL_READING" });
   });
 
-  it("makes progress in every time slice, even if the process stalls for all of it", async () => {
+  it("makes progress in every time slice, even if the process stalls for the whole slice", async () => {
     const { cache, threads } = makeLocal({ loop: countedLoop(1000) });
     cache.write(SHOP, "0", [0, 1]);
     await cache.index.ready();

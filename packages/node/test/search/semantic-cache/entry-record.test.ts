@@ -14,7 +14,7 @@ import {
 const name = fc.string({ unit: "grapheme" });
 const place = fc.record({ model: name, scope: name, conversation: name });
 
-test("namespace parts may contain any characters without colliding with another namespace", async () => {
+test("the key of a cache entry keeps namespaces apart, whatever characters the model, scope and conversation contain", async () => {
   await fc.assert(
     fc.property(place, name, place, name, (one, oneId, other, otherId) => {
       const key = cacheEntryKey(one, oneId);
@@ -26,7 +26,7 @@ test("namespace parts may contain any characters without colliding with another 
   );
 });
 
-test("rejects a key that is not in canonical form", () => {
+test("readCacheEntryKey rejects a key that is not in canonical form", () => {
   expect(readCacheEntryKey("answer:gpt%2D4:::1")).toBeNull();
   expect(readCacheEntryKey("answer:gpt-4:::1")).not.toBeNull();
   expect(readCacheEntryKey("answer:gpt-4::1")).toBeNull();
@@ -45,7 +45,8 @@ const ENTRY = {
 test.each([1, 2])(
   "an entry in format %i round-trips, and is rejected if its bytes are truncated or extended",
   (format) => {
-    // An embedding that is mostly zeros is not packed, so it is written in format 1.
+    // Format 2 packs the embedding, and format 1 does not. An embedding that is mostly zeros would not get smaller, so it is
+    // written in format 1.
     const entry = format === 2 ? ENTRY : { ...ENTRY, embedding: Float32Array.of(1, 0, 0, 0) };
     const bytes = writeCacheEntry(entry);
     expect(bytes[0]).toBe(format);
@@ -79,7 +80,7 @@ test("an embedding round-trips bit for bit, and its encoding is never larger tha
   );
 });
 
-test("a packed embedding takes 3.5 bytes per dimension, and one more byte for each zero", () => {
+test("a packed embedding takes 3.5 bytes per dimension plus one byte for each zero, and is stored unpacked if that is smaller", () => {
   const savedBytes = (embedding: Float32Array): number =>
     unpackedBytes(embedding) - writeCacheEntry({ ...ENTRY, embedding }).length;
   const embedding = Float32Array.from({ length: 384 }, (_, place) => Math.cos(place) / 14);
@@ -92,7 +93,7 @@ test.each([
   ["more outlier exponents than are stored", 47, 0x1f],
   ["fewer outlier exponents than are stored", 48, 0x11],
   ["an exponent below zero", 1, 8],
-])("rejects packed bytes with %s", (_, at, byte) => {
+])("decoding rejects a packed embedding with %s", (_, at, byte) => {
   const bytes = writeCacheEntry(ENTRY);
   bytes[at] = byte;
   expect(readAnswer(bytes)).toBeNull();

@@ -1,4 +1,4 @@
-/** Compares the entry table with plain maps, using colliding IDs and questions, and more entries than one chunk holds. */
+/** Tests the semantic cache's entry table and its hash-indexed trees, including hash collisions and tables of thousands of entries. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
@@ -13,7 +13,7 @@ const NAMESPACE = { model: "gpt", scope: "a:b", conversation: "" };
 
 const byRest = (one: number, other: number): number => (one % 5) - (other % 5);
 
-test("finds rows by hash and lists them in order, despite hash collisions and tree node splits", async () => {
+test("RowTrees finds all rows with a given hash in sorted order, after random additions and removals with colliding hashes", async () => {
   const hash = fc.oneof(fc.nat(7), fc.nat(2 ** 31 - 1));
   const change = fc.record({ hash, isRemoval: fc.constantFrom(false, false, true) });
   await fc.assert(
@@ -41,7 +41,7 @@ test("finds rows by hash and lists them in order, despite hash collisions and tr
   );
 });
 
-test("adds and removes thousands of entries with any kind of ID", () => {
+test("the entry table adds, finds and removes thousands of entries, whether their IDs are UUIDs or free text", () => {
   const table = new CacheEntryTable();
   const ids = Array.from({ length: 4000 }, (_, at) =>
     at % 3 === 0 ? `by hand: ${at}` : crypto.randomUUID(),
@@ -61,7 +61,7 @@ test("adds and removes thousands of entries with any kind of ID", () => {
   expect(newestFirst).toEqual(kept.toSorted().toReversed());
 });
 
-test("reads only a few memory words per operation, even among 20,000 rows with the same hash", () => {
+test("RowTrees reads fewer than 500 memory words per addition or removal, even among 20,000 rows with the same hash", () => {
   let reads = 0;
   let readsMax = 0;
   const rows = new (class extends WordRows {
@@ -78,7 +78,7 @@ test("reads only a few memory words per operation, even among 20,000 rows with t
   expect(readsMax).toBeLessThan(500);
 });
 
-test("the same ID is a separate entry in each namespace", () => {
+test("the entry table treats the same ID in different namespaces as separate entries", () => {
   const table = new CacheEntryTable();
   const prefixes = Array.from({ length: 500 }, (_, at) =>
     namespacePrefix({ ...NAMESPACE, model: `${at}` }),
@@ -89,7 +89,7 @@ test("the same ID is a separate entry in each namespace", () => {
   expect(found).toEqual(rows.map((row) => (row % 3 === 0 ? NO_ROW : row)));
 });
 
-test("lists namespaces by descending size", () => {
+test("the entry table lists namespaces by descending number of entries", () => {
   const table = new CacheEntryTable();
   const sizes = [3, 1, 6, 2, 4];
   for (const size of sizes) {
@@ -98,7 +98,8 @@ test("lists namespaces by descending size", () => {
       table.add(namespacePrefix(place), `${id}`, { dimensions, question: null });
     const gone = add(0, 3);
     for (let id = 1; id < size; id++) add(id, 2);
-    // The last entry of the largest namespace has a different dimension from the others.
+    // The last entry of the largest namespace has a different number of dimensions, and must still be counted in the same
+    // namespace.
     add(size, size === 6 ? 4 : 2);
     table.remove(gone);
   }

@@ -29,13 +29,13 @@ function written(spread: number, limits: Partial<SemanticCacheLimits> = {}) {
 }
 
 it.each([0.003, 0.01, 0.03])(
-  "finds each entry by its own embedding if the embeddings differ by a spread of %d",
+  "a search finds each entry by its own embedding among embeddings that differ only by random noise of scale %d",
   async (spread) => {
     expect(await written(spread).foundAgain()).toBe(ASKED);
   },
 );
 
-it("finds the exact nearest entry for a nearby query", async () => {
+it("a search finds the exact nearest entry for at least 99 of 100 queries that are close to a stored embedding", async () => {
   const { embeddings, nearest } = written(0.02);
   let count = 0;
   for (const embedding of embeddings.slice(0, ASKED)) {
@@ -56,7 +56,7 @@ it("many duplicates of one embedding do not prevent finding a nearly identical e
   }
 });
 
-it("compares at most rivalsMax near-equal candidates, even if it then misses the nearest", async () => {
+it("a search compares at most rivalsMax nearly equal candidates, even if it then misses the nearest entry", async () => {
   const { thread, foundAgain } = written(0.01, { rivalsMax: 16 });
   expect(await foundAgain()).toBeLessThan(ASKED / 2);
   expect(thread.searches).toBe(ASKED);
@@ -66,7 +66,7 @@ it.each([
   ["identical embeddings", 0, 0.05],
   ["embeddings that are far apart", 3, 0.05],
   ["a query that misses all entries", 0.01, 1],
-])("needs only one search in the worker for %s", async (_what, spread, shift) => {
+])("a lookup needs only one search in the worker for %s", async (_what, spread, shift) => {
   const { thread, embeddings, nearest } = written(spread);
   await nearest(embeddings[0].map((number) => number + shift));
   expect(thread.searches).toBe(1);

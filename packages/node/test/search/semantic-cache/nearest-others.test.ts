@@ -40,7 +40,7 @@ function fill(cache: IndexedCache, place: CacheNamespace, count: number): void {
   for (let at = 0; at < count; at++) write(cache, place, [Math.cos(at / 100), Math.sin(at / 100)]);
 }
 
-it("reports each entry's similarity to its nearest different entry, and ignores expired entries", async () => {
+it("nearestOthers reports each entry's similarity to the nearest entry with a different question and response, and ignores expired entries", async () => {
   const cache = open();
   write(cache, SHOP, [1, 0], { question: "How long?" });
   write(cache, SHOP, [1, 0], { question: " how LONG? " });
@@ -57,7 +57,7 @@ it("reports each entry's similarity to its nearest different entry, and ignores 
   expect(await cache.index.nearestOthers([{ ...SHOP, model: "none" }])).toEqual([]);
 });
 
-it("compares only a bounded sample of entries, which includes entries of small namespaces", async () => {
+it("nearestOthers compares only a bounded sample of entries, which includes entries of small namespaces", async () => {
   const cache = open({ comparedMax: 20 });
   fill(cache, SHOP, 300);
   expect((await cache.index.nearestOthers([SHOP])).length).toBeLessThanOrEqual(20);
@@ -69,13 +69,13 @@ it("compares only a bounded sample of entries, which includes entries of small n
   expect(found.length).toBeGreaterThan(15);
 });
 
-it("stops comparing entries at its time limit", async () => {
+it("nearestOthers stops comparing entries at its time limit", async () => {
   const cache = open({ comparingMsMax: 0 });
   fill(cache, SHOP, 10);
   expect(await cache.index.nearestOthers([SHOP])).toEqual([]);
 });
 
-it("runs only one comparison at a time", async () => {
+it("nearestOthers refuses a second call with BUSY while the first is running", async () => {
   const cache = open();
   fill(cache, SHOP, 10);
   const first = cache.index.nearestOthers([SHOP]);
@@ -85,7 +85,7 @@ it("runs only one comparison at a time", async () => {
 });
 
 it.each([0, 10_000])(
-  "yields to the event loop while it compares entries, with nearNumbersMax %i",
+  "nearestOthers yields to the event loop while it compares entries, with nearNumbersMax %i",
   async (nearNumbersMax) => {
     const cache = open({ nearNumbersMax });
     fill(cache, SHOP, 100);

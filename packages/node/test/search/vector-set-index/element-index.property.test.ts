@@ -1,4 +1,4 @@
-/** After any changes to vector sets, an indexed search gives the same results as a linear scan. */
+/** Checks that, after any changes to vector sets, an indexed search gives the same results as a linear scan. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";

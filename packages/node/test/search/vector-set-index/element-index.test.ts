@@ -52,7 +52,7 @@ describe("A search of a large vector set", () => {
     await nearestToRight();
     sets.vectors.isHeld = true;
     const search = nearestToRight("COUNT", "5", "EF", "20");
-    // Removes more elements than the worker will return.
+    // Removes more of the nearest elements than the worker will return, so that none of its results still exists.
     for (let position = 0; position < 100; position++) {
       sets.run("VREM", "set", `e${position}`);
       sets.run("VREM", "set", `e${399 - position}`);
@@ -131,7 +131,7 @@ describe("The vector set index", () => {
   });
 });
 
-describe("The limits of the vector set index", () => {
+describe("A limit of the vector set index", () => {
   test("`sliceMs`: a linear scan yields to the event loop after each time slice, and then resumes", async () => {
     const loop = new SlowLoop();
     sets = new SearchedSets({ sliceMs: 2 }, loop);
@@ -147,7 +147,7 @@ describe("The limits of the vector set index", () => {
     sets = new SearchedSets({ sliceMs: 2 }, new SlowLoop());
     fill(400);
     const search = nearestToRight("TRUTH", "COUNT", "3");
-    // The last elements move into the positions of the removed ones.
+    // Each removal moves the set's last element into the freed position, which the scan may have passed already.
     for (let position = 1; position < 390; position++) sets.run("VREM", "set", `e${position}`);
     expect(namesIn(await search)).toEqual(["e0", "e399", "e398"]);
   });
@@ -204,7 +204,7 @@ test.each<[string, (drawn: number) => number]>([
   ["of any size", (drawn) => drawn ** 5],
   ["that are mostly 0", (drawn) => (drawn > 6 ? 1 : 0)],
 ])(
-  "In a binary-quantized set, the worker returns the same scores as a linear scan, for numbers %s",
+  "In a binary-quantized set, the worker returns the same scores as a linear scan, for vectors with components %s",
   async (_what, shape) => {
     const vectors = new RandomVectors(64, 1, 1);
     const values = (): string[] => [

@@ -22,8 +22,8 @@ const SHAPES: Readonly<Record<string, Shape>> = {
 };
 
 /**
- * Counts the rows that pass the prefilter. Each row gets its own query, and a threshold that is `ahead` above the row's similarity
- * to that query.
+ * Counts the stored vectors (rows) that pass the prefilter, a cheap estimate that rules out dissimilar vectors. Each row gets its
+ * own query, and a threshold equal to its similarity to that query plus `ahead`.
  */
 function countPassing(dimensions: number, shape: Shape, ahead: number): number {
   const random = new RandomVectors(dimensions, 2, 3);
@@ -45,27 +45,30 @@ function countPassing(dimensions: number, shape: Shape, ahead: number): number {
   return count;
 }
 
-describe.each([1024, 1100, 1536, 3072])("the prefilter for %i dimensions", (dimensions) => {
-  test.each(Object.entries(SHAPES))(
-    "keeps rows whose similarity equals the threshold, for vectors %s",
-    (_, shape) => {
-      expect(countPassing(dimensions, shape, 0)).toBeGreaterThanOrEqual(PAIRS - 1);
-    },
-  );
+describe.each([1024, 1100, 1536, 3072])(
+  "the similarity prefilter, for %i dimensions,",
+  (dimensions) => {
+    test.each(Object.entries(SHAPES))(
+      "almost always keeps a stored vector whose similarity equals the threshold, for vectors %s",
+      (_, shape) => {
+        expect(countPassing(dimensions, shape, 0)).toBeGreaterThanOrEqual(PAIRS - 1);
+      },
+    );
 
-  test("removes nearly all rows whose similarity is far below the threshold", () => {
-    expect(
-      countPassing(dimensions, SHAPES["with evenly distributed components"], 0.35),
-    ).toBeLessThan(PAIRS / 50);
-  });
-});
+    test("rules out nearly all stored vectors whose similarity is far below the threshold", () => {
+      expect(
+        countPassing(dimensions, SHAPES["with evenly distributed components"], 0.35),
+      ).toBeLessThan(PAIRS / 50);
+    });
+  },
+);
 
 test.each([
   [1024, true, true],
   [960, true, false],
   [1536, false, false],
 ])(
-  "with %i dimensions and wantsBest %s, the prefilter is used: %s",
+  "whether the prefilter is used depends on the query: %i dimensions, only the best match wanted: %s, used: %s",
   (dimensions, wantsBest, isUsed) => {
     const bench = new VectorScratch(dimensions);
     bench.ask(new RandomVectors(dimensions, 1, 1).next(), wantsBest);

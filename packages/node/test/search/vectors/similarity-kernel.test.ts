@@ -11,7 +11,7 @@ import {
 } from "../../../src/search/vectors/similarity-kernel.ts";
 import { VectorMemory } from "../../../src/search/vectors/vector-memory.ts";
 
-/** Returns the highest threshold at which a row passes the prefilter. */
+/** Finds by binary search the highest threshold at which the stored vector in `slot` passes the prefilter. */
 function sampleSum(memory: VectorMemory, slot: number): number {
   let sum = -(2 ** 22);
   for (let step = 2 ** 22; step >= 1; step /= 2) {
@@ -91,7 +91,7 @@ test("the WebAssembly kernel and the JavaScript kernel return bit-identical resu
 });
 
 test.each([1, -1])(
-  "no sum overflows with the largest query values and quantized codes, with sign %i",
+  "no sum in the kernel overflows at the largest query values and quantized values, for a query with sign %i",
   (sign) => {
     const form = new RowForm(4096);
     const vector = new CompactVector(form);

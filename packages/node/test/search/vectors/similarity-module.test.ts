@@ -31,7 +31,7 @@ async function assembledModule(path: string): Promise<string> {
   ].join("\n");
 }
 
-test.each(MODULES)("the module %s matches its .wat source", async (path) => {
+test.each(MODULES)("the checked-in WebAssembly module %s matches its .wat source", async (path) => {
   const file = fileURLToPath(new URL(`${path}-module.ts`, sources));
   const module = await assembledModule(path);
   if (process.env["REWRITE"] === "1") writeFileSync(file, module);

@@ -34,11 +34,11 @@ function searchesThatFind(): number {
   }).length;
 }
 
-test("a graph finds the nearest vector", () => {
+test("a graph search finds the true nearest vector for at least 49 of 50 queries", () => {
   expect(searchesThatFind()).toBeGreaterThanOrEqual(49);
 });
 
-test("`rivals` returns only one candidate if that vector is far nearer than all others", () => {
+test("the search for the best candidates (`rivals`) returns only one vector if that vector is far nearer than all others", () => {
   for (let id = 0; id < COUNT; id += 100) {
     expect(space.rivals(exact.vectors.get(id)!, 16).map((found) => found.id)).toEqual([id]);
   }

@@ -19,7 +19,7 @@ const spaces = fc.record({
   seed: fc.nat(),
 });
 
-test("after any additions and removals, searches find the nearest vector and all within a threshold", async () => {
+test("after any additions and removals, searches find the nearest vector and all vectors above a similarity threshold", async () => {
   await fc.assert(
     fc.property(spaces, steps, ({ dimensions, crowds, seed }, steps) => {
       const random = new RandomVectors(dimensions, crowds, seed);

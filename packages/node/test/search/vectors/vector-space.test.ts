@@ -122,7 +122,7 @@ test("IDs may be any unsigned 32-bit number", () => {
   expect(found.toSorted((a, b) => a - b)).toEqual(ids);
 });
 
-test("refuses zero vectors, non-finite vectors, wrong dimensions and IDs that are already in use", () => {
+test("a vector space refuses zero vectors, non-finite vectors, wrong dimensions and IDs that are already in use", () => {
   const space = new VectorSpace(2);
   space.add(5, Float32Array.of(1, 1));
   expect(() => space.add(5, Float32Array.of(1, 2))).toThrow("the id 5 already");

@@ -4,7 +4,7 @@ import { NearVectors } from "../../../src/search/worker/near-vectors.ts";
 
 const VECTOR = Float32Array.of(1, 0);
 
-test("keeps at most spacesMax small vector spaces in the main thread, and reuses a freed slot", () => {
+test("NearVectors keeps at most spacesMax small vector spaces in the main thread, and reuses a freed slot", () => {
   const near = new NearVectors(1000);
   for (let space = 0; space < NEAR.spacesMax; space++) {
     expect(near.takes(space)).toBe(true);
@@ -21,7 +21,7 @@ test("keeps at most spacesMax small vector spaces in the main thread, and reuses
   expect(near.keeps(late)).toBe(true);
 });
 
-test("limits the total memory of the vector spaces in the main thread", () => {
+test("NearVectors hands a vector space over to the worker when the spaces in the main thread exceed their memory limit", () => {
   const near = new NearVectors(Infinity);
   const long = new Float32Array(4096).fill(1);
   let number = 0;

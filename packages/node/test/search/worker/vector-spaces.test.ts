@@ -1,4 +1,7 @@
-/** Embeddings of templated prompts form tight clusters, in which a plain nearest-neighbour graph loses many of them. */
+/**
+ * Tests searches among tight clusters of vectors. Embeddings of templated prompts form such clusters, and a plain nearest-neighbour
+ * graph fails to find many of their vectors.
+ */
 import { expect, it, vi } from "vitest";
 import { VectorSpaces } from "../../../src/search/worker/vector-spaces.ts";
 import { VectorSpace } from "../../../src/search/vectors/vector-space.ts";
@@ -26,17 +29,17 @@ function missedShare(vectors: readonly Float32Array[]): number {
   return missed.length / vectors.length;
 }
 
-it("finds the vectors of clusters that were added one after another", () => {
+it("a search finds nearly all vectors of clusters that were added one after another", () => {
   const clusters = Array.from({ length: 50 }, (_, seed) => cluster(seed + 1, 120, () => 0.3));
   expect(missedShare(clusters.flat())).toBeLessThan(0.002);
 });
 
-it("finds vectors that surround a few central ones", () => {
+it("a search finds nearly all vectors of a cluster that surrounds a few central vectors", () => {
   const vectors = cluster(1, 3000, (place) => (place % 500 === 499 ? 0.05 : 0.6));
   expect(missedShare(vectors)).toBeLessThan(0.002);
 });
 
-it("finds a vector that has no incoming graph links exactly once, and not after it is removed", () => {
+it("a search returns a vector exactly once even if no graph link leads to it, and no longer after it is removed", () => {
   const vectors = cluster(1, 3000, (place) => (place % 20 === 19 ? 0.05 : 0.6));
   const spaces = new VectorSpaces();
   fill(spaces, 1, vectors);
@@ -49,7 +52,7 @@ it("finds a vector that has no incoming graph links exactly once, and not after 
   }
 });
 
-it("does not review the graph of any vector space while vectors of another space wait to be linked", () => {
+it("the worker postpones its graph reachability checks until no vector space has vectors waiting to be linked", () => {
   const spaces = new VectorSpaces();
   for (const space of [1, 2])
     fill(
@@ -63,7 +66,7 @@ it("does not review the graph of any vector space while vectors of another space
   expect([...reviewed].map(({ waitingBytes }) => waitingBytes)).toEqual([0, 0]);
 });
 
-it("indexes a vector space that is being searched before a space that was filled earlier", () => {
+it("the worker builds the graph of a vector space that is being searched before that of a space that was filled earlier", () => {
   const spaces = new VectorSpaces();
   const vectors = cluster(1, 3000, () => 0.6);
   fill(spaces, 1, vectors);

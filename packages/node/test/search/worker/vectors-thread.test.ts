@@ -7,7 +7,7 @@ import { LocalVectors } from "./local-vectors.ts";
 
 const VECTOR = Float32Array.of(1, 0);
 
-test("batches individual changes for the worker, and flushes the batch before a search", async () => {
+test("VectorsThread batches individual changes for the worker, and flushes the batch before a search", async () => {
   let nowMs = 0;
   const planned: (() => void)[] = [];
   const vectors = new LocalVectors();
@@ -55,7 +55,7 @@ test("batches individual changes for the worker, and flushes the batch before a 
   await thread.close();
 });
 
-test("throttles graph building while vectors arrive, until the backlog is large or a search runs", () => {
+test("graph building is throttled while vectors arrive, until the backlog is large or a search runs", () => {
   const busy = { tookMs: 1, sinceChangeMs: 0, waitingBytes: 0, othersAreBusy: false };
   const throttle = new LinkingThrottle();
   expect(throttle.pauseMs(busy)).toBe(LINKING.busyPauses);
@@ -71,7 +71,7 @@ test("throttles graph building while vectors arrive, until the backlog is large 
   expect(throttle.pauseMs({ ...busy, tookMs: LINKING.paidMsMax + 1 })).toBeGreaterThan(0);
 });
 
-test("throttles graph building on a busy node, whatever the backlog, until a search runs", () => {
+test("graph building is throttled on a busy node that receives no vectors, even with a large backlog, until a search runs", () => {
   const waitingBytes = LINKING.waitingBytesMax;
   const step = { tookMs: 1, sinceChangeMs: LINKING.busyMs, waitingBytes, othersAreBusy: true };
   const throttle = new LinkingThrottle();
@@ -80,7 +80,7 @@ test("throttles graph building on a busy node, whatever the backlog, until a sea
   expect(throttle.pauseMs(step)).toBe(0);
 });
 
-test("throttles graph building fully on a node that is busy adding vectors, until the backlog is large", () => {
+test("graph building takes its longest pauses on a busy node that receives vectors, until the backlog is large or a search runs", () => {
   const step = { tookMs: 1, sinceChangeMs: 0, waitingBytes: 0, othersAreBusy: true };
   const throttle = new LinkingThrottle();
   expect(throttle.pauseMs(step)).toBe(LINKING.pauseMsMax);
@@ -89,7 +89,7 @@ test("throttles graph building fully on a node that is busy adding vectors, unti
   expect(throttle.pauseMs(step)).toBe(0);
 });
 
-test("`pauseMsMax`: graph building resumes soon after the process stalled during a step", () => {
+test("graph building pauses for at most `pauseMsMax`, even after the process stalled during a step", () => {
   for (const sinceChangeMs of [0, LINKING.busyMs]) {
     const othersAreBusy = sinceChangeMs > 0;
     const step = { tookMs: 60_000, sinceChangeMs, waitingBytes: 0, othersAreBusy };
@@ -101,7 +101,7 @@ test.each([
   { cores: LINKING.spareCoresFrom - 1, busy: [false, false, true, true, false] },
   { cores: LINKING.spareCoresFrom, busy: [false, false, false, false, false] },
 ])(
-  "decides whether other threads are busy from their share of one core, on a machine with $cores cores",
+  "other threads count as busy by their CPU time only if the machine has no spare cores: $cores cores",
   ({ cores, busy }) => {
     const windowMs = LINKING.loadWindowMs;
     const busyMs = windowMs * LINKING.othersBusyShare;

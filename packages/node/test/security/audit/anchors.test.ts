@@ -43,7 +43,10 @@ async function pass(world: TrailWorld, ms: number): Promise<void> {
   }
 }
 
-/** Advances the clock until `isDone`, because disk I/O takes real time. */
+/**
+ * Keeps advancing the fake clock until `isDone` returns true. A fixed advance would not be enough, because disk I/O takes real
+ * time.
+ */
 async function passUntil(world: TrailWorld, isDone: () => boolean, what: string): Promise<void> {
   await until(() => {
     if (isDone()) return true;
@@ -132,7 +135,7 @@ describe("Anchors: hashes of the audit log's newest record, stored in the Raft l
     return { dataDirectory: world.dataDirectory, anchors };
   }
 
-  it("no mismatch is reported if the files are unchanged", async () => {
+  it("no mismatch with the anchor is reported after a restart if the audit log files are unchanged", async () => {
     const { dataDirectory, anchors } = await anchoredLog();
     const world = await startWorld({ dataDirectory });
     world.trail.attachAnchors(anchors, () => true);
@@ -142,7 +145,7 @@ describe("Anchors: hashes of the audit log's newest record, stored in the Raft l
     expect(recordsOnDisk(dataDirectory)).toHaveLength(6);
   });
 
-  it("an anchor reveals a tail that was truncated while the node was down, and no sequence number is reused", async () => {
+  it("an anchor reveals that the audit log was truncated while the node was down, and no sequence number is reused", async () => {
     const { dataDirectory, anchors } = await anchoredLog();
     const [file] = auditFiles(dataDirectory);
     const lines = readFileSync(file, "utf8").split("\n");

@@ -127,7 +127,7 @@ describe("The audit log on disk", () => {
   });
 });
 
-describe("Recovery at startup", () => {
+describe("Audit log recovery at startup", () => {
   async function auditLogOf(count: number): Promise<string> {
     const { trail, dataDirectory } = await startWorld();
     for (let at = 0; at < count; at++) trail.record(note(String(at)));
@@ -164,7 +164,7 @@ describe("Recovery at startup", () => {
     expect(records[5].prev).toBe(records[4].hash);
   });
 
-  it("keeps a last record that was modified, raises an alert, and starts a new hash chain", async () => {
+  it("leaves a modified last record in place, raises an alert, and starts a new hash chain", async () => {
     const dataDirectory = await auditLogOf(3);
     const [file] = auditFiles(dataDirectory);
     const changed = readFileSync(file, "utf8").replace('"reason":"2"', '"reason":"9"');
@@ -184,7 +184,7 @@ describe("Recovery at startup", () => {
     expect(warnings).toEqual(["the audit log started a new hash chain"]);
   });
 
-  it("starts a new hash chain if the key has changed", async () => {
+  it("starts a new hash chain if audit-key-file has been set since the last run", async () => {
     const dataDirectory = await auditLogOf(1);
     const keyFile = join(dataDirectory, "audit.key");
     writeFileSync(keyFile, "0123456789abcdef0123456789abcdef\n", { mode: 0o600 });
@@ -266,7 +266,7 @@ describe("Reading the audit log", () => {
       const bytes = 1000;
       for (let at = 0; at < PAGE_RECORDS_MAX; at++) trail.record(note("x".repeat(bytes)));
       await written(trail);
-      // This record is only in memory: it has not been written to a file yet.
+      // This record is still only in memory during the read, so the reply has to combine it with the older records.
       trail.record(note("last"));
       const found = (await newest(trail, PAGE_RECORDS_MAX)).map(({ seq }) => seq);
       expect(found).toEqual(found.map((_, at) => PAGE_RECORDS_MAX + 2 - at));
@@ -297,7 +297,7 @@ describe("Reading the audit log", () => {
     await trail.close();
   });
 
-  it("finds a sequence number in a large file by bisection", async () => {
+  it("finds the record after any given sequence number in a file of more than 2 MiB", async () => {
     const { trail, dataDirectory } = await startWorld({ settings: { auditRingEntries: 16 } });
     for (let at = 0; at < 3000; at++) trail.record(note(`${at} ${"y".repeat(at % 900)}`));
     await written(trail);
@@ -309,7 +309,7 @@ describe("Reading the audit log", () => {
     await trail.close();
   });
 
-  it("remembers a bounded number of readers, and counts a client that has switched users as a new reader", () => {
+  it("tracks a bounded number of clients that have read it, and counts a client that has switched users as a new reader", () => {
     const readers = new Readers();
     expect(readers.isNew(CLIENT)).toBe(true);
     expect(readers.isNew(CLIENT)).toBe(false);
@@ -318,7 +318,7 @@ describe("Reading the audit log", () => {
     expect(readers.isNew(CLIENT)).toBe(true);
   });
 
-  it("FOLLOW refuses more than FOLLOWERS_MAX waiting clients", async () => {
+  it("with FOLLOW is refused once FOLLOWERS_MAX clients are waiting", async () => {
     const { trail } = await startWorld();
     const refusals: string[] = [];
     for (let at = 0; at < FOLLOWERS_MAX + 2; at++) {
@@ -330,7 +330,7 @@ describe("Reading the audit log", () => {
     await trail.close();
   });
 
-  it("FOLLOW returns the next record, or nothing on timeout", async () => {
+  it("with FOLLOW returns the next record, or nothing on timeout or shutdown", async () => {
     const { trail, clock } = await startWorld();
     const answers: number[] = [];
     const query = { after: 1, count: 10, timeoutMs: 5000 };

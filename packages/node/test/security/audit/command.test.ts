@@ -79,7 +79,7 @@ describe("FERRITE.AUDIT", () => {
     await world.trail.close();
   });
 
-  it("a client may disconnect during FOLLOW", async () => {
+  it("keeps working after a client disconnects during FOLLOW", async () => {
     const { test, world, client } = await serverWithAuditLog();
     client.send("FERRITE.AUDIT FOLLOW 30");
     const other = await test.connect();
@@ -91,7 +91,7 @@ describe("FERRITE.AUDIT", () => {
     await world.trail.close();
   });
 
-  it("STATUS reports the newest record, the anchors of all nodes and the sinks", async () => {
+  it("STATUS reports the newest record, each node's anchor (its checkpoint in the Raft log) and the output sinks", async () => {
     const { world, client } = await serverWithAuditLog();
     const anchor = { sequence: 12, head: "ab".repeat(32) };
     world.trail.attachAnchors(
@@ -124,7 +124,7 @@ describe("FERRITE.AUDIT", () => {
       ["FOLLOW", "1", "1", "1"],
       "-ERR wrong number of arguments for 'ferrite.audit|follow' command\r\n",
     ],
-  ])("%j is refused", async (words, expected) => {
+  ])("with the arguments %j is refused", async (words, expected) => {
     const test = await startTestServer();
     const client = await test.connect();
     expect(await client.ask("FERRITE.AUDIT", ...words)).toBe(expected);

@@ -70,7 +70,7 @@ describe("Secrets in audit events", () => {
     );
   });
 
-  it("of settings are redacted in changes and in errors (S13, F90)", () => {
+  it("are redacted from CONFIG SET changes and their error texts (S13, F90)", () => {
     const secrets = SETTING_FIELDS.map((field) => TABLE[field] as Setting<unknown>).filter(
       (setting) => setting.secret === true,
     );
@@ -87,7 +87,7 @@ describe("Secrets in audit events", () => {
   });
 });
 
-describe("Events", () => {
+describe("Audit events", () => {
   const kinds: readonly (readonly [string, AuditEvent, Partial<AuditEvent>])[] = [
     [
       "a login that was accepted (F87)",
@@ -105,7 +105,7 @@ describe("Events", () => {
       { action: "denied.key", category: "denial", client: CLIENT, command: "get" },
     ],
     [
-      "a change of users with actor, before and after (F94)",
+      "a change of an ACL user, with its old and new rules (F94)",
       usersChanged({
         action: "setuser",
         client: CLIENT,
@@ -136,7 +136,7 @@ describe("Events", () => {
       { outcome: "failure", reason: "not a number" },
     ],
     [
-      "FLUSHALL and the like (F91)",
+      "a dangerous command such as FLUSHALL (F91)",
       dangerousCommand(CLIENT, { command: "flushall", position: { index: 4 } }),
       { action: "command.dangerous", command: "flushall", index: 4, outcome: "success" },
     ],
@@ -146,7 +146,7 @@ describe("Events", () => {
       { outcome: "failure", reason: "ERR no", keys: ["k"] },
     ],
     [
-      "a change of members",
+      "a membership change",
       membershipChanged({ action: "added", before: "n1", after: "n1 n2", position: { index: 3 } }),
       { action: "membership.added", before: "n1", after: "n1 n2", index: 3 },
     ],
@@ -156,11 +156,11 @@ describe("Events", () => {
       { action: "connection.revoked", client: CLIENT },
     ],
     [
-      "the start",
+      "a node start",
       nodeStarted({ version: "1.2.3", settings: { port: "7000", requirepass: "(redacted)" } }),
       { action: "node.started", after: "port 7000; requirepass (redacted)" },
     ],
-    ["the stop", nodeStopped(null), { action: "node.stopped", outcome: "success" }],
+    ["a node stop", nodeStopped(null), { action: "node.stopped", outcome: "success" }],
     [
       "a stop caused by an error",
       nodeStopped(new Error("disk gone")),
@@ -181,14 +181,14 @@ describe("Events", () => {
     ).map(
       (kind) =>
         [
-          `a connection refused: ${kind} (F95)`,
+          `a connection that was refused with the cause ${kind} (F95)`,
           connectionRefused(CLIENT, { kind, reason: "because" }),
           { action: `connection.refused.${kind}`, outcome: "failure", client: CLIENT },
         ] as const,
     ),
   ];
 
-  it.each(kinds)("%s", (_name, event, facts) => {
+  it.each(kinds)("have the expected fields for %s", (_name, event, facts) => {
     expect(event).toMatchObject(facts);
   });
 

@@ -1,4 +1,7 @@
-/** HTTPS sinks use the CAs of Node.js, which reads NODE_EXTRA_CA_CERTS at startup. */
+/**
+ * The module that sends audit records to HTTPS sinks. It runs in a child process here, because Node.js reads NODE_EXTRA_CA_CERTS
+ * only at startup.
+ */
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -15,7 +18,7 @@ const POST = fileURLToPath(
   new URL("../../../src/security/audit/sinks/http-post.ts", import.meta.url),
 );
 
-it("A webhook may be trusted through an intermediate CA without its root", async () => {
+it("A webhook's certificate is trusted if NODE_EXTRA_CA_CERTS holds its intermediate CA but not the root", async () => {
   const middle = makeAuthority("Middle", { issuer: makeAuthority("Root") });
   const { pem: cert, keyPem: key } = makeNode("localhost", middle);
   const server = createServer({ cert, key }, (request, response) => {

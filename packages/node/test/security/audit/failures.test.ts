@@ -30,7 +30,7 @@ async function recover(world: Awaited<ReturnType<typeof startWorld>>): Promise<v
   }, "recovering");
 }
 
-describe("A full disk", () => {
+describe("The audit log on a full or slow disk", () => {
   it("keeps records in memory, writes them once there is space again, and leaves no partial line (S52)", async () => {
     const fileSystem = new FaultyFileSystem();
     const world = await startWorld({ fileSystem });
@@ -58,7 +58,7 @@ describe("A full disk", () => {
     ]);
   });
 
-  it("audit-on-failure drop: records that overflow the queue are counted in a later record (S52)", async () => {
+  it("with audit-on-failure drop discards records that overflow the queue, and reports their number in a later record (S52)", async () => {
     const fileSystem = new FaultyFileSystem();
     const world = await startWorld({ fileSystem, settings: { auditQueueBytesMax: 20_000 } });
     const { trail, dataDirectory } = world;
@@ -82,7 +82,7 @@ describe("A full disk", () => {
     expect(counted).toBeGreaterThanOrEqual(100 - notes);
   });
 
-  it("audit-on-failure block: audited commands are refused until the log can be written (S52)", async () => {
+  it("with audit-on-failure block refuses audited commands until records can be written again (S52)", async () => {
     const fileSystem = new FaultyFileSystem();
     const world = await startWorld({ fileSystem, settings: { auditOnFailure: "block" } });
     const { trail } = world;
@@ -104,7 +104,7 @@ describe("A full disk", () => {
     await trail.close();
   });
 
-  it("audit-on-failure block: commands are also refused on a slow disk, and half of the queue is reserved for events that cannot be refused", async () => {
+  it("with audit-on-failure block refuses commands once the queue is half full, and keeps the other half for events that cannot be refused", async () => {
     const fileSystem = new FaultyFileSystem();
     const settings = { auditOnFailure: "block", auditQueueBytesMax: MEBIBYTE } as const;
     const { trail } = await startWorld({ fileSystem, settings });
@@ -123,7 +123,7 @@ describe("A full disk", () => {
     await trail.close();
   });
 
-  it("closing the audit log times out, and logs that records were not written", async () => {
+  it("stops waiting on close after a timeout, and warns that records were not written", async () => {
     const fileSystem = new FaultyFileSystem();
     const { trail, clock, warnings } = await startWorld({ fileSystem });
     await written(trail);
@@ -138,8 +138,8 @@ describe("A full disk", () => {
   });
 });
 
-describe("Syncing (audit-fsync)", () => {
-  it("interval: syncs once a second, and only if there are new records", async () => {
+describe("Syncing the audit log (audit-fsync)", () => {
+  it("in interval mode happens periodically, and only if there are new records", async () => {
     const fileSystem = new FaultyFileSystem();
     const { trail, clock } = await startWorld({ fileSystem });
     await written(trail);
@@ -155,7 +155,7 @@ describe("Syncing (audit-fsync)", () => {
     await trail.close();
   });
 
-  it("a disk that hangs does not make syncs pile up", async () => {
+  it("does not pile up further syncs while the disk hangs", async () => {
     const fileSystem = new FaultyFileSystem();
     const { trail, clock } = await startWorld({ fileSystem });
     await written(trail);
@@ -171,7 +171,7 @@ describe("Syncing (audit-fsync)", () => {
     expect(fileSystem.syncs).toBe(before + 1);
   });
 
-  it("always: syncs after every write", async () => {
+  it("in always mode happens after every write", async () => {
     const fileSystem = new FaultyFileSystem();
     const { trail } = await startWorld({ fileSystem, settings: { auditFsync: "always" } });
     for (let at = 0; at < 3; at++) {
@@ -182,7 +182,7 @@ describe("Syncing (audit-fsync)", () => {
     await trail.close();
   });
 
-  it("a failed sync abandons the file and starts a new one", async () => {
+  it("continues in a new file after a sync has failed", async () => {
     const fileSystem = new FaultyFileSystem();
     const world = await startWorld({ fileSystem, settings: { auditFsync: "always" } });
     const { trail, dataDirectory } = world;
@@ -201,7 +201,7 @@ describe("Syncing (audit-fsync)", () => {
   });
 });
 
-describe("Tampering with the files of a running node", () => {
+describe("Tampering with the audit files of a running node", () => {
   it.each<[string, (path: string) => void]>([
     ["removed", (path) => unlinkSync(path)],
     ["moved away", (path) => renameSync(path, `${path}.old`)],
@@ -214,7 +214,7 @@ describe("Tampering with the files of a running node", () => {
       },
     ],
   ])(
-    "a file that is %s is noticed within a second, and the tampering is recorded in a new file",
+    "is noticed within about a second, and is recorded in a new file, if a file is %s",
     async (_how, tamper) => {
       const { trail, clock, dataDirectory, warnings } = await startWorld();
       trail.record(note("x"));
@@ -244,7 +244,7 @@ function recordsOnDiskOf(dataDirectory: string, path: string): ReadRecord[] {
   return recordsOnDisk(dataDirectory);
 }
 
-describe("Repeated failures (S52, S26)", () => {
+describe("Repeated failed logins (S52, S26)", () => {
   it("from one address are summarized in one record once they exceed the limit", async () => {
     const { trail, clock, dataDirectory } = await startWorld({ settings: { auditRepeatLimit: 3 } });
     for (let at = 0; at < 50; at++)
@@ -264,7 +264,7 @@ describe("Repeated failures (S52, S26)", () => {
     });
   });
 
-  it("are recorded individually again in a new time window, and successes are never summarized", async () => {
+  it("are recorded individually again in a new time window, and successful logins are never summarized", async () => {
     const { trail, clock } = await startWorld({ settings: { auditRepeatLimit: 1 } });
     const before = trail.status().records;
     trail.record(refusedLogin("10.0.0.9:1"));
@@ -313,7 +313,7 @@ describe("Repeated failures (S52, S26)", () => {
 describe("Repeated dangerous commands", () => {
   const { client } = refusedLogin("10.0.0.9:1");
 
-  /** Returns the user, the database and the count of each record of the command. */
+  /** Audits one call of `command` for each caller, and returns the user, database and count of each resulting record. */
   async function recorded(command: string, callers: readonly object[]): Promise<unknown[]> {
     const { trail, dataDirectory } = await startWorld({ settings: { auditRepeatLimit: 1 } });
     for (const caller of callers) {
@@ -326,7 +326,7 @@ describe("Repeated dangerous commands", () => {
   }
 
   it.each(["restore", "sort", "sort_ro", "keys"])(
-    "summarizes the calls of %s for each user and database",
+    "are summarized for each user and database if the command is %s",
     async (command) => {
       const connections = Array.from({ length: 5000 }, (_, at) => ({ address: `10.0.0.9:${at}` }));
       expect(await recorded(command, [...connections, { user: "bob" }, { database: 3 }])).toEqual([
@@ -338,7 +338,10 @@ describe("Repeated dangerous commands", () => {
     },
   );
 
-  it.each(["flushall", "client|kill"])("records every call of %s", async (command) => {
-    expect(await recorded(command, [{}, {}, {}])).toHaveLength(3);
-  });
+  it.each(["flushall", "client|kill"])(
+    "are all recorded individually if the command is %s",
+    async (command) => {
+      expect(await recorded(command, [{}, {}, {}])).toHaveLength(3);
+    },
+  );
 });

@@ -3,7 +3,7 @@ import type { AuditClock } from "../../../src/security/audit/clock.ts";
 import type { FileReader } from "../../../src/security/audit/files/file-reader.ts";
 import { PageReader, type Ring } from "../../../src/security/audit/page-reader.ts";
 
-it("stops reading at a page of records whose sequence numbers do not advance, as in a tampered file", async () => {
+it("the audit log reader stops if sequence numbers go backwards from one read to the next, as in a tampered file", async () => {
   const [fifth, third] = [5, 3].map((sequence) => Buffer.from(`{"v":1,"seq":${sequence},"a":1}`));
   const above = vi
     .fn<FileReader["above"]>()

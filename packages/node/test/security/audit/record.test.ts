@@ -187,7 +187,7 @@ describe("An audit record", () => {
     expect(times).toEqual(times.toSorted((left, right) => Number(left - right)));
   });
 
-  it("follows a step of the system clock", () => {
+  it("has a timestamp that follows a jump of the system clock", () => {
     const clock = new SystemAuditClock();
     vi.spyOn(Date, "now").mockReturnValue(Date.UTC(2030, 0, 1));
     expect(timestampText(clock.nowNanoseconds())).toBe("2030-01-01T00:00:00.000000000Z");
@@ -211,7 +211,7 @@ describe("Names in a record", () => {
     ["\xc3", "\\xc3"],
     ["\\xff", "\\\\xff"],
     ["\ud800wide\u4e00", "\ufffdwide\u4e00"],
-  ])("%j is shown as %j", (given, shown) => {
+  ])("are made readable: %j is shown as %j", (given, shown) => {
     expect(readableText(given, 100)).toBe(shown);
   });
 
@@ -242,7 +242,7 @@ describe("Names in a record", () => {
   });
 });
 
-describe("Names of keys (audit-keys)", () => {
+describe("Names of Redis keys in an audit record (audit-keys)", () => {
   const denied = (keys: readonly string[]): AuditEvent => ({
     category: "denial",
     action: "denied.key",
@@ -260,7 +260,7 @@ describe("Names of keys (audit-keys)", () => {
     expect(elsewhere.hash("user:1")).not.toBe(first);
   });
 
-  it("are hashed with the audit key if there is one, so that they cannot be guessed", () => {
+  it("are hashed with the secret from audit-key-file if there is one, so that the names cannot be guessed", () => {
     const guess = new KeyNames("hash", null, () => CLUSTER_ID).hash("user:1");
     const key = deriveChainKey(Buffer.from("0123456789abcdef"));
     expect(new KeyNames("hash", key, () => CLUSTER_ID).hash("user:1")).not.toBe(guess);

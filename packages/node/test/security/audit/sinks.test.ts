@@ -79,8 +79,8 @@ class FrameCollector {
   }
 }
 
-describe("Syslog (RFC 5424, S51)", () => {
-  it("a message has the priority, time, host, structured data and record, and is framed by its length", () => {
+describe("The syslog sink (RFC 5424, S51)", () => {
+  it("formats a message with the priority, time, host, structured data and record, and frames it by its length", () => {
     const record = chain().seal({
       category: "auth",
       action: "auth.refused",
@@ -199,8 +199,8 @@ async function httpReceiver(
   return { url: `http://127.0.0.1:${port}/in`, received };
 }
 
-describe("Webhook", () => {
-  it("posts a batch of records exactly as in the file, with its credentials (S51)", async () => {
+describe("The webhook sink", () => {
+  it("posts a batch of records exactly as they appear in the audit file, with the configured Authorization header (S51)", async () => {
     const { url, received } = await httpReceiver();
     const sink = new WebhookSink({ url, authorization: "Bearer t0ken", timeoutMs: TIMEOUT_MS });
     const batch = sealed(3);
@@ -214,7 +214,7 @@ describe("Webhook", () => {
     expect(received[0].body).toBe(`{"records":[${lines.join(",")}]}`);
   });
 
-  it("does not follow a redirect: it could carry records and credentials elsewhere", async () => {
+  it("does not follow a redirect, which could send records and credentials to another server", async () => {
     const elsewhere = await httpReceiver();
     const { url } = await httpReceiver([{ status: 307, location: elsewhere.url }]);
     const sink = new WebhookSink({ url, authorization: "Bearer t0ken", timeoutMs: TIMEOUT_MS });
@@ -247,7 +247,7 @@ describe("Webhook", () => {
   });
 });
 
-describe("OTLP logs", () => {
+describe("The OTLP logs sink", () => {
   it("posts an export request with time, severity, body and attributes (S51)", async () => {
     const { url, received } = await httpReceiver();
     const sink = new OtlpSink({ url, authorization: "", timeoutMs: TIMEOUT_MS }, "1.2.3");
@@ -290,8 +290,8 @@ describe("OTLP logs", () => {
   });
 });
 
-describe("Standard output", () => {
-  it("receives the audit log's lines unchanged", async () => {
+describe("The standard output sink", () => {
+  it("writes the audit log's lines unchanged", async () => {
     const written: Buffer[] = [];
     const deliver = (bytes: Buffer): Promise<void> => Promise.resolve(void written.push(bytes));
     const batch = sealed(2);
@@ -419,7 +419,7 @@ describe("An audit log with a sink", () => {
     expect(posted).toEqual(recordsOnDisk(dataDirectory));
   });
 
-  it("still writes its files while a receiver is down, and records how many records the sink dropped", async () => {
+  it("still writes its files while the sink's receiver is down, and records how many records the sink dropped", async () => {
     const answers = Array.from({ length: 3 }, () => 503);
     const { url } = await httpReceiver(answers);
     const { trail, clock, dataDirectory } = await startWorld({

@@ -45,7 +45,7 @@ describe("A connection to a syslog server", () => {
     );
   });
 
-  it("presents a client certificate, and the new one after its files are renewed (S33)", async () => {
+  it("presents a client certificate, and reconnects with the new certificate after the files are renewed (S33)", async () => {
     const directory = temporaryDirectory();
     const authority = makeAuthority("Syslog authority");
     const server = makeNode("localhost", authority);

@@ -59,7 +59,10 @@ describe("Records for a syslog server over TLS", () => {
     writeFileSync(file("client.pem"), client.pem + client.keyPem);
   });
 
-  /** Starts `openssl s_server`, which accepts clients of one CA only. `text` holds what it has read. */
+  /**
+   * Starts `openssl s_server`, which accepts only client certificates from the CA `authority`. The returned `text` collects the
+   * server's output.
+   */
   async function listen(port: number, authority: string, version: string) {
     const files = ["-cert", file("server.pem"), "-CAfile", file(authority)];
     const process = spawn(
@@ -72,7 +75,7 @@ describe("Records for a syslog server over TLS", () => {
     let warnings = "";
     let hasEnded = false;
     const ended = once(process, "close").then(() => (hasEnded = true));
-    /** The server holds its port until it exits, which may be long after the signal. */
+    /** Kills the server and waits for it to exit, because it holds its port until then, which may be long after the signal. */
     const stop = async (): Promise<void> => {
       process.kill();
       await ended;
@@ -100,7 +103,7 @@ describe("Records for a syslog server over TLS", () => {
   }
 
   it.each(["-tls1_3", "-tls1_2"])(
-    "are queued while the server rejects the node's certificate, and delivered once it is accepted (%s)",
+    "stay queued while the server rejects the node's certificate, and are delivered once the server accepts that certificate (%s)",
     async (version) => {
       const [port] = await freePorts(1);
       const refusing = await listen(port, "theirs.crt", version);
@@ -138,7 +141,7 @@ describe("Records for a syslog server over TLS", () => {
     expect(queue.counters).toMatchObject({ delivered: 0, dropped: COUNT });
   });
 
-  it("count as delivered when the node stops and the server has read to the end", async () => {
+  it("count as delivered when the node stops, if the server has read all of them", async () => {
     const [port] = await freePorts(1);
     const received = await listen(port, "ours.crt", "-tls1_3");
     const { queue } = open(port);
@@ -176,7 +179,7 @@ describe("Records for a syslog server over TCP", () => {
     clock.advance(SYSLOG_SETTLES_MS);
     for (const record of others) queue.enqueue(record);
     await until(() => sequencesIn(received[0]).length === COUNT);
-    // The server has read them, but the node cannot know whether it stored them.
+    // The server has read the records, but the node cannot know whether the server stored them before the connection broke.
     sockets[0].destroy();
     await until(() => queue.failure !== null);
     expect(queue.counters).toEqual({ delivered: 1, failures: 1, dropped: 0 });
@@ -184,7 +187,7 @@ describe("Records for a syslog server over TCP", () => {
     await until(() => sequencesIn(received[1] ?? "").length === COUNT - 1);
     expect(sequencesIn(received[1])).toEqual(ALL.slice(1));
 
-    // Closing a connection without unconfirmed records is not a failure.
+    // After SYSLOG_SETTLES_MS the records count as delivered, so losing the connection then is not a failure.
     clock.advance(SYSLOG_SETTLES_MS);
     sockets[1].destroy();
     await queue.close(TIMEOUT_MS);

@@ -125,7 +125,7 @@ describe("Verifying an audit log", () => {
           bytes[at] ^= flip;
           writeFileSync(file, bytes);
           const { problem } = await verify(dataDirectory);
-          // This also holds if the change removes or adds a line break.
+          // The reported line is correct even if the changed byte removes or adds a line break.
           expect(problem?.line).toBe(lineOf(at));
         },
       ),
@@ -133,7 +133,7 @@ describe("Verifying an audit log", () => {
     );
   });
 
-  it("names a changed record (S51)", async () => {
+  it("reports the file, line and sequence number of a changed record (S51)", async () => {
     const { dataDirectory } = await logOfTen();
     edit(dataDirectory, (lines) => lines.map((line) => line.replace("record 5", "record X")));
     expect((await verify(dataDirectory)).problem).toMatchObject({
@@ -196,7 +196,7 @@ describe("Verifying an audit log", () => {
     });
   });
 
-  it("detects a truncated tail only if an anchor is given (S51)", async () => {
+  it("detects missing records at the end only if an anchor (the record hash in the Raft log) is given (S51)", async () => {
     const { dataDirectory, head } = await logOfTen();
     edit(dataDirectory, (lines) => lines.slice(0, 7));
     expect((await verify(dataDirectory)).problem).toBeNull();
@@ -218,7 +218,7 @@ describe("Verifying an audit log", () => {
     });
   });
 
-  it("detects a forged hash chain even without an anchor if the chain uses a key (S51)", async () => {
+  it("detects a forged hash chain even without an anchor if the chain is keyed with a secret (S51)", async () => {
     const keyFile = `${temporaryDirectory()}/audit.key`;
     writeFileSync(keyFile, KEY, { mode: 0o600 });
     const { dataDirectory } = await logOfTen({ keyFile });

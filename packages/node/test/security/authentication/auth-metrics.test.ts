@@ -5,7 +5,7 @@ import { registerMetrics } from "../../../src/diagnostics/metrics/metric.ts";
 import { LoginWorld, POLICY } from "./support/login-world.ts";
 import { storedPassword } from "./support/stored-password.ts";
 
-it("Counts logins by outcome, without user names or addresses (S26)", async () => {
+it("The authentication metrics count logins by outcome, and contain no user names or addresses (S26)", async () => {
   const world = new LoginWorld([{ name: "alice", passwords: [storedPassword("right", POLICY)] }]);
   const registry = new Registry();
   registerMetrics(

@@ -82,7 +82,7 @@ describe("Failed logins of one user from one address (S26, F15)", () => {
     expect(waits).toEqual([0, 0, 0, 0, 100, 300, 700, 1_500]);
   });
 
-  it("let four further attempts wait, and cause any more to be refused with a retry time", () => {
+  it("let four delayed attempts wait, and cause any further attempt to be refused with a retry time", () => {
     const guesser = new Guesser();
     for (let count = 0; count < 5; count++) guesser.fail();
     const waiting = [1, 2, 3, 4].map(() => guesser.admit());
@@ -138,7 +138,7 @@ describe("Failed logins from one address, summed over all users (S26)", () => {
     }
   });
 
-  it("are forgotten within minutes, even after the longest attack", () => {
+  it("stop causing delays within five minutes, even after 2,000 failures", () => {
     const guesser = new Guesser();
     for (let count = 0; count < 2_000; count++) guesser.fail(`user-${count}`);
     guesser.nowMs += 5 * MINUTE_MS;
@@ -159,7 +159,7 @@ describe("The table in which the throttle tracks failed logins", () => {
     expect(guesser.throttle.entries).toBe(200);
   });
 
-  it("does not use more memory for longer user names", () => {
+  it("distinguishes very long user names that differ only in their last character", () => {
     const guesser = new Guesser();
     const long = "x".repeat(16_384);
     for (let count = 0; count < 5; count++) guesser.fail(`${long}1`);
@@ -167,7 +167,7 @@ describe("The table in which the throttle tracks failed logins", () => {
     expect(guesser.waitOf(`${long}2`)).toBe(0);
   });
 
-  it("keeps a delayed user's entry during a flood of invented names (S26)", () => {
+  it("keeps the entry of a user who is being delayed during a flood of failed logins with invented names (S26)", () => {
     const guesser = new Guesser({ entriesMax: 100 });
     for (let count = 0; count < 8; count++) guesser.fail("alice");
     for (let count = 0; count < 1_000; count++) guesser.fail(`user-${count}`, `10.0.${count}.1`);
@@ -186,8 +186,8 @@ describe("The table in which the throttle tracks failed logins", () => {
   });
 });
 
-describe("The settings of the throttle", () => {
-  it("a disabled throttle neither counts nor remembers failures", () => {
+describe("The login throttle", () => {
+  it("neither counts nor remembers failures while it is disabled", () => {
     const guesser = new Guesser();
     for (let count = 0; count < 8; count++) guesser.fail();
     const { ticket } = guesser.admit();
@@ -197,7 +197,7 @@ describe("The settings of the throttle", () => {
     expect(guesser.throttle.entries).toBe(0);
   });
 
-  it("a new maximum delay applies from the next failure", () => {
+  it("applies a new maximum delay from the next failure on", () => {
     const guesser = new Guesser({}, { isEnabled: true, maxDelayMs: 500 });
     const waits = Array.from({ length: 9 }, () => guesser.fail());
     expect(waits).toEqual([0, 0, 0, 0, 100, 200, 400, 500, 500]);

@@ -35,7 +35,7 @@ describe("A login", () => {
     expect(await again.login("alice", "", { password: digest })).toBe("wrong-password");
   });
 
-  it("accepts passwords of any bytes and length (F16)", async () => {
+  it("works with passwords that are empty, very long, or contain null bytes or non-ASCII text (F16)", async () => {
     for (const password of ["a\0b", "pässwörd 🔑", "x".repeat(4_096), ""]) {
       const stored = storedPassword(password, POLICY);
       const world = new World([{ name: "alice", passwords: [stored] }]);
@@ -79,7 +79,7 @@ describe("A login", () => {
     expect(await world.login("default", "x")).toBe("accepted");
   });
 
-  it("is refused by a node with stale ACL state, also if it becomes stale during the check", async () => {
+  it("is refused by a node whose ACL state is stale, even if that state becomes stale only during the password check", async () => {
     const world = new World([ALICE()]);
     world.refusal = "CLUSTERDOWN alone";
     expect(await world.begin("alice", "right")).toEqual({
@@ -108,7 +108,8 @@ describe("A refused login (S14, F14, D5)", () => {
     for (const name of ["alice", "nobody", "off", "bare", "cheap", "default", "", long]) {
       expect(await world.login(name, "wrong")).not.toBe("accepted");
     }
-    // Each attempt is a single hashing job, so no attempt waits in the queue twice.
+    // Each attempt is a single hashing job. A second job would wait in the queue again, and the extra delay would differ between
+    // users.
     expect(world.hashing.refusalCosts).toEqual(Array.from({ length: 8 }, () => 2 * POLICY));
     expect(world.hashing.jobs.length).toBe(8);
   });
@@ -133,7 +134,7 @@ describe("A refused login (S14, F14, D5)", () => {
     expect(world.hashing.refusalCosts).toEqual([9 * POLICY, 4 * POLICY]);
   });
 
-  it("has the same error text whatever its cause", async () => {
+  it("has the same error text for a wrong password, an unknown user, a disabled user and a user without a password", async () => {
     const world = new World([ALICE(), { name: "off", isEnabled: false }, { name: "bare" }]);
     const texts = new Set<string | null>();
     for (const name of ["alice", "nobody", "off", "bare"]) {
@@ -181,7 +182,7 @@ describe("A verified password", () => {
     expect(world.hashing.jobs.length).toBe(1);
   });
 
-  it("is evicted from the cache when it is removed from the user, even if it is then set again (S09)", async () => {
+  it("is evicted from the cache when it is removed from its user or the user is disabled or deleted, and is hashed again if it is set again (S09)", async () => {
     const alice = ALICE();
     const world = new World([alice, DEFAULT]);
     await world.login("alice", "right");
@@ -244,7 +245,7 @@ describe("Concurrent password checks", () => {
     expect(world.authenticator.checksInFlight).toBe(0);
   });
 
-  it("cost one hash if many clients reconnect from different addresses with one password", async () => {
+  it("all succeed from the cache after the first one, if many clients log in from different addresses with the same password", async () => {
     const world = new World([ALICE()]);
     world.hashing.isHeld = true;
     const addresses = Array.from({ length: 50 }, (_, host) => `10.0.1.${host}`);
@@ -289,7 +290,7 @@ describe("Concurrent password checks", () => {
   });
 });
 
-describe("A user that changes while its password is being hashed", () => {
+describe("The login of a user who changes while the password is being hashed", () => {
   async function changed(change: (world: World) => void): Promise<string> {
     const world = new World([ALICE()]);
     world.hashing.isHeld = true;
@@ -300,7 +301,7 @@ describe("A user that changes while its password is being hashed", () => {
     return attempt;
   }
 
-  it("is refused if it was deleted or disabled, or if that password was removed (S09)", async () => {
+  it("is refused if the user was deleted or disabled, or if that password was removed (S09)", async () => {
     const off = { ...ALICE(), isEnabled: false };
     expect(await changed((world) => world.users.delete("alice"))).toBe("no-such-user");
     expect(await changed((world) => world.users.set(off))).toBe("disabled");
@@ -309,13 +310,13 @@ describe("A user that changes while its password is being hashed", () => {
     expect(await changed((world) => world.users.set({ name: "alice" }))).toBe("no-password");
   });
 
-  it("is accepted if only other users changed, or its password was only rehashed", async () => {
+  it("is accepted if only other users changed, or if the password was only rehashed", async () => {
     expect(await changed((world) => world.users.set({ name: "zoe" }))).toBe("accepted");
     const rehashed = { name: "alice", passwords: [storedPassword("right", 2 * POLICY)] };
     expect(await changed((world) => world.users.set(rehashed))).toBe("accepted");
   });
 
-  it("is eventually refused if it keeps changing (limit: CHECKS_PER_ATTEMPT_MAX)", async () => {
+  it("is eventually refused if the user keeps changing (limit: CHECKS_PER_ATTEMPT_MAX)", async () => {
     const world = new World([ALICE()]);
     world.hashing.isHeld = true;
     const attempt = world.login("alice", "right");
@@ -330,7 +331,7 @@ describe("A user that changes while its password is being hashed", () => {
 });
 
 describe("An error in the password check", () => {
-  it("is distinct from a wrong password, and is not throttled as a failure", async () => {
+  it("is reported differently from a wrong password, and does not count as a failed login for the throttle", async () => {
     const world = new World([ALICE()]);
     for (const kind of ["busy", "failed"] as const) {
       world.hashing.outcome = { kind };
@@ -350,14 +351,14 @@ describe("An error in the password check", () => {
     expect(world.authenticator.counters).toMatchObject(counts);
   });
 
-  it("such as an invalid stored hash rejects the login and is logged", async () => {
+  it("that is caused by an invalid stored hash makes the login fail, and is logged", async () => {
     const world = new World([{ name: "alice", passwords: ["sha256$deadbeef"] }]);
     expect(await world.login("alice", "right")).toBe("failed");
     expect(world.errors).toEqual(["a password could not be checked"]);
   });
 });
 
-describe("The throttle (S26, F15)", () => {
+describe("The login throttle (S26, F15)", () => {
   it("delays some attempts, refuses further ones, and counts them all", async () => {
     const world = new World([ALICE()]);
     for (let count = 0; count < 5; count++) {
@@ -373,7 +374,8 @@ describe("The throttle (S26, F15)", () => {
     expect(authenticationError(refused)).toMatch(
       /^ERR too many failed authentications, try again in \d+ s$/,
     );
-    // Six attempts were throttled: one earlier, four just now (the first of which has run), and one that was refused.
+    // Six attempts count as throttled: the fifth wrong guess, the four that were made to wait, and the refused one. One of the four
+    // has run by now, so six passwords have been checked.
     expect(world.authenticator.counters).toMatchObject({ refused: 6, throttled: 6 });
     expect(world.hashing.jobs.length).toBe(6);
     await world.time.advance(60_000);
@@ -392,7 +394,7 @@ describe("The throttle (S26, F15)", () => {
   });
 });
 
-describe("Secrets", () => {
+describe("Passwords and their digests", () => {
   it("are wiped from internal buffers after a check", async () => {
     const world = new World([ALICE()]);
     const password = Buffer.from("right");

@@ -1,4 +1,4 @@
-/** Many simultaneous handshakes, on both TLS ports that unauthenticated clients can reach. */
+/** Tests many simultaneous TLS handshakes on the two ports that unauthenticated clients can reach: tls-port and http-port. */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { Duplex } from "node:stream";

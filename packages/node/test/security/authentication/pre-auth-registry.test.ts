@@ -14,7 +14,7 @@ function makeRegistry(limits = { clientsMax: 5, clientsPerAddressMax: 3, timeout
 }
 
 describe("Unauthenticated connections (S23)", () => {
-  it("are limited in total and per address (limits: unauthenticated-clients-max, ...-per-address-max)", () => {
+  it("are limited in total and per address (limits: unauthenticated-clients-max and its per-address counterpart)", () => {
     const { registry } = makeRegistry();
     for (let id = 1; id <= 3; id++) {
       expect(registry.refusal(remote("10.0.0.9"))).toBeNull();
@@ -31,7 +31,7 @@ describe("Unauthenticated connections (S23)", () => {
     expect(registry.refusal(remote("10.0.0.9"))).toBeNull();
   });
 
-  it("of one IPv6 network count as one address", () => {
+  it("from one IPv6 /64 network count as coming from one address", () => {
     const { registry } = makeRegistry();
     for (let id = 1; id <= 3; id++) registry.add(id, remote(`2001:db8::${id}`), 0);
     expect(registry.refusal(remote("2001:db8::9"))).toBe("address");
@@ -64,7 +64,7 @@ describe("Unauthenticated connections (S23)", () => {
     expect(registry.refusal(remote("10.0.0.9"))).toBe("address");
   });
 
-  it("are subject to changed limits at once", () => {
+  it("are subject to new limits as soon as the settings change", () => {
     const { registry, limits } = makeRegistry();
     registry.add(1, remote("10.0.0.9"), 0);
     limits.clientsPerAddressMax = 1;

@@ -25,7 +25,7 @@ describe("In protected mode", () => {
     expect(admissions([OPEN_DEFAULT])).toEqual(expected);
   });
 
-  it("a user with a password lets remote clients connect, but not as the passwordless default user (F69, F73, D7)", () => {
+  it("remote clients may connect once any user has a password, but are not logged in as the passwordless default user (F69, F73, D7)", () => {
     expect(admissions([OPEN_DEFAULT, BOB])).toEqual({
       loopback: "implicitDefault",
       unix: "implicitDefault",
@@ -33,7 +33,7 @@ describe("In protected mode", () => {
     });
   });
 
-  it("a default user with a password requires a login from every origin (F69)", () => {
+  it("every client must log in if the default user has a password, is disabled or lacks nopass (F69)", () => {
     const everywhere = {
       loopback: "unauthenticated",
       unix: "unauthenticated",
@@ -64,21 +64,22 @@ describe("In protected mode", () => {
     expect(PROTECTED_MODE_REFUSAL).not.toMatch(/[\r\n]/);
   });
 
-  it("remote clients cannot AUTH as the passwordless default user either (F73)", () => {
+  it("remote clients cannot use AUTH to log in as the passwordless default user (F73)", () => {
     const { table } = new FakeUsers(OPEN_DEFAULT, BOB, { name: "open", hasNoPassword: true });
     const [user, open, bob] = [table.get("default")!, table.get("open")!, table.get("bob")!];
     expect(isOpenTo(user, "remote", true)).toBe(false);
     expect(isOpenTo(user, "loopback", true)).toBe(true);
     expect(isOpenTo(user, "unix", true)).toBe(true);
     expect(isOpenTo(user, "remote", false)).toBe(true);
-    // This user may log in remotely, because it was given nopass explicitly.
+    // Protected mode restricts only the default user. Another user with nopass may log in remotely, because it was given nopass
+    // explicitly.
     expect(isOpenTo(open, "remote", true)).toBe(true);
     expect(isOpenTo(bob, "loopback", false)).toBe(false);
   });
 });
 
 describe("Without protected mode", () => {
-  it("every client is logged in as a passwordless default user, as in Redis", () => {
+  it("remote clients are logged in as the default user if that user needs no password, as in Redis", () => {
     for (const users of [[OPEN_DEFAULT], [OPEN_DEFAULT, BOB]]) {
       expect(admissions(users, false)["remote"]).toBe("implicitDefault");
     }

@@ -5,7 +5,7 @@ import { storedPassword } from "./support/stored-password.ts";
 import { settled } from "./support/virtual-time.ts";
 
 describe("A stored password hash with fewer iterations than configured", () => {
-  it("is recomputed at login, and the new hash is proposed once", async () => {
+  it("is recomputed at login, and the new hash is proposed to the cluster only once", async () => {
     const world = new World([{ name: "alice", passwords: [storedPassword("right", POLICY)] }]);
     const [oldStored] = world.users.table.get("alice")!.passwords;
     world.policy = 4 * POLICY;
@@ -32,7 +32,7 @@ describe("A stored password hash with fewer iterations than configured", () => {
     expect(world.rehashes.length).toBe(1);
   });
 
-  it("has its new hash proposed again at a later login, but only after the first proposal has ended without effect", async () => {
+  it("is proposed for replacement again at a later login, but only after the first proposal has finished without replacing it", async () => {
     const world = new World([{ name: "alice", passwords: [storedPassword("right", POLICY)] }]);
     world.policy = 4 * POLICY;
     const outcome = Promise.withResolvers<void>();
@@ -62,7 +62,7 @@ describe("A stored password hash with fewer iterations than configured", () => {
     expect(world.rehashes).toEqual([]);
   });
 
-  it("is not rehashed for a wrong password, or if the configured iterations are lower", async () => {
+  it("is not rehashed after a wrong password, and neither is a hash with more iterations than configured", async () => {
     const world = new World([{ name: "alice", passwords: [storedPassword("right", POLICY)] }]);
     world.policy = POLICY / 2;
     expect(await world.login("alice", "right")).toBe("accepted");

@@ -13,7 +13,7 @@ describe("Reserved connection slots beyond maxclients (limit: maxclients-reserve
     expect(slots.count).toBe(2);
   });
 
-  it("are reclaimed from the oldest client first, but not from a client whose password is being checked", () => {
+  it("are reclaimed from the oldest client first, but not from a client that has run an admin command or whose password is being checked", () => {
     const slots = new ReservedSlots(() => 3);
     for (const id of [1, 2, 3]) slots.take(id, "loopback");
     slots.checking(1, true);

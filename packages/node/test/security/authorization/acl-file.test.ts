@@ -86,7 +86,7 @@ describe("ACL SAVE", () => {
     expect(described(restored)).toEqual(described(users));
   });
 
-  test("(F62) leaves the newest users in the file after concurrent saves", async () => {
+  test("(F62) leaves the latest state of the users in the file after concurrent saves", async () => {
     const users = newUsers();
     const file = aclFile(join(temporaryDirectory(), "acl.conf"), users);
     const saves: Promise<string | null>[] = [];
@@ -131,7 +131,7 @@ describe("ACL SAVE", () => {
     expect(existsSync(target)).toBe(false);
   });
 
-  test("(F63) a thousand users are written and read", async () => {
+  test("(F63) writes a thousand users that can be read back", async () => {
     const users = newUsers();
     for (let index = 0; index < 1000; index++) {
       users.setUser(`user${index}`, ["on", `~app${index}:*`, "+@read", "-keys"], NOW_MS);
@@ -159,7 +159,7 @@ describe("ACL LOAD", () => {
     );
   });
 
-  test("(F54) refuses a plaintext password with its line number, without revealing it", async () => {
+  test("(F54) refuses a plaintext password, and reports its line number but not the password", async () => {
     for (const rule of [">sesame", "<sesame", "'>open sesame'"]) {
       const error = await read(`${DEFAULT}\n# next\nuser bob on ${rule} +@all\n`);
       expect(error).toBe(
@@ -174,7 +174,7 @@ describe("ACL LOAD", () => {
     );
   });
 
-  test("(F55) names only the first invalid lines if there are many", async () => {
+  test("(F55) names only the first five invalid lines if there are more", async () => {
     const lines = Array.from({ length: 12 }, (_, index) => `user u${index} +nonsense`);
     expect(await read(`${DEFAULT}\n${lines.join("\n")}\n`)).toMatch(
       /^ERR FILE:2: [^;]*; FILE:3: [^;]*; FILE:4: [^;]*; FILE:5: [^;]*; FILE:6: [^;]*; and 7 more\. The users were not changed$/,
@@ -182,9 +182,9 @@ describe("ACL LOAD", () => {
   });
 
   test.each([
-    ["a fast hash that is too short", `#${"a".repeat(63)}`],
-    ["a fast hash in capitals", `#${"A".repeat(64)}`],
-    ["base64", "#q83vEjRWeJCrze8SNFZ4kKvN7xI0VniQq83vEjRWeJA="],
+    ["a SHA-256 hash that is too short", `#${"a".repeat(63)}`],
+    ["a SHA-256 hash in capitals", `#${"A".repeat(64)}`],
+    ["a hash in base64", "#q83vEjRWeJCrze8SNFZ4kKvN7xI0VniQq83vEjRWeJA="],
     ["a stored hash of another scheme", "#md5$1$0102030405060708$00"],
     ["a stored hash with too many iterations", stored.replace("$1$", "$999999999$")],
   ])("(F56) refuses %s without revealing it", async (_name, rule) => {
@@ -205,7 +205,7 @@ describe("ACL LOAD", () => {
     ["(F59) an unclosed selector", "user bob (+get ~a"],
     ["(F59) a user without a name", "user"],
     ["(F58) the same user twice", "user default off"],
-  ])("%s is refused, and the error names its line", async (_name, line) => {
+  ])("refuses an invalid line and reports its number: %s", async (_name, line) => {
     expect(await read(`${DEFAULT}\n\n${line}\n`)).toMatch(/^ERR FILE:3: /);
   });
 
@@ -226,9 +226,12 @@ describe("ACL LOAD", () => {
     ["empty", ""],
     ["only comments", "# one\n# two\n"],
     ["only whitespace", " \r\n\n\t\n"],
-  ])("(F59) refuses a file that is %s, because it has no default user", async (_name, text) => {
-    expect(await read(text)).toContain("there is no line for the default user");
-  });
+  ])(
+    "(F59) refuses a file whose content is %s, because the file has no default user",
+    async (_name, text) => {
+      expect(await read(text)).toContain("there is no line for the default user");
+    },
+  );
 
   test("(F59) refuses a file of arbitrary bytes", async () => {
     const garbage = Buffer.from(Array.from({ length: 4096 }, (_, index) => (index * 197) & 0xff));
@@ -260,14 +263,14 @@ describe("ACL LOAD", () => {
     await expect(file.parse()).rejects.toThrow(`${path}:2: '+schön'`);
   });
 
-  test("(F58) refuses a legacy encoding with the line number, and explains byte escapes", async () => {
+  test("(F58) refuses a file in a legacy encoding, reports the line number, and explains byte escapes", async () => {
     const text = Buffer.from(`${DEFAULT}\nuser j\xf6rg on +get\n`, "latin1");
     expect(await read(text)).toMatch(
       /^ERR FILE is not UTF-8: line 2 is in Windows-1252 .*; save it as UTF-8 .*"~\\xff\*"/,
     );
   });
 
-  test("(F59) a line longer than the limit is refused, and one at the limit is read", async () => {
+  test("(F59) refuses a line that exceeds the length limit, and reads a line of exactly that length", async () => {
     const line = (length: number): string => `user bob on${" ".repeat(length - 15)}+get`;
     expect(await read(`${DEFAULT}\n${line(ACL_LINE_BYTES_MAX)}`)).toHaveProperty("lines");
     expect(await read(`${DEFAULT}\n${line(ACL_LINE_BYTES_MAX + 1)}`)).toBe(
@@ -275,7 +278,7 @@ describe("ACL LOAD", () => {
     );
   });
 
-  test("(F59) a file longer than the limit is not read", async () => {
+  test("(F59) refuses a file that exceeds the size limit", async () => {
     const text = Buffer.alloc(ACL_FILE_BYTES_MAX + 1, "#\n");
     expect(await read(text)).toBe(
       `ERR FILE cannot be read: it has more than ${ACL_FILE_BYTES_MAX} bytes; check that it is ` +
@@ -297,7 +300,7 @@ describe("ACL LOAD", () => {
     });
   });
 
-  test("imports an unmodified Redis 7 ACL file, and rehashes its passwords first", async () => {
+  test("imports an unmodified Redis 7 ACL file, and converts its SHA-256 password hashes to PBKDF2", async () => {
     const passwords = new CheapPasswords();
     const path = fileWith(`${DEFAULT}\nuser bob on #${sha256("one")} #${sha256("two")} ~* +@all\n`);
     const outcome = await aclFile(path, newUsers(), passwords).read();
@@ -309,7 +312,7 @@ describe("ACL LOAD", () => {
     expect(passwords.hashes).toBe(2);
   });
 
-  test("reports a busy hashing thread with the line number", async () => {
+  test("fails with the line number of the password if the hashing thread is too busy", async () => {
     const passwords = new CheapPasswords();
     passwords.failure = new HashingUnavailable("busy");
     const path = fileWith(`${DEFAULT}\nuser bob #${sha256("one")}\n`);

@@ -67,7 +67,7 @@ describe("ACL LOG", () => {
     expect(log.entries().map(({ count }) => count)).toEqual([1, 1]);
   });
 
-  test("groups equal denials that are at most a minute after the previous one", () => {
+  test("groups equal denials if each occurs at most a minute after the previous one", () => {
     const log = logOf();
     log.add(denial(), 0);
     log.add(denial(), 60_000);
@@ -76,7 +76,7 @@ describe("ACL LOG", () => {
     expect(log.entries().map(({ count }) => count)).toEqual([1, 3]);
   });
 
-  test("searches only the ten newest entries for an equal one, as in Redis", () => {
+  test("looks for an equal denial only in the ten newest entries, as Redis does", () => {
     const log = logOf();
     for (let index = 0; index < 11; index++) log.add(denial({ object: `c${index}` }), 0);
     log.add(denial({ object: "c1" }), 0);
@@ -108,7 +108,7 @@ describe("ACL LOG", () => {
     expect(log.entries()).toEqual([expect.objectContaining({ id: 1, count: 1 })]);
   });
 
-  test("truncates each text of an entry to the limit", () => {
+  test("truncates an entry's object, user name and client info to ACL_LOG_TEXT_BYTES_MAX", () => {
     const log = logOf();
     const long = "\xff".repeat(ACL_LOG_TEXT_BYTES_MAX + 1);
     log.add(denial({ object: long, username: long, clientInfo: long }), 0);
@@ -119,7 +119,7 @@ describe("ACL LOG", () => {
     expect(log.entries()).toEqual([expect.objectContaining({ count: 2 })]);
   });
 
-  test("(F47) counts thousands of denials without exceeding its maximum length", async () => {
+  test("(F47) counts any sequence of denials without exceeding its maximum length", async () => {
     const object = fc.integer({ min: 0, max: 20 }).map((number) => `c${number}`);
     const step = fc.record({ object, afterMs: fc.nat({ max: 70_000 }) });
     await fc.assert(

@@ -33,7 +33,7 @@ class Boot {
     return this;
   }
 
-  /** Makes this an existing cluster, whose users have been changed before. */
+  /** Simulates an existing cluster by creating the user "bob" with the given rules before startup. */
   living(...rules: readonly string[]): this {
     const proposal = { kind: "set", name: "bob", rules } as const;
     expect(applyProposal(this.state.table, proposal)).toMatchObject({ ok: true });
@@ -66,7 +66,7 @@ class Boot {
 }
 
 describe("A new cluster", () => {
-  test("without a file and without requirepass keeps the default user as it is", async () => {
+  test("leaves the default user unchanged if there is no ACL file and no requirepass", async () => {
     const boot = new Boot();
     await boot.run();
     expect(boot.state.proposals).toEqual([]);
@@ -83,7 +83,7 @@ describe("A new cluster", () => {
     expect(boot.logger.lines).toEqual([]);
   });
 
-  test("imports and rehashes the passwords of a Redis file", async () => {
+  test("imports the passwords of a Redis ACL file, and rehashes them", async () => {
     const boot = new Boot().file(OPEN, `user bob on #${sha256("pw")}`);
     await boot.run();
     const [stored] = boot.state.table.get("bob")?.passwords ?? [];
@@ -130,7 +130,7 @@ describe("A new cluster", () => {
     expect(boot.state.table.get("default")?.hasNoPassword).toBe(false);
   });
 
-  test("retries until the users are committed", async () => {
+  test("retries its proposal of the initial users until they are committed", async () => {
     const boot = new Boot().file(LOCKED);
     boot.state.errors.push("CLUSTERDOWN no leader is known", "UNKNOWNOUTCOME the leader was lost");
     await boot.run();
@@ -138,7 +138,7 @@ describe("A new cluster", () => {
     expect(boot.lines).toEqual(["user default off resetchannels -@all"]);
   });
 
-  test("waits until this node knows the users of the cluster", async () => {
+  test("proposes its initial users only after the node has loaded the cluster's ACL state", async () => {
     const boot = new Boot().file(LOCKED);
     boot.state.refusal = "LOADING this node starts";
     const started = boot.run();
@@ -149,7 +149,7 @@ describe("A new cluster", () => {
     expect(boot.state.proposals).toHaveLength(1);
   });
 
-  test("stops waiting when the node stops", async () => {
+  test("stops waiting for the ACL state when the node shuts down", async () => {
     const boot = new Boot().file(LOCKED);
     boot.state.refusal = "LOADING this node starts";
     const started = boot.run();
@@ -232,7 +232,7 @@ describe("An existing cluster", () => {
     expect(boot.logger.lines).toEqual([]);
   });
 
-  test("reports nothing for a Redis file with the same password, but reports a different one", async () => {
+  test("reports no difference for a Redis ACL file with the same password, but reports one for a different password", async () => {
     const boot = new Boot();
     const stored = await boot.passwords.hash(Buffer.from(sha256("pw"), "hex"));
     boot.living("on", `#${stored}`).file(OPEN, `user bob on #${sha256("pw")}`);
@@ -270,7 +270,7 @@ describe("An existing cluster", () => {
     expect(boot.logger.lines).toHaveLength(1);
   });
 
-  test("starts without comparing its users with the ACL file if hashing fails", async () => {
+  test("starts without any warning if hashing fails during the comparison with requirepass", async () => {
     const boot = new Boot().living("on");
     boot.requirepass = "pw";
     boot.state.table.setUser(

@@ -36,7 +36,7 @@ describe("the user that a certificate names (S30)", () => {
   });
 
   it.each(["CN", "SAN-DNS", "SAN-URI", "SAN-EMAIL"] as const)(
-    "is undefined if the certificate has no %s, whatever other names it has",
+    "cannot be determined if the certificate has no %s, regardless of its other names",
     (field) => {
       const emptied = {
         CN: { ...full, commonNames: [] },
@@ -48,16 +48,19 @@ describe("the user that a certificate names (S30)", () => {
     },
   );
 
-  it("is undefined if the certificate has two names of the configured kind, even equal ones", () => {
+  it("cannot be determined if the certificate has two names of the configured kind, even equal ones", () => {
     expect(namedUser({ ...NONE, commonNames: ["a", "b"] }, "CN", [])).toMatchObject({ ok: false });
     expect(namedUser({ ...NONE, uris: ["x:y", "x:y"] }, "SAN-URI", [])).toMatchObject({
       ok: false,
     });
   });
 
-  it.each(["", "alice\u0000", "alice\nbob", "\u007f"])("is undefined for the name %j", (name) => {
-    expect(namedUser({ ...NONE, commonNames: [name] }, "CN", [])).toMatchObject({ ok: false });
-  });
+  it.each(["", "alice\u0000", "alice\nbob", "\u007f"])(
+    "cannot be determined from the invalid name %j",
+    (name) => {
+      expect(namedUser({ ...NONE, commonNames: [name] }, "CN", [])).toMatchObject({ ok: false });
+    },
+  );
 
   it("is case-sensitive, and consists of the UTF-8 bytes of the name", () => {
     expect(namedUser({ ...NONE, commonNames: ["Alice"] }, "CN", rules("alice=x"))).toEqual({
@@ -99,7 +102,7 @@ describe("the user that a certificate names (S30)", () => {
   });
 });
 
-describe("SPIFFE ids", () => {
+describe("SPIFFE ID validation", () => {
   it.each([
     "spiffe://example.org",
     "spiffe://example.org/ns/prod/sa/web_1",

@@ -12,7 +12,7 @@ afterEach(() => void vi.useRealTimers());
 
 it.each<[string, (early: EarlyLogins) => void]>([
   ["the users are known", (early) => early.end()],
-  ["the first seconds are over", () => void vi.advanceTimersByTime(1)],
+  ["EARLY_LOGINS_MS has passed", () => void vi.advanceTimersByTime(1)],
 ])(
   "logins that arrive during startup wait until %s, and later logins do not wait",
   async (_, end) => {
@@ -28,7 +28,7 @@ it.each<[string, (early: EarlyLogins) => void]>([
   },
 );
 
-it("the byte limit for waiting logins applies separately to each later delay", () => {
+it("after startup, the byte limit for requests that wait for the ACL state starts from zero in each new waiting period", () => {
   let delay = Promise.resolve();
   const early = new EarlyLogins(() => delay);
   early.end();
@@ -38,7 +38,7 @@ it("the byte limit for waiting logins applies separately to each later delay", (
   expect(early.turnOf(EARLY_LOGINS_BYTES_MAX / 2)).toBe(delay);
 });
 
-it("limits the size and number of waiting logins", () => {
+it("logins that wait during startup are limited in size and number", () => {
   const early = new EarlyLogins();
   expect(early.turnOf({ ...LOGIN, password: Buffer.alloc(EARLY_LOGINS_BYTES_MAX) })).toBeNull();
   const turns = Array.from({ length: 5000 }, () => early.turnOf(LOGIN));

@@ -29,14 +29,14 @@ it.each([
   ["~* +@all", false],
   ["~* &* +@all db=0", false],
 ])(
-  "whether the rules %s give full permissions is the same for both values of acl-new-commands: %s",
+  "hasFullPermissions gives the same result under both values of acl-new-commands: for the rules %s it is %s",
   (rules, expected) => {
     for (const users of [usersWith({ u: rules }), denying({ u: rules })])
       expect(hasFullPermissions(users.get("u")!)).toBe(expected);
   },
 );
 
-it("the doctor counts administrators under acl-new-commands deny", async () => {
+it("the doctor's security check counts users with full permissions under acl-new-commands deny", async () => {
   const users = denying({ admin: ADMINISTRATOR, rescue: ADMINISTRATOR });
   const results = await checkNode(running({ "audit-stdout": "yes" }, { users }), "security");
   const symptoms = Object.fromEntries(results.map(({ check, symptom }) => [check, symptom]));
@@ -44,7 +44,7 @@ it("the doctor counts administrators under acl-new-commands deny", async () => {
   expect(symptoms["audit"]).toContain("standard output");
 });
 
-it("an export keeps +@all under acl-new-commands deny, unless the user is denied a new command", () => {
+it("an export of users for Redis keeps +@all under acl-new-commands deny, unless the user is denied a new command", () => {
   const exported = (unknown: string): string =>
     exportUsers(denying({ admin: ADMINISTRATOR }, unknown).record(), {
       server: "redis",

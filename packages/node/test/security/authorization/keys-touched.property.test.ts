@@ -213,7 +213,7 @@ function run(command: KeyCommand, argv: Argv): { touched: WatchedKeyspace; reply
   return { touched, reply: reply.takePending().toString("latin1") };
 }
 
-/** The command's key accesses that the check did not cover. */
+/** Runs the command, and returns its key accesses that the ACL check did not cover. */
 function violations(command: KeyCommand, argv: Argv, using = filler): string[] {
   const checked = checkedKeys(command, argv, using);
   const { touched, reply } = run(command, argv);
@@ -227,7 +227,7 @@ function violations(command: KeyCommand, argv: Argv, using = filler): string[] {
 }
 
 describe("a command touches only the keys that the ACL check covers", () => {
-  it("this test detects a command whose key specification omits a key", () => {
+  it("and this test detects a command whose key specification omits a key", () => {
     const copy = table.byName("copy") as WriteCommand;
     const [source] = copy.keySpecs;
     const argv = toArgv(["copy", "alpha", "epsilon"]);
@@ -251,7 +251,8 @@ describe("a command touches only the keys that the ACL check covers", () => {
         ...new Set(command.arguments.flatMap(tokensOf)),
       );
       const name = command.name.split("|");
-      // GEOSEARCHSTORE needs at least seven arguments.
+      // Allows more than six arguments if the command's arity requires it, as for GEOSEARCHSTORE. Otherwise such a command would
+      // never run.
       const maxLength = Math.max(6, Math.abs(command.arity));
       let ran = 0;
       await assert(

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { OperationRate } from "../../../src/security/authorization/operation-rate.ts";
 
 it.each([1, 3000])(
-  "limits each of %i users to an initial burst plus the user's rate per second",
+  "the ops-per-sec limit allows each of %i users an initial burst and then the configured rate",
   (users) => {
     const rate = new OperationRate();
     const taken = Array.from({ length: users }, () => 0);
@@ -16,7 +16,7 @@ it.each([1, 3000])(
   },
 );
 
-it("allows a burst of only one second's worth of commands after a long idle time", () => {
+it("the ops-per-sec limit allows a burst of only one second's worth of commands, even after a long idle time", () => {
   const rate = new OperationRate();
   for (const nowMs of [0, 1500, 60_000]) {
     const answers = [1, 2, 3].map(() => rate.take({ id: 1, operationsPerSecondMax: 2 }, nowMs));

@@ -57,14 +57,15 @@ describe("the ACL file of a node with encryption at rest", () => {
     const warnings: string[] = [];
     expect(await fileAt(path, sealingWith(newKeys(), warnings)).read()).toMatchObject({ ok: true });
     expect(warnings.join()).toMatch(/not encrypted.*ACL SAVE encrypts it/);
-    // A symlink, as Kubernetes mounts it, causes no warning, because the advised ACL SAVE would be refused for it.
+    // A symlinked file, such as Kubernetes mounts, causes no warning. The warning recommends ACL SAVE, which refuses to write
+    // through a symlink.
     symlinkSync(path, `${path}.link`);
     const linked = fileAt(`${path}.link`, sealingWith(newKeys(), warnings));
     expect(await linked.read()).toMatchObject({ ok: true });
     expect(warnings).toHaveLength(1);
   });
 
-  it("can be decrypted with an older key of the node, but not with unrelated keys (S40)", async () => {
+  it("can be decrypted with an older key of the node, but not with unrelated keys or on another node (S40)", async () => {
     const path = join(temporaryDirectory(), "acl.conf");
     const old = newKeys();
     await fileAt(path, sealingWith(old)).save();

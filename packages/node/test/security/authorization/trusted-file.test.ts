@@ -43,7 +43,7 @@ describe("A trusted access control file", () => {
     );
   });
 
-  test("(F59) is not read when it is a directory or a pipe, without waiting for a writer", async () => {
+  test("(F59) is refused if it is a directory, a pipe or a device, without blocking", async () => {
     const directory = join(temporaryDirectory(), "directory");
     mkdirSync(directory);
     await expect(readTrustedFile(directory, 100)).rejects.toThrow("it is a directory");
@@ -53,7 +53,7 @@ describe("A trusted access control file", () => {
     await expect(readTrustedFile("/dev/zero", 100)).rejects.toThrow("it is not a regular file");
   });
 
-  test("(F59) is not read beyond the limit", async () => {
+  test("(F59) is refused if it exceeds the size limit", async () => {
     expect((await readTrustedFile(fileWith("x".repeat(100)), 100))?.length).toBe(100);
     await expect(readTrustedFile(fileWith("x".repeat(101)), 100)).rejects.toThrow(
       "it has more than 100 bytes",

@@ -18,7 +18,10 @@ import { temporaryDirectory } from "./temporary-directory.ts";
 const isRoot = process.geteuid?.() === 0;
 const NOBODY = 65_534;
 
-/** Creates a directory in the kubelet's layout. `replace` swaps its contents as the kubelet does. */
+/**
+ * Creates a directory in the layout in which Kubernetes mounts a secret. `replace` updates its contents by swapping a symlink, as
+ * the kubelet does.
+ */
 function mountedFolder(text: string): {
   file: string;
   folder: string;
@@ -90,7 +93,7 @@ describe("A trusted access control file behind symlinks", () => {
     await expect(read(file)).rejects.toThrow("its group or others may write it");
   });
 
-  test("(F59) refuses a dangling or cyclic link, instead of treating it as missing", async () => {
+  test("(F59) is refused, not treated as missing, if a link is dangling or cyclic", async () => {
     const folder = temporaryDirectory();
     symlinkSync("gone", join(folder, "users.acl"));
     await expect(read(join(folder, "users.acl"))).rejects.toThrow(

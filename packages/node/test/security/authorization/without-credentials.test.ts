@@ -1,7 +1,7 @@
 /**
- * Lists by name the commands that a node serves without current ACL state. The node derives that set from command flags that match
- * those of Redis. Add a command only if it reveals no data and changes nothing beyond its connection, now or later, because its
- * client may have no permissions at all.
+ * The commands that a node serves while it has no current ACL state. The node derives this set from Redis-compatible command flags,
+ * and the explicit list makes any change visible. Add a command only if it reveals no data and changes nothing outside its own
+ * connection, because the client may have no permissions at all.
  */
 import { expect, it } from "vitest";
 import { isServedWithoutCredentials } from "../../../src/security/authorization/without-credentials.ts";
@@ -33,7 +33,7 @@ function servedUnder(refusal: string): string[] {
 }
 
 it.each([
-  { node: "starts", refusal: LOADING, names: ALWAYS },
+  { node: "is starting", refusal: LOADING, names: ALWAYS },
   { node: "is partitioned", refusal: "CLUSTERDOWN no contact", names: ALWAYS + WHEN_PARTITIONED },
 ])(
   "a node that $node serves only the listed commands and HELP subcommands",

@@ -77,7 +77,7 @@ describe("a new node key", () => {
     expect((await world.stored()).keys.map(({ id }) => id)).toEqual([2, 1]);
     await vi.advanceTimersByTimeAsync(LONG_MS);
     expect(world.disk.calls).toEqual(["useKeys 2 1", "roll", "rewrap /data/log/1"]);
-    // A snapshot that began under the old key is still being written.
+    // The old key is kept because the disk is busy: a snapshot that began under that key is still being written.
     expect(world.service.status()).toMatchObject({ nodeKeyIds: [2, 1], isRewriting: true });
     world.disk.isBusy = false;
     await vi.advanceTimersByTimeAsync(LONG_MS);
@@ -98,7 +98,7 @@ describe("a new node key", () => {
     expect(world.disk.files[0].nodeKeyIds).toEqual([3]);
   });
 
-  it("needs no key-encryption key, so it works while Vault is down", async () => {
+  it("can be created without access to the key-encryption key, so rotation works while Vault is down", async () => {
     const world = await ServiceWorld.create();
     world.attach();
     const { source } = world;
@@ -178,7 +178,7 @@ describe("the key-encryption key of a running node", () => {
     expect(world.logged.at(-1)).toMatch(/can be used again/);
   });
 
-  it("is checked at once when the node receives a signal", async () => {
+  it("can be checked on demand, and a new key is then used at once", async () => {
     const world = await ServiceWorld.create();
     world.attach();
     world.source = newSource();

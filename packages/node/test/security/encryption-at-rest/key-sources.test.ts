@@ -81,7 +81,7 @@ describe("a file of key-encryption keys", () => {
     ["zeros", Buffer.alloc(32).toString("base64"), /not random/],
     ["a second line that is not a key", `${newKey()}\nold:???\n`, /line 2/],
     ["a bad name", `my key:${newKey()}`, /the id before the colon/],
-    ["too much", "#".repeat(KEY_FILE_BYTES_MAX + 1), /more than 16384 bytes/],
+    ["too many bytes", "#".repeat(KEY_FILE_BYTES_MAX + 1), /more than 16384 bytes/],
     ["too many keys", Array.from({ length: 65 }, newKey).join("\n"), /more than 64 keys/],
   ])(
     "is refused if it holds %s, and the error does not quote its content",
@@ -93,7 +93,7 @@ describe("a file of key-encryption keys", () => {
     },
   );
 
-  it("causes an error that warns against replacing the key if the key is invalid", async () => {
+  it("that has an invalid key causes an error that warns against replacing the key", async () => {
     const refusal = await refusalOf(keyFile("???").file.wrap(SECRET, CONTEXT));
     expect(refusal.message).toMatch(/never replace the key/);
   });
@@ -150,7 +150,7 @@ describe("a wrapped secret", () => {
     expect((await refusalOf(source.unwrap(short, CONTEXT))).code).toBe("KEYRING_DAMAGED");
   });
 
-  it("identifies its key by a fingerprint that is not part of the key", async () => {
+  it("names the key that wrapped it by a fingerprint, which is not a substring of that key", async () => {
     const text = newKey();
     const { keyId } = await new GivenKey(text).wrap(SECRET, CONTEXT);
     expect(keyId).toMatch(/^[0-9a-f]{16}$/);

@@ -109,7 +109,7 @@ describe("the keyring", () => {
     }
   });
 
-  it("cannot be made to accept plaintext files again by combining parts of two of its versions (S40)", async () => {
+  it("cannot be made to accept plaintext files again by combining parts of an older and a newer keyring file (S40)", async () => {
     const { path, keyring, again } = await world(true);
     const open = stored(path);
     keyring.replace(settled(keyring.contents));
@@ -119,7 +119,7 @@ describe("the keyring", () => {
     expect((await refusalOf(again())).code).toBe("WRONG_KEY");
     writeFileSync(path, JSON.stringify({ ...closed, wrapping: open.wrapping }));
     expect((await refusalOf(again())).code).toBe("KEYRING_DAMAGED");
-    // A rollback of the whole file cannot be detected.
+    // A known limitation: restoring the whole older file cannot be detected.
     writeFileSync(path, JSON.stringify(open));
     expect((await again()).contents.acceptsPlainFiles).toBe(true);
   });
@@ -147,7 +147,7 @@ describe("the keyring", () => {
     const second = await world();
     writeFileSync(second.path, readFileSync(first.path));
     expect((await refusalOf(second.again())).code).toBe("WRONG_KEY");
-    // With the same key-encryption key it opens, and names the node that it belongs to.
+    // With the first node's key-encryption key, the copied keyring opens and reports the node ID that it was created for.
     expect((await second.again(first.source)).contents.nodeId).toBe(CONTEXT.nodeId);
   });
 });
@@ -170,14 +170,14 @@ describe("the keyring's keys", () => {
     expect(() => withNewKey(keyring)).toThrow(/files have to be rewritten first/);
   });
 
-  it("each have their own buffer, so that no other secret is copied to a thread with them", async () => {
+  it("each have their own ArrayBuffer, so that sending a key to a worker thread copies no other secret with it", async () => {
     const { again } = await world();
     const [key] = (await again()).contents.keys;
     expect(key.bytes.buffer.byteLength).toBe(key.bytes.length);
   });
 });
 
-describe("rewrapping the keyring with a new key-encryption key", () => {
+describe("wrapping the keyring with a new key-encryption key", () => {
   it("keeps the node keys, and replaces the key-encryption key", async () => {
     const { keyring, source, again } = await world();
     const before = keyring.contents;
@@ -224,7 +224,7 @@ describe("rewrapping the keyring with a new key-encryption key", () => {
     expect((await reopen(path, source)).contents).toEqual(keyring.contents);
   });
 
-  it("creates no keyring if the key source fails", async () => {
+  it("leaves no file behind if the key source fails when the keyring is first created", async () => {
     const path = keyringPath(temporaryDirectory());
     const at = { fileSystem: new NodeFileSystem(), path };
     const broken: KeySource = {

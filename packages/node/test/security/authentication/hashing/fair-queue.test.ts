@@ -16,7 +16,7 @@ describe("A fair queue", () => {
     expect(queue.size).toBe(0);
   });
 
-  it("serves a new address within one round, however many items other addresses have queued", () => {
+  it("serves a new address after at most one item of each other address, even if another address has queued many items", () => {
     const queue = new FairQueue<string>(100);
     for (let count = 0; count < 90; count++) queue.push("flood", `f${count}`);
     queue.shift();

@@ -70,7 +70,7 @@ function withFakes(
   return { ...makeService({ startWorker, ...options }), workers };
 }
 
-/** The first byte of the digest identifies the job. */
+/** Creates a hashing job whose digest is filled with `label`, so that tests can tell jobs apart. */
 function job(label = 0): HashingJob {
   return { kind: "derive", digest: Buffer.alloc(32, label), salt: Buffer.alloc(16), iterations: 1 };
 }
@@ -148,7 +148,7 @@ describe("The queue of hashing jobs", () => {
         .run(job(label), { lane, address: `address-${label}` })
         .then(() => done.push(label));
     };
-    // The thread holds two jobs, and the others are queued.
+    // The first two jobs go straight to the worker thread, so only the later jobs are ordered by the queue.
     order(90, "remote");
     order(91, "remote");
     order(40, "background");
@@ -253,7 +253,7 @@ describe("The priority of the hashing thread", () => {
     expect([...guess(), hash(job())]).toEqual([false, false, false, true]);
   });
 
-  it("stays low while guesses are pending, however long they take", async () => {
+  it("is not restored by replacing the thread while password guesses are still pending, regardless of how long they take", async () => {
     const { guess, clock, workers, service } = withClock();
     guess();
     const starved = service.run(wrong(), REMOTE);
