@@ -25,7 +25,7 @@ function corrupted(): Bench {
   });
 }
 
-/** Like `corrupted`, but the snapshot and the whole log are lost. */
+/** Returns a node like that of `corrupted()`, except that it has lost its snapshot and its whole log. */
 function emptied(): Bench {
   return new Bench({
     id: "a",
@@ -37,7 +37,7 @@ function emptied(): Bench {
 /** The entries 6..20 that `corrupted` lost: three of term 3, then term 4. */
 const LOST = entriesOf([3, 3, 3, 4, 4, 4, 4, 4, 4, 4, 4, 4, 4, 4, 4], 6);
 
-describe("a node with a corrupt log that has not yet regained the position where its log ended (its floor)", () => {
+describe("a node that lost the tail of its log to corruption, and remembers the former end of the log as its floor,", () => {
   test("never campaigns, however long it has no leader", () => {
     const node = corrupted();
     node.tick(20 * ELECTION_TICKS);
@@ -62,7 +62,7 @@ describe("a node with a corrupt log that has not yet regained the position where
     { lastTerm: 4, lastIndex: 20, granted: true },
     { lastTerm: 5, lastIndex: 7, granted: true },
   ])(
-    "votes as it would with its intact log: for a candidate whose log ends at $lastIndex in term $lastTerm, granted is $granted",
+    "votes as it would with its intact log: for a candidate whose log ends at index $lastIndex in term $lastTerm, the vote is granted: $granted",
     ({ lastTerm, lastIndex, granted }) => {
       for (const kind of ["preVoteRequest", "voteRequest"] as const) {
         const node = corrupted();
@@ -73,7 +73,7 @@ describe("a node with a corrupt log that has not yet regained the position where
     },
   );
 
-  test("compares candidates with its own log if that is ahead of the floor", () => {
+  test("drops the floor and compares candidates with its actual log if that log is ahead of the floor", () => {
     const node = new Bench({
       id: "a",
       hardState: { term: 4, vote: null, commit: 0 },
@@ -91,7 +91,7 @@ describe("a node with a corrupt log that has not yet regained the position where
     expect(node.core.status().floor).toEqual({ index: 20, term: 4 });
   });
 
-  test("accepts the lost entries, and keeps the floor until the last one is on disk", () => {
+  test("accepts the lost entries again, and keeps the floor until the last of them is on disk", () => {
     const node = corrupted();
     node.holdWrites = true;
     node.step(
@@ -173,7 +173,7 @@ describe("a node with a corrupt log that has not yet regained the position where
     expect(() => new Bench({ id: "a", ...setup })).toThrow(InvariantError);
   });
 
-  test("keeps writing its former commit index to the hard state", () => {
+  test("does not lower the commit index in its hard state when it writes a new term", () => {
     const node = corrupted();
     const entries = LOST.slice(0, 2);
     node.step(append({ from: "b", to: "a", term: 4, previousIndex: 5, previousTerm: 3, entries }));
@@ -220,7 +220,7 @@ describe("the leader of a follower with a corrupt log", () => {
     expect(probe).toMatchObject({ to: "a", previousIndex: 5 });
   });
 
-  test("does not commit based on an acknowledgement that the follower has retracted", () => {
+  test("does not count the follower's acknowledgement towards a commit after the follower has reported its loss", () => {
     const leader = leaderWith20();
     leader.holdWrites = true;
     leader.propose();
@@ -240,7 +240,7 @@ describe("the leader of a follower with a corrupt log", () => {
     expect(leader.core.status().progress.get("a")).toMatchObject({ matchIndex: 5 });
   });
 
-  test("leaves the pipeline unchanged if the follower's loss report does not lower the match index", () => {
+  test("leaves the follower's replication progress unchanged if a loss report does not lower the match index", () => {
     const leader = leaderWith20();
     leader.propose().forget();
     const before = leader.core.status().progress.get("a");
@@ -249,7 +249,7 @@ describe("the leader of a follower with a corrupt log", () => {
     expect(leader.take("append")).toEqual([]);
   });
 
-  test("does not transfer leadership to that follower, and a single voter with a corrupt log does not elect itself", () => {
+  test("does not transfer leadership to that follower, just as a single voter with a corrupt log does not elect itself", () => {
     const alone = new Bench({
       id: "a",
       voters: ["a"],
@@ -298,7 +298,7 @@ describe("a floor (the former end of a corrupt log) whose index is unknown", () 
     expect(node.take("voteResponse")).toMatchObject([{ granted: false }]);
   });
 
-  test("is lowered to a committed entry of its term that the node proposed since its start", () => {
+  test("is lowered to an entry of the floor's term that this node proposed after its restart, once that entry is committed", () => {
     const node = withUnknownFloor();
     node.core.ownEntryCommitted(20);
     expect(node.core.floor()).toBeNull();
@@ -306,7 +306,7 @@ describe("a floor (the former end of a corrupt log) whose index is unknown", () 
     expect(node.take("voteResponse")).toMatchObject([{ granted: true }]);
   });
 
-  test("after being lowered to an entry, is reached only when that entry is on disk", () => {
+  test("that has been lowered to an entry is reached only when that entry is on disk", () => {
     const node = withUnknownFloor();
     node.holdWrites = true;
     const entries = entriesOf([4], 21);
@@ -318,7 +318,7 @@ describe("a floor (the former end of a corrupt log) whose index is unknown", () 
     expect(node.core.floor()).toBeNull();
   });
 
-  test("is not lowered to an entry of an earlier term, and is never raised", () => {
+  test("is not lowered to an entry of an earlier term, and a known floor is never raised", () => {
     const node = withUnknownFloor();
     node.core.ownEntryCommitted(8);
     expect(node.core.floor()).toEqual({ index: Number.MAX_SAFE_INTEGER, term: 4 });

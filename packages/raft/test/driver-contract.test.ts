@@ -7,8 +7,8 @@ import { committedEntriesPerReadyMax, InvariantError, RaftCore, RaftError } from
 import { append, Bench, heartbeat, voteRequest } from "./harness/bench.ts";
 import { entriesOf, entryOf, optionsOf } from "./harness/options.ts";
 
-describe("Ready", () => {
-  test("nothing is pending after the Ready was taken", () => {
+describe("a Ready (the batch of work that the Raft core hands to its driver)", () => {
+  test("leaves nothing pending once it has been taken", () => {
     const core = new RaftCore(optionsOf({ id: "a" }));
     core.ready();
     expect(core.hasReady()).toBe(false);
@@ -16,7 +16,7 @@ describe("Ready", () => {
     expect(core.hasReady()).toBe(false);
   });
 
-  test("only the last role change between two Readys is reported", () => {
+  test("reports only the last role change since the previous Ready", () => {
     const core = new RaftCore(optionsOf({ id: "a" }));
     core.step(heartbeat({ from: "b", to: "a", term: 1 }));
     core.step(heartbeat({ from: "c", to: "a", term: 2 }));
@@ -24,7 +24,7 @@ describe("Ready", () => {
     expect(core.ready().roleChange).toBeNull();
   });
 
-  test("a new commit index alone causes no write, but is included in the next one", () => {
+  test("writes no hard state for a new commit index alone, but includes that index in the next write", () => {
     const node = new Bench({ id: "a" });
     node.step(append({ from: "b", to: "a", term: 1, entries: entriesOf([1, 1]) }));
     node.hardStates = [];
@@ -46,14 +46,14 @@ describe("Ready", () => {
     expect(node.hardStates).toEqual([{ term: 1, vote: null, commit: 2 }]);
   });
 
-  test("the written commit index never exceeds the locally durable index", () => {
+  test("never writes a commit index above the last entry that is durable on this node", () => {
     const node = new Bench({ id: "a" });
     node.step(append({ from: "b", to: "a", term: 1, entries: entriesOf([1, 1]), commit: 2 }));
     expect(node.core.commitIndex()).toBe(2);
     expect(node.hardStates.at(-1)?.commit).toBe(0);
   });
 
-  test("a long committed log is delivered in several Readys", () => {
+  test("holds a limited number of committed entries, so that a long log takes several Readys", () => {
     const count = committedEntriesPerReadyMax + 10;
     const entries = entriesOf(Array<number>(count).fill(1));
     const hardState = { term: 1, vote: null, commit: count };
@@ -65,8 +65,8 @@ describe("Ready", () => {
   });
 });
 
-describe("durability", () => {
-  test("the completion of a write whose entries were since truncated is ignored, even if the same index and term are written again", () => {
+describe("when the driver reports that entries are durable", () => {
+  test("the core ignores the report if those entries were truncated in the meantime, even if the same index and term are being written again", () => {
     const node = new Bench({ id: "a" });
     node.holdWrites = true;
     const from = (term: number, entries: readonly number[], first: number) =>
@@ -81,7 +81,8 @@ describe("durability", () => {
     node.step(from(1, [1, 1, 1], 1));
     node.step({ ...from(2, [2], 3), from: "c" });
     node.step(from(3, [1], 3));
-    // The first write is done, but index 3 still has to be truncated and rewritten on disk.
+    // This report is for the first write. It must not make index 3 durable, because that index still has to be truncated and
+    // rewritten on disk.
     node.core.persisted({ index: 3, term: 1 });
     expect(node.core.status().durableIndex).toBe(2);
     node.core.persisted({ index: 3, term: 2 });
@@ -90,7 +91,7 @@ describe("durability", () => {
     expect(node.core.status().durableIndex).toBe(3);
   });
 
-  test("a persisted position is ignored if its term no longer matches or it is reported twice", () => {
+  test("the core ignores a report whose term does not match the log, and a repeated report", () => {
     const node = new Bench({ id: "a", voters: ["a"] }).tick();
     node.holdWrites = true;
     node.propose();
@@ -101,7 +102,7 @@ describe("durability", () => {
     expect(node.core.commitIndex()).toBe(2);
   });
 
-  test("reporting the last of several writes confirms them all", () => {
+  test("a report for the last of several writes covers them all", () => {
     const node = new Bench({ id: "a", voters: ["a"] }).tick();
     node.holdWrites = true;
     node.propose("1").propose("2").propose("3");
@@ -110,7 +111,7 @@ describe("durability", () => {
   });
 });
 
-describe("restart", () => {
+describe("a restarted node", () => {
   test("restores term, vote, log and commit index, and redelivers the committed entries after the snapshot", () => {
     const snapshot = {
       index: 2,
@@ -148,7 +149,7 @@ describe("restart", () => {
     expect(node.core.status()).toMatchObject({ term: 2, vote: null, commitIndex: 8 });
   });
 
-  test("refuses a log with missing committed entries, gaps or decreasing terms", () => {
+  test("refuses a log with missing committed entries, a gap, decreasing terms, or a term above the hard state's", () => {
     const start = (setup: Parameters<typeof optionsOf>[0]) => () => new RaftCore(optionsOf(setup));
     expect(
       start({ id: "a", hardState: { term: 1, vote: null, commit: 2 }, entries: entriesOf([1]) }),
@@ -160,7 +161,7 @@ describe("restart", () => {
     ).toThrow(InvariantError);
   });
 
-  test("a node without a configuration never campaigns, but grants votes", () => {
+  test("that has no cluster configuration never campaigns, but grants votes", () => {
     const node = new Bench({ id: "a", voters: [] }).tick(100);
     expect(node.core.role()).toBe("learner");
     node.step(voteRequest({ from: "b", to: "a", term: 1 }));
@@ -168,13 +169,13 @@ describe("restart", () => {
   });
 });
 
-describe("what a driver must not do", () => {
-  test("applying an entry that was not reported as committed stops the node", () => {
+describe("the Raft core, when its driver misuses it,", () => {
+  test("throws if the driver applies an entry that was not reported as committed", () => {
     const node = new Bench({ id: "a", entries: entriesOf([1]) });
     expect(() => node.core.applied(1)).toThrow(/appliedOutOfRange/);
   });
 
-  test("options out of range are refused with an error that names them", () => {
+  test("refuses an option that is out of range, with an error that names the option", () => {
     const start = (limits: object) => () => new RaftCore(optionsOf({ id: "a", limits }));
     expect(start({ appendBytesMax: 0 })).toThrow(/appendBytesMax/);
     expect(start({ inflightMessagesMax: 1.5 })).toThrow(/inflightMessagesMax/);

@@ -23,7 +23,7 @@ test("an empty append that advances the commit index gets no response", () => {
   expect(node.take("appendResponse")).toEqual([]);
 });
 
-test("a repeated empty append gets a response, even if the leader has committed more with other nodes", () => {
+test("an empty append that cannot advance the follower's commit index any further gets a response, even if the leader's commit index has grown", () => {
   const node = follower().step({ ...COMMIT_UPDATE, commit: 5 }, { ...COMMIT_UPDATE, commit: 6 });
   expect(node.take("appendResponse")).toMatchObject([{ success: true, matchIndex: 1 }]);
 });

@@ -7,8 +7,8 @@ import { appendResponse, Bench, heartbeatResponse } from "./harness/bench.ts";
 import { bytesOf, entriesOf } from "./harness/options.ts";
 
 /**
- * Returns a leader whose followers are in the replicate state. A window holds 4 messages or 4096 bytes, and an append holds 64
- * bytes.
+ * Returns a leader whose followers are in the replicate state. At most 4 appends or 4096 bytes may be in flight per follower, and
+ * an append holds at most 64 bytes.
  */
 function leaderOfThree(limits = {}): Bench {
   const leader = new Bench({ id: "a", limits }).makeLeader();
@@ -19,7 +19,7 @@ function appendsTo(leader: Bench, peer: string) {
   return leader.take("append").filter((message) => message.to === peer);
 }
 
-describe("batches and windows", () => {
+describe("batching and the limits on appends in flight", () => {
   test("an append carries at most appendBytesMax bytes, but always at least one entry", () => {
     const leader = leaderOfThree();
     for (const size of [30, 30, 30, 500, 1]) {
@@ -55,7 +55,7 @@ describe("batches and windows", () => {
     expect(appendsTo(leader, "b")).toMatchObject([{ previousIndex: 2 }]);
   });
 
-  test("no further append is sent until a probe gets a response", () => {
+  test("a follower in the probe state is sent no further append until it responds", () => {
     const leader = new Bench({ id: "a", entries: entriesOf([1, 1]) }).makeLeader().forget();
     leader.propose().propose();
     expect(appendsTo(leader, "b")).toEqual([]);
@@ -80,7 +80,7 @@ describe("lost, late and repeated messages", () => {
       }),
     );
     expect(appendsTo(leader, "b")).toMatchObject([{ previousIndex: 1, entries: [{}, {}, {}] }]);
-    // The rejection of the third append is stale by now.
+    // The rejection of the third append is stale by now, so it must not cause another resend.
     leader.step(
       appendResponse({
         from: "b",
@@ -166,7 +166,7 @@ describe("pushing the commit index to followers", () => {
     expect(leader.take("append")).toEqual([]);
   });
 
-  test("a push to one follower is piggybacked on an append with entries", () => {
+  test("a push to one follower needs no empty append if an append with entries can carry the commit index", () => {
     const leader = leaderOfThree();
     leader.core.pushCommit();
     leader.drain().forget();
@@ -284,7 +284,7 @@ describe("back-pressure and memory", () => {
 });
 
 describe("a follower that is slow or down", () => {
-  test("does not stall commits, and gets no more appends than its window allows", () => {
+  test("does not stall commits, and gets no more than inflightMessagesMax appends", () => {
     const leader = new Bench({ id: "a", limits: { uncommittedBytesMax: 1 << 20 } }).makeLeader();
     leader.acknowledge("b").acknowledge("c").forget();
     let toSlow = 0;
@@ -297,7 +297,7 @@ describe("a follower that is slow or down", () => {
     expect(leader.core.status().progress.get("c")).toMatchObject({ inflightMessages: 4 });
   });
 
-  test("without a majority, the leader accepts a bounded amount and then refuses proposals immediately", () => {
+  test("makes the leader refuse proposals beyond uncommittedBytesMax if no majority responds", () => {
     const uncommittedBytesMax = 10_000;
     const leader = new Bench({ id: "a", limits: { uncommittedBytesMax } }).makeLeader();
     leader.acknowledge("b").acknowledge("c");

@@ -63,7 +63,7 @@ describe("an idle leader", () => {
     expect(nextHeartbeat(bench, "b", "c")).toBe(IDLE_HEARTBEAT_TICKS);
   });
 
-  test("uses the normal interval while a follower lacks an entry or a lease is wanted", () => {
+  test("uses the normal heartbeat interval while a follower lacks an entry or lease reads are in use", () => {
     const bench = leader();
     nextHeartbeat(bench, "b", "c");
     bench.propose().acknowledge("b");
@@ -85,7 +85,7 @@ describe("an idle leader", () => {
   });
 });
 
-test("ticks that a busy driver missed count towards the heartbeat, but not towards any timeout", () => {
+test("ticks that a busy leader missed make its next heartbeat due, but do not count towards any timeout", () => {
   const bench = leader();
   nextHeartbeat(bench, "b", "c");
   bench.core.missTicks(10 * ELECTION_TICKS);

@@ -1,6 +1,6 @@
 /**
- * Thesis, section 6.4.1: a leader that cannot be replaced for a while need not confirm its leadership for reads.
- * A "promise" is a follower's commitment not to elect another leader for an election timeout.
+ * Tests leader leases (Ongaro's Raft thesis, section 6.4.1): a leader that cannot be replaced for a while need not confirm its
+ * leadership for each read. A "promise" is a follower's commitment not to elect another leader for one election timeout.
  */
 import { describe, expect, test } from "vitest";
 import { enterJoint, encodeConfiguration, EntryKind, leaseLengthTicks } from "../src/index.ts";
@@ -22,7 +22,10 @@ function leader(): Bench {
   return bench;
 }
 
-/** Ticks to the next heartbeats, to which `peers` respond with a promise. Returns the lease tick of the heartbeats. */
+/**
+ * Ticks until the leader sends heartbeats, and lets `peers` respond with a promise. Returns the tick number that the heartbeats'
+ * lease request carried.
+ */
 function promise(bench: Bench, ...peers: readonly string[]): number {
   bench.forget().tick(HEARTBEAT_TICKS);
   const beats = bench.take("heartbeat");
@@ -43,14 +46,14 @@ function promised(): Bench {
 }
 
 describe("the leader's lease", () => {
-  test("is shorter than the promise by a fifth for clock drift and by two ticks for tick granularity", () => {
+  test("is shorter than a follower's promise not to vote, by a fifth for clock drift and by two ticks for tick granularity", () => {
     expect(leaseLengthTicks(50)).toBe(38);
     expect(leaseLengthTicks(10)).toBe(6);
     expect(leaseLengthTicks(3)).toBe(0);
     expect(leaseLengthTicks(2)).toBe(0);
   });
 
-  test("begins when a majority has promised, and counts from the request", () => {
+  test("begins when a majority has promised not to vote, and shrinks with each tick", () => {
     const bench = leader();
     expect(bench.core.leaseTicksLeft()).toBe(0);
     promise(bench, "b");
@@ -75,7 +78,7 @@ describe("the leader's lease", () => {
     expect(bench.core.leaseTicksLeft()).toBe(0);
   });
 
-  test("is not granted by a response without a promise, or with a tick in the future", () => {
+  test("is not granted by a heartbeat response that has no promise, or that names a tick in the future", () => {
     const bench = leader().tick(HEARTBEAT_TICKS);
     bench.step(heartbeatResponse({ from: "b", to: "a", term: 1 }));
     bench.step(heartbeatResponse({ from: "b", to: "a", term: 1, leaseTick: 1000 }));
@@ -102,7 +105,7 @@ describe("the leader's lease", () => {
     expect(bench.core.leaseTicksLeft()).toBe(LENGTH);
   });
 
-  test("is void from the start of a leadership transfer until the end of the term", () => {
+  test("is void from the start of a leadership transfer, and stays void even after the transfer has timed out", () => {
     const bench = leader();
     promise(bench, "b", "c");
     bench.core.transferLeadership("b");
@@ -118,7 +121,7 @@ describe("the leader's lease", () => {
     expect(bench.take("heartbeat").at(-1)).not.toHaveProperty("lease");
   });
 
-  test("stays void after a cancelled transfer, because the target may still campaign", () => {
+  test("stays void after a transfer is cancelled if TimeoutNow was sent, because the target may still campaign", () => {
     const bench = leader();
     promise(bench, "b", "c");
     bench.core.transferLeadership("b");
@@ -176,7 +179,7 @@ describe("the leader's lease", () => {
     expect(bench.core.leaseTicksLeft()).toBe(0);
   });
 
-  test("is requested only while lease reads occur", () => {
+  test("is requested in heartbeats only if a lease read has asked for it recently", () => {
     const bench = new Bench({ id: "a", leases: true }).makeLeader().acknowledge("b").forget();
     bench.tick(HEARTBEAT_TICKS);
     expect(bench.take("heartbeat")[0]).not.toHaveProperty("lease");
@@ -196,7 +199,7 @@ describe("the leader's lease", () => {
   });
 });
 
-describe("a follower's promise", () => {
+describe("a follower's promise not to elect another leader", () => {
   const request = voteRequest({ from: "c", to: "a", term: 2, lastIndex: 9, lastTerm: 1 });
 
   test("is given in the heartbeat response, and only on request", () => {
@@ -207,7 +210,7 @@ describe("a follower's promise", () => {
     expect(other.take("heartbeatResponse")[0]).not.toHaveProperty("leaseTick");
   });
 
-  test("is refused if it is longer than the node's no-vote period after a restart", () => {
+  test("is not given if the leader asks for a longer time than the follower would abstain from voting after a restart", () => {
     const lease = { tick: 7, promiseTicks: ELECTION_TICKS + 1 };
     const node = new Bench({ id: "a", leases: true }).step(
       heartbeat({ from: "b", to: "a", term: 1, lease }),
@@ -229,7 +232,7 @@ describe("a follower's promise", () => {
     expect(node.take("voteResponse")).toMatchObject([{ granted: true }]);
   });
 
-  test("is the only obstacle to voting: without a promise, the follower votes as soon as the link to the leader breaks", () => {
+  test("is needed to withhold a vote: without a promise, the follower votes as soon as the link to the leader breaks", () => {
     const node = new Bench({ id: "a", leases: true }).step(
       heartbeat({ from: "b", to: "a", term: 1 }),
     );
@@ -238,7 +241,7 @@ describe("a follower's promise", () => {
     expect(node.take("voteResponse")).toMatchObject([{ granted: true }]);
   });
 
-  test("also delays the follower's own campaign until just after it expires", () => {
+  test("delays the follower's own campaign until just after the promise expires", () => {
     const node = promised();
     node.core.peerUnreachable("b");
     node.tick(ELECTION_TICKS);
@@ -308,7 +311,7 @@ describe("a follower whose ticks were deferred while it was idle", () => {
       .some(({ granted }) => granted);
   }
 
-  test("keeps its promise for the full time only if it gets the deferred ticks before the heartbeat", () => {
+  test("keeps its promise not to vote for the full time only if the deferred ticks are delivered before the next heartbeat", () => {
     const idled = new Bench({ id: "a", leases: true }).step(beat);
     expect(idled.core.ticksUntilDue()).toBeGreaterThan(DEFERRED_TICKS);
     expect(votesEarly(idled.tick(DEFERRED_TICKS).step(beat))).toBe(false);

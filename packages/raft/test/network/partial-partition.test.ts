@@ -121,7 +121,8 @@ describe("R34: one-way link failures", () => {
         expect(settles(names, cut, seed), `cut ${[...cut].join(" ")}, seed ${seed}`).toBe(true);
       }
     }
-    // Each of the three pairs is connected in 16 sets. Subtract the sets that are counted more than once.
+    // The count follows from inclusion-exclusion: each of the three pairs of nodes stays connected in 16 sets, any two pairs in 4,
+    // and all three in 1.
     expect(tried).toBe(3 * 16 - 3 * 4 + 1);
   });
 

@@ -68,7 +68,10 @@ function runSeeds(setup: Omit<NetworkSetup, "seed">, seeds: number): Outcome {
   return total;
 }
 
-/** Runs seeds until one fails. A defect counts as found only by an invariant, of the test or of the core itself. */
+/**
+ * Runs seeds until one fails, and returns what caught the failure. Only a broken invariant, of the test or of the core, counts as
+ * detecting a planted bug.
+ */
 function firstFailure(setup: Omit<NetworkSetup, "seed">, seeds: number): string {
   try {
     runSeeds(setup, seeds);
@@ -81,20 +84,23 @@ function firstFailure(setup: Omit<NetworkSetup, "seed">, seeds: number): string 
   return "nothing";
 }
 
-describe("a network with random faults", () => {
+describe("the simulation of a cluster on a network with random faults", () => {
   test.each([
     { nodes: 3, steps: 3000 },
     { nodes: 5, steps: 5000 },
-  ])("keeps the five invariants of figure 3 and converges with $nodes nodes", (setup) => {
-    const total = runSeeds(setup, SEEDS);
-    // Guards against vacuous runs: they must include elections, commits, reads and snapshots.
-    expect(total.term).toBeGreaterThan(SEEDS);
-    expect(total.commitIndex).toBeGreaterThan(10 * SEEDS);
-    expect(total.readsConfirmed).toBeGreaterThan(SEEDS);
-    expect(total.snapshotsInstalled).toBeGreaterThan(0);
-  });
+  ])(
+    "keeps the five safety properties of the Raft paper's figure 3, and converges, with $nodes nodes",
+    (setup) => {
+      const total = runSeeds(setup, SEEDS);
+      // Guards against vacuous runs: they must include elections, commits, reads and snapshots.
+      expect(total.term).toBeGreaterThan(SEEDS);
+      expect(total.commitIndex).toBeGreaterThan(10 * SEEDS);
+      expect(total.readsConfirmed).toBeGreaterThan(SEEDS);
+      expect(total.snapshotsInstalled).toBeGreaterThan(0);
+    },
+  );
 
-  test("does not let an idle leader defer ticks while it lacks a majority of a new configuration (a regression seed)", () => {
+  test("passes the regression seed in which an idle leader deferred its ticks although it lacked a majority of a new configuration", () => {
     expect(() => run({ seed: 218, nodes: 5, steps: 5000, membershipChanges: true })).not.toThrow();
   });
 
@@ -124,7 +130,7 @@ describe("a network with random faults", () => {
     expect(total.leasesSeen).toBeGreaterThan(10 * SEEDS);
   });
 
-  test("catches a driver that forgets where a corrupt log ended (R58)", () => {
+  test("catches a driver that forgets, at a restart, where a corrupt log used to end (R58)", () => {
     const setup = { nodes: 3, steps: 3000, damage: true, storm: true } as const;
     expect(firstFailure({ ...setup, driverBug: "forgetFloorAtRestart" }, 500)).toBe("an invariant");
   });
@@ -138,7 +144,7 @@ describe("a network with random faults", () => {
     },
   );
 
-  test("catches a core that commits entries of earlier terms by counting (figure 8)", () => {
+  test("catches a core that commits entries of earlier terms by counting replicas (figure 8 of the Raft paper)", () => {
     const restoreCommitRule = breakCommitRule();
     try {
       expect(firstFailure({ nodes: 3, steps: 3000, storm: true }, 500)).toBe("an invariant");

@@ -5,7 +5,7 @@ import { until } from "./support/until.ts";
 
 describe("reads", () => {
   it.each([["GET a"], ["MULTI", "GET a", "EXEC"], ["EVAL_RO return 0"], ["WATCH a"]])(
-    "at the session level are confirmed by the leader until one of them has succeeded: %s",
+    "at the session level need confirmation from the leader until one read on the connection has succeeded: %s",
     async (...requests) => {
       const test = await startTestServer();
       test.replica.readsNow = () => false;
@@ -22,7 +22,7 @@ describe("reads", () => {
     },
   );
 
-  it("at the session level are confirmed again after a leader change, and local reads are never confirmed", async () => {
+  it("after a leader change need a new confirmation at the session level, but none at the local level", async () => {
     const test = await startTestServer();
     const [session, local] = [await test.connect(), await test.connect()];
     await session.ask("GET", "a");
@@ -37,7 +37,7 @@ describe("reads", () => {
     expect(await session.reply()).toBe("$-1\r\n");
   });
 
-  it("are refused when this node is too stale, unless their level is local", async () => {
+  it("are refused when this node is too stale, unless their consistency level is local", async () => {
     const test = await startTestServer();
     test.replica.staleness = "MASTERDOWN too stale";
     const client = await test.connect();
@@ -59,7 +59,7 @@ describe("reads", () => {
     expect(test.replica.confirmations.length).toBe(0);
   });
 
-  it("by SCRIPT and FUNCTION subcommands are also confirmed by the leader at the linearizable level", async () => {
+  it("of the script cache and of functions also need confirmation from the leader at the linearizable level", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("FERRITE.CONSISTENCY", "linearizable");
@@ -85,7 +85,7 @@ describe("reads", () => {
     ["nothing", []],
     ["no command on keys", ["PING"]],
   ])(
-    "of watched keys are also confirmed by the leader at the linearizable level, if the transaction contains %s",
+    "of watched keys by EXEC need confirmation from the leader at the linearizable level, even if the transaction contains %s",
     async (_, queued) => {
       const test = await startTestServer();
       const [client, other] = [await test.connect(), await test.connect()];
@@ -118,7 +118,7 @@ describe("reads", () => {
     expect(await client.reply()).toBe("$-1\r\n");
   });
 
-  it("that are linearizable run at the log position of a write that arrived with them, without delaying later writes", async () => {
+  it("that are linearizable and pipelined behind a write run when that write is applied, need no separate confirmation, and do not delay later writes", async () => {
     const test = await startTestServer();
     test.replica.autoCommit = false;
     const client = await test.connect();
@@ -149,7 +149,7 @@ describe("reads", () => {
   });
 
   it.each(["linearizable", "session"])(
-    "at the level %s are not confirmed by a write that fails",
+    "at the %s level are refused if the pipelined write that would have confirmed them fails",
     async (level) => {
       const test = await startTestServer();
       test.replica.autoCommit = false;
@@ -165,7 +165,7 @@ describe("reads", () => {
     },
   );
 
-  it("that follow a write in a pipeline use the time of the write's log entry, and so find a key that expires later", async () => {
+  it("that follow a write in a pipeline use the timestamp of the write's log entry, and so still find a key that has expired by the node's clock", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("SET", "lock", "held", "PX", "100");
@@ -179,7 +179,7 @@ describe("reads", () => {
     expect(await client.expectBytes("+OK\r\n$4\r\nheld\r\n")).toBe("+OK\r\n$4\r\nheld\r\n");
   });
 
-  it("that the leader could not confirm all get the error, and later reads request a new confirmation", async () => {
+  it("that share a failed confirmation all get its error, and later reads request a new confirmation", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("FERRITE.CONSISTENCY", "linearizable");
@@ -194,7 +194,7 @@ describe("reads", () => {
     expect(await client.reply()).toBe("$-1\r\n");
   });
 
-  it("that the leader could not confirm are counted as refused, also inside a transaction", async () => {
+  it("that the leader could not confirm are counted in rejected_calls, as is the EXEC of a transaction that reads", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("FERRITE.CONSISTENCY", "linearizable");
@@ -226,7 +226,7 @@ describe("reads", () => {
 });
 
 describe("FERRITE.CONSISTENCY", () => {
-  it("defaults to read-consistency, is set per connection, and is reset by RESET", async () => {
+  it("starts at the level of the read-consistency setting, applies per connection, and is undone by RESET", async () => {
     const test = await startTestServer({ config: { readConsistency: "local" } });
     const client = await test.connect();
     expect(await client.ask("FERRITE.CONSISTENCY")).toBe("$5\r\nlocal\r\n");
@@ -238,7 +238,7 @@ describe("FERRITE.CONSISTENCY", () => {
     expect(await client.ask("FERRITE.CONSISTENCY")).toBe("$5\r\nlocal\r\n");
   });
 
-  it("lists the valid levels for an unknown one", async () => {
+  it("replies with the list of valid levels if the level is unknown or has extra arguments", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const error =
@@ -248,7 +248,7 @@ describe("FERRITE.CONSISTENCY", () => {
     expect(await client.ask("FERRITE.CONSISTENCY", "bounded", "5", "x")).toBe(error);
   });
 
-  it("takes a staleness bound in milliseconds, or uses the configured bound", async () => {
+  it("takes a staleness bound in milliseconds for the bounded level, and otherwise uses the configured bound", async () => {
     const test = await startTestServer({ config: { readBoundMs: 750 } });
     const client = await test.connect();
     expect(await client.ask("FERRITE.CONSISTENCY", "bounded", "200")).toBe("+OK\r\n");
@@ -264,7 +264,7 @@ describe("FERRITE.CONSISTENCY", () => {
   });
 
   it.each(["lease", "bounded 300"])(
-    "serves a read of level %s at once if the replica allows it, and otherwise asks the leader",
+    'serves a read at the level "%s" at once if the node\'s data is known to be fresh enough, and otherwise asks the leader',
     async (level) => {
       const test = await startTestServer();
       const client = await test.connect();
@@ -284,7 +284,7 @@ describe("FERRITE.CONSISTENCY", () => {
     },
   );
 
-  it("does not reuse the lease check of a pipeline for a read that arrives later", async () => {
+  it("checks the lease again for a read that arrives after an earlier pipeline", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("FERRITE.CONSISTENCY", "lease");
@@ -324,7 +324,7 @@ describe("WAIT", () => {
     expect(await client.expectBytes(":1\r\n+PONG\r\n")).toBe(":1\r\n+PONG\r\n");
   });
 
-  it("waits for the write before it in its pipeline", async () => {
+  it("starts only after the preceding write in its pipeline has committed", async () => {
     const test = await startTestServer();
     test.replica.autoCommit = false;
     const client = await test.connect();

@@ -22,7 +22,7 @@ describe("A cross-protocol request from a browser (S22)", () => {
     "host:\r\n",
     "*2\r\n$4\r\nPOST\r\n$1\r\n/\r\n",
     "*1\r\n$5\r\nHost:\r\n",
-  ])("is recognised by its first word in any case: %j", (bytes) => {
+  ])("is recognised by its first word, in upper or lower case: %j", (bytes) => {
     expect(isDetected(bytes)).toBe(true);
   });
 

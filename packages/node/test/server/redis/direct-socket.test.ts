@@ -44,7 +44,7 @@ async function connectTo(path?: string): Promise<void> {
   stream = directSocket(accepted);
 }
 
-/** Bytes that encode their own offset. */
+/** Returns bytes that encode their own offset, so that a test notices reordered or missing data. */
 function pattern(length: number, seed: number): Buffer {
   const bytes = Buffer.alloc(length);
   for (let at = 0; at + 4 <= length; at += 4) bytes.writeUInt32LE((at + seed) >>> 0, at);
@@ -63,7 +63,7 @@ function text(): string {
 describe("a socket that is written to directly through its native handle", () => {
   beforeEach(() => connectTo());
 
-  it("is wrapped in a separate stream, which shows that this Node.js version supports direct writes", () => {
+  it("gets a wrapper stream, which proves that this Node.js version supports direct writes", () => {
     expect(stream).not.toBe(accepted);
   });
 
@@ -113,7 +113,7 @@ describe("a socket that is written to directly through its native handle", () =>
     expect(all.toString("latin1", LARGE_BYTES)).toBe(end);
   });
 
-  it("keeps the order and completes each write once, although the kernel buffer fills up hundreds of times", async () => {
+  it("delivers all bytes and completes each write exactly once over hundreds of large writes", async () => {
     const size = 3 * 1024 * 1024;
     let arrived = 0;
     client.removeAllListeners("data");
@@ -146,7 +146,7 @@ describe("a socket that is written to directly through its native handle", () =>
     expect(done).toEqual([null]);
   });
 
-  it("fails a write that destroy() cancelled, and all later writes", async () => {
+  it("fails the write that destroy() cancels, and fails later writes too", async () => {
     client.pause();
     stream.write(pattern(LARGE_BYTES, 3), noteDone);
     stream.destroy();
@@ -157,7 +157,7 @@ describe("a socket that is written to directly through its native handle", () =>
     expect(done[1]).toMatch(/destroyed/);
   });
 
-  it("fails and closes when the client is gone", async () => {
+  it("closes and fails its writes after the client has reset the connection", async () => {
     let closed = false;
     stream.on("close", () => {
       closed = true;
@@ -173,7 +173,7 @@ describe("a socket that is written to directly through its native handle", () =>
 });
 
 describe("other sockets", () => {
-  it("are written to directly if they are Unix sockets", async () => {
+  it("are also written to through their native handle if they are Unix sockets", async () => {
     await connectTo(join(folder, "s"));
     expect(stream).not.toBe(accepted);
     stream.write(Buffer.from("+OK\r\n"), noteDone);
@@ -204,7 +204,7 @@ describe("other sockets", () => {
       internals.binding = taken as typeof binding;
       expect(fresh.directSocket(accepted)).toBe(accepted);
       internals.binding = binding;
-      // The internals are looked up only once.
+      // The normal stream is still used after the internals are restored, because they are looked up only once.
       expect(fresh.directSocket(accepted)).toBe(accepted);
     }
   });

@@ -1,4 +1,7 @@
-/** Reads of keys that have expired by the node's clock, but not yet by the log's time. */
+/**
+ * Tests reads of keys that have expired by the node's clock, but not yet by the log time, which is the timestamp of the last
+ * applied Raft entry.
+ */
 import { expect, it } from "vitest";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
@@ -8,8 +11,8 @@ const VALUE = "$1\r\nv\r\n";
 const READ_ONLY = "return(redis.call('GET',KEYS[1]))";
 
 /**
- * Sets up `k` and field `f` of `h` to expire 100 ms after the log's time, which is 1 ms before the node's time. Reads need no
- * leader confirmation.
+ * Sets up the key `k` and the field `f` of `h` to expire 100 ms after the log time, and sets the node's clock 1 ms past that
+ * expiry. Reads need no leader confirmation, except of the time.
  */
 async function expiring(...level: readonly string[]) {
   const test = await startTestServer();
@@ -51,7 +54,7 @@ const READS = [
 ];
 
 it.each(READS)(
-  "$requests finds a value whose expiry time was removed before it was reached",
+  "$requests finds a value whose expiry was removed by a write with a timestamp before the expiry time",
   async ({ requests, before }) => {
     const { reader, renew, waits, confirm } = await expiring("linearizable");
     reader.send(...requests);
@@ -62,16 +65,19 @@ it.each(READS)(
   },
 );
 
-it.each(READS)("$requests does not find a value that has expired", async ({ requests, before }) => {
-  const { reader, waits, confirm } = await expiring("lease");
-  reader.send(...requests);
-  await waits();
-  confirm(null);
-  expect(await reader.expectBytes(before + NIL)).toBe(before + NIL);
-});
+it.each(READS)(
+  "$requests does not find the value once the log time has passed its expiry time",
+  async ({ requests, before }) => {
+    const { reader, waits, confirm } = await expiring("lease");
+    reader.send(...requests);
+    await waits();
+    confirm(null);
+    expect(await reader.expectBytes(before + NIL)).toBe(before + NIL);
+  },
+);
 
 it.each(READS)(
-  "$requests waits once for the log's time to advance, and then uses that time even if it is still behind the node's clock",
+  "$requests waits once for the log time to advance, and then uses the log time even if it is still behind the node's clock",
   async (read) => {
     const { reader, agreedMs, waits, confirm } = await expiring("linearizable");
     reader.send(...read.requests);
@@ -92,7 +98,7 @@ it("a read is refused if the leader does not confirm the time", async () => {
   expect(await reader.ask("GET", "later")).toBe(VALUE);
 });
 
-it("reads do not wait if their key is not expiring, or has also expired by the log's time", async () => {
+it("reads do not wait if their key has not expired by the node's clock, or has also expired by the log time", async () => {
   const { replica, reader } = await expiring("linearizable");
   expect(await reader.ask("MGET", "later", "none")).toBe(`*2\r\n${VALUE}${NIL}`);
   replica.agreedMs = replica.nowMs;

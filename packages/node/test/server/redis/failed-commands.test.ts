@@ -13,7 +13,7 @@ function failed(command: string, code: string): string[] {
   return [`command.dangerous success ${command}`, `command.failed failure ${command} ${code}`];
 }
 
-describe("the audit log, for a dangerous command,", () => {
+describe("the audit log", () => {
   it.each([
     ["a write", ["RESTORE k 0 damaged"], failed("restore", "ERR")],
     ["a read", ["SET k v", "SORT_RO k"], failed("sort_ro", "WRONGTYPE")],
@@ -37,21 +37,20 @@ describe("the audit log, for a dangerous command,", () => {
         "command.dangerous success flushdb",
       ],
     ],
-    [
-      "no command that has succeeded",
-      ["FLUSHALL", "NOSUCH"],
-      ["command.dangerous success flushall"],
-    ],
-    ["dangerous commands only", ["SET k v", "INCR k"], []],
-  ])("records the failure of %s", async (_, requests, expected) => {
-    const test = await startTestServer();
-    const client = await test.connect();
-    client.send(...requests, "CLIENT REPLY ON", "QUIT");
-    await client.rest();
-    expect(auditLogOf(test)).toEqual(expected);
-  });
+    ["a command that succeeds", ["FLUSHALL", "NOSUCH"], ["command.dangerous success flushall"]],
+    ["a failing command that is not dangerous", ["SET k v", "INCR k"], []],
+  ])(
+    "records a failure only for dangerous commands that fail; case: %s",
+    async (_, requests, expected) => {
+      const test = await startTestServer();
+      const client = await test.connect();
+      client.send(...requests, "CLIENT REPLY ON", "QUIT");
+      await client.rest();
+      expect(auditLogOf(test)).toEqual(expected);
+    },
+  );
 
-  it("records a refusal by the cluster, and an unknown outcome", async () => {
+  it("records a dangerous command as failed if the cluster refuses it or its outcome is unknown", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     test.replica.refusal = "CLUSTERDOWN no leader";
@@ -71,14 +70,14 @@ describe("the audit log, for a dangerous command,", () => {
     ]);
   });
 
-  it("omits the arguments that an error quotes", async () => {
+  it("records only the error code of a failed command, and not the arguments that the error quotes", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     expect(await client.ask("ACL", "DRYRUN", "secret-word", "GET", "k")).toContain("secret-word");
     expect(auditLogOf(test)).toEqual(failed("acl|dryrun", "ERR"));
   });
 
-  it("is not flooded if a script repeats the command, and records a success that follows a failure", async () => {
+  it("records a dangerous command that a script repeats only once as a failure and once as a success", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const script = `for i = 1, 100 do redis.pcall('FLUSHALL', 'now') end

@@ -8,7 +8,7 @@ import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { serveGatheredReads } from "../../../src/server/redis/dispatch/late-requests.ts";
 import { startTestServer } from "./support/test-server.ts";
 
-/** The reply of a search that was allowed to run. */
+/** The reply to a search that was allowed to run. It is an error only because the tests create no index. */
 const RAN = "Unknown index name";
 
 async function startShard() {

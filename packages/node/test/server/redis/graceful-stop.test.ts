@@ -34,7 +34,7 @@ describe("a stopping server", () => {
     const client = await test.connect();
     await client.ask("SET", "a", "1");
     const stopped = test.server.stop(LONG);
-    // The server does not close in the middle of a request.
+    // The request is sent in two parts, to check that the server does not close the connection in the middle of a request.
     const { netInputBytes } = test.server.counters;
     client.write("*2\r\n$3\r\nGET\r\n");
     await until(() => test.server.counters.netInputBytes > netInputBytes);
@@ -43,7 +43,7 @@ describe("a stopping server", () => {
     await stopped;
   });
 
-  it("closes a client that stays idle for lastCallMs", async () => {
+  it("closes a client that sends no request within lastCallMs, the time allowed for a last request", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("PING");
@@ -99,7 +99,7 @@ describe("a stopping server", () => {
     expect(await client.rest()).toBe("");
   });
 
-  it("stops even if a reply never comes (lastAnswersMs)", async () => {
+  it("stops after lastAnswersMs even if a pending write never gets its reply", async () => {
     const test = await slowServer();
     const client = await test.connect();
     client.send("SET a 1");
@@ -108,7 +108,7 @@ describe("a stopping server", () => {
     expect(await client.rest()).toBe("");
   });
 
-  it("stops even if a client does not close its side (partingMs)", async () => {
+  it("stops after partingMs even if a client does not close its side of the connection", async () => {
     const test = await startTestServer();
     const client = await test.connect({ allowHalfOpen: true });
     client.socket.removeAllListeners("end");

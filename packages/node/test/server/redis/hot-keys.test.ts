@@ -14,7 +14,7 @@ function bytesByKey({ server }: TestServer): Record<string, number> {
 }
 
 describe("HOTKEYS", () => {
-  it("times every call of a brief command while it is active, and only a sample of calls otherwise", async () => {
+  it("times every call of a fast command while tracking is on, but not before HOTKEYS START or after HOTKEYS STOP", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const timesEveryCall = (): boolean =>
@@ -30,7 +30,7 @@ describe("HOTKEYS", () => {
     expect(test.server.watch.hotKeys.report()!.byCpu[0].weight).toBeGreaterThan(0);
   });
 
-  it("stops after its duration, also without any request", async () => {
+  it("stops tracking after its DURATION, even if no request arrives", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("HOTKEYS", "START", "METRICS", "1", "NET", "DURATION", "2");
@@ -55,14 +55,15 @@ describe("HOTKEYS", () => {
     for (let call = 0; call < 1000; call++) await client.ask("GET", "k");
     const callBytes = request("GET", "k").length + "$-1\r\n".length;
     expect(test.server.watch.hotKeys.report()!.all.bytes).toBe(1000 * callBytes);
-    // The bounds are seven standard deviations from the mean.
+    // About 250 calls are sampled. The bounds are seven standard deviations from that mean, so that the test does not fail by
+    // chance.
     expect(bytesByKey(test)["k"] / callBytes).toBeGreaterThan(150);
     expect(bytesByKey(test)["k"] / callBytes).toBeLessThan(350);
   });
 });
 
 describe("the tracker of the most heavily used keys", () => {
-  it("finds them among any number of rarely used keys, with bounded memory and a bounded error", () => {
+  it("finds the heavy keys among very many rarely used keys, with bounded memory and a bounded error", () => {
     const keys = new HeaviestKeys();
     const LIGHT_KEYS = 100 * KEPT_KEYS;
     for (let index = 0; index < LIGHT_KEYS; index++) {

@@ -1,4 +1,4 @@
-/** `timeout` closes the same clients as in Redis. */
+/** Tests that the `timeout` setting closes the same idle clients as it does in Redis. */
 import { expect, it } from "vitest";
 import { startTestServer, type TestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
@@ -35,7 +35,7 @@ it("a blocked client's idle time starts when it gets its reply", async () => {
   expect(clientsAfter(test, 1)).toBe(0);
 });
 
-it("a tracking client's idle time starts at its last invalidation", async () => {
+it("the idle time of a client with CLIENT TRACKING restarts when it receives an invalidation", async () => {
   const test = await startTestServer({ config });
   const client = await test.connect();
   await client.ask("HELLO", "3");

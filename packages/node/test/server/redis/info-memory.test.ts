@@ -73,7 +73,7 @@ describe("INFO", () => {
     });
   });
 
-  it("agrees with MEMORY STATS", async () => {
+  it("has a counterpart in MEMORY STATS, which also reports the key count and the dataset size", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("SET", "a", "1");

@@ -19,7 +19,10 @@ interface Setup {
   readonly middle: Made;
 }
 
-/** The node's certificate file includes the intermediate, as tls.crt does. */
+/**
+ * Creates credentials that trust only the intermediate CA. The node's certificate file also includes the intermediate, as
+ * cert-manager's tls.crt does.
+ */
 function createSetup(): Setup {
   const world = new CredentialWorld();
   const middle = makeAuthority("Issuer", { issuer: world.authority });
@@ -38,7 +41,7 @@ async function reply(test: TestServer, { middle }: Setup, shown: Made | null): P
 }
 
 describe("A trusted intermediate CA", () => {
-  it("accepts only the clients that it has signed", async () => {
+  it("admits only clients whose certificates it has signed, and not those that its root has signed", async () => {
     const setup = createSetup();
     const credentials = await setup.world.open("clients");
     const test = await startTestServer({ credentials });
@@ -63,7 +66,7 @@ describe("A trusted intermediate CA", () => {
     expect(await reply(test, setup, client)).toMatch(/was revoked by its CA/);
   });
 
-  it("is enough for peer connections", async () => {
+  it("is enough to verify peer connections without its root", async () => {
     const { world } = createSetup();
     const credentials = await world.open("peers");
     const gate = gateOf(credentials);

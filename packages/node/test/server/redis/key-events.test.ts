@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { KeyEvent } from "../../../src/engine/commands/key-event.ts";
 import { KeyEvents, type KeyListener } from "../../../src/server/redis/key-events.ts";
 
-test("notifies each listener of key changes until the listener is removed", () => {
+test("each listener is notified of key changes until it is removed", () => {
   const keyEvents = new KeyEvents();
   const received: string[] = [];
   const bytes = Buffer.from("a key");

@@ -1,4 +1,7 @@
-/** Socket writes when a server stops: the last byte of the last reply must wait in the kernel, to be sent together with the FIN. */
+/**
+ * Tests the last socket writes of a stopping server. The last byte of the last reply must wait in the kernel, so that the client
+ * receives it together with the FIN.
+ */
 import { Duplex } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
@@ -8,7 +11,10 @@ import { until } from "./support/until.ts";
 const ENDS = { address: "127.0.0.1:1", localAddress: "127.0.0.1:2", origin: "loopback" } as const;
 const LONG_MS = 60_000;
 
-/** Behaves like a TLS socket around another socket's handle: writes complete later, and it assumes that Nagle's algorithm is on. */
+/**
+ * A fake socket that records its writes. Like a TLS socket, it completes writes asynchronously, and it initially assumes that
+ * Nagle's algorithm is on.
+ */
 class RecordingSocket extends Duplex {
   readonly calls: string[] = [];
   #noDelay = false;
@@ -75,7 +81,7 @@ it.each(["before the request", "before its reply is due", "later"])(
   },
 );
 
-it("no byte is held back for a tracking client", async () => {
+it("no byte of the last reply is held back for a client with CLIENT TRACKING", async () => {
   const { socket, stopped } = await atLastCall("HELLO 3\r\nCLIENT TRACKING ON\r\n");
   socket.catchUp();
   socket.push("PING\r\n");

@@ -8,7 +8,7 @@ function histogram(microseconds: readonly number[]): LatencyHistogram {
   return latency;
 }
 
-it("shows the same numbers as redis-server 7.0 for the same durations", () => {
+it("the latency histogram shows the same numbers as redis-server 7.0 for the same durations", () => {
   const latency = histogram([7, 7, 10, 10]);
   expect(latency.shares()).toEqual([
     [8, 0.5],
@@ -23,7 +23,7 @@ it("shows the same numbers as redis-server 7.0 for the same durations", () => {
   expect(ends).toEqual([1, 2, 4, 16, 33, 66, 132, 264, 528, 1056]);
 });
 
-it("is accurate to 1%", async () => {
+it("the latency histogram's percentiles are accurate to 1%", async () => {
   const durations = fc.array(fc.integer({ min: 1, max: 999_999 }), { minLength: 1, maxLength: 50 });
   await fc.assert(
     fc.property(durations, fc.integer({ min: 1, max: 100 }), (microseconds, percent) => {
@@ -37,7 +37,7 @@ it("is accurate to 1%", async () => {
   );
 });
 
-it("caps durations at one second", () => {
+it("the latency histogram caps durations at one second", () => {
   const latency = histogram([5_000_000]);
   expect(latency.percentile(99)).toBeCloseTo(1_000_000, -4);
   expect(latency.shares().at(-1)?.[1]).toBe(1);

@@ -35,7 +35,7 @@ describe("FAILOVER", () => {
     ]);
   });
 
-  it("finds its target by client address, and takes a timeout", async () => {
+  it("finds the target member by its client address, and accepts a TIMEOUT", async () => {
     const { ask, server } = await started();
     expect(await ask("failover", "TO", "10.0.0.2", "6379", "TIMEOUT", "500")).toBe("+OK\r\n");
     expect(server.replica.leadership.asked).toEqual([
@@ -75,11 +75,14 @@ describe("FAILOVER", () => {
     ["underWay", "-ERR FAILOVER already in progress.\r\n"],
     ["nobody", "-ERR FAILOVER requires connected replicas.\r\n"],
     ["timeout", "-CLUSTERDOWN no leader responded; leadership is unchanged\r\n"],
-  ])("reports the outcome %s", async (outcome, reply) => {
-    const { ask, server } = await started();
-    server.replica.leadership.outcome = outcome;
-    expect(await ask("FAILOVER")).toBe(reply);
-  });
+  ])(
+    'replies with a matching error if the transfer has the outcome "%s"',
+    async (outcome, reply) => {
+      const { ask, server } = await started();
+      server.replica.leadership.outcome = outcome;
+      expect(await ask("FAILOVER")).toBe(reply);
+    },
+  );
 
   it("has its progress shown in INFO", async () => {
     const { ask, server } = await started();
@@ -92,14 +95,14 @@ describe("FAILOVER", () => {
 });
 
 describe("FERRITE.LEADER", () => {
-  it("reports the leader", async () => {
+  it("without arguments replies with the fields `name` and `handing_over`", async () => {
     const { ask } = await started();
     const reply = await ask("FERRITE.LEADER");
     expect(reply).toContain("name\r\n");
     expect(reply).toContain("handing_over\r\n");
   });
 
-  it("replies to TRANSFER only once another node is leader", async () => {
+  it("replies to TRANSFER only after leadership has moved to the target", async () => {
     const { server } = await started();
     server.replica.leadership.outcome = null;
     const client = await server.connect();
@@ -114,7 +117,7 @@ describe("FERRITE.LEADER", () => {
     expect(await client.expectBytes("+OK\r\n")).toBe("+OK\r\n");
   });
 
-  it("replies OK at once if the member is already leader, and refuses an unknown name", async () => {
+  it("replies OK to TRANSFER at once if the target is already leader, and refuses an unknown name", async () => {
     const { ask, server } = await started();
     server.replica.extraMembers = [{ ...OTHER, isLeader: true }];
     expect(await ask("FERRITE.LEADER", "TRANSFER", "node-b")).toBe("+OK\r\n");
@@ -130,13 +133,13 @@ describe("FERRITE.LEADER", () => {
     ["underWay", /^-REFUSED a leadership transfer is already in progress/],
     ["stays", /^-REFUSED the target node did not take over in time/],
     ["notLeader", /^-CLUSTERDOWN no leader responded/],
-  ])("reports the outcome %s", async (outcome, reply) => {
+  ])('replies to TRANSFER with a matching error if the outcome is "%s"', async (outcome, reply) => {
     const { ask, server } = await started();
     server.replica.leadership.outcome = outcome;
     expect(await ask("FERRITE.LEADER", "TRANSFER")).toMatch(reply);
   });
 
-  it("forwards STEPDOWN and CANCEL to the leadership control", async () => {
+  it("requests a step-down for STEPDOWN, and a cancellation of the transfer for CANCEL", async () => {
     const { ask, server } = await started();
     expect(await ask("FERRITE.LEADER", "STEPDOWN")).toBe("+OK\r\n");
     expect(await ask("FERRITE.LEADER", "CANCEL")).toBe("+OK\r\n");

@@ -8,7 +8,7 @@ const TABLE = createCommandTable();
 const command = (name: string): RunnableCommand => TABLE.byName(name) as RunnableCommand;
 
 describe("the check of commands against the cluster's feature level", () => {
-  it("refuses a command that not all members know, and says what to do (O13)", () => {
+  it("refuses a command that not all members support yet, and tells the operator to upgrade (O13)", () => {
     let level = RELEASED_LEVEL;
     const gate = new LevelGate(() => level);
     const newer = { ...command("hget"), needsLevel: RELEASED_LEVEL + 1 };
@@ -22,7 +22,7 @@ describe("the check of commands against the cluster's feature level", () => {
   });
 
   it.each([FEATURE_LEVEL_MIN, RELEASED_LEVEL - 1])(
-    "refuses all writes at feature level %i",
+    "refuses writes, scripts and JSON commands at the old feature level %i, but allows GET and INFO",
     (level) => {
       const gate = new LevelGate(() => level);
       for (const name of ["set", "blpop", "eval", "fcall", "json.get"])

@@ -43,7 +43,7 @@ describe("malformed RESP", () => {
     );
   });
 
-  it("is detected with the new proto-max-bulk-len after that setting is changed", async () => {
+  it("includes a bulk string over proto-max-bulk-len even if that limit was lowered after the client connected", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     expect(await client.ask("PING")).toBe("+PONG\r\n");
@@ -161,7 +161,7 @@ describe("a client that does not read its replies", () => {
     expect(waitingBytesMax).toBeLessThan(16 * MEBIBYTE);
   });
 
-  it("is closed during a single reply that exceeds the limit, before it fills memory", async () => {
+  it("is closed in the middle of a single reply that exceeds the output limit, before that reply can fill memory", async () => {
     const test = await startTestServer({ config: { clientOutputBufferBytesMax: 4 * MEBIBYTE } });
     const client = await test.connect();
     expect(await client.ask("SET", "k", "v".repeat(MEBIBYTE))).toBe("+OK\r\n");
@@ -198,8 +198,8 @@ describe("a client that does not read its replies", () => {
   });
 });
 
-describe("a client that sends too much", () => {
-  it("in one unfinished request is closed at client-query-buffer-limit", async () => {
+describe("a client that sends a lot of input", () => {
+  it("is closed when one unfinished request exceeds client-query-buffer-limit", async () => {
     const test = await startTestServer({ config: { clientQueryBufferBytesMax: MEBIBYTE } });
     const client = await test.connect();
     client.write(`*2\r\n$4\r\nECHO\r\n$10000000\r\n${"x".repeat(2 * MEBIBYTE)}`);
@@ -207,7 +207,7 @@ describe("a client that sends too much", () => {
     expect(test.warnings).toEqual(["closing client that reached the query buffer limit"]);
   });
 
-  it("while it is blocked is not read from any further, and is served later", async () => {
+  it("while it is blocked makes the server stop reading from it, and gets all its replies later", async () => {
     const test = await startTestServer({ limits: { pausedInputBytesMax: 100_000 } });
     const client = await test.connect();
     const waiting = client.ask("WAIT", "1", "0");
@@ -225,7 +225,7 @@ describe("a client that sends too much", () => {
     expect((await client.expectBytes(expected)) === expected).toBe(true);
   });
 
-  it("as reads behind one pending write has at most deferredBytesMax queued, and gets every reply", async () => {
+  it("has at most deferredBytesMax bytes of reads queued behind a pending write, and still gets every reply", async () => {
     const test = await startTestServer({ limits: { deferredBytesMax: 2_000 } });
     test.replica.autoCommit = false;
     const client = await test.connect();
@@ -242,7 +242,7 @@ describe("a client that sends too much", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("in one large value is served", async () => {
+  it("can write and read back a 16 MiB value", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const value = "0123456789abcdef".repeat(MEBIBYTE);
@@ -296,7 +296,7 @@ describe("the server", () => {
   );
 });
 
-describe("a large request of a client that may not run it", () => {
+describe("a large request for a command that the user may not run", () => {
   it("is refused as soon as its command name is known, and its arguments are discarded without buffering (S20)", async () => {
     const test = await startTestServer();
     const admin = await test.connect();

@@ -77,46 +77,49 @@ describe("a listener", () => {
   });
 });
 
-describe.each([true, false])("with static read buffers set to %s", (staticReads) => {
-  it("the server reads in the configured mode, and serves pipelines, large values and half-closed clients", async () => {
-    const test = await startTestServer({ staticReads });
-    // If this fails for `true`, Node.js has removed the internal API that client-reader.ts uses.
-    expect(test.server.acceptor.reader.isStatic).toBe(staticReads);
-    const client = await test.connect();
-    const value = "0123456789".repeat(100_000);
-    client.write(request("SET", "a", value) + request("STRLEN", "a") + request("PING"));
-    const all = "+OK\r\n:1000000\r\n+PONG\r\n";
-    expect(await client.expectBytes(all)).toBe(all);
-    expect(test.server.acceptor.reader.isStatic).toBe(staticReads);
-    const half = await test.connect({ allowHalfOpen: true });
-    half.socket.end("PING\r\nPING\r\n");
-    expect(await half.rest()).toBe("+PONG\r\n+PONG\r\n");
-    await until(() => test.server.clientCount === 1);
-  });
+describe.each([true, false])(
+  "with staticReads (one reused buffer for all socket reads) set to %s",
+  (staticReads) => {
+    it("the server reads in the configured mode, and serves pipelines, large values and half-closed clients", async () => {
+      const test = await startTestServer({ staticReads });
+      // If this fails for `true`, Node.js has removed the internal API that client-reader.ts uses.
+      expect(test.server.acceptor.reader.isStatic).toBe(staticReads);
+      const client = await test.connect();
+      const value = "0123456789".repeat(100_000);
+      client.write(request("SET", "a", value) + request("STRLEN", "a") + request("PING"));
+      const all = "+OK\r\n:1000000\r\n+PONG\r\n";
+      expect(await client.expectBytes(all)).toBe(all);
+      expect(test.server.acceptor.reader.isStatic).toBe(staticReads);
+      const half = await test.connect({ allowHalfOpen: true });
+      half.socket.end("PING\r\nPING\r\n");
+      expect(await half.rest()).toBe("+PONG\r\n+PONG\r\n");
+      await until(() => test.server.clientCount === 1);
+    });
 
-  it("interleaved clients do not see each other's bytes", async () => {
-    const test = await startTestServer({ staticReads });
-    const clients = [];
-    for (let number = 0; number < 20; number++) clients.push(await test.connect());
-    for (let round = 0; round < 30; round++) {
-      for (const [number, client] of clients.entries()) {
-        const bytes = request("ECHO", `${number}-${round}-${"x".repeat(number * 7)}`);
-        // The requests are split at a different offset each time, so that partial requests must be kept between reads.
-        client.write(bytes.slice(0, (round * 5) % bytes.length));
-        client.write(bytes.slice((round * 5) % bytes.length));
-      }
-    }
-    for (const [number, client] of clients.entries()) {
+    it("interleaved clients do not see each other's bytes", async () => {
+      const test = await startTestServer({ staticReads });
+      const clients = [];
+      for (let number = 0; number < 20; number++) clients.push(await test.connect());
       for (let round = 0; round < 30; round++) {
-        const text = `${number}-${round}-${"x".repeat(number * 7)}`;
-        expect(await client.reply()).toBe(`$${text.length}\r\n${text}\r\n`);
+        for (const [number, client] of clients.entries()) {
+          const bytes = request("ECHO", `${number}-${round}-${"x".repeat(number * 7)}`);
+          // Each request is split at a different offset, so that the server must keep partial requests between reads.
+          client.write(bytes.slice(0, (round * 5) % bytes.length));
+          client.write(bytes.slice((round * 5) % bytes.length));
+        }
       }
-    }
-  });
-});
+      for (const [number, client] of clients.entries()) {
+        for (let round = 0; round < 30; round++) {
+          const text = `${number}-${round}-${"x".repeat(number * 7)}`;
+          expect(await client.reply()).toBe(`$${text.length}\r\n${text}\r\n`);
+        }
+      }
+    });
+  },
+);
 
 describe("a server", () => {
-  it("serves any stream of bytes that is attached to it", async () => {
+  it("serves any duplex stream that is attached to it, and not only sockets", async () => {
     const test = await startTestServer();
     const toServer = new PassThrough();
     const fromServer = new PassThrough();

@@ -1,6 +1,6 @@
 /**
- * The requests of one pipeline are parsed ahead together and share their admission checks. These tests check that neither
- * optimization changes a reply.
+ * Tests two optimizations for pipelines: requests are parsed ahead to prefetch their keys, and they share their admission checks
+ * (authentication, ACL rules and rate limits). Neither optimization may change a reply.
  */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -19,7 +19,7 @@ async function serverWith(keys: number, password = ""): Promise<TestServer> {
   return server;
 }
 
-/** All replies to `text`, up to the end of the connection. */
+/** Sends `text` and then QUIT on a new connection, and returns all replies. */
 async function replies(server: TestServer, text: string): Promise<string> {
   const client = await server.connect();
   client.write(`${text}${request("QUIT")}`);

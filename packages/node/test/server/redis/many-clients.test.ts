@@ -1,4 +1,7 @@
-/** Tests more clients than can be written to in one time slice. With a slice of 0 ms, each client gets its own event loop tick. */
+/**
+ * Tests a server that has more clients than it can write to in one time slice. With a slice of 0 ms, each client's socket write
+ * gets its own event loop tick.
+ */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { InProcessStream } from "../../../src/server/http/console/inner-stream.ts";
@@ -17,7 +20,7 @@ const forAll = (text: string): string[] => Array.from({ length: COUNT }, () => t
 interface Crowd {
   readonly test: TestServer;
   readonly streams: readonly InProcessStream[];
-  /** The writes to all clients, in order. */
+  /** The data that the server has written to the sockets of all clients, in order. */
   readonly writes: string[];
   /** Adds a client that sends these lines. */
   readonly join: (...lines: readonly string[]) => InProcessStream;
@@ -46,7 +49,7 @@ async function afterWrites({ writes }: Crowd, count: number): Promise<void> {
   expect(writes).toHaveLength(count);
 }
 
-it("replies are sent over several ticks", async () => {
+it("replies to many clients are sent over several event loop ticks", async () => {
   const crowd = await crowdOf("PING");
   for (const stream of crowd.streams) stream.say(Buffer.from("PING\r\n"));
   await afterWrites(crowd, 3);
@@ -74,7 +77,7 @@ it("other clients are served even if a large group of clients keeps resending re
 
 describe("while a message is sent to its subscribers", () => {
   it.each(["this", "another"])(
-    "the next message waits if it is published at %s node",
+    "the next message waits its turn if it is published on %s node",
     async (node) => {
       const crowd = await crowdOf("SUBSCRIBE c");
       const { writes, join, test } = crowd;
@@ -88,7 +91,7 @@ describe("while a message is sent to its subscribers", () => {
     },
   );
 
-  it("writes are still submitted, and a client that disconnects does not delay other clients", async () => {
+  it("Raft writes are still submitted, and a subscriber that disconnects does not delay the other subscribers", async () => {
     const crowd = await crowdOf("SUBSCRIBE c");
     crowd.test.replica.autoCommit = false;
     crowd.join("CLIENT REPLY OFF", "PUBLISH c 1");
@@ -101,26 +104,29 @@ describe("while a message is sent to its subscribers", () => {
   });
 });
 
-describe.each(["ON", "ON BCAST"])("all tracking clients (%s) get the invalidation", (mode) => {
-  it.each([
-    ["the reply to a read after the write", ["GET k"]],
-    ["a connection's last replies", ["GET k", "QUIT"]],
-    ["a reply so large that it would be flushed at once", ["GET k", "GET large"]],
-  ])("before %s", async (_what, reads) => {
-    const crowd = await crowdOf("HELLO 3", `CLIENT TRACKING ${mode}`, "GET k");
-    const { writes, test } = crowd;
-    await (await test.connect()).ask("SETRANGE", "large", "300000", "x");
-    await until(() => !test.server.flushRound.isBehind);
-    writes.length = 0;
-    test.replica.autoCommit = false;
-    crowd.join("SET k new", ...reads);
-    test.replica.commit();
-    await afterWrites(crowd, 3);
-    crowd.streams[10].say(Buffer.from("GET k\r\n"));
-    await until(() => writes.filter((text) => text.includes("new")).length === 2);
-    expect(writes.slice(0, COUNT)).toEqual(forAll(INVALIDATION));
-  });
-});
+describe.each(["ON", "ON BCAST"])(
+  "all clients with CLIENT TRACKING %s get the invalidation for a write",
+  (mode) => {
+    it.each([
+      ["the reply to a read after the write", ["GET k"]],
+      ["a connection's last replies", ["GET k", "QUIT"]],
+      ["a reply so large that it would be flushed at once", ["GET k", "GET large"]],
+    ])("before the server sends %s", async (_what, reads) => {
+      const crowd = await crowdOf("HELLO 3", `CLIENT TRACKING ${mode}`, "GET k");
+      const { writes, test } = crowd;
+      await (await test.connect()).ask("SETRANGE", "large", "300000", "x");
+      await until(() => !test.server.flushRound.isBehind);
+      writes.length = 0;
+      test.replica.autoCommit = false;
+      crowd.join("SET k new", ...reads);
+      test.replica.commit();
+      await afterWrites(crowd, 3);
+      crowd.streams[10].say(Buffer.from("GET k\r\n"));
+      await until(() => writes.filter((text) => text.includes("new")).length === 2);
+      expect(writes.slice(0, COUNT)).toEqual(forAll(INVALIDATION));
+    });
+  },
+);
 
 it.each(["are killed", "hang up"])(
   "clients that %s are removed at once, and their sockets are closed gradually",
@@ -134,7 +140,7 @@ it.each(["are killed", "hang up"])(
   },
 );
 
-it("a change to a key aborts the transactions of all clients that still watch it, after other clients have stopped watching it", async () => {
+it("a change to a key aborts the transactions of exactly those clients that still watch it, even if other clients have stopped watching it", async () => {
   const crowd = await crowdOf("WATCH a k k b");
   const leaving = [0, COUNT - 1, 7, 8];
   for (const at of leaving) crowd.streams[at].say(Buffer.from("UNWATCH\r\n"));

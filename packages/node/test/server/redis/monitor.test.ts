@@ -3,7 +3,7 @@ import type { RawClient } from "./support/raw-client.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
-/** Checks the next lines against patterns for the text after the client's address. */
+/** Checks that the monitor's next lines match these patterns. Each pattern covers the text after the client's address. */
 async function expectShown(monitor: RawClient, ...lines: readonly string[]): Promise<void> {
   for (const line of lines) {
     expect(await monitor.reply()).toMatch(new RegExp(`\\] ${line}\r\n$`));
@@ -38,7 +38,7 @@ describe("MONITOR", () => {
     expect(await monitor.reply()).toMatch(/"AUTH" "\(redacted\)" "\(redacted\)"\r\n$/);
   });
 
-  it("shows the commands of a transaction when it runs, each as it was typed", async () => {
+  it("shows the queued commands of a transaction only when it runs, in their original letter case", async () => {
     const test = await startTestServer();
     const monitor = await test.connect();
     const client = await test.connect();
@@ -104,7 +104,7 @@ describe("MONITOR", () => {
     expect(test.server.watch.monitors.size).toBe(0);
   });
 
-  it("ends with its connection", async () => {
+  it("is removed when its connection closes", async () => {
     const test = await startTestServer();
     const monitor = await test.connect();
     await monitor.ask("MONITOR");

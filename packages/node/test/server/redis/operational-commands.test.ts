@@ -15,7 +15,7 @@ const OTHER = {
 const OWN_TOOL_ID = "0a1b2c3d00004000800000000000000a00000000";
 
 describe("ROLE", () => {
-  it("with a Sentinel port, lists the replicas on the leader, and names the leader on a follower", async () => {
+  it("lists the replicas on the leader, and names the leader on a follower, if a Sentinel port is configured", async () => {
     const test = await startTestServer();
     test.change({ sentinelPort: 26_379 });
     const client = await test.connect();
@@ -34,15 +34,15 @@ describe("ROLE", () => {
   });
 });
 
-describe("commands of Redis Cluster", () => {
-  it("that cluster clients send when they connect get the reply OK", async () => {
+describe("Redis Cluster commands", () => {
+  it("READONLY, READWRITE and ASKING, which cluster clients send routinely, reply OK", async () => {
     const client = await (await startTestServer()).connect();
     for (const word of ["READONLY", "READWRITE", "ASKING"]) {
       expect(await client.ask(word)).toBe("+OK\r\n");
     }
   });
 
-  it("compute slots as Redis does", async () => {
+  it("compute the same hash slots as Redis (CLUSTER KEYSLOT)", async () => {
     const client = await (await startTestServer()).connect();
     // The expected slots were recorded from redis-server.
     const slots = {
@@ -62,7 +62,7 @@ describe("commands of Redis Cluster", () => {
     }
   });
 
-  it("list the followers as the leader's replicas", async () => {
+  it("list the followers as the leader's replicas (CLUSTER REPLICAS)", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     test.replica.extraMembers = [OTHER];
@@ -76,8 +76,8 @@ describe("commands of Redis Cluster", () => {
   });
 });
 
-describe("snapshots by command", () => {
-  it("SAVE replies when the snapshot is written or has failed, and other clients are served meanwhile", async () => {
+describe("taking a snapshot with a command", () => {
+  it("makes SAVE reply only when the snapshot is written or has failed, while other clients are still served", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     const other = await test.connect();
@@ -140,7 +140,7 @@ describe("informational commands", () => {
     );
   });
 
-  it("SHUTDOWN is refused by a server that has no node to stop", async () => {
+  it("SHUTDOWN is refused by a test server, which is not part of a node that could be stopped", async () => {
     const client = await (await startTestServer()).connect();
     expect(await client.ask("SHUTDOWN")).toBe("-ERR Errors trying to SHUTDOWN. Check logs.\r\n");
   });

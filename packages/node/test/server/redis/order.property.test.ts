@@ -32,7 +32,10 @@ const plan = fc.record({
   commands: fc.array(command, { minLength: 1, maxLength: 60 }),
   /** The sizes of the chunks in which the bytes are sent, used cyclically. */
   pieces: fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1, maxLength: 8 }),
-  /** The number of writes that each apply round applies, used cyclically. With 0, the round is skipped. */
+  /**
+   * The number of pending writes that the test commits in each event loop tick, used cyclically. With 0, none is committed in that
+   * tick.
+   */
   rounds: fc.array(fc.nat({ max: 4 }), { minLength: 1, maxLength: 8 }),
   writesInFlightMax: fc.integer({ min: 1, max: 10 }),
   deferredCommandsMax: fc.integer({ min: 1, max: 10 }),
@@ -74,7 +77,7 @@ async function runOneByOne(chosen: Plan): Promise<string> {
   return readToEnd(client);
 }
 
-/** Returns the replies when the same bytes are sent in chunks, with apply rounds and read confirmations in between. */
+/** Returns the replies when the same commands are pipelined in chunks, with commits and read confirmations between the chunks. */
 async function runAsPipeline(chosen: Plan): Promise<string> {
   const test = await startTestServer({ limits: chosen });
   test.replica.autoCommit = false;
@@ -90,7 +93,7 @@ async function runAsPipeline(chosen: Plan): Promise<string> {
     if (sent < bytes.length) client.write(bytes.subarray(sent, (sent += size)));
     await new Promise((resolve) => setImmediate(resolve));
     if (turn % 2 === 0) test.replica.confirm();
-    // Without the extra write, a plan whose rounds are all 0 would never finish.
+    // After 500 ticks, one extra write is committed per tick. Otherwise a plan whose `rounds` are all 0 would never finish.
     test.replica.commit(chosen.rounds[turn % chosen.rounds.length] + (turn > 500 ? 1 : 0));
   }
   return reply;
@@ -103,7 +106,7 @@ async function readToEnd(client: { reply(): Promise<string> }): Promise<string> 
 }
 
 describe("any pipeline", () => {
-  it("gets the same replies as commands sent one by one, under any fragmentation, limits and apply rounds", async () => {
+  it("gets the same replies as the same commands sent one by one, whatever the fragmentation, the server's limits and the timing of commits", async () => {
     await fc.assert(
       fc.property(plan, async (chosen) => {
         expect(await runAsPipeline(chosen)).toBe(await runOneByOne(chosen));

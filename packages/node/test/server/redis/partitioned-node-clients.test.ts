@@ -34,7 +34,7 @@ it.each([
   { why: "the node is partitioned", refusal: CUT_OFF, staleness: null, mode: ["BCAST"] },
   { why: "the node refuses stale reads", refusal: null, staleness: "MASTERDOWN Link", mode: [] },
 ])(
-  "tracking clients with the options $mode get one cache flush each time $why",
+  "clients with CLIENT TRACKING and the options $mode are told to flush their cache once each time $why",
   async ({ refusal, staleness, mode }) => {
     const test = await startTestServer();
     const client = await connected(test);
@@ -54,7 +54,7 @@ it.each([
   },
 );
 
-it("closes client connections after cut-off-client-timeout-ms, including those of clients that reconnected", async () => {
+it("a partitioned node closes client connections after cut-off-client-timeout-ms, including those of clients that reconnected", async () => {
   const test = await startTestServer(CLOSING);
   test.access.state.refusal = CUT_OFF;
   for (let time = 0; time < 2; time++) {
@@ -67,7 +67,7 @@ it("closes client connections after cut-off-client-timeout-ms, including those o
   expect(test.warnings.join()).toContain("cut-off-client-timeout-ms");
 });
 
-it("restarts the timeout after the node regains contact with the quorum", async () => {
+it("cut-off-client-timeout-ms starts over if the node regains contact with the quorum in between", async () => {
   const test = await startTestServer(CLOSING);
   const client = await connected(test);
   for (const refusal of [CUT_OFF, null, CUT_OFF]) {
@@ -85,7 +85,7 @@ it("a starting node does not close the clients that wait for it", async () => {
   await expectUndisturbed(client);
 });
 
-it("keeps console sessions, which an operator needs for diagnosis", async () => {
+it("a partitioned node keeps web console sessions open, because an operator needs them for diagnosis", async () => {
   const test = await startTestServer(CLOSING);
   const session = new ConsoleClient(() => undefined);
   const ends = { address: "127.0.0.1:1", localAddress: "127.0.0.1:2", origin: "loopback" } as const;
@@ -97,7 +97,7 @@ it("keeps console sessions, which an operator needs for diagnosis", async () => 
   expect(await session.ask([Buffer.from("ECHO"), Buffer.from("x")])).toMatchObject({ text: "x" });
 });
 
-it("replies to a write in flight before closing", async () => {
+it("a partitioned node replies to a write in flight before it closes the connection", async () => {
   const test = await startTestServer(CLOSING);
   const client = await connected(test);
   test.replica.autoCommit = false;
@@ -109,7 +109,7 @@ it("replies to a write in flight before closing", async () => {
   expect(await client.rest()).toBe("+OK\r\n");
 });
 
-it("closes a blocked client without waiting for the cancellation of its blocking command to commit", async () => {
+it("a partitioned node closes a blocked client without waiting for the cancellation of its blocking command to commit", async () => {
   const test = await startTestServer(CLOSING);
   const client = await connected(test);
   test.replica.autoCommit = false;

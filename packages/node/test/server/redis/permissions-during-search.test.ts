@@ -57,7 +57,7 @@ it("VSIM is refused for a user who lost access to the key during the search", as
   await index.close();
 });
 
-it("a tracking client gets invalidations after the search, even if it got one during the search", async () => {
+it("a client with CLIENT TRACKING still gets invalidations for the key after its VSIM, even if it got one during the search", async () => {
   const { test, index } = await startHeld();
   const [writer, client] = await Promise.all([1, 2].map(() => test.connect()));
   await writer.ask("VADD", "films", "VALUES", "2", "1", "0", "one");

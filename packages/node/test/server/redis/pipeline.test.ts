@@ -16,7 +16,7 @@ describe("a pipeline", () => {
     expect(await client.expectBytes(rest)).toBe(rest);
   });
 
-  it("runs a read at its position between two writes, even if both writes are applied in one round", async () => {
+  it("runs a read at its position between two writes, even if both writes are applied in one batch", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.send("SET a 1", "GET a", "SET a 2", "GET a");
@@ -26,7 +26,7 @@ describe("a pipeline", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("submits writes after reads without waiting for the reads", async () => {
+  it("submits all its writes at once, without waiting for the reads between them", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.send("SET a 1", "GET a", "SET b 2", "GET b", "SET c 3");
@@ -66,7 +66,8 @@ describe("a pipeline", () => {
   it("R06 gets an error for a write whose outcome is unknown, and continues with the next command", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
-    // A session's first read would depend on the write before it (see consistency.test.ts), so it is done in advance.
+    // A session's first read would fail together with the write before it (see consistency.test.ts). This GET gets that first read
+    // out of the way.
     await client.ask("GET", "a");
     client.send("SET a 1", "GET a", "SET a 2", "GET a");
     await until(() => replica.pending.length === 2);
@@ -91,7 +92,7 @@ describe("a pipeline", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("converts inline commands to RESP for the log, without their quotes", async () => {
+  it("has its inline commands converted to RESP for the Raft log, without their quotes", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.write('SET "a key" \'two words\'\r\nGET "a key"\r\n');
@@ -134,7 +135,7 @@ describe("a pipeline", () => {
     expect((await client.expectBytes(expected)) === expected).toBe(true);
   });
 
-  it("obeys the limits on writes in flight and deferred commands", async () => {
+  it("never exceeds writesInFlightMax, and gets all its replies in order even with a low deferredCommandsMax", async () => {
     const limits = { writesInFlightMax: 8, deferredCommandsMax: 4 };
     const test = await startTestServer({ limits });
     const { replica } = test;
@@ -162,7 +163,7 @@ describe("a pipeline", () => {
     expect(pendingMax).toBe(8);
   });
 
-  it("obeys the limit on bytes in flight, but submits a single write of any size", async () => {
+  it("obeys the limit on bytes in flight, but can still submit a single write that is larger than the limit", async () => {
     const test = await startTestServer({ limits: { writeBytesInFlightMax: 1000 } });
     const { replica } = test;
     replica.autoCommit = false;
@@ -182,7 +183,7 @@ describe("a pipeline", () => {
 
 describe("a client that disconnects", () => {
   it.each(["reset", "closed"] as const)(
-    "(%s) does not cancel its writes in flight",
+    "does not cancel its writes in flight if its connection is %s",
     async (how) => {
       const { replica, connect, server } = await prepared();
       const client = await connect();

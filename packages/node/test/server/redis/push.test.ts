@@ -4,7 +4,7 @@ import { startTestServer, type TestServer } from "./support/test-server.ts";
 
 const MESSAGE = Buffer.from("+news\r\n");
 
-it("a pushed message comes after the reply being written, and before the next one", async () => {
+it("a push message is sent after the reply that is being written, and before the next reply", async () => {
   const { client, connection } = await connected(await startTestServer());
   const first = connection.nextReply();
   first.array(2);
@@ -17,7 +17,7 @@ it("a pushed message comes after the reply being written, and before the next on
   expect(await client.expectBytes(all)).toBe(all);
 });
 
-it("a pushed message reaches an idle client, and one with CLIENT REPLY OFF", async () => {
+it("a push message reaches a client that is idle or has set CLIENT REPLY OFF", async () => {
   const { client, connection } = await connected(await startTestServer());
   connection.push(MESSAGE);
   expect(await client.reply()).toBe("+news\r\n");
@@ -26,7 +26,7 @@ it("a pushed message reaches an idle client, and one with CLIENT REPLY OFF", asy
   expect(await client.reply()).toBe("+news\r\n");
 });
 
-it("a client that does not read its messages is closed at client-output-buffer-limit", async () => {
+it("a client that does not read its push messages is closed at client-output-buffer-limit", async () => {
   const test = await startTestServer({ config: { clientOutputBufferBytesMax: 10_000 } });
   const { client, connection } = await connected(test);
   const line = Buffer.from(`+${"x".repeat(97)}\r\n`);

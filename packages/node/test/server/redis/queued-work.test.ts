@@ -41,7 +41,7 @@ async function afterWritesOf(tookMs: number) {
   return { server: test.server, replica, load };
 }
 
-it("submits a whole pipeline of short writes at once", async () => {
+it("the server submits a whole pipeline of fast writes at once", async () => {
   const { load } = await afterWritesOf(0.002);
   await load(WRITES);
 });
@@ -53,14 +53,14 @@ it.each([
   ["scripts in transactions", request("MULTI") + SCRIPT + request("EXEC")],
   ["unions", request("SUNIONSTORE", "to", "from")],
 ])(
-  "submits only a thousand %s before the first has run, because they may be slow",
+  "the server submits only a thousand pipelined %s before the first has run, because they may be slow",
   async (_what, write) => {
     const { load } = await afterWritesOf(0.002);
     await load(1000, write);
   },
 );
 
-it("lets each pipeline of slow writes use half of the remaining work budget, but at least as many writes as Redis reads at once", async () => {
+it("each pipeline of slow writes may use half of the remaining budget for queued work, but can always submit PASSING_WRITE_BYTES of writes", async () => {
   const { server, replica, load } = await afterWritesOf(0.098);
   const leaving = await load(500);
   const others = [await load(250), await load(125), await load(PASSING_WRITES)];
@@ -73,7 +73,7 @@ it("lets each pipeline of slow writes use half of the remaining work budget, but
   expect(server.queuedWork.microseconds).toBe(0);
 });
 
-it("one delayed write barely changes the estimated time per write, and possibly slow commands are never estimated as short", () => {
+it("one slow measurement barely changes the estimated time per write, and commands that may be slow always get a minimum estimate", () => {
   const work = new RecentWork();
   work.took(1000);
   expect(work.expectedMicroseconds(true)).toBe(4);

@@ -43,23 +43,26 @@ describe("the input buffer", () => {
     ["many arguments", (length) => length + 10, 0],
     ["a pipeline that is not being consumed", () => 0, 0],
     ["a pipeline that is consumed more slowly than it arrives", () => 0, 500],
-  ])("copies a byte only a few times as it grows: %s", (_what, expectedBehind, takenBytes) => {
-    // Other tests may have left large buffers in this process's reuse pool. Adding small buffers displaces them.
-    const small = Array.from({ length: SPARE_BUFFERS_MAX }, () => new InputBuffer());
-    for (const each of small) each.append(Buffer.alloc(40_000), { from: 0, to: 40_000 }, 0);
-    for (const each of small) each.consumeTo(each.end);
-    const buffer = new InputBuffer();
-    const piece = Buffer.alloc(1000);
-    let copiedBytes = 0;
-    for (let count = 0; count < 1000; count++) {
-      const { bytes, start, length } = buffer;
-      buffer.append(piece, { from: 0, to: piece.length }, expectedBehind(length));
-      if (buffer.bytes !== bytes || buffer.start !== start) copiedBytes += length;
-      buffer.consumeTo(buffer.start + takenBytes);
-    }
-    expect(copiedBytes).toBeLessThan(3_000_000);
-    expect(buffer.capacityBytes).toBeLessThanOrEqual(1.5 * buffer.length);
-  });
+  ])(
+    "copies each byte only a few times while it grows to hold %s",
+    (_what, expectedBehind, takenBytes) => {
+      // Other tests may have left large buffers in this process's reuse pool. Adding small buffers displaces them.
+      const small = Array.from({ length: SPARE_BUFFERS_MAX }, () => new InputBuffer());
+      for (const each of small) each.append(Buffer.alloc(40_000), { from: 0, to: 40_000 }, 0);
+      for (const each of small) each.consumeTo(each.end);
+      const buffer = new InputBuffer();
+      const piece = Buffer.alloc(1000);
+      let copiedBytes = 0;
+      for (let count = 0; count < 1000; count++) {
+        const { bytes, start, length } = buffer;
+        buffer.append(piece, { from: 0, to: piece.length }, expectedBehind(length));
+        if (buffer.bytes !== bytes || buffer.start !== start) copiedBytes += length;
+        buffer.consumeTo(buffer.start + takenBytes);
+      }
+      expect(copiedBytes).toBeLessThan(3_000_000);
+      expect(buffer.capacityBytes).toBeLessThanOrEqual(1.5 * buffer.length);
+    },
+  );
 
   it("holds no memory when it is empty", () => {
     const buffer = new InputBuffer();
@@ -89,7 +92,7 @@ describe("the input buffer", () => {
     expect(isReused(SPARE_BYTES_MAX + 1, SPARE_BYTES_MAX + 1)).toBe(false);
   });
 
-  it("keeps a few large buffers for reuse, and gives one to a large request so that its full announced size fits", () => {
+  it("keeps only SPARE_BUFFERS_MAX large buffers for reuse, and gives them only to requests that have already sent many bytes", () => {
     const begun = (length: number): InputBuffer => {
       const buffer = new InputBuffer();
       buffer.append(Buffer.alloc(length), { from: 0, to: length }, 700_000);

@@ -1,4 +1,4 @@
-/** Which reads of a pipeline share one clock reading. Here the clock advances a millisecond per reading. */
+/** Tests which reads of a pipeline share one reading of the clock. The fake clock advances by one millisecond each time it is read. */
 import { expect, it } from "vitest";
 import { startTestServer } from "./support/test-server.ts";
 
@@ -11,7 +11,8 @@ async function reader(
   const test = await startTestServer({ limits: { requestsPerTurnMs } });
   const client = await test.connect();
   await client.ask("SET", "k", "v", "PX", "1000");
-  // The first read of a session takes a different code path, because the leader must confirm it.
+  // The leader must confirm a session's first read, which therefore takes a different code path. This GET gets that read out of the
+  // way.
   await client.ask("GET", "k");
   test.replica.logicalNowMs = () => ++test.replica.nowMs;
   return async (...commands) => {

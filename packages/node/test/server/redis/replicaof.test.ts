@@ -21,8 +21,11 @@ describe.each(["REPLICAOF", "SLAVEOF"])("%s", (name) => {
     ["10.0.0.2", "6379"],
     ["NO", "TWO"],
     ["ONE", "NO"],
-  ])("%s %s is refused, and the error names the alternative", async (host, port) => {
-    const client = await (await startTestServer()).connect();
-    expect(await client.ask(name, host, port)).toMatch(/^-ERR .*`ferrite import --follow`/);
-  });
+  ])(
+    "%s %s is refused, and the error suggests `ferrite import --follow` instead",
+    async (host, port) => {
+      const client = await (await startTestServer()).connect();
+      expect(await client.ask(name, host, port)).toMatch(/^-ERR .*`ferrite import --follow`/);
+    },
+  );
 });

@@ -66,7 +66,7 @@ describe("require-tls yes", () => {
   });
 
   it.each(["SUBSCRIBE news", "MONITOR", "CLIENT TRACKING ON BCAST"])(
-    "closes plaintext clients that are listening for messages when it is set: %s",
+    "closes existing plaintext clients that are listening for messages as soon as the setting is turned on: %s",
     async (command) => {
       const test = await startTestServer({ credentials: fixture.credentials });
       const [plain, secure] = [await test.connect(), await test.connectTls(fixture.anonymous)];
@@ -78,7 +78,7 @@ describe("require-tls yes", () => {
     },
   );
 
-  it("applies to open connections as soon as it is set, and until it is unset (F81)", async () => {
+  it("applies to open connections as soon as it is turned on, and stops applying when it is turned off (F81)", async () => {
     const test = await startTestServer({ credentials: fixture.credentials });
     const before = await test.connect();
     expect(await before.ask("SET", "k", "v")).toBe("+OK\r\n");

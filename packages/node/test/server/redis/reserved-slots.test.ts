@@ -64,7 +64,7 @@ describe("When maxclients clients are connected", () => {
     expect(await admin.ask("CONFIG", "GET", "nothing")).toBe("*0\r\n");
   });
 
-  it("a client that has run an admin command is not evicted", async () => {
+  it("a client in a reserved slot is not evicted once it has run an admin command", async () => {
     const test = await full();
     const admins = [await test.connect(), await test.connect(), await test.connect()];
     for (const admin of admins) expect(await admin.ask("CLIENT", "LIST")).toMatch(/^\$/);
@@ -84,7 +84,7 @@ describe("When maxclients clients are connected", () => {
     expect(await next.ask("GET", "k")).toBe(FULL);
   });
 
-  it("a flood of remote clients does not take the local reserved slots", async () => {
+  it("a flood of remote clients does not take the reserved slots of local clients", async () => {
     const test = await full({ protectedMode: false });
     const fromNetwork = await networkListener(test);
     const admin = await test.connect();
@@ -97,7 +97,7 @@ describe("When maxclients clients are connected", () => {
     expect(await remote.ask("CONFIG", "GET", "nothing")).toBe("*0\r\n");
   });
 
-  it("a client in a reserved slot may log in within auth-timeout-ms", async () => {
+  it("a client in a reserved slot can log in, and is closed if it does not do so within auth-timeout-ms", async () => {
     const test = await full({ requirepass: "secret", authTimeoutMs: 500 });
     const admin = await test.connect();
     expect(await admin.ask("AUTH", "secret")).toBe(OK);

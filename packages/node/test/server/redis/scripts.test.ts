@@ -8,7 +8,7 @@ const READS = "return redis.call('GET', KEYS[1])";
 const HASH_OF_READS = hash("sha1", READS);
 
 describe("A script", () => {
-  it("is replicated through the log, unless it is known to write nothing", async () => {
+  it("is replicated through the Raft log, unless it is run with EVAL_RO or EVALSHA_RO", async () => {
     const test = await startTestServer();
     const { replica } = test;
     const client = await test.connect();
@@ -23,7 +23,7 @@ describe("A script", () => {
     expect(await reply).toBe("$-1\r\n");
   });
 
-  it("cannot store data if its client's node is out of memory, unless it has allow-oom", async () => {
+  it("cannot store data if its client's node is out of memory, unless the script has the allow-oom flag", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("SET", "k", "1");
@@ -59,7 +59,7 @@ describe("A script", () => {
     expect(await client.ask("EVAL", "return redis.call('SETNX', 'c', 3)", "0")).toBe(":1\r\n");
   });
 
-  it("below feature level 12, gets a PUBLISH count of the subscribers on its client's node if the channel is one of its arguments", async () => {
+  it("gets from PUBLISH the number of subscribers on its client's node, if the channel is one of the script's arguments and the feature level is below 12", async () => {
     const test = await startTestServer();
     test.replica.runAtLevel(LEVEL_0_4 - 1);
     const client = await test.connect();
@@ -74,7 +74,8 @@ describe("A script", () => {
     expect(await asked("news")).toBe(":3\r\n");
     expect(await asked("news", "SPUBLISH")).toBe(":1\r\n");
     expect(await asked("others")).toBe(":0\r\n");
-    // Redisson stops publishing if the first message has no receivers.
+    // Every PUBLISH in a script must report the receivers, because the Redisson client library stops publishing if a message has
+    // none.
     const all =
       "local n = 0 for i = 1, 5 do n = n + redis.call('PUBLISH', KEYS[1], i) end return n";
     expect(await client.ask("EVAL", all, "1", "news")).toBe(":15\r\n");
@@ -85,7 +86,7 @@ describe("A script", () => {
     );
   });
 
-  it("below feature level 12, gets a PUBLISH count of 0 for a channel that is not one of its first arguments", async () => {
+  it("gets 0 from PUBLISH below feature level 12, unless the channel is among the script's first 64 arguments and has at most 512 bytes", async () => {
     const test = await startTestServer();
     test.replica.runAtLevel(LEVEL_0_4 - 1);
     const client = await test.connect();
@@ -101,7 +102,7 @@ describe("A script", () => {
     expect(await client.ask("EVAL", last, "0", long)).toBe(":0\r\n");
   });
 
-  it("below feature level 12, gets PUBLISH counts for fewer of its arguments if there are many pattern subscriptions", async () => {
+  it("gets PUBLISH counts for fewer of its arguments the more pattern subscriptions there are, below feature level 12", async () => {
     const test = await startTestServer();
     test.replica.runAtLevel(LEVEL_0_4 - 1);
     const client = await test.connect();
@@ -129,7 +130,7 @@ describe("A script", () => {
     expect(await asArgument(1)).toBe(":0\r\n");
   });
 
-  it("writes its log messages on the node of its client", async () => {
+  it("has its redis.log messages logged by the node that its client is connected to", async () => {
     const test = await startTestServer();
     const client = await test.connect();
     await client.ask("EVAL", "redis.log(redis.LOG_WARNING, 'low', 'stock')", "0");

@@ -34,7 +34,7 @@ describe("A request to the Sentinel port for the master's address", () => {
     expect(gone).not.toHaveBeenCalled();
   });
 
-  it("stops waiting after the timeout, and the loss of the quorum is reported once", () => {
+  it("stops waiting after a time limit without a leader, at which point the loss of the quorum is reported once", () => {
     const { leader, watch } = watched();
     watch.advance(0);
     leader.silenceMs = LIMIT_MS;
@@ -62,7 +62,7 @@ it.each([
   ["sentinel-port 26379\nport auto", "needs a fixed port"],
   ["sentinel-tls-port 26380", "needs a fixed tls-port"],
   ['sentinel-master-name "my master"', "must be a name"],
-])("rejects the Sentinel setting %j", (content, problem) => {
+])("the configuration parser rejects the invalid Sentinel setting %j", (content, problem) => {
   const host = { hostname: "n", workingDirectory: "/", isTerminal: false };
   expect(() => parseConfig({ file: { path: "ferrite.conf", content } }, host)).toThrow(problem);
 });

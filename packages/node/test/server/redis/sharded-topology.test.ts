@@ -42,7 +42,7 @@ beforeEach(async () => {
   client = await test.connect();
 });
 
-/** The strings and numbers of a reply. */
+/** Sends a command, and returns the strings and numbers of its reply, separated by spaces. */
 async function ask(command: string): Promise<string> {
   const lines = (await client.ask(...command.split(" "))).trimEnd().split("\r\n");
   return lines.filter((line) => !/^[*$]\d/.test(line)).join(" ");
@@ -74,7 +74,7 @@ describe("In a sharded cluster", () => {
     expect(await ask(`CLUSTER REPLICAS ${B3}`)).toMatch(/not a master/);
   });
 
-  it("a library that probes for a cluster gets the topology", async () => {
+  it("even a client library that probes for Redis Cluster, such as rueidis, gets the cluster topology", async () => {
     await ask("CLIENT SETINFO LIB-NAME rueidis");
     expect(await ask("CLUSTER SHARDS")).toContain(B2);
   });
@@ -99,7 +99,7 @@ describe("In a sharded cluster", () => {
     expect(await ask("HELLO")).toContain("mode cluster");
   });
 
-  it("CLUSTER MIGRATESLOTS requests that the slots move to this node's shard", async () => {
+  it("CLUSTER MIGRATESLOTS merges adjacent ranges, and requests that the slots move to the shard of the named node", async () => {
     expect(await ask(`CLUSTER MIGRATESLOTS slotsrange 50 60 0 5 6 9 node ${B3}`)).toBe("+OK");
     const slots = [
       [0, 9],

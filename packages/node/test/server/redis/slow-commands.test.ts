@@ -1,4 +1,4 @@
-/** A slow command, here one that waits for a password hash, does not count as a blocked client. */
+/** Tests that a client with a slow command, such as an AUTH that waits for a password hash, is not treated as a blocked client. */
 import { describe, expect, it, vi } from "vitest";
 import type { NodeConfig } from "../../../src/config/node-config.ts";
 import { networkListener } from "./support/network-listener.ts";
@@ -7,7 +7,7 @@ import { until } from "./support/until.ts";
 
 const REPLIES = "+OK\r\n:1\r\n";
 
-/** A remote client whose password check lasts until `release`. */
+/** Connects a remote client that sends AUTH and then INCR. Its password check does not finish until the test calls `release`. */
 async function loggingIn(config: Partial<NodeConfig> = {}, password = "secret") {
   const test = await startTestServer({ config: { requirepass: "secret", ...config } });
   const release = test.access.hashing.hold();
@@ -80,7 +80,7 @@ it.each([
   ["on", "$3\r\njob\r\n"],
   ["off", ""],
 ])(
-  "a blocked client that half-closes while its user is switched %s receives %j",
+  'a blocked client that half-closes before its user is set to "%s" receives %j',
   async (rule, expected) => {
     const test = await startTestServer();
     const [administrator, worker] = [await test.connect(), await test.connect()];

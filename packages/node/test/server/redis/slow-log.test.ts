@@ -5,7 +5,7 @@ import { until } from "./support/until.ts";
 
 const EVERYTHING = { slowLogMicroseconds: 0 };
 
-/** The arguments of each entry, newest first. */
+/** Returns the arguments of each SLOWLOG entry as one string, newest entry first. */
 async function logged(client: { ask(...words: string[]): Promise<string> }): Promise<string[]> {
   const reply = await client.ask("SLOWLOG", "GET", "-1");
   const entries = reply.split(/(?=\*6\r\n:)/).slice(1);
@@ -70,7 +70,7 @@ describe("SLOWLOG", () => {
     expect((await logged(client)).join("; ")).not.toContain("canary");
   });
 
-  it("records the arguments of a read with a large reply, not those of a client that is notified meanwhile", async () => {
+  it("records a large read's own arguments, not those of another client that gets an invalidation and resumes while the read runs", async () => {
     const config = { ...EVERYTHING, trackingKeysMax: 1 };
     const test = await startTestServer({ config, limits: { outputChunkBytes: 64 } });
     const [client, reported] = [await test.connect(), await test.connect()];
@@ -149,8 +149,8 @@ describe("SLOWLOG", () => {
   });
 });
 
-describe("the execution time of commands", () => {
-  it("is in INFO commandstats for writes too, and in LATENCY HISTOGRAM", async () => {
+describe("latency statistics", () => {
+  it("include the execution time of writes, both in INFO commandstats and in LATENCY HISTOGRAM", async () => {
     const test = await startTestServer({ config: EVERYTHING });
     const client = await test.connect();
     client.write(request("SET", "k", "v").repeat(5));
@@ -164,7 +164,7 @@ describe("the execution time of commands", () => {
     expect(histogram).toMatch(/:5\r\n$/);
   });
 
-  it("is recorded as a latency event if it reaches latency-monitor-threshold", async () => {
+  it("record a delay that reaches latency-monitor-threshold, and show it in LATENCY LATEST, HISTORY, GRAPH and DOCTOR", async () => {
     const test = await startTestServer({ config: { latencyThresholdMs: 5000 } });
     const client = await test.connect();
     test.server.watch.delayed("log-sync", 4999);

@@ -9,7 +9,7 @@ import { until } from "./support/until.ts";
 const MEBIBYTE = 1024 * 1024;
 const VALUE = "v".repeat(MEBIBYTE);
 const REPLY = `$${MEBIBYTE}\r\n${VALUE}\r\n`;
-/** The number of values. Their total size is far more than the kernel buffers. */
+/** How many times the tests read the 1 MiB value. The replies add up to far more than the kernel can buffer. */
 const COUNT = 64;
 const GETS = request("GET", "k").repeat(COUNT);
 const ONE_LARGE = request("MGET", ...Array.from({ length: COUNT }, () => "k"));
@@ -43,7 +43,7 @@ describe.each(["TCP", "TLS"])("over %s", (way) => {
     return { test, client, served, pass };
   }
 
-  it("the replies to a pipeline may exceed client-output-buffer-limit in total", async () => {
+  it("the replies to a pipeline may add up to more than client-output-buffer-limit if the client goes on to read them", async () => {
     const { test, client } = await stalledClient(GETS + request("PING"), TIGHT);
     client.socket.resume();
     for (let count = 0; count < COUNT; count++) {
@@ -59,7 +59,7 @@ describe.each(["TCP", "TLS"])("over %s", (way) => {
     expect(test.warnings).toEqual(CLOSED);
   });
 
-  it("a client that sends more than unreadInputBytesMax before it reads any reply is not throttled", async () => {
+  it("the server keeps running the commands of a client that sends more than unreadInputBytesMax before it reads any reply", async () => {
     const { test, client } = await stalledClient(GETS);
     client.write(request("EXISTS", VALUE).repeat(3));
     await until(() => test.server.counters.commandsProcessed > COUNT);
@@ -72,7 +72,7 @@ describe.each(["TCP", "TLS"])("over %s", (way) => {
     expect(await (await test.connect()).ask("GET", "done")).toBe("$1\r\n1\r\n");
   });
 
-  it("a client that reads one large reply slowly is not idle until it stops reading", async () => {
+  it("a client that slowly reads one large reply does not reach the idle timeout until it stops reading", async () => {
     const ping = request("PING");
     const { client, served, pass } = await stalledClient(ONE_LARGE + ping, {
       idleTimeoutSeconds: 10,

@@ -12,9 +12,9 @@ import { until } from "./support/until.ts";
 const CUT_OFF = "CLUSTERDOWN this node has had no contact with a majority";
 const NOAUTH = "-NOAUTH Authentication required.\r\n";
 
-describe.each([LOADING, CUT_OFF])("%s", (refusal) => {
+describe.each([LOADING, CUT_OFF])('a node that refuses requests with "%s"', (refusal) => {
   it.each(["PUBLISH c m", "SPUBLISH c m", "PUBSUB CHANNELS", "PUBSUB SHARDNUMSUB c"])(
-    "refuses %s",
+    "also refuses %s",
     async (words) => {
       const test = await startTestServer();
       const client = await test.connect();
@@ -47,7 +47,7 @@ describe.each([LOADING, CUT_OFF])("%s", (refusal) => {
     expect(test.server.pubsub.counters).toMatchObject({ withheld: 1, delivered: 1 });
   });
 
-  it("sends BCAST tracking clients a full cache flush instead of key names", async () => {
+  it("tells clients with CLIENT TRACKING BCAST to flush their whole cache, instead of revealing key names", async () => {
     const test = await startTestServer();
     const [client, writer] = [await test.connect(), await test.connect()];
     await client.ask("HELLO", "3");
@@ -82,8 +82,8 @@ it.each([
   const client = await test.connect({ allowHalfOpen: true });
   test.access.state.refusal = LOADING;
   client.send("PUBLISH c m", "PING");
-  // The client half-closes, as `nc` does at the end of piped input. Once the server has replied to a later client, it has seen the
-  // half-close.
+  // The client half-closes, as `nc` does at the end of piped input. The round trips of a second client then ensure that the server
+  // has seen the half-close.
   await new Promise<void>((resolve) => client.socket.end(resolve));
   const later = await test.connect();
   for (let time = 0; time < 2; time++) await later.ask("TIME");
@@ -119,7 +119,7 @@ it("requirepass applies before the node has loaded the cluster's users", async (
   }
 });
 
-it("remote clients get LOADING, not the protected mode advice, until the users are loaded", async () => {
+it("remote clients get LOADING until the users are loaded, and only then the DENIED error of protected mode", async () => {
   const test = await startTestServer();
   const fromNetwork = await networkListener(test);
   test.access.state.refusal = LOADING;

@@ -56,7 +56,7 @@ describe("TLS handshakes in progress", () => {
     expect(parts.count).toBe(0);
   });
 
-  it("use the configured timeout instead of the two-minute default of Node.js", async () => {
+  it("get a Node.js socket timeout no shorter than the maximum of tls-handshake-timeout-ms, so that only the configured timeout applies", async () => {
     const setTimeout = vi.spyOn(TLSSocket.prototype, "setTimeout");
     const { parts } = handshakes({ clientsMax: 1, clientsPerAddressMax: 1 });
     const socket = silent();

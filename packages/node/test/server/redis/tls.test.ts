@@ -52,7 +52,7 @@ async function outcome(test: TestServer, options: ConnectionOptions): Promise<st
 }
 
 describe("RESP over TLS", () => {
-  it("serves commands, pipelines, binary and large values (F74)", async () => {
+  it("serves commands, pipelines and large binary values (F74)", async () => {
     const test = await start();
     const client = await test.connectTls(alice);
     const value = Buffer.alloc(1024 * 1024, 7).toString("latin1");
@@ -138,7 +138,7 @@ describe("RESP over TLS", () => {
 });
 
 describe("client certificates", () => {
-  it("are required on the real listener as soon as a CA is configured (F82)", async () => {
+  it("are required by default if a CA is configured (F82)", async () => {
     const test = await start();
     expect(await outcome(test, fixture.anonymous)).toMatch(/CERTIFICATE_REQUIRED/);
     await until(() => failures(test)["missing"] === 1);
@@ -176,7 +176,7 @@ describe("client certificates", () => {
     expect(failures(test)).toEqual({ untrusted: 2 });
   });
 
-  it("are refused when they have expired, with the reason", async () => {
+  it('are refused when they have expired, and the failure is counted as "expired"', async () => {
     const expired = await fixture.client({
       name: "alice",
       days: 1,
@@ -218,8 +218,8 @@ describe("client certificates", () => {
   });
 });
 
-describe("certificates that change while clients are connected", () => {
-  it("are presented to new connections, and open connections continue (F76, F84, S33)", async () => {
+describe("when certificates change while clients are connected", () => {
+  it("the node presents its renewed certificate to new connections, and open connections continue (F76, F84, S33)", async () => {
     const test = await start();
     const open = await test.connectTls(alice);
     credentials.server = await fixture.renewed();
@@ -232,7 +232,7 @@ describe("certificates that change while clients are connected", () => {
     expect(await open.ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("lose their connections if they are revoked, and other connections stay open (S35)", async () => {
+  it("a client whose certificate is revoked loses its connection, and other connections stay open (S35)", async () => {
     const test = await start();
     const revoked = await test.connectTls(alice);
     const other = await test.connectTls(bob);
@@ -252,7 +252,7 @@ describe("certificates that change while clients are connected", () => {
     });
   });
 
-  it("from a CA that is no longer trusted lose their connections", async () => {
+  it("a client whose CA is no longer trusted loses its connection", async () => {
     const test = await start();
     const client = await test.connectTls(alice);
     await client.ask("PING");
@@ -262,7 +262,7 @@ describe("certificates that change while clients are connected", () => {
     expect(await (await test.connectTls(untrustedClient)).ask("PING")).toBe("+PONG\r\n");
   });
 
-  it("that expire lose their connections only with tls-close-expired yes", async () => {
+  it("a client whose certificate expires loses its connection only with `tls-close-expired yes`", async () => {
     const short = await fixture.client({ name: "alice", days: 1 });
     const test = await start({ config: { tlsCloseExpired: false } });
     const client = await test.connectTls(short);
@@ -324,13 +324,14 @@ describe("TLS sessions", () => {
   it.each(versions)("do not let a revoked certificate reconnect (S35) %o", async (v) => {
     const test = await start();
     const ticket = await session(test, { ...alice, ...v });
-    // Without a change notification the session can still be resumed, but its certificate is verified again.
+    // The test revokes the certificate without notifying the server. The session can therefore still be resumed, but the server
+    // verifies its certificate again.
     credentials.revoked.add(fingerprintOf(alice));
     const text = await outcome(test, { ...alice, ...v, session: ticket });
     expect(text).toMatch(/^-ERR TLS client certificate refused: it is revoked/);
   });
 
-  it.each(versions)("are not kept with tls-session-caching no %o", async (v) => {
+  it.each(versions)("are not resumed with `tls-session-caching no` %o", async (v) => {
     const test = await start({ config: { tlsSessionCaching: false } });
     const first = await test.connectTls({ ...alice, ...v });
     await first.ask("PING");
@@ -341,7 +342,7 @@ describe("TLS sessions", () => {
   });
 });
 
-describe("mismatched protocols and unfinished handshakes", () => {
+describe("a server that gets the wrong protocol or an unfinished handshake", () => {
   it("closes and logs a plaintext client on the TLS port (S38)", async () => {
     const test = await start();
     const client = await RawClient.connect(test.tlsPort);
@@ -383,14 +384,14 @@ describe("mismatched protocols and unfinished handshakes", () => {
     expect(test.warnings).toEqual([]);
   });
 
-  it("refuses clients before their handshake at maxclients", async () => {
+  it("closes a new TLS connection before its handshake once maxclients is reached", async () => {
     const test = await start({ config: { maxClients: 1, maxClientsReserved: 0 } });
     await (await test.connectTls(alice)).ask("PING");
     expect(await outcome(test, bob)).toMatch(/ECONNRESET|EPIPE/);
     expect(test.server.counters.rejectedConnections).toBe(1);
   });
 
-  it("lets an administrator complete a handshake at maxclients", async () => {
+  it("still lets an administrator complete a handshake in a reserved slot once maxclients is reached", async () => {
     const test = await start({ config: { maxClients: 1, maxClientsReserved: 1 } });
     await (await test.connectTls(alice)).ask("PING");
     const admin = await test.connectTls(alice);

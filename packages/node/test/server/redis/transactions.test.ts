@@ -21,7 +21,7 @@ describe("a transaction", () => {
     expect(await client.expectBytes(all)).toBe(all);
   });
 
-  it("runs without a log entry if it only reads, also with inline commands", async () => {
+  it("runs without a Raft log entry if it only reads, even if it is sent as inline commands", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.write("MULTI\r\nget a\r\nPING\r\nEXEC\r\n");
@@ -47,7 +47,7 @@ describe("a transaction", () => {
     expect(await client.expectBytes(done)).toBe(done);
   });
 
-  it("is aborted by the client's own write after WATCH, but not by one before it in the same pipeline", async () => {
+  it("is aborted by the client's own write after WATCH, but not by a write that precedes WATCH in the same pipeline", async () => {
     const { replica, connect } = await prepared();
     const client = await connect();
     client.send("SET a 1", "WATCH a", "MULTI", "INCR a", "EXEC");
@@ -110,7 +110,7 @@ describe("a transaction", () => {
     expect(await client.expectBytes(refused)).toBe(refused);
   });
 
-  it("refuses commands with deferred replies, and enforces its size and WATCH limits", async () => {
+  it("refuses AUTH, CONFIG SET and ACL SETUSER, which reply asynchronously, and enforces its limits on size and watched keys", async () => {
     const { connect } = await prepared({ transactionBytesMax: 100, watchedKeysMax: 2 });
     const client = await connect();
     await client.ask("MULTI");
@@ -134,7 +134,7 @@ describe("a transaction", () => {
     expect(await client.ask("WATCH", "x".repeat(100))).toMatch("-ERR a transaction can have 100");
   });
 
-  it("is shown in CLIENT LIST and the command statistics, with each command's own errors", async () => {
+  it("is shown in CLIENT LIST, and each of its commands is counted in INFO commandstats with its own failures", async () => {
     const { replica, connect } = await prepared();
     replica.autoCommit = true;
     const [client, other] = [await connect(), await connect()];
@@ -152,7 +152,7 @@ describe("a transaction", () => {
     expect(counts).toMatch(/cmdstat_multi:calls=1,.*failed_calls=0/);
   });
 
-  it("is counted in the statistics if it is aborted, as are misplaced transaction commands", async () => {
+  it("is counted in INFO commandstats even if it is aborted, as are a misplaced EXEC, DISCARD, MULTI and WATCH", async () => {
     const { replica, connect } = await prepared();
     replica.autoCommit = true;
     const [client, other] = [await connect(), await connect()];

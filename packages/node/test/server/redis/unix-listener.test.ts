@@ -69,7 +69,7 @@ describe("a Unix socket", () => {
       expect(accepted[0].remoteAddress).toBeUndefined();
       listener.stop();
       expect(existsSync(path)).toBe(false);
-      // Existing connections stay open.
+      // Stopping the listener does not close existing connections.
       expect(accepted[0].destroyed).toBe(false);
     }
   });
@@ -79,7 +79,7 @@ describe("a Unix socket", () => {
     try {
       const { listener } = makeListener({ permissions: 0o600 });
       const starting = listener.start();
-      // The file is private from the moment it exists.
+      // The socket file must be private from the moment it exists, or another user could connect before its permissions are set.
       await until(() => existsSync(path));
       expect(statSync(path).mode & 0o077).toBe(0);
       await starting;

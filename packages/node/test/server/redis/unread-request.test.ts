@@ -29,7 +29,7 @@ describe("A large request that has only partly arrived (S20, S23)", () => {
     expect(evaluate(["client", "KILL"], 4)).toBe("NOPERM client|kill");
   });
 
-  it("is refused for an unknown command before its arity is checked, like a complete request", () => {
+  it("gets the same error as a complete request for an unknown command, an unknown subcommand or the wrong arity", () => {
     expect(evaluate(["nonsense"], 2)).toBe("ERR unknown command 'nonsense'");
     expect(evaluate([], 1)).toBe("ERR unknown command ''");
     expect(evaluate(["set"], 2)).toBe("ERR wrong number of arguments for 'set' command");

@@ -108,7 +108,7 @@ describe("INFO", () => {
     expect(info.get("tls_peers_last_reload_error")).toBe("node.crt is cut off.");
   });
 
-  it("reports the configured Redis version, as HELLO does", async () => {
+  it("reports the Redis version that the node is configured to announce, as HELLO does, while scripts still see 8.8.0", async () => {
     const test = await startTestServer({ config: { announcedRedisVersion: "7.4.0" } });
     expect((await infoOf(test, "server")).get("redis_version")).toBe("7.4.0");
     const client = await test.connect();
@@ -185,7 +185,7 @@ describe("INFO", () => {
     ]);
   });
 
-  it("counts rejected commands separately", async () => {
+  it("counts commands that are refused before they run in rejected_calls, and not in calls", async () => {
     const test = await startTestServer({ config: { requirepass: "secret" } });
     const client = await test.connect();
     await client.ask("GET", "a");
@@ -202,7 +202,7 @@ describe("INFO", () => {
     expect(await client.ask("INFO", "errorstats")).toContain("errorstat_CLUSTERDOWN:count=1");
   });
 
-  it("with a Sentinel port, shows the leader as master with its connected followers", async () => {
+  it("shows the leader as a master with its connected followers if a Sentinel port is configured", async () => {
     const test = await startTestServer();
     test.change({ sentinelPort: 26_379 });
     test.replica.extraMembers = [OTHER, { ...OTHER, id: "x", name: "node-c", connected: false }];
@@ -214,7 +214,7 @@ describe("INFO", () => {
     expect(info.get("master_replid")).toBe("ffffffff00004000800000000000000100000000");
   });
 
-  it("with a Sentinel port, shows a follower as a replica, also without a leader", async () => {
+  it("shows a follower as a replica if a Sentinel port is configured, even while there is no leader", async () => {
     const test = await startTestServer();
     test.change({ sentinelPort: 26_379 });
     test.replica.roleNow = "follower";
@@ -284,7 +284,7 @@ describe("CLUSTER", () => {
     expect(await client.ask("CLUSTER", "SLOTS")).toBe("*0\r\n");
   });
 
-  it("NODES, SLOTS and SHARDS write IPv6 without brackets, and SLOTS has a map under RESP3", async () => {
+  it("NODES, SLOTS and SHARDS write IPv6 addresses without brackets, and SLOTS gives a node's metadata as a map in RESP3", async () => {
     const test = await startTestServer();
     test.replica.extraMembers = [{ ...OTHER, clientAddress: "[::1]:6479" }];
     const client = await test.connect();
@@ -310,7 +310,10 @@ describe("CLUSTER", () => {
   });
 });
 
-/** Starts a server whose other member has this health, with a ping sent at 1000 ms and a pong received at 900 ms. */
+/**
+ * Returns a fake liveness view in which the other member has this health, with a ping sent at 1000 ms and a pong received at 900
+ * ms.
+ */
 function livenessOf(health: MemberHealth): LivenessView {
   const member = { health, pingSentMs: 1000, pongReceivedMs: 900, responseMs: 1, phi: 0 };
   return { address: "127.0.0.1:7946", of: (id) => (id === OTHER.id ? member : UNWATCHED) };

@@ -22,8 +22,8 @@ const STRING_TYPE = Buffer.of(0);
 const SCRIPT = `EVAL redis.call('SETRANGE',KEYS[1],${STEP_BYTES},'x') 1 #`;
 
 /**
- * Builds a string of about STEP_BYTES at LZF's best compression: one letter, and then back-references that each repeat it 264
- * times.
+ * Builds an LZF-compressed RDB string that expands to about STEP_BYTES. For the best compression, it has one letter and then
+ * back-references that each repeat the letter 264 times.
  */
 function packedString(): Buffer {
   const runs = Math.floor(STEP_BYTES / 264);
@@ -34,7 +34,7 @@ function packedString(): Buffer {
   return Buffer.concat([Buffer.from(`c3${lengths.join("")}`, "hex"), packed]);
 }
 
-/** Builds a set with too many members for a packed encoding. Each member takes three bytes. */
+/** Builds an RDB set with too many members for a compact encoding. Each member takes only three bytes in the payload. */
 function setOfNumbers(): Buffer {
   const members = Array.from({ length: 0x700 }, (_, at) =>
     Buffer.of(0xc1, at & 0xff, 64 + (at >> 8)),
@@ -42,7 +42,7 @@ function setOfNumbers(): Buffer {
   return Buffer.concat([Buffer.of(2, 0x47, 0), ...members]);
 }
 
-/** RESTORE requests for this type and value, each to its own key. */
+/** Builds RESTORE requests that each write `value`, a type byte and its RDB data, to a different key. */
 function restores(value: Buffer): Buffer {
   const payload = Buffer.concat([value, payloadFooter(value)]).toString("latin1");
   // The request is first built with a placeholder of the same length, because the payload is binary.
@@ -99,7 +99,7 @@ describe("A pipeline of writes that allocate far more memory than their own leng
     async (line, source) => {
       const { replica, client } = await prepared(LIMIT_BYTES);
       replica.autoCommit = false;
-      // Applies all writes in flight at once.
+      // Every millisecond, the test applies all writes in flight at once.
       const commits = setInterval(() => replica.commit(), 1);
       onTestFinished(() => clearInterval(commits));
       client.send(source, ...many(line));
@@ -128,18 +128,21 @@ describe("A pipeline of writes that allocate far more memory than their own leng
   it.each([
     ["without subscribers", "another"],
     ["with a subscriber", "channel"],
-  ])("stops near maxmemory with scripts that name a channel %s", async (_, subscribed) => {
-    const { test, replica, client } = await prepared(LIMIT_BYTES);
-    await (await test.connect()).ask("SUBSCRIBE", subscribed);
-    replica.autoCommit = false;
-    const commits = setInterval(() => replica.commit(), 1);
-    onTestFinished(() => clearInterval(commits));
-    client.send(...many(`${SCRIPT} channel`));
-    const replies: string[] = [];
-    while (replies.length < WRITES) replies.push(await client.reply());
-    expect(replies.at(-1)?.split(" script: ")[0]).toBe(`-${OOM}`);
-    expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
-  });
+  ])(
+    "stops near maxmemory if it consists of scripts whose arguments name a channel %s",
+    async (_, subscribed) => {
+      const { test, replica, client } = await prepared(LIMIT_BYTES);
+      await (await test.connect()).ask("SUBSCRIBE", subscribed);
+      replica.autoCommit = false;
+      const commits = setInterval(() => replica.commit(), 1);
+      onTestFinished(() => clearInterval(commits));
+      client.send(...many(`${SCRIPT} channel`));
+      const replies: string[] = [];
+      while (replies.length < WRITES) replies.push(await client.reply());
+      expect(replies.at(-1)?.split(" script: ")[0]).toBe(`-${OOM}`);
+      expect(replica.keyspace.dataBytes).toBeLessThan(LIMIT_BYTES + 2 * IN_FLIGHT_BYTES);
+    },
+  );
 
   it.each([
     ["a string that unpacks to 88 times its length", Buffer.concat([STRING_TYPE, packedString()])],
@@ -194,13 +197,16 @@ describe("A pipeline of writes that allocate far more memory than their own leng
     ["into an existing filter", LIMIT_BYTES, "BF.INSERT filter ITEMS #"],
     ["that store nothing", LIMIT_BYTES, "SORT from"],
     ["that are invalid", LIMIT_BYTES, "SETRANGE # far x"],
-  ])("is submitted all at once for writes %s", async (_, maxMemoryBytes, line) => {
-    const { replica, client } = await prepared(maxMemoryBytes);
-    await client.ask(...STRING.split(" "));
-    await client.ask("BF.ADD", "filter", "first");
-    replica.autoCommit = false;
-    client.send(...many(line));
-    await until(() => replica.pending.length >= WRITES);
-    expect(replica.pending).toHaveLength(WRITES);
-  });
+  ])(
+    "is still submitted all at once if the writes need no throttling; case: writes %s",
+    async (_, maxMemoryBytes, line) => {
+      const { replica, client } = await prepared(maxMemoryBytes);
+      await client.ask(...STRING.split(" "));
+      await client.ask("BF.ADD", "filter", "first");
+      replica.autoCommit = false;
+      client.send(...many(line));
+      await until(() => replica.pending.length >= WRITES);
+      expect(replica.pending).toHaveLength(WRITES);
+    },
+  );
 });

@@ -102,19 +102,22 @@ async function changeAtOnce(sockets: Sockets, mode: string, lines: string[]): Pr
 }
 
 describe.each([Infinity, 0])("with a time slice of %d ms for writing to sockets", (sliceMs) => {
-  describe.each(["ON", "ON BCAST"])("all tracking clients (%s) get their invalidation", (mode) => {
-    it.each([
-      ["a read", ["SET @ #", "GET @"]],
-      ["a transaction of reads", ["SET @ #", "MULTI", "GET @", "EXEC"]],
-      ["a blocking read", ["XADD @ 1 f #", "XREAD BLOCK 0 STREAMS @ 0"]],
-    ])("before any of them gets the reply to %s", async (_what, lines) => {
-      const sockets = await start(sliceMs);
-      await changeAtOnce(sockets, mode, lines);
-      expect(KEYS.map((key, at) => sockets.invalidationsBefore(key, `${700 + at}`))).toEqual([
-        3, 3, 3,
-      ]);
-    });
-  });
+  describe.each(["ON", "ON BCAST"])(
+    "all clients with CLIENT TRACKING %s get their invalidation",
+    (mode) => {
+      it.each([
+        ["a read", ["SET @ #", "GET @"]],
+        ["a transaction of reads", ["SET @ #", "MULTI", "GET @", "EXEC"]],
+        ["a blocking read", ["XADD @ 1 f #", "XREAD BLOCK 0 STREAMS @ 0"]],
+      ])("before any of them gets the reply to %s", async (_what, lines) => {
+        const sockets = await start(sliceMs);
+        await changeAtOnce(sockets, mode, lines);
+        expect(KEYS.map((key, at) => sockets.invalidationsBefore(key, `${700 + at}`))).toEqual([
+          3, 3, 3,
+        ]);
+      });
+    },
+  );
 
   it.each([
     ["ON", ["INCRBY @ #"]],
@@ -122,7 +125,7 @@ describe.each([Infinity, 0])("with a time slice of %d ms for writing to sockets"
     ["ON BCAST", ["MULTI", "SET @ #", "GET @", "EXEC"]],
     ["ON BCAST", [`EVAL "return redis.call('incrby', KEYS[1], #)" 1 @`]],
   ])(
-    "other tracking clients (%s) get the invalidation before the reply to %j is sent, and the writer gets it afterwards",
+    "other clients with CLIENT TRACKING %s get the invalidation before the reply to %j is sent, and the writer gets it afterwards",
     async (mode, lines) => {
       const sockets = await start(sliceMs);
       await changeAtOnce(sockets, mode, lines);
@@ -134,7 +137,7 @@ describe.each([Infinity, 0])("with a time slice of %d ms for writing to sockets"
 });
 
 it.each([Infinity, 0])(
-  "many BCAST clients that write and read at once get few invalidation messages, each before the new value is revealed (time slice of %d ms)",
+  "when many BCAST clients write and read at once, the number of invalidation messages stays bounded, and every client is notified before a new value is revealed (time slice of %d ms)",
   async (sliceMs) => {
     const count = 60;
     const sockets = await start(sliceMs);
@@ -186,7 +189,7 @@ it("a socket that becomes writable again gets no reply while other clients' inva
   expect(sockets.invalidationsBefore("a", "700")).toBe(10);
 });
 
-it("the pending replies of a client that does not read are kept in a few chunks", async () => {
+it("many small replies to a client with a full socket buffer are merged into one socket write", async () => {
   const sockets = await start(Infinity);
   const slow = await sockets.join("CLIENT TRACKING ON");
   await clog(slow);
@@ -197,7 +200,7 @@ it("the pending replies of a client that does not read are kept in a few chunks"
   expect(sockets.writes).toEqual(["+PONG\r\n".repeat(LINE_PLACES_MAX + 1)]);
 });
 
-it("a client that waits for other nodes' PUBLISH counts gets an invalidation at once, and another after its later read", async () => {
+it("a client whose PUBLISH waits for other nodes gets an invalidation at once, and gets it again after the delayed reply to its pipelined read", async () => {
   const [here, there] = testTransports(2);
   const sockets = new Sockets(await startTestServer({ messages: here }));
   await startTestServer({ messages: there });

@@ -12,7 +12,7 @@ function invalidationsOf(prefixes: Prefixes): Map<ClientView, Invalidation> {
   return reported;
 }
 
-it("sends each client that still tracks a prefix one invalidation with exactly the keys that have that prefix", async () => {
+it("each client that still tracks a prefix gets one invalidation with exactly the changed keys that have that prefix", async () => {
   const tenant = fc.record({ prefix: text, stays: fc.boolean() });
   await fc.assert(
     fc.property(fc.array(tenant), fc.uniqueArray(text), (tenants, keys) => {
@@ -34,7 +34,7 @@ it("sends each client that still tracks a prefix one invalidation with exactly t
   );
 });
 
-it("with NOLOOP, all clients that wrote nothing share one invalidation message", () => {
+it("NOLOOP clients that wrote none of the changed keys share one invalidation message", () => {
   const prefixes = new Prefixes();
   const [writer, one, other] = [newClient(), newClient(), newClient()];
   for (const client of [writer, one, other]) prefixes.add(client, "");

@@ -41,7 +41,7 @@ it("a client gets the invalidation before it reads the new value", async () => {
   const reader = await tracker(test);
   await reader.ask("GET", "k");
   test.replica.autoCommit = false;
-  // One round applies both writes, and the read follows them.
+  // Both writes are applied in one batch, and the read runs after them.
   writer.send("SET k 1");
   await expect.poll(() => test.replica.pending.length).toBe(1);
   reader.send("SET x 1", "GET k");
@@ -64,7 +64,7 @@ it("a client gets the reply to its own write before the invalidation, and no inv
 });
 
 describe.each([[[]], [["BCAST"]]])(
-  "a key that has expired but has not been removed yet, with the tracking options %j",
+  "with the tracking options %j, a key that has expired but has not been removed yet",
   (mode) => {
     const NIL = "$-1\r\n";
 
@@ -89,7 +89,7 @@ describe.each([[[]], [["BCAST"]]])(
       [["EXISTS", "k"], ":0\r\n"],
       [["SET", "k", "2", "XX"], NIL],
       [["EVAL", "return redis.call('GET', 'k')", "0"], NIL],
-    ])("is invalidated when the read %j finds that it has expired", async (words, reply) => {
+    ])("is invalidated when the command %j finds that it has expired", async (words, reply) => {
       const { test, other, cacher } = await caching(["SET k 1 PX 100"], "GET k");
       test.replica.nowMs += 101;
       expect(await other.ask(...words)).toBe(reply);
@@ -126,7 +126,7 @@ describe.each([[[]], [["BCAST"]]])(
       }
     });
 
-    it("is invalidated repeatedly if too many other keys have expired without being removed", async () => {
+    it("is invalidated more than once if the server must remember more than OVERDUE_KEYS_MAX such keys", async () => {
       const { test, other, cacher } = await caching(["SET k 1 PX 100"], "GET k");
       const fill = `for i = 1, ${OVERDUE_KEYS_MAX} do redis.call('SET', i, 1, 'PX', 100) end`;
       await cacher.ask("CLIENT", "TRACKING", "OFF");
@@ -148,7 +148,7 @@ describe.each([[[]], [["BCAST"]]])(
   },
 );
 
-it("BCAST prefixes also cover keys that the client never read, with one sorted invalidation per apply round", async () => {
+it("BCAST prefixes also cover keys that the client never read, with one sorted invalidation per batch of applied writes", async () => {
   const test = await startTestServer();
   const writer = await test.connect();
   const client = await tracker(test, "BCAST", "PREFIX", "user:", "PREFIX", "item:", "NOLOOP");
@@ -215,7 +215,7 @@ it("CLIENT CACHING applies to a whole transaction, or to one request even if it 
   expect(await client.ask("PING")).toBe("+PONG\r\n");
 });
 
-it("tracks the keys that a script reads, not those that it declares or writes", async () => {
+it("tracking covers the keys that a script reads, not those that it declares or writes", async () => {
   const test = await startTestServer();
   const writer = await test.connect();
   const client = await tracker(test);
@@ -271,7 +271,8 @@ it("a redirected invalidation is sent before the tracking client's next reply", 
     }
   }
   test.replica.autoCommit = false;
-  // The reader gets the round's first reply, and its later read sees the second write.
+  // The reader's reply is the first output of this batch of writes, and its later GET sees the writer's change. The invalidation
+  // must still be sent first.
   reader.send("SET x 1");
   await expect.poll(() => test.replica.pending.length).toBe(1);
   const writer = await test.connect();
@@ -285,7 +286,7 @@ it("a redirected invalidation is sent before the tracking client's next reply", 
   expect(order[0]).toBe(id);
 });
 
-it("invalidates the oldest keys beyond tracking-table-max-keys", async () => {
+it("the oldest tracked keys are invalidated once there are more than tracking-table-max-keys", async () => {
   const test = await startTestServer({ config: { trackingKeysMax: 2 } });
   const client = await tracker(test);
   client.send("GET a", "GET b", "GET c", "GET d", "PING");
