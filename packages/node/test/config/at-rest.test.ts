@@ -32,7 +32,7 @@ const VAULT = {
 };
 
 describe("the settings of encryption at rest", () => {
-  it("are off by default", () => {
+  it("leave encryption off by default", () => {
     expect(parse({}).config).toMatchObject({ atRestEncryption: false, atRestKeyFile: null });
   });
 
@@ -72,7 +72,7 @@ describe("the settings of encryption at rest", () => {
     expect(config.atRestVaultMount).toBe("team-a/transit");
   });
 
-  it("report missing Vault settings, and Vault settings without an address", () => {
+  it("report an error if Vault's address is set without the other Vault settings, or those settings without the address", () => {
     expect(problemsOf({ "at-rest-vault-address": "https://vault" })).toBe(
       "at-rest-vault-transit-key: is missing: at-rest-vault-address needs it\n" +
         "at-rest-vault-token-file: is missing: at-rest-vault-address needs it",

@@ -55,7 +55,7 @@ describe("seeds", () => {
     );
   });
 
-  it("are limited to 16, and seeds-dns-servers is limited to 8 IP addresses", () => {
+  it("are limited to 16, and the DNS servers that resolve them are limited to 8 IP addresses", () => {
     const list = (count: number): string =>
       Array.from({ length: count }, (_, i) => `10.0.0.${i}:1`).join(",");
     expect(configOf({ seeds: list(16) }).seeds).toHaveLength(16);
@@ -76,7 +76,7 @@ describe("the set of founding members of a cluster", () => {
   const foundersWith = (values: Readonly<Record<string, string>>) => foundersOf(configOf(values));
   const seeds = "ferrite.example.org:16379";
 
-  it("is the node and its peers", () => {
+  it("consists by default of the node and its configured peers", () => {
     expect(foundersWith({})).toEqual(["ferrite-0"]);
     expect(foundersWith({ peers: "b=h:2,a=h:1" })).toEqual(["a", "b", "ferrite-0"]);
     expect(foundersWith({ peers: "b=h:2", seeds })).toEqual(["b", "ferrite-0"]);

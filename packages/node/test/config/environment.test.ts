@@ -32,7 +32,7 @@ describe("an empty value", () => {
   });
 });
 
-describe("quotes and whitespace that env files and shells leave in a variable", () => {
+describe("an environment variable with stray quotes, whitespace or bytes from an env file or a shell", () => {
   it.each([
     ["FERRITE_DIR", '"/srv/data"', { dataDir: "/srv/data" }],
     ["FERRITE_DIR", "'/srv/data'\r", { dataDir: "/srv/data" }],
@@ -42,12 +42,12 @@ describe("quotes and whitespace that env files and shells leave in a variable", 
     ["FERRITE_AUTH_TOKEN", "token\n", { authToken: "token" }],
     ["FERRITE_CLUSTER_TOKEN", '"token"\n', { clusterToken: '"token"' }],
     ["FERRITE_SLAVE_SERVE_STALE_DATA", "no", { replicaServeStaleData: false }],
-  ])("are handled in %s=%j", (variable, text, config) => {
+  ])("is parsed as intended: %s=%j", (variable, text, config) => {
     expect(configOf({ environment: { [variable]: text } })).toMatchObject(config);
   });
 
   it.each(["requirepass", "auth-token"])(
-    "quotes around a secret are refused, and never become part of it: %s",
+    "is refused, without revealing the secret, if quotes surround the value of %s",
     (name) => {
       const variable = `FERRITE_${name.toUpperCase().replace("-", "_")}`;
       const refusal = refusalOf({ environment: { [variable]: '"hush"' } });
@@ -56,13 +56,13 @@ describe("quotes and whitespace that env files and shells leave in a variable", 
     },
   );
 
-  it("quotes around a secret that other nodes share are kept, with a warning", () => {
+  it("keeps the quotes, with a warning, if it holds the cluster token, which other nodes must match", () => {
     const warnings = warningsOf({ environment: { FERRITE_CLUSTER_TOKEN: "'hush'" } });
     expect(warnings).toMatch(/^FERRITE_CLUSTER_TOKEN .*quotes/);
     expect(warnings).not.toContain("hush");
   });
 
-  it("invalid UTF-8 is refused", () => {
+  it("is refused if it is not valid UTF-8", () => {
     expect(refusalOf({ environment: { FERRITE_REQUIREPASS: "sch\ufffdn" } })).toBe(
       "FERRITE_REQUIREPASS: requirepass: the variable is not UTF-8",
     );
@@ -71,7 +71,7 @@ describe("quotes and whitespace that env files and shells leave in a variable", 
 
 describe("an environment variable whose name resembles a Ferrite setting", () => {
   it.each(["ferrite_requirepass", "\ufeffFERRITE_REQUIREPASS", "FERRITE-REQUIREPASS"])(
-    "%j prevents startup, because the user meant to set a password",
+    "prevents startup if it is spelled %j, because the intended password would otherwise be ignored",
     (variable) => {
       expect(refusalOf({ environment: { [variable]: "x" } })).toBe(
         "FERRITE_REQUIREPASS: is spelled differently in the environment, so it would be ignored",
@@ -79,7 +79,7 @@ describe("an environment variable whose name resembles a Ferrite setting", () =>
     },
   );
 
-  it("is ignored if only its lowercase prefix matches", () => {
+  it("is ignored if it begins with a lowercase ferrite_ but names no setting", () => {
     expect(configOf({ environment: { ferrite_home: "/opt" } })).toEqual(configOf({}));
   });
 

@@ -20,7 +20,7 @@ describe("node-address", () => {
     });
   });
 
-  it("is announced to clients with the plaintext port only if that port listens beyond loopback", () => {
+  it("is announced to clients with the plaintext port only if that port is bound to more than loopback", () => {
     expect(configOf("node-address db1").clientAnnounce).toBe("127.0.0.1:6379");
     expect(configOf(`node-address db1\nbind 0.0.0.0\n${TLS}`)).toMatchObject({
       clientAnnounce: "db1:6379",
@@ -42,7 +42,7 @@ describe("node-address", () => {
   });
 });
 
-it("a relative path is resolved against the configuration file's directory if the file exists nowhere else", () => {
+it("a relative path is resolved against the configuration file's directory if the named file exists there but not in the working directory", () => {
   const config = configOf(TLS, (path) => path.startsWith("/etc/") || path === "/srv/k.pem");
   expect(config).toMatchObject({ tlsCertFile: "/etc/ferrite/c.pem", tlsKeyFile: "/srv/k.pem" });
 });

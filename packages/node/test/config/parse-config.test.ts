@@ -42,7 +42,7 @@ const TLS = {
   "peer-tls-ca-cert-file": "certs/ca.pem",
 };
 
-describe("sources of settings", () => {
+describe("when settings are read from flags, the environment and a file,", () => {
   it("a flag overrides the environment, which overrides the file, which overrides the default", () => {
     const all = {
       flags: flags({ maxclients: "4" }),
@@ -97,7 +97,7 @@ describe("sources of settings", () => {
     expect(withFile.config.tlsCertFile).toBe("/c");
   });
 
-  it("ignores the variables that Kubernetes sets for a service named ferrite", () => {
+  it("the variables that Kubernetes sets for a service named ferrite are ignored", () => {
     const environment = {
       FERRITE_PORT: "tcp://10.0.0.1:6379",
       FERRITE_SERVICE_HOST: "10.0.0.1",
@@ -113,16 +113,16 @@ describe("sources of settings", () => {
     expect(parse({ file: file("port 1\nPORT 7000") }).config.port).toBe(7000);
   });
 
-  it("accepts redis.conf lines that match Ferrite's fixed behaviour", () => {
+  it("redis.conf lines that match Ferrite's fixed behaviour are accepted and change nothing", () => {
     const content = 'save ""\nappendonly yes\nappendfsync always\ndatabases 1\nDaemonize NO\n';
     expect(parse({ file: file(content) }).config).toEqual(parse({}).config);
   });
 });
 
-describe("errors name the setting's source and the fix", () => {
+describe("a configuration error", () => {
   it.each<[string, ConfigSources, string]>([
     [
-      "a word for a number",
+      "a word in place of a number",
       { flags: flags({ port: "abc" }) },
       `--port: port: argument couldn't be parsed into an integer (got "abc")`,
     ],
@@ -132,12 +132,12 @@ describe("errors name the setting's source and the fix", () => {
       `FERRITE_PORT: port: argument must be between 0 and 65535 inclusive (got "70000")`,
     ],
     [
-      "bytes with a wrong unit",
+      "a size with an unknown unit",
       { file: file("\n\nmaxmemory 1tb") },
       `ferrite.conf:3: maxmemory: argument must be a memory value (got "1tb")`,
     ],
     [
-      "neither yes nor no",
+      "a Boolean that is neither yes nor no",
       { file: file("replica-serve-stale-data maybe") },
       `ferrite.conf:1: replica-serve-stale-data: argument must be 'yes' or 'no' (got "maybe")`,
     ],
@@ -173,10 +173,14 @@ describe("errors name the setting's source and the fix", () => {
       `--set prt=1: unknown setting "prt" (did you mean "port"?)`,
     ],
     ["an unclosed quote", { file: file('requirepass "abc') }, `ferrite.conf:1: unbalanced quotes`],
-    ["no value", { file: file("port") }, `ferrite.conf:1: port: takes one value, got 0`],
+    [
+      "a directive without a value",
+      { file: file("port") },
+      `ferrite.conf:1: port: takes one value, got 0`,
+    ],
     ["too many values", { file: file("port 1 2") }, `ferrite.conf:1: port: takes one value, got 2`],
     [
-      "a fixed Redis setting",
+      "a Redis setting whose value is fixed in Ferrite",
       { file: file("cluster-enabled yes") },
       "ferrite.conf:1: cluster-enabled is always no: sharding is configured with shards, " +
         "shard-id and first-shard; CONFIG GET then shows yes",
@@ -187,7 +191,7 @@ describe("errors name the setting's source and the fix", () => {
       `--peers: peers: "h:1" is not name=host:port (got "h:1")`,
     ],
     [
-      "two peers of one name",
+      "two peers with the same name",
       { flags: flags({ peers: "a=h:1,a=h:2" }) },
       `--peers: peers: "a" is named twice (got "a=h:1,a=h:2")`,
     ],
@@ -201,7 +205,7 @@ describe("errors name the setting's source and the fix", () => {
       { flags: flags({ "peer-announce": "::1" }) },
       `--peer-announce: peer-announce: argument must be host:port (an IPv6 address in brackets: [::1]:7000) (got "::1")`,
     ],
-  ])("%s", (_name, sources, message) => {
+  ])("names the source and the problem for %s", (_name, sources, message) => {
     expect(errorOf(sources)).toBe(message);
   });
 
@@ -209,7 +213,7 @@ describe("errors name the setting's source and the fix", () => {
     expect(errorOf({ file: file("prot 1\nport x\nreplicaof h 6379") }).split("\n")).toHaveLength(3);
   });
 
-  it("a secret is never part of an error", () => {
+  it("never contains a secret", () => {
     const message = errorOf({
       flags: [
         { name: "cluster-token", value: "hush", flag: "--cluster-token" },
@@ -221,7 +225,7 @@ describe("errors name the setting's source and the fix", () => {
   });
 });
 
-describe("settings that depend on each other", () => {
+describe("when settings depend on each other,", () => {
   it("a node without peers needs no other settings", () => {
     const { config, warnings } = parse({});
     expect(config).toMatchObject({
@@ -302,7 +306,7 @@ describe("settings that depend on each other", () => {
     expect(errorOf({ flags: flags(users) })).toContain("needs client certificates");
   });
 
-  it("the peer port is derived from the client port, even if the client port is ephemeral", () => {
+  it("the peer port defaults to the client port plus 10000; if that is not possible, it is ephemeral, or must be set on a node with peers", () => {
     expect(parse({ flags: flags({ port: "7000" }) }).config.peerPort).toBe(17000);
     expect(parse({ flags: flags({ port: "0" }) }).config.peerPort).toBe(0);
     expect(parse({ flags: flags({ port: "60000" }) }).config.peerPort).toBe(0);
@@ -311,7 +315,7 @@ describe("settings that depend on each other", () => {
     );
   });
 
-  it("the peer port's interface is chosen at startup unless peer-bind is set", () => {
+  it("peer-bind stays unset unless it is configured, and the announced peer address comes from the peer list or is loopback", () => {
     const peers = "box=10.0.0.5:7100,b=10.0.0.6:7100";
     const { config } = parse({ flags: flags({ "node-name": "box", peers, ...TLS }) });
     expect(config.peerBind).toBeNull();
@@ -320,7 +324,7 @@ describe("settings that depend on each other", () => {
     expect(parse({ flags: flags({}) }).config.peerAnnounce).toBe("127.0.0.1:16379");
   });
 
-  it("a wildcard address is never announced", () => {
+  it("the host name is announced in place of a wildcard bind address", () => {
     const { config, warnings } = parse({ flags: flags({ bind: "* ::*", "peer-bind": "*" }) });
     expect(config.bind).toEqual(["0.0.0.0", "::"]);
     expect(config.clientAnnounce).toBe("box:6379");
@@ -328,7 +332,7 @@ describe("settings that depend on each other", () => {
     expect(warnings).toEqual([]);
   });
 
-  it("warns of a public port without protected mode or a password", () => {
+  it("a public port causes a warning if it has neither protected mode nor a password", () => {
     const open = { bind: "*", "protected-mode": "no" };
     expect(parse({ flags: flags(open) }).warnings.join()).toContain("without a password");
     expect(parse({ flags: flags({ ...open, requirepass: "x" }) }).warnings).toEqual([]);
@@ -342,13 +346,13 @@ describe("settings that depend on each other", () => {
       "default: election-timeout-ms: must be at least 3 times heartbeat-interval-ms, that is 600",
     ],
     [
-      "an argument larger than a frame",
+      "an argument size limit that does not fit into a peer frame",
       { "proto-max-bulk-len": "80mb", "peer-frame-bytes-max": "80mb" },
       "--proto-max-bulk-len: proto-max-bulk-len: must be at most peer-frame-bytes-max minus " +
         "1mb, that is 82837504",
     ],
     [
-      "a query buffer smaller than an argument",
+      "a query buffer limit below the argument size limit",
       { "client-query-buffer-limit": "1mb" },
       "--client-query-buffer-limit: client-query-buffer-limit: must be at least proto-max-bulk-len",
     ],
@@ -377,11 +381,11 @@ describe("settings that depend on each other", () => {
       { peers: "b=h:0", ...TLS },
       "--peers: peers: b has port 0; the port of a peer must be known",
     ],
-  ])("refuses %s", (_name, values, message) => {
+  ])("the configuration is refused for %s", (_name, values, message) => {
     expect(errorOf({ flags: flags(values) })).toBe(message);
   });
 
-  it("logs default to pretty on a terminal and JSON otherwise", () => {
+  it("the default log format is `pretty` on a terminal and `json` otherwise", () => {
     const terminal = { ...HOST, isTerminal: true };
     expect(parse({}).config.logFormat).toBe("json");
     expect(parse({}, terminal).config.logFormat).toBe("pretty");
@@ -402,7 +406,7 @@ describe("settings that depend on each other", () => {
 describe("maxmemory", () => {
   const limited = { ...HOST, memoryLimitBytes: 2 ** 31 };
   it.each([
-    ["is half of a container's limit", limited, {}, 2 ** 30],
+    ["defaults to half of the memory limit of a container", limited, {}, 2 ** 30],
     ["has no limit outside a container", HOST, {}, 0],
     ["can be turned off in a container", limited, { FERRITE_MAXMEMORY: "0" }, 0],
     ["can be set in a container", limited, { FERRITE_MAXMEMORY: "1500mb" }, 1500 * 2 ** 20],

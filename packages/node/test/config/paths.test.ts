@@ -10,14 +10,11 @@ function hostWith(...files: readonly string[]): HostFacts {
   return { ...AT_HOME, exists: (path) => files.includes(path) };
 }
 
-/**
- * The name and field of each path setting. A setting that is set alone may be refused for other reasons too, but its path is still
- * checked.
- */
+/** The name and field of each path setting. The tests set one at a time, so the error may also list missing companion settings. */
 const NAMES = PATH_FIELDS.map((field) => [SETTINGS[field].name, field] as const);
 
-describe("every setting that names a file", () => {
-  it("is listed in PATH_FIELDS", () => {
+describe("among the settings that name a file,", () => {
+  it("each is listed in PATH_FIELDS", () => {
     expect(NAMES.map(([name]) => name)).toEqual(
       Object.values(SETTINGS)
         .map(({ name }) => name)

@@ -12,15 +12,19 @@ const PEER_TLS = {
 
 describe("a port", () => {
   it.each<[string, Record<string, string>, Record<string, number | null>]>([
-    ["is disabled by 0", { port: "0", ...TLS }, { port: null, tlsPort: 6380 }],
-    ["is disabled by no", { port: "no", unixsocket: "/s" }, { port: null }],
-    ["is ephemeral for auto", { port: "auto", ...TLS }, { port: 0 }],
-    ["for TLS is disabled by 0", { "tls-port": "0", ...TLS }, { port: 6379, tlsPort: null }],
-    ["for HTTP is disabled by no", { "http-port": "no" }, { httpPort: null }],
-    ["for HTTP is ephemeral for 0", { "http-port": "0" }, { httpPort: 0 }],
-    ["for HTTP is ephemeral for auto", { "http-port": "AUTO" }, { httpPort: 0 }],
+    ["is disabled by the value 0", { port: "0", ...TLS }, { port: null, tlsPort: 6380 }],
+    ["is disabled by the value `no`", { port: "no", unixsocket: "/s" }, { port: null }],
+    ["is ephemeral if it is set to auto", { port: "auto", ...TLS }, { port: 0 }],
     [
-      "is ephemeral for 0 if clients have no other way to connect",
+      "for TLS is disabled by the value 0",
+      { "tls-port": "0", ...TLS },
+      { port: 6379, tlsPort: null },
+    ],
+    ["for HTTP is disabled by the value `no`", { "http-port": "no" }, { httpPort: null }],
+    ["for HTTP is ephemeral if it is set to 0", { "http-port": "0" }, { httpPort: 0 }],
+    ["for HTTP is ephemeral if it is set to auto", { "http-port": "AUTO" }, { httpPort: 0 }],
+    [
+      "is ephemeral if it is set to 0 and clients have no other way to connect",
       { port: "0" },
       { port: 0, peerPort: 0 },
     ],
@@ -63,7 +67,7 @@ describe("a port", () => {
     expect(Object.fromEntries(settings.match(Object.keys(shown)))).toEqual(shown);
   });
 
-  it("the TLS port is announced if the plaintext port is disabled", () => {
+  it("for TLS is announced to clients if the plaintext port is disabled", () => {
     const given = { port: "0", "tls-bind": "10.0.0.1", ...TLS };
     expect(configOf({ flags: flags(given) }).clientAnnounce).toBe("10.0.0.1:6380");
   });

@@ -21,7 +21,7 @@ describe.each(["semantic-cache-port", "answers-port"])("the setting name %s", (n
     expect(running().match(["*"])).toContainEqual([name, "3000"]);
   });
 
-  it("is known to CONFIG SET, which cannot change a port", () => {
+  it("is recognised by CONFIG SET, which refuses the change because the setting is immutable", () => {
     expect(running().set([[name, "3001"]])).toBe(
       `ERR CONFIG SET failed (possibly related to argument '${name}') - can't set immutable config`,
     );
@@ -33,12 +33,12 @@ describe.each(["semantic-cache-port", "answers-port"])("the setting name %s", (n
   });
 });
 
-it("the environment variable with the preferred name wins if both names are set", () => {
+it("if a setting is given under both its preferred name and its older alias, the environment variable with the preferred name wins", () => {
   const environment = { FERRITE_SEMANTIC_CACHE_PORT: "3001", FERRITE_ANSWERS_PORT: "3000" };
   expect(configOf({ environment }).answersPort).toBe(3001);
 });
 
-it("the preferred name is suggested for a misspelt name", () => {
+it("the error for a misspelt setting suggests the preferred name, not the older alias", () => {
   expect(refusalOf({ file: file("semantic-cach-port 3000") })).toContain(
     'did you mean "semantic-cache-port"?',
   );

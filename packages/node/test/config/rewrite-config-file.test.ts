@@ -76,7 +76,7 @@ describe("CONFIG REWRITE", () => {
     expect(text).toBe(content);
   });
 
-  it("does not edit included files, and overrides their values", async () => {
+  it("leaves included files unchanged, and overrides their values with a later line in the main file", async () => {
     const other = join(directory, "other.conf");
     writeFileSync(other, "maxclients 5\ntimeout 5\n");
     const content = "maxclients 4\ninclude other.conf\n";
@@ -152,8 +152,8 @@ describe("CONFIG REWRITE", () => {
   });
 });
 
-describe("CONFIG SET of a path", () => {
-  it("is relative to dir and expands ~, as in a file", () => {
+describe("a value changed with CONFIG SET", () => {
+  it("is resolved against `dir`, with ~ expanded, if it is a path", () => {
     const host = { ...HOST, homeDirectory: "/users/ada" };
     const tls = { "tls-cert-file": "/c", "tls-key-file": "/k", dir: "data" };
     const settings = new Settings(configOf({ flags: flags(tls) }, host));
@@ -164,7 +164,7 @@ describe("CONFIG SET of a path", () => {
     expect(settings.set([["tls-cert-file", "~bob/new.crt"]])).toContain('"~bob" is not expanded');
   });
 
-  it("is rewritten, for any accepted value, so that it is read back unchanged and injects no other directive", async () => {
+  it("is written by CONFIG REWRITE so that it is read back unchanged and cannot inject another directive", async () => {
     const ends = [
       "\nport 1",
       "\r\nport 1",

@@ -14,7 +14,7 @@ function failure(name: string, problem: string): string {
   return `ERR CONFIG SET failed (possibly related to argument '${name}') - ${problem}`;
 }
 
-describe("CONFIG SET replies as Redis 7.0 does", () => {
+describe("CONFIG SET", () => {
   it.each<[string, [string, string][], string]>([
     [
       "an unknown name",
@@ -35,7 +35,7 @@ describe("CONFIG SET replies as Redis 7.0 does", () => {
       "ERR Unknown option or number of arguments for CONFIG SET - 'no'",
     ],
     [
-      "a word for a number",
+      "a word in place of a number",
       [["maxclients", "abc"]],
       failure("maxclients", "argument couldn't be parsed into an integer"),
     ],
@@ -55,7 +55,7 @@ describe("CONFIG SET replies as Redis 7.0 does", () => {
       failure("timeout", "argument couldn't be parsed into an integer"),
     ],
     [
-      "no clients at all",
+      "a maxclients of 0",
       [["maxclients", "0"]],
       failure("maxclients", "argument must be between 1 and 4294967295 inclusive"),
     ],
@@ -83,12 +83,12 @@ describe("CONFIG SET replies as Redis 7.0 does", () => {
       failure("proto-max-bulk-len", "argument must be a memory value"),
     ],
     [
-      "bytes with a fraction",
+      "a fractional memory value",
       [["proto-max-bulk-len", "1.5mb"]],
       failure("proto-max-bulk-len", "argument must be a memory value"),
     ],
     [
-      "negative bytes",
+      "a negative memory value",
       [["maxmemory", "-1"]],
       failure("maxmemory", "argument must be a memory value"),
     ],
@@ -111,7 +111,7 @@ describe("CONFIG SET replies as Redis 7.0 does", () => {
       failure("heartbeat-interval-ms", "can't set immutable config"),
     ],
     [
-      "a limit of three words",
+      "an output buffer limit with too few arguments",
       [["client-output-buffer-limit", "normal 1"]],
       failure(
         "client-output-buffer-limit",
@@ -119,7 +119,7 @@ describe("CONFIG SET replies as Redis 7.0 does", () => {
       ),
     ],
     [
-      "a limit for an unknown client class",
+      "an output buffer limit for an unknown client class",
       [["client-output-buffer-limit", "foo 1 2 3"]],
       failure(
         "client-output-buffer-limit",
@@ -127,19 +127,22 @@ describe("CONFIG SET replies as Redis 7.0 does", () => {
       ),
     ],
     [
-      "a negative limit",
+      "a negative output buffer limit",
       [["client-output-buffer-limit", "normal 1mb -2 3"]],
       failure(
         "client-output-buffer-limit",
         "Error in hard, soft or soft_seconds setting in buffer limit configuration.",
       ),
     ],
-  ])("%s", (_name, pairs, error) => {
-    const settings = new Settings(configWith());
-    const before = settings.current();
-    expect(settings.set(pairs)).toBe(error);
-    expect(settings.current()).toBe(before);
-  });
+  ])(
+    "replies with an error in the format of Redis 7.0, and changes nothing, for %s",
+    (_name, pairs, error) => {
+      const settings = new Settings(configWith());
+      const before = settings.current();
+      expect(settings.set(pairs)).toBe(error);
+      expect(settings.current()).toBe(before);
+    },
+  );
 
   it("changes nothing if one of several values is invalid", () => {
     const settings = new Settings(configWith());
@@ -152,7 +155,7 @@ describe("CONFIG SET replies as Redis 7.0 does", () => {
     expect(settings.get("timeout")).toBe("0");
   });
 
-  it("refuses a value that conflicts with another setting, and accepts both changed together", () => {
+  it("refuses a value that conflicts with another setting, but accepts it if the same command also changes the other setting", () => {
     const settings = new Settings(configWith({ "peer-frame-bytes-max": "1gb" }));
     expect(settings.set([["proto-max-bulk-len", "500mb"]])).toBe(
       failure(
@@ -179,7 +182,7 @@ describe("CONFIG SET replies as Redis 7.0 does", () => {
     );
   });
 
-  it("a Redis setting that is fixed in Ferrite accepts its current value, and the error explains why other values are refused", () => {
+  it("accepts the current value of a Redis setting that is fixed in Ferrite, and refuses other values with an explanation", () => {
     const settings = new Settings(configWith());
     expect(
       settings.set([
@@ -244,11 +247,14 @@ describe("changes of settings at runtime", () => {
       "normal 268435456 0 0 slave 1048576 0 0 pubsub 33554432 8388608 60",
     ],
     ["read-consistency", "Linearizable", "linearizable"],
-  ])("CONFIG SET %s %j is shown as %j", (name, text, shown) => {
-    const settings = new Settings(configWith());
-    expect(settings.set([[name, text]])).toBeNull();
-    expect(settings.match([name])).toEqual([[name, shown]]);
-  });
+  ])(
+    "are shown in canonical form: after CONFIG SET %s %j, CONFIG GET returns %j",
+    (name, text, shown) => {
+      const settings = new Settings(configWith());
+      expect(settings.set([[name, text]])).toBeNull();
+      expect(settings.match([name])).toEqual([[name, shown]]);
+    },
+  );
 });
 
 describe("CONFIG GET", () => {
@@ -265,7 +271,7 @@ describe("CONFIG GET", () => {
     );
   });
 
-  it("returns a setting that is requested by name once, in the requested spelling, and omits unknown names", () => {
+  it("returns a setting only once, in the spelling that was requested first, and omits unknown names", () => {
     const settings = new Settings(configWith());
     expect(settings.match(["MaxClients", "maxclients", "nosuch", "maxclient?"])).toEqual([
       ["MaxClients", "10000"],
@@ -312,7 +318,7 @@ describe("the settings logged at start", () => {
   });
 });
 
-describe("glob patterns", () => {
+describe("the glob matcher for setting names", () => {
   it.each<[string, string, boolean]>([
     ["*", "a", true],
     ["MAX*", "maxmemory", true],
@@ -329,12 +335,12 @@ describe("glob patterns", () => {
     [String.raw`[\]]`, "]", true],
     ["**a**", "bab", true],
     ["", "a", false],
-  ])("matching %s against %s returns %s", (pattern, name, matches) => {
+  ])("given the pattern %s and the name %s, returns %s", (pattern, name, matches) => {
     expect(nameMatcher(pattern)(name)).toBe(matches);
   });
 
-  it("matches a pathological pattern quickly", () => {
-    // Measures this thread's CPU time, because the machine may be busy.
+  it("finishes quickly on a pattern that invites exponential backtracking", () => {
+    // Measure this thread's CPU time, because wall-clock time is unreliable on a busy machine.
     const before = process.threadCpuUsage();
     expect(nameMatcher("*a".repeat(200) + "b")("a".repeat(400))).toBe(false);
     const { user, system } = process.threadCpuUsage(before);

@@ -16,7 +16,7 @@ function part(owned: SlotRanges, body: unknown = null): CallOutcome {
   return { ok: true, body: { owned, body } };
 }
 
-/** Each shard gives its replies in order and then repeats the last one. */
+/** Runs one query. `replies[id]` lists what shard `id` replies to successive calls, and the last reply is repeated. */
 function query(replies: CallOutcome[][], map: { slots?: SlotRanges[]; moves?: object[] } = {}) {
   const shards = (map.slots ?? [LOW, HIGH]).map((slots, id) => ({ id, slots, clusterId: "c" }));
   const record = { map: { shards, moves: map.moves ?? [] } } as unknown as ShardRecord;
@@ -99,12 +99,12 @@ describe("a query to all shards", () => {
     },
   );
 
-  it("returns a shard's refusal at once", () => {
+  it("fails with a shard's NOPERM error, without asking that shard again", () => {
     const { outcome, asked } = query([[{ ...DOWN, errorText: "NOPERM no" }], [part(HIGH)]]);
     expect([outcome, asked]).toEqual([{ ok: false, errorText: "NOPERM no" }, [0, 1]]);
   });
 
-  it("needs a reply from a shard that the slot map shows as empty only if slots have moved to it meanwhile", () => {
+  it("does not need a reply from a shard that has no slots in the slot map, unless an ongoing move has already given it slots", () => {
     const slots = [LOW, HIGH, []];
     const moves = [{ to: 2 }];
     expect(query([[part(LOW)], [part(HIGH)], [DOWN]], { slots }).asked).toEqual([0, 1]);

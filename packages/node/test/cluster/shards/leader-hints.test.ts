@@ -12,7 +12,7 @@ import { FakeShards, memberNamed, shardIdOf } from "./fake-shards.ts";
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-/** The first node of each shard leads term 1. */
+/** Starts fake nodes. The letter of a name is the node's shard, and node 1 of each shard (a1, b1) is its leader in term 1. */
 function start(names: readonly string[], region = "") {
   const network = new FakeShards(names);
   const beliefs = new Map(names.map((name) => [name, { leader: `${name[0]}1`, term: 1 }]));
@@ -86,7 +86,7 @@ describe("hints about the leader of each shard", () => {
     expect(node("a1").hints.statusOf(7).nodes).toEqual([]);
   });
 
-  it("reach a node that has a region configured within one round trip of its start, although most members are down", () => {
+  it("reach a node within one round trip of its start if the node has a region, even when most members of the other shard are down", () => {
     const { network, node } = start([...SIX, "b4", "b5", "b6"], "west");
     for (const name of ["b2", "b3", "b4", "b5", "b6"]) network.dead.add(name);
     for (const name of ["a2", "a3"]) node(name).hints.check();
@@ -117,7 +117,7 @@ describe("hints about the leader of each shard", () => {
     expect(masterOf(1, "a2")).toBe("b2");
   });
 
-  it("expire if a shard has no leader, however often they are forwarded, and then name any running node of that shard", () => {
+  it("expire when a shard has lost its leader, however often they are forwarded, and a running node of that shard is then reported as its master", () => {
     const { network, node, round, masterOf } = start([...SIX, "c1"]);
     round();
     network.dead.add("b1").add("b2");
@@ -131,7 +131,7 @@ describe("hints about the leader of each shard", () => {
     expect(node("a1").hints.statusOf(2).isInContact).toBe(true);
   });
 
-  it("keep 20 shards in contact with about one call per node and second", () => {
+  it("keep all nodes informed about 20 shards with about one call per node per second", () => {
     const letters = "a b c d e f g h i j k l m n o p q r s t".split(" ");
     const { network, nodes, round } = start(letters.flatMap((each) => [`${each}1`, `${each}2`]));
     round();
@@ -143,7 +143,7 @@ describe("hints about the leader of each shard", () => {
     }
   });
 
-  it("are ignored if they are malformed or come from a Raft group that is not that shard", () => {
+  it("are ignored if they are malformed or carry another cluster ID than the slot map has for that shard", () => {
     const { node, round, masterOf } = start(["a1", "b1"]);
     round();
     const [valid] = node("b1").hints.statusOf(1).nodes;
@@ -168,7 +168,7 @@ describe("hints about the leader of each shard", () => {
     expect(masterOf(1, "a1")).toBe("x");
   });
 
-  it("set no timer in an unsharded cluster or after they are stopped", () => {
+  it("use no timer in an unsharded cluster or after the hint exchange has been stopped", () => {
     const { node, round } = start(["a1", "b1"]);
     node("a1").shards.slots.restore(null);
     round();

@@ -38,7 +38,7 @@ class Move {
     this.pending = new PendingKeys(machine, FRAME_BYTES, chunkBytes);
   }
 
-  /** Commands use the keys `k` and `other`. */
+  /** Runs a command on the source, and marks the keys `k` and `other` as changed if the command names them. */
   write(line: string): Answer {
     this.source.evaluator.keyspace.makeRoom();
     const words = line.split(" ");
@@ -46,7 +46,7 @@ class Move {
     return this.source.ask(line);
   }
 
-  /** Sends one batch, which has at most one chunk with elements. */
+  /** Sends one batch from the source to the target. A batch holds at most one chunk of a large value's elements. */
   step(): void {
     const batch: Batch = { records: [], costBytes: 0, keyCount: 0 };
     expect(this.pending.fillBatch(batch)).toBeTypeOf("boolean");
@@ -73,7 +73,7 @@ class Move {
     }
   }
 
-  /** Restarts the target from a snapshot. It also stores chunks while a snapshot is being taken. */
+  /** Checks that chunks which arrive during a snapshot do not alter that snapshot, and then restarts the target from a new snapshot. */
   restartTarget(): void {
     const { evaluator } = this.target;
     const hash = evaluator.keyspace.stateHash();
@@ -106,7 +106,10 @@ function loaded(snapshot: Buffer): Keyspace {
   return keyspace;
 }
 
-/** Sets, hashes and sorted sets are also read by member, which detects members that were not rehashed. */
+/**
+ * Reads everything about a key. Members of sets, hashes and sorted sets are also looked up one by one, which fails if the target
+ * did not rehash them with its own seed.
+ */
 function contentsOf(client: KeyspaceClient, key: string): unknown {
   const ask = (line: string): Answer => client.ask(line.replace(" KEY", ` ${key}`));
   const each = (list: string, ...lines: string[]): unknown =>
@@ -144,7 +147,7 @@ function lines(count: number, line: (n: number) => string): string[] {
   return Array.from({ length: count }, (_, n) => line(n));
 }
 
-/** This length exceeds both a transfer chunk and a keyspace block. */
+/** A value that is longer than both a transfer chunk and a memory block of the keyspace. */
 const LONG = "x".repeat(20_000);
 
 interface Kind {
@@ -265,49 +268,52 @@ function filled(fill: readonly string[], chunkBytes = 2000): Move {
   return move;
 }
 
-describe.each(Object.entries(KINDS))("a large %s", (_name, { fill, writes }) => {
-  it("arrives identical to the source, whatever changes while it is sent", async () => {
-    const action = fc.tuple(fc.nat(99), fc.nat(1000), fc.noBias(fc.nat(2999)));
-    const actions = fc.array(fc.noBias(action), { maxLength: 60, size: "max" });
-    await fc.assert(
-      fc.property(actions, (all) => {
-        const move = filled(fill);
-        for (const [chance, choice, n] of all) {
-          move.clock.nowMs += n % 10;
-          if (chance < 60) move.write(writes[choice % writes.length](n));
-          else if (chance < 63) move.write(KEY_WRITES[choice % KEY_WRITES.length]);
-          else if (chance < 65) fill.forEach((line) => move.write(line));
-          else if (chance < 68) move.restartTarget();
-          else if (chance < 76) move.drain();
-          else for (let left = choice % 20; left >= 0; left--) move.step();
-        }
-        move.finish();
-      }),
-      { numRuns: scaled(30) },
-    );
-  });
+describe.each(Object.entries(KINDS))(
+  "during a slot move, a large %s",
+  (_name, { fill, writes }) => {
+    it("arrives at the target identical to the source, whatever commands change it during the transfer", async () => {
+      const action = fc.tuple(fc.nat(99), fc.nat(1000), fc.noBias(fc.nat(2999)));
+      const actions = fc.array(fc.noBias(action), { maxLength: 60, size: "max" });
+      await fc.assert(
+        fc.property(actions, (all) => {
+          const move = filled(fill);
+          for (const [chance, choice, n] of all) {
+            move.clock.nowMs += n % 10;
+            if (chance < 60) move.write(writes[choice % writes.length](n));
+            else if (chance < 63) move.write(KEY_WRITES[choice % KEY_WRITES.length]);
+            else if (chance < 65) fill.forEach((line) => move.write(line));
+            else if (chance < 68) move.restartTarget();
+            else if (chance < 76) move.drain();
+            else for (let left = choice % 20; left >= 0; left--) move.step();
+          }
+          move.finish();
+        }),
+        { numRuns: scaled(30) },
+      );
+    });
 
-  it("that is written continuously needs only its last changes sent while the slots are frozen", () => {
-    const move = filled(fill);
-    for (let n = 0; n < 400; n++) {
-      move.write(writes[0](n));
-      move.step();
-    }
-    move.drain();
-    move.write(writes[0](400));
-    expect(move.finish()).toBeLessThan(6000);
-  });
+    it("that is written continuously needs only its last changes sent while the slots are frozen", () => {
+      const move = filled(fill);
+      for (let n = 0; n < 400; n++) {
+        move.write(writes[0](n));
+        move.step();
+      }
+      move.drain();
+      move.write(writes[0](400));
+      expect(move.finish()).toBeLessThan(6000);
+    });
 
-  it("can be deleted at the target at any point", () => {
-    const move = filled(fill);
-    const { keyspace } = move.target.evaluator;
-    for (let steps = 0; steps < 12; steps++) move.step();
-    expect(move.target.ask("DEL k")).toBe(1);
-    keyspace.checkInvariants();
-  });
-});
+    it("can be deleted at the target in the middle of the transfer without corrupting the keyspace", () => {
+      const move = filled(fill);
+      const { keyspace } = move.target.evaluator;
+      for (let steps = 0; steps < 12; steps++) move.step();
+      expect(move.target.ask("DEL k")).toBe(1);
+      keyspace.checkInvariants();
+    });
+  },
+);
 
-describe("changes that are too large for a slot move to track", () => {
+describe("when a value changes too much for a slot move to track the changes,", () => {
   it.each([
     [
       "changes at more than 1,024 separate positions of a list",
@@ -345,7 +351,7 @@ describe("a large value on a shard that keeps values on disk", () => {
     return move;
   }
 
-  it("is transferred completely before the slots are frozen, so that the target can move it to disk", () => {
+  it("is transferred completely before a slot move freezes the slots, so that the target can move the value to disk", () => {
     const move = tiered();
     const { keyspace } = move.target.evaluator;
     expect(keyspace.cold.isEligible(keyspace.find(Buffer.from("k"), 0, 1, 0))).toBe(true);
@@ -364,12 +370,12 @@ describe("a large value on a shard that keeps values on disk", () => {
   });
 });
 
-it("an element that is larger than a frame moves in chunks", () => {
+it("a slot move transfers a hash field that is larger than a peer frame", () => {
   const move = filled([`HSET k small 1 large ${"x".repeat(2 * FRAME_BYTES)}`], 256 * 1024);
   expect(move.finish()).toBeGreaterThan(2 * FRAME_BYTES);
 });
 
-it("a truncated or out-of-order chunk is refused, and the keyspace stays intact", () => {
+it("the target of a slot move refuses a truncated or out-of-order chunk, and its keyspace stays intact", () => {
   const { pending, target } = filled(KINDS["list"].fill, 5000);
   const chunks = [0, 1, 2].map(() => {
     const batch: Batch = { records: [], costBytes: 0, keyCount: 0 };
@@ -385,7 +391,7 @@ it("a truncated or out-of-order chunk is refused, and the keyspace stays intact"
   keyspace.checkInvariants();
 });
 
-it("a chunk that exceeds a frame stops the move with an error that names the key, and the logged error omits the key", () => {
+it("a chunk that exceeds a peer frame stops a slot move with an error that names the key, and `withoutKey` removes the key from that error for logging", () => {
   const move = new Move(FRAME_BYTES);
   const key = Buffer.from(`secret"\n\xff${"k".repeat(200)}`, "latin1");
   move.source.send(["SETRANGE", key, String(2 * FRAME_BYTES), "x"]);

@@ -20,7 +20,7 @@ describe("O06: forming a cluster", () => {
     expect(stateOfA(["a"]).decide()).toEqual({ kind: "form", genesis: genesisOf("t", [a]) });
   });
 
-  it("waits for all founding members, promises to form the cluster with them, and waits for their promises", () => {
+  it("makes a node wait for all founding members, promise to form the cluster with exactly these members, and wait for the same promise from each", () => {
     const state = stateOfA();
     expect(state.decide()).toEqual({ kind: "wait", missing: ["b"], unpromised: [] });
     expect(state.promise).toBeNull();
@@ -50,7 +50,7 @@ describe("O06: forming a cluster", () => {
     expect(state.decide()).toMatchObject({ kind: "ask", clusterId: genesis.clusterId });
   });
 
-  it("starts over and withdraws the node's promise when a founding member's disk changes", () => {
+  it("starts over, and the node withdraws its promise, when a founding member returns with a new node ID", () => {
     const state = stateOfA();
     state.observe({ member: b, ...unformed });
     state.decide();
@@ -61,7 +61,7 @@ describe("O06: forming a cluster", () => {
     expect(state.decide()).toEqual({ kind: "wait", missing: ["b"], unpromised: [] });
   });
 
-  it("adopts a formed cluster that lists this node's disk, whatever was promised", () => {
+  it("ends with the node adopting an already formed cluster that lists its node ID, even if the node had promised to form a different cluster", () => {
     const state = stateOfA();
     state.observe({ member: newB, ...unformed });
     state.decide();
@@ -70,7 +70,7 @@ describe("O06: forming a cluster", () => {
     expect(state.decide()).toEqual({ kind: "adopt", genesis });
   });
 
-  it("asks to join a cluster that lists its name with another disk, or not at all", () => {
+  it("is replaced by a request to join if an existing cluster lists the node's name with another node ID, or does not list the name", () => {
     const withOtherDisk = genesisOf("t", [member("a", newB.id), b]);
     const state = stateOfA();
     state.observe({ member: b, promise: null, genesis: withOtherDisk, members: null });
@@ -92,7 +92,7 @@ describe("O06: forming a cluster", () => {
     });
   });
 
-  it("joins neither cluster if peers report two different clusters", () => {
+  it("reports a conflict, and the node joins neither cluster, if peers report two different clusters", () => {
     const c = member("c", newB.id);
     const state = stateOfA(["a", "b", "c"]);
     const first = genesisOf("t", [a, b, c]);
@@ -107,7 +107,7 @@ describe("O06: forming a cluster", () => {
 });
 
 const STEPS = 1500;
-/** BOOTSTRAP_SEEDS=10000 runs a more thorough search. */
+/** The number of random seeds to simulate. Set BOOTSTRAP_SEEDS=10000 for a more thorough search. */
 const SEEDS = Number(process.env["BOOTSTRAP_SEEDS"] ?? scaled(1000));
 
 /** Runs one simulation and returns how often each event of interest occurred. */
@@ -120,7 +120,7 @@ function run(seed: number, options: WorldOptions): BootstrapWorld["counts"] {
     }
     world.heal();
     world.expectAtMostOneCluster();
-    // This deliberate bug may also prevent convergence.
+    // "byCount" turns on a deliberate bug that may keep the nodes from converging, so convergence is not checked with it.
     if (options.founders !== "byCount") world.expectConverged();
   } catch (cause) {
     throw new Error(`seed ${seed}: ${String(cause)}`, { cause });
@@ -138,16 +138,16 @@ function runAll(options: WorldOptions): Record<string, number> {
   return sums;
 }
 
-describe("O06: under every order, partition, crash and wiped disk", () => {
-  it("bootstraps with late joiners give exactly one cluster id, and in the end all nodes are members (O07)", () => {
+describe("O06: in a simulation with random message orders, partitions, crashes and wiped disks,", () => {
+  it("a bootstrap with nodes that join late produces exactly one cluster ID, and in the end all nodes are members (O07)", () => {
     const sums = runAll({ wild: false });
-    // The random seeds must have covered every event of interest.
+    // Each counted event must have occurred often, or the simulation would prove little.
     for (const [what, count] of Object.entries(sums)) {
       expect({ what, often: count > 100 }).toEqual({ what, often: true });
     }
   });
 
-  it("bootstraps in which any disk may be lost never give two clusters among the existing disks", () => {
+  it("a bootstrap in which any disk may be wiped never leaves two different clusters on the surviving disks", () => {
     const { promoted, ...sums } = runAll({ wild: true });
     expect(promoted).toBeGreaterThan(0);
     for (const [what, count] of Object.entries(sums)) {
@@ -155,21 +155,21 @@ describe("O06: under every order, partition, crash and wiped disk", () => {
     }
   });
 
-  it("bootstraps of six nodes that each discover a different half give one cluster of the three named founding members", () => {
+  it("six nodes that each discover a random half of the nodes form one cluster, whose three founding members are chosen by name", () => {
     const sums = runAll({ wild: false, founders: "byName" });
     for (const [what, count] of Object.entries(sums)) {
       expect({ what, often: count > 100 }).toEqual({ what, often: true });
     }
   });
 
-  it("the simulation detects two clusters if nodes form with the first peers they find", () => {
+  it("the checks detect two clusters if a deliberate bug lets nodes form a cluster with the first peers they find", () => {
     expect(() => {
       for (let seed = 1; seed <= 300; seed++) run(seed, { wild: false, founders: "byCount" });
     }).toThrow(/two clusters/);
   });
 
   it.each([true, false])(
-    "the simulation detects two clusters if nodes form without exchanging promises (any disk may be lost: %s)",
+    "the checks detect two clusters if a deliberate bug lets nodes form a cluster without first promising each other the same members (any disk may be lost: %s)",
     (wild) => {
       expect(() => {
         for (let seed = 1; seed <= 300; seed++) run(seed, { wild, ignorePromises: true });

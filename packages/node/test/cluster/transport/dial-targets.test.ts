@@ -30,7 +30,7 @@ const namesOf = (table: DialTargets): string[] =>
     .toSorted();
 
 describe("the peers of a node", () => {
-  it("are the other members, the configured peers, and the nodes that a trusted peer vouches for", () => {
+  it("are the other members, the configured peers, and the nodes that a trusted peer vouches for by reporting their addresses", () => {
     const table = tableOf(["a", "b"], ["c"]);
     expect(namesOf(table)).toEqual(["b", "c"]);
     table.vouch("b", [hint("b"), hint("d"), hint("a")]);
@@ -47,7 +47,7 @@ describe("the peers of a node", () => {
     table.vouch("d", [hint("e")]);
     expect(table.vouch("b", [hint("b")])).toBe(true);
     expect(namesOf(table)).toEqual(["b"]);
-    // The hints of a node that is no longer trusted are forgotten, even if it is trusted again later.
+    // Node d is trusted again, but e does not return: what d reported was forgotten when d lost the trust.
     table.vouch("b", [hint("d")]);
     expect(namesOf(table)).toEqual(["b", "d"]);
     table.vouch("x", [hint("y")]);
@@ -64,7 +64,7 @@ describe("the peers of a node", () => {
     expect(unknownPeers(table)).toEqual([]);
   });
 
-  it("exclude removed members, even if an earlier removed member vouched for them", () => {
+  it("exclude a removed member, even if another removed member had vouched for it", () => {
     const table = tableOf(["a", "b", "founder", "later"], ["b", "founder"]);
     table.vouch("founder", [hint("b"), hint("founder"), hint("later"), hint("unheard")]);
     const removed = ["id-founder", "id-later"];
@@ -77,7 +77,7 @@ describe("the peers of a node", () => {
     ]);
   });
 
-  it("of a joining node include nodes found at the seeds until their ID is removed, and founding members until their name is removed", () => {
+  it("include, while it joins, a node found through the seed addresses until that node's own ID is removed, and a founding member until its name is removed", () => {
     const table = new DialTargets(member("a", "later-a"), [], ["a", "b", "c"]);
     const apply = (names: string[], removed: string[]): void =>
       table.set({
@@ -95,7 +95,7 @@ describe("the peers of a node", () => {
     expect(namesOf(table)).toEqual([]);
   });
 
-  it("exclude removed members, whatever ID they claimed at the seeds", () => {
+  it("exclude a removed member, even if it claimed a different node ID when it was found through the seed addresses", () => {
     const table = tableOf(["a", "b"]);
     table.find("b", "made-up");
     table.set({ members: [member("a")], welcome: [], removed: ["id-b"], featureLevel: 0 });
@@ -113,7 +113,7 @@ describe("the peers of a node", () => {
     });
   });
 
-  it("are limited in number, however many hints arrive", () => {
+  it("are limited in number, however many nodes the other peers vouch for", () => {
     const table = tableOf(["a", "b"]);
     const voucher = (i: number): string => (i === 0 ? "b" : `v${i - 1}-0`);
     for (let i = 0; i < 10; i++) {
@@ -124,7 +124,7 @@ describe("the peers of a node", () => {
     expect(table.targets().length).toBeGreaterThan(3 * MEMBERS_MAX);
   });
 
-  it("are reported as changed only if a hint is new", () => {
+  it("are reported as changed only if a peer vouches for a new node or a new address", () => {
     const table = tableOf(["a", "b"]);
     expect(table.vouch("b", [hint("c")])).toBe(true);
     expect(table.vouch("b", [hint("c")])).toBe(false);
@@ -135,7 +135,7 @@ describe("the peers of a node", () => {
 describe("the addresses of a peer (O05)", () => {
   const known = { configured: "configured:1", others: ["table:1", "heard:1"] };
 
-  it("are tried once each: first the last working address, then the configured one, the announced one and the rest", () => {
+  it("are listed without duplicates in this order: the last address that worked, the configured address, the address that the peer announced, and the rest", () => {
     const addresses = new DialAddresses(known);
     expect(addresses.all()).toEqual(["configured:1", "table:1", "heard:1"]);
     expect(addresses.say("said:1")).toBe(true);
@@ -145,7 +145,7 @@ describe("the addresses of a peer (O05)", () => {
     expect(addresses.all()).toEqual(["heard:1", "said:1", "new:1"]);
   });
 
-  it("are reported as new once, and only if they are valid", () => {
+  it("count as new only the first time that the peer announces them, and are ignored if they are invalid", () => {
     const addresses = new DialAddresses(known);
     expect([addresses.say("said:1"), addresses.say("said:1")]).toEqual([true, false]);
     for (const text of ["", "nonsense", "host:0"]) expect(addresses.say(text)).toBe(false);

@@ -9,7 +9,7 @@ import { systemPeerClock } from "../../../src/cluster/transport/ports.ts";
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-it("entries for a standby are buffered until STANDBY_DELAY_MS or STANDBY_BYTES_MAX is reached, and entries for other peers are not", () => {
+it("data for a standby is buffered until STANDBY_DELAY_MS or STANDBY_BYTES_MAX is reached, while data for other peers is flushed at once", () => {
   const schedule = new FlushSchedule(systemPeerClock);
   const links = [1, 1, STANDBY_BYTES_MAX].map((queuedBytes) => ({
     queuedBytes,

@@ -33,7 +33,7 @@ function frameOf(frameBytes: number, batch: Buffer = randomBytes(frameBytes - HE
   return { parts: writer.take(), batch };
 }
 
-/** The fragments of a frame as they go over the link. The n-th is sent at the time 2000 + n. */
+/** Splits a frame into the fragments that are sent over the link. Fragment n carries the timestamp 2000 + n. */
 function fragmentsOf(frameBytes: number, batch?: Buffer): { pieces: Buffer[]; batch: Buffer } {
   const frame = frameOf(frameBytes, batch);
   const cut = new CutFrame(frame.parts, frameBytes);
@@ -131,7 +131,7 @@ describe("a fragmented frame", () => {
     expect(decoded.map(({ body }) => body.equals(batch))).toEqual([true]);
   });
 
-  it("carries the timestamp of its last fragment, because it may have been queued for a long time", () => {
+  it("carries the timestamp of its last fragment, because the frame may have waited a long time to be sent", () => {
     const { pieces } = fragmentsOf(3 * PIECE_BYTES);
     expect(decode(Buffer.concat(pieces)).map((each) => each.senderTimeMs)).toEqual([2002]);
   });
@@ -143,7 +143,7 @@ describe("a fragmented frame", () => {
     expect(data.buffer).toBe(batch.buffer);
   });
 
-  it("is discarded when its link closes halfway", () => {
+  it("is discarded if the decoder is stopped between two of its fragments", () => {
     const { pieces } = fragmentsOf(2 * PIECE_BYTES);
     const decoded: Decoded[] = [];
     const decoder = decoderInto(decoded);
@@ -154,7 +154,7 @@ describe("a fragmented frame", () => {
   });
 });
 
-describe("invalid fragments are refused:", () => {
+describe("the decoder, given invalid fragments,", () => {
   const { pieces } = fragmentsOf(3 * PIECE_BYTES);
   const changed = (piece: Buffer, change: (copy: Buffer) => void): Buffer => {
     const copy = Buffer.from(piece);
@@ -162,33 +162,33 @@ describe("invalid fragments are refused:", () => {
     return copy;
   };
 
-  it("a missing first fragment", () => {
+  it("refuses a frame whose first fragment is missing", () => {
     expect(problemOf([pieces[1]])).toMatch(/^frameMalformed: .* begins at \d+ and not at 0/);
   });
 
-  it("a repeated first fragment", () => {
+  it("refuses a repeated first fragment", () => {
     expect(problemOf([pieces[0], pieces[0]])).toMatch(/^frameMalformed: .* begins at 0 and not at/);
   });
 
-  it("a skipped or repeated fragment", () => {
+  it("refuses a frame in which a later fragment is skipped or repeated", () => {
     expect(problemOf([pieces[0], pieces[2]])).toMatch(/^frameMalformed: .* a piece begins at/);
     expect(problemOf([pieces[0], pieces[1], pieces[1]])).toMatch(/^frameMalformed: .* begins at/);
   });
 
-  it("a fragment of another frame", () => {
+  it("refuses a fragment that belongs to another frame", () => {
     const other = fragmentsOf(3 * PIECE_BYTES + 1).pieces[1];
     expect(problemOf([pieces[0], other])).toMatch(/^frameMalformed: .* not of the frame of/);
     const group = changed(pieces[1], (copy) => copy.writeUInt32LE(1, 8));
     expect(problemOf([pieces[0], group])).toMatch(/^frameMalformed: .* not of the frame of/);
   });
 
-  it("more bytes than announced", () => {
+  it("refuses fragments that contain more bytes than their headers announce", () => {
     const total = 2 * PIECE_BYTES + 1;
     const longer = pieces.map((p) => changed(p, (copy) => copy.writeUInt32LE(total, HEADER_BYTES)));
     expect(problemOf(longer)).toMatch(/^frameMalformed: .* more than the \d+ bytes/);
   });
 
-  it("an empty fragment, or one shorter than its header", () => {
+  it("refuses a fragment that is empty or shorter than a fragment header", () => {
     const empty = pieces[0].subarray(0, FRAGMENT_HEAD_BYTES);
     const emptied = changed(empty, (copy) => copy.writeUInt32LE(copy.length - 4, 0));
     expect(problemOf([emptied])).toMatch(/^frameMalformed: .* a piece is empty/);
@@ -196,18 +196,18 @@ describe("invalid fragments are refused:", () => {
     expect(problemOf([short])).toMatch(/^frameMalformed: .* shorter than its head/);
   });
 
-  it("a frame that needs no fragmentation", () => {
+  it("refuses a frame that is short enough to be sent without fragmentation", () => {
     const total = changed(pieces[0], (copy) => copy.writeUInt32LE(FRAGMENT_BYTES, HEADER_BYTES));
     expect(problemOf([total])).toMatch(/^frameMalformed: .* though they could go whole/);
   });
 
-  it("a frame longer than the limit, before memory is allocated for it", () => {
+  it("refuses a frame that exceeds the size limit as soon as the first fragment header arrives", () => {
     expect(problemOf([pieces[0].subarray(0, FRAGMENT_HEAD_BYTES)], 3 * PIECE_BYTES)).toBe("none");
     const head = pieces[0].subarray(0, FRAGMENT_HEAD_BYTES);
     expect(problemOf([head], 3 * PIECE_BYTES - 1)).toMatch(/^frameTooLarge: A frame of/);
   });
 
-  it("an inner frame that is a fragment, or has another length or group", () => {
+  it("refuses a reassembled frame that is itself a fragment, has an invalid timestamp, or has a different length or Raft group than its fragments announced", () => {
     const inner = (change: (copy: Buffer) => void): Buffer[] => [
       changed(pieces[0], (copy) => {
         change(copy.subarray(FRAGMENT_HEAD_BYTES));
@@ -225,17 +225,17 @@ describe("invalid fragments are refused:", () => {
     expect(problemOf(time)).toMatch(/^frameMalformed: .* the sender's time/);
   });
 
-  it("any fragment before fragments are allowed", () => {
+  it("refuses any fragment that arrives before `allowFragments` has been called", () => {
     expect(problemOf(pieces, 0)).toMatch(/^outOfOrder: /);
   });
 
-  it("a long frame that was not fragmented", () => {
+  it("refuses a frame that is too long for one fragment but was sent whole", () => {
     const whole = Buffer.concat(frameOf(FRAGMENT_BYTES + 1).parts);
     expect(problemOf([whole.subarray(0, HEADER_BYTES)])).toMatch(/^frameTooLarge: /);
     expect(problemOf([Buffer.concat(frameOf(FRAGMENT_BYTES).parts)])).toBe("none");
   });
 
-  it("a change to any header byte never causes an untyped error", async () => {
+  it("throws nothing but a PeerError, whichever header byte is changed", async () => {
     await fc.assert(
       fc.property(
         fc.nat({ max: 2 }),

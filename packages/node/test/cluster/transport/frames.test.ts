@@ -15,7 +15,7 @@ import { COPY_BYTES_MAX, FrameWriter } from "../../../src/cluster/transport/code
 import { CONFIGURATION_IDS_MAX } from "../../../src/cluster/transport/codec/snapshot-codec.ts";
 import { FROM, TO, anyPayload } from "./arbitrary-payload.ts";
 
-/** Any input yields frames, a wait for more bytes, or one of these errors. `codeOf` rethrows any other exception. */
+/** The acceptable outcomes of decoding arbitrary bytes: no exception, or a PeerError with one of these codes. */
 const ANY_OUTCOME =
   /^(nothing thrown|frameTooLarge|frameMalformed|frameUnknownKind|wrongGroup|outOfOrder)$/;
 const ENDS = { from: FROM, to: TO };
@@ -61,7 +61,7 @@ function decode(bytes: Buffer, cuts: readonly number[] = []): Decoded[] {
   for (const cut of [...cuts, bytes.length]) {
     chunk = Buffer.from(bytes.subarray(start, cut));
     decoder.push(chunk);
-    // Overwrite the chunk, as the link's next read would.
+    // Overwrite the chunk, as the next socket read would, to show that decoded frames do not refer to it.
     chunk.fill(0xee);
     start = cut;
   }
@@ -122,7 +122,7 @@ describe("frames", () => {
     expect(decode(encode([lie]))[0]?.payload).toEqual(timeoutNow);
   });
 
-  it("are views of received memory and not copies", () => {
+  it("are decoded into views of the received buffer, without a copy", () => {
     const batch = Buffer.alloc(100, 7);
     const bytes = encode([{ kind: "forward", batch }]);
     const decoded: Decoded[] = [];
@@ -131,7 +131,7 @@ describe("frames", () => {
     expect(payload?.kind === "forward" && payload.batch.buffer === bytes.buffer).toBe(true);
   });
 
-  it("share a buffer if they are small and reference large data without a copy, and later writes do not change bytes already handed out", () => {
+  it("reference large data without a copy when they are written, and later writes do not change the buffers that the writer has already returned", () => {
     const writer = new FrameWriter();
     const large = Buffer.alloc(COPY_BYTES_MAX + 1, 9);
     const write = (payload: LinkPayload): void => {
@@ -151,7 +151,7 @@ describe("frames", () => {
     expect(Buffer.concat(first).equals(before)).toBe(true);
   });
 
-  it("of random bytes cause a typed error or a wait for more bytes, never a crash", async () => {
+  it("of random bytes either cause a PeerError or are decoded without an exception", async () => {
     await fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 200 }), (array) => {
         const code = codeOf(() => decode(Buffer.from(array)));
@@ -161,7 +161,7 @@ describe("frames", () => {
     );
   });
 
-  it("with any byte changed or removed never cause an untyped error", async () => {
+  it("with one byte changed or removed cause no exception other than a PeerError", async () => {
     const [payload] = await fc.sample(
       anyPayload.filter((p) => p.kind === "raft" && p.message.kind === "append"),
       {
@@ -194,7 +194,7 @@ describe("frames are refused", () => {
     return frame;
   }
 
-  it("as soon as their length is larger than the limit", () => {
+  it("as soon as a length field above the limit has arrived", () => {
     const decoded: Decoded[] = [];
     const frame = encode([{ kind: "forward", batch: Buffer.alloc(80) }]);
     decoderInto(decoded, 100).push(frame);
@@ -241,7 +241,7 @@ describe("frames are refused", () => {
     expect(codeOf(() => decode(frame))).toBe("frameMalformed");
   });
 
-  it("for more entries than could fit, before memory is allocated for them", () => {
+  it("for an entry count that cannot fit into the frame", () => {
     const append: LinkPayload = {
       kind: "raft",
       message: {
@@ -269,7 +269,7 @@ describe("frames are refused", () => {
 });
 
 describe("messages that the format cannot express", () => {
-  it("are refused before a byte is written: entries with gaps", () => {
+  it("are refused before a byte is written if their log entries do not directly follow the previous index", () => {
     const entries = [{ index: 9, term: 1, kind: 0 as const, data: Buffer.alloc(0) }];
     const message = {
       kind: "append" as const,
@@ -283,7 +283,7 @@ describe("messages that the format cannot express", () => {
     expect(codeOf(() => payloadBodyBytes({ kind: "raft", message }))).toBe("notEncodable");
   });
 
-  it("are refused before a byte is written: IDs that are not UUIDs, or too many IDs", () => {
+  it("are refused before a byte is written if they contain too many node IDs, or an ID that is not a lower-case UUID", () => {
     const chunk = (voters: string[]): LinkPayload => ({
       kind: "raft",
       message: {

@@ -143,7 +143,7 @@ describe("a hello (the first message on a peer link)", () => {
     );
   });
 
-  it("in another protocol is refused as not from a Ferrite node", () => {
+  it("is refused as not coming from a Ferrite node if it is empty, HTTP or RESP", () => {
     for (const text of ["", "GET / HTTP/1.1\r\n\r\n", "*1\r\n$4\r\nPING\r\n"]) {
       expect(() => readHello(readerOf(Buffer.from(text)))).toThrow(/not those of a Ferrite node/);
     }
@@ -167,7 +167,7 @@ describe("a hello (the first message on a peer link)", () => {
     expect(() => readHello(readerOf(body))).toThrow(/does not fit its schema/);
   });
 
-  it("of an older version without the newer fields gets defaults and feature level 0", () => {
+  it("from an older version, which lacks the newer fields, gets default values for them and feature level 0", () => {
     const { featureLevel, version, tlsAddress, members, ...old } = HELLO;
     expect(readHello(readerOf(helloBody(old)))).toEqual({
       ...old,
@@ -202,7 +202,7 @@ describe("a hello (the first message on a peer link)", () => {
     expect(() => readHello(readerOf(helloBody({ ...HELLO, gossip })))).toThrow(/gossip/);
   });
 
-  it("of a version without probes has no probe address", () => {
+  it("from a version without the `probes` field is read with that field set to null", () => {
     const { probes: _, ...older } = HELLO;
     expect(readHello(readerOf(helloBody(older))).probes).toBeNull();
   });
@@ -211,7 +211,7 @@ describe("a hello (the first message on a peer link)", () => {
     expect(readHello(readerOf(helloBody({ ...HELLO, later: 1 })))).toEqual(HELLO);
   });
 
-  it("of random JSON or bytes never crashes", async () => {
+  it("that contains random JSON or random bytes is refused with a PeerError", async () => {
     const head = helloBody(HELLO).subarray(0, 8);
     const any = fc.oneof(
       fc.json().map((text) => Buffer.from(text)),
@@ -226,8 +226,8 @@ describe("a hello (the first message on a peer link)", () => {
   });
 });
 
-describe("a refusal", () => {
-  it("survives a round trip, without control characters and truncated to its limit", () => {
+describe("a refusal (the message that rejects a peer link)", () => {
+  it("survives a round trip, except that its text loses control characters and is truncated to 1,024 characters", () => {
     for (const reason of REFUSAL_REASONS) {
       const body = bodyOf((writer) => {
         writeRefusal(writer, { reason, text: `no\u001b[2J\n${"x".repeat(2000)}` }, 1);
@@ -261,7 +261,7 @@ describe("a peer is", () => {
     expect(verdictOf({ expected: ["b", "a"] }, { dialedName: "b" })).toBe("member");
   });
 
-  it("accepted when both nodes are members, even if one of them does not know that yet", () => {
+  it("accepted when both nodes are founding members, even if one of them does not know yet that the cluster has formed", () => {
     expect(verdictOf({ genesis: GENESIS }, inCluster())).toBe("member");
     expect(verdictOf({}, inCluster())).toBe("member");
     expect(verdictOf({ genesis: GENESIS })).toBe("member");
@@ -272,12 +272,12 @@ describe("a peer is", () => {
     expect(verdictOf({ genesis: genesisOf("token", [member("b", B)]) })).toBe("member");
   });
 
-  it("allowed to ask to join if it is invited, if anyone may join, or if it is a member with a new disk (O07)", () => {
+  it("allowed to ask to join if it is invited, if any node may join, or if it has a member's name but a new node ID (O07)", () => {
     const others = { members: [member("a", A)] };
     expect(verdictOf({}, inCluster({ ...others, welcome: ["b"] }))).toBe("asking");
     expect(verdictOf({}, inCluster({ ...others, welcome: "anybody" }))).toBe("asking");
     expect(verdictOf({ nodeId: C }, inCluster())).toBe("asking");
-    // Knowing the cluster's ID and founding members (its genesis) does not make a peer a member.
+    // `genesis` holds the cluster's ID and founding members. Knowing them does not make a peer a member.
     const joiner = { nodeId: C, genesis: GENESIS };
     expect(verdictOf(joiner, inCluster())).toBe("asking");
   });
@@ -300,7 +300,7 @@ describe("a peer is", () => {
     expect(textOf(old, inCluster({}))).toMatch(/"b" runs version 0\.2\.0.* or stop all nodes/);
   });
 
-  it("refused below the cluster's feature level, with the version to run (O13)", () => {
+  it("refused if its feature level is below the cluster's, and the error names the version that it must run (O13)", () => {
     const raised = inCluster({ featureLevel: FEATURE_LEVEL_MAX });
     expect(verdictOf({ genesis: GENESIS }, raised)).toBe("featureLevel");
     expect(textOf({ genesis: GENESIS, version: "0.9.0" }, raised)).toMatch(
@@ -309,7 +309,7 @@ describe("a peer is", () => {
     expect(verdictOf({ genesis: GENESIS, featureLevel: FEATURE_LEVEL_MAX }, raised)).toBe("member");
   });
 
-  it("refused as a new node with a loopback address only if it connects from another machine", () => {
+  it("refused as a new node if it announces a loopback address, but only when it connects from another machine", () => {
     const invited = inCluster({ members: [member("a", A)], welcome: ["b"] });
     const remote = { ...invited, needsRoutableAddress: true };
     for (const peerAddress of ["127.0.0.1:16379", "[::1]:16379", "localhost:16379"]) {
@@ -324,7 +324,7 @@ describe("a peer is", () => {
     expect(textOf({}, alone)).toMatch(/`ferrite member add b`, or set member-join auto/);
   });
 
-  it("accepted if it lists itself as a member and either its name is known or a member vouches for it, because this node's member list may be stale", () => {
+  it("accepted if it claims to be a member and this node either knows its name or has heard of it from a member, because this node's member list may be stale", () => {
     const members = [member("a", A), member("b", C)];
     const claim = { nodeId: C, genesis: GENESIS, members };
     expect(verdictOf(claim, inCluster())).toBe("member");
@@ -337,10 +337,10 @@ describe("a peer is", () => {
 
   it.each<[string, Partial<Hello>, Partial<HelloContext>, string]>([
     ["its certificate does not cover its name", { name: "c" }, {}, "wrongCertificate"],
-    ["another name was dialed", {}, { dialedName: "c" }, "wrongName"],
+    ["its name is not the name that this node dialed", {}, { dialedName: "c" }, "wrongName"],
     ["it has this node's id", { nodeId: A }, {}, "sameNode"],
     ["it has this node's name", { name: "a" }, { identityProblem: () => null }, "sameNode"],
-    ["its group is not known", { groupId: 1 }, {}, "wrongGroup"],
+    ["its Raft group is unknown", { groupId: 1 }, {}, "wrongGroup"],
     ["its token differs", { tokenHash: clusterTokenHash("else") }, {}, "wrongToken"],
     [
       "its token differs though the cluster is the same",
@@ -351,7 +351,7 @@ describe("a peer is", () => {
     ["it belongs to another cluster", { genesis: OTHER }, inCluster(), "wrongCluster"],
     ["it expects other members", { expected: ["a", "b", "c"] }, {}, "expectedMembers"],
     [
-      "it does not expect itself",
+      "its list of expected members lacks its own name",
       { expected: ["a", "c"] },
       { expectedNames: ["a", "c"] },
       "expectedMembers",
@@ -364,7 +364,7 @@ describe("a peer is", () => {
       "unknownMember",
     ],
     [
-      "it has the disk of a member of another name",
+      "its node ID belongs to a member with another name",
       { genesis: GENESIS },
       inCluster({ members: [member("a", A), member("c", B)] }),
       "unknownMember",

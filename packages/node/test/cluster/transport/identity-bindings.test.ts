@@ -11,7 +11,7 @@ describe("S31, S32: a certificate name that matches an allowed pattern", () => {
     expect(bindings.conflict("b", "dns:two")).toBeNull();
   });
 
-  it("cannot be replaced by another certificate name for the life of the process", () => {
+  it("stays bound to its member, which is refused if it later presents a different certificate name", () => {
     const bindings = new IdentityBindings();
     bindings.bind("a", "dns:one");
     expect(bindings.conflict("a", "dns:two")).toMatch(/was known by the name dns:one/);

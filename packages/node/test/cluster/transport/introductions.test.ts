@@ -19,8 +19,8 @@ function listened(introductions: Introductions): (readonly IntroducedMember[])[]
   return reported;
 }
 
-describe("gossip introductions", () => {
-  it("are reported for all other members, and a repeated one is not reported again", () => {
+describe("gossip introductions (a member's gossip key and address)", () => {
+  it("are reported to the listener for all other members, and an unchanged introduction causes no second report", () => {
     const introductions = new Introductions(SELF.id);
     introductions.follow([SELF, SECOND, THIRD]);
     const reported = listened(introductions);
@@ -54,7 +54,7 @@ describe("gossip introductions", () => {
     expect(reported.at(-1)).toEqual([{ ...THIRD, introduction: null }]);
   });
 
-  it("are kept for a limited number of names", () => {
+  it("are kept for a limited number of nodes, and the oldest are dropped first", () => {
     const introductions = new Introductions(SELF.id);
     for (let at = 0; at < 300; at++)
       introductions.observe({ id: `id-${at}`, name: `${at}` }, introductionOf("1"));

@@ -12,7 +12,7 @@ import { FEATURE_LEVEL_MAX } from "../../../src/engine/feature-level.ts";
 describe("the reconnect delay", () => {
   const limits = { reconnectDelayMinMs: 20, reconnectDelayMaxMs: 1000 };
 
-  it("doubles from the minimum to the maximum, with random jitter in its upper half", () => {
+  it("doubles with each attempt up to the maximum, and jitter shortens it by at most half", () => {
     const least = [1, 2, 3, 4, 5, 6, 7, 8, 1000].map((n) => reconnectDelayMs(n, limits, 0));
     expect(least).toEqual([10, 20, 40, 80, 160, 320, 500, 500, 500]);
     const most = [1, 2, 6, 7, 1000].map((n) => reconnectDelayMs(n, limits, 0.999999));
@@ -20,12 +20,12 @@ describe("the reconnect delay", () => {
   });
 });
 
-describe("limits", () => {
+describe("the limits of the peer network", () => {
   it("have valid defaults", () => {
     expect(checkPeerLimits(DEFAULT_PEER_LIMITS)).toBe(DEFAULT_PEER_LIMITS);
   });
 
-  it("are refused by name when they are out of range", () => {
+  it("are refused if they are out of range, with an error that names the limit", () => {
     expect(() => checkPeerLimits({ ...DEFAULT_PEER_LIMITS, queueBytesMax: 0 })).toThrow(
       /queueBytesMax/,
     );
@@ -45,7 +45,7 @@ describe("limits", () => {
   });
 });
 
-describe("options", () => {
+describe("the options of the peer network", () => {
   const id = randomUUID();
   const options: PeerNetworkOptions = {
     identity: { id, name: "a" },
@@ -74,14 +74,14 @@ describe("options", () => {
     }
   };
 
-  it("pass if they are valid", () => {
+  it("are accepted if they are valid", () => {
     expect(problemOf({})).toBe("none");
   });
 
   it.each<[string, Partial<PeerNetworkOptions>, RegExp]>([
     ["an id that is not a UUID", { identity: { id: "a", name: "a" } }, /is not a UUID/],
     [
-      "the own name among the peers",
+      "the name of the node itself among its peers",
       { peers: [{ name: "a", address: "h:1" }] },
       /"a" is used twice/,
     ],
@@ -101,7 +101,7 @@ describe("options", () => {
       /65 members are more than 64/,
     ],
     [
-      "a data directory of another name",
+      "a data directory that belongs to a node with another name",
       { genesis: genesisOf("", [{ id, name: "z", peerAddress: "", clientAddress: "" }]) },
       /lists the id .* as "z", not as "a": was node-name changed/,
     ],

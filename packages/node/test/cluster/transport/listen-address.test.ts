@@ -23,18 +23,18 @@ const machine: MachineAddresses = {
 
 const REMOTE = ["10.0.0.6:16379"];
 
-describe("the interface of the peer port, when peer-bind is not set, is", () => {
+describe("when peer-bind is not set, the peer port", () => {
   it.each([
     ["10.0.0.5:16379", "10.0.0.5"],
     ["node-1.example:16379", "10.0.0.5"],
     ["both.example:16379", "10.0.0.5"],
     ["[fd00:0:0::5]:16379", "fd00:0:0::5"],
-  ])("the local address that other nodes dial: %s", async (announced, host) => {
+  ])("binds to the announced address if that address is local: %s", async (announced, host) => {
     const found = await peerListenAddress(null, announced, REMOTE, machine);
     expect(found).toEqual({ host, warning: null });
   });
 
-  it("loopback in a cluster on one machine, without a warning", async () => {
+  it("binds to loopback without a warning if all nodes run on one machine", async () => {
     const peers = ["127.0.0.1:7002", "localhost:7003", "[::1]:7004"];
     const found = await peerListenAddress(null, "127.0.0.1:7001", peers, machine);
     expect(found).toEqual({ host: "127.0.0.1", warning: null });
@@ -42,7 +42,7 @@ describe("the interface of the peer port, when peer-bind is not set, is", () => 
   });
 
   it.each(["192.0.2.7:16379", "elsewhere.example:16379"])(
-    "loopback with a warning, and never all interfaces, if %s is not local",
+    "binds to loopback with a warning, and not to all interfaces, if the announced address %s is not local",
     async (announced) => {
       const found = await peerListenAddress(null, announced, REMOTE, machine);
       expect(found.host).toBe("127.0.0.1");
@@ -50,7 +50,7 @@ describe("the interface of the peer port, when peer-bind is not set, is", () => 
     },
   );
 
-  it("refused if the announced host name does not resolve", async () => {
+  it("cannot be bound if the announced host name does not resolve, and the error suggests peer-bind", async () => {
     await expect(peerListenAddress(null, "nowhere.example:1", REMOTE, machine)).rejects.toThrow(
       /nowhere\.example, which the other nodes dial.*set peer-bind/,
     );
@@ -58,7 +58,7 @@ describe("the interface of the peer port, when peer-bind is not set, is", () => 
 });
 
 describe("peer-bind", () => {
-  it("takes precedence, and is the only way to bind all interfaces", async () => {
+  it("takes precedence over the announced address, and may name all interfaces", async () => {
     for (const asked of ["0.0.0.0", "::", "10.9.9.9"]) {
       const found = await peerListenAddress(asked, "nowhere.example:1", REMOTE, machine);
       expect(found).toEqual({ host: asked, warning: null });

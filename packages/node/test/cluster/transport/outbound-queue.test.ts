@@ -132,7 +132,7 @@ describe("small frames", () => {
     expect(socket.batches).toBe(1);
   });
 
-  it("are written at once while the socket has little buffered", () => {
+  it("are written at each flush, without fragmentation, while the socket's buffer is nearly empty", () => {
     sendAll(forward(FRAGMENT_BYTES - HEADER_BYTES));
     queue.flush();
     sendAll(reply(1));
@@ -160,7 +160,7 @@ describe("a large frame", () => {
     expect(counters.bytesSent).toBe(Buffer.concat(socket.written).length);
   });
 
-  it("is overtaken only by urgent frames", () => {
+  it("is overtaken by urgent frames such as heartbeats, but not by other frames", () => {
     sendAll(forward(2 * MEBIBYTE), reply(1));
     queue.flush();
     sendAll(heartbeat(1), reply(2), heartbeat(2), append(3, [50]));
@@ -216,7 +216,7 @@ describe("a large frame", () => {
     expect(received().map(named)).toEqual([reply(1), forward(MEBIBYTE), reply(2)].map(named));
   });
 
-  it("is not queued a second time when Raft resends it", () => {
+  it("is not queued a second time if it is sent again while the first copy is still in the queue", () => {
     const once = [forward(MEBIBYTE), append(7, [MEBIBYTE]), append(8, [MEBIBYTE, 10])];
     expect(sendAll(...once)).toEqual([true, true, true]);
     const again = [once[0], append(7, [MEBIBYTE]), append(8, [MEBIBYTE])];
@@ -250,7 +250,7 @@ describe("a snapshot chunk that was requested twice", () => {
 });
 
 describe("a backlog of small frames", () => {
-  it("is queued in order like a large frame, and heartbeats overtake it", () => {
+  it("is sent in order as the socket drains, and a heartbeat overtakes it", () => {
     const sent = Array.from({ length: 40 }, (_, i) => forward(100_000, i));
     expect(sendAll(...sent)).not.toContain(false);
     queue.flush();
@@ -268,7 +268,7 @@ describe("a backlog of small frames", () => {
 });
 
 describe("the queue limit", () => {
-  it("refuses ordered frames but still accepts urgent frames", () => {
+  it("refuses ordinary frames that would exceed it, but still accepts heartbeats and small frames that fit", () => {
     make({ queueBytesMax: 2 * MEBIBYTE });
     const results = sendAll(forward(MEBIBYTE), forward(900_000, 1), forward(900_000, 2));
     expect(results).toEqual([true, true, false]);
@@ -279,7 +279,7 @@ describe("the queue limit", () => {
     expect(sendAll(forward(900_000, 3))).toEqual([true]);
   });
 
-  it("admits one oversized frame if nothing is queued outside the socket", () => {
+  it("admits one frame that is larger than the limit if no other ordinary frame is waiting", () => {
     make({ queueBytesMax: MEBIBYTE });
     expect(sendAll(heartbeat(1), forward(2 * MEBIBYTE), forward(10, 1))).toEqual([
       true,
@@ -303,7 +303,7 @@ describe("the queue limit", () => {
     sendAll(forward(MEBIBYTE), reply(1), heartbeat(1));
     expect(queue.queuedBytes).toBe(HEADER_BYTES + MEBIBYTE + 36 + HEARTBEAT_BYTES);
     queue.flush();
-    // Each fragment in the socket adds a header.
+    // The two fragments that are now in the socket each add a header of 28 bytes.
     expect(queue.queuedBytes).toBe(HEADER_BYTES + MEBIBYTE + 36 + HEARTBEAT_BYTES + 2 * 28);
   });
 
@@ -340,7 +340,7 @@ describe("a queue that is paused", () => {
 });
 
 describe("a peer that reads nothing", () => {
-  it("gets a new stall timeout after a busy notice", () => {
+  it("gets a full new stall timeout when `excuseStall` is called because the peer reported that it is busy", () => {
     sendAll(forward(4 * MEBIBYTE));
     queue.flush();
     nowMs += DEFAULT_PEER_LIMITS.stallTimeoutMs;
@@ -349,7 +349,7 @@ describe("a peer that reads nothing", () => {
     expect(queue.isStalled(nowMs + DEFAULT_PEER_LIMITS.stallTimeoutMs)).toBe(true);
   });
 
-  it("is detected after the stall timeout, which each completed fragment resets", () => {
+  it("is reported as stalled after the stall timeout, which restarts whenever a fragment has been written", () => {
     sendAll(forward(4 * MEBIBYTE));
     queue.flush();
     const { stallTimeoutMs } = DEFAULT_PEER_LIMITS;
@@ -366,7 +366,7 @@ describe("a peer that reads nothing", () => {
 });
 
 describe("closing a link", () => {
-  it("waits until everything is in the socket", () => {
+  it("waits until all queued frames have been written to the socket", () => {
     let ended = false;
     sendAll(reply(1), forward(2 * MEBIBYTE), reply(2));
     queue.drain(() => {
@@ -387,7 +387,7 @@ describe("closing a link", () => {
     expect(received().map(named)).toEqual(["answer 1"]);
   });
 
-  it("with a refusal drops the rest of a large frame", () => {
+  it("with a refusal message sends that message and drops the unsent rest of a large frame", () => {
     sendAll(forward(4 * MEBIBYTE));
     queue.flush();
     queue.dropOrdered();
@@ -446,7 +446,7 @@ describe("the received stream", () => {
     },
   );
 
-  it("equals the sent stream, with ordered and urgent frames each in order and a bounded socket buffer", async () => {
+  it("contains every accepted frame, with ordinary and urgent frames each in their sending order, while the socket's buffer stays bounded", async () => {
     await fc.assert(
       fc.property(
         fc.array(step, { minLength: 5, maxLength: 50 }),

@@ -44,10 +44,10 @@ describe("a pooled buffer", () => {
   }
 
   it.each([
-    { way: "straight", bytes: 100_000, isHeld: false },
-    { way: "through the lane", bytes: 100_000, isHeld: true },
+    { way: "directly", bytes: 100_000, isHeld: false },
+    { way: "after waiting in a paused queue", bytes: 100_000, isHeld: true },
     { way: "in fragments", bytes: 2 * MEBIBYTE, isHeld: false },
-  ])("that is sent $way is released when its last write completes", ({ bytes, isHeld }) => {
+  ])("that is sent $way returns to the pool when its last write completes", ({ bytes, isHeld }) => {
     if (isHeld) queue.hold();
     const batch = sendPooled(bytes);
     queue.release();
@@ -92,7 +92,7 @@ describe("a received append", () => {
     return payload.message.entries.map(({ data }) => data);
   }
 
-  it("has its buffer reused once its last large entry is released, and its small entries are copied out", () => {
+  it("returns its buffer to the pool once its last large entry is released, and its small entries are copies that stay intact", () => {
     const [first, small, last] = receive([100_000, 100, 100_000]);
     const before = Buffer.from(small);
     pool.release(first);

@@ -9,7 +9,7 @@ function refuseThrice(refusals: RecentRefusals, name: string): void {
   for (const text of ["first", "second", "third"]) refusals.record(name, text, 0);
 }
 
-it("reports why a node was last refused while it keeps trying to connect, but not after a single attempt", () => {
+it("the list of recent refusals reports why a node was last refused, but only after repeated attempts and only for REFUSAL_KEPT_MS", () => {
   const refusals = new RecentRefusals();
   refusals.record("once", "first", 0);
   refuseThrice(refusals, "again");
@@ -18,7 +18,7 @@ it("reports why a node was last refused while it keeps trying to connect, but no
   expect(refusals.of("again", REFUSAL_KEPT_MS)).toBeNull();
 });
 
-it("forgets the oldest refused node when the list is full", () => {
+it("the list of recent refusals forgets the oldest node when it is full", () => {
   const refusals = new RecentRefusals();
   for (let n = 0; n <= REFUSED_NAMES_MAX; n++) refuseThrice(refusals, `n${n}`);
   expect([refusals.of("n0", 0), refusals.of("n1", 0)]).toEqual([null, "third"]);

@@ -19,11 +19,11 @@ describe("a TLS handshake that failed", () => {
     ["ERR_SSL_UNSUPPORTED_PROTOCOL", "tlsVersion"],
     ["ERR_SSL_NO_SHARED_CIPHER", "tlsVersion"],
     ["ERR_SSL_DECODE_ERROR", "malformed"],
-  ])("with %s is a refusal: %s", (code, reason) => {
+  ])("with %s counts as a refusal with the reason %s", (code, reason) => {
     expect(refusalOfTlsError(tlsError(code))?.reason).toBe(reason);
   });
 
-  it("because the peer disconnected or refused is not a refusal by this node", () => {
+  it("because the peer disconnected or rejected it does not count as a refusal by this node", () => {
     for (const code of ["ECONNRESET", "EPIPE", "ERR_SSL_TLSV1_ALERT_UNKNOWN_CA"]) {
       expect(refusalOfTlsError(tlsError(code))).toBeNull();
     }
@@ -60,7 +60,7 @@ describe("refusals of peers", () => {
   const from = (remote: string) =>
     ({ side: "accepted", remote, peer: null, certificate: null }) as const;
 
-  it("are all counted, and logged once per host, reason and interval (S31)", () => {
+  it("are all counted, but each combination of host and reason is logged only once per interval (S31)", () => {
     const test = setUp();
     for (let port = 1; port <= 50; port++) {
       test.handler.notify({ reason: "missing", text: "none" }, from(`10.0.0.1:${port}`));
@@ -122,7 +122,7 @@ describe("refusals of peers in the audit log", () => {
     });
   });
 
-  it("are buffered until the audit log is open: the newest 256 are kept, and the rest are counted", () => {
+  it("are buffered until the audit log is open, keeping the newest 256 and counting the rest", () => {
     const held = new BufferedPeerRejections();
     for (let port = 1; port <= 300; port++) held.take(refusal(port));
     const records: AuditEvent[] = [];

@@ -24,7 +24,7 @@ describe("the redis.conf syntax", () => {
     ['a "b"c', null],
     [String.raw`a "b\"`, null],
     ["", []],
-  ])("%j is read as %j", (line, words) => {
+  ])("splits the line %j into %j", (line, words) => {
     expect(splitWords(line)).toEqual(words);
   });
 
@@ -59,7 +59,7 @@ describe("the redis.conf syntax", () => {
     );
   });
 
-  it("words are read back unchanged, whether they were escaped byte by byte or written by joinWords", async () => {
+  it("reads words back unchanged, whether they were escaped byte by byte or written by joinWords", async () => {
     const escape = (word: string): string => {
       const bytes = [...Buffer.from(word, "utf8")];
       return `"${bytes.map((byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("")}"`;

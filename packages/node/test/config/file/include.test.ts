@@ -33,7 +33,7 @@ function refused(name = "main.conf"): string {
   return refusalOf({ file: readConfigFile(name, host()) }, host()).replaceAll(`${directory}/`, "");
 }
 
-describe("include", () => {
+describe("the include directive", () => {
   it("reads the included file at the position of the directive, and the last value wins", () => {
     write({
       "main.conf": "port 1\ninclude other.conf\ntimeout 3",
@@ -55,7 +55,7 @@ describe("include", () => {
     expect(read()).toMatchObject({ port: 2, idleTimeoutSeconds: 7 });
   });
 
-  it("looks for a relative path in `dir` once that is set, as Redis does, then in the working directory and the including file's directory", () => {
+  it("looks for a relative path in `dir` once `dir` is set, as Redis does, and otherwise in the working directory and beside the including file", () => {
     write({
       "etc/main.conf":
         "include a.conf\ndir data\ninclude a.conf\ninclude beside.conf\ninclude ~/h.conf",
@@ -121,14 +121,14 @@ describe("include", () => {
 });
 
 describe("the configuration file", () => {
-  it("is read in the encodings that Windows editors save", () => {
+  it("may be UTF-16 or UTF-8 with a byte order mark, as Windows editors save it", () => {
     const text = "\ufeffmaxclients 777\r\nrequirepass sch\u00f6n\r\n";
     write({ "main.conf": Buffer.from(text, "utf16le"), "utf8.conf": text });
     expect(read()).toMatchObject({ maxClients: 777, requirepass: "schön" });
     expect(read("utf8.conf")).toMatchObject({ maxClients: 777, requirepass: "schön" });
   });
 
-  it("is refused with an error that names it if it is missing or in a legacy encoding", () => {
+  it("is refused, with an error that names the file, if it is missing or encoded in Latin-1", () => {
     write({ "main.conf": Buffer.from("requirepass sch\u00f6n-hush", "latin1") });
     expect(() => read("none.conf")).toThrow(ConfigError);
     expect(() => read("none.conf")).toThrow(/^none\.conf: configuration file: .*does not exist/);

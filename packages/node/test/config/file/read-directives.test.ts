@@ -35,7 +35,7 @@ describe("a comment after a value", () => {
 });
 
 describe("a directive that is repeated on several lines", () => {
-  it("accumulates if it does so in Redis: each client class keeps its own output buffer limit", () => {
+  it("accumulates where Redis accumulates it, so each client class keeps its own output buffer limit", () => {
     const content =
       "client-output-buffer-limit normal 11mb 5mb 9\nclient-output-buffer-limit replica 222mb 64mb 60\n" +
       "client-output-buffer-limit pubsub 33mb 8mb 60\nclient-output-buffer-limit normal 12mb 6mb 10\n";
@@ -66,7 +66,7 @@ describe("a line mangled by a word processor or a web page", () => {
     ["requirepass \u2018hush\u2019", "the line uses typographic quotation marks"],
     ["requirepass hush\u200b", "contains an invisible character (U+200B)"],
     ["requirepass hush\u00a0", "contains an invisible character (U+00A0)"],
-  ])("%j is refused without revealing the value", (content, words) => {
+  ])("is refused without revealing its value: %j", (content, words) => {
     const refusal = refusalOf({ file: file(content) });
     expect(refusal).toContain(words);
     expect(refusal).not.toContain("hush");
@@ -77,9 +77,9 @@ describe("a line mangled by a word processor or a web page", () => {
   });
 });
 
-describe("a secret that is an unexpanded variable reference", () => {
+describe("a secret that looks like an unexpanded variable reference", () => {
   it.each(["${REDIS_PASSWORD}", "$(PASSWORD)", "$REDIS_PASSWORD", "{{ .Values.password }}"])(
-    "%s is refused, because it is guessable",
+    "is refused, because it would be easy to guess: %s",
     (text) => {
       const refusal = "requirepass: is a variable reference that was not expanded";
       expect(refusalOf({ file: file(`requirepass "${text}"`) })).toBe(`ferrite.conf:1: ${refusal}`);
@@ -87,9 +87,12 @@ describe("a secret that is an unexpanded variable reference", () => {
     },
   );
 
-  it.each(["$ecret", "a${b}", "$1$abc", "{}"])("%s is an ordinary password", (text) => {
-    expect(configOf({ file: file(`requirepass ${text}`) }).requirepass).toBe(text);
-  });
+  it.each(["$ecret", "a${b}", "$1$abc", "{}"])(
+    "is accepted as an ordinary password if the resemblance is only partial: %s",
+    (text) => {
+      expect(configOf({ file: file(`requirepass ${text}`) }).requirepass).toBe(text);
+    },
+  );
 });
 
 describe("an empty configuration file", () => {
@@ -131,7 +134,7 @@ describe("names with spaces in tls-auth-clients-user-map", () => {
     expect(configOf({ file: file(content) }).tlsAuthClientsUserMap).toHaveLength(2);
   });
 
-  it("do not change how a list that is wholly inside one pair of quotes is split", () => {
+  it("do not stop a list that is enclosed in a single pair of quotes from being split at its spaces", () => {
     const content = 'tls-auth-clients-user-map "a=b c*=d"';
     expect(configOf({ file: file(content) }).tlsAuthClientsUserMap).toEqual([
       { name: "a", isPrefix: false, user: "b" },
@@ -157,7 +160,7 @@ describe("an address to listen on", () => {
   );
 
   it.each(["0", "127.1", "10.0.0", "256.0.0.1", "0x7f000001", "a b"])(
-    "is refused if it is %s, although the operating system might accept it",
+    "is refused if it is neither a standard IP address nor a host name: %s",
     (text) => {
       expect(refusalOf({ file: file(`http-bind "${text}"`) })).toContain(
         "not an address to listen on",

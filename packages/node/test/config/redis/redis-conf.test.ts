@@ -1,12 +1,12 @@
 /**
- * Configuration files written for Redis: the directives that Debian and the sources of 7.0, 7.2 and 8.8 ship, and the output of `CONFIG
+ * Tests configuration files written for Redis: the redis.conf of Debian and of Redis 7.0, 7.2 and 8.8, and the output of `CONFIG
  * GET *` in 7.0.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { configOf, file, flags, HOST, refusalOf, warningsOf } from "../support/given.ts";
 
-/** The uncommented directives that all of these files share. */
+/** The directives that are active (not commented out) in all of these redis.conf files. */
 const SHIPPED = `
 bind 127.0.0.1 -::1
 protected-mode yes
@@ -134,7 +134,7 @@ describe("a stock redis.conf", () => {
     ["of Redis 8.8", SHIPPED + ONLY_IN_7_2 + ONLY_IN_8_8, "/srv/node"],
     ["of Debian", SHIPPED + DEBIAN, "/var/lib/redis"],
     ["with every default of Redis written out", SHIPPED + DEFAULTS, "/srv/node"],
-  ])("%s loads, and its relevant settings apply", (_name, content, dataDir) => {
+  ])("%s loads, and the settings that Ferrite supports take effect", (_name, content, dataDir) => {
     const config = configOf({ file: file(content) });
     expect(config).toMatchObject({
       port: 6379,
@@ -150,13 +150,13 @@ describe("a stock redis.conf", () => {
     expect(config.otherOutputBufferLimits?.pubsub?.hardBytes).toBe(32 * MEBIBYTE);
   });
 
-  it("accepts the former lua-step-limit, and names its replacement", () => {
+  it("may contain the retired setting lua-step-limit, which causes a warning that names its replacement", () => {
     expect(warningsOf({ file: file("lua-step-limit 1000") })).toContain(
       "lua-step-limit (see request-work-limit)",
     );
   });
 
-  it("causes one warning for each ignored directive, which names Ferrite's equivalent", () => {
+  it("causes a warning that lists each ignored directive once, with Ferrite's equivalent if there is one", () => {
     const warnings = warningsOf({ file: file(SHIPPED + DEBIAN + SHIPPED) });
     for (const name of ["pidfile", "hz", "daemonize", "appendonly", "tcp-backlog"]) {
       expect(warnings.match(new RegExp(`(?<![\\w-])${name}(?![\\w-])`, "g")), name).toHaveLength(1);
@@ -167,7 +167,7 @@ describe("a stock redis.conf", () => {
   });
 
   it.runIf(existsSync("/etc/redis/redis.conf"))(
-    "loads in the version that is installed on this machine",
+    "loads from /etc/redis/redis.conf if Redis is installed on this machine",
     () => {
       const content = readFileSync("/etc/redis/redis.conf", "utf8");
       expect(configOf({ file: file(content) }).port).toBe(6379);
@@ -176,7 +176,7 @@ describe("a stock redis.conf", () => {
 });
 
 describe("a customized redis.conf", () => {
-  it("applies sizes in Redis units, users and renamed commands", () => {
+  it("has its users, renamed commands and sizes with Redis units applied", () => {
     const content = `${SHIPPED}
 proto-max-bulk-len 512mb
 save 900 1
@@ -221,7 +221,7 @@ unixsocketperm 0770`;
     ["rename-command FLUSHALL", "rename-command: takes a command and its new name"],
     ["user", "user: takes a name and its rules"],
     ["user a on\naclfile /u", "remove one of them"],
-  ])("is refused if ignoring a directive would change the node's behaviour: %s", (line, words) => {
+  ])("is refused if a directive is invalid or cannot safely be ignored: %s", (line, words) => {
     const refusal = refusalOf({ file: file(SHIPPED + line) });
     expect(refusal).toContain(words);
     expect(refusal).not.toContain("hush");

@@ -1,4 +1,4 @@
-/** The result of each doctor check, and the command that it suggests. */
+/** Tests the result of each check of `ferrite doctor`, and the command that the check suggests. */
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { hashDigestSync, fastDigest } from "@ferrite/acl";
@@ -28,7 +28,7 @@ describe("the read consistency checks", () => {
     }
   });
 
-  it("warn of a member whose lease is suspended, and name it", () => {
+  it("warn about a member whose read lease is suspended, and name that member", () => {
     const result = found(serviceChecks(running({}, { suspendedHolders: ["far"] })), "read-leases");
     expect([result.state, result.symptom]).toEqual(["warning", expect.stringContaining("far")]);
   });
@@ -60,7 +60,7 @@ describe("the memory check", () => {
     expect(memoryCheck(full, machine, heap).state).toBe("warning");
   });
 
-  it("warns if the node uses nearly all memory, although maxmemory would fit", () => {
+  it("warns if the process already uses nearly all of the container's memory, even though maxmemory is well below that limit", () => {
     const taking = (gibibytes: number) => {
       const live = { usedBytes: 2 * GIBIBYTE, residentBytes: gibibytes * GIBIBYTE };
       return memoryCheck(running({ maxmemory: "2gb" }, live), container, heap);
@@ -79,7 +79,7 @@ describe("the memory check", () => {
   });
 });
 
-it("the open files check reports an error near the limit, and a warning if the limit constrains maxclients", () => {
+it("the open files check reports an error if the limit is nearly reached, and a warning if the limit is too low for maxclients", () => {
   const node = running({ maxclients: "100" });
   expect(openFilesCheck(node, { max: 4096, count: 60 }).state).toBe("good");
   expect(openFilesCheck(node, { max: 238, count: 60 }).state).toBe("warning");
@@ -87,7 +87,7 @@ it("the open files check reports an error near the limit, and a warning if the l
   expect(openFilesCheck(node, { max: null, count: null }).state).toBe("unknown");
 });
 
-it("reports conflicting settings, and how to fix them", () => {
+it("the doctor reports settings that conflict with each other, and suggests values for conflicting timeouts", () => {
   expect(settingChecks(running())).toMatchObject([{ state: "good" }]);
   const slow = running({ "election-timeout-ms": "5000", "acl-max-staleness-ms": "6000" });
   expect(settingChecks(slow).map(({ command }) => command)).toEqual([
@@ -101,7 +101,7 @@ it("reports conflicting settings, and how to fix them", () => {
   ]);
 });
 
-it("warns of a loopback peer address if the seeds are on other machines", () => {
+it("the doctor warns about a loopback peer address if the seed addresses are on other machines", () => {
   const files = {
     "peer-tls-cert-file": "/c",
     "peer-tls-key-file": "/k",
@@ -114,7 +114,7 @@ it("warns of a loopback peer address if the seeds are on other machines", () => 
   expect(stateWith({ seeds: "127.0.0.1:16479" })).toBe("good");
 });
 
-it("reports an unresolvable name, a stalled disk and a clock step together", async () => {
+it("the doctor reports an unresolvable host name, a stalled disk and a clock jump in a single run", async () => {
   const names = await DnsServer.start();
   onTestFinished(() => names.close());
   const settings = {
@@ -145,12 +145,15 @@ it.each([
   [7_200_000, "the cluster's time is 7200.0 s ahead of this node's clock"],
   [-10_001, "the cluster's time is 10.0 s behind this node's clock"],
   [10_000, undefined],
-])("checks a cluster time that is off by %i ms", (clockOffsetMs, symptom) => {
-  const results = machineChecks(running({}, { clockOffsetMs }));
-  expect(results.find(({ check }) => check === "cluster-time")?.symptom).toBe(symptom);
-});
+])(
+  "the doctor reports the cluster's time only if it is more than 10 s off the node's clock (offset: %i ms)",
+  (clockOffsetMs, symptom) => {
+    const results = machineChecks(running({}, { clockOffsetMs }));
+    expect(results.find(({ check }) => check === "cluster-time")?.symptom).toBe(symptom);
+  },
+);
 
-it("reports on the semantic cache only if it cannot search, and then as an error", () => {
+it("the doctor reports an error if the semantic cache cannot search, and otherwise does not mention the cache", () => {
   expect(serviceChecks(running()).filter(({ check }) => check === "answers")).toEqual([]);
   const results = serviceChecks(running({}, { answersRefusal: "the thread was lost 3 times" }));
   expect(found(results, "answers")).toMatchObject({
@@ -170,7 +173,7 @@ it("checks that need a running node have the state `unknown`, never `good`, if t
   }
 });
 
-describe("the checklist for production", () => {
+describe("the doctor's security checklist for production", () => {
   it("reports an error for each kind of unprotected access", async () => {
     const node = running(
       {
@@ -190,7 +193,7 @@ describe("the checklist for production", () => {
     expect(JSON.stringify(results)).not.toContain("tttt");
   });
 
-  it("warns that the console accepts passwords over plain HTTP, even without a token", async () => {
+  it("warns that the web console accepts passwords over plain HTTP, even if no auth-token is set, unless TLS is required", async () => {
     const node = stopped({ "http-bind": "0.0.0.0" });
     expect(found(await checkNode(node, "security"), "http").state).toBe("warning");
     const strict = { ...node, config: { ...node.config, requireTls: true } };
@@ -210,7 +213,7 @@ describe("the checklist for production", () => {
     ["%W~*", "manual"],
     ["~shop:* (~** +get)", "manual"],
     ["%R~shop:*", "good"],
-  ])("rates an application user with %s as %s", async (keys, state) => {
+  ])("rates an application user with the key rules %s as `%s`", async (keys, state) => {
     const users = usersWith({});
     const rules = keys.split(/ (?=\()/);
     expect(users.setUser("app", ["on", PASSWORD, "+@read", ...rules], 0).ok).toBe(true);
@@ -218,7 +221,7 @@ describe("the checklist for production", () => {
     expect(results.find(({ check }) => check === "users-applications")?.state).toBe(state);
   });
 
-  it("passes a node that follows the checklist, and lists the manual checks", async () => {
+  it("warns only about encryption at rest (and running as root) on an otherwise hardened node, and lists the checks to be done by hand", async () => {
     const users = usersWith({
       default: "off",
       admin: `on ${PASSWORD} ~* &* +@all`,

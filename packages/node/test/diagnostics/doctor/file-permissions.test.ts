@@ -1,4 +1,4 @@
-/** Tests which files the doctor reports if other users can read them. */
+/** Tests that the doctor reports files that hold secrets and are readable by other users. */
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
@@ -41,19 +41,19 @@ it.each([
   ["user admin on ~* +@all\ncluster-token shop", []],
   [`# auth-token ${TOKEN}\ntimeout 5`, []],
 ])(
-  "a world-readable configuration file that contains %j causes a report of the files %j",
+  "for a world-readable configuration file that contains %j, the doctor reports the files %j",
   async (line, files) => {
     expect(await reportedFiles({ "main.conf": line })).toEqual(files);
   },
 );
 
-it("reports only the included file that holds the secret", async () => {
+it("the doctor reports the world-readable included file that holds a secret, but not the file that includes it", async () => {
   const files = { "main.conf": "include more.conf", "more.conf": `auth-token ${TOKEN}` };
   expect(await reportedFiles(files)).toEqual(["more.conf"]);
 });
 
 it.each(["atRestVaultTokenFile", "auditSyslogKeyFile", "tlsKeyFile"])(
-  "reports the file named by %s",
+  "the doctor reports a world-readable file that is named by the setting %s",
   async (field) => {
     const named = (directory: string) => ({ [field]: join(directory, "secret") });
     expect(await reportedFiles({ secret: "x" }, named)).toEqual(["secret"]);

@@ -21,7 +21,7 @@ test("no tiering check is reported for a cluster without maxdisk, whatever this 
   expect(tieringChecks(stopped(), LARGE)).toEqual([]);
 });
 
-test("shows the bytes in memory, on disk and reclaimable, and the hit rate, even after maxdisk was set to 0", () => {
+test("the tiering check shows the bytes in memory, the bytes on disk, the reclaimable bytes and the hit rate, even after maxdisk is set to 0", () => {
   const facts = { hotBytes: 2048, coldBytes: GIBIBYTE, coldKeys: 5, reclaimableBytes: 100 };
   const figures = "2.0 KiB are hot, 1.0 GiB cold and 100 bytes reclaimable; the hit rate is 97.5%";
   expect(tieringChecks(tiered(facts), LARGE)).toMatchObject([
@@ -33,14 +33,14 @@ test("shows the bytes in memory, on disk and reclaimable, and the hit rate, even
   ]);
 });
 
-test("warns if maxdisk is set without maxmemory", () => {
+test("the tiering check warns if maxdisk is set without maxmemory", () => {
   expect(tieringChecks(stopped({ maxdisk: "1gb" }), LARGE)[0]).toMatchObject({
     state: "warning",
     symptom: "maxdisk is 1.0 GiB, but maxmemory is not set",
   });
 });
 
-test("warns if more than 90% of maxdisk is used, unless keys can be evicted", () => {
+test("the tiering check warns if more than 90% of maxdisk is used, unless keys can be evicted", () => {
   const coldBytes = 9 * GIBIBYTE + 1;
   expect(tieringChecks(tiered({ coldBytes }), LARGE)[0]).toMatchObject({
     state: "warning",
@@ -50,14 +50,14 @@ test("warns if more than 90% of maxdisk is used, unless keys can be evicted", ()
   expect(tieringChecks(tiered({ coldBytes }, true), LARGE)[0].state).toBe("good");
 });
 
-test("advises raising maxmemory, not maxdisk, if memory is full of data that cannot be moved to disk", () => {
+test("the tiering check advises raising maxmemory if memory is full of data that cannot be moved to disk", () => {
   expect(tieringChecks(tiered({ isExhausted: true }), LARGE)[0]).toMatchObject({
     state: "warning",
     command: expect.stringContaining("config set maxmemory"),
   });
 });
 
-test("warns unless the volume has space for 1.5 times maxdisk plus twice maxmemory", () => {
+test("the volume check warns unless the volume has space for 1.5 times maxdisk plus twice maxmemory", () => {
   const node = tiered({ diskBytes: 3 * GIBIBYTE });
   const withFree = (freeBytes: number): unknown => tieringChecks(node, { ...LARGE, freeBytes })[1];
   expect(withFree(14 * GIBIBYTE)).toMatchObject({ state: "good" });
@@ -69,7 +69,7 @@ test("warns unless the volume has space for 1.5 times maxdisk plus twice maxmemo
   expect(tieringChecks(notStarted, LARGE)[1].state).toBe("warning");
 });
 
-test("reports lost values as an error that names their keys, with control characters removed", async () => {
+test("the disk check reports lost values as an error that names their keys, with control characters escaped and long keys truncated", async () => {
   const lostKeys = [
     { key: Buffer.from('a"\u001B'), database: 0 },
     { key: Buffer.alloc(257, "k"), database: 2 },
@@ -81,7 +81,7 @@ test("reports lost values as an error that names their keys, with control charac
   ]);
 });
 
-test("reports missing segment files as an error, and does not also report the disk as free of corruption", async () => {
+test("the disk check reports missing segment files as an error, and does not also report the disk as free of corruption", async () => {
   const results = await diskChecks(tiered({ missingSegments: 2 }));
   expect(results.filter(({ check }) => check === "disk-damage")).toMatchObject([
     { state: "error", symptom: expect.stringContaining("2 segments") },

@@ -1,4 +1,4 @@
-/** Generates docs/reference/metrics.md from the registries, so that the page cannot be out of date. */
+/** Generates docs/reference/metrics.md from the metric registries, and fails if the committed file differs. */
 import { readFileSync, writeFileSync } from "node:fs";
 import type { Registry } from "prom-client";
 import { expect, it } from "vitest";
@@ -56,7 +56,7 @@ interface Described {
 }
 
 function described(registry: Registry): Described[] {
-  // prom-client's types omit `labelNames` and declare `type` as a number.
+  // The cast is needed because prom-client's types omit `labelNames` and declare `type` as a number.
   return registry.getMetricsAsArray() as unknown as Described[];
 }
 

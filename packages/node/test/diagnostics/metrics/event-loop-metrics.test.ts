@@ -5,8 +5,8 @@ import { registerProcessMetrics } from "../../../src/diagnostics/metrics/process
 
 const BLOCKED_MS = 80;
 /**
- * The least lag that must be reported. It is below BLOCKED_MS because the next sample may fall due while the loop is already
- * blocked.
+ * The smallest lag that the test accepts. It is below BLOCKED_MS because lag counts only from the moment at which the next sample
+ * is due, which may be after the blocking began.
  */
 const FOUND_MS_MIN = 40;
 
@@ -20,7 +20,7 @@ function blockLoop(durationMs: number): void {
   while (performance.now() < endsAtMs);
 }
 
-it("reports the event loop lag since the last scrape", async () => {
+it("the event loop metrics report the maximum lag since the last scrape", async () => {
   const registry = new Registry();
   registerEventLoopMetrics(registry);
   blockLoop(BLOCKED_MS);
@@ -33,13 +33,14 @@ it("reports the event loop lag since the last scrape", async () => {
   const p99S = found.get("ferrite_nodejs_eventloop_lag_p99_seconds") ?? 0;
   expect(p99S / maxS).toBeCloseTo(1, 2);
   expect(found.get("ferrite_nodejs_eventloop_lag_seconds")).toBeLessThanOrEqual(tookS);
-  // The maximum resets with each scrape. This polls because a busy machine may stall the loop too, though not before every scrape.
+  // Each scrape resets the maximum. Poll for a lower value, because a busy machine may stall the event loop again before some
+  // scrapes.
   await expect
     .poll(async () => (await lags(registry)).get("ferrite_nodejs_eventloop_lag_max_seconds"))
     .toBeLessThan(maxS);
 });
 
-it("replaces the prom-client metrics of the same names", async () => {
+it("the process metrics contain eight event loop lag metrics, with no extra ones from prom-client", async () => {
   const registry = new Registry();
   registerProcessMetrics(registry, { version: "1" });
   const names = [...(await lags(registry)).keys()];

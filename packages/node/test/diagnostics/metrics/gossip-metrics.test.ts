@@ -47,7 +47,7 @@ async function scrape(source: GossipMetricsSource): Promise<readonly string[]> {
   return (await registry.metrics()).split("\n");
 }
 
-it("reports gossip's status, traffic and suspected members", async () => {
+it("the gossip metrics report its status, its traffic and the suspected members", async () => {
   expect(await scrape(WORKING)).toEqual(
     expect.arrayContaining([
       "ferrite_gossip_up 1",
@@ -64,7 +64,7 @@ it("reports gossip's status, traffic and suspected members", async () => {
   );
 });
 
-it("reports gossip as down if it has no port, or if no peer receives its messages", async () => {
+it("the gossip metrics report gossip as down if it has no port or reports a problem", async () => {
   const closed = await scrape({ ...WORKING, address: null, report: null });
   expect(closed).toContain("ferrite_gossip_up 0");
   expect(closed).toContain("ferrite_gossip_received_messages_total 0");

@@ -8,7 +8,7 @@ import {
 import { registerMetrics } from "../../../src/diagnostics/metrics/metric.ts";
 import { latencyMetrics } from "../../../src/diagnostics/metrics/server-metrics.ts";
 
-it("counts durations in buckets with inclusive upper bounds, once per write of a batch", async () => {
+it("the write latency histogram has inclusive upper bounds, and counts each write of a batch", async () => {
   const writes = new DurationCounts();
   writes.add(0.001, 3);
   writes.add(0.001_01);
@@ -36,7 +36,7 @@ async function scrapeDisk(space: DiskMetricsSource["space"], isShort = false): P
   return await registry.metrics();
 }
 
-it("reports free disk space, and whether it is too low for the log", async () => {
+it("the disk metrics report the free space, the total size, and whether space is running short", async () => {
   const text = await scrapeDisk(() => Promise.resolve({ freeBytes: 7, sizeBytes: 90 }), true);
   expect(text).toContain("\nferrite_disk_free_bytes 7\n");
   expect(text).toContain("\nferrite_disk_size_bytes 90\n");
@@ -46,8 +46,11 @@ it("reports free disk space, and whether it is too low for the log", async () =>
 it.each([
   ["returns an error", () => Promise.reject(new Error("EIO"))],
   ["hangs", () => new Promise<never>(() => undefined)],
-])("still shows the other metrics when the query for free disk space %s", async (_what, space) => {
-  const text = await scrapeDisk(space);
-  expect(text).toContain("\nferrite_disk_short 0");
-  expect(text).not.toMatch(/^ferrite_disk_(free|size)_bytes /m);
-});
+])(
+  "a scrape omits the disk's size and free space, but still succeeds, when the query for free disk space %s",
+  async (_what, space) => {
+    const text = await scrapeDisk(space);
+    expect(text).toContain("\nferrite_disk_short 0");
+    expect(text).not.toMatch(/^ferrite_disk_(free|size)_bytes /m);
+  },
+);

@@ -1,4 +1,4 @@
-/** Random pipelines against a brute-force model, on one node and merged from the parts of three shards. */
+/** Compares random FT.AGGREGATE pipelines with a brute-force model, both on one node and merged from three shards. */
 import * as fc from "fast-check";
 import { pack, unpack } from "msgpackr";
 import { expect, it, vi } from "vitest";
@@ -47,7 +47,7 @@ const REDUCERS: Record<string, (numbers: number[]) => number> = {
   },
 };
 
-/** The steps before a GROUPBY, or after the last one. */
+/** Generates optional APPLY, FILTER, SORTBY and LIMIT steps, for use before or after a GROUPBY. */
 const section = fc.record({
   factor: fc.option(fc.integer({ min: -2, max: 3 })),
   least: fc.option(fc.nat(4)),
@@ -57,7 +57,7 @@ const section = fc.record({
 });
 type Section = typeof section extends fc.Arbitrary<infer Value> ? Value : never;
 
-/** Returns the arguments of the steps, and the rows that they produce. */
+/** The model: returns the FT.AGGREGATE arguments for one group of generated steps, and the rows and total that they must produce. */
 function modelled(rows: readonly Row[], total: number, { factor, least, page }: Section) {
   const steps: string[] = [];
   if (factor !== null) {
@@ -92,7 +92,7 @@ function fill(given: Documents): void {
   }
 }
 
-/** Runs the request as a sharded cluster would, and encodes the partial results as the links between shards do. */
+/** Runs the request on each shard and merges the partial results, which are serialised as they would be between real shards. */
 function gathered(words: Words): Answer {
   const commandOf = (node: SearchedDocuments): ReadCommand =>
     node.evaluator.table.byName(String(words[0]).toLowerCase()) as ReadCommand;
@@ -123,7 +123,7 @@ function gathered(words: Words): Answer {
   return round(undefined);
 }
 
-it("A pipeline gives the rows of a brute-force model, however the documents are sharded", async () => {
+it("An FT.AGGREGATE pipeline returns the same rows as a brute-force model, however the documents are sharded", async () => {
   const groups = fc.array(fc.tuple(fc.constantFrom(...Object.keys(REDUCERS)), section), {
     maxLength: 1,
   });
@@ -165,7 +165,7 @@ it("A pipeline gives the rows of a brute-force model, however the documents are 
   await fc.assert(property, { numRuns: scaled(1000) });
 });
 
-it("Sums, samples, scores and fused rankings do not depend on the sharding", async () => {
+it("Sums, random samples, relevance scores and FT.HYBRID rankings are the same on one node as on three shards", async () => {
   const exact = "APPLY @s-floor(@s) AS fraction";
   const requests = [
     `FT.AGGREGATE i * GROUPBY 1 @g REDUCE SUM 1 @f AS s REDUCE STDDEV 1 @f REDUCE AVG 1 @f ${exact}`,

@@ -33,7 +33,7 @@ function aggregate(steps: string, query = "*", index = "i"): Answer {
   return node.send(["FT.AGGREGATE", index, query, ...steps.split(" "), ...PARAMS]);
 }
 
-/** Formats each row as one string. */
+/** Runs FT.AGGREGATE and joins each row of the reply into one string. */
 function lines(steps: string, query?: string, index?: string): Answer {
   const reply = aggregate(steps, query, index);
   return Array.isArray(reply)
@@ -70,7 +70,9 @@ describe("FT.AGGREGATE", () => {
     ],
     ["GROUPBY 1 @kind GROUPBY 0 REDUCE COUNT 0 AS n", 1, "n 2"],
     ["SORTBY 1 @price MAX 2 GROUPBY 0 REDUCE MAX 1 @price AS m", 1, "m 5"],
-  ])("%s", (steps, ...expected) => expect(lines(steps)).toEqual(expected));
+  ])("returns the expected rows for %s", (steps, ...expected) =>
+    expect(lines(steps)).toEqual(expected),
+  );
 
   it.each([
     ["AVG 1 @price", "5.66666666667"],
@@ -87,11 +89,11 @@ describe("FT.AGGREGATE", () => {
       "RANDOM_SAMPLE 2 @price 2",
       [expect.stringMatching(/^[359]$/), expect.stringMatching(/^[359]$/)],
     ],
-  ])("reduces with %s", (reducer, expected) => {
+  ])("computes the reducer %s", (reducer, expected) => {
     expect(aggregate(`GROUPBY 0 REDUCE ${reducer} AS x`)).toEqual([1, ["x", expected]]);
   });
 
-  it("adds without rounding errors", () => {
+  it("computes SUM without rounding errors", () => {
     for (const [at, price] of ["1e300", "0.1", "-1e300"].entries())
       node.ask(`HSET p${at + 1} price ${price}`);
     expect(lines("GROUPBY 0 REDUCE SUM 1 @price AS x")).toEqual([1, "x 0.1"]);
@@ -132,7 +134,7 @@ describe("FT.AGGREGATE", () => {
     ]);
   });
 
-  it("replies in RESP3, and closes a WITHCURSOR cursor after its first batch", () => {
+  it("replies in RESP3 format, and returns cursor 0 for WITHCURSOR when the first batch holds all rows", () => {
     node.protocol = 3;
     const results = [["extra_attributes", ["kind", "cup"], "values", []]];
     const reply = [
@@ -156,7 +158,7 @@ describe("FT.AGGREGATE", () => {
     expect(hybrid("green VSIM @v $q LOAD 1 @__key")).toEqual(["__key p2"]);
   });
 
-  it("streams rows, and counts only the rows that it keeps against request-memory-limit", () => {
+  it("counts only the rows that it has to keep in memory against request-memory-limit", () => {
     for (let at = 0; at < 400; at++) node.ask(`HSET p:${at} price ${at} t ${"x".repeat(10_000)}`);
     const { settings } = node.evaluator;
     settings.current = { ...settings.current, requestMemoryBytesMax: 2 ** 20 };
@@ -192,7 +194,7 @@ describe("FT.AGGREGATE", () => {
   ])("refuses invalid request %#", (steps, error) => expect(aggregate(steps)).toContain(error));
 });
 
-describe("An expression", () => {
+describe("An FT.AGGREGATE expression", () => {
   it.each<[string, Answer]>([
     ["1 + 2 * 3 ^ 2 ^ 2 - 7 % 4 / 2", "161.5"],
     ["-2^2 + @price-1", "12"],
@@ -256,7 +258,7 @@ function hybrid(rest: string): Answer {
 }
 
 describe("FT.HYBRID", () => {
-  it("fuses by reciprocal rank by default, and reports its execution time", () => {
+  it("combines the text and vector results by reciprocal rank fusion by default, and reports its execution time", () => {
     node.protocol = 3;
     let nowMs = 0;
     node.indexes.monotonicMs = () => (nowMs += 1.5);
@@ -277,7 +279,9 @@ describe("FT.HYBRID", () => {
     ["none VSIM @v $q RANGE 2 RADIUS 5 FILTER @kind:{tea} LOAD 1 @price", "price 5"],
     ["none VSIM @v $q FILTER 3 @kind:{cup} POLICY ADHOC LOAD 1 @price", "price 9"],
     ["green VSIM @v $q GROUPBY 1 @kind REDUCE COUNT 0 AS n FILTER @n>1", "kind tea n 2"],
-  ])("%s", (rest, ...expected) => expect(hybrid(rest)).toEqual(expected));
+  ])("returns the expected rows for SEARCH %s", (rest, ...expected) =>
+    expect(hybrid(rest)).toEqual(expected),
+  );
 
   it.each([
     ["a KNN @v $q", "expects VSIM"],

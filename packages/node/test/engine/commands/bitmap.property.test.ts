@@ -1,4 +1,4 @@
-/** Word-wise bit operations match bit-by-bit ones, at any alignment of the value. */
+/** Checks that bit operations which process whole machine words agree with a bit-by-bit model, at any alignment of the value. */
 import { hash } from "node:crypto";
 import {
   array,
@@ -22,7 +22,7 @@ const strings = array(record({ byte: constantFrom(0, 0xff, 0x01, 0x80, 0x5a), ti
   maxLength: 5,
 }).map((runs) => Buffer.concat(runs.map(({ byte, times }) => Buffer.alloc(times, byte))));
 
-/** Places the string at an offset in a larger buffer of filler bytes. */
+/** Embeds a generated string at an offset in a larger buffer, so that alignment errors and reads beyond its ends are noticed. */
 const placed = record({ bytes: strings, start: nat(9), filler: constantFrom(0, 0xff) }).map(
   ({ bytes, start, filler }) => {
     const buffer = Buffer.alloc(start + bytes.length + 8, filler);
@@ -35,8 +35,8 @@ function bitsOf(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(2).padStart(8, "0")).join("");
 }
 
-describe("Bits of strings", () => {
-  it("are counted", async () => {
+describe("The bits of a string", () => {
+  it("are counted correctly in long runs of equal bytes", async () => {
     await assert(
       property(placed, ({ buffer, start, end }) => {
         const ones = bitsOf(buffer.subarray(start, end)).replaceAll("0", "").length;
@@ -45,7 +45,7 @@ describe("Bits of strings", () => {
     );
   });
 
-  it("are found within a range", async () => {
+  it("are searched correctly for the first 0 or 1 within a range", async () => {
     await assert(
       property(placed, nat(), nat(), nat(1), ({ buffer, start, end }, one, other, bit) => {
         const bits = bitsOf(buffer.subarray(start, end));
@@ -58,7 +58,7 @@ describe("Bits of strings", () => {
     );
   });
 
-  it("are combined by every operation of BITOP, also across blocks", async () => {
+  it("are combined correctly by every BITOP operation, even if the strings span several blocks", async () => {
     const models = {
       and: (bits: number[]) => bits.every(Boolean),
       or: (bits: number[]) => bits.some(Boolean),
@@ -101,7 +101,7 @@ describe("Bits of strings", () => {
     );
   });
 
-  it("are counted in random bytes", async () => {
+  it("are counted correctly in random bytes", async () => {
     await assert(
       property(uint8Array({ minLength: 256, maxLength: 600 }), nat(3), (bytes, start) => {
         const ones = bitsOf(bytes.subarray(start)).replaceAll("0", "").length;
@@ -129,7 +129,7 @@ describe("Bits of strings", () => {
 });
 
 it.each([100, BLOCK_BYTES - 100, BLOCK_BYTES, 3 * BLOCK_BYTES + 5])(
-  "BITOP replaces a source of %i bytes with the result",
+  "BITOP gives the right result if its destination is also one of its sources, with a length of %i bytes",
   (length) => {
     const client = new KeyspaceClient();
     client.send(["SET", "b", Buffer.alloc(3 * BLOCK_BYTES + 5, "  \0")]);

@@ -1,4 +1,4 @@
-/** BF commands. Sizes and non-error replies are from RedisBloom's documentation and tests. */
+/** Tests the Bloom filter (BF.*) commands. The expected sizes and non-error replies come from RedisBloom's documentation and tests. */
 import { array, assert, constantFrom, integer, property, string } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -152,7 +152,7 @@ describe("BF commands", () => {
 });
 
 describe("A Bloom filter", () => {
-  it("grows like RedisBloom's, false positives included", () => {
+  it("grows to the same size, and reports the same item count, as a RedisBloom filter with the same items", () => {
     const client = new KeyspaceClient();
     for (const [errorRate, capacity, count, items, parts, size] of [
       ["0.01", 10, 100, 99, 4, 16 + 32 + 72 + 160],
@@ -207,7 +207,7 @@ describe("A Bloom filter", () => {
     expect(client.ask("BF.INFO copy")).toEqual(client.ask("BF.INFO k"));
   });
 
-  it("with any corrupt header byte is refused, or loads as another valid filter", () => {
+  it("whose dumped header has a corrupt byte is either refused by BF.LOADCHUNK or loaded as a usable filter", () => {
     const client = new KeyspaceClient();
     client.ask("BF.RESERVE k 0.01 10");
     const [[, head]] = dumped(client, "k");

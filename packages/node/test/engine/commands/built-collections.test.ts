@@ -1,4 +1,7 @@
-/** Commands build large collections one B+ tree page at a time, or member by member below the feature level that introduced this. */
+/**
+ * Commands that store a large collection build it in bulk, one B+ tree page at a time. At older feature levels they add one member
+ * at a time. These tests compare the two methods.
+ */
 import * as fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -8,7 +11,7 @@ import { SPILLS_ALL } from "./spill-all.ts";
 
 const NOW_MS = 1_800_000_000_000;
 
-/** Each storing command, and the command that reads its whole result. */
+/** Pairs of a command that stores a collection under the key `to`, and a command that reads the whole collection back. */
 const STORES: readonly (readonly [store: string, read: string])[] = [
   ["SUNIONSTORE to set half set", "SMEMBERS to"],
   ["SINTERSTORE to set half", "SMEMBERS to"],
@@ -45,7 +48,7 @@ function store(client: KeyspaceClient, line: string): Answer {
   return client.send(["RESTORE", "to", "0", payload, "REPLACE"]);
 }
 
-/** Everything that clients can see of each result, before and after some members are removed. */
+/** Runs every command of STORES and returns the replies that describe its result, before and after some members are removed. */
 function seen(builds: boolean, members: readonly string[]): Answer[] {
   const client = filled(builds, members);
   const some = members.filter((_, at) => at % 3 === 0);
@@ -71,13 +74,13 @@ function expectSameBothWays(members: readonly string[]): void {
   expect(built).toEqual(seen(false, members));
 }
 
-describe("A collection built page by page looks the same to clients as one built member by member", () => {
+describe("A collection that is built in bulk looks the same to clients as one that is built member by member,", () => {
   it.each([1, 128, 129, 512, 513, 1500])("with %d members", (count) => {
     expectSameBothWays(named(count));
     expectSameBothWays(named(count, ""));
   });
 
-  it("with members that are longer than a page and share a prefix", async () => {
+  it("with members that share a prefix and may be longer than a B+ tree page", async () => {
     const member = fc.tuple(fc.constantFrom(0, 0, 0, 240, 700, 1100, 17_000), fc.nat(9999));
     const members = fc.array(member, { minLength: 550, maxLength: 600 });
     await fc.assert(
@@ -93,7 +96,7 @@ describe.each([
   ["set", "SMEMBERS to"],
   ["zset", "ZRANGE to 0 -1 WITHSCORES"],
   ["hash", "HGETALL to"],
-])("A forged payload of a large %s, with the right checksum", (key, read) => {
+])("A forged RESTORE payload of a large %s with a valid checksum", (key, read) => {
   const members = named(600);
 
   function prepared(builds: boolean): { content: Buffer; restore: (content: Buffer) => Answer[] } {
@@ -117,7 +120,7 @@ describe.each([
     }
   });
 
-  it("gives the same result as adding member by member, whichever byte is changed", async () => {
+  it("gives the same result whether it is restored in bulk or member by member, whichever byte was changed", async () => {
     const built = prepared(true);
     const added = prepared(false);
     const change = fc.tuple(fc.integer({ min: 1, max: built.content.length - 1 }), fc.nat(255));
@@ -131,12 +134,15 @@ describe.each([
   });
 });
 
-// Members that run different versions compare these hashes, so a new layout needs a new feature level.
-it.skipIf(SPILLS_ALL)("The pages are laid out as in release 0.1.0", () => {
-  const client = filled(true, named(2000));
-  for (const [at, [line]] of STORES.entries()) {
-    store(client, line);
-    client.ask(`COPY to kept:${at}`);
-  }
-  expect(client.evaluator.keyspace.stateHash()).toBe("33e4049459bdd741576fed62e7fff00f");
-});
+// Nodes that run different versions compare their state hashes, so a change of the layout needs a new feature level.
+it.skipIf(SPILLS_ALL)(
+  "Collections that are built in bulk have the same B+ tree layout, and so the same state hash, as in release 0.1.0",
+  () => {
+    const client = filled(true, named(2000));
+    for (const [at, [line]] of STORES.entries()) {
+      store(client, line);
+      client.ask(`COPY to kept:${at}`);
+    }
+    expect(client.evaluator.keyspace.stateHash()).toBe("33e4049459bdd741576fed62e7fff00f");
+  },
+);

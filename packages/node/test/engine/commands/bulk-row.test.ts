@@ -8,7 +8,7 @@ const source = Buffer.from(Array.from({ length: 5000 }, (_, at) => at * 7));
 const other = Buffer.from(source.toReversed());
 const row = new BulkRow();
 
-test("writing many bulk strings at once gives the same bytes as writing them singly, for any lengths and source buffers", async () => {
+test("writing many RESP bulk strings as one batch gives the same bytes as writing them one by one, for any lengths and source buffers", async () => {
   const strings = fc.record({
     start: fc.nat(4000),
     length: fc.oneof({ weight: 5, arbitrary: fc.nat(30) }, fc.nat(300)),
@@ -30,7 +30,7 @@ test("writing many bulk strings at once gives the same bytes as writing them sin
   );
 });
 
-test("bulk strings that are written at once mark the reply as overflowed if they exceed the client's output limit", () => {
+test("a batch of RESP bulk strings marks the reply as overflowed if it exceeds the client's output limit", () => {
   const reply = new RespReply(undefined, () => 2000);
   row.begin(reply);
   for (let at = 0; at < 200; at++) row.add(source, at, at + 50);

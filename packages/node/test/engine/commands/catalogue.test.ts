@@ -17,7 +17,7 @@ describe("the catalogue of commands", () => {
       expect(catalogue.find(spec.name)?.id).toBe(catalogue.idOf(spec));
   });
 
-  it("lists Redis' unsupported commands as placeholders, and none of them is implemented", () => {
+  it("has a placeholder for each unsupported Redis command, and the command table implements none of these commands", () => {
     for (const [name] of UNSUPPORTED_COMMANDS) {
       expect(table.byName(name), name).toBeNull();
       expect(catalogue.find(name)?.isForeseen, name).toBe(true);

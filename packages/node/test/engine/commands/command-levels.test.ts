@@ -1,4 +1,7 @@
-/** `released-levels.txt` lists the commands of the latest release under the feature level that they need. Only a release adds to it. */
+/**
+ * The file `released-levels.txt` lists the commands of the latest release, grouped by the feature level that they need. It is
+ * updated only when a release is made.
+ */
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { createCommandTable } from "../../../src/server/commands/all-commands.ts";
@@ -22,7 +25,7 @@ const RELEASED = readFileSync(new URL("released-levels.txt", import.meta.url), "
   });
 const RELEASED_NAMES = new Set(RELEASED.map(({ name }) => name));
 
-/** The latest release refuses these commands in scripts. */
+/** The latest release refuses these commands in scripts, so scripts may use them only at a newer feature level. */
 const NEW_IN_SCRIPTS = ["channels", "numpat", "numsub", "shardchannels", "shardnumsub"].map(
   (name) => `pubsub|${name}`,
 );
@@ -35,16 +38,19 @@ describe("the feature level of a command", () => {
     );
   });
 
-  it("is above the released level, and supported by this version, if the command is new", () => {
+  it("is higher than the latest release's level, but not higher than this version supports, if the command is new", () => {
     const wrong = COMMANDS.filter(({ name }) => !RELEASED_NAMES.has(name)).filter(
       ({ needsLevel = 0 }) => needsLevel <= RELEASED_LEVEL || needsLevel > FEATURE_LEVEL_MAX,
     );
     expect(wrong.map(({ name }) => name)).toEqual([]);
   });
 
-  it.each(NEW_IN_SCRIPTS)("is above the released level for %s in a script", (name) => {
-    expect(TABLE.byName(name)?.scriptsNeedLevel).toBeGreaterThan(RELEASED_LEVEL);
-  });
+  it.each(NEW_IN_SCRIPTS)(
+    "is higher than the latest release's level if the command is %s and is called from a script",
+    (name) => {
+      expect(TABLE.byName(name)?.scriptsNeedLevel).toBeGreaterThan(RELEASED_LEVEL);
+    },
+  );
 
   it("is the same in the command catalogue that ACL rules use", () => {
     for (const { name, needsLevel = 0 } of COMMANDS)

@@ -1,4 +1,4 @@
-/** CMS commands. Non-error replies are from RedisBloom's documentation and tests. */
+/** Tests the count-min sketch (CMS.*) commands. The expected non-error replies come from RedisBloom's documentation and tests. */
 import { array, assert, integer, property, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";

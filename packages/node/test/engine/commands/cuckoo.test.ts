@@ -1,4 +1,4 @@
-/** CF commands. Sizes and non-error replies are from RedisBloom's documentation and tests. */
+/** Tests the cuckoo filter (CF.*) commands. The expected sizes and non-error replies come from RedisBloom's documentation and tests. */
 import { array, assert, boolean, constantFrom, integer, property, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -140,13 +140,16 @@ describe("A cuckoo filter", () => {
     ["256 BUCKETSIZE 4 MAXITERATIONS 500", 4],
     ["64 EXPANSION 2", 5],
     ["64 EXPANSION 4 MAXITERATIONS 500", 3],
-  ])("with %s grows to %d sub-filters for 1000 items, like RedisBloom's", (options, parts) => {
-    const client = new KeyspaceClient();
-    client.ask(`CF.RESERVE k ${options}`);
-    for (const item of numbered(1000)) expect(client.ask(`CF.ADD k ${item}`)).toBe(1);
-    expect(factOf(client, "k", "Number of filters")).toBe(parts);
-    expect(client.send(["CF.MEXISTS", "k", ...numbered(1000)])).not.toContain(0);
-  });
+  ])(
+    "reserved with %s grows to %d sub-filters for 1000 items, as it does in RedisBloom",
+    (options, parts) => {
+      const client = new KeyspaceClient();
+      client.ask(`CF.RESERVE k ${options}`);
+      for (const item of numbered(1000)) expect(client.ask(`CF.ADD k ${item}`)).toBe(1);
+      expect(factOf(client, "k", "Number of filters")).toBe(parts);
+      expect(client.send(["CF.MEXISTS", "k", ...numbered(1000)])).not.toContain(0);
+    },
+  );
 
   it("refuses to grow beyond 32 sub-filters", () => {
     const client = new KeyspaceClient();
@@ -170,7 +173,7 @@ describe("A cuckoo filter", () => {
           client.ask(`CF.RESERVE k ${options}`);
           for (const [isAdded, item] of steps) {
             const count = counts.get(item) ?? 0;
-            // Deleting an item that was never added may delete another one.
+            // Skip deletions of absent items, because a cuckoo filter may then delete a different item with the same fingerprint.
             if (!isAdded && count === 0) continue;
             const reply = client.ask(`CF.${isAdded ? "ADD" : "DEL"} k ${item}`);
             if (reply !== 1) expect(reply).toMatch(/Maximum expansions|is full/);

@@ -9,7 +9,7 @@ import { CommandTable } from "../../../src/engine/commands/registry/table.ts";
 const PAGE = new URL("../../../../../docs/reference/commands.md", import.meta.url);
 const table = createCommandTable();
 
-/** A command's name as the page shows it. */
+/** Formats a command's name as it appears in commands.md. */
 function shown(name: string): string {
   return `\`${name.toUpperCase().replace("|", " ")}\``;
 }

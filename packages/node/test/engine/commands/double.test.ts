@@ -49,7 +49,7 @@ test.each([
   ["1 ", NaN],
   ["1.2.3", NaN],
   ["0x", NaN],
-] as const)("%j is parsed as %d", (text, value) => {
+] as const)("The text %j is parsed as the double %d", (text, value) => {
   expect(parse(text)).toBe(value);
 });
 

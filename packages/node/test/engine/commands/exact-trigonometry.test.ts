@@ -2,7 +2,10 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { asin, cos, sin } from "../../../src/engine/commands/geo/exact-trigonometry.ts";
 
-/** The expected values were computed from series to 60 digits and then rounded correctly. */
+/**
+ * Each row holds an argument and its sine, cosine and arc sine. They were computed from power series to 60 digits and then rounded
+ * to the nearest double.
+ */
 const KNOWN = [
   [0.1, 0.09983341664682815, 0.9950041652780258, 0.1001674211615598],
   [0.5, 0.479425538604203, 0.8775825618903728, 0.5235987755982989],
@@ -42,7 +45,7 @@ describe("Sine, cosine and arc sine", () => {
     if (arc !== null) expect(asin(value)).toBe(arc);
   });
 
-  test("are within one unit in the last place of Math's results", async () => {
+  test("differ from Math.sin, Math.cos and Math.asin by at most one unit in the last place", async () => {
     await fc.assert(
       fc.property(fc.double({ min: -Math.PI, max: Math.PI, noNaN: true }), (angle) => {
         expect(areNeighbours(sin(angle), Math.sin(angle))).toBe(true);

@@ -10,7 +10,7 @@ function sum(a: string, b: string): string {
   return formatHuman(addExtended(parseExtended(a)!, parseExtended(b)!)!);
 }
 
-test("Integers of up to 64 bits are added exactly", async () => {
+test("Extended-precision floats add integers of up to 64 bits exactly", async () => {
   const integer = fc.bigInt({ min: -(2n ** 62n), max: 2n ** 62n });
   await fc.assert(
     fc.property(integer, integer, (a, b) => {
@@ -19,7 +19,7 @@ test("Integers of up to 64 bits are added exactly", async () => {
   );
 });
 
-test("Addition is commutative", async () => {
+test("The addition of extended-precision floats is commutative", async () => {
   const float = fc.double({ noNaN: true, noDefaultInfinity: true, min: -1e300, max: 1e300 });
   await fc.assert(
     fc.property(float, float, (a, b) => {
@@ -28,7 +28,7 @@ test("Addition is commutative", async () => {
   );
 });
 
-test("Printing is stable across parsing and printing again", async () => {
+test("The printed text of an extended-precision float is unchanged after it is parsed and printed again", async () => {
   const float = fc.double({ noNaN: true, noDefaultInfinity: true, min: -1e15, max: 1e15 });
   await fc.assert(
     fc.property(float, (value) => {
@@ -38,14 +38,14 @@ test("Printing is stable across parsing and printing again", async () => {
   );
 });
 
-test("A mantissa has 64 bits, and a tie goes to the even neighbour", () => {
-  // 2^64 + 1 lies half-way between 2^64 and 2^64 + 2; 2^64 + 3 between + 2 and + 4.
+test("An extended-precision float has a 64-bit mantissa, and rounds ties to even", () => {
+  // 2^64 + 1 lies halfway between 2^64 and 2^64 + 2, and 2^64 + 3 lies halfway between 2^64 + 2 and 2^64 + 4.
   expect(formatHuman(parseExtended("18446744073709551617")!)).toBe("18446744073709551616");
   expect(formatHuman(parseExtended("18446744073709551619")!)).toBe("18446744073709551620");
   expect(formatHuman(parseExtended("18446744073709551615")!)).toBe("18446744073709551615");
 });
 
-test("The smallest and largest floats parse, and values beyond them do not", () => {
+test("The smallest and the largest extended-precision float are parsed, and values outside that range are refused", () => {
   expect(parseExtended("3.6451995318824746e-4951")).toEqual({
     negative: false,
     mantissa: 1n,

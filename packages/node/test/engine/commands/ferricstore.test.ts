@@ -1,4 +1,4 @@
-/** FerricStore's commands for locks, rate limits and compare-and-swap. */
+/** Tests the commands for locks, rate limits and compare-and-swap that Ferrite offers for compatibility with FerricStore. */
 import { beforeEach, describe, expect, test } from "vitest";
 import {
   COMPUTE_MS,
@@ -19,7 +19,7 @@ beforeEach(() => {
   evaluator = new Evaluator({ nowMs: () => nowMs });
 });
 
-/** The reply with spaces instead of line breaks. */
+/** Runs a command and returns its RESP reply, with spaces in place of line breaks. */
 function ask(...words: readonly string[]): string {
   return evaluator.run(encodeRequest(words)).toString().trimEnd().replaceAll("\r\n", " ");
 }
@@ -75,7 +75,7 @@ describe("locks", () => {
     expect(ask("LOCK", "l", "bob", "1000")).toBe("+OK");
   });
 
-  test("return an increasing token with FENCING", () => {
+  test("return an increasing fencing token with the FENCING option, and refuse invalid arguments and keys of another type", () => {
     const tokens = ["ann", "bob", "ann"].map((owner) => {
       const token = ask("LOCK", "l", owner, "1000", "FENCING");
       ask("UNLOCK", "l", owner);
@@ -106,7 +106,7 @@ describe("RATELIMIT.ADD", () => {
     nowMs += 1000;
     expect(add()).toBe("*4 $6 denied :10 :0 :1000");
     nowMs += 1;
-    // The denied request stored nothing: a window starts with an allowed request.
+    // The denied request stored nothing, so the window still has its full 1000 ms: only an allowed request starts a window.
     expect(add()).toBe("*4 $6 denied :10 :0 :1000");
     ask("SET", "r", `${nowMs} 0 10`);
     nowMs += 750;
@@ -139,7 +139,7 @@ test("FERRICSTORE.KEY_INFO reports a key's type, size, TTL and storage status", 
 });
 
 describe("FETCH_OR_COMPUTE computations", () => {
-  test("belong to one client until they time out or fail", () => {
+  test("are granted to only one caller per key until they time out or fail, and this state can be saved and restored", () => {
     const computations = new Computations();
     expect(computations.begin("k", 0)).toBe(true);
     expect(computations.begin("k", COMPUTE_MS - 1)).toBe(false);

@@ -1,6 +1,6 @@
 /**
- * A draft is the working copy of a HyperLogLog that is being modified. It holds the highest rank of each register, in sparse or
- * dense form.
+ * Tests HyperLogLogDraft, the working copy of a HyperLogLog that is being modified. It holds the highest rank of each register, in
+ * sparse or dense form.
  */
 import { array, assert, integer, property, tuple } from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -20,7 +20,10 @@ import {
   REGISTERS,
 } from "../../../src/engine/commands/hyperloglog/layout.ts";
 
-/** The register indexes are close together, so that runs are split and joined, and they include the last register. */
+/**
+ * Generates updates as [register index, rank]. The indexes are close together, so that runs of the sparse encoding are split and
+ * joined, and they reach the last register.
+ */
 const raises = array(tuple(integer({ min: 16_000, max: 16_383 }), integer({ min: 1, max: 6 })), {
   maxLength: 600,
 });
@@ -71,7 +74,7 @@ describe("A working copy (draft) of a HyperLogLog", () => {
           for (const [index, rank] of order) {
             remembering.raise(index, rank);
             forgetful.raise(index, rank);
-            // Loading resets the cached position.
+            // Reloading the bytes makes the draft forget the cached position of its last update.
             const copy = Buffer.from(forgetful.bytes.subarray(0, forgetful.length));
             forgetful.load(copy, 0, copy.length);
           }
@@ -84,7 +87,7 @@ describe("A working copy (draft) of a HyperLogLog", () => {
   });
 });
 
-it("a union keeps the higher of the two values of each register", () => {
+it("a union of HyperLogLogs keeps the higher of the two values of each register", () => {
   const union = new RegisterUnion();
   const valuesOf = [
     (index: number) => (index >> 2) & 63,

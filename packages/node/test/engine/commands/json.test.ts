@@ -12,7 +12,7 @@ function withDocument(text = DOCUMENT): KeyspaceClient {
   return client;
 }
 
-/** A request and its reply, and for a write the parts of the document that it replaces. */
+/** A request, its expected reply and, for a write, the [old text, new text] replacements that it makes in the document. */
 type Case = readonly [request: string, reply: Answer, ...changes: (readonly [string, string])[]];
 
 const CASES: readonly Case[] = [
@@ -120,19 +120,22 @@ describe("the JSON commands", () => {
     stateReplaced: () => undefined,
   };
 
-  it.for(CASES)("JSON.%s", ([request, reply, ...changes]) => {
-    client.ask(`JSON.SET k . ${DOCUMENT}`);
-    events.length = 0;
-    expect(client.ask(`JSON.${request}`)).toEqual(reply);
-    const expected = changes.reduce((text, [old, now]) => text.replace(old, now), DOCUMENT);
-    expect(client.ask("JSON.GET k")).toBe(expected);
-    const event = `json.${request.split(" ")[0].toLowerCase().replace("forget", "del")}`;
-    expect(events).toEqual(changes.length > 0 ? [event] : []);
-    expect(client.ask("DBSIZE")).toBe(1);
-  });
+  it.for(CASES)(
+    "give the expected reply, document and keyspace event for JSON.%s",
+    ([request, reply, ...changes]) => {
+      client.ask(`JSON.SET k . ${DOCUMENT}`);
+      events.length = 0;
+      expect(client.ask(`JSON.${request}`)).toEqual(reply);
+      const expected = changes.reduce((text, [old, now]) => text.replace(old, now), DOCUMENT);
+      expect(client.ask("JSON.GET k")).toBe(expected);
+      const event = `json.${request.split(" ")[0].toLowerCase().replace("forget", "del")}`;
+      expect(events).toEqual(changes.length > 0 ? [event] : []);
+      expect(client.ask("DBSIZE")).toBe(1);
+    },
+  );
 });
 
-describe("a path that matches values inside other matches", () => {
+describe("a JSONPath whose matches are nested inside each other", () => {
   const ARRAYS = '{"m":[[1,2],3,[[4],5]]}';
   const OBJECTS = '{"a":{"a":{"a":1,"b":true},"b":"x"}}';
 
@@ -164,13 +167,13 @@ describe("a path that matches values inside other matches", () => {
     ],
     [OBJECTS, "TOGGLE k ..*", "false", OBJECTS.replace("true", "false")],
     [OBJECTS, 'STRAPPEND k ..* "y"', 2, OBJECTS.replace("x", "xy")],
-  ])("in %s is edited by JSON.%s", (before, request, reply, after) => {
+  ])("edits %s as expected with JSON.%s", (before, request, reply, after) => {
     const client = withDocument(before);
     expect(client.ask(`JSON.${request}`)).toEqual(reply);
     expect(client.ask("JSON.GET k")).toBe(after);
   });
 
-  it("is edited as in release 0.2.0 until all members have the fix", () => {
+  it("keeps the faulty result of release 0.2.0 until the cluster reaches the feature level that fixes it", () => {
     const client = withDocument('{"m":[[1],[2],[3]]}');
     client.evaluator.featureLevel = LEVEL_0_3 - 1;
     client.ask("JSON.ARRINSERT k $..* 0 0");
@@ -202,7 +205,7 @@ describe.each([
   );
 });
 
-it("replies with numbers and nested types in RESP3", () => {
+it("JSON.NUMINCRBY and JSON.NUMMULTBY reply with arrays of numbers in RESP3, and JSON.TYPE with nested arrays", () => {
   const client = withDocument();
   client.protocol = 3;
   expect(client.ask("JSON.NUMINCRBY k $['n','s'] 1")).toEqual([3, null]);
@@ -218,7 +221,7 @@ it.each(["JSON.DEL k", "JSON.DEL k $", "JSON.DEL k $.*"])("%s deletes the key", 
   expect(client.ask("EXISTS k")).toBe(0);
 });
 
-it("a write keeps the key's expiry, even if it replaces the root", () => {
+it("a JSON write keeps the key's expiry, even if it replaces the whole document", () => {
   const client = withDocument();
   client.ask("EXPIRE k 100");
   client.ask(`JSON.SET k $ ["${"x".repeat(100_000)}"]`);
@@ -226,7 +229,7 @@ it("a write keeps the key's expiry, even if it replaces the root", () => {
   expect([client.ask("TTL k"), client.ask("JSON.GET k")]).toEqual([100, "[]"]);
 });
 
-it("JSON commands refuse keys of other types, and the reverse", () => {
+it("JSON commands refuse keys of other types, and GET refuses a JSON key", () => {
   const client = withDocument();
   client.ask("SET string 1");
   for (const request of ["GET k", "JSON.GET string", "JSON.MSET k $ 1 string $ 1"]) {
@@ -245,17 +248,17 @@ it("JSON commands run in scripts", () => {
   ]);
 });
 
-describe("limits", () => {
+describe("the limits on JSON documents", () => {
   const nested = (depth: number): string => "[".repeat(depth) + "]".repeat(depth);
 
-  it("on nesting include the depth at which a value is inserted", () => {
+  it("allow 128 levels of nesting, including the depth at which a value is inserted", () => {
     const client = withDocument("[]");
     expect(client.ask(`JSON.ARRAPPEND k . ${nested(128)}`)).toMatch(/at most 128 levels/);
     expect(client.ask(`JSON.ARRAPPEND k . ${nested(127)}`)).toBe(1);
     expect(client.ask("JSON.GET k $ $.x")).toBe(`{"$":[${nested(128)}],"$.x":[]}`);
   });
 
-  it("refuse a document that grows beyond 64 MiB, and a member name that a path adds", () => {
+  it("refuse a write that makes a document larger than 64 MiB or adds a member name longer than 16,383 bytes", () => {
     const text = JSON.stringify({ a: [0] });
     const client = withDocument(text);
     expect(
@@ -269,7 +272,7 @@ describe("limits", () => {
     `JSON.DEL k $${"..*".repeat(12)}`,
     `JSON.GET k $${"[0,0,0,0,0,0,0,0]".repeat(12)}`,
     `JSON.CLEAR k $${"..[?(@".repeat(12)}${")]".repeat(12)}`,
-  ])("stop a path whose work multiplies: %s", (request) => {
+  ])("abort a request whose path needs an exponential amount of work: %s", (request) => {
     const client = withDocument(nested(100));
     const { settings } = client.evaluator;
     settings.current = { ...settings.current, workMsMax: 20 };
@@ -279,7 +282,10 @@ describe("limits", () => {
 });
 
 describe("RESTORE", () => {
-  /** The payload starts with the module ID of ReJSON-RL, which the given parts follow. */
+  /**
+   * Builds a RESTORE payload: the module ID of ReJSON-RL with the format version, the JSON text, and the trailing bytes `rest` in
+   * hex.
+   */
   function payload(version: number, text: string, rest = "00"): Buffer {
     const value = Buffer.concat([
       Buffer.from(`078145e25238df912c0${version}05`, "hex"),
@@ -291,7 +297,7 @@ describe("RESTORE", () => {
   }
 
   it.each([payload(3, "[1, 2.50]"), payload(2, "[1,2.5]", "020105016105016200")])(
-    "reads RedisJSON's format, which DUMP writes (%#)",
+    "reads RedisJSON's payload format, and DUMP then writes version 3 of that format (case %#)",
     (bytes) => {
       const client = new KeyspaceClient();
       expect(client.send(["RESTORE", "k", "0", bytes])).toBe("OK");
@@ -315,7 +321,7 @@ describe("RESTORE", () => {
   });
 });
 
-describe("a path that leads into a part of the document", () => {
+describe("a path that lets a command work on only a part of the JSON document", () => {
   const text = String.raw`{"a\"":"],\\","ab":{},"a":{"e":[],"l":[[1,"}"],{"n":1,"x,":[2]},3],"n":4},"n":3}`;
   const paths = String.raw`$.a $.ab $['a"'] a.n $.a.e[0] $.ab.x $.a.l[0][1] $.a.l[1].n $.a.l[1]['x,'] $.a.l[2] $.a.l[3]
     $.a.l[-1] $.a.l.n $.a[0] $.n.x $.a.x.y $.a..n $.a.* $.a.l[0:2] $.a.n[?(@>1)] $.a.l[?(@==$.n)] $.a.l[1].*`;
@@ -332,14 +338,17 @@ describe("a path that leads into a part of the document", () => {
 
   const client = new KeyspaceClient();
 
-  it.each(paths.split(/\s+/))("has the same effects as on the whole document: %s", (path) => {
-    for (const [name, ...rest] of requests.map((request) => request.split(" "))) {
-      const [inPart, inWhole] = [LEVEL_0_4, LEVEL_0_3].map((level) => {
-        client.evaluator.featureLevel = level;
-        expect(client.send(["JSON.SET", "k", "$", text])).toBe("OK");
-        return [client.send([`JSON.${name}`, "k", path, ...rest]), client.ask("JSON.GET k")];
-      });
-      expect(inPart, name).toEqual(inWhole);
-    }
-  });
+  it.each(paths.split(/\s+/))(
+    "gives the same reply and document as at the older feature level, which processes the whole document: %s",
+    (path) => {
+      for (const [name, ...rest] of requests.map((request) => request.split(" "))) {
+        const [inPart, inWhole] = [LEVEL_0_4, LEVEL_0_3].map((level) => {
+          client.evaluator.featureLevel = level;
+          expect(client.send(["JSON.SET", "k", "$", text])).toBe("OK");
+          return [client.send([`JSON.${name}`, "k", path, ...rest]), client.ask("JSON.GET k")];
+        });
+        expect(inPart, name).toEqual(inWhole);
+      }
+    },
+  );
 });

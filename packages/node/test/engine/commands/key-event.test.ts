@@ -13,7 +13,7 @@ it.each([
   expect(printEventClasses(readEventClasses(text)!)).toBe(shown);
 });
 
-it("an unknown event class letter is refused, and the classes survive a round trip through a file", () => {
+it("notify-keyspace-events refuses an unknown letter, and its value is read back unchanged after it is written to a configuration file", () => {
   expect(readEventClasses("KQ")).toBeNull();
   const [line] = eventClasses.fileLines!(readEventClasses("AnK")!);
   expect(readEventClasses(line)).toBe(readEventClasses("AnK"));

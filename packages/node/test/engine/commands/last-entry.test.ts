@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { KeyspaceClient } from "./keyspace-client.ts";
 
-it("XREAD reads the last entry for `+`, in scripts only from feature level 10", () => {
+it("XREAD with the ID `+` returns the last entry, but a script may use `+` only from feature level 10 on", () => {
   const client = new KeyspaceClient();
   client.ask("XADD s 1-1 a 1");
   expect(client.ask("XREAD STREAMS s +")).toEqual([["s", [["1-1", ["a", "1"]]]]]);

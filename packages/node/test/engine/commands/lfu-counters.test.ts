@@ -1,4 +1,7 @@
-/** Access counts under an LFU policy, as in redis-server 7.0 with `lfu-log-factor 0`: a count starts at 5 and each access adds one. */
+/**
+ * Tests the access counters of the LFU eviction policies. As in redis-server 7.0 with `lfu-log-factor 0`, a counter starts at 5 and
+ * each access adds one.
+ */
 import { Keyspace } from "@ferrite/storage";
 import { expect, it } from "vitest";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
@@ -17,13 +20,16 @@ it.each([
   ["RENAME over another key", ["SET key v", ...READ_THRICE, "RENAME from key"], 9],
   ["RENAMENX", [...READ_THRICE, "RENAMENX from key"], 9],
   ["COPY", [...READ_THRICE, "COPY from key"], 5],
-])("the LFU counter has the expected value after %s", (_, requests, frequency) => {
-  const evaluator = new Evaluator({ nowMs: () => NOW_MS });
-  const keyspace = new Keyspace({ hashSeed: 1, useCounting: { logFactor: 0, decayMinutes: 0 } });
-  keyspace.countsUses = true;
-  evaluator.keyspace = keyspace;
-  for (const request of requests)
-    evaluator.run(encodeRequest(request.split(" ").map((word) => Buffer.from(word))));
-  const key = Buffer.from("key");
-  expect(keyspace.frequency(keyspace.find(key, 0, key.length, NOW_MS), NOW_MS)).toBe(frequency);
-});
+])(
+  "a key's LFU counter has the same value as in Redis after a write (%s)",
+  (_, requests, frequency) => {
+    const evaluator = new Evaluator({ nowMs: () => NOW_MS });
+    const keyspace = new Keyspace({ hashSeed: 1, useCounting: { logFactor: 0, decayMinutes: 0 } });
+    keyspace.countsUses = true;
+    evaluator.keyspace = keyspace;
+    for (const request of requests)
+      evaluator.run(encodeRequest(request.split(" ").map((word) => Buffer.from(word))));
+    const key = Buffer.from("key");
+    expect(keyspace.frequency(keyspace.find(key, 0, key.length, NOW_MS), NOW_MS)).toBe(frequency);
+  },
+);

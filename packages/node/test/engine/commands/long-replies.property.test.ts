@@ -1,4 +1,7 @@
-/** Replies that are written in bulk from storage's rows (`string-rows.ts`) must match what was stored. */
+/**
+ * Long replies are encoded in batches straight from storage (see `string-rows.ts`). These tests check that they match what was
+ * stored.
+ */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -10,7 +13,10 @@ import type { ReadCommand } from "../../../src/engine/commands/command.ts";
 import { KeyspaceClient } from "./keyspace-client.ts";
 
 const digits = fc.string({ unit: fc.constantFrom(..."0123456789-.:,+".split("")), maxLength: 22 });
-/** Lengths around each threshold at which storage or reply encoding changes, also for members with their scores. */
+/**
+ * Generates strings with lengths close to each threshold at which the storage format or the reply encoding changes. Some lengths
+ * allow for the score that is stored with a sorted set member.
+ */
 const text = fc
   .tuple(fc.constantFrom(0, 3, 9, 61, 90, 98, 238, 246), fc.nat(3), fc.nat(999))
   .map(([length, more, number]) => `x${number}`.repeat(length + 2).slice(0, length + more));
@@ -53,7 +59,7 @@ test("ZRANGE returns the members of any range, in both directions", async () => 
   );
 });
 
-test("HGETALL of a packed hash returns its fields and values in insertion order", async () => {
+test("HGETALL of a small hash returns its fields and values in insertion order", async () => {
   const short = fc.oneof(text, digits).map((string) => string.slice(0, 64));
   const pairs = fc.uniqueArray(fc.tuple(short, short), {
     selector: ([field]) => field,
@@ -71,7 +77,7 @@ test("HGETALL of a packed hash returns its fields and values in insertion order"
   );
 });
 
-test("a reply beyond the client's output limit overflows, and no more of it is buffered", () => {
+test("an LRANGE reply that exceeds the client's output limit is marked as overflowed, and is not buffered beyond that limit", () => {
   const client = new KeyspaceClient();
   client.send(["RPUSH", "list", ...Array.from({ length: 20_000 }, (_, at) => `element ${at}.`)]);
   const request = encodeRequest(["LRANGE", "list", "0", "-1"]);

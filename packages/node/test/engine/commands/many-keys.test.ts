@@ -1,6 +1,6 @@
 /**
- * A write is logged before it runs, so a write that overflows the stack or the heap would crash every node, and again at every
- * restart.
+ * Tests writes with very many keys. A write is appended to the Raft log before it runs, so one that overflows the stack or the heap
+ * would crash every node, and crash it again at every restart.
  */
 import type { SetReader } from "@ferrite/storage";
 import { expect, it } from "vitest";

@@ -8,14 +8,14 @@ function request(...words: readonly string[]): Buffer {
   return Buffer.from(`*${words.length}\r\n${parts.join("")}`);
 }
 
-/** The reply of MEMORY USAGE. */
+/** Returns the number of bytes that MEMORY USAGE reports for the key. */
 function usage(evaluator: Evaluator, key: string): number {
   const reply = evaluator.run(request("MEMORY", "USAGE", key)).toString();
   expect(reply).toMatch(/^:\d+\r\n$/);
   return Number(reply.slice(1));
 }
 
-test("MEMORY USAGE grows with the key, value and expiry, and is never less than their size in bytes", () => {
+test("MEMORY USAGE grows with the value's length and with an expiry, and always exceeds the combined length of key and value", () => {
   const evaluator = new Evaluator({ nowMs: () => NOW_MS });
   let before = 0;
   for (const length of [0, 1, 40, 1000, 16_000, 100_000, 2_000_000]) {
@@ -30,7 +30,7 @@ test("MEMORY USAGE grows with the key, value and expiry, and is never less than 
   expect(usage(evaluator, "brief")).toBeGreaterThan(usage(evaluator, "lasts"));
 });
 
-test("MEMORY USAGE of a key does not depend on the number of other keys", () => {
+test("MEMORY USAGE of a key changes by less than 10 bytes when thousands of other keys are added", () => {
   const evaluator = new Evaluator({ nowMs: () => NOW_MS });
   evaluator.run(request("SET", "key", "v"));
   const alone = usage(evaluator, "key");

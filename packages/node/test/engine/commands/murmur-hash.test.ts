@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { murmurHash2, MurmurHash64 } from "../../../src/engine/commands/algorithms/murmur-hash.ts";
 
-/** RedisBloom's hashes of the first 0 to 16 of the bytes 0, 37, 74, and so on, modulo 256. */
+/** Entry n is RedisBloom's hash of the first n bytes of the sequence 0, 37, 74 and so on, modulo 256. */
 const HASHES = [
   "0000000000000000",
   "5825f5f3bd962979",
@@ -22,7 +22,7 @@ const HASHES = [
   "ad39d486ca323b18",
 ];
 
-it("64-bit hashes match RedisBloom's for every tail length", () => {
+it("the 64-bit MurmurHash matches RedisBloom's for every input length from 0 to 16 bytes", () => {
   const bytes = Buffer.from([99, ...HASHES.map((_, index) => index * 37)]);
   const hash = new MurmurHash64();
   for (const [length, expected] of HASHES.entries()) {
@@ -32,7 +32,7 @@ it("64-bit hashes match RedisBloom's for every tail length", () => {
   }
 });
 
-/** MurmurHash2 as its author describes it, with big integers. */
+/** A reference implementation of MurmurHash2 that follows its author's description, using BigInt arithmetic. */
 function slowHash(bytes: Buffer, seed: number): number {
   const word = 0xffffffffn;
   const factor = 0x5bd1e995n;
@@ -51,7 +51,7 @@ function slowHash(bytes: Buffer, seed: number): number {
   return Number(hash ^ (hash >> 15n));
 }
 
-it("32-bit hashes match a reference implementation", () => {
+it("the 32-bit MurmurHash matches the reference implementation", () => {
   const bytes = Buffer.from("a few bytes, some of them \xff\xfe", "latin1");
   for (let length = 0; length <= bytes.length; length++) {
     for (const seed of [0, 1, 1919, 0xffffffff]) {

@@ -7,13 +7,16 @@ import {
   NameSet,
 } from "../../../src/engine/commands/registry/name-map.ts";
 
-/** Some names are prefixes of others, and some end exactly at a multiple of HASHED_LENGTH_MAX. */
+/**
+ * Generates very long names. Some are prefixes of others, and some have a length that is an exact multiple of HASHED_LENGTH_MAX,
+ * the longest string that V8 hashes by content.
+ */
 const name = fc
   .tuple(fc.array(fc.constantFrom("a", "b"), { maxLength: 3 }), fc.constantFrom("", "a"))
   .map(([pieces, end]) => pieces.map((letter) => letter.repeat(HASHED_LENGTH_MAX)).join("") + end);
 const step = fc.tuple(fc.constantFrom("set", "set", "delete"), name);
 
-it("behaves like a Map and a Set, including iteration order", async () => {
+it("NameMap and NameSet behave like Map and Set for very long names, including their iteration order", async () => {
   await fc.assert(
     fc.property(fc.array(step, { minLength: 40, maxLength: 60 }), (steps) => {
       const [model, map, set] = [new Map<string, number>(), new NameMap<number>(), new NameSet()];
@@ -35,7 +38,7 @@ it("behaves like a Map and a Set, including iteration order", async () => {
   );
 });
 
-it("uses no Map key that is too long for V8 to hash, and leaks nothing after a delete", () => {
+it("NameMap splits a name that is too long for V8 to hash into shorter Map keys, and a delete removes all of them", () => {
   const long = "x".repeat(2 * HASHED_LENGTH_MAX + 1);
   const map = new NameMap<number>();
   const spy = vi.spyOn(Map.prototype, "set");

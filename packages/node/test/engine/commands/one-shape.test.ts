@@ -17,7 +17,7 @@ it("all entries of the command table have the same fields in the same order", ()
   expect(new Set(all.map((spec) => Object.keys(spec).join())).size).toBe(1);
 });
 
-it("inOneShape preserves a command's fields", () => {
+it("inOneShape, which gives all commands the same object layout, keeps the values of a command's fields", () => {
   const written = commandsIn(connectionCommands, listCommands);
   expect(written.map(inOneShape)).toEqual(written);
 });

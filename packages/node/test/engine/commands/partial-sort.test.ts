@@ -19,8 +19,9 @@ test("A partial sort gives the same requested range as a full sort, and loses no
   );
 });
 
-test("Worst-case pivots do not make the stack deep", () => {
-  // Values are assigned lazily, and the pivot gets the lowest (McIlroy, "A killer adversary for quicksort").
+test("A partial sort keeps its recursion depth logarithmic, even on input that forces the worst pivots", () => {
+  // The comparator fixes each value only when it is first needed, and makes every pivot the lowest value (McIlroy, "A killer
+  // adversary for quicksort").
   const count = 1024;
   const values = new Int32Array(count).fill(count);
   const depths = new Set<number>();

@@ -5,7 +5,7 @@ import { PrintedSection } from "../../../src/server/commands/server/info/printed
 const line = tuple(constantFrom("a", "é"), constantFrom<string | number>("", 1, 2, 10, "é", "ab"));
 
 it.each(["utf8", "latin1"] as const)(
-  "a section of INFO in %s does not depend on earlier calls",
+  "an INFO section that is printed in %s shows exactly the current lines, whatever was printed before",
   async (encoding) => {
     await assert(
       property(array(array(line, { maxLength: 2 }), { minLength: 50 }), (calls) => {

@@ -28,7 +28,7 @@ function request(line: string): Buffer {
   return encodeMultibulk(argv);
 }
 
-describe("Randomly drawn ranks", () => {
+describe("The random positions (ranks) that commands such as SRANDMEMBER draw", () => {
   it.each([
     [0, 10],
     [1, 10],
@@ -38,19 +38,22 @@ describe("Randomly drawn ranks", () => {
     [10, 10],
     [50, 10],
     [3, 0],
-  ])("can be %i distinct ranks out of %i, sorted and uniformly distributed", (count, length) => {
-    const random = seeded();
-    const times = Array.from({ length }, () => 0);
-    const rounds = 1000;
-    for (let round = 0; round < rounds; round++) {
-      const ranks = draw(random, count, length);
-      expect(ranks).toEqual([...new Set(ranks)].toSorted((a, b) => a - b));
-      expect(ranks).toHaveLength(Math.min(count, length));
-      for (const rank of ranks) times[rank]++;
-    }
-    const expected = (rounds * Math.min(count, length)) / length;
-    for (const drawn of times) expect(Math.abs(drawn - expected)).toBeLessThan(rounds * 0.06);
-  });
+  ])(
+    "are distinct, sorted and uniformly distributed when %i are requested out of %i",
+    (count, length) => {
+      const random = seeded();
+      const times = Array.from({ length }, () => 0);
+      const rounds = 1000;
+      for (let round = 0; round < rounds; round++) {
+        const ranks = draw(random, count, length);
+        expect(ranks).toEqual([...new Set(ranks)].toSorted((a, b) => a - b));
+        expect(ranks).toHaveLength(Math.min(count, length));
+        for (const rank of ranks) times[rank]++;
+      }
+      const expected = (rounds * Math.min(count, length)) / length;
+      for (const drawn of times) expect(Math.abs(drawn - expected)).toBeLessThan(rounds * 0.06);
+    },
+  );
 
   it("may repeat if the count is negative", () => {
     const ranks = draw(seeded(), -3000, 3);
@@ -61,7 +64,7 @@ describe("Randomly drawn ranks", () => {
   });
 
   it.each(["SRANDMEMBER s", "HRANDFIELD h", "ZRANDMEMBER z"])(
-    "are refused beyond REPEATED_DRAWS_MAX: %s",
+    "are refused if a negative count asks for more than REPEATED_DRAWS_MAX: %s",
     (command) => {
       const evaluator = new Evaluator({ nowMs: () => 0 });
       for (const line of ["SADD s a", "HSET h a 1", "ZADD z 1 a"]) evaluator.run(request(line));
