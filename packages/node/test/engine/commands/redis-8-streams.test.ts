@@ -28,7 +28,7 @@ function restart(): void {
 }
 
 describe("An idempotent XADD", () => {
-  it("remembers each producer's IDs within IDMP-DURATION and IDMP-MAXSIZE, across snapshots", () => {
+  it("recognises a producer's repeated ID within the limits IDMP-DURATION and IDMP-MAXSIZE, even after a restart from a snapshot", () => {
     node.ask("XGROUP CREATE s g 0 MKSTREAM");
     node.ask("XCFGSET s IDMP-DURATION 2 IDMP-MAXSIZE 5");
     let known: { producer: string; id: number; atMs: number; entry: Answer }[] = [];
@@ -139,7 +139,7 @@ it.each([
   expect(old.send(["EVAL", `return redis.call(${words})`, "0"])).toContain(error);
 });
 
-it("A group keeps the entries that XNACK released, in order, across a snapshot and a copy", () => {
+it("A consumer group redelivers entries in the order in which XNACK released them, even after a snapshot and in a copy of the stream", () => {
   for (let at = 1; at <= 300; at++) node.ask(`XADD s ${at}-0 n 1`);
   node.ask("XGROUP CREATE s g 0");
   node.ask("XREADGROUP GROUP g first STREAMS s >");

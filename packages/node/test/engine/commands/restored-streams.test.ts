@@ -1,4 +1,7 @@
-/** RESTORE writes a stream a row at a time. Older nodes append its entries one by one, so both must produce the same pages. */
+/**
+ * RESTORE stores a stream's entries in batches, whereas older nodes append them one by one. Both methods must produce the same
+ * bytes in storage, because nodes compare their state hashes.
+ */
 import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -38,7 +41,7 @@ function expectSameAsOneByOne(payload: Buffer, prepare: (client: KeyspaceClient)
 }
 
 describe("A restored stream", () => {
-  it("has the same pages and sizes as a stream whose entries were appended one by one", async () => {
+  it("has the same state hash and memory size as a stream whose entries were appended one by one", async () => {
     const entries = fc.array(entry, { minLength: 1, maxLength: 300, size: "max" });
     const property = fc.property(entries, fc.constantFrom(0, 100, 4096), (all, rowBytes) => {
       const reply = expectSameAsOneByOne(payloadOf(all), ({ evaluator }) => {
@@ -49,13 +52,13 @@ describe("A restored stream", () => {
     await fc.assert(property, { numRuns: scaled(20) });
   });
 
-  it("is refused and removed when memory runs out", () => {
+  it("is refused with an OOM error, and leaves no key behind, if memory runs out during RESTORE", () => {
     const payload = payloadOf(Array.from({ length: 900 }, () => ["field", "x".repeat(30)]));
     const replies = [3000, 50_000, 1_000_000].map((freeBytes) => {
       const client = new KeyspaceClient();
       const { keyspace } = client.evaluator;
       client.evaluator.ceilingBytes = 0;
-      // Leaves only this much memory once a third of the entries are stored.
+      // Once 300 of the 900 entries are stored, pretend that only `freeBytes` of memory are left.
       vi.spyOn(keyspace.sizes, "extraBytes", "get").mockImplementation(() =>
         keyspace.streams.head.length < 300 ? 0 : MEMORY_ROOM_BYTES_MIN - freeBytes,
       );
@@ -68,7 +71,7 @@ describe("A restored stream", () => {
   });
 });
 
-it("Each pending entry of a payload is added once and claimed once, in any order", async () => {
+it("While a stream is restored, each pending entry can be added only once and claimed by a consumer only once, in any order", async () => {
   const numbers = fc.array(fc.nat(60), { maxLength: 80, size: "max" });
   const idOf = (number: number): Buffer => Buffer.alloc(16, number);
   const property = fc.property(numbers, numbers, fc.boolean(), (added, claimed, isSorted) => {

@@ -34,7 +34,7 @@ describe("FT.CREATE below the feature level that adds ranked search", () => {
     ["SCHEMA a GEO", "field type 'GEO' is not supported; use one of TAG, TEXT, NUMERIC, VECTOR"],
     ["SCHEMA a TEXT WEIGHT GEO", "WEIGHT must be a non-negative number, not 'GEO'"],
     ["LANGUAGE Chinese SCHEMA a TEXT", "LANGUAGE chinese is not supported"],
-  ])("refuses %s as release 0.2.0 does", (rest, reason) => {
+  ])("refuses %s, as release 0.2.0 does", (rest, reason) => {
     expect(askAsLegacy(`FT.CREATE i ${rest}`)).toBe(`-ERR ${reason}`);
   });
 
@@ -46,7 +46,7 @@ describe("FT.CREATE below the feature level that adds ranked search", () => {
     expect(node.ask(`FT.CREATE j ${rest}`)).toContain(reason);
   });
 
-  it("parses the same options as the higher feature level, except for the language", () => {
+  it("records the same options as the newer feature level, but ignores LANGUAGE and turns off stemming and ranking", () => {
     const rest = "LANGUAGE German SCORE_FIELD rank NOFREQS NOFREQS SCHEMA a TEXT";
     askAsLegacy(`FT.CREATE old ${rest}`);
     node.ask(`FT.CREATE new ${rest}`);
@@ -63,7 +63,7 @@ describe("FT.CREATE below the feature level that adds ranked search", () => {
     expect(node.ask("FT.CREATE i SCHEMA a TAG")).toBe("OK");
   });
 
-  it("produces the same record and digest as release 0.2.0", () => {
+  it("stores the definition in the same form, and with the same digest, as release 0.2.0", () => {
     const { searchIndexes } = node.evaluator;
     const words = ["i", "SCHEMA", "a", "TAG"];
     askAsLegacy(`FT.CREATE ${words.join(" ")}`);
@@ -89,7 +89,7 @@ describe("search index definitions", () => {
     expect(node.ask(`FT.CREATE i${rest}`)).toBe("OK");
   });
 
-  it("are restored with their added fields and aliases, and an unchanged definition stays the same object", () => {
+  it("are restored with their added fields and aliases, and a later restore reuses the object of an unchanged definition", () => {
     askAsLegacy("FT.CREATE plain SCHEMA a TAG");
     askAsLegacy("FT.CREATE old SCHEMA a TAG");
     node.ask("FT.CREATE new SCHEMA a GEO");
@@ -111,7 +111,7 @@ describe("search index definitions", () => {
 });
 
 describe("FT.INFO", () => {
-  it("has the fields of RediSearch 2.10 in their order", () => {
+  it("returns the same fields as RediSearch 2.10, in the same order", () => {
     node.ask("FT.CREATE i MAXTEXTFIELDS NOOFFSETS SCORE_FIELD rank STOPWORDS 0 SCHEMA t AS u TEXT");
     node.send(["HSET", "a", "t", "red plum"]);
     node.ask("HSET b t pear");
@@ -176,14 +176,14 @@ describe("FT.ALTER", () => {
   });
 });
 
-describe("an alias", () => {
+describe("an index alias", () => {
   beforeEach(() => {
     node.ask("FT.CREATE i PREFIX 1 i: SCHEMA g TAG");
     node.ask("FT.CREATE j PREFIX 1 j: SCHEMA g TAG");
     expect(node.ask("FT.ALIASADD a i")).toBe("OK");
   });
 
-  it("stands for its index until it is moved or deleted", async () => {
+  it("can be used in place of its index's name until it is pointed at another index or deleted", async () => {
     node.ask("HSET i:1 g x");
     node.ask("HSET j:1 g x");
     expect(await node.search("a", "*", "NOCONTENT")).toEqual([1, "i:1"]);
@@ -224,7 +224,7 @@ describe("an alias", () => {
     expect(node.evaluator.searchIndexes.record()).toEqual(before);
   });
 
-  it("is limited in length, and so is the number of aliases", () => {
+  it("may have at most 256 bytes, and at most 4096 aliases may exist", () => {
     const longest = "a".repeat(ALIAS_BYTES_MAX);
     expect(node.ask(`FT.ALIASADD ${longest}a i`)).toContain("at most 256 bytes");
     expect(node.ask(`FT.ALIASADD ${longest} i`)).toBe("OK");

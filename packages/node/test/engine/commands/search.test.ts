@@ -28,7 +28,7 @@ function infoField(name: string): Answer {
 }
 
 describe("FT.CREATE", () => {
-  it("defines what FT.INFO reports, in the order that redisvl reads", () => {
+  it("defines an index whose options FT.INFO reports in the order that the redisvl client expects", () => {
     const options = "ON JSON PREFIX 2 a: b: SCORE 0.5 LANGUAGE german NOOFFSETS STOPWORDS 1 Der";
     const fields =
       "$.t AS t text weight 2 NOSTEM SORTABLE UNF $.g[*] AS g TAG CASESENSITIVE INDEXEMPTY " +
@@ -86,7 +86,7 @@ describe("FT.CREATE", () => {
     expect(node.ask("FT._LIST")).toEqual([]);
   });
 
-  it("distinguishes a field from an option of the same name", () => {
+  it("distinguishes a field named `weight` or `tag` from the keyword of the same name", () => {
     node.ask("FT.CREATE i SCHEMA title TEXT WEIGHT 2 weight NUMERIC SORTABLE tag TAG");
     const { fields } = node.evaluator.searchIndexes.get("i")!;
     expect(fields).toMatchObject([
@@ -96,7 +96,7 @@ describe("FT.CREATE", () => {
     ]);
   });
 
-  it("has limits on fields, prefixes, bytes and indexes", () => {
+  it("limits the number of fields, prefixes and indexes, and the size of a definition", () => {
     const fields = (count: number): string => `SCHEMA ${times(count, (at) => `f${at} TAG`)}`;
     const prefixes = (count: number): string => `PREFIX ${count} ${times(count, String)}`;
     expect(node.ask(`FT.CREATE i ${fields(FIELDS_MAX + 1)}`)).toContain("at most 256 fields");
@@ -114,7 +114,7 @@ describe("FT.CREATE", () => {
   });
 });
 
-describe("an index", () => {
+describe("a search index", () => {
   beforeEach(() => {
     node.ask("FT.CREATE i PREFIX 2 a: b: SCHEMA g TAG");
   });
@@ -168,7 +168,7 @@ describe("an index", () => {
     expect((node.ask("KEYS *") as string[]).toSorted()).toEqual(["h:invalid", "j:invalid"]);
   });
 
-  it("is kept, with all its documents, if dropping it with DD exceeds the request's budget", () => {
+  it("is kept, with all its documents, if dropping it with DD would exceed request-memory-limit", () => {
     for (let at = 0; at < 1000; at++) node.ask(`HSET a:${at} g x`);
     const { settings } = node.evaluator;
     settings.current = { ...settings.current, requestMemoryBytesMax: 50_000 };
@@ -206,7 +206,7 @@ describe("FT.SEARCH on hashes", () => {
     ]);
   });
 
-  it("returns fields of a hash that is too large for one page", async () => {
+  it("returns the fields of a large hash with 2,000 fields", async () => {
     node.ask(`HSET b ${times(2000, (at) => `f${at} ${at}`)}`);
     expect(await search("@n<2", "RETURN 2 f7 f1999")).toEqual([
       1,
@@ -272,7 +272,7 @@ describe("FT.SEARCH on hashes", () => {
     expect(await search("*", options)).toContain(reason);
   });
 
-  it("has a limit on the fields that it returns", async () => {
+  it("accepts at most 1024 fields in RETURN", async () => {
     const returning = (count: number): string => `RETURN ${count} ${times(count, String)}`;
     expect(await search("@n<2", returning(RETURNED_FIELDS_MAX))).toEqual([1, "b", []]);
     expect(await search("@n<2", returning(RETURNED_FIELDS_MAX + 1))).toContain(
@@ -305,7 +305,7 @@ describe("FT.SEARCH on JSON", () => {
     expect(await search("@n>9", "RETURN 1 $.list[")).toMatch(/^-ERR /);
   });
 
-  it("FT.DROPINDEX DD deletes the JSON documents, but not hashes", () => {
+  it("leaves hashes alone when the index and its documents are deleted with FT.DROPINDEX DD", () => {
     node.ask("HSET h n 1");
     expect(node.ask("FT.DROPINDEX i DD")).toBe("OK");
     expect(node.ask("KEYS *")).toEqual(["h"]);

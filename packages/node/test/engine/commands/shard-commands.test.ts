@@ -34,7 +34,7 @@ function shard(id: number, ranges: SlotRanges): Shard {
   return { id, clusterId: `c${id}`, slots: ranges, ...rest };
 }
 
-/** The first shard owns 1,000 slots more than its even share. */
+/** Makes the cluster consist of two shards. Shard 0 owns 1,000 slots more than half, so a rebalance has slots to move. */
 function becomeSharded(moves: readonly SlotMove[] = []): void {
   slots.restore({
     id: 0,
@@ -60,7 +60,7 @@ function becomeSharded(moves: readonly SlotMove[] = []): void {
   });
 }
 
-/** The strings and numbers of a reply. */
+/** Sends a FERRITE.SHARD subcommand and returns the values of its reply, joined by spaces and without the RESP length headers. */
 async function ask(...words: string[]): Promise<string> {
   const lines = (await client.ask("FERRITE.SHARD", ...words)).trimEnd().split("\r\n");
   return lines.filter((line) => !/^[*$]\d/.test(line)).join(" ");
@@ -73,12 +73,15 @@ describe("FERRITE.SHARD", () => {
     [["rebalance"], { kind: "rebalance" }],
     [["REMOVE", "255"], { kind: "remove", id: 255 }],
     [["CANCEL"], { kind: "cancel" }],
-  ])("%j is forwarded to the first shard, whose decision is the reply", async (words, change) => {
-    expect(await ask(...words)).toBe("+OK");
-    refusal = "REFUSED not now";
-    expect(await ask(...words)).toBe("-REFUSED not now");
-    expect(changes).toEqual([change, change]);
-  });
+  ])(
+    "passes %j on as a request to change the shards, and replies with the resulting OK or refusal",
+    async (words, change) => {
+      expect(await ask(...words)).toBe("+OK");
+      refusal = "REFUSED not now";
+      expect(await ask(...words)).toBe("-REFUSED not now");
+      expect(changes).toEqual([change, change]);
+    },
+  );
 
   it.each([
     [["ADD", "256", "a"], "shard ID"],
@@ -95,7 +98,7 @@ describe("FERRITE.SHARD", () => {
     expect(changes).toEqual([]);
   });
 
-  it("returns the moves of a dry run, unless slots are moving or there are no shards", async () => {
+  it("returns the planned slot moves for DRYRUN, or an error if slots are already moving or the cluster is not sharded", async () => {
     expect(await ask("REBALANCE", "DRYRUN")).toContain("not sharded");
     becomeSharded();
     expect(await ask("REBALANCE", "DRYRUN")).toBe("id :2 from :0 to :1 slots :8192 :9191");

@@ -1,4 +1,7 @@
-/** Probabilistic structures behave like other values in key commands, type checks and snapshots. */
+/**
+ * Checks that the probabilistic structures (Bloom filters and the like) behave like other values in key commands, type checks and
+ * snapshots.
+ */
 import { Keyspace } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
 import { snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
@@ -12,7 +15,7 @@ const STRUCTURES: readonly (readonly [type: string, make: string, read: string])
   ["TopK-TYPE", "TOPK.RESERVE k 3", "TOPK.INFO k"],
   ["TDIS-TYPE", "TDIGEST.CREATE k", "TDIGEST.INFO k"],
 ];
-/** Command groups that accept any value type or take no key. */
+/** The command groups that the wrong-type test skips, because they accept any type, take no key or are meant for these structures. */
 const FOR_ALL = new Set(["generic", "probabilistic", "server", "scripting", "ferrite"]);
 const OVERWRITING = /^(set|setex|psetex|mset|delex|.*store)$/;
 
@@ -59,7 +62,7 @@ describe.each(STRUCTURES)("A value of the type %s", (type, make, read) => {
     expect(client.ask(read)).toEqual(facts);
   });
 
-  it("is refused by all commands for other types", () => {
+  it("is refused by the commands for other types, except by those that never fail on a wrong type, such as MGET and SETNX", () => {
     const client = new KeyspaceClient();
     const commands = client.evaluator.table.commands.filter(isForOneType);
     expect(commands.length).toBeGreaterThan(100);

@@ -6,7 +6,7 @@ import { Evaluator } from "./evaluator.ts";
 
 const many = Array.from({ length: 4000 }, (_, index) => `element:${index}`);
 
-/** The command that creates `k`, and the one that changes it during the snapshot. */
+/** For each case: the command that creates the key `k`, and the command that changes `k` during the snapshot. */
 const CHANGES: Readonly<
   Record<string, readonly [before: readonly string[], change: readonly string[]]>
 > = {
@@ -38,11 +38,11 @@ const CHANGES: Readonly<
     ["SET", "k", "value"],
     ["BITOP", "NOT", "k", "k"],
   ],
-  "PFADD, sparse": [
+  "PFADD on a sparse HyperLogLog": [
     ["PFADD", "k", "a"],
     ["PFADD", "k", "b"],
   ],
-  "PFADD, dense": [
+  "PFADD on a dense HyperLogLog": [
     ["PFADD", "k", ...many],
     ["PFADD", "k", "one", "two", "three", "four", "five"],
   ],
@@ -58,7 +58,7 @@ const CHANGES: Readonly<
     ["BF.INSERT", "k", "CAPACITY", "100000", "ITEMS", "a"],
     ["BF.ADD", "k", "b"],
   ],
-  "BF.MADD that makes it grow": [
+  "BF.MADD that grows the filter": [
     ["BF.INSERT", "k", "CAPACITY", "1", "ITEMS", "a"],
     ["BF.MADD", "k", ...many],
   ],
@@ -88,31 +88,34 @@ const CHANGES: Readonly<
   ],
 };
 
-describe("A running snapshot keeps the old value despite", () => {
-  it.each(Object.entries(CHANGES))("%s", (_name, [before, change]) => {
-    const evaluator = new Evaluator({ nowMs: () => 1_800_000_000_000 });
-    const run = (words: readonly string[]): string =>
-      evaluator.run(encodeRequest(words)).toString("latin1");
-    run(["PFADD", "other", "z"]);
-    run(["CMS.INITBYDIM", "counted", "1000", "5"]);
-    run(["CMS.INCRBY", "counted", "z", "1"]);
-    run(before);
-    const hashBefore = evaluator.keyspace.stateHash();
-    const segments = evaluator.keyspace.cold.segments.record();
-    const snapshot = evaluator.keyspace.beginSnapshot();
-    expect(run(change)).not.toMatch(/^-/);
-    expect(evaluator.keyspace.stateHash()).not.toBe(hashBefore);
-    const pieces: Buffer[] = [];
-    const out: SnapshotBytes = {
-      length: 0,
-      append: (buffer, start, end) => pieces.push(Buffer.from(buffer.subarray(start, end))),
-    };
-    while (!snapshot.step(out, { slots: 1000, bytes: 1_000_000 }));
-    const restored = new Keyspace({ hashSeed: 0x5eed });
-    restored.cold.segments.restore(segments);
-    const restoring = restored.restore();
-    for (const piece of pieces) restoring.write(piece);
-    restoring.end();
-    expect(restored.stateHash()).toBe(hashBefore);
-  });
+describe("A snapshot that is in progress", () => {
+  it.each(Object.entries(CHANGES))(
+    "keeps the old value when the key is changed by %s",
+    (_name, [before, change]) => {
+      const evaluator = new Evaluator({ nowMs: () => 1_800_000_000_000 });
+      const run = (words: readonly string[]): string =>
+        evaluator.run(encodeRequest(words)).toString("latin1");
+      run(["PFADD", "other", "z"]);
+      run(["CMS.INITBYDIM", "counted", "1000", "5"]);
+      run(["CMS.INCRBY", "counted", "z", "1"]);
+      run(before);
+      const hashBefore = evaluator.keyspace.stateHash();
+      const segments = evaluator.keyspace.cold.segments.record();
+      const snapshot = evaluator.keyspace.beginSnapshot();
+      expect(run(change)).not.toMatch(/^-/);
+      expect(evaluator.keyspace.stateHash()).not.toBe(hashBefore);
+      const pieces: Buffer[] = [];
+      const out: SnapshotBytes = {
+        length: 0,
+        append: (buffer, start, end) => pieces.push(Buffer.from(buffer.subarray(start, end))),
+      };
+      while (!snapshot.step(out, { slots: 1000, bytes: 1_000_000 }));
+      const restored = new Keyspace({ hashSeed: 0x5eed });
+      restored.cold.segments.restore(segments);
+      const restoring = restored.restore();
+      for (const piece of pieces) restoring.write(piece);
+      restoring.end();
+      expect(restored.stateHash()).toBe(hashBefore);
+    },
+  );
 });

@@ -25,7 +25,8 @@ describe("A stream", () => {
       [8, 9],
     ])
       argv.push(start, end);
-    // The command reads only the length of this argument, not its bytes.
+    // Declare a value that extends beyond the buffer. That is safe, because XADD refuses it by its length without reading its
+    // bytes.
     argv.push(9, 9 + STREAM_ENTRY_BYTES_MAX);
     const reply = new RespReply();
     const evaluator = new Evaluator({ nowMs: () => NOW_MS });

@@ -10,7 +10,7 @@ function fieldsAt(at: number): string {
   return `order order:${100_000 + at} count ${at} by ${by}`;
 }
 
-/** Fills the key `added` with XADD, and the key `restored` with RESTORE. */
+/** Fills the stream `added` with XADD, and copies it to the stream `restored` with DUMP and RESTORE. */
 function filled(): KeyspaceClient {
   const client = new KeyspaceClient({ nowMs: () => 1_800_000_000_000 });
   for (let at = 1; at <= ENTRIES; at++) {
@@ -28,7 +28,7 @@ function filled(): KeyspaceClient {
 }
 
 it.each(["added", "restored"])(
-  "Shared prefixes of stream values are invisible to clients: %s",
+  "XRANGE and XREVRANGE return complete values, although shared prefixes are stored only once (stream: %s)",
   (key) => {
     const client = filled();
     const entries = client.ask(`XRANGE ${key} - +`) as [string, string[]][];
@@ -41,7 +41,10 @@ it.each(["added", "restored"])(
   },
 );
 
-// Members that run different versions compare this hash, so a new layout needs a new feature level.
-it.skipIf(SPILLS_ALL)("Stream rows with shared prefixes are laid out as in release 0.1.0", () => {
-  expect(filled().evaluator.keyspace.stateHash()).toBe("c57d392738a14a02b97a49745d5775ab");
-});
+// Nodes that run different versions compare their state hashes, so a change of the layout needs a new feature level.
+it.skipIf(SPILLS_ALL)(
+  "A stream whose values share prefixes has the same storage layout, and so the same state hash, as in release 0.1.0",
+  () => {
+    expect(filled().evaluator.keyspace.stateHash()).toBe("c57d392738a14a02b97a49745d5775ab");
+  },
+);

@@ -1,4 +1,7 @@
-/** String limits that are stricter than Redis'. docs/reference/commands.md and test/compat/README.md list them. */
+/**
+ * Tests the limits on strings that are stricter than those of Redis. They are listed in docs/reference/commands.md and
+ * test/compat/README.md.
+ */
 import { expect, test } from "vitest";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { Evaluator } from "./evaluator.ts";

@@ -8,7 +8,7 @@ describe("parseSyntax", () => {
     expect(indexes).toEqual([0, 1, 0, undefined]);
   });
 
-  it("attaches a keyword to the value after it, unless the keyword is in brackets", () => {
+  it("makes a keyword the token of the argument that follows it, unless the keyword stands alone in brackets", () => {
     expect(parseSyntax("COUNT count:integer <NX> addr(ip:port)")).toEqual([
       { name: "count", type: "integer", token: "COUNT" },
       { name: "nx", type: "pure-token", token: "NX" },
@@ -39,7 +39,7 @@ describe("parseSyntax", () => {
     ]);
   });
 
-  it("repeats a keyword only if it is inside the repeated brackets", () => {
+  it("marks a keyword as repeated (multiple_token) only if it is inside the brackets that repeat", () => {
     const [once, each] = parseSyntax("ID id... [<GET pattern>...]");
     expect(once.flags).toEqual(["multiple"]);
     expect(each.flags).toEqual(["optional", "multiple", "multiple_token"]);

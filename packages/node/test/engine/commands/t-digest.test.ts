@@ -1,4 +1,4 @@
-/** TDIGEST commands. Non-error replies are from RedisBloom's documentation and tests. */
+/** Tests the TDIGEST.* commands. The expected non-error replies come from RedisBloom's documentation and tests. */
 import { assert, constantFrom, integer, property } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -106,7 +106,7 @@ describe("TDIGEST commands", () => {
 });
 
 describe("A t-digest", () => {
-  it("merges as many nodes, and compresses as often, as RedisBloom's", () => {
+  it("reports the same node counts and number of compressions as RedisBloom after 10,000 additions", () => {
     const client = new KeyspaceClient();
     client.ask("TDIGEST.CREATE k");
     for (const value of numbered(10_000)) client.ask(`TDIGEST.ADD k ${value}`);
@@ -125,7 +125,7 @@ describe("A t-digest", () => {
     );
   });
 
-  it("is merged with the given compression, the destination's, or the largest of the sources", () => {
+  it("takes its compression after a merge from the COMPRESSION option, or else from the existing destination, or else from the source with the highest compression", () => {
     const client = new KeyspaceClient();
     const compressionOf = (key: string): Answer =>
       (client.ask(`TDIGEST.INFO ${key}`) as Answer[])[1];
@@ -203,7 +203,10 @@ describe("A t-digest", () => {
 describe("A t-digest of numbers near the largest double", () => {
   const LARGE = 2 ** 1017;
 
-  /** `k` has 101 numbers from -100 to 100 times `factor`, and `m` has each twice. */
+  /**
+   * Creates the t-digest `k` with 101 numbers from -100 * factor to 100 * factor, and the t-digest `m` with each of these numbers
+   * twice.
+   */
   function filled(factor: number): KeyspaceClient {
     const client = new KeyspaceClient();
     client.ask("TDIGEST.CREATE k COMPRESSION 1");
@@ -214,22 +217,25 @@ describe("A t-digest of numbers near the largest double", () => {
     return client;
   }
 
-  it.each(["k", "m"])("replies like a t-digest of small numbers, scaled up (%s)", (key) => {
-    const [small, large] = [1, LARGE].map((factor) => {
-      const client = filled(factor);
-      const values = ["QUANTILE @ 0 0.3 0.9 1", "BYRANK @ 0 7", "TRIMMED_MEAN @ 0.1 0.7"]
-        .flatMap((line) => client.ask(`TDIGEST.${line.replace("@", key)}`))
-        .map((value) => Number(value) / factor);
-      const ranks = ["RANK", "REVRANK", "CDF"].map((name) =>
-        client.ask(`TDIGEST.${name} ${key} ${-90 * factor} 0 ${60 * factor}`),
-      );
-      return { values, ranks };
-    });
-    expect(large).toEqual(small);
-  });
+  it.each(["k", "m"])(
+    "gives the same results as a t-digest of small numbers, apart from the scale factor (key %s)",
+    (key) => {
+      const [small, large] = [1, LARGE].map((factor) => {
+        const client = filled(factor);
+        const values = ["QUANTILE @ 0 0.3 0.9 1", "BYRANK @ 0 7", "TRIMMED_MEAN @ 0.1 0.7"]
+          .flatMap((line) => client.ask(`TDIGEST.${line.replace("@", key)}`))
+          .map((value) => Number(value) / factor);
+        const ranks = ["RANK", "REVRANK", "CDF"].map((name) =>
+          client.ask(`TDIGEST.${name} ${key} ${-90 * factor} 0 ${60 * factor}`),
+        );
+        return { values, ranks };
+      });
+      expect(large).toEqual(small);
+    },
+  );
 });
 
-it("A t-digest with COMPRESSION 1 holds weights up to the overflow limit", () => {
+it("A t-digest with COMPRESSION 1 accepts a total weight of almost 2^53, and refuses a merge that would exceed it", () => {
   const client = new KeyspaceClient();
   client.ask("TDIGEST.CREATE k COMPRESSION 1");
   for (let round = 1; round <= 51; round++) {

@@ -40,7 +40,7 @@ function readWith(facts: Partial<ReadCommand>): ReadCommand {
 }
 
 describe("The command table", () => {
-  test("finds every command in upper, lower and mixed case", () => {
+  test("finds every command by its upper-case and its lower-case name", () => {
     const all = table.commands.filter((command) => command.kind !== "container");
     expect(all.length).toBeGreaterThan(40);
     for (const command of all) {
@@ -80,7 +80,7 @@ describe("The command table", () => {
     );
   });
 
-  test("does not match a name followed by a zero byte", () => {
+  test("does not match a command name that is followed by a NUL byte", () => {
     for (const command of table.commands) {
       expect(table.resolve(toArgv(`${command.name}\x00`, "x")), command.name).toBeNull();
       if (command.kind !== "container") continue;
@@ -110,11 +110,11 @@ describe("The command table", () => {
     expect(table.lookupWrite(toArgv("nothing"))).toBeNull();
   });
 
-  test("resolves COMMAND without a sub-command to its own handler", () => {
+  test("resolves COMMAND without a sub-command to a handler that runs on the client's node (kind `edge`)", () => {
     expect(table.lookup(toArgv("command"))?.kind).toBe("edge");
   });
 
-  test("survives an empty request", () => {
+  test("treats an empty request as an unknown command", () => {
     expect(table.lookup(new Argv())).toBeNull();
     expect(table.resolve(new Argv())).toBeNull();
     expect(table.refusal(new Argv())).toContain("unknown command ''");
@@ -133,7 +133,7 @@ describe("The command table", () => {
   });
 });
 
-describe("Every command of the table", () => {
+describe("In the command table,", () => {
   const all = table.commands.flatMap((command) =>
     command.kind === "container" ? [command, ...command.subcommands] : [command],
   );
@@ -143,10 +143,10 @@ describe("Every command of the table", () => {
     (_name, command) => {
       if (command.kind === "container") return;
       const isWrite = command.kind === "write";
-      // Scripting commands go through the log even if they do not write.
+      // Scripting commands are exempt: they go through the Raft log, and so are of kind `write`, even without the `write` flag.
       if (command.group !== "scripting") expect(command.flags.includes("write")).toBe(isWrite);
-      // A command that runs on the connection's node (an edge command) has no keys. The exception is WATCH, which checks whether
-      // its keys exist.
+      // A command of kind `edge` runs on the node that the client is connected to, and must have no keys. The exception is WATCH,
+      // which checks whether its keys exist.
       const keySpecs = command.keySpecs.filter(({ flags }) => !flags.includes("not_key"));
       if (command.kind !== "edge" || command.name === "watch") return;
       expect(keySpecs).toEqual([]);
@@ -154,12 +154,12 @@ describe("Every command of the table", () => {
   );
 });
 
-describe("Key specifications locate the keys for", () => {
+describe("A key specification", () => {
   function keysOf(command: ReadCommand, ...words: readonly string[]): readonly number[] | null {
     return extractKeys(command, toArgv(...words))?.map(({ index }) => index) ?? null;
   }
 
-  test("a range whose end counts from the last argument, with a step", () => {
+  test("locates every second argument of a range whose end is counted from the last argument", () => {
     const command = readWith({
       keySpecs: [
         {
@@ -172,7 +172,7 @@ describe("Key specifications locate the keys for", () => {
     expect(keysOf(command, "x", "a", "1", "b", "2", "end")).toEqual([1, 3]);
   });
 
-  test("the first half of the arguments after a keyword", () => {
+  test("locates the first half of the arguments after a keyword, as for XREAD", () => {
     const command = readWith({
       keySpecs: [
         {
@@ -186,7 +186,7 @@ describe("Key specifications locate the keys for", () => {
     expect(keysOf(command, "xread", "count", "2")).toEqual([]);
   });
 
-  test("a keyword searched from the end", () => {
+  test("locates the arguments after a keyword that is searched from the end, as for MIGRATE", () => {
     const command = readWith({
       keySpecs: [
         {
@@ -199,7 +199,7 @@ describe("Key specifications locate the keys for", () => {
     expect(keysOf(command, "migrate", "h", "p", "", "keys", "a", "b")).toEqual([5, 6]);
   });
 
-  test("S07: a key count, also one that is non-numeric, negative or too large", () => {
+  test("S07: locates keys by a count argument, caps a count that is too large, and rejects one that is negative or not a number", () => {
     const command = readWith({
       keySpecs: [
         {
@@ -217,7 +217,7 @@ describe("Key specifications locate the keys for", () => {
     expect(keysOf(command, "eval", "s")).toBeNull();
   });
 
-  test("an argument flagged not_key, which is left out", () => {
+  test("skips an argument that is flagged not_key", () => {
     const command = readWith({
       keySpecs: [
         {

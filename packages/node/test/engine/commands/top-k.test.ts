@@ -1,4 +1,4 @@
-/** TOPK commands. Non-error replies are from RedisBloom's documentation and tests. */
+/** Tests the TOPK.* commands. The expected non-error replies come from RedisBloom's documentation and tests. */
 import { array, assert, integer, property } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -7,7 +7,7 @@ import { KeyspaceClient, type Answer } from "./keyspace-client.ts";
 const WRONG_TYPE = "-WRONGTYPE Operation against a key holding the wrong kind of value";
 const WRONG_INCREMENT =
   "-TopK: increment must be an integer greater or equal to 0                            and smaller or equal to 100,000";
-/** A random value so high that no counter decays. */
+/** Makes the random generator return a value so high that no counter ever decays. */
 const noDecay = { random: () => 0.999 };
 
 describe("TOPK commands", () => {
@@ -57,7 +57,8 @@ describe("TOPK commands", () => {
   it("give the expected replies to a sequence of requests", () => {
     const client = new KeyspaceClient(noDecay);
     for (const [line, reply] of lines) {
-      // A new item may displace another, so only TOPK.LIST is compared exactly.
+      // A new item may displace another, so only the length of these TOPK.ADD replies is checked. TOPK.LIST then verifies the
+      // result.
       const actual = client.ask(line);
       if (line.startsWith("TOPK.ADD d"))
         expect(actual, line).toHaveLength((reply as Answer[]).length);
@@ -65,7 +66,7 @@ describe("TOPK commands", () => {
     }
   });
 
-  it("treat the empty item like any other", () => {
+  it("treat the empty string like any other item", () => {
     const client = new KeyspaceClient(noDecay);
     client.ask("TOPK.RESERVE k 3");
     expect(client.send(["TOPK.ADD", "k", ""])).toEqual([null]);
@@ -86,7 +87,7 @@ describe("TOPK commands", () => {
   });
 });
 
-it("With enough counters, the most frequent items are listed with exact counts", async () => {
+it("A Top-K structure with enough counters lists the most frequent items with exact counts", async () => {
   await assert(
     property(array(integer({ min: 0, max: 15 }), { minLength: 1, maxLength: 300 }), (seen) => {
       const client = new KeyspaceClient(noDecay);
@@ -110,7 +111,7 @@ it("With enough counters, the most frequent items are listed with exact counts",
   );
 });
 
-it("Colliding counters decay randomly, and the most frequent item wins", () => {
+it("A Top-K structure lists the most frequent item even if its counters collide and decay at random", () => {
   let state = 1;
   const random = (): number => {
     state = (state * 48_271) % 2_147_483_647;
@@ -123,8 +124,11 @@ it("Colliding counters decay randomly, and the most frequent item wins", () => {
   expect(client.ask("TOPK.LIST k")).toEqual(["often"]);
 });
 
-describe("A large increment", () => {
-  /** With a single counter, returns the second item's mean count and the mean number of random draws. */
+describe("A large increment with TOPK.INCRBY", () => {
+  /**
+   * Lets two items collide in a structure with one counter. Returns the second item's final count and the number of random draws,
+   * both averaged over the rounds.
+   */
   function collide(first: number, second: number, rounds: number) {
     let state = 1;
     let draws = 0;
@@ -149,7 +153,7 @@ describe("A large increment", () => {
     expect(collide(10, 500, 3000).mean).toBeCloseTo(500 - tries + 1, 0);
   });
 
-  it("draws one random number per decrement", () => {
+  it("draws about one random number per decrement of the colliding counter, not one per unit of the increment", () => {
     expect(collide(60, 100_000, 1).draws).toBe(60);
     expect(collide(1000, 100_000, 1)).toEqual({ mean: 0, draws: 1 });
   });

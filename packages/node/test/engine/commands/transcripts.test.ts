@@ -5,16 +5,19 @@ import { Evaluator } from "./evaluator.ts";
 import { comparableReply, escapeBytes, parseTranscript } from "./transcript.ts";
 
 const folder = fileURLToPath(new URL("transcripts/", import.meta.url));
-/** The clock must be later than the past times that the transcripts use, and earlier than their future times. */
+/**
+ * A fixed time that lies after every timestamp that the transcripts treat as past, and before every timestamp that they treat as
+ * future.
+ */
 const NOW_MS = 1_800_000_000_000;
 
 const files = readdirSync(folder).filter((name) => name.endsWith(".txt"));
 
-test("The transcript files are found", () => {
+test("The files with recorded Redis transcripts are found", () => {
   expect(files.length).toBeGreaterThan(3);
 });
 
-describe.each(files)("Replies are those of Redis in %s", (file) => {
+describe.each(files)("Ferrite gives the replies that were recorded from Redis in %s", (file) => {
   const { cases } = parseTranscript(readFileSync(`${folder}${file}`, "latin1"));
 
   test.each(cases)("$name", ({ exchanges }) => {

@@ -23,7 +23,7 @@ it("DELIFEQ deletes a key only if it has the given value", () => {
   expect(replies).toEqual([":0", ":1", ":0", expect.stringMatching(/^-WRONGTYPE/)]);
 });
 
-it("supports ZSCAN NOSCORES, SCRIPT SHOW and CLIENT CAPA", () => {
+it("Valkey's ZSCAN NOSCORES, SCRIPT SHOW and CLIENT CAPA are supported", () => {
   const run = prepared();
   expect(run("ZSCAN z 0 NOSCORES")).toBe("*2 $1 0 *1 $1 m");
   expect(run(`SCRIPT SHOW ${run("SCRIPT LOAD return").slice(4)}`)).toBe("$6 return");
@@ -32,7 +32,7 @@ it("supports ZSCAN NOSCORES, SCRIPT SHOW and CLIENT CAPA", () => {
 });
 
 it.each(["SET a 2 IFEQ 1", "BITOP ONE b a", "ZSCAN z 0 NOSCORES"])(
-  "refuses %s while members run an earlier release",
+  "%s is refused while the cluster is at a feature level older than release 0.2.0",
   (line) => {
     expect(prepared(LEVEL_0_2 - 1)(line)).toBe("-ERR syntax error");
   },

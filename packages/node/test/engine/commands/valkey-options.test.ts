@@ -10,7 +10,7 @@ beforeEach(() => {
 
 const text = (request: string): string => JSON.stringify(node.ask(request));
 
-it("sets hash fields with XX only if the key exists, and with NX only if it does not", () => {
+it("HSETEX sets fields with XX only if the key exists, and with NX only if the key does not exist", () => {
   expect(node.ask("HSETEX h XX EX 600 FIELDS 1 a 1")).toBe(0);
   expect(node.ask("EXISTS h")).toBe(0);
   expect(node.ask("HSETEX h NX FIELDS 1 a 1")).toBe(1);
@@ -21,7 +21,7 @@ it("sets hash fields with XX only if the key exists, and with NX only if it does
   expect(text("HSETEX h NX XX FIELDS 1 a 1")).toContain("ERR syntax error");
 });
 
-it("finds the members inside a concave polygon, with their distances from its centre", () => {
+it("GEOSEARCH BYPOLYGON finds the members inside a polygon, even a concave one, and measures distances from the polygon's centre", () => {
   node.ask("GEOADD g 1 1 corner 2.5 2.5 notch 9 9 outside");
   expect(node.ask("GEOSEARCH g BYPOLYGON 3 0 0 0 3 3 0 WITHDIST")).toEqual([["corner", "45.5731"]]);
   expect(node.ask("GEOSEARCHSTORE to g BYPOLYGON 6 0 0 0 3 2 3 2 2 3 2 3 0")).toBe(1);
@@ -33,10 +33,10 @@ it("finds the members inside a concave polygon, with their distances from its ce
   expect(text("GEOSEARCH g BYPOLYGON 3 0 0 0 3 3 0 BYRADIUS 1 m")).toContain("ERR syntax error");
 });
 
-it("refuses a polygon beyond the work limit before it parses the vertices", () => {
+it("BYPOLYGON refuses a polygon that exceeds the work limit before its vertices are parsed", () => {
   const { settings } = node.evaluator;
   settings.current = { ...settings.current, workMsMax: 10 };
-  // The key is missing and the last vertex is invalid, so only a charge before parsing gives this error.
+  // The last vertex is invalid, so the work-limit error proves that the work was charged before the vertices were parsed.
   expect(text(`GEOSEARCHSTORE to g BYPOLYGON 2001 ${"1 2 ".repeat(2000)}x x`)).toContain(
     "request-work-limit",
   );
@@ -47,12 +47,15 @@ it.each([
   "HSETEX h NX FIELDS 1 a 1",
   "GEOSEARCHSTORE h g BYPOLYGON 3 0 0 0 3 3 0",
   "ZUNIONSTORE h 1 g AGGREGATE COUNT",
-])("stores nothing for %s while a member may run release 0.3.0", (request) => {
-  node.evaluator.featureLevel = LEVEL_0_3;
-  node.ask("GEOADD g 1 1 corner");
-  expect(text(request)).toContain("ERR");
-  expect(node.ask("EXISTS h")).toBe(0);
-});
+])(
+  "%s is refused and stores nothing while the cluster is at the feature level of release 0.3.0",
+  (request) => {
+    node.evaluator.featureLevel = LEVEL_0_3;
+    node.ask("GEOADD g 1 1 corner");
+    expect(text(request)).toContain("ERR");
+    expect(node.ask("EXISTS h")).toBe(0);
+  },
+);
 
 it.each([
   ["ARSET a 0 x", "unknown command 'ARSET': Ferrite has no arrays"],
@@ -62,6 +65,9 @@ it.each([
   ["CLIENT LIST NOT-DB 0", "CLIENT LIST NOT-DB is not supported"],
   ["SHUTDOWN SAFE", "SHUTDOWN SAFE is not supported"],
   ["BGSAVE CANCEL", "BGSAVE CANCEL is not supported"],
-])("refuses %s with an error that names the option", (request, reason) => {
-  expect(text(request)).toContain(reason);
-});
+])(
+  "%s is refused with an error that names the unsupported command or option",
+  (request, reason) => {
+    expect(text(request)).toContain(reason);
+  },
+);

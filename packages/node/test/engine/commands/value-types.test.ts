@@ -33,7 +33,7 @@ function digestOf({ evaluator: { keyspace } }: KeyspaceClient, key: string): str
 describe.each(Object.entries(ValueType))("the value type %s", (_name, type) => {
   const { name } = VALUE_TYPES[type];
 
-  it("can be copied so that the copy outlives the original, and leaks no page", () => {
+  it("can be copied so that the copy outlives the original, and deleting both leaks no memory page", () => {
     const client = new KeyspaceClient();
     const { keyspace } = client.evaluator;
     client.ask(SAMPLES[type]);
@@ -47,7 +47,7 @@ describe.each(Object.entries(ValueType))("the value type %s", (_name, type) => {
     client.ask("DEL copy");
     keyspace.makeRoom();
     expect(keyspace.size).toBe(0);
-    // Throws if a page belongs to no collection.
+    // This throws if a B+ tree page is still allocated but belongs to no collection.
     keyspace.checkInvariants();
   });
 });
@@ -55,7 +55,7 @@ describe.each(Object.entries(ValueType))("the value type %s", (_name, type) => {
 const DUMPABLE = Object.entries(ValueType).filter(([, type]) => VALUE_TYPES[type].rdb !== null);
 
 it.each(DUMPABLE)(
-  "%s is dumped in one of its declared RDB types, which RESTORE reads",
+  "a value of type %s is dumped in one of the RDB types declared for it, and RESTORE recreates the same value",
   (_name, type) => {
     const client = new KeyspaceClient();
     client.ask(SAMPLES[type]);

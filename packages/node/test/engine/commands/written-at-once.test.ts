@@ -1,6 +1,6 @@
 /**
- * A value that one command writes in bulk must equal a value that grew element by element, because logs of earlier releases built
- * it that way.
+ * A value that one command writes in bulk must be stored exactly like a value that grew element by element. Earlier releases built
+ * it element by element, and replaying their Raft logs must give the same state.
  */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
@@ -14,7 +14,10 @@ const text = fc.oneof(
   { weight: 1, arbitrary: fc.constantFrom(64, 65, 244, 248, 950).map((n) => "x".repeat(n)) },
 );
 
-/** The state hash, and the bytes that scripts are charged for. */
+/**
+ * Runs the requests on an empty keyspace. Returns the state hash and the number of bytes written, for which a script would be
+ * charged.
+ */
 function outcomeOf(requests: readonly (readonly string[])[]): unknown {
   evaluator.clear();
   const { keyspace } = evaluator;
@@ -25,7 +28,7 @@ function outcomeOf(requests: readonly (readonly string[])[]): unknown {
 }
 
 it.skipIf(SPILLS_ALL)(
-  "HSET creates the hash that HSETNX and HSET of single fields create",
+  "HSET with many fields stores exactly the same hash as setting the fields one at a time",
   async () => {
     const pairs = fc.array(fc.tuple(text, text), { minLength: 1, maxLength: 40, size: "max" });
     await fc.assert(
@@ -47,7 +50,7 @@ const members = fc.array(
 );
 
 it.skipIf(SPILLS_ALL).each(["SADD", "ZADD"])(
-  "%s creates the value that single insertions create",
+  "%s with many members stores exactly the same value as adding the members one at a time",
   async (name) => {
     await fc.assert(
       fc.property(members, (names) => {

@@ -23,7 +23,7 @@ function select(path: string): unknown {
   return JSON.parse(printJson(values).toString());
 }
 
-describe("a path", () => {
+describe("a JSONPath", () => {
   it.each([
     ["$.n[-1]", [4]],
     ["$.n.[3, 0, 9]", [3, 0]],
@@ -67,7 +67,7 @@ describe("a path", () => {
     expect(select(`$.books[?(${filter})].id`)).toEqual(expected);
   });
 
-  it("uses the legacy syntax unless it begins with the root `$`", () => {
+  it("is treated as a legacy path unless it begins with the root `$`", () => {
     const paths = [".", "a", "..a", "$a", "$", "$.a", "$[0]"];
     expect(paths.filter((path) => parsePath(path).isLegacy)).toEqual(paths.slice(0, 4));
   });
@@ -81,13 +81,13 @@ describe("a path", () => {
     ["$[?(@.id in [1])]", "the operator in is not supported"],
     [`$[?${"(".repeat(33)}`, "at most 32 levels"],
     ["a".repeat(65_537), "limit of 65536 bytes"],
-  ])("is refused with a reason (%#)", (path, reason) => {
+  ])("is refused, with the reason, if it is invalid or unsupported (case %#)", (path, reason) => {
     expect(() => parsePath(path)).toThrow(reason);
   });
 });
 
-describe("a regular expression", () => {
-  it("matches what RegExp matches", async () => {
+describe("a regular expression in a JSONPath filter", () => {
+  it("matches the same strings as JavaScript's RegExp", async () => {
     const atoms = ["a", "B", "é", ".", "\\d", "\\W", "\\.", "[a-c1]", "[^a\\s]", "[\\D-]"];
     const repetition = fc.constantFrom("", "", "*", "+", "?", "*?", "{2}", "{0,2}", "{2,}");
     const { pattern } = fc.letrec<{ pattern: string; piece: string }>((tie) => ({
@@ -108,7 +108,7 @@ describe("a regular expression", () => {
     await fc.assert(property, { numRuns: scaled(5000) });
   });
 
-  it("takes linear work where backtracking would take exponential work", () => {
+  it("takes a linear number of steps on input for which backtracking would take exponentially many", () => {
     let steps = 0;
     const isMatch = new Regex("(a+)+$", NO_CHARGE).test(`${"a".repeat(1000)}!`, (count) => {
       steps += count;
@@ -125,7 +125,7 @@ describe("a regular expression", () => {
     ["[b-a]", "range"],
     ["[a", "ends unexpectedly"],
     ["a)", "closes no group"],
-  ])("%s is refused", (source, reason) => {
+  ])("is refused if it is invalid, unsupported or too large: %s", (source, reason) => {
     expect(() => new Regex(source, NO_CHARGE)).toThrow(reason);
   });
 });

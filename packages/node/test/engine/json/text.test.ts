@@ -49,37 +49,40 @@ describe("JSON text", () => {
     [Buffer.of(0x22, 0xff, 0x22), "not valid UTF-8"],
     ["[".repeat(129), "at most 128 levels"],
     [`{"${"a".repeat(16_384)}":1}`, "limit of 16383 bytes"],
-  ])("is refused with a reason (%#)", (text, reason) => {
-    expect(() => compact(text)).toThrow(JsonError);
-    expect(() => compact(text)).toThrow(reason);
-  });
+  ])(
+    "is refused, with the reason, if it is invalid or exceeds a limit (case %#)",
+    (text, reason) => {
+      expect(() => compact(text)).toThrow(JsonError);
+      expect(() => compact(text)).toThrow(reason);
+    },
+  );
 
   it.each(["0.5", "1.0", "1", "-0.0", "2e-6", "9007199254740993"])(
-    "is preserved with %s in an embedding",
+    "is preserved if a long array of floats contains %s",
     (number) => {
       const text = `[${"-0.125,".repeat(600)}${number},0.25]`;
       expect(compact(text)).toBe(text);
     },
   );
 
-  it.each(["1e999", "1..2", ""])("is refused with '%s' in an embedding", (number) => {
+  it.each(["1e999", "1..2", ""])("is refused if a long array of floats ends in '%s'", (number) => {
     expect(() => compact(`[${"0.125,".repeat(20)}${number}]`)).toThrow(JsonError);
   });
 
-  it("has a size limit, and so does a JSON reply", () => {
+  it("is limited to 64 MiB when it is parsed, and to 256 MiB when it is printed as a reply", () => {
     expect(() => parseJson(Buffer.alloc(DOCUMENT_BYTES_MAX + 1))).toThrow("limit of 64 MiB");
     const layout = { indent: "", space: "", newline: "x".repeat(2 ** 28) };
     expect(() => printReply([1], layout, () => undefined)).toThrow("limit of 256 MiB");
   });
 
-  it("has the same meaning as for JSON.parse", async () => {
+  it("keeps its value, as JSON.parse sees it, when it is parsed and printed again", async () => {
     const property = fc.property(fc.json({ stringUnit: "grapheme" }), (text) => {
       expect(JSON.parse(compact(text))).toEqual(JSON.parse(text));
     });
     await fc.assert(property, { numRuns: scaled(1000) });
   });
 
-  it("rounds decimals correctly", async () => {
+  it("has its decimal numbers parsed to the nearest double", async () => {
     const digits = fc.stringMatching(/^-?(0|[1-9]\d{0,9})\.\d{1,12}$/);
     const property = fc.property(digits, (text) => {
       expect(numberOf(parseJson(Buffer.from(text)))).toBe(Number(text));

@@ -1,4 +1,7 @@
-/** The costs that a script is charged decide whether it commits, so every release must charge the same amounts. */
+/**
+ * A script is aborted when its charged costs exceed a limit. All nodes must agree on that, so every release must charge the same
+ * amounts.
+ */
 import { expect, test } from "vitest";
 import { chunkFunction, compile } from "../../../src/engine/lua/index.ts";
 import { meter } from "../../../src/engine/lua/values/meter.ts";
@@ -30,7 +33,7 @@ const CHARGES: readonly (readonly [string, string, readonly number[]])[] = [
     [7948, 386_010, 26_266],
   ],
   [
-    "each kind of first item in a pattern",
+    "patterns that begin with each kind of item",
     "for _, p in ipairs{'b', 'b+1', 'b*1', 'b-1', 'b?1', '%d', '%A+', '%d*', '.1', '$', '^a', '%.', ''} do ('ab1 bb.'):gsub(p, '') end",
     [503, 19_890, 2471],
   ],
@@ -51,17 +54,20 @@ const CHARGES: readonly (readonly [string, string, readonly number[]])[] = [
   ],
 ];
 
-test.each(CHARGES)("the costs charged for %s stay the same", (_name, script, expected) => {
-  const budget = new LoadMeter(true);
-  let stepsLeft = 0;
-  const stopped = budget.stopped.bind(budget);
-  budget.stopped = () => {
-    ({ stepsLeft } = meter);
-    stopped();
-  };
-  runtime.call(chunkFunction(compile(script, "@user_script")), () => {
-    budget.start();
-    return [];
-  });
-  expect([runtime.limits.stepsMax - stepsLeft, budget.workNs, budget.bytes]).toEqual(expected);
-});
+test.each(CHARGES)(
+  "the costs charged for a script that uses %s equal the recorded values",
+  (_name, script, expected) => {
+    const budget = new LoadMeter(true);
+    let stepsLeft = 0;
+    const stopped = budget.stopped.bind(budget);
+    budget.stopped = () => {
+      ({ stepsLeft } = meter);
+      stopped();
+    };
+    runtime.call(chunkFunction(compile(script, "@user_script")), () => {
+      budget.start();
+      return [];
+    });
+    expect([runtime.limits.stepsMax - stepsLeft, budget.workNs, budget.bytes]).toEqual(expected);
+  },
+);

@@ -4,7 +4,7 @@ import { StringBuilder } from "../../../src/engine/lua/library/byte-strings.ts";
 import { formatFixed, parseNumber } from "../../../src/engine/lua/numbers/number-text.ts";
 import { CharacterFinder } from "../../../src/engine/lua/values/character-classes.ts";
 
-test("a string builder gives what concatenation gives", () => {
+test("StringBuilder gives the same result as string concatenation", () => {
   const prng = new Prng(1);
   for (const lengthMax of [3, 64, 70, 20_000]) {
     const builder = new StringBuilder();
@@ -20,7 +20,7 @@ test("a string builder gives what concatenation gives", () => {
   }
 });
 
-test("a search for a character finds it at any distance", () => {
+test("CharacterFinder finds the next matching character at any distance, or returns the text's length if there is none", () => {
   const finder = new CharacterFinder(/[,;]/);
   for (let distance = 0; distance < 40; distance++) {
     const text = `,${"x".repeat(distance)}`;
@@ -42,12 +42,12 @@ test("decimals are parsed to the nearest double", () => {
   }
 });
 
-test("%f rounds the exact value, also next to a tie", () => {
+test("the format %f rounds the exact value correctly, even close to a tie, and rounds ties to even", () => {
   const prng = new Prng(3);
   for (let count = 0; count < 5000; count++) {
     const precision = prng.below(25);
     const value = Number(`${prng.below(10 ** prng.below(10))}5e-${precision + 1}`);
-    // `toFixed` is exact too, but rounds a tie up.
+    // `toFixed` is exact too and serves as the reference, except at exact ties, which it rounds up and not to even.
     const isTie = (value * 2 ** (precision + 1)) % 2 === 1;
     if (!isTie) expect(formatFixed(value, precision, false)).toBe(value.toFixed(precision));
   }

@@ -51,7 +51,7 @@ test("powers and transcendental functions are correctly rounded", () => {
   const script = `return math.sin(1e22), math.cos(3), math.tan(1.5), math.exp(1.5), math.exp(-745), math.log(3), math.log10(1000),
     math.atan2(-1, -2), math.asin(0.7), math.acos(-0.2), math.sinh(700), math.cosh(-700), math.tanh(0.1), 3 ^ 34, 10 ^ -5,
     2 ^ 1023.5, 5e-324 ^ 0.25, 1.0000001 ^ 1e9`;
-  // Computed with mpmath, 60 digits, and rounded.
+  // The expected values were computed with Python's mpmath to 60 digits and then rounded to doubles.
   expect(run(script)).toEqual([
     -0.8522008497671888, -0.9899924966004454, 14.101419947171719, 4.4816890703380645, 5e-324,
     1.0986122886681098, 3, -2.677945044588987, 0.775397496610753, 1.7721542475852274,

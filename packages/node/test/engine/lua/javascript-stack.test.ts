@@ -21,14 +21,17 @@ function deepest(): number {
   return reached;
 }
 
-/** STEPS are the ways in which a script re-enters the interpreter from JavaScript. ENDS are stack-heavy calls at the deepest level. */
+/**
+ * STEPS lists the ways in which a Lua script can re-enter the interpreter from JavaScript. ENDS lists library calls that need much
+ * stack, and are made at the deepest level of the recursion.
+ */
 const STEPS = {
   gsub: "string.gsub('x', 'x', function() return f(n + 1) end)",
   pcall: "select(2, pcall(f, n + 1))",
   index: "setmetatable({}, {__index = function() return f(n + 1) end}).x",
   coroutine: "coroutine.wrap(function() return f(n + 1) end)()",
   foreach: "table.foreach({1}, function() return f(n + 1) end)",
-  // The sort recurses by halving, and this comparison happens at its deepest level.
+  // The sort is recursive, and its 1,026th comparison happens at its deepest level, so the script recurses from there.
   sort: `(function() local left, found = 1026 table.sort(sorted, function(a, b)
     left = left - 1 if left == 0 then found = f(n + 1) end return a < b end) return found end)()`,
 };
@@ -46,17 +49,20 @@ function scriptOf(step: string, last: string): string {
     local function f(n) if n >= 196 then return (${last}) and 'reached' end return (${step}) end return f(1)`;
 }
 
-describe("The JavaScript stack suffices for the deepest scripts, even with a sixth of it already in use", () => {
+describe("Even with a sixth of the JavaScript stack already in use, the most deeply nested script", () => {
   const used = Math.floor(deepest() / 6);
   const cases = Object.entries(STEPS).flatMap(([name, step]) =>
     Object.entries(ENDS).map(([end, last]) => [name, end, step, last] as const),
   );
-  test.each(cases)("recursion through %s, ending in %s", (_name, _end, step, last) => {
-    expect(descend(used, () => run(scriptOf(step, last))[0])).toBe("reached");
-  });
+  test.each(cases)(
+    "completes when it recurses through %s and then calls %s",
+    (_name, _end, step, last) => {
+      expect(descend(used, () => run(scriptOf(step, last))[0])).toBe("reached");
+    },
+  );
 });
 
-test("Three quarters of the stack are enough for unoptimized code, as when a node starts", () => {
+test("Three quarters of the JavaScript stack suffice for the most deeply nested scripts, even in the unoptimized code of a node that has just started", () => {
   const scripts = Object.values(STEPS).map((step) => scriptOf(step, ENDS.unpackLong));
   const program = `import { run } from "${new URL("running.ts", import.meta.url).href}";
     for (const script of ${JSON.stringify(scripts)}) console.log(run(script)[0]);`;

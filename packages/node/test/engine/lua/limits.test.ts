@@ -73,7 +73,7 @@ test("the runtime works for the next script after a limit was hit", () => {
   ]);
 });
 
-describe("limits that a script can catch", () => {
+describe("a limit other than the step and memory limits", () => {
   test.each([
     ["local function f() return 1 + f() end f()", "stack overflow"],
     ["local function f() string.gsub('x', 'x', f) end f()", "C stack overflow"],
@@ -86,7 +86,7 @@ describe("limits that a script can catch", () => {
       "Found too many nested data structures (1001) at character 1001",
     ],
     ["cmsgpack.unpack(('\\145'):rep(1001))", "use unpack_one or unpack_limit instead.)"],
-  ])("%s", (script, text) => {
+  ])("raises an error that pcall can catch: %s", (script, text) => {
     expect(errorOf(script).value).toContain(text);
     expect(run(`return pcall(function() ${script} end)`)[0]).toBe(false);
   });
@@ -100,11 +100,11 @@ describe("limits that a script can catch", () => {
       "main function has more than 200 local variables",
     ],
     [`f(${"1, ".repeat(300)}1)`, "function or expression too complex near"],
-  ])("a limit of the compiler gives its error (case %#)", (source, text) => {
+  ])("of the compiler causes an error that names the limit (case %#)", (source, text) => {
     expect(errorOf(source).value).toContain(text);
   });
 
-  test("long sources without deep nesting are compiled", () => {
+  test("does not keep a long source without deep nesting from compiling", () => {
     expect(run(`return ${"1 + ".repeat(10_000)}1`)).toEqual([10_001]);
     expect(run(`local t = {${"1, ".repeat(10_000)}} return #t`)).toEqual([10_000]);
     expect(run(`local a = 1 return a${" and a".repeat(50_000)}`)).toEqual([1]);

@@ -1,4 +1,7 @@
-/** Fast paths for building tables must match `set`, both in what scripts see and in what they are charged. */
+/**
+ * The fast paths for building Lua tables must behave like `LuaTable.set`, both in what a script sees and in the costs that it is
+ * charged.
+ */
 import { describe, expect, it } from "vitest";
 import { meter, stopMeter } from "../../../src/engine/lua/values/meter.ts";
 import { hashString } from "../../../src/engine/lua/values/table-layout.ts";
@@ -6,7 +9,7 @@ import { LuaTable } from "../../../src/engine/lua/values/table.ts";
 
 const AMPLE = 2 ** 40;
 
-/** The cost of building the table and its visible state, before and after more keys are set. */
+/** Builds a table, and returns the costs charged and the table's visible state, both before and after more keys are set. */
 function seen(make: () => LuaTable): unknown {
   meter.stepsLeft = AMPLE;
   meter.bytesLeft = AMPLE;
@@ -32,8 +35,8 @@ function visibleState(table: LuaTable): unknown {
   return { length: table.length, arraySize: table.arraySize, entries };
 }
 
-describe("Tables built by a fast path", () => {
-  it("equal those built by setting one element at a time", () => {
+describe("A Lua table that is built by a fast path", () => {
+  it("with `append` has the same contents and costs as a table whose elements are set one at a time", () => {
     for (let count = 0; count <= 70; count++) {
       const numbers = Array.from({ length: count }, (_, at) => at);
       const bySet = seen(() => {
@@ -50,7 +53,7 @@ describe("Tables built by a fast path", () => {
     }
   });
 
-  it("with one field equal an empty table in which that field was set", () => {
+  it("with `ofField` has the same contents and costs as an empty table in which that field is set", () => {
     const bySet = seen(() => {
       const table = new LuaTable();
       table.set("ok", "QUEUED");

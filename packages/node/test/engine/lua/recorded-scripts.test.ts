@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { comparable, readRecording, ShownScripts } from "./shown-scripts.ts";
 
-describe("recorded scripts", () => {
+describe("Lua scripts whose results were recorded from redis-server", () => {
   const recorded = readRecording();
   const scripts = new ShownScripts();
 
-  test("give the same results as in redis-server", () => {
+  test("give the same results in Ferrite", () => {
     expect(recorded.length).toBeGreaterThan(600);
     for (const { script, answer } of recorded) {
       expect(comparable(scripts.run(script)), script).toBe(comparable(answer));

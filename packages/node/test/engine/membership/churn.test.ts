@@ -1,6 +1,7 @@
 /**
- * Members join, leave, lose their disks and change roles at random, while nodes crash, links are cut and clients write. Afterwards all
- * members must have one state with every acknowledged write, no change may be pending, and no removed disk may be a member.
+ * Members join, leave, lose their disks and change roles at random, while nodes crash, links are cut and clients write. Afterwards
+ * all members must have the same state, including every acknowledged write. No membership change may be pending, and no removed
+ * node ID may be a member.
  */
 import { afterEach, describe, expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -11,7 +12,10 @@ import { change, MemberCluster, type MemberNode } from "./member-cluster.ts";
 const SEEDS = Number(process.env["CHURN_SEEDS"] ?? scaled(12));
 const STEPS = 60;
 const NAMES = ["node1", "node2", "node3", "node4", "node5"];
-/** The timeout for pending changes to finish. A change whose joiner never comes is cancelled, as an operator would. */
+/**
+ * How long to wait, in simulated time, for pending membership changes to finish. A change that is still open after 5 s is first
+ * cancelled, as an operator would do.
+ */
 const CONVERGENCE_MS = 300_000;
 
 /** A seeded random generator (mulberry32). */
@@ -30,9 +34,9 @@ class Churn {
   readonly #random: () => number;
   /** Keys of acknowledged writes. */
   readonly acknowledged: string[] = [];
-  /** The first outcome seen for each change ID. */
+  /** The first outcome seen for each membership change, by its ID. Every node must later report the same outcome. */
   readonly ends: Map<number, string> = new Map();
-  /** Disks that were lost. */
+  /** The IDs of the nodes whose disks were lost. They no longer count towards a quorum. */
   readonly #lost: Set<string> = new Set();
   #writes = 0;
 
@@ -45,7 +49,7 @@ class Churn {
     return items[Math.floor(this.#random() * items.length)];
   }
 
-  /** The node with the newest disk under this name. */
+  /** Returns the most recently created node with this name. A name gets a new node whenever its disk is replaced. */
   node(name: string): MemberNode | undefined {
     return this.cluster.nodes.findLast((node) => node.name === name);
   }
@@ -73,7 +77,10 @@ class Churn {
     else cluster.timers.heal();
   }
 
-  /** Loses a disk only if the rest keep a quorum in every configuration that any node uses. */
+  /**
+   * Starts a node with an empty disk under this name. It does nothing if losing the old disk would destroy the quorum of a
+   * configuration that some node still uses.
+   */
   #freshDisk(name: string): void {
     const old = this.node(name);
     if (old !== undefined) {
@@ -180,7 +187,7 @@ afterEach(() => {
 
 describe("a cluster whose members come and go at random", () => {
   it.each(Array.from({ length: SEEDS }, (_, seed) => seed))(
-    "converges in the end (seed %i)",
+    "converges to one state that contains every acknowledged write (seed %i)",
     (seed) => {
       churn = new Churn(seed);
       const { cluster } = churn;

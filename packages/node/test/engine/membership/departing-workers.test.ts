@@ -1,4 +1,4 @@
-/** Blocked clients of a member that is being removed. */
+/** Tests what happens to blocked clients (BLPOP) and to writes on a member that is being removed from the cluster. */
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import {
   DEPARTURE_PAUSE_MS,
@@ -8,8 +8,8 @@ import { pair, waitAt, type WaitingClient } from "../../cluster/replica/waiting-
 import { change, MemberCluster, type MemberNode } from "./member-cluster.ts";
 
 /**
- * The interval must not be a multiple of the network latency. Otherwise the last entries before the removal might hold no write of
- * the departing member.
+ * The time between two pushed jobs. It must not be a multiple of the network latency, or the last log entries before the removal
+ * might contain no write from the departing member.
  */
 const JOB_INTERVAL_MS = 0.7;
 
@@ -37,25 +37,31 @@ it.each([
   ["remove", "follower"],
   ["remove", "leader"],
   ["replace", "follower"],
-] as const)("no job is lost when a membership change of the kind %s removes a %s", (kind, role) => {
-  const [staying, follower] = followers();
-  const departing = role === "leader" ? cluster.leader() : follower;
-  const newcomer = kind === "replace" ? cluster.newDisk("node4").name : null;
-  cluster.ask(change({ kind, name: departing.name, newcomer }), staying);
-  const workers = Array.from({ length: 20 }, () => blpop(departing));
-  let pushed = 0;
-  for (; !staying.table.isRemoved(departing.id) && pushed < 5000; pushed++) {
-    staying.node.write(0, "RPUSH", "q", "job");
-    workers.push(blpop(departing));
-    cluster.timers.run(JOB_INTERVAL_MS);
-  }
-  expect(staying.table.isRemoved(departing.id)).toBe(true);
-  const given = workers.filter(({ answer }) => answer === pair("q", "job")).length;
-  expect(given).toBeGreaterThan(0);
-  expect(write(staying, "RPUSH", "q", "last")).toBe(`:${pushed - given + 1}\r\n`);
-});
+] as const)(
+  "no list element is lost to BLPOP clients of the departing member when the membership change `%s` removes a %s",
+  (kind, role) => {
+    const [staying, follower] = followers();
+    const departing = role === "leader" ? cluster.leader() : follower;
+    const newcomer = kind === "replace" ? cluster.newDisk("node4").name : null;
+    cluster.ask(change({ kind, name: departing.name, newcomer }), staying);
+    const workers = Array.from({ length: 20 }, () => blpop(departing));
+    let pushed = 0;
+    for (; !staying.table.isRemoved(departing.id) && pushed < 5000; pushed++) {
+      staying.node.write(0, "RPUSH", "q", "job");
+      workers.push(blpop(departing));
+      cluster.timers.run(JOB_INTERVAL_MS);
+    }
+    expect(staying.table.isRemoved(departing.id)).toBe(true);
+    const given = workers.filter(({ answer }) => answer === pair("q", "job")).length;
+    expect(given).toBeGreaterThan(0);
+    expect(write(staying, "RPUSH", "q", "last")).toBe(`:${pushed - given + 1}\r\n`);
+  },
+);
 
-/** Runs until a follower knows of its removal. `giveUp` aborts the change by taking away its quorum. */
+/**
+ * Starts to remove a follower, and runs until that follower knows of it. The returned `giveUp` aborts the removal by stopping the
+ * other follower, which takes away the quorum.
+ */
 function beginRemoval(): { readonly departing: MemberNode; readonly giveUp: () => void } {
   const [departing, other] = followers();
   cluster.ask(change({ kind: "remove", name: departing.name }));
@@ -68,7 +74,7 @@ function beginRemoval(): { readonly departing: MemberNode; readonly giveUp: () =
   return { departing, giveUp };
 }
 
-it("blocked clients can time out during the removal, and are served if it is aborted", () => {
+it("blocked clients of a departing member are not served during its removal but can time out, and are served once the removal is aborted", () => {
   const leader = cluster.leader();
   const early = blpop(followers()[0]);
   const { departing, giveUp } = beginRemoval();
@@ -81,7 +87,7 @@ it("blocked clients can time out during the removal, and are served if it is abo
   expect([early.answer, late.answer]).toEqual([pair("q", "job"), pair("q", "job")]);
 });
 
-it("a blocked client that lost its permission meanwhile gets NOPERM", () => {
+it("a blocked client that lost its permission during its member's removal gets NOPERM when the removal is aborted", () => {
   write(cluster.leader(), "RPUSH", "q", "job");
   const { departing, giveUp } = beginRemoval();
   const worker = blpop(departing);
@@ -115,14 +121,14 @@ it("only the departing member pauses its writes, until the removal is aborted", 
 it("the departing member's writes stay paused after the removal completes", () => {
   const { members, service } = cluster.leader().node.replica;
   const holdWrites = vi.fn<(isHolding: boolean) => void>();
-  // Uses the leader's table, because a member is not sent the entry that removes it.
+  // Watch the leader's member table, because the departing member is never sent the log entry that removes it.
   pauseAtDeparture({ nodeId: followers()[0].id, members, service }, { holdWrites });
   beginRemoval();
   expect(cluster.end(1)).toMatchObject({ phase: "done" });
   expect(holdWrites).toHaveBeenLastCalledWith(true);
 });
 
-it("a member that never learns the outcome of its removal accepts writes again (limit: DEPARTURE_PAUSE_MS)", () => {
+it("a member that never learns the outcome of its removal accepts writes again after DEPARTURE_PAUSE_MS", () => {
   const holding = watchPauses();
   beginRemoval();
   vi.advanceTimersByTime(DEPARTURE_PAUSE_MS - 1);

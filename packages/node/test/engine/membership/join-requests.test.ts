@@ -55,7 +55,7 @@ beforeEach(() => {
   });
 });
 
-/** Lets time pass in steps. */
+/** Advances the clock in steps of 100 ms, and calls `tick` after each step. */
 function pass(forMs: number): void {
   const endMs = nowMs + forMs;
   while (nowMs < endMs) {
@@ -77,7 +77,7 @@ describe("a node that asks to join", () => {
     expect(new Set(submitted.map(({ id }) => id))).toEqual(new Set([uuid(9)]));
   });
 
-  it("is proposed at once by the leader, and after a delay by other members", () => {
+  it("has its request proposed to Raft at once by the leader, and only after a delay by other members", () => {
     requests.heard(request(9));
     expect(times()).toEqual([0]);
     leads = false;
@@ -89,7 +89,7 @@ describe("a node that asks to join", () => {
     ]);
   });
 
-  it("is proposed again with exponential backoff, however many hellos it sends", () => {
+  it("has its request proposed again with exponential backoff, however often it repeats the request", () => {
     requests.heard(request(9));
     for (let hello = 0; hello < 50; hello++) requests.heard(request(9));
     pass(400_000);
@@ -98,7 +98,7 @@ describe("a node that asks to join", () => {
     expect(Math.max(...gaps)).toBe(RETRY_MAX_MS);
   });
 
-  it("is proposed often enough that its entry in the table does not expire", () => {
+  it("has its request proposed often enough that its entry in the members table does not expire", () => {
     requests.heard(request(9));
     const record = { ...request(9), priority: 50 };
     table.join(uuid(1), { write: "join", record, anybody: true }, 0);
@@ -110,7 +110,7 @@ describe("a node that asks to join", () => {
     expect(times().length).toBeGreaterThan(10);
   });
 
-  it("is not proposed until it is invited", () => {
+  it("does not have its request proposed until it is invited, unless any node may join", () => {
     anybody = false;
     requests.heard(request(9));
     pass(100_000);
@@ -125,7 +125,7 @@ describe("a node that asks to join", () => {
     expect(times()).toEqual([100_100]);
   });
 
-  it("is forgotten after a long absence, and at once if it is a member", () => {
+  it("is forgotten after a long absence, and is ignored if it is already a member", () => {
     requests.heard(request(9));
     there.clear();
     pass(JOINER_KEPT_MS);

@@ -34,7 +34,7 @@ beforeEach(async () => {
   client = await test.connect();
 });
 
-/** Sends the command and completes the change that it waits for. */
+/** Sends the command, and makes the fake membership service report `end` as the state of the change that the command waits for. */
 async function ask(end: MemberChange | null, ...words: string[]): Promise<string> {
   const reply = client.ask("FERRITE.MEMBER", ...words);
   await until(() => membership.follows.length > 0);
@@ -42,7 +42,7 @@ async function ask(end: MemberChange | null, ...words: string[]): Promise<string
   return await reply;
 }
 
-it("reports a membership change in FERRITE.STATUS until it is over", async () => {
+it("FERRITE.STATUS reports a membership change until the change has finished", async () => {
   const field = async (change: MemberChange | null): Promise<string> => {
     membership.lastChange = change;
     return (await client.ask("FERRITE.STATUS")).split("unfinished_change\r\n")[1];
@@ -73,7 +73,7 @@ describe("FERRITE.MEMBER", () => {
     },
   );
 
-  it("waits for completion with WAIT, and returns the current phase on timeout", async () => {
+  it("with WAIT waits for the change to finish, and returns the change in its current phase if the timeout expires", async () => {
     const reply = client.ask("FERRITE.MEMBER", "REMOVE", "n1", "WAIT", "1500");
     await until(() => membership.follows.length > 0);
     const [{ request, done }] = membership.follows;
@@ -82,7 +82,7 @@ describe("FERRITE.MEMBER", () => {
     expect(await reply).toBe(CHANGE_REPLY);
   });
 
-  it("returns a refusal as an error with its reason, from the leader or from apply", async () => {
+  it("returns an error with the reason, whether the change is refused at once or later by the leader", async () => {
     const refused: MemberChange = { ...CHANGE, phase: "refused", reason: "would lose quorum: 1" };
     expect(await ask(refused, "REMOVE", "n1")).toBe("-REFUSED would lose quorum: 1\r\n");
     membership.outcome = { ok: false, errorText: "REFUSED unknown member: n1" };
@@ -91,7 +91,7 @@ describe("FERRITE.MEMBER", () => {
     );
   });
 
-  it("PRIORITY replies OK and accepts 0 to 100", async () => {
+  it("PRIORITY accepts a number from 0 to 100 and replies OK", async () => {
     expect(await client.ask("FERRITE.MEMBER", "PRIORITY", "n1", "100")).toBe("+OK\r\n");
     expect(membership.asked[0].write).toEqual({ write: "priority", name: "n1", priority: 100 });
     for (const wrong of ["101", "-1", "x", ""]) {
@@ -114,7 +114,7 @@ describe("FERRITE.MEMBER", () => {
     [["REMOVE", "n1", "LEARNER"], "-ERR syntax error"],
     [["REMOVE"], "-ERR wrong number of arguments"],
     [["NONSENSE"], "-ERR unknown subcommand"],
-  ])("%j is refused with a clear error and requests nothing", async (words, error) => {
+  ])("%j is refused with an error, and no change is requested", async (words, error) => {
     expect(await client.ask("FERRITE.MEMBER", ...words)).toMatch(new RegExp(`^${error}`));
     expect(membership.asked).toEqual([]);
   });
@@ -165,7 +165,7 @@ describe("FERRITE.MEMBER", () => {
     }
   });
 
-  it("changes need an administrator, but LIST does not", async () => {
+  it("REMOVE is denied to a user without the @dangerous commands, but LIST is allowed", async () => {
     const test = await startTestServer();
     const admin = await test.connect();
     await admin.ask("ACL", "SETUSER", "eve", "on", ">pw", "+@all", "-@dangerous");

@@ -23,7 +23,10 @@ function uuid(number: number): string {
   return `00000000-0000-4000-8000-${String(number).padStart(12, "0")}`;
 }
 
-/** A leader (member 1) in contact with all other members. Its writes are applied at once. */
+/**
+ * Simulates the leader (member 1) around a real MemberDriver. By default it is in contact with all other members, and its writes
+ * are applied at once.
+ */
 class FakeLeader {
   readonly driver = new MemberDriver();
   readonly members: MembersTable;
@@ -158,7 +161,7 @@ beforeEach(() => {
 });
 
 describe("the feature level", () => {
-  it("is raised to the previous release's level, but only after a delay if a member is unreachable", () => {
+  it("is raised only after a delay if a member is unreachable, and then only to the previous release's level", () => {
     leader = new FakeLeader(3, LEVEL_0_1);
     leader.supportedLevel = FEATURE_LEVEL_MAX;
     leader.levels.set(2, FEATURE_LEVEL_MAX).set(3, null);
@@ -184,7 +187,7 @@ describe("the feature level", () => {
 });
 
 describe("a node that joins", () => {
-  it("becomes a learner, and a voter by joint consensus after a short enough catch-up round (Raft thesis, section 4.2.1)", () => {
+  it("becomes a learner, and then a voter by joint consensus once a catch-up round takes no longer than an election timeout (Raft thesis, section 4.2.1)", () => {
     leader.ask({ kind: "add", name: "n4" });
     expect(leader.go()).toMatchObject({ write: { from: "asked", to: "waiting" } });
     expect(leader.go()).toBeNull();
@@ -196,7 +199,8 @@ describe("a node that joins", () => {
       configuration: { learners: [uuid(4)] },
     });
     expect(leader.go()).toBeNull();
-    // The first round takes too long, so the entries written meanwhile form a second round.
+    // The first catch-up round takes longer than the election timeout, so a second round replicates the entries that were written
+    // meanwhile.
     leader.nowMs += 501;
     leader.match.set(4, 1000);
     leader.lastIndex = 5000;
@@ -233,7 +237,7 @@ describe("a node that joins", () => {
     expect(leader.go()).toMatchObject({ write: { to: "changing" } });
   });
 
-  it("is not waited for longer than WAIT_FOR_JOINER_MS", () => {
+  it("has its invitation cancelled if it does not appear within WAIT_FOR_JOINER_MS", () => {
     leader.ask({ kind: "add", name: "n4" });
     leader.go();
     leader.nowMs = WAIT_FOR_JOINER_MS - 1;
@@ -246,7 +250,7 @@ describe("a node that joins", () => {
     });
   });
 
-  it("is cancelled and removed after it has been absent for ABSENT_JOINER_MS without interruption", () => {
+  it("is removed, and its join is cancelled, once it has been absent for ABSENT_JOINER_MS without interruption", () => {
     leader.ask({ kind: "add", name: "n4" });
     leader.joins(4, "n4");
     for (let step = 0; step < 3; step++) leader.go();
@@ -284,7 +288,7 @@ describe("a node that joins", () => {
 });
 
 describe("a node that returns with an empty disk under a member's name (O07)", () => {
-  it("waits until the old node is both inactive and disconnected", () => {
+  it("replaces the old node only once that node is both inactive and disconnected", () => {
     leader.joins(9, "n3");
     leader.unlinked.add(3);
     expect(leader.go()).toBeNull();
@@ -308,7 +312,7 @@ describe("a node that returns with an empty disk under a member's name (O07)", (
     expect(leader.members.isRemoved(uuid(3))).toBe(true);
   });
 
-  it("replaces a learner as a learner, without waiting to catch up", () => {
+  it("becomes a learner if the old node was a learner, and need not catch up first", () => {
     leader.configuration = {
       ...leader.configuration,
       voters: [1, 2].map(uuid),
@@ -347,7 +351,7 @@ describe("a node that returns with an empty disk under a member's name (O07)", (
 });
 
 describe("the removal of a member", () => {
-  it("is refused only if the remaining members would have no quorum", () => {
+  it("is refused if the remaining reachable voters would not be a quorum, and is accepted otherwise", () => {
     leader = new FakeLeader(5);
     leader.silent.add(4).add(5);
     leader.ask({ kind: "remove", name: "n2" });
@@ -362,7 +366,7 @@ describe("the removal of a member", () => {
     expect(leader.members.change?.phase).toBe("done");
   });
 
-  it("that loses its quorum before its configuration is proposed is refused", () => {
+  it("is refused if the quorum is lost before the new configuration is proposed", () => {
     leader.ask({ kind: "remove", name: "n2" });
     leader.go();
     expect(leader.members.change?.phase).toBe("changing");
@@ -372,7 +376,7 @@ describe("the removal of a member", () => {
     expect(leader.configuration.voters).toHaveLength(3);
   });
 
-  it("of a running node waits for DEPARTURE_NOTICE_MS", () => {
+  it("that is running waits for DEPARTURE_NOTICE_MS before the new configuration is proposed", () => {
     leader.ask({ kind: "remove", name: "n2" });
     leader.go();
     expect(leader.step()).toBeNull();
@@ -382,7 +386,7 @@ describe("the removal of a member", () => {
     expect(leader.step()).toMatchObject({ configuration: { voters: [1, 3].map(uuid) } });
   });
 
-  it("of the leader tries TRANSFER_ATTEMPTS_MAX leadership transfers, and then proceeds anyway", () => {
+  it("that is the leader first tries TRANSFER_ATTEMPTS_MAX leadership transfers, and then proceeds anyway", () => {
     leader.ask({ kind: "remove", name: "n1" });
     leader.go();
     for (let attempt = 0; attempt < TRANSFER_ATTEMPTS_MAX; attempt++) {
@@ -394,7 +398,7 @@ describe("the removal of a member", () => {
     expect(leader.step()).toMatchObject({ configuration: { voters: [2, 3].map(uuid) } });
   });
 
-  it("waits while a joint configuration is in force, and until the configuration that ends it is applied", () => {
+  it("takes no further step during the joint configuration, or until the final configuration has been applied", () => {
     leader.ask({ kind: "remove", name: "n2" });
     leader.go();
     const before = leader.configuration;

@@ -30,7 +30,7 @@ function value(at: MemberNode, key: string): string | null {
 }
 
 describe("members of a cluster", () => {
-  it("reach the newest feature level right after forming, and each announces itself (O05, O13)", () => {
+  it("record their version and peer address in the members table after the cluster has formed (O05, O13)", () => {
     formed(3);
     cluster.timers.runUntil("announced", () =>
       cluster
@@ -69,7 +69,7 @@ describe("members of a cluster", () => {
 });
 
 describe("a node that returns with an empty disk under a member's name", () => {
-  it("replaces the old disk in one joint change, and never votes before that (O07)", () => {
+  it("replaces the old node in one joint configuration change, and is only a learner until then (O07)", () => {
     formed(3);
     write(cluster.leader(), "k", "1");
     const old = cluster.named("node3");
@@ -78,7 +78,7 @@ describe("a node that returns with an empty disk under a member's name", () => {
     cluster.timers.runUntil("a replacement", () => {
       const { voters, votersOutgoing } = cluster.leader().node.replica.core.status().configuration;
       const votes = voters.includes(fresh.id);
-      // It becomes a voter only with the configuration that swaps it for the old disk.
+      // The new node becomes a voter only in the configuration change that removes the old node.
       if (votes && votersOutgoing.length === 0) expect(voters).not.toContain(old.id);
       if (!votes) expect(fresh.node.replica.role()).toBe("learner");
       return votes && votersOutgoing.length === 0;
@@ -115,7 +115,7 @@ describe("a node that returns with an empty disk under a member's name", () => {
     expect(cluster.leader().table.named("node3")?.record.id).toBe(fresh.id);
   });
 
-  it("makes the old disk a non-member that cannot disturb the cluster when it returns", () => {
+  it("makes the old node a non-member, which can neither cause an election nor write if it returns", () => {
     formed(3);
     const old = cluster.named("node3");
     old.stop();
@@ -124,7 +124,7 @@ describe("a node that returns with an empty disk under a member's name", () => {
     cluster.start(old);
     const termBefore = cluster.leader().node.replica.core.term();
     cluster.timers.run(3000);
-    // Only the real transport would notify the old node of its removal. Even without that, it causes no election.
+    // This simulated network does not tell the old node that it was removed, as the real one would. Even so, it causes no election.
     expect(cluster.leader().node.replica.core.term()).toBe(termBefore);
     const pending = old.node.write(0, "SET", "k", "from the dead");
     cluster.timers.run(3000);
@@ -132,10 +132,10 @@ describe("a node that returns with an empty disk under a member's name", () => {
     expect(pending.outcome).not.toBe("+OK\r\n");
   });
 
-  it("that is lost again while it joins is superseded by the newest disk", () => {
+  it("and loses that disk too while it joins is superseded by the next node with that name", () => {
     formed(3);
     cluster.named("node3").stop();
-    // It cannot catch up, because all messages to it are dropped.
+    // The first replacement can never catch up, because all messages to it are dropped.
     const first = cluster.newDisk("node3");
     cluster.timers.drops = (_from, to) => to === first.id;
     cluster.timers.runUntil("a learner", () => cluster.learners().length === 1);
@@ -149,7 +149,7 @@ describe("a node that returns with an empty disk under a member's name", () => {
 });
 
 describe("a membership change", () => {
-  it("requested from a partitioned leader is not made there, and is applied fully or not at all after the partition heals (R03)", () => {
+  it("that is requested from a partitioned leader has no effect during the partition, and is applied fully or not at all afterwards (R03)", () => {
     formed(3);
     const isolated = cluster.leader();
     const others = cluster.nodes.filter((node) => node !== isolated);
@@ -164,7 +164,8 @@ describe("a membership change", () => {
     cluster.agree();
     cluster.timers.runUntil("an answer", () => asked.outcome !== null);
     cluster.timers.run(2000);
-    // The node forwarded the change to the new leader, or the request failed. It is never half applied.
+    // Either the old leader forwarded the request to the new leader and the change is done, or the request failed and no change
+    // exists.
     const { change: last } = cluster.leader().table;
     expect(asked.outcome!.ok ? last?.phase : last).toBe(asked.outcome!.ok ? "done" : null);
     expect(cluster.nodes.filter(({ isUp }) => isUp).map((node) => value(node, "k"))).not.toContain(
@@ -205,7 +206,7 @@ describe("a membership change", () => {
     write(cluster.leader(), "k", "1");
   });
 
-  it("completes under the next leader, in whichever phase the leader dies", () => {
+  it("completes under the next leader, no matter in which phase the previous leader dies", () => {
     for (const phase of ["waiting", "catchingUp", "changing"] as const) {
       formed(3);
       const asked = cluster.ask(change({ kind: "add", name: "node4" }));
@@ -222,7 +223,7 @@ describe("a membership change", () => {
     }
   });
 
-  it("adds a learner that stays a learner, then promotes it and demotes it again", () => {
+  it("can add a node as a permanent learner, and later changes can promote, demote and remove that node", () => {
     formed(3);
     cluster.answer(change({ kind: "add", name: "node4", asLearner: true }));
     cluster.newDisk("node4");
@@ -270,22 +271,25 @@ describe("a membership change", () => {
     expect([cluster.voters().includes("node8"), cluster.learners()]).toEqual([true, []]);
   });
 
-  it.each(["remove", "demote"] as const)("%s of the leader transfers leadership first", (kind) => {
-    formed(3);
-    const leader = cluster.leader();
-    const terms = new Set<number>();
-    cluster.answer(change({ kind, name: leader.name }));
-    cluster.timers.runUntil("the end", () => {
-      for (const { node, isUp } of cluster.nodes) if (isUp) terms.add(node.replica.core.term());
-      return cluster.nodes.some(({ table, isUp }) => isUp && table.change?.phase === "done");
-    });
-    expect(cluster.leader()).not.toBe(leader);
-    expect(cluster.voters()).not.toContain(leader.name);
-    // There is only one election: the one that the old leader requested.
-    expect(terms.size).toBe(2);
-  });
+  it.each(["remove", "demote"] as const)(
+    "of the kind `%s` that targets the leader transfers the leadership first",
+    (kind) => {
+      formed(3);
+      const leader = cluster.leader();
+      const terms = new Set<number>();
+      cluster.answer(change({ kind, name: leader.name }));
+      cluster.timers.runUntil("the end", () => {
+        for (const { node, isUp } of cluster.nodes) if (isUp) terms.add(node.replica.core.term());
+        return cluster.nodes.some(({ table, isUp }) => isUp && table.change?.phase === "done");
+      });
+      expect(cluster.leader()).not.toBe(leader);
+      expect(cluster.voters()).not.toContain(leader.name);
+      // Two terms mean exactly one election: the one that the leadership transfer started.
+      expect(terms.size).toBe(2);
+    },
+  );
 
-  it("that is cancelled removes the node that had joined with it", () => {
+  it("that is cancelled removes the learner that it had already added", () => {
     formed(3);
     cluster.answer(change({ kind: "add", name: "node4" }));
     const joiner = cluster.newDisk("node4");
@@ -298,7 +302,7 @@ describe("a membership change", () => {
     expect(cluster.outcome({ kind: "remove", name: "node1" })).toMatchObject({ phase: "done" });
   });
 
-  it("removes a member and adds its name again, and all nodes can be restarted afterwards (R31)", () => {
+  it("can add a removed member's name again, and all nodes can be restarted afterwards (R31)", () => {
     formed(3);
     const first = cluster.named("node3");
     expect(cluster.outcome({ kind: "remove", name: "node3" })).toMatchObject({ phase: "done" });
@@ -331,7 +335,7 @@ describe("a node that was removed", () => {
     expect(other.linked?.members.map(({ name }) => name)).not.toContain(leader.name);
   });
 
-  it("has its session ended, so that none of its writes in flight is applied (R12)", () => {
+  it("has its write session closed, so that none of its writes in flight can still be applied (R12)", () => {
     formed(3);
     const gone = cluster.nodes.find((node) => node !== cluster.leader())!;
     write(gone, "k", "1");
@@ -343,7 +347,7 @@ describe("a node that was removed", () => {
   });
 });
 
-describe("a node with the same CA and cluster token", () => {
+describe("a new node with the cluster's CA and cluster token", () => {
   it("joins without an invitation only if member-join is auto", () => {
     formed(3);
     const uninvited = cluster.newDisk("node7");
@@ -401,7 +405,7 @@ describe("the feature level", () => {
 });
 
 describe("an alarm about a member", () => {
-  it("is written only by the leader, and seen by all nodes until it is cleared", () => {
+  it("can be raised only by the leader, and is visible on all nodes until it is cleared", () => {
     formed(3);
     const leader = cluster.leader();
     const other = cluster.nodes.find((node) => node !== leader)!;

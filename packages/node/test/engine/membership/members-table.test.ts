@@ -59,7 +59,7 @@ function join(members: MembersTable, joiner: MemberRecord, timeMs = 0, anybody =
   return members.join(uuid(1), { write: "join", record: joiner, anybody }, timeMs) ?? "heard";
 }
 
-/** The leader accepts a joiner for the change in progress. */
+/** Acts as the leader: makes the joining node with this number the target of the change in progress, which then starts to catch up. */
 function take(members: MembersTable, number: number): void {
   const { id: changeId, phase: from } = members.change!;
   members.lead(
@@ -70,7 +70,7 @@ function take(members: MembersTable, number: number): void {
 }
 
 describe("a new member table", () => {
-  it("lists the founding members, at feature level 0", () => {
+  it("is at feature level 0, and lists only the founding members", () => {
     const members = new MembersTable([]);
     expect([members.level, members.all(), members.change]).toEqual([0, [], null]);
     expect(
@@ -81,7 +81,7 @@ describe("a new member table", () => {
   });
 });
 
-describe("a member's announcement of itself", () => {
+describe("a member's announcement of its own record", () => {
   it("updates addresses, but not the role, the name or another member's record (O05, R31)", () => {
     const members = table();
     const moved = record(2, { peerAddress: "elsewhere:9", clientAddress: "elsewhere:8" });
@@ -109,7 +109,7 @@ describe("a member's announcement of itself", () => {
 });
 
 describe("a join request", () => {
-  it("is accepted for a member's name or an invited one, or if anyone may join", () => {
+  it("is accepted if it uses the name of a member or an invited name, or if any node may join", () => {
     const members = table();
     expect(join(members, record(9, { name: "n2" }), 0, false)).toBe("heard");
     expect(join(members, record(8), 0, false)).toBe(
@@ -120,7 +120,7 @@ describe("a join request", () => {
     expect(join(members, record(7), 0, true)).toBe("heard");
   });
 
-  it("is refused from a member, a removed disk or a version that is too old", () => {
+  it("is refused for a current member, a removed node ID or a version that is too old, and if a non-member submits it", () => {
     const members = table();
     expect(join(members, record(2))).toMatch(/^ERR n2 .* is a member$/);
     members.configured(THREE, configuration(1, 2));
@@ -144,7 +144,7 @@ describe("a join request", () => {
     expect(members.joiners().map(({ record: { id } }) => id)).toEqual([uuid(10)]);
   });
 
-  it("waits in a bounded list (JOINERS_MAX)", () => {
+  it("is refused if JOINERS_MAX other requests are already waiting", () => {
     const members = table();
     for (let number = 0; number < JOINERS_MAX; number++) {
       expect(join(members, record(100 + number))).toBe("heard");
@@ -193,7 +193,7 @@ describe("a membership change", () => {
     expect(members.change).toMatchObject({ id: 2, name: "n3", target: uuid(3) });
   });
 
-  it("advances only from the phase that a step names, so stale steps are ignored", () => {
+  it("ignores a phase transition whose change ID or starting phase is not the current one", () => {
     const members = table();
     ask(members, { kind: "remove", name: "n2" });
     const step = { write: "phase", changeId: 1, target: null, reason: null } as const;
@@ -226,7 +226,7 @@ describe("a membership change", () => {
     expect(members.isRemoved(uuid(3))).toBe(false);
   });
 
-  it("that is cancelled drops only the node that joined with it", () => {
+  it("that is cancelled lets the leader drop the node that was joining, once that node is no longer a learner, but no other member", () => {
     const members = table();
     ask(members, { kind: "add", name: "n9" });
     join(members, record(9));
@@ -241,7 +241,7 @@ describe("a membership change", () => {
     expect([members.isRemoved(uuid(9)), members.isRemoved(uuid(2))]).toEqual([true, false]);
   });
 
-  it("switches to a newer disk of the joining node", () => {
+  it("switches to the new node ID if the joining node returns with another empty disk", () => {
     const members = table();
     ask(members, { kind: "replace", name: "n3" });
     join(members, record(9, { name: "n3" }));
@@ -253,7 +253,7 @@ describe("a membership change", () => {
     expect(members.named("n3")?.record.id).toBe(uuid(10));
   });
 
-  it("adds no more members than a group can have (MEMBERS_MAX)", () => {
+  it("that would add a node is refused if there are already MEMBERS_MAX members", () => {
     const members = table(MEMBERS_MAX);
     expect(ask(members, { kind: "add", name: "more" })).toBe(
       `REFUSED there are ${MEMBERS_MAX} members already`,
@@ -262,7 +262,7 @@ describe("a membership change", () => {
   });
 });
 
-describe("a removed disk", () => {
+describe("the node ID of a removed member", () => {
   it("stays removed when its name is reused (R11, R31)", () => {
     const members = table();
     let now = THREE;
@@ -280,7 +280,7 @@ describe("a removed disk", () => {
     expect(members.removedIds()).toEqual([uuid(3), uuid(50), uuid(51), uuid(52), uuid(53)]);
   });
 
-  it("is remembered in a list of at most REMOVED_MEMBERS_MAX, and the oldest is reported when it is dropped", () => {
+  it("is remembered in a list of at most REMOVED_MEMBERS_MAX, and the caller is told when the oldest ID is forgotten", () => {
     const members = table();
     const forgotten: string[] = [];
     for (let number = 0; number <= REMOVED_MEMBERS_MAX; number++) {
@@ -309,7 +309,7 @@ describe("an alarm", () => {
     expect(members.alarms()).toEqual([]);
   });
 
-  it("is dropped beyond ALARMS_MAX", () => {
+  it("is dropped if ALARMS_MAX alarms already exist", () => {
     const members = table();
     for (let number = 0; number <= ALARMS_MAX; number++) {
       const alarm = { write: "alarm", kind: `k${number}`, nodeId: uuid(1), text: "x" } as const;
@@ -320,7 +320,7 @@ describe("an alarm", () => {
 });
 
 describe("a snapshot", () => {
-  it("restores the whole table, also through JSON", () => {
+  it("restores the whole member table after a round trip through JSON", () => {
     const members = table();
     ask(members, { kind: "add", name: "n9", address: "n9:1", asLearner: true });
     join(members, record(9));
@@ -334,7 +334,7 @@ describe("a snapshot", () => {
     expect(other.named("n9")?.record).toEqual(record(9));
   });
 
-  it("without a member table restores the founders", () => {
+  it("without a member table resets the table to the founding members", () => {
     const members = table();
     members.configured(THREE, configuration(1, 2));
     members.restore(undefined);
@@ -352,7 +352,7 @@ describe("a snapshot", () => {
     ["level", -1],
     ["removed", [["not an id", "n"]]],
     ["change", { id: 1 }],
-  ])("with invalid %s is refused", (field, value) => {
+  ])("with an invalid `%s` field is refused", (field, value) => {
     const members = table();
     expect(() => members.restore({ ...members.record(), [field]: value })).toThrow(field);
   });

@@ -1,4 +1,4 @@
-/** The payloads that RESTORE accepts from feature level 12 on. */
+/** Tests the RESTORE payloads that are accepted only from feature level 12 (release 0.4) on. */
 import { ValueType } from "@ferrite/storage";
 import { expect, it } from "vitest";
 import { LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
@@ -23,13 +23,13 @@ function askedAt(level: number): KeyspaceClient {
 }
 
 it.each([
-  ["a later version of Redis", payloadOf(16, HASH)],
-  ["Valkey's version", payloadOf(80, HASH)],
-  ["Valkey's hash", payloadOf(80, VALKEY_HASH)],
+  ["the RDB version of a later Redis", payloadOf(16, HASH)],
+  ["Valkey's RDB version", payloadOf(80, HASH)],
+  ["Valkey's hash encoding", payloadOf(80, VALKEY_HASH)],
   ["a template hash", payloadOf(15, TEMPLATE_HASH)],
   ["no checksum", Buffer.from([...HASH, 10, ...Buffer.alloc(9)])],
 ])(
-  "accepts a payload with %s, but not in a cluster with members of release 0.3.0",
+  "RESTORE accepts a payload with %s, but not while the cluster is at the feature level of release 0.3.0",
   (_, payload) => {
     const [older, newer] = [askedAt(LEVEL_0_4 - 1), askedAt(LEVEL_0_4)];
     expect(older.send(["RESTORE", "h", "0", payload])).toMatch(/^-ERR DUMP payload version/);
@@ -39,10 +39,10 @@ it.each([
 );
 
 it.each([
-  ["Valkey's type with Redis's version", payloadOf(12, VALKEY_HASH)],
-  ["Redis's type with Valkey's version", payloadOf(82, TEMPLATE_HASH)],
+  ["a Valkey value type under a Redis RDB version", payloadOf(12, VALKEY_HASH)],
+  ["a Redis value type under a Valkey RDB version", payloadOf(82, TEMPLATE_HASH)],
   ["an unknown type", payloadOf(16, [40, 0])],
-])("refuses %s", (_, payload) => {
+])("RESTORE refuses a payload with %s", (_, payload) => {
   for (const level of [LEVEL_0_4 - 1, LEVEL_0_4])
     expect(askedAt(level).send(["RESTORE", "h", "0", payload])).toMatch(/^-ERR/);
 });
@@ -67,7 +67,7 @@ it("DUMP and RESTORE keep a stream's idempotency IDs in order, with their limits
   client.evaluator.keyspace.checkInvariants();
 });
 
-it("dumps a stream in the format of Redis 7.0 below feature level 12, and also once its idempotency IDs have expired", () => {
+it("DUMP writes a stream in the format of Redis 7.0 if the feature level is below 12 or the stream's idempotency IDs have expired", () => {
   let nowMs = 1_800_000_000_000;
   const client = new KeyspaceClient({ nowMs: () => nowMs });
   client.ask("XADD s IDMP p 1 * f v");
@@ -79,7 +79,7 @@ it("dumps a stream in the format of Redis 7.0 below feature level 12, and also o
   expect(dumpedStream(client)[0]).toBe(19);
 });
 
-it("moves a stream with XNACK-released entries to another shard without duplicating its idempotency IDs", () => {
+it("a stream that moves to another shard keeps its idempotency IDs and the entries that XNACK released", () => {
   const [source, target] = [new KeyspaceClient(), new KeyspaceClient()];
   for (const line of ["XADD s 1-1 f v", "XCFGSET s IDMP-MAXSIZE 5", "XGROUP CREATE s g 0"])
     source.ask(line);

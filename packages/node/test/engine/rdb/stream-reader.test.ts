@@ -7,7 +7,7 @@ import type { ValueVisitor } from "../../../src/engine/rdb/value-visitor.ts";
 
 const STREAM = 19;
 
-/** A stream node with one entry of `fields` fields. */
+/** Builds the beginning of an RDB stream value: one listpack with a single entry that has `fields` fields. */
 function streamOf(fields: number): Buffer {
   const row = new ListpackOutput();
   for (const cell of [1, 0, 0, 0, 0, 0, 0, fields]) row.integer(BigInt(cell));
@@ -24,7 +24,7 @@ it("A stream entry with more fields than a request can have is refused before th
   const visitor = { stream() {}, entry: () => (entries += 1) } as unknown as ValueVisitor;
   const read = (fields: number) => (): void =>
     readValue(STREAM, new ValueInput(streamOf(fields), Infinity), visitor);
-  // The entry is complete, but the rest of the stream is missing.
+  // With 1,000 fields the entry is loaded. The read fails only later, because the rest of the stream is missing.
   expect(read(1000)).toThrow("it ends in the middle");
   expect(entries).toBe(1);
   expect(read(1024 * 1024 + 1)).toThrow(RdbValueError);

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { HEADS_MAX, unpackedLengthMax } from "../../../src/engine/rdb/lzf.ts";
 import { ValueInput } from "../../../src/engine/rdb/value-input.ts";
 
-/** Every encoding that can hold the length. */
+/** Returns the length in every RDB length encoding that is wide enough for it. */
 function formsOf(length: number): Buffer[] {
   const digits = length.toString(16).padStart(8, "0");
   return [
@@ -49,7 +49,7 @@ describe("The upper bound of a payload's decompressed length", () => {
   });
 
   it.each([
-    ["nothing", ""],
+    ["no bytes at all", ""],
     ["text with umlauts", Buffer.from("Käse für Ärzte À Á").toString("hex")],
     ["a truncated header", "00c3"],
     ["a truncated length", "00c3800000"],
@@ -57,9 +57,12 @@ describe("The upper bound of a payload's decompressed length", () => {
     ["a length that so few bytes cannot produce", "00c30240b10061"],
     ["a length beyond all limits", "00c30281ffffffffffffffff0061"],
     ["a back reference without earlier output", "00c3030ae00100"],
-  ])("is the payload's own length with %s", (_, hex) => {
-    expect(unpackedLengthMax(Buffer.from(hex, "hex"))).toBe(hex.length / 2);
-  });
+  ])(
+    "equals the payload's own length if the payload has no valid compressed string: %s",
+    (_, hex) => {
+      expect(unpackedLengthMax(Buffer.from(hex, "hex"))).toBe(hex.length / 2);
+    },
+  );
 
   it("is 88 times the payload's length (LZF's maximum ratio) if the payload has more than HEADS_MAX compression headers", () => {
     const lengths = [HEADS_MAX, HEADS_MAX + 1].map((count) =>

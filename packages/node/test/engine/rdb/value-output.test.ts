@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { ValueInput } from "../../../src/engine/rdb/value-input.ts";
 import { ValueOutput } from "../../../src/engine/rdb/value-output.ts";
 
-it("stores a string as an integer exactly if it is the canonical text of an int32", () => {
+it("the RDB writer stores a string as an integer if and only if it is the canonical text of a 32-bit integer", () => {
   const bodies = ["", "0", "00", "01", "1", "127", "128", "129", "32768", "1e3", "1 ", "1/", "1:"];
   const limits = ["2147483647", "2147483648", "2147483649", "4294967296", "99999999999"];
   for (const text of [...bodies, ...limits].flatMap((body) => [body, `-${body}`, `+${body}`])) {

@@ -1,4 +1,7 @@
-/** Small 64-bit numbers take a fast path. These tests cover the boundaries between the paths. */
+/**
+ * The RDB code has a fast path for 64-bit numbers with small values. These tests cover the boundaries between the fast and the
+ * general path.
+ */
 import { describe, expect, it } from "vitest";
 import { ListpackOutput, listpack } from "../../../src/engine/rdb/packed-rows.ts";
 import { Evaluator } from "../commands/evaluator.ts";
@@ -40,15 +43,18 @@ describe("An integer of a listpack", () => {
 describe("Stream IDs", () => {
   const halves = [0n, ...around([31n, 32n, 33n, 63n]), 2n ** 64n - 1n];
 
-  it.each(halves)("survive DUMP and RESTORE when the first one is 1-%d", (sequence) => {
-    const evaluator = new Evaluator({ nowMs: () => 1 });
-    const ask = (...words: string[]): Buffer => evaluator.run(Buffer.from(request(...words)));
-    const ids = halves.slice(1).flatMap((ms) => halves.map((each) => `${ms}-${each}`));
-    for (const id of [`1-${sequence}`, ...ids]) ask("XADD", "from", id, "field", "7");
-    const payload = ask("DUMP", "from");
-    const head = request("RESTORE", "to", "0").replace("*3", "*4");
-    expect(String(evaluator.run(Buffer.concat([Buffer.from(head), payload])))).toBe("+OK\r\n");
-    expect(String(ask("XLEN", "to"))).toBe(`:${ids.length + 1}\r\n`);
-    expect(String(ask("XRANGE", "to", "-", "+"))).toBe(String(ask("XRANGE", "from", "-", "+")));
-  });
+  it.each(halves)(
+    "around 32-bit and 64-bit boundaries survive DUMP and RESTORE when the stream's first ID is 1-%d",
+    (sequence) => {
+      const evaluator = new Evaluator({ nowMs: () => 1 });
+      const ask = (...words: string[]): Buffer => evaluator.run(Buffer.from(request(...words)));
+      const ids = halves.slice(1).flatMap((ms) => halves.map((each) => `${ms}-${each}`));
+      for (const id of [`1-${sequence}`, ...ids]) ask("XADD", "from", id, "field", "7");
+      const payload = ask("DUMP", "from");
+      const head = request("RESTORE", "to", "0").replace("*3", "*4");
+      expect(String(evaluator.run(Buffer.concat([Buffer.from(head), payload])))).toBe("+OK\r\n");
+      expect(String(ask("XLEN", "to"))).toBe(`:${ids.length + 1}\r\n`);
+      expect(String(ask("XRANGE", "to", "-", "+"))).toBe(String(ask("XRANGE", "from", "-", "+")));
+    },
+  );
 });

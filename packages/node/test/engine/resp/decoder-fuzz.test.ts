@@ -6,7 +6,7 @@ import { Decoder } from "../../../src/engine/resp/decoder.ts";
 import { encodeMultibulk, encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { decodePieces, decodeWhole } from "./decoding.ts";
 
-/** Bytes that resemble requests often enough to get deep into the decoder. */
+/** Generates input from fragments of RESP, so that it often gets past the decoder's first checks. */
 const nearlyRequests = fc
   .array(
     fc.oneof(
@@ -46,7 +46,7 @@ function cutAt(bytes: Buffer, positions: readonly number[]): Buffer[] {
   return pieces;
 }
 
-test("S21: any bytes decode the same however they are split, and never cause a crash", async () => {
+test("S21: arbitrary bytes are decoded the same way however they are split, and never cause a crash", async () => {
   await fc.assert(
     fc.property(nearlyRequests, cuts, (bytes, positions) => {
       const whole = decodeWhole(bytes);
@@ -58,7 +58,7 @@ test("S21: any bytes decode the same however they are split, and never cause a c
   );
 });
 
-test("An argument never lies outside the input", async () => {
+test("The decoder never returns an argument that lies outside its buffer", async () => {
   await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (raw) => {
       const bytes = Buffer.from(raw);

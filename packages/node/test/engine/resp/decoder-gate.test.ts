@@ -12,7 +12,10 @@ import {
 
 const LARGE = DEFAULT_LIMITS.uncheckedBytesMax;
 
-/** Refuses every command that begins with "x", and records its calls. */
+/**
+ * The check that the decoder runs on the first words of a large request. It refuses every command whose name begins with "x", and
+ * records its calls.
+ */
 class NameGate implements RequestGate {
   readonly asked: string[] = [];
 
@@ -28,7 +31,7 @@ function encode(...words: readonly string[]): string {
 }
 
 interface FeedResult {
-  /** The names of complete requests and the errors of refused ones, in order. */
+  /** For each request in order: its command name if it was decoded, or its error if it was refused. */
   readonly answers: readonly string[];
   /** The most bytes that were buffered between two pieces. */
   readonly keptBytesMax: number;
@@ -102,7 +105,7 @@ describe("A large request that is refused because of its command name (S20, S23)
     }
   });
 
-  it("made of many small arguments is refused when it has become large", () => {
+  it("and consists of many small arguments is refused as soon as its total size becomes large", () => {
     const { decoder } = gated();
     const words = Array.from({ length: 100_000 }, () => "abc");
     const fed = feed(decoder, cut(encode("xdel", ...words) + encode("ping"), [4_096]));
@@ -110,14 +113,14 @@ describe("A large request that is refused because of its command name (S20, S23)
     expect(fed.keptBytesMax).toBeLessThan(LARGE + 4_096);
   });
 
-  it("whose first argument alone is large is refused without a command name", () => {
+  it("is refused before its name is known if the name alone is large", () => {
     const { decoder, gate } = gated();
     const text = encode("n".repeat(LARGE * 3)) + encode("ping");
     expect(feed(decoder, cut(text, [5_000])).answers).toEqual(["no name", "ping"]);
     expect(gate.asked).toEqual([" of 1"]);
   });
 
-  it("is still subject to the limits while it is skipped", () => {
+  it("still causes a protocol error if the skipped part is malformed or exceeds a limit", () => {
     const { decoder } = gated();
     const start = `*3\r\n$4\r\nxset\r\n$${LARGE}\r\n`;
     const pieces = [start, "v".repeat(LARGE), "\r\n$99999999999\r\n"];
@@ -131,34 +134,34 @@ describe("A large request that is refused because of its command name (S20, S23)
   });
 });
 
-describe("The decoder's early check of the command name skips a request", () => {
-  it("that is small, however it is split", () => {
+describe("The decoder's early check of the command name", () => {
+  it("is not run for a small request, even if it arrives in many pieces", () => {
     const { decoder, gate } = gated();
     const text = encode("xset", "key", "v".repeat(LARGE - 100)) + encode("ping");
     expect(feed(decoder, cut(text, [10])).answers).toEqual(["xset", "ping"]);
     expect(gate.asked).toEqual([]);
   });
 
-  it("that has arrived completely", () => {
+  it("is not run for a large request that arrives in one piece", () => {
     const { decoder, gate } = gated();
     expect(feed(decoder, [encode("xset", "key", "v".repeat(LARGE * 2))]).answers).toEqual(["xset"]);
     expect(gate.asked).toEqual([]);
   });
 
-  it("that it has already accepted", () => {
+  it("is run only once for a large request that it accepts", () => {
     const { decoder, gate } = gated();
     const text = encode("set", "key", "v".repeat(LARGE * 4)) + encode("xset", "k", "v");
     expect(feed(decoder, cut(text, [1_000])).answers).toEqual(["set", "xset"]);
     expect(gate.asked).toEqual(["set key of 3"]);
   });
 
-  it("if no check is configured", () => {
+  it("refuses nothing if no check is configured", () => {
     const fed = feed(new Decoder(), cut(encode("xset", "key", "v".repeat(LARGE * 4)), [1_000]));
     expect(fed.answers).toEqual(["xset"]);
   });
 });
 
-it("A stream yields the same requests however it is split, apart from refusals", async () => {
+it("However a byte stream is split, each of its requests is either decoded or refused exactly once, in order", async () => {
   const words = fc.array(fc.stringMatching(/^[a-z\r\n$*]{0,40}$/), { maxLength: 6 });
   const command = fc.tuple(fc.constantFrom("get", "xget", "set", "xset"), words);
   const stream = fc.array(command, { minLength: 1, maxLength: 8 });

@@ -16,10 +16,10 @@ function decoderWith(limits: Partial<DecoderLimits>, authenticated = true): Deco
   return decoder;
 }
 
-describe("A line may have inlineBytesMax bytes and not one more", () => {
+describe("The limit inlineBytesMax", () => {
   const limit = DEFAULT_LIMITS.inlineBytesMax;
 
-  test("for an inline request, with and without its line ending", () => {
+  test("applies to an inline request, whether or not its line ending has arrived", () => {
     expect(decodeWhole(`${"a".repeat(limit)}\r\n`).error).toBe(
       "ERR Protocol error: too big inline request",
     );
@@ -30,14 +30,14 @@ describe("A line may have inlineBytesMax bytes and not one more", () => {
     );
   });
 
-  test("for the line with the argument count", () => {
+  test("applies to the line with the argument count", () => {
     expect(decodeWhole(`*${"1".repeat(limit - 1)}`).error).toBeNull();
     expect(decodeWhole(`*${"1".repeat(limit)}`).error).toBe(
       "ERR Protocol error: too big mbulk count string",
     );
   });
 
-  test("for the line with an argument's length", () => {
+  test("applies to the line with an argument's length", () => {
     expect(decodeWhole(`*1\r\n$${"1".repeat(limit - 1)}`).error).toBeNull();
     expect(decodeWhole(`*1\r\n$${"1".repeat(limit)}`).error).toBe(
       "ERR Protocol error: too big bulk count string",
@@ -65,7 +65,7 @@ test("An argument may have bulkBytesMax bytes and not one more", () => {
   );
 });
 
-test("S20: an unauthenticated client may send 10 arguments of 16 KiB", () => {
+test("S20: an unauthenticated client may send at most 10 arguments of at most 16 KiB each", () => {
   const large = "x".repeat(16 * 1024);
   const allowed = `*10\r\n${`$${large.length}\r\n${large}\r\n`.repeat(10)}`;
   expect(decodeWhole(allowed, decoderWith({}, false)).requests[0]).toHaveLength(10);
@@ -78,7 +78,7 @@ test("S20: an unauthenticated client may send 10 arguments of 16 KiB", () => {
   expect(decodeWhole("*11\r\n", decoderWith({}, true)).error).toBeNull();
 });
 
-test("A changed limit applies from the next line on", () => {
+test("A changed decoder limit applies to the next request", () => {
   const decoder = decoderWith({});
   expect(decodeWhole("*1\r\n$6\r\nfoobar\r\n", decoder).requests).toEqual([["foobar"]]);
   decoder.limits = { ...DEFAULT_LIMITS, bulkBytesMax: 5 };
@@ -87,7 +87,7 @@ test("A changed limit applies from the next line on", () => {
   );
 });
 
-test("A logged request decodes regardless of the client limits", () => {
+test("A request from the Raft log is decoded even if it exceeds the limits for clients", () => {
   const count = DEFAULT_LIMITS.multibulkMax + 1;
   const bytes = Buffer.from(`*${count}\r\n${"$0\r\n\r\n".repeat(count)}`);
   const argv = new Argv();
@@ -96,7 +96,7 @@ test("A logged request decodes regardless of the client limits", () => {
   expect(new Decoder().decode(bytes, 0, bytes.length, argv)).toBe(PROTOCOL_ERROR);
 });
 
-describe("The decoder reports the minimum size of a pending request", () => {
+describe("For an incomplete request, the number of bytes that the decoder asks for", () => {
   function required(text: string): number {
     const decoder = new Decoder();
     const bytes = Buffer.from(text);
@@ -104,23 +104,23 @@ describe("The decoder reports the minimum size of a pending request", () => {
     return decoder.requiredBytes;
   }
 
-  test("exactly, up to the end of the current argument", () => {
+  test("reaches exactly to the end of the current argument if that argument's length is known", () => {
     const head = "*2\r\n$3\r\nGET\r\n$1000000\r\n";
     expect(required(`${head}abc`)).toBe(head.length + 1_000_000 + 2);
   });
 
-  test("as one byte more than it has received, if the size is unknown", () => {
+  test("is one more than it has received if no length is known yet", () => {
     expect(required("*")).toBe(2);
     expect(required("*2\r\n")).toBe(5);
     expect(required("PIN")).toBe(4);
   });
 
-  test("without trusting the argument count: a count of a million requires one more byte", () => {
+  test("does not grow with the announced argument count, even if that is a million", () => {
     expect(required("*1000000\r\n")).toBe(11);
   });
 });
 
-test("A request of a hundred thousand arguments in small pieces is read in linear time", () => {
+test("A request with 100,000 arguments that arrives in small pieces is decoded in linear time", () => {
   const count = 100_000;
   const bytes = Buffer.from(`*${count}\r\n${"$3\r\nabc\r\n".repeat(count)}`);
   const decoder = new Decoder();
@@ -139,7 +139,8 @@ test("A request of a hundred thousand arguments in small pieces is read in linea
   }
   expect(end).toBe(bytes.length);
   expect(argv.count).toBe(count);
-  // The bound allows about two reads per byte, plus a type byte per call. Rescanning from the start would take 10^10 reads.
+  // The bound allows about two reads per byte, plus one per call. A decoder that rescanned from the start on each call would need
+  // more than 10^10 reads.
   expect(reads).toBeLessThan(bytes.length * 4);
 });
 

@@ -9,7 +9,7 @@ interface Case {
   readonly rest?: number;
 }
 
-/** The observed behaviour of redis-server 7.0.15 for the same bytes. Differences are noted. */
+/** The expected results are those that redis-server 7.0.15 gave for the same bytes. Where Ferrite differs, a comment says so. */
 const cases: readonly Case[] = [
   { name: "one request", input: "*1\r\n$4\r\nPING\r\n", requests: [["PING"]] },
   {
@@ -23,9 +23,13 @@ const cases: readonly Case[] = [
     requests: [["\r\n\0\xff", ""]],
   },
   { name: "an empty first argument", input: "*1\r\n$0\r\n\r\n", requests: [[""]] },
-  { name: "*0 as nothing", input: "*0\r\nPING\r\n", requests: [["PING"]] },
-  { name: "*-1 as nothing", input: "*-1\r\nPING\r\n", requests: [["PING"]] },
-  { name: "any negative count as nothing", input: "*-5\r\nPING\r\n", requests: [["PING"]] },
+  { name: "*0 as an empty request", input: "*0\r\nPING\r\n", requests: [["PING"]] },
+  { name: "*-1 as an empty request", input: "*-1\r\nPING\r\n", requests: [["PING"]] },
+  {
+    name: "any negative count as an empty request",
+    input: "*-5\r\nPING\r\n",
+    requests: [["PING"]],
+  },
   {
     name: "a pipeline after empty requests (CVE-2026-27623)",
     input: "*0\r\n\r\n*-1\r\n   \r\n*1\r\n$4\r\nPING\r\n\r\n",
@@ -39,7 +43,7 @@ const cases: readonly Case[] = [
   },
   { name: "an incomplete request", input: "*2\r\n$3\r\nGET\r\n$5\r\nab", rest: 19 },
   {
-    name: "another type byte",
+    name: "an argument that does not begin with $",
     input: "*1\r\n:3\r\n",
     error: "ERR Protocol error: expected '$', got ':'",
   },
@@ -48,7 +52,7 @@ const cases: readonly Case[] = [
     input: "*1\r\n\r\n",
     error: "ERR Protocol error: expected '$', got '\r'",
   },
-  { name: "a line feed alone in a count", input: "*1\n$4\nPING\n", rest: 11 },
+  { name: "a count that ends in LF without CR", input: "*1\n$4\nPING\n", rest: 11 },
   ...["a", "", "01", "+1", " 1", "-0", "2147483648", "99999999999999999999", "1 "].map((count) => ({
     name: `the count "${count}"`,
     input: `*${count}\r\n`,
@@ -60,10 +64,10 @@ const cases: readonly Case[] = [
     error: "ERR Protocol error: invalid bulk length",
   })),
   { name: "inline words", input: "SET  a\tb \r\n", requests: [["SET", "a", "b"]] },
-  { name: "inline without CR", input: "PING\n", requests: [["PING"]] },
+  { name: "an inline request without CR", input: "PING\n", requests: [["PING"]] },
   { name: "empty inline lines", input: "\r\n\n  \r\nPING\r\n", requests: [["PING"]] },
   {
-    name: "inline after multibulk",
+    name: "inline and multibulk requests mixed",
     input: "*0\r\nPING\r\n*1\r\n$1\r\na\r\nb\n",
     requests: [["PING"], ["a"], ["b"]],
   },
@@ -103,18 +107,18 @@ const cases: readonly Case[] = [
   { name: "a zero byte in an inline word", input: "ECHO a\0b\r\n", requests: [["ECHO", "a\0b"]] },
 ];
 
-describe.each(cases)("The decoder understands $name", (one) => {
+describe.each(cases)("The decoder gives the expected requests or error for $name", (one) => {
   const expected = {
     requests: one.requests ?? [],
     error: one.error ?? null,
     ...(one.rest === undefined ? {} : { rest: one.rest }),
   };
 
-  test("in one piece", () => {
+  test("if the input arrives in one piece", () => {
     expect(decodeWhole(one.input)).toMatchObject(expected);
   });
 
-  test("byte by byte", () => {
+  test("if the input arrives byte by byte", () => {
     expect(decodeByteByByte(one.input)).toMatchObject(expected);
   });
 });

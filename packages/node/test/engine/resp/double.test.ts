@@ -19,9 +19,9 @@ test.each([
   [Infinity, "inf"],
   [-Infinity, "-inf"],
   [NaN, "nan"],
-  // 0.100002288818359375: a tie at the 17th digit, which goes to the even one.
+  // The exact value 0.100002288818359375 is a tie after 17 significant digits, and is rounded up to the even digit.
   [26215 / 262144, "0.10000228881835938"],
-  // 0.100009918212890625 is a tie whose 17th digit is even already.
+  // The exact value 0.100009918212890625 is also a tie, and is rounded down because its 17th digit is already even.
   [26217 / 262144, "0.10000991821289062"],
 ] as const)("%d is printed as C prints it with %%.17g: %s", (value, text) => {
   expect(formatDouble(value)).toBe(text);

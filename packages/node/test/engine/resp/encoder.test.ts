@@ -49,10 +49,10 @@ const cases: readonly [
     "$2\r\nbc\r\n",
     "$2\r\nbc\r\n",
   ],
-  ["no bytes", (reply) => reply.bulkText(""), "$0\r\n\r\n", "$0\r\n\r\n"],
+  ["an empty bulk string", (reply) => reply.bulkText(""), "$0\r\n\r\n", "$0\r\n\r\n"],
   ["text in UTF-8", (reply) => reply.bulkText("é"), "$2\r\n\xc3\xa9\r\n", "$2\r\n\xc3\xa9\r\n"],
-  ["no value", (reply) => reply.nullBulk(), "$-1\r\n", "_\r\n"],
-  ["no array", (reply) => reply.nullArray(), "*-1\r\n", "_\r\n"],
+  ["a null bulk string", (reply) => reply.nullBulk(), "$-1\r\n", "_\r\n"],
+  ["a null array", (reply) => reply.nullArray(), "*-1\r\n", "_\r\n"],
   ["an array", (reply) => reply.array(12), "*12\r\n", "*12\r\n"],
   ["a map", (reply) => reply.map(3), "*6\r\n", "%3\r\n"],
   ["a set", (reply) => reply.set(3), "*3\r\n", "~3\r\n"],
@@ -93,9 +93,12 @@ test.each([
   [Infinity, ":9223372036854775807"],
   [-Infinity, ":-9223372036854775808"],
   [NaN, "-ERR the result is not a number"],
-])("%d as an integer gives a reply that clients can parse", (value, line) => {
-  expect(written(2, (reply) => reply.integer(value))).toBe(`${line}\r\n`);
-});
+])(
+  "The number %d, written as an integer reply, gives a valid 64-bit integer or an error",
+  (value, line) => {
+    expect(written(2, (reply) => reply.integer(value))).toBe(`${line}\r\n`);
+  },
+);
 
 test("S21: a line break in an error or a simple string cannot forge another reply (CVE-2025-67733)", () => {
   expect(written(2, (reply) => reply.error("ERR a\r\n+OK\r\nb"))).toBe("-ERR a  +OK  b\r\n");
@@ -115,14 +118,14 @@ test("S21: no character can add a second line to an error or a simple string", (
   }
 });
 
-test("A client's bytes are echoed unchanged in an error", () => {
+test("Non-ASCII bytes that an error quotes from a request are written unchanged", () => {
   expect(written(2, (reply) => reply.error("ERR unknown 'é\xff'"))).toBe(
     "-ERR unknown '\xe9\xff'\r\n",
   );
 });
 
 describe("The output buffer", () => {
-  test("grows by doubling and keeps what was written", () => {
+  test("keeps everything that was written while it grows", () => {
     const reply = new RespReply();
     const value = Buffer.alloc(1000, "v");
     for (let index = 0; index < 100; index++) reply.bulk(value);
@@ -132,7 +135,7 @@ describe("The output buffer", () => {
     expect(reply.pendingBytes).toBe(0);
   });
 
-  test("holds a reply that is larger than any chunk", () => {
+  test("holds a reply of 3 MiB, which is larger than any pooled buffer", () => {
     const value = Buffer.alloc(3 * 1024 * 1024, "x");
     const reply = new RespReply();
     reply.integer(1);
@@ -140,7 +143,7 @@ describe("The output buffer", () => {
     expect(reply.takePending().length).toBe(4 + "$3145728\r\n".length + value.length + 2);
   });
 
-  test("is handed over completely, and later replies go to a new buffer", () => {
+  test("is handed over by `takePending`, and later replies do not overwrite it", () => {
     const reply = new RespReply();
     reply.ok();
     const first = reply.takePending();
@@ -149,7 +152,7 @@ describe("The output buffer", () => {
     expect(reply.takePending().toString()).toBe(":7\r\n");
   });
 
-  test("is reused after it was released", () => {
+  test("is reused after it has been released to the pool", () => {
     const pool = new ChunkPool();
     const reply = new RespReply(pool);
     reply.ok();
@@ -169,7 +172,7 @@ describe("The output buffer", () => {
     expect(reply.takePending().toString()).toBe("+OK\r\n");
   });
 
-  test("returns its chunk to the pool when all replies are dropped", () => {
+  test("returns its memory to the pool when all replies are discarded", () => {
     const pool = new ChunkPool();
     const reply = new RespReply(pool);
     reply.bulk(Buffer.alloc(100_000));
@@ -179,13 +182,13 @@ describe("The output buffer", () => {
   });
 });
 
-test("A reply over its limit is marked as overflowed, and takes no more memory", () => {
+test("A reply that exceeds its size limit is marked as overflowed, and its buffer stops growing", () => {
   const reply = new RespReply(new ChunkPool(), () => 100_000);
   const value = Buffer.alloc(40_000);
   reply.bulk(value);
   reply.bulk(value);
   expect([reply.pendingBytes > 80_000, reply.hasOverflowed]).toEqual([true, false]);
-  // The limit is checked when the buffer doubles.
+  // The limit is checked only when the buffer has to double, so two more values are needed to trigger the overflow.
   reply.bulk(value);
   reply.bulk(value);
   expect(reply.hasOverflowed).toBe(true);
@@ -196,7 +199,7 @@ test("A reply over its limit is marked as overflowed, and takes no more memory",
   expect(reply.pendingBytes).toBeLessThanOrEqual(128 * 1024);
 });
 
-test("The pool keeps a bounded number of bytes per size", () => {
+test("The pool of output buffers keeps at most 2 MiB of buffers of one size, and keeps no very large buffer", () => {
   const pool = new ChunkPool();
   const chunks = Array.from({ length: 5_000 }, () => pool.acquire(1));
   for (const chunk of chunks) pool.takeBack(chunk);
@@ -205,7 +208,7 @@ test("The pool keeps a bounded number of bytes per size", () => {
   expect(pool.freeBytes).toBe(2 * 1024 * 1024);
 });
 
-test("An integer score is encoded like its formatted text, in both protocols", () => {
+test("A score gives the same reply whether it is written as a double or as its formatted text, in both protocols", () => {
   const wholes = [1, 9, 10, 2 ** 30 - 1, 2 ** 30, 1_800_000_000_000, 2 ** 53 - 1, 2 ** 53, 1e17];
   for (const protocol of [2, 3] as const) {
     for (const score of [0, -0, 0.5, NaN, ...wholes, ...wholes.map((whole) => -whole)]) {
@@ -226,7 +229,7 @@ test.each([
   expect(formatScore(score)).toBe(text);
 });
 
-test("A reused chunk returns each reply with its own length", () => {
+test("`peekPending` returns only the current reply when the output buffer is reused for replies of different lengths", () => {
   const reply = new RespReply();
   for (const number of [7, 8, 1000, 9]) {
     reply.integer(number);

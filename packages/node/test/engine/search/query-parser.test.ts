@@ -56,7 +56,7 @@ function shown(query: Query): string {
   return `${name} ${excludesMin ? "(" : "["}${min} ${max}${excludesMax ? ")" : "]"}`;
 }
 
-describe("a query of dialect 1", () => {
+describe("in dialect 1, the search query", () => {
   const brief = (query: ParsedQuery): string =>
     shown(query.filter).replaceAll(/ exact |[<>]/g, (found) => (found.length > 1 ? ":" : ""));
 
@@ -78,7 +78,7 @@ describe("a query of dialect 1", () => {
     ["x ~y -z ~w", "and(any:x, optional(and(any:y, not(any:z))), optional(any:w))"],
     ["x -20", "and(any:x, any:-20)"],
     ["x y=>{$weight: 2}", "2(and(any:x, any:y))"],
-  ])("%s means %s", (text, meaning) => {
+  ])("%s is parsed as %s", (text, meaning) => {
     expect(brief(parse(text, 1))).toBe(meaning);
   });
 
@@ -93,16 +93,13 @@ describe("a query of dialect 1", () => {
     "-ismissing(@n) y",
     '@u:""',
     "-x y=>[KNN 1 @v $vec]",
-  ])(
-    "%s is valid only in dialect 2, and is parsed in that dialect if the client names none",
-    (text) => {
-      expect(() => parse(text, 1)).toThrow("this query needs DIALECT 2");
-      expect(parse(text, 1, true)).toEqual(parse(text));
-    },
-  );
+  ])("%s is refused, but is parsed in dialect 2 if the client did not name a dialect", (text) => {
+    expect(() => parse(text, 1)).toThrow("this query needs DIALECT 2");
+    expect(parse(text, 1, true)).toEqual(parse(text));
+  });
 });
 
-describe("a query of dialect 2", () => {
+describe("in dialect 2, the search query", () => {
   it.each([
     ["*", "all"],
     [" ( * ) ", "all"],
@@ -159,7 +156,7 @@ describe("a query of dialect 2", () => {
       "(@v:[vector_range $five $vec]=>{$YIELD_DISTANCE_AS: d; $EPSILON: 0.1} @g:{x})",
       "and(v within 5 as d, g exact <x>)",
     ],
-  ])("%s means %s", (text, meaning) => {
+  ])("%s is parsed as %s", (text, meaning) => {
     expect(shown(parse(text).filter)).toBe(meaning);
   });
 
@@ -222,7 +219,7 @@ describe("a query of dialect 2", () => {
     expect(() => parse(text)).toThrow(reason);
   });
 
-  it("has limits on its depth, terms, bytes and results", () => {
+  it("is limited in its nesting depth, its number of terms, its length and its number of KNN results", () => {
     const nested = (depth: number): string => `${"(".repeat(depth - 1)}x${")".repeat(depth - 1)}`;
     expect(parse(nested(QUERY_DEPTH_MAX)).termCount).toBe(1);
     expect(() => parse(nested(QUERY_DEPTH_MAX + 1))).toThrow("at most 256 levels");

@@ -86,7 +86,7 @@ const rejoined = (
 
 const slotsOf = (map: SlotMap) => map.shards.map(({ slots }) => slots);
 
-/** Shards 0 and 2 have too many slots, and 1 and 3 too few. */
+/** Returns the rebalancing plan for four shards, of which shards 0 and 2 own all slots and shards 1 and 3 own none. */
 function unevenPlan(level = 11): SlotMap {
   let map = balanced(4, level);
   for (const to of [0, 2])
@@ -119,13 +119,13 @@ it("a failed move or a replaced shard stops the rebalancing plan, but not a runn
   );
 });
 
-it("if two restored shards own the same slot, the shard with the later epoch gets it", () => {
+it("if two restored shards claim the same slots, the claim with the higher ownership epoch wins", () => {
   const map = rejoined(withRestoredFirst(balanced(2), ALL_SLOTS, 4), 1, HIGH, { isRestored: true });
   expect(slotsOf(claimed(map, 1, HIGH, { epoch: 5 }))).toEqual([LOW, HIGH]);
   expect(slotsOf(claimed(map, 1, HIGH, { epoch: 3 }))).toEqual([ALL_SLOTS, []]);
 });
 
-it("slot claims from an earlier repair are ignored", () => {
+it("slot claims that carry the ID of a different repair are ignored", () => {
   const map = rejoined(balanced(2), 1, HIGH, { isRestored: true });
   const claims = {
     repairId: "other",
@@ -136,21 +136,21 @@ it("slot claims from an earlier repair are ignored", () => {
   expect(withClaims(map, 1, claims)).toBe(map);
 });
 
-it("a restored first shard waits for a shard that is missing from its own slot map but known to a surviving shard", () => {
+it("a first shard that was restored from a backup waits for a shard that is missing from its slot map but known to a surviving shard", () => {
   const known = { nextMoveId: 99, shards: [0, 1, 2].map((id) => ({ id, names: [`node${id}`] })) };
   const map = claimed(rejoined(withRestoredFirst(balanced(2), LOW), 1, HIGH, { known }), 1, HIGH);
   expect(silentShards(map)).toMatchObject([{ id: 2, invited: ["node2"] }]);
   expect(map.nextMoveId).toBe(99);
 });
 
-it("a shard with an intact log gets its slots back after a repair has ended without it", () => {
+it("a shard that has kept its data gets its slots back when it rejoins after the slot map was repaired without it", () => {
   const alone = withoutEmptyParticipants(withRestoredFirst(joined(2), ALL_SLOTS));
   expect([isRepairing(alone), shardOf(alone, 1)!.invited]).toEqual([false, ["node1"]]);
   const map = claimed(claimed(rejoined(alone, 1, HIGH), 0, ALL_SLOTS, { epoch: 9 }), 1, HIGH);
   expect([isRepairing(map), slotsOf(map)]).toEqual([false, [LOW, HIGH]]);
 });
 
-it("only the operator can give up on a lost shard that owns slots, and must name the slot map revision that showed the loss", () => {
+it("a lost shard that owns slots is given up only on an operator's repair request, which must name the current revision of the slot map", () => {
   const map = withRestoredFirst(balanced(2), LOW);
   expect(withoutEmptyParticipants(map)).toBe(map);
   expect(withChange(map, { kind: "rebalance" })).toMatch(/not settled/);

@@ -69,19 +69,19 @@ function expectEven({ shards }: SlotMap): void {
   expect(joinSlots(...shards.map(({ slots }) => slots))).toEqual(ALL_SLOTS);
 }
 
-describe("slots", () => {
+describe("hash slots", () => {
   it.each([
     ["123456789", 0x31c3],
     ["foo", 12_182],
     ["{foo}bar", 12_182],
     ["x{foo}{bar}", 12_182],
     ["", 0],
-  ])("%j is in slot %i", (key, slot) => {
+  ])("map the key %j to slot %i", (key, slot) => {
     expect(slotOf(Buffer.from(key))).toBe(slot);
     expect(slotOf(Buffer.from(`{${key}}`), 1, key.length + 1)).toBe(slot);
   });
 
-  it("sets of slot ranges behave like mathematical sets", async () => {
+  it("that are stored as ranges support union, difference and intersection", async () => {
     const range = fc
       .tuple(fc.nat(30), fc.nat(5))
       .map(([first, more]): SlotRanges => [[first, first + more]]);
@@ -101,7 +101,7 @@ describe("slots", () => {
   });
 });
 
-describe("rebalancing plans", () => {
+describe("when slots are rebalanced,", () => {
   it.each([2, 3, 10, 50, SHARDS_MAX])("%i shards get equally many slots", (count) => {
     const map = balanced(count);
     expectEven(map);
@@ -138,7 +138,7 @@ describe("rebalancing plans", () => {
     expect(withEndedMove(cancelled, id, null)).toBe(cancelled);
   });
 
-  it("the shards setting divides the slots once, when enough shards have joined", () => {
+  it("the `shards` setting causes a single even distribution, as soon as that many shards have joined", () => {
     const waiting = joined(2);
     expect(withDeclaration(waiting, 3)).toBe(waiting);
     const divided = moved(withDeclaration(joined(3), 3));
@@ -152,30 +152,40 @@ describe("a Raft group that joins as a shard", () => {
   const own = { lineage: map.lineage, owned: map.shards[1].slots, clusterId: "restored" };
 
   it.each([
-    ["another group with a taken ID", group(1, own), false, /another group is shard 1/],
-    ["an empty group for a shard with slots", group(1, { clusterId: "empty" }), true, /restore it/],
+    ["its shard ID belongs to another group", group(1, own), false, /another group is shard 1/],
     [
-      "the data of another cluster",
+      "it is empty but would replace a shard that owns slots",
+      group(1, { clusterId: "empty" }),
+      true,
+      /restore it/,
+    ],
+    [
+      "it holds the data of another sharded cluster",
       group(1, { ...own, lineage: "other" }),
       true,
       /another sharded cluster/,
     ],
-    ["a group under a second ID", group(2, { clusterId: "cluster1" }), true, /another shard-id/],
     [
-      "a node name of another shard",
+      "it is already a shard under another ID",
+      group(2, { clusterId: "cluster1" }),
+      true,
+      /another shard-id/,
+    ],
+    [
+      "one of its nodes has the name of a node in another shard",
       group(2, { members: group(1).members }),
       true,
       /names must differ/,
     ],
-  ])("%s is refused", (_what, report, isInvited, error) => {
+  ])("is refused if %s", (_what, report, isInvited, error) => {
     expect(withGroup(map, report, isInvited)).toMatch(error);
   });
 
-  it("an invited group that owns the shard's slots replaces that shard", () => {
+  it("replaces the existing shard with its ID if it was invited and owns that shard's slots", () => {
     expect(accepted(withGroup(map, group(1, own), true)).shards[1].clusterId).toBe("restored");
   });
 
-  it("a report changes a shard's members only if it is newer than the last report", () => {
+  it("changes the recorded members of its shard only with a report that is newer than the last one", () => {
     const { members } = group(7);
     expect(withGroup(map, group(1, { members }), false)).toBe(map);
     expect(
@@ -183,7 +193,7 @@ describe("a Raft group that joins as a shard", () => {
     ).toEqual(members);
   });
 
-  it("a restored first shard forgets the other shards' members, and invites nodes with the same names", () => {
+  it("must be invited again after the first shard is restored from a backup, so the restored slot map keeps its node names as an invitation", () => {
     const restored = restoredMap(map, group(0, { clusterId: "new", owned: map.shards[0].slots }));
     expect(restored.shards[1]).toMatchObject({
       clusterId: null,
@@ -194,7 +204,7 @@ describe("a Raft group that joins as a shard", () => {
     expect(withChange(restored, { kind: "rebalance" })).toMatch(/has not joined again/);
   });
 
-  it("an invitation is limited in its number of nodes and in its shard ID", () => {
+  it("can be invited only with at most 64 nodes and a shard ID of at most 255", () => {
     const names = Array.from({ length: SHARD_NAMES_MAX + 1 }, (_, index) => `n${index}`);
     expect(withChange(map, { kind: "add", id: 2, names })).toMatch(/between 1 and 64 nodes/);
     expect(withChange(map, { kind: "add", id: SHARDS_MAX, names: ["n"] })).toMatch(

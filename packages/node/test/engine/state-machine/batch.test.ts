@@ -34,7 +34,7 @@ function recordsOf(batch: Buffer): string[] {
 }
 
 describe("a batch of writes", () => {
-  it("copies records of every length out of one buffer, also while it grows", () => {
+  it("keeps records of many lengths intact that are copied from one source buffer, even while the batch's buffer grows", () => {
     const source = Buffer.from(Array.from({ length: 300 }, (_, at) => 33 + ((at * 7) % 90)));
     const builder = new BatchBuilder(BatchKind.Commands);
     const expected = Array.from({ length: 2000 }, (_, at) => {
@@ -45,7 +45,7 @@ describe("a batch of writes", () => {
     expect(recordsOf(builder.seal(ORIGIN))).toEqual(expected);
   });
 
-  it("returns its records, its origin node, and the leader's time and seed", () => {
+  it("is read back with its records, its origin node, and the time and random seed that the leader stamped on it", () => {
     const batch = batchOf("one", "", "three");
     stamp(batch, { timeMs: 1_700_000_000_123, seed: 0xdeadbeef });
     const reader = new BatchReader();
@@ -61,7 +61,7 @@ describe("a batch of writes", () => {
     });
   });
 
-  it("takes exactly the bytes it needs, however large the builder has grown", () => {
+  it("occupies exactly the bytes it needs, however large the builder's buffer has grown", () => {
     const builder = new BatchBuilder(BatchKind.Commands);
     const large = Buffer.alloc(300_000, 1);
     builder.add(large, 0, large.length, 0);
@@ -79,7 +79,7 @@ describe("a batch of writes", () => {
     expect(recordsOf(batch)).toEqual(["one"]);
   });
 
-  it("owns its bytes, even if it is too large to be copied out of the builder", () => {
+  it("is not overwritten by later batches from the same builder, even if it is several megabytes large", () => {
     const builder = new BatchBuilder(BatchKind.Commands);
     const seal = (text: string): Buffer => {
       const bytes = Buffer.from(text);
@@ -107,7 +107,7 @@ describe("a batch of writes", () => {
     expect(isWholeBatch(expiry)).toBe(false);
   });
 
-  it("never reads out of bounds, whatever its bytes are", async () => {
+  it("is never read beyond its end, whatever bytes it contains", async () => {
     await test(
       fc.property(fc.uint8Array({ minLength: BATCH_HEADER_BYTES, maxLength: 200 }), (bytes) => {
         const batch = Buffer.from(bytes);

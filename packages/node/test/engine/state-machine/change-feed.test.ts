@@ -45,7 +45,7 @@ function fed() {
 
 const script = (text: string) => encodeRequest(["EVAL", text, "0"]);
 
-it("the replication stream has absolute times, generated IDs and popped members, and nothing for a write without effect", () => {
+it("the replication stream for Redis replicas contains absolute expiry times, generated IDs and the members that SPOP chose, and omits writes without effect", () => {
   const { effectsOf } = fed();
   expect(effectsOf("SET a 1 EX 5", "SET a 2 NX", "XADD s * f v", "SADD m x y", "DEL none")).toEqual(
     ["SET a 1 PXAT 6000", "XADD s 1000-0 f v", "SADD m x y"],
@@ -53,7 +53,7 @@ it("the replication stream has absolute times, generated IDs and popped members,
   expect(effectsOf("SPOP m")).toEqual([expect.stringMatching(/^SREM m [xy]$/)]);
 });
 
-it("wraps the effects of one request in MULTI, and ends each entry in database 0", () => {
+it("the replication stream wraps the effects of one request in MULTI and EXEC, and selects database 0 again after each Raft log entry", () => {
   const { effectsOf } = fed();
   expect(effectsOf(transaction("INCR a", "SELECT 3", "RPUSH l x"))).toEqual([
     "MULTI",
@@ -65,20 +65,20 @@ it("wraps the effects of one request in MULTI, and ends each entry in database 0
   ]);
 });
 
-it("sends nothing to Redis replicas for a request that was rolled back", () => {
+it("the replication stream omits a request that was rolled back", () => {
   const { node, effectsOf } = fed();
   node.machine.settings.change(["request-work-limit", "5"]);
   const stopped = script("redis.call('SELECT', 2); redis.call('SET', 'a', 1); while true do end");
   expect(effectsOf("SET b 1", stopped, "SET c 1")).toEqual(["SET b 1", "SET c 1"]);
 });
 
-it("sends the pop of a blocked client after the push that has served it", () => {
+it("the replication stream contains the pop of a blocked client right after the push that served it", () => {
   const { effectsOf } = fed();
   expect(effectsOf("BLPOP other l 0")).toEqual([]);
   expect(effectsOf("RPUSH l x")).toEqual(["RPUSH l x", "LPOP l"]);
 });
 
-it("sends the removal of expired and evicted keys and of expired fields", () => {
+it("the replication stream contains deletions for expired keys, evicted keys and expired hash fields", () => {
   const { node, lines, effectsOf } = fed();
   effectsOf("SET a 1 PX 5", "SET b 1", "HSET h f 1 g 2", "HPEXPIRE h 5 FIELDS 1 f");
   node.timeMs += 10;
@@ -88,7 +88,7 @@ it("sends the removal of expired and evicted keys and of expired fields", () => 
   expect(lines).toEqual(["UNLINK a", "HDEL h f", "UNLINK b"]);
 });
 
-it("reports a value that Redis cannot represent, and sends a deletion of the key that this value replaces", () => {
+it("the replication stream reports a Bloom filter as skipped, and deletes the key that such a value is renamed to", () => {
   const { effectsOf } = fed();
   expect(effectsOf("BF.ADD filter x", "RENAME filter other")).toEqual([
     "UNLINK other",
@@ -96,7 +96,7 @@ it("reports a value that Redis cannot represent, and sends a deletion of the key
   ]);
 });
 
-it("leaves JSON out by default, so that a replica without the module keeps the rest of a transaction", () => {
+it("the replication stream omits JSON commands by default, so that a replica without the JSON module can still apply the rest of a transaction", () => {
   const { effectsOf } = fed();
   expect(effectsOf(transaction("SET a 1", "JSON.SET doc $ [1]"))).toEqual([
     "SET a 1",
@@ -105,14 +105,14 @@ it("leaves JSON out by default, so that a replica without the module keeps the r
   expect(effectsOf("RENAME doc a")).toEqual(["UNLINK a", "(skipped JSON documents)"]);
 });
 
-it("sends JSON commands in a new stream once repl-json is set", () => {
+it("setting repl-json interrupts the replication stream, and the next stream contains JSON commands", () => {
   const { effectsOf } = fed();
   const change = encodeInternalWrite(InternalWrite.ChangeSettings, ["repl-json", "yes"]);
   expect(effectsOf(change)).toEqual(["(interrupted)"]);
   expect(effectsOf(renew("second"), "JSON.SET doc $ [1]")).toEqual(["PING", "JSON.SET doc $ [1]"]);
 });
 
-it("ends the replication stream when no node has renewed it for an hour, and begins another with a new ID", () => {
+it("the replication stream ends when no node has renewed it for an hour, and the next renewal starts a stream with a new ID", () => {
   const { node, effectsOf } = fed();
   node.timeMs += FEED_IDLE_MS;
   expect(effectsOf(renew("ignored"))).toEqual(["PING"]);
@@ -123,7 +123,7 @@ it("ends the replication stream when no node has renewed it for an hour, and beg
   expect(node.machine.header().feed).toMatchObject({ id: "second", offset: 14 });
 });
 
-it("ends the replication stream instead of buffering the effects of an entry that exceeds the limit", () => {
+it("the replication stream is interrupted if the effects of one Raft log entry exceed ENTRY_EFFECT_BYTES_MAX, and the writes still apply", () => {
   const { node, effectsOf } = fed();
   const times = ENTRY_EFFECT_BYTES_MAX / 2 ** 22 + 1;
   effectsOf("SETRANGE a 4194303 x");
@@ -134,7 +134,7 @@ it("ends the replication stream instead of buffering the effects of an entry tha
 });
 
 it.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12])(
-  "produces the same bytes on a node without the writing client, with values on disk and after restarts (seed %d)",
+  "the replication stream is the same on the writing client's node and on another node, even with values on disk and restarts (seed %d)",
   (seed) => {
     const [own, other] = [fed(), fed()];
     for (const { node } of [own, other]) node.machine.settings.change(["request-work-limit", "5"]);
@@ -156,7 +156,7 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12])(
   },
 );
 
-it("keeps a replication backlog that can be read across the boundaries of its blocks", () => {
+it("the replication backlog can be read across the boundaries of its memory blocks", () => {
   const backlog = new FeedBacklog();
   const bytes = Buffer.from(
     Array.from({ length: 2 * BACKLOG_BLOCK_BYTES + 9 }, (_, at) => at % 251),

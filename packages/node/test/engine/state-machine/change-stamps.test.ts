@@ -6,7 +6,7 @@ const key = (text: string): [Buffer, number, number] => {
   return [bytes, 2, bytes.length];
 };
 
-test("the table of changed keys finds a changed key at any offset in a buffer", () => {
+test("the table of changed keys for WATCH recognises a changed key, at whatever offset of a buffer the key is given", () => {
   const stamps = new ChangeStamps();
   stamps.note(...key("before"));
   const since = stamps.count;
@@ -17,7 +17,7 @@ test("the table of changed keys finds a changed key at any offset in a buffer", 
   expect(stamps.hasChangedSince(stamps.count, ...key("stock"))).toBe(false);
 });
 
-test("an unchanged key is rarely reported as changed", () => {
+test("the table of changed keys rarely reports an unchanged key as changed", () => {
   const stamps = new ChangeStamps();
   for (let at = 0; at < 1000; at++) stamps.note(...key(`written:${at}`));
   let mistaken = 0;
@@ -28,7 +28,7 @@ test("an unchanged key is rarely reported as changed", () => {
   expect(mistaken).toBeLessThan(30);
 });
 
-test("a restored table gives the same results, and the size of its serialized form depends on the number of changes", () => {
+test("the table of changed keys gives the same results after it is serialized and restored, and its serialized size is bounded by the number of changes", () => {
   const stamps = new ChangeStamps();
   for (let at = 0; at < 100; at++) stamps.note(...key(`k${at}`));
   const since = stamps.count;
@@ -49,19 +49,19 @@ test("a restored table gives the same results, and the size of its serialized fo
   expect(copy.digest()).not.toBe(stamps.digest());
 });
 
-test("changes that are too old for the serialized form are forgotten identically on all nodes", () => {
+test("the table of changed keys forgets a change whose age no longer fits into the 32 bits of its serialized form", () => {
   const stamps = new ChangeStamps();
   stamps.restore({ count: 0xffffffff, ages: Buffer.from([1, 0, 0xfe, 0xff, 0xff, 0xff]) });
   expect(stamps.record().ages).toHaveLength(6);
   stamps.note(...key("a"));
   stamps.note(...key("b"));
-  // The oldest change is dropped, so a query for an earlier time reports every key as changed.
+  // The oldest change has been dropped. To be safe, a query that reaches back to it reports every key as changed.
   expect(stamps.record().ages).toHaveLength(4 * 6);
   expect(stamps.hasChangedSince(0, ...key("never written"))).toBe(true);
   expect(stamps.hasChangedSince(3, ...key("never written"))).toBe(false);
 });
 
-test("a malformed serialized table is refused", () => {
+test("the table of changed keys refuses to restore a malformed record", () => {
   const stamps = new ChangeStamps();
   for (const [count, ages] of [
     [1.5, Buffer.alloc(0)],
@@ -72,7 +72,7 @@ test("a malformed serialized table is refused", () => {
   }
 });
 
-test("after a restore from a backup, the change counter skips past any lost history of up to 2,000 changes per millisecond", () => {
+test("after a restore from a backup, the change counter jumps ahead of every value that the lost cluster could have reached at up to 2,000 changes per millisecond", () => {
   const [lost, restored] = [new ChangeStamps(), new ChangeStamps()];
   const timeMs = Date.UTC(2111, 0);
   lost.skipLostHistory(timeMs);

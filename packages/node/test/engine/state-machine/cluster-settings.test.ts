@@ -36,7 +36,7 @@ describe("cluster-wide settings", () => {
     expect(other.settings.record()).toEqual(settings.record());
   });
 
-  it("are reset to their defaults by a snapshot from a version without them", () => {
+  it("are reset to their defaults by a snapshot from an older version that has no cluster-wide settings", () => {
     const { settings, limits } = fresh();
     settings.change(["hash-max-listpack-entries", "7"]);
     settings.restore(null);
@@ -85,7 +85,7 @@ describe("cluster-wide settings", () => {
     ]);
   });
 
-  it("keep session reads as the default in a cluster that already has its initial settings", () => {
+  it("keep session reads as the default in a cluster whose settings were initialized before the default changed", () => {
     const { settings } = fresh();
     settings.begin([], false);
     settings.adoptNewDefaults();
@@ -127,7 +127,7 @@ describe("cluster-wide settings", () => {
     expect(settings.record()!.values).toHaveProperty("lua-step-limit", "2000");
   });
 
-  it("share search-default-dialect with other shards, and leave it out of the stored record while it has its default value", () => {
+  it("include search-default-dialect among those copied to other shards, and omit it from the stored record while it has its default value", () => {
     const [first, other] = [fresh().settings, fresh()];
     first.begin([], false);
     expect(first.record()!.values).not.toHaveProperty("search-default-dialect");

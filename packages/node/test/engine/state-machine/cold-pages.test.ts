@@ -1,6 +1,6 @@
 /**
- * Tests collections whose B+ tree leaves are on disk: how many in-memory references (stubs) and reads they need, and which leaves
- * the leader chooses to move.
+ * Tests collections whose B+ tree leaves (pages) have been moved to disk: how many in-memory references and disk reads they need,
+ * and which leaves the leader chooses to move.
  */
 import { KeyspaceError, type ColdPlace, type Keyspace } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
@@ -40,7 +40,7 @@ function start(...lines: readonly string[]) {
   const values = new CountedValues();
   const node = new ColdMachine(values);
   node.apply(lines);
-  /** Returns the reply, and the number of pages that the command has read. */
+  /** Runs a command from a script, and returns its reply and the number of distinct pages that it read from disk. */
   const run = (line: string): [string, number] => {
     values.places.clear();
     return [node.apply([`EVAL return(redis.call(unpack(ARGV))) 0 ${line}`]), values.places.size];
@@ -67,15 +67,18 @@ describe("a small collection on disk", () => {
     [`RPUSH k ${words(10, () => KILOBYTE)}`, "LRANGE k 0 -1"],
     [`SADD k ${words(10, (at) => KILOBYTE + at)}`, "SMEMBERS k"],
     [`XADD k 1 body ${KILOBYTE}`, "XRANGE k - +"],
-  ])("needs one in-memory reference and one disk read (%#)", (write, read) => {
-    const { node, run, keyspace } = start(write);
-    const [reply] = run(read);
-    node.moveToDisk("k");
-    expect(keyspace.cold.segments.count).toBe(1);
-    expect(keyspace.cold.firstPlaces(findText(keyspace, "k", 0))).toHaveLength(1);
-    expect(run(read)).toEqual([reply, 1]);
-    keyspace.checkInvariants();
-  });
+  ])(
+    "needs only one in-memory reference, and is read with one disk read (case %#)",
+    (write, read) => {
+      const { node, run, keyspace } = start(write);
+      const [reply] = run(read);
+      node.moveToDisk("k");
+      expect(keyspace.cold.segments.count).toBe(1);
+      expect(keyspace.cold.firstPlaces(findText(keyspace, "k", 0))).toHaveLength(1);
+      expect(run(read)).toEqual([reply, 1]);
+      keyspace.checkInvariants();
+    },
+  );
 
   it("is back to a single in-memory reference when it moves to disk again after a push", () => {
     const { node, keyspace } = start(`RPUSH k ${words(4, () => KILOBYTE)}`);
@@ -85,7 +88,7 @@ describe("a small collection on disk", () => {
     expect(keyspace.cold.segments.count).toBe(1);
   });
 
-  it("stays in memory below feature level 12", () => {
+  it("does not occur below feature level 12, where such a collection stays in memory", () => {
     const node = new ColdMachine(undefined, LEVEL_0_3);
     node.machine.settings.change(["debug-spill-bytes", "1"]);
     node.apply([`HSET k cart ${KILOBYTE}`]);
@@ -95,7 +98,7 @@ describe("a small collection on disk", () => {
 });
 
 describe("a large collection on disk", () => {
-  it("keeps less than 2% in memory, and is read page by page", () => {
+  it("keeps less than 2% of its size in memory, and a lookup of one element reads only one page", () => {
     const { node, run, keyspace } = start(...LARGE);
     const hotBytes = keyspace.dataBytes;
     node.moveToDisk(...LARGE_KEYS);
@@ -112,7 +115,7 @@ describe("a large collection on disk", () => {
     keyspace.checkInvariants();
   });
 
-  it("is counted, measured, renamed, restored and deleted without a disk read", () => {
+  it("can be counted, measured, renamed, restored from a snapshot and deleted without a disk read", () => {
     const { node, run, values } = start(...LARGE);
     node.moveToDisk(...LARGE_KEYS);
     values.isFailing = true;
@@ -141,7 +144,7 @@ describe("a large collection on disk", () => {
     expect(run("XTRIM stream MAXLEN 100")).toEqual([":1900\r\n", 1]);
   });
 
-  it("has no merged leaf above MERGED_BYTES_MAX or MERGED_ELEMENTS_MAX", () => {
+  it("has its leaves merged into pages of at most MERGED_BYTES_MAX bytes and MERGED_ELEMENTS_MAX elements", () => {
     const { node, keyspace } = start(LARGE[0], `SADD set ${words(5000, (at) => `m${at}`)}`);
     node.moveToDisk("list", "set");
     expect(
@@ -150,7 +153,7 @@ describe("a large collection on disk", () => {
     expect(placesOf(keyspace, "set").length).toBeGreaterThan(5000 / MERGED_ELEMENTS_MAX);
   });
 
-  it("moves no more data to disk than maxdisk allows", () => {
+  it("has no more of its data moved there than maxdisk allows", () => {
     const { node, keyspace } = start(LARGE[0]);
     node.machine.settings.change(["maxdisk", "100000"]);
     node.spill(["list"]);
@@ -159,7 +162,7 @@ describe("a large collection on disk", () => {
   });
 
   it.each(["forward", "backward"])(
-    "lists the leaves that a %s traversal will read next",
+    "can list, after a page miss, the leaves that a %s traversal will read next",
     (direction) => {
       const { node, keyspace, values } = start(LARGE[0]);
       node.moveToDisk("list");
@@ -187,8 +190,8 @@ function placesOf(keyspace: Keyspace, key: string): ColdPlace[] {
   return places;
 }
 
-describe("the leader's candidates for moving to disk", () => {
-  /** Moves every candidate until there are too few, and returns them in order. */
+describe("the values that the leader picks as candidates for moving to disk", () => {
+  /** Keeps moving candidates to disk until the picker reports that they are scarce. Returns the moved candidates in order. */
   function drain(node: ColdMachine, runBytes = 100_000): Candidate[] {
     const candidates = new SpillCandidates();
     const sizes = { neededBytes: 1, enoughBytes: 1, runBytes, sampleBytes: 5 * runBytes };
@@ -204,7 +207,7 @@ describe("the leader's candidates for moving to disk", () => {
     return moved;
   }
 
-  it("run out only when every collection is on disk", () => {
+  it("run out only when every key has been moved to disk", () => {
     const { node, keyspace } = start(
       ...LARGE,
       `HSET session cart ${KILOBYTE}`,
@@ -217,7 +220,7 @@ describe("the leader's candidates for moving to disk", () => {
     expect(drain(node)).toEqual([]);
   });
 
-  it("rank the middle of a queue first, but not the QUEUE_END_BYTES at each end", () => {
+  it("give the backlog rank, which moves first, to the middle of a queue, but not to the QUEUE_END_BYTES at the ends that are in use", () => {
     const stream = LARGE.filter((line) => line.startsWith("XADD"));
     const { node } = start(LARGE[0], LARGE[0], ...stream);
     const backlog = drain(node).filter(({ rank }) => rank === BACKLOG_RANK);
@@ -229,12 +232,13 @@ describe("the leader's candidates for moving to disk", () => {
     expect(bytesOf("stream") / (2_000_000 - QUEUE_END_BYTES)).toBeCloseTo(1, 0);
   });
 
-  it("include more than WALKS_MAX large collections", () => {
+  it("cover all large collections, even if there are more than the WALKS_MAX that are scanned at a time", () => {
     const count = WALKS_MAX + 300;
     const { node, keyspace } = start(
       ...Array.from({ length: count }, (_, at) => `ZADD z${at} 1 ${KILOBYTE}`),
     );
-    // With a run length of one page, each sorted set counts as large, because it has two trees.
+    // With `runBytes` of 1, only one page is moved at a time. Each sorted set has two B+ trees and so two pages, which makes it
+    // count as large.
     expect(drain(node, 1).length).toBeGreaterThanOrEqual(2 * count);
     expect(keyspace.cold.pages.count).toBe(2 * count);
   });

@@ -1,4 +1,7 @@
-/** The same entries run on a node without cold values, on one that waits for them, and on one that also restarts and has no clients. */
+/**
+ * Applies the same Raft log entries to three nodes: one keeps all values in memory, one moves values to disk and waits for them,
+ * and one also moves values to disk but restarts and has no clients.
+ */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { scaled } from "../../../../../test/depth.ts";
@@ -13,7 +16,10 @@ function words(count: number, word: (at: number) => string): string {
 
 const PAD = "p".repeat(150);
 
-/** `A` is a key of the type and `B` the other one. `N` is a number below 100, and `ANY` is any key. */
+/**
+ * Command templates for each kind of value. `A` and `B` stand for the two keys of that kind, `N` for a number below 100, and `ANY`
+ * for any key.
+ */
 const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   string: [
     `SET A ${"s".repeat(300)}N`,
@@ -113,7 +119,7 @@ const lines = fc
     return [name, ...given].join(" ");
   });
 
-/** Wraps the command in a script, so that every node produces a reply. Outside a script, only the client's node runs a read. */
+/** Wraps the command in a script, so that every node runs it. Outside a script, a read runs only on the client's own node. */
 function script(line: string): Buffer {
   const keys = [String(KEYS.length), ...KEYS];
   return encodeRequest(["EVAL", "return redis.pcall(unpack(ARGV))", ...keys, ...line.split(" ")]);
@@ -143,7 +149,7 @@ const steps = fc.record({
 const FILL = KEYS.map((key) => COMMANDS[key.slice(0, -1)][0].replace(" A ", ` ${key} `));
 const DUMPS = [0, 1].flatMap((at) => KEYS.map((key) => inDatabase(at, script(`DUMP ${key}`))));
 
-it("gives the same replies with values in memory or on disk, and reads from disk only the values that it predicted", async () => {
+it("a node gives the same replies whether its values are in memory or on disk, and makes no disk read that it had not planned for", async () => {
   let [coldSteps, pageSteps] = [0, 0];
   const property = fc.property(fc.array(steps, { minLength: 10, maxLength: 30 }), (all) => {
     const [plain, tiered, follower] = [new ColdMachine(), new WaitingMachine(), new ColdMachine()];

@@ -14,7 +14,7 @@ import { ColdMachine, request, transaction } from "./cold-machine.ts";
 const LONG = "v".repeat(300);
 const MANY = Array.from({ length: 100 }, (_, at) => `${at} member${at}`).join(" ");
 
-/** A node whose strings are on disk. */
+/** Creates a node with strings of the given lengths, all of which have been moved to disk. */
 function withStrings(lengths: Readonly<Record<string, number>>, level?: number): ColdMachine {
   const node = new ColdMachine(undefined, level);
   node.apply(Object.entries(lengths).map(([key, bytes]) => `SETRANGE ${key} ${bytes - 1} v`));
@@ -37,8 +37,8 @@ function script(text: string, ...keys: string[]): Buffer {
   return encodeRequest(["EVAL", text, String(keys.length), ...keys]);
 }
 
-describe("a log entry that moves values to disk (Spill)", () => {
-  it("moves no value beyond maxdisk, and raising maxdisk clears the exhausted flag", () => {
+describe("a Raft log entry that moves values to disk (a Spill entry)", () => {
+  it("moves only as many values as fit into maxdisk, and raising maxdisk clears the `isExhausted` flag", () => {
     const node = new ColdMachine();
     const { settings, keyspace } = node.machine;
     settings.change(["maxdisk", "600"]);
@@ -58,8 +58,8 @@ describe("a log entry that moves values to disk (Spill)", () => {
   });
 });
 
-describe("the values that are loaded from disk before an entry is applied", () => {
-  it("omit values that the entry replaces or deletes, or whose metadata is all that it needs", () => {
+describe("the values that are loaded from disk before a Raft log entry is applied", () => {
+  it("exclude values that the entry only replaces or deletes, and values of which it needs only the metadata", () => {
     const node = withStrings({ a: 300, b: 300 });
     for (const line of ["SET a x", "MSET a x b y", "DEL a b", "EXPIRE a 5", "SETNX a x"]) {
       expect(predictedReads(node, line), line).toEqual([0, false]);
@@ -67,7 +67,7 @@ describe("the values that are loaded from disk before an entry is applied", () =
     expect(predictedReads(node, "RENAME a b")).toEqual([0, true]);
   });
 
-  it("are limited to NEEDED_BYTES_MAX in total, which only the first value may exceed", () => {
+  it("are limited to NEEDED_BYTES_MAX in total, unless the first value alone is larger", () => {
     const node = withStrings({ large: NEEDED_BYTES_MAX + 1, small: 300 });
     expect(predictedReads(node, "BITOP OR to large small")).toEqual([1, true]);
     expect(predictedReads(node, "BITOP OR to small large")).toEqual([1, true]);
@@ -75,7 +75,7 @@ describe("the values that are loaded from disk before an entry is applied", () =
   });
 
   it.each(["ZRANGEBYSCORE sorted 0 5", "GEOSEARCH sorted FROMLONLAT 0 0 BYRADIUS 1 km"])(
-    "include those that every node reads to estimate the cost of %s in a transaction",
+    "include the values that every node needs to estimate the cost of %s in a transaction",
     (line) => {
       const node = new ColdMachine();
       node.apply([`ZADD sorted ${MANY}`]);
@@ -86,7 +86,7 @@ describe("the values that are loaded from disk before an entry is applied", () =
   );
 
   it.each(["this node", "another node"])(
-    "include the destination of a BLMOVE that waits on %s",
+    "include the destination of a blocked BLMOVE when the element for it is pushed through %s",
     (where) => {
       const node = new ColdMachine();
       node.apply([`RPUSH to ${LONG}`, "BLMOVE from to LEFT LEFT 0"]);
@@ -103,7 +103,7 @@ describe("the values that are loaded from disk before an entry is applied", () =
     },
   );
 
-  it("cover the first FORESEEN_WAITERS_MAX blocked clients of a key", () => {
+  it("include the BLMOVE destinations of only the first FORESEEN_WAITERS_MAX clients that are blocked on a key", () => {
     const node = new ColdMachine();
     const keys = Array.from({ length: FORESEEN_WAITERS_MAX + 1 }, (_, at) => `to${at}`);
     node.apply(keys.flatMap((key) => [`RPUSH ${key} ${LONG}`, `BLMOVE from ${key} LEFT LEFT 0`]));
@@ -112,11 +112,11 @@ describe("the values that are loaded from disk before an entry is applied", () =
   });
 });
 
-describe("the cost budget for values on disk", () => {
+describe("the work budget for reading values from disk", () => {
   const reads = (...keys: string[]): string =>
     `for i = 1, 10 do ${keys.map((key) => `redis.call('GETBIT', '${key}', 0)`).join(" ")} end`;
 
-  it("charges a script nothing for its first FREE_KEYS_MAX undeclared values", () => {
+  it("charges a script no disk reads for the first FREE_KEYS_MAX keys that it accesses without declaring them in KEYS", () => {
     const count = FREE_KEYS_MAX + 1000;
     const node = withStrings(
       Object.fromEntries(Array.from({ length: count }, (_, at) => [`k${at}`, 300])),
@@ -127,26 +127,26 @@ describe("the cost budget for values on disk", () => {
     expect(readsOf(count) - readsOf(FREE_KEYS_MAX)).toBeGreaterThan(1000);
   });
 
-  it("below feature level 12, charges a script once for a small undeclared value, and never for a declared one", () => {
+  it("charges a script, below feature level 12, once for a small value that is not declared in KEYS, and never for a declared one", () => {
     const node = withStrings({ a: 300, b: 300 }, 11);
     const base = chargedReads(node, script(reads("a", "b"), "a", "b"));
     expect(base).toBeLessThan(2);
     expect(chargedReads(node, script(reads("a", "b"))) - base).toBeOneOf([1, 2]);
   });
 
-  it("below feature level 12, charges for every read of a value that is too large to stay in the cache", () => {
+  it("charges a script, below feature level 12, for every read of a value that is too large to stay in the cache", () => {
     const node = withStrings({ large: 1_000_000, declared: 300 }, 11);
-    // Each read of a megabyte costs 21 times as much as the smallest disk read.
+    // Each of the ten reads of a megabyte is charged as 21 minimal disk reads.
     expect(chargedReads(node, script(reads("large", "declared"), "declared"))).toBeGreaterThan(200);
   });
 
-  it("charges for declared values beyond NEEDED_BYTES_MAX, which are not loaded", () => {
+  it("charges for a value that is declared in KEYS but was not loaded in advance because it exceeded NEEDED_BYTES_MAX", () => {
     const node = withStrings({ first: NEEDED_BYTES_MAX, second: 1_000_000 });
     const text = reads("first", "second");
     expect(chargedReads(node, script(text, "first", "second"))).toBeGreaterThan(200);
   });
 
-  it("charges SORT for each on-disk key that a pattern names", () => {
+  it("charges SORT one disk read each time that its GET pattern names a key on disk", () => {
     const node = withStrings({ "w:1": 300 });
     node.apply([`RPUSH ids${" 1".repeat(10)} 2`]);
     expect(chargedReads(node, "SORT ids BY nosort GET w:* STORE to")).toBe(10);

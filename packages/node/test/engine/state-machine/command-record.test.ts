@@ -66,11 +66,11 @@ describe("reading a command out of a batch", () => {
   });
 });
 
-describe("the subscriber counts in a record", () => {
+describe("the Pub/Sub subscriber counts that are logged with a command", () => {
   const command = encode(["EVAL", "x", "1", "news"].map((word) => Buffer.from(word)));
   const record = withAudience([{ argument: 3, receivers: 2, shardReceivers: 1 }], command);
 
-  it("precede the command", () => {
+  it("are stored before the command, and are read back for each channel", () => {
     const argv = new Argv();
     const audience = new Audience(argv);
     const start = audience.take(record, 0, record.length);
@@ -79,12 +79,12 @@ describe("the subscriber counts in a record", () => {
     expect(audience.receivers({ isShard: false, channel })).toBe(2);
     expect(audience.receivers({ isShard: true, channel })).toBe(1);
     expect(audience.receivers({ isShard: false, channel: Buffer.from("new") })).toBe(0);
-    // The next command has no counts.
+    // The next record has no counts, and must not inherit those of the previous record.
     expect(audience.take(command, 0, command.length)).toBe(0);
     expect(audience.receivers({ isShard: false, channel })).toBe(0);
   });
 
-  it("make the record unreadable if it is truncated at any byte", () => {
+  it("do not let a record that is truncated at any byte be read as a command", () => {
     const argv = new Argv();
     const audience = new Audience(argv);
     for (let length = 0; length < record.length; length++) {

@@ -1,6 +1,6 @@
 /**
- * Tests writes that need a value on disk. Each runs on a node that waits for the value, and on one that has it in
- * memory.
+ * Tests writes that need a value from disk. Each write runs on two nodes: one has to wait for the disk, and the other has the value
+ * cached in memory.
  */
 import type { ColdPlace, KeyspaceApi } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
@@ -52,7 +52,7 @@ class Twins {
     return this.each((node) => node.apply(records));
   }
 
-  /** Both nodes must give the same reply, charge the same work and reach the same state. */
+  /** Runs the step on both nodes, and checks that they give the same reply, charge the same work and reach the same state. */
   each(step: (node: ColdMachine) => string | void): string {
     const [one, other] = [this.waiting, this.cached].map((node) => {
       const reply = step(node) ?? "";
@@ -62,7 +62,10 @@ class Twins {
     return one.reply;
   }
 
-  /** The number of times that apply has paused, and the number of reads that have blocked. */
+  /**
+   * How often the waiting node paused applying the Raft log for an asynchronous disk read, and how many synchronous (blocking)
+   * reads it made.
+   */
   get counts(): [pauses: number, blockingReads: number] {
     return [this.waiting.pauses, this.waiting.cold.tier.blockingReads];
   }
@@ -78,7 +81,7 @@ function withCollections(): Twins {
   return new Twins(fill, ["hash", "set", "zset", "short"]);
 }
 
-describe("apply pauses for the disk", () => {
+describe("applying the Raft log pauses for an asynchronous disk read", () => {
   it("in a plain write, a transaction and an import", () => {
     const twins = new Twins(
       names(3, (at) => `SET k${at} ${LONG}`),
@@ -98,7 +101,7 @@ describe("apply pauses for the disk", () => {
     expect(twins.counts).toEqual([1, 0]);
   });
 
-  it("while it pushes back the element of a disconnected client", () => {
+  it("while it pushes an element back onto a list, after the blocked client that popped it has disconnected", () => {
     const twins = new Twins([`RPUSH list ${LONG}`], ["list"]);
     expect(twins.apply(encodeGiveBack(["LPUSH", "list", "job"], 0), "LLEN list")).toMatch(/^:1/);
     expect(twins.apply("LPOP list")).toBe("$3\r\njob\r\n");
@@ -134,7 +137,7 @@ describe("apply pauses for the disk", () => {
     expect(twins.counts[1]).toBe(0);
   });
 
-  it("but opens no undo journal for a plain write that cannot need a disk read", () => {
+  it("only for writes that may need one, so a write that cannot need one opens no undo journal", () => {
     const twins = new Twins([`SET cold ${LONG}`, "HSET hot f 1"], ["cold"]);
     const { journal } = twins.cached.machine.keyspace;
     let begun = 0;
@@ -147,7 +150,7 @@ describe("apply pauses for the disk", () => {
   });
 });
 
-describe("read-ahead", () => {
+describe("reading values ahead from disk", () => {
   const keys = names(1000, (at) => `k${at}x`);
   const fill = keys.map((key) => `SET ${key} ${LONG}`);
 
@@ -161,7 +164,7 @@ describe("read-ahead", () => {
     },
   );
 
-  it("stops a speculative run that loops on the placeholder replies for missing values", () => {
+  it("stops a speculative run of a script that loops forever on the placeholders that stand in for values not yet loaded", () => {
     const twins = new Twins([`SET a ${LONG}`, `SET b w${LONG}`], ["a", "b"]);
     const text = `local a = redis.call('GET', 'a') local b = redis.call('GET', 'b')
       local n = 0 while a == b do n = redis.call('INCR', 'n') end return n`;
@@ -181,17 +184,20 @@ describe("read-ahead", () => {
     "local c = '0' repeat c = redis.call('SSCAN', 'set', c)[1] until c == '0'",
     "while redis.call('LPOP', 'short') do end",
     "while redis.call('ZCARD', 'zset') > 0 do redis.call('ZPOPMIN', 'zset') end",
-  ])("stops a speculative run that repeatedly misses the same page: %s", (loop) => {
-    const twins = withCollections();
-    const { cold } = twins.waiting.machine.keyspace;
-    let reads = 0;
-    const readAt = cold.segments.readAt.bind(cold.segments);
-    cold.segments.readAt = (place) => (reads++, readAt(place));
-    const first = "redis.call('RPUSH', 'short2', 1) redis.call('LPOP', 'short2')";
-    expect(twins.apply(script(`${first} ${loop} return 1`))).toBe(":1\r\n");
-    expect(reads).toBeLessThan(50_000);
-    expect(twins.counts[1]).toBe(0);
-  });
+  ])(
+    "stops a speculative run of a script that keeps asking for the same page that is not yet loaded: %s",
+    (loop) => {
+      const twins = withCollections();
+      const { cold } = twins.waiting.machine.keyspace;
+      let reads = 0;
+      const readAt = cold.segments.readAt.bind(cold.segments);
+      cold.segments.readAt = (place) => (reads++, readAt(place));
+      const first = "redis.call('RPUSH', 'short2', 1) redis.call('LPOP', 'short2')";
+      expect(twins.apply(script(`${first} ${loop} return 1`))).toBe(":1\r\n");
+      expect(reads).toBeLessThan(50_000);
+      expect(twins.counts[1]).toBe(0);
+    },
+  );
 
   const members = names(2000, (at) => `${at}${LONG}`);
   const fields = names(2000, String);
@@ -230,27 +236,27 @@ describe("read-ahead", () => {
     expect(twins.counts[1]).toBe(0);
   });
 
-  it("keeps prefetching ahead of a consumer that works through a list over many requests", () => {
+  it("stays ahead of a consumer that pops a long list over many requests", () => {
     const twins = new Twins([LONG_LIST], ["list"], true);
     for (let count = 0; count < 200; count++) twins.waiting.apply(["LPOP list 100"]);
     expect(twins.waiting.machine.keyspace.size).toBe(0);
     expect(twins.counts[0]).toBeLessThan(20);
   });
 
-  it("overlaps the reads of a batch of writes to different pages", () => {
+  it("loads the pages for a batch of writes concurrently, so that the batch waits only once", () => {
     const twins = new Twins([LARGE_HASH], ["hash"], true);
     twins.apply(...names(30, (at) => `HSET hash ${at * 50} new`));
     expect(twins.counts).toEqual([1, 0]);
   });
 
-  it("runs REHEARSED_RECORDS_MAX writes of an entry speculatively at a time, to find the pages that they need", () => {
+  it("runs up to REHEARSED_RECORDS_MAX writes of a log entry speculatively at a time, to find the pages that they need", () => {
     const twins = new Twins([LARGE_HASH], ["hash"], true);
     const repeated = names(REHEARSED_RECORDS_MAX, () => "HSET hash 1 new");
     twins.apply(...repeated, "HSET hash 700 new", "HSET hash 1400 new", "HSET hash 2000 new");
     expect(twins.counts).toEqual([2, 0]);
   });
 
-  it("forgets a sequential traversal after WALKS_MAX misses of other pages", () => {
+  it("stops following a sequential traversal after WALKS_MAX unrelated pages were requested", () => {
     const place = (offsetBytes: number) =>
       ({ segmentId: 1, offsetBytes, lengthBytes: 16_000 }) as ColdPlace;
     const placesAfter = ({ offsetBytes }: ColdPlace): ColdPlace[] =>
@@ -264,7 +270,7 @@ describe("read-ahead", () => {
     expect([WALKS_MAX - 1, WALKS_MAX].map(aheadAfter)).toEqual([2, 0]);
   });
 
-  it("has at most PREFETCHES_MAX reads in flight for entries that are not committed", () => {
+  it("has at most PREFETCHES_MAX disk reads in flight for log entries that are not committed yet", () => {
     const { waiting } = new Twins(fill, keys, true);
     waiting.cold.store.finish();
     const records = keys.map((key) => request(`APPEND ${key} w`));
@@ -272,7 +278,7 @@ describe("read-ahead", () => {
     expect(waiting.cold.tier.loader.diskReads).toBe(PREFETCHES_MAX);
   });
 
-  it("does not load a whole collection above LOADED_COLLECTION_BYTES_MAX for an index or a slot move", () => {
+  it("does not load a collection that is larger than LOADED_COLLECTION_BYTES_MAX as a whole, as a search index or a slot move would request", () => {
     const { waiting } = new Twins([LONG_LIST, LONG_LIST, LARGE_HASH], ["list", "hash"]);
     const { store, tiering } = waiting.cold;
     store.finish();
@@ -298,7 +304,7 @@ describe("read-ahead", () => {
   });
 });
 
-describe("a request falls back to blocking reads for its remaining values", () => {
+describe("a request stops pausing and reads its remaining values synchronously", () => {
   it("after it has waited for the disk WAITS_MAX times", () => {
     const keys = names(WAITS_MAX + 10, (at) => `k${at}x`);
     const twins = new Twins(
@@ -312,7 +318,7 @@ describe("a request falls back to blocking reads for its remaining values", () =
     expect(twins.counts).toEqual([WAITS_MAX, 10]);
   });
 
-  it("once it has pinned 64 MiB, although the cache holds 1 MiB", () => {
+  it("once it holds 64 MiB of loaded values in memory, which may be far more than the cache's size", () => {
     const keys = names(9, (at) => `k${at}x`);
     const twins = new Twins(
       keys.map((key) => `SETRANGE ${key} ${9 * MIB} v`),
@@ -327,7 +333,7 @@ describe("a request falls back to blocking reads for its remaining values", () =
   });
 });
 
-describe("an entry that is in the log but not applied yet", () => {
+describe("an entry that is in the Raft log but not applied yet", () => {
   function withUpcoming(...records: (string | Buffer)[]) {
     const { waiting: node } = new Twins([`SET cold ${LONG}`, "SET hot 1"], ["cold"], true);
     node.cold.store.finish();
@@ -349,21 +355,21 @@ describe("an entry that is in the log but not applied yet", () => {
     ]);
   });
 
-  it("delays only the lease reads of keys that it names", () => {
+  it("delays lease reads only for the keys that it writes", () => {
     const { spares } = withUpcoming("APPEND cold w", transaction("GET hot", "RENAME a b"));
     expect(["hot", "cold", "a", "b"].map(spares)).toEqual([true, false, false, false]);
   });
 
   it.each([
     ["a script", script("return 1")],
-    ["a flush", "FLUSHALL"],
-    ["a swap in a transaction", transaction("SWAPDB 0 1")],
+    ["FLUSHALL", "FLUSHALL"],
+    ["SWAPDB in a transaction", transaction("SWAPDB 0 1")],
     ["an internal write", encodeGiveBack(["LPUSH", "list", "job"], 0)],
-  ])("delays all reads if it has %s", (_name, record) => {
+  ])("delays lease reads of all keys if it contains %s", (_name, record) => {
     expect(withUpcoming(record).spares("hot")).toBe(false);
   });
 
-  it("delays all reads if the node has no lease, or if the entries up to the read index are not known", () => {
+  it("delays reads of all keys if the node has no lease, or if not all entries up to the read index are tracked", () => {
     const { cold, entry, spares } = withUpcoming("APPEND cold w");
     for (cold.readIndex of [Infinity, entry.index + 1]) expect(spares("hot")).toBe(false);
     cold.readIndex = entry.index;
@@ -375,7 +381,7 @@ describe("an entry that is in the log but not applied yet", () => {
     }
   });
 
-  it("delays the reads of a key that a blocked client may change", () => {
+  it("delays reads of a key that it may change indirectly, by serving a blocked BLMOVE", () => {
     const { node, cold } = withUpcoming("APPEND cold w");
     node.apply(["BLMOVE from to LEFT LEFT 0"]);
     const entry = node.entry(BatchKind.Commands, [request("RPUSH from job")]);

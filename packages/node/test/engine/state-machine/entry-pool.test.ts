@@ -25,7 +25,7 @@ function adopted(records: readonly Buffer[], kind: BatchKind = BatchKind.Command
   return batch;
 }
 
-test("a buffer is reused only after its last reference is released", () => {
+test("the pool of log entry buffers reuses a buffer only after its last reference is released", () => {
   const batch = adopted([command()]);
   expect(pool.retain(batch)).toBe(true);
   pool.release(batch);
@@ -34,14 +34,14 @@ test("a buffer is reused only after its last reference is released", () => {
   expect(pool.take(batch.length).buffer).toBe(batch.buffer);
 });
 
-test("a buffer that was taken but never registered with the pool is not reused", () => {
+test("the pool does not reuse a buffer that was taken from it but never registered with `adopt`", () => {
   const bytes = pool.take(POOLED_BYTES_MIN);
   expect(pool.retain(bytes)).toBe(false);
   pool.release(bytes);
   expect(pool.spareBytes).toBe(0);
 });
 
-test("only a single plain command within the size limits is pooled", () => {
+test("the pool keeps a batch only if it holds a single plain command and its size is within the limits", () => {
   const condition = { keys: [], wasThere: false, changes: 0, before: [] };
   const others = [
     adopted([command(POOLED_BYTES_MIN - 73)]),
@@ -55,7 +55,7 @@ test("only a single plain command within the size limits is pooled", () => {
   expect(pool.isPooled(adopted([command(POOLED_BYTES_MAX - 72)]))).toBe(true);
 });
 
-test("a free buffer is reused only for a request of about its size", () => {
+test("the pool reuses a free buffer only for a request of about that buffer's size", () => {
   const batch = adopted([command(10 * POOLED_BYTES_MIN - 72)]);
   pool.release(batch);
   const lengthMin = batch.length / OVERSIZE_FACTOR_MAX;
@@ -64,7 +64,7 @@ test("a free buffer is reused only for a request of about its size", () => {
   expect(pool.take(lengthMin).buffer).toBe(batch.buffer);
 });
 
-test("the oldest free buffers are dropped beyond the limit, and clear() also forgets the buffers in use", () => {
+test("the pool drops its oldest free buffers when it exceeds its limit, and after clear() it does not take back buffers that were in use", () => {
   const [first, second, third] = [1, 2, 3].map(() => adopted([command()]));
   pool.spareBytesMax = first.buffer.byteLength;
   pool.release(first);

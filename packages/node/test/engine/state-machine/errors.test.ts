@@ -23,17 +23,23 @@ it.each<[string, () => unknown]>([
   ["a text that is too long", () => "x".repeat(2 ** 30)],
   ["a fraction as a BigInt", () => BigInt(0.5)],
   ["a division by zero", () => 1n / BigInt(0)],
-])("%s is a deterministic error, not a lack of memory", (_what, work) => {
-  const error = thrownBy(work);
-  expect(error).toBeInstanceOf(RangeError);
-  expect(ownMemoryError("set", error)).toBeNull();
-});
+])(
+  "the RangeError for %s is treated as a deterministic error, not as a lack of memory",
+  (_what, work) => {
+    const error = thrownBy(work);
+    expect(error).toBeInstanceOf(RangeError);
+    expect(ownMemoryError("set", error)).toBeNull();
+  },
+);
 
 it.each<[string, () => unknown]>([
-  ["memory for numbers", () => new Uint8Array(2 ** 52)],
+  ["memory for a typed array", () => new Uint8Array(2 ** 52)],
   ["memory for a buffer", () => Buffer.allocUnsafeSlow(2 ** 52)],
   ["shared memory", () => new SharedArrayBuffer(2 ** 52)],
-  ["stack", () => deepen(0)],
-])("a node that runs out of %s stops", (_what, work) => {
-  expect(ownMemoryError("set", thrownBy(work))?.code).toBe("OWN_MEMORY");
-});
+  ["stack space", () => deepen(0)],
+])(
+  "running out of %s is classified as OWN_MEMORY, the error that stops the node",
+  (_what, work) => {
+    expect(ownMemoryError("set", thrownBy(work))?.code).toBe("OWN_MEMORY");
+  },
+);

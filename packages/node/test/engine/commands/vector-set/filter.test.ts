@@ -17,7 +17,7 @@ function matches(expression: string, attribute: object | string): boolean | stri
   return typeof filter === "string" ? filter : filter.matches(json, 0, json.length);
 }
 
-test("Filters match the same elements as in redis-server 8, and give the same errors", () => {
+test("VSIM filter expressions match the same elements, and give the same errors, as recorded from redis-server 8", () => {
   const recorded = readRecording();
   expect(recorded.length).toBeGreaterThan(500);
   for (const { expression, answer } of recorded) {
@@ -40,7 +40,7 @@ describe("A filter expression is limited in", () => {
     expect(matches(`!(${longest}`, { a: 1 })).toMatch(SHORT_ERROR);
   });
 
-  test("its nesting: a maximum-length run of opening brackets is refused", () => {
+  test("its nesting, so an expression that consists only of opening parentheses is refused", () => {
     expect(matches("(".repeat(EXPRESSION_BYTES_MAX), {})).toMatch(SHORT_ERROR);
   });
 
@@ -57,26 +57,26 @@ describe("A filter expression is limited in", () => {
   });
 });
 
-test("Arrays in an attribute may be nested to any depth", () => {
+test("A filter handles arrays nested 100,000 levels deep in an attribute", () => {
   const depth = 100_000;
   const deep = `{"a":${"[".repeat(depth)}1${"]".repeat(depth)},"b":2}`;
   expect(matches(".b in [2] and 0 in .a", deep)).toBe(true);
   expect(matches(".b == 2 and .a", deep.replace("]", ""))).toBe(false);
 });
 
-test("A substring search of long texts does not take quadratic time", () => {
+test("The `in` operator searches long texts for a substring in less than quadratic time", () => {
   const length = 200_000;
   const whole = "a".repeat(2 * length);
-  // Measures this thread's CPU time, because the machine may be busy.
+  // Measure this thread's CPU time, because wall-clock time is unreliable on a busy machine.
   const before = process.threadCpuUsage();
   expect(matches(".part in .whole", { whole, part: `${"a".repeat(length)}b` })).toBe(false);
   expect(matches(".part in .whole", { whole, part: "a".repeat(length) })).toBe(true);
-  // A naive search would compare 40,000,000,000 bytes.
+  // A naive search would compare 40,000,000,000 bytes, which would take far longer than these two seconds.
   const { user, system } = process.threadCpuUsage(before);
   expect((user + system) / 1000).toBeLessThan(2000);
 });
 
-test("A substring search matches String.includes", async () => {
+test("The `in` operator on strings agrees with String.includes", async () => {
   const letters = (lengthMax: number) =>
     string({ unit: constantFrom("a", "b"), maxLength: lengthMax });
   await assert(

@@ -1,4 +1,4 @@
-/** Vector set behaviour that Redis transcripts cannot cover: limits, differences and older members. */
+/** Tests vector set behaviour that the recorded Redis transcripts cannot cover, such as Ferrite's own limits and DUMP payloads. */
 import { describe, expect, it } from "vitest";
 import { valueDigest } from "../../../../src/server/commands/debug/content-digest.ts";
 import { footerOf, REDIS_7_0 } from "../../../../src/engine/rdb/payload.ts";
@@ -22,12 +22,12 @@ function digestOf({ evaluator: { keyspace } }: KeyspaceClient, key: string): str
   return valueDigest(keyspace, keyspace.find(Buffer.from(key), 0, key.length, 0), 0, sha1);
 }
 
-/** Appends a valid footer to a type and value. */
+/** Turns a serialised type and value into a RESTORE payload by appending the RDB version and a valid checksum. */
 function withFooter(content: Buffer, version = REDIS_7_0): Buffer {
   return Buffer.concat([content, footerOf(content, version)]);
 }
 
-describe("VADD refuses, and leaves the set as it was", () => {
+describe("VADD leaves the vector set unchanged and refuses", () => {
   it("vectors with non-finite components, or whose norm overflows", () => {
     const client = new KeyspaceClient();
     client.ask("VADD v VALUES 2 1 2 a");
@@ -121,12 +121,13 @@ describe("A vector set", () => {
     expect(digestOf(client, "b")).toBe("26d748a6397982f6c7a2cd1a4d3791308a41a3a2");
   });
 
-  it("is restored whatever Redis wrote in the field that only 8-bit vectors use", () => {
+  it("is restored correctly even if the payload has garbage in the field that only 8-bit quantised vectors use", () => {
     const client = new KeyspaceClient();
     const noNumber = Buffer.from("7fc00000", "hex");
     for (const form of ["NOQUANT", "BIN"]) {
       client.ask(`VADD v VALUES 2 1 2 a ${form}`);
-      // The content ends with the marker for a 32-bit number, the vector's norm and an end byte.
+      // The payload ends with the marker of a 32-bit number (0x80), the four bytes of that number and an end byte. The number is
+      // widened to 64 bits below, with garbage in the added half.
       const content = dumped(client, "v").subarray(0, -10);
       expect(content.at(-6)).toBe(0x80);
       const wide = [content.subarray(0, -6), Buffer.of(0x81), noNumber, content.subarray(-5)];
@@ -137,7 +138,7 @@ describe("A vector set", () => {
     }
   });
 
-  it("with any corrupt payload byte is restored or refused, and the keyspace stays intact", () => {
+  it("whose payload has a corrupt byte is either restored or refused, and the keyspace stays intact", () => {
     const client = filled();
     const payload = dumped(client, "r");
     for (let at = 0; at < payload.length - 10; at += 7) {

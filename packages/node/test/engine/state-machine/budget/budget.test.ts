@@ -15,7 +15,7 @@ const MIB = 1024 * 1024;
 const TOO_MUCH_WORK =
   /^-ERR the request exceeds the work limit of 2 ms: its estimate is at least \d+ ms\. .*raise request-work-limit/;
 
-/** A node with a set `s` and a list `l` of 5,000 elements. */
+/** Creates a node with a set `s` and a list `l`, each of 5,000 elements. */
 function prepared(settings: Partial<AgreedSettings> = {}) {
   const node = new Evaluator({ nowMs: () => 1_800_000_000_000 });
   const run = (...words: string[]): string => node.run(encodeWords(words)).toString("latin1");
@@ -31,7 +31,7 @@ const library = (name: string, top: string): string =>
   `#!lua name=${name}\n${top}\nredis.register_function('${name}', function() return #kept end)`;
 
 describe("A command", () => {
-  it("is refused above the work limit and changes nothing, but runs below the feature level that introduced the limit", () => {
+  it("is refused, and changes nothing, if it exceeds the work limit, but runs at a feature level that predates this limit", () => {
     const { node, run } = prepared({ workMsMax: 2 });
     const before = node.keyspace.stateHash();
     expect(run("SUNIONSTORE", "l", "s", "s")).toMatch(TOO_MUCH_WORK);
@@ -61,7 +61,7 @@ describe("A command", () => {
     [LEVEL_0_2, 0, 5000, 5000],
     [LEVEL_0_2, -1, 5000, 5000],
   ])(
-    "at feature level %i with busy-reply-threshold %i and request-work-limit %i may take %i ms",
+    "at feature level %i, with busy-reply-threshold %i and request-work-limit %i, has a work limit of %i ms",
     (level, busyReplyThresholdMs, workMsMax, limitMs) => {
       const { node, run } = prepared({ busyReplyThresholdMs, workMsMax });
       node.featureLevel = level;
@@ -80,25 +80,28 @@ describe("A command", () => {
     expect(run("SCARD", "s")).toBe(":5000\r\n");
   });
 
-  it("is refused before a pattern is matched against a long key", () => {
+  it("such as KEYS is refused if matching its pattern against a long key would exceed the work limit", () => {
     const { run } = prepared();
     run("SET", "a".repeat(MIB), "1");
     expect(run("KEYS", `*${"a".repeat(4000)}b`)).toContain("raise request-work-limit");
   });
 
-  it.each(["s", "l"])("keeps the old value when RESTORE of %s is refused halfway", (key) => {
-    const { node, run } = prepared();
-    const payload = run("DUMP", key)
-      .replace(/^\$\d+\r\n/, "")
-      .slice(0, -2);
-    run("SET", "old", "kept");
-    node.settings.current = { ...node.settings.current, workMsMax: 1 };
-    expect(run("RESTORE", "old", "0", payload, "REPLACE")).toContain("raise request-work-limit");
-    expect(run("GET", "old")).toBe("$4\r\nkept\r\n");
-    node.keyspace.checkInvariants();
-  });
+  it.each(["s", "l"])(
+    "leaves the old value in place if it is a RESTORE that exceeds the work limit halfway (payload of key %s)",
+    (key) => {
+      const { node, run } = prepared();
+      const payload = run("DUMP", key)
+        .replace(/^\$\d+\r\n/, "")
+        .slice(0, -2);
+      run("SET", "old", "kept");
+      node.settings.current = { ...node.settings.current, workMsMax: 1 };
+      expect(run("RESTORE", "old", "0", payload, "REPLACE")).toContain("raise request-work-limit");
+      expect(run("GET", "old")).toBe("$4\r\nkept\r\n");
+      node.keyspace.checkInvariants();
+    },
+  );
 
-  it("may use a little memory even above the memory ceiling", () => {
+  it("may allocate up to 16 MiB even if the data is already above the memory ceiling, but not more", () => {
     const { node, run } = prepared();
     node.ceilingBytes = 0;
     expect(run("SETRANGE", "a", String(MEMORY_ROOM_BYTES_MIN + 1), "x")).toMatch(
@@ -117,7 +120,7 @@ describe("A script", () => {
     expect(run("EXISTS", "k")).toBe(":1\r\n");
   });
 
-  it("is stopped by busy-reply-threshold in a log of release 0.2.0", () => {
+  it("is stopped by busy-reply-threshold at the feature level of release 0.2.0", () => {
     const { node, run } = prepared({ busyReplyThresholdMs: 2 });
     node.featureLevel = LEVEL_0_2;
     expect(run("EVAL", "while true do end", "0")).toMatch(/the work limit of 2 ms/);
@@ -154,7 +157,7 @@ describe("A script", () => {
     );
   });
 
-  it("is stopped before its writes grow the data so far that the cluster would refuse all writes", () => {
+  it("is stopped before its writes grow the data beyond maxmemory", () => {
     const { node, run } = prepared();
     node.ceilingBytes = writeCeiling(32 * MIB, { processBytes: Infinity, heapBytes: 0 });
     const script = "local s = ('x'):rep(1e5) for i = 1, 1e9 do redis.call('SET', i, s) end";
@@ -167,7 +170,7 @@ describe("A script", () => {
 describe("The first script of a process", () => {
   const script = "return collectgarbage('count')";
 
-  /** The replies and costs of the first two runs. */
+  /** Runs the script twice, and returns the reply and the charged work of each run. */
   function firstRuns(featureLevel: number, isRestored: boolean) {
     const node = new Evaluator({ nowMs: () => 1_800_000_000_000 });
     const run = (...words: string[]): string => node.run(encodeWords(words)).toString("latin1");
@@ -182,14 +185,14 @@ describe("The first script of a process", () => {
     [LEVEL_0_3, true],
     [LEVEL_0_2, true],
   ])(
-    "costs as much as the second script at feature level %i (from a snapshot: %s)",
+    "is charged as much as the second script at feature level %i (after a restore from a snapshot: %s)",
     (level, isRestored) => {
       const [first, second] = firstRuns(level, isRestored);
       expect(first).toEqual(second);
     },
   );
 
-  it("costs more than the second script when a whole log of release 0.2.0 is replayed, as it did in that release", () => {
+  it("is charged more than the second script at the feature level of release 0.2.0 if no snapshot was restored, as in that release", () => {
     const [first, second] = firstRuns(LEVEL_0_2, false);
     expect(first.workNs).toBeGreaterThan(second.workNs);
   });
@@ -197,7 +200,7 @@ describe("The first script of a process", () => {
 
 describe("A function library", () => {
   it.each(["local kept = { 1 }", "local kept = ('x'):rep(1e6):sub(1, 20)"])(
-    "costs the same after a snapshot: %s",
+    "is charged the same for FCALL before and after a restore from a snapshot: %s",
     (top) => {
       const { node, run } = prepared();
       node.featureLevel = LEVEL_0_2 - 1;
@@ -212,7 +215,7 @@ describe("A function library", () => {
     },
   );
 
-  it("is refused if loading it allocates more than fits above maxmemory", () => {
+  it("is refused if loading it allocates more than lua-memory-limit", () => {
     const code = library("f", "local kept = { ('x'):rep(4e7), ('y'):rep(4e7) }");
     expect(prepared().run("FUNCTION", "LOAD", code)).toContain("lua-memory-limit");
   });
@@ -231,7 +234,7 @@ describe("A function library", () => {
   });
 });
 
-it("derives the memory ceiling from maxmemory and the container", () => {
+it("the memory ceilings for writes and reads are derived from maxmemory and the container's memory limit", () => {
   const pod = { processBytes: 1024 * MIB, heapBytes: 512 * MIB };
   const machine = { processBytes: 16_384 * MIB, heapBytes: 4096 * MIB };
   expect([writeCeiling(512 * MIB, pod), writeCeiling(0, pod), readCeiling(512 * MIB, pod)]).toEqual(

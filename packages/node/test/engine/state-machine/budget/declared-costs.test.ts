@@ -6,14 +6,14 @@ import { createCommandTable } from "../../../../src/server/commands/all-commands
 import type { Finding } from "./measure-costs.ts";
 
 /**
- * The allowed factor is generous, because CPU time varies between machines and with their load. A missing term in a cost formula
- * shows as a factor of hundreds.
+ * How far a command's measured CPU time may exceed its declared cost. The factor is generous, because CPU time varies between
+ * machines and with their load. A missing term in a cost formula would still be caught, as it causes a factor of hundreds.
  */
 const TIME_FACTOR_MAX = 10;
 const MEMORY_FACTOR_MAX = 3;
 const REQUESTS_EACH = 10;
 
-it("keeps the CPU time and memory of every command within a constant factor of its declared cost", async () => {
+it("the measured CPU time and memory of every command stay within a constant factor of its declared cost", async () => {
   const seed = process.env["CI"] === undefined ? Math.floor(Math.random() * 2 ** 31) : 1;
   const { stdout } = await promisify(execFile)(process.execPath, [
     "--conditions=@ferrite/source",
@@ -30,7 +30,8 @@ it("keeps the CPU time and memory of every command within a constant factor of i
     findings.filter(({ succeeded }) => succeeded > 0).map(({ name }) => name),
   );
   const unmeasured = createCommandTable()
-    // FERRITE.IMPORT is left out: it is charged for the commands that it runs, and a generated request names no running import.
+    // FERRITE.IMPORT cannot be measured: it is charged for the commands that it runs, and a randomly generated request refers to no
+    // running import.
     .commands.filter(({ name }) => name !== "ferrite.import")
     .flatMap((spec) => (spec.kind === "container" ? spec.subcommands : [spec]))
     .filter(({ kind, name }) => (kind === "read" || kind === "write") && !measured.has(name));
