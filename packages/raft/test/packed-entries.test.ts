@@ -1,4 +1,7 @@
-/** Applied entries are packed into shared chunks, and reading the log still returns what was appended. */
+/**
+ * To save memory, the Raft log copies groups of applied entries ("packs") into shared chunks. These tests check that reading the
+ * log still returns what was appended.
+ */
 import { expect, test } from "vitest";
 import { PACKED_BYTES_MAX } from "../src/entry-pack.ts";
 import { PACK_BYTES, PACK_ENTRIES, RaftLog } from "../src/log.ts";
@@ -14,7 +17,10 @@ function entryAt(index: number, bytes = index % 13): Entry {
   return { index, term: 1 + Math.floor(index / 97), kind, data: new Uint8Array(bytes).fill(index) };
 }
 
-/** Small chunks that entries span. A returned chunk is overwritten with garbage and reused. */
+/**
+ * Hands out chunks so small that entries span several of them. A chunk that is given back is overwritten with garbage and reused,
+ * so that a stale reference is noticed.
+ */
 class ReusedMemory implements LogMemory {
   readonly chunkBytes = 7;
   readonly spare: Uint8Array[] = [];
@@ -51,18 +57,21 @@ test.each<[string, (log: RaftLog) => void]>([
   ["after compacting more than is packed", (log) => log.compactTo(COUNT - 9)],
   ["after truncating its tail", (log) => log.cutFrom(COUNT - 3)],
   ["after a snapshot", (log) => log.reset(COUNT + 7, entryAt(COUNT + 7).term)],
-])("a packed log reads like a plain one %s, and as it grows", (_, change) => {
-  const entries = Array.from({ length: COUNT }, (__, at) => entryAt(at + 1));
-  const [packed, plain] = [logOf(entries, new ReusedMemory()), logOf(entries)];
-  packed.packTo(COUNT - 5);
-  for (const log of [packed, plain]) change(log);
-  expect(allThatCanBeRead(packed)).toEqual(allThatCanBeRead(plain));
-  for (let count = 0; count < COUNT; count += 1) {
-    for (const log of [packed, plain]) log.append(entryAt(log.lastIndex + 1));
-    packed.packTo(packed.lastIndex);
-  }
-  expect(allThatCanBeRead(packed)).toEqual(allThatCanBeRead(plain));
-});
+])(
+  "a packed log reads the same as an unpacked log %s, and also after more entries are appended",
+  (_, change) => {
+    const entries = Array.from({ length: COUNT }, (__, at) => entryAt(at + 1));
+    const [packed, plain] = [logOf(entries, new ReusedMemory()), logOf(entries)];
+    packed.packTo(COUNT - 5);
+    for (const log of [packed, plain]) change(log);
+    expect(allThatCanBeRead(packed)).toEqual(allThatCanBeRead(plain));
+    for (let count = 0; count < COUNT; count += 1) {
+      for (const log of [packed, plain]) log.append(entryAt(log.lastIndex + 1));
+      packed.packTo(packed.lastIndex);
+    }
+    expect(allThatCanBeRead(packed)).toEqual(allThatCanBeRead(plain));
+  },
+);
 
 test("entries that were read stay unchanged when their chunks are reused", () => {
   const entries = Array.from({ length: COUNT }, (_, at) => entryAt(at + 1));
@@ -74,7 +83,7 @@ test("entries that were read stay unchanged when their chunks are reused", () =>
     log.append(entryAt(log.lastIndex + 1));
     log.packTo(log.lastIndex);
     log.compactTo(log.lastIndex - COUNT);
-    // One chunk may be partly compacted, and one partly filled.
+    // The log may hold two chunks beyond its data: one that is partly compacted, and one that is partly filled.
     expect((memory.takenCount - 2) * memory.chunkBytes).toBeLessThan(log.dataBytes);
     expect(log.slice(log.firstIndex, log.firstIndex)).toEqual([entryAt(log.firstIndex)]);
   }
@@ -120,7 +129,7 @@ test("a lagging follower gets the same entries from the packed log that the othe
   expect(late[0]).not.toBe(first[0]);
 });
 
-test("entries in pooled memory are not packed, and each is reported for reuse once, when it is compacted and durable", () => {
+test("entries whose data is in pooled memory are not packed, and each is released for reuse exactly once, after it is both compacted and durable", () => {
   const entries = Array.from({ length: COUNT }, (_, at) => entryAt(at + 1));
   const memory = Object.assign(new ReusedMemory(), {
     isPooled: (data: Uint8Array) => data.length === 12,

@@ -36,7 +36,7 @@ describe("thesis 6.4: ReadIndex at the leader", () => {
     expect(leader.reads).toEqual([{ requestId: 1, index: 1 }]);
   });
 
-  test("five voters need two responses besides the leader's own", () => {
+  test("in a cluster of five voters, a read needs responses from two different followers", () => {
     const voters = ["a", "b", "c", "d", "e"];
     const leader = new Bench({ id: "a", voters }).makeLeader().acknowledge("b").acknowledge("c");
     leader.core.readIndex(1);
@@ -51,7 +51,7 @@ describe("thesis 6.4: ReadIndex at the leader", () => {
     expect(leader.reads).toHaveLength(1);
   });
 
-  test("a learner's response does not count", () => {
+  test("a learner's response does not confirm a read", () => {
     const leader = new Bench({ id: "a", voters: ["a", "b", "c"], learners: ["d"] }).makeLeader();
     leader.acknowledge("b");
     leader.core.readIndex(1);
@@ -70,7 +70,7 @@ describe("thesis 6.4: ReadIndex at the leader", () => {
     expect(leader.reads.map((read) => read.requestId)).toEqual([1, 2, 3, 4]);
   });
 
-  test("a lost heartbeat round for a read is repeated with the next heartbeat", () => {
+  test("if the heartbeats that should confirm a read are lost, the next heartbeats request the confirmation again", () => {
     const leader = leaderWithCommit();
     leader.core.readIndex(1);
     leader.drain().forget();
@@ -78,7 +78,7 @@ describe("thesis 6.4: ReadIndex at the leader", () => {
     expect(leader.take("heartbeat").map((beat) => beat.readRound)).toEqual([1, 1]);
   });
 
-  test("the heartbeat rounds in flight are limited, and later reads share the next round", () => {
+  test("at most eight rounds of read-confirming heartbeats are in flight, and later reads share the next round", () => {
     const leader = leaderWithCommit();
     for (let requestId = 1; requestId <= 20; requestId += 1) {
       leader.core.readIndex(requestId);
@@ -114,7 +114,7 @@ describe("thesis 6.4: ReadIndex at a follower", () => {
     return new Bench({ id: "a" }).step(heartbeat({ from: "b", to: "a", term: 1 })).forget();
   }
 
-  test("a follower asks the leader and reads at the returned index", () => {
+  test("a follower asks the leader for a read index, and reads at that index", () => {
     const node = follower();
     node.core.readIndex(5);
     node.drain();
@@ -123,7 +123,7 @@ describe("thesis 6.4: ReadIndex at a follower", () => {
     expect(node.reads).toEqual([{ requestId: 5, index: 9 }]);
   });
 
-  test("the leader confirms a follower's request like its own", () => {
+  test("the leader confirms a follower's read with a heartbeat quorum, as it does for its own reads", () => {
     const leader = leaderWithCommit();
     leader.step({ kind: "readIndexRequest", from: "c", to: "a", term: 1, requestId: 5 });
     expect(leader.take("readIndexResponse")).toEqual([]);
@@ -164,7 +164,7 @@ describe("thesis 6.4: ReadIndex at a follower", () => {
     expect(leader.take("readIndexResponse")).toMatchObject([{ to: "c", requestId: 5, index: 0 }]);
   });
 
-  test("a node that is not the leader refuses a request", () => {
+  test("a node that is not the leader refuses a ReadIndex request", () => {
     const node = follower();
     node.step({ kind: "readIndexRequest", from: "c", to: "a", term: 1, requestId: 5 });
     expect(node.take("readIndexResponse")).toMatchObject([{ to: "c", requestId: 5, index: 0 }]);

@@ -15,7 +15,7 @@ function candidate(voters: readonly string[] = ["a", "b", "c"]): Bench {
 }
 
 describe("paper 5.2: leader election", () => {
-  test("a follower stays a follower as long as it hears from a leader", () => {
+  test("a follower does not campaign while it keeps hearing from a leader", () => {
     const node = new Bench({ id: "a" });
     for (let round = 0; round < 10; round += 1) {
       node.step(heartbeat({ from: "b", to: "a", term: 1 })).tick(ELECTION_TICKS - 1);
@@ -23,13 +23,13 @@ describe("paper 5.2: leader election", () => {
     expect(node.core.role()).toBe("follower");
   });
 
-  test("a leader sends heartbeats to all at every heartbeat interval", () => {
+  test("a leader sends heartbeats to all followers at every heartbeat interval", () => {
     const leader = new Bench({ id: "a" }).makeLeader().forget();
     leader.tick(2);
     expect(leader.take("heartbeat").map((beat) => beat.to)).toEqual(["b", "c"]);
   });
 
-  test("a follower that hears nothing over an election timeout begins an election", () => {
+  test("a follower that hears from no leader for an election timeout begins an election", () => {
     const node = new Bench({ id: "a" });
     node.tick(ELECTION_TICKS - 1);
     expect(node.core.role()).toBe("follower");
@@ -37,7 +37,7 @@ describe("paper 5.2: leader election", () => {
     expect(node.take("preVoteRequest").map((request) => request.to)).toEqual(["b", "c"]);
   });
 
-  test("a candidate increments its term, votes for itself and asks all others", () => {
+  test("a candidate increments its term, votes for itself and requests votes from all other voters", () => {
     const node = candidate();
     expect(node.core.status()).toMatchObject({ term: 1, vote: "a" });
     expect(node.take("voteRequest")).toMatchObject([
@@ -60,7 +60,7 @@ describe("paper 5.2: leader election", () => {
   });
 
   test.each([3, 10])(
-    "a single voter is elected even if a write takes %i election timeouts",
+    "a single voter is elected even if each disk write takes %i election timeouts",
     (slow) => {
       const node = new Bench({ id: "a", voters: ["a"] });
       node.holdWrites = true;
@@ -72,7 +72,7 @@ describe("paper 5.2: leader election", () => {
     },
   );
 
-  test("a candidate's timeout returns to normal once its own vote is persisted in time", () => {
+  test("a candidate's election timeout, lengthened by slow disk writes, returns to normal once its own vote is persisted in time", () => {
     const node = new Bench({ id: "a" });
     const campaign = (): void => {
       node.step(vote({ kind: "preVoteResponse", from: "b", to: "a", term: node.core.term() + 1 }));
@@ -112,7 +112,7 @@ describe("paper 5.2: leader election", () => {
     { voters: ["a", "b", "c", "d", "e"], grants: ["b", "b", "b"], role: "candidate" },
     { voters: ["a", "b", "c"], grants: ["x", "y"], role: "candidate" },
   ])(
-    "with the voters $voters and votes from $grants, the node is a $role",
+    "with the voters $voters and votes from $grants, a candidate ends up as a $role",
     ({ voters, grants, role }) => {
       const node = candidate(voters);
       grants.forEach((from) => node.step(vote({ from, to: "a", term: 1 })));
@@ -178,7 +178,7 @@ describe("paper 5.2: leader election", () => {
     expect(node.take("appendResponse")).toMatchObject([{ term: 1, success: false }]);
   });
 
-  test("a candidate without an outcome begins another election after its timeout", () => {
+  test("a candidate that neither wins nor loses begins another election after its timeout", () => {
     const node = candidate().forget();
     node.tick(2 * ELECTION_TICKS);
     for (const request of node.take("preVoteRequest")) {
@@ -187,7 +187,7 @@ describe("paper 5.2: leader election", () => {
     expect(node.core.term()).toBe(2);
   });
 
-  test("election timeouts are drawn from [timeout, 2 x timeout) and all of them occur", () => {
+  test("election timeouts are drawn from [timeout, 2 x timeout), and every value in that range occurs", () => {
     const drawn = new Set<number>();
     for (let seed = 0; seed < 400; seed += 1) {
       const node = new Bench({ id: "a", seed });
@@ -203,7 +203,7 @@ describe("paper 5.2: leader election", () => {
     expect(drawn.size).toBe(ELECTION_TICKS);
   });
 
-  test("nodes that share a seed by mistake still have different timeouts", () => {
+  test("nodes that share a random seed by mistake still have different election timeouts", () => {
     const ticksOf = (id: string): number => {
       const node = new Bench({ id, seed: 1 });
       let ticks = 0;
@@ -276,7 +276,7 @@ describe("thesis 9.6: pre-vote", () => {
     expect(voter.take("preVoteResponse")).toMatchObject([{ granted: false, term: 4 }]);
   });
 
-  test("two nodes that campaign at once with equal logs do not both win", () => {
+  test("of two nodes that campaign at once with equal logs, only one gets the other's pre-vote", () => {
     const one = new Bench({ id: "a" }).tickUntilCampaign();
     const other = new Bench({ id: "b" }).tickUntilCampaign();
     const requestsOfOne = one.take("preVoteRequest").filter((request) => request.to === "b");

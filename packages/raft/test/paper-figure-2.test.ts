@@ -1,4 +1,4 @@
-/** The rules in figures 2 and 13 and sections 6 and 7 of the paper that no other file tests. */
+/** Tests the rules in figures 2 and 13 and sections 6 and 7 of the Raft paper that no other file covers. */
 import { describe, expect, test } from "vitest";
 import { encodeConfiguration, enterJoint, EntryKind } from "../src/index.ts";
 import {
@@ -16,7 +16,7 @@ import { bytesOf, ELECTION_TICKS, entriesOf, simpleConfiguration } from "./harne
 const OLD = simpleConfiguration(["a", "b", "c"]);
 
 describe("figure 2, state", () => {
-  test("on first start: term 0, no vote, commit index 0, nothing applied", () => {
+  test("a node starts for the first time with term 0, no vote, commit index 0 and nothing applied", () => {
     const node = new Bench({ id: "a" });
     expect(node.core.status()).toMatchObject({
       term: 0,
@@ -36,7 +36,7 @@ describe("figure 2, state", () => {
     }
   });
 
-  test("leader state is reinitialised after each election", () => {
+  test("a leader's match indexes are reset after each election", () => {
     const leader = new Bench({ id: "a" }).makeLeader().acknowledge("b").acknowledge("c");
     leader.step(heartbeat({ from: "b", to: "a", term: 2 })).tick(3 * ELECTION_TICKS);
     leader.makeLeader();
@@ -102,7 +102,7 @@ describe("figure 2, rules for servers", () => {
     expect(ticks(asked)).toBe(ticks(usual));
   });
 
-  test("a conversion to candidate resets the election timer", () => {
+  test("becoming a candidate resets the election timer", () => {
     const node = new Bench({ id: "a" }).tickUntilCampaign();
     node.step(vote({ kind: "preVoteResponse", from: "b", to: "a", term: 1 }));
     expect(node.core.role()).toBe("candidate");
@@ -169,7 +169,7 @@ describe("section 6, joint consensus", () => {
     expect(leader.core.commitIndex()).toBe(1);
   });
 
-  test("only the new configuration counts after the joint phase", () => {
+  test("once the joint phase has ended, only the new configuration counts towards a commit", () => {
     const leader = joint().acknowledge("b", 2).acknowledge("d", 2);
     expect(leader.core.status().configuration).toEqual(TARGET);
     leader.acknowledge("b", 3).acknowledge("c", 3);
@@ -196,7 +196,7 @@ describe("section 7, InstallSnapshot (figure 13)", () => {
     expect(node.core.status()).toMatchObject({ role: "follower", term: 2, leader: "b" });
   });
 
-  test("rule 7: the whole log is replaced when the snapshot is not in it", () => {
+  test("rule 7: the whole log is discarded if it does not contain the snapshot's last entry", () => {
     const node = new Bench({ id: "a", entries: entriesOf([1, 1]) });
     node.step(chunk({ from: "b", to: "a", term: 2, meta: META, done: true, data: bytesOf("abc") }));
     node.core.snapshotInstalled(META);

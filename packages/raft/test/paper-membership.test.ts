@@ -1,4 +1,4 @@
-/** Raft paper, section 6, and thesis, chapter 4: configurations. */
+/** Tests cluster membership changes (Raft paper, section 6, and Ongaro's thesis, chapter 4). */
 import { describe, expect, test } from "vitest";
 import {
   decodeConfiguration,
@@ -125,7 +125,7 @@ describe("paper 6 and thesis 4: membership", () => {
     expect(node.core.role()).toBe("candidate");
   });
 
-  test("a new leader ends the joint phase that another began", () => {
+  test("a new leader ends a joint phase that an earlier leader began", () => {
     const joint = enterJoint(OLD, simpleConfiguration(["a", "b"]));
     const data = encodeConfiguration(joint);
     const leader = new Bench({
@@ -136,7 +136,7 @@ describe("paper 6 and thesis 4: membership", () => {
     expect(leader.core.status().configuration).toEqual(leaveJoint(joint));
   });
 
-  test("thesis 4.2.2: a leader that is not in the new configuration steps down once it is committed", () => {
+  test("thesis 4.2.2: a leader that is not in the new configuration steps down once that configuration is committed", () => {
     const leader = readyLeader();
     propose(leader, simpleConfiguration(["b", "c"]));
     leader.acknowledge("b", 2);
@@ -147,7 +147,7 @@ describe("paper 6 and thesis 4: membership", () => {
     expect(leader.take("timeoutNow")).toHaveLength(1);
   });
 
-  test("thesis 4.2.2: a leader that is leaving does not count itself", () => {
+  test("thesis 4.2.2: a leader that is being removed does not count itself towards a majority", () => {
     const leader = readyLeader();
     propose(leader, simpleConfiguration(["b", "c"]));
     leader.acknowledge("b", 2);
@@ -168,7 +168,7 @@ describe("paper 6 and thesis 4: membership", () => {
     expect(left.core.role()).toBe("learner");
   });
 
-  test("thesis 4.2.1: a learner receives the log, but does not count and does not campaign", () => {
+  test("thesis 4.2.1: a learner receives the log, but does not count towards a majority and does not campaign", () => {
     const leader = new Bench({ id: "a", voters: ["a", "b", "c"], learners: ["d"] }).makeLeader();
     expect(leader.take("append").map((message) => message.to)).toContain("d");
     leader.acknowledge("d");
@@ -180,7 +180,7 @@ describe("paper 6 and thesis 4: membership", () => {
     expect(learner.sent).toEqual([]);
   });
 
-  test("a learner responds to a vote request, as its own configuration may be outdated", () => {
+  test("a learner grants a vote, because it may have been promoted to voter without knowing it yet", () => {
     const learner = new Bench({ id: "d", voters: ["a", "b", "c"], learners: ["d"] });
     learner.step(voteRequest({ from: "a", to: "d", term: 1 }));
     expect(learner.take("voteResponse")).toMatchObject([{ granted: true }]);
@@ -224,7 +224,7 @@ describe("paper 6 and thesis 4: membership", () => {
     expect(leader.reads).toEqual([{ requestId: 1, index: 1 }]);
   });
 
-  test("configurations survive encoding, and malformed bytes are refused", () => {
+  test("a configuration is unchanged after encoding and decoding, and malformed bytes are refused", () => {
     const joint = enterJoint(OLD, simpleConfiguration(["a", "d"], ["b", "x"]));
     expect(decodeConfiguration(encodeConfiguration(joint))).toEqual(joint);
     const bytes = encodeConfiguration(OLD);
@@ -236,12 +236,12 @@ describe("paper 6 and thesis 4: membership", () => {
 
   test.each([
     { name: "no voters", configuration: simpleConfiguration([]) },
-    { name: "an id twice", configuration: simpleConfiguration(["a", "a"]) },
+    { name: "a duplicate id", configuration: simpleConfiguration(["a", "a"]) },
     {
       name: "a node that is both voter and learner",
       configuration: simpleConfiguration(["a"], ["a"]),
     },
-    { name: "a blank id", configuration: simpleConfiguration(["a b"]) },
+    { name: "a space in an id", configuration: simpleConfiguration(["a b"]) },
     { name: "an empty id", configuration: simpleConfiguration([""]) },
     { name: "an id above 255 bytes", configuration: simpleConfiguration(["x".repeat(256)]) },
     {
@@ -251,7 +251,7 @@ describe("paper 6 and thesis 4: membership", () => {
       ),
     },
     {
-      name: "a future learner that is not leaving",
+      name: "a node in learnersNext that is not an outgoing voter",
       configuration: { ...OLD, learnersNext: ["z"] },
     },
   ])("encoding refuses a configuration with $name", ({ configuration }) => {

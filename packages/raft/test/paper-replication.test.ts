@@ -131,7 +131,7 @@ describe("paper 5.3: log replication", () => {
     expect(node.take("appendResponse")).toMatchObject([{ success: true, matchIndex: 2 }]);
   });
 
-  test("acknowledgements to one leader are merged into the one with the highest index", () => {
+  test("a follower merges its unsent acknowledgements into one with the highest index", () => {
     const node = follower([]);
     node.core.step(append({ from: "b", to: "a", term: 1, entries: entriesOf([1]) }));
     node.core.step(
@@ -148,7 +148,7 @@ describe("paper 5.3: log replication", () => {
     expect(node.core.ready().messagesAfterPersist).toMatchObject([{ matchIndex: 2 }]);
   });
 
-  // Figure 7: what the followers (a) to (f) hold when a leader of term 8 begins.
+  // The leader's log in figure 7 of the Raft paper, at the start of term 8. The table below has the logs of followers (a) to (f).
   const leaderTerms = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
   test.each([
     { name: "a", terms: [1, 1, 1, 4, 4, 5, 5, 6, 6] },
@@ -157,7 +157,7 @@ describe("paper 5.3: log replication", () => {
     { name: "d", terms: [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7] },
     { name: "e", terms: [1, 1, 1, 4, 4, 4, 4] },
     { name: "f", terms: [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3] },
-  ])("the leader makes the log of figure 7 ($name) match its own", ({ terms }) => {
+  ])("the leader makes the log of follower ($name) in figure 7 match its own", ({ terms }) => {
     const leader = new Bench({
       id: "b",
       entries: entriesOf(leaderTerms),
@@ -173,7 +173,7 @@ describe("paper 5.3: log replication", () => {
     expect(leader.core.status().progress.get("a")?.matchIndex).toBe(11);
   });
 
-  test("a rejection skips a whole run of conflicting terms (end of 5.3)", () => {
+  test("after a rejection, the leader skips all conflicting entries at once instead of one by one (end of section 5.3)", () => {
     const node = follower([1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3], 0, 7);
     node.step(append({ from: "b", to: "a", term: 8, previousIndex: 10, previousTerm: 6 }));
     expect(node.take("appendResponse")).toMatchObject([{ hintIndex: 10, hintTerm: 3 }]);
@@ -194,7 +194,8 @@ describe("paper 5.3: log replication", () => {
         hintTerm: 3,
       }),
     );
-    // No entry after index 3 in the leader's log has a term of 3 or less.
+    // The follower's entries up to index 10 have terms of at most 3. In the leader's log, index 3 is the last such entry, so the
+    // leader resumes there.
     expect(leader.take("append")).toMatchObject([{ previousIndex: 3, previousTerm: 1 }]);
   });
 
@@ -205,7 +206,7 @@ describe("paper 5.3: log replication", () => {
     expect(node.core.lastIndex()).toBe(3);
   });
 
-  test("entries that conflict are removed with all that follow them", () => {
+  test("a conflicting entry is removed together with all entries that follow it", () => {
     const node = follower([1, 2, 2, 2]);
     node.step(
       append({
@@ -250,15 +251,15 @@ describe("paper 5.3: log replication", () => {
     expect(logOf(node, [1, 1, 1])).toEqual([1, 1, 2]);
   });
 
-  test("a heartbeat that commits beyond the log stops the node, which must have lost acknowledged entries", () => {
+  test("a heartbeat whose commit index is beyond the end of the log stops the node, because the node must have lost acknowledged entries", () => {
     const node = follower([1, 1, 1], 0, 1);
     const beat = heartbeat({ from: "b", to: "a", term: 1, commit: 4 });
     expect(() => node.core.step(beat)).toThrow(InvariantError);
-    // This message is for an operator who has restored an older copy of the disk.
+    // The error tells an operator who has restored an older copy of the disk what to do.
     expect(() => node.core.step(beat)).toThrow(/Start it with an empty data directory$/);
   });
 
-  test("a leader never overwrites its own entries, and two leaders of one term stop the node", () => {
+  test("a leader that receives an append from another leader of its own term stops, instead of overwriting its entries", () => {
     const leader = new Bench({ id: "a" }).makeLeader();
     expect(() =>
       leader.core.step(append({ from: "b", to: "a", term: 1, entries: entriesOf([1, 1]) })),

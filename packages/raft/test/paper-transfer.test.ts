@@ -53,7 +53,7 @@ describe("thesis 3.10: leadership transfer", () => {
   });
 
   test.each(["a", "d", "nobody"])(
-    "a transfer to %s is refused, because it cannot take over",
+    'a transfer to "%s" is refused, because the target must be another voter',
     (target) => {
       const leader = new Bench({ id: "a", voters: ["a", "b", "c"], learners: ["d"] }).makeLeader();
       leader.acknowledge("d");
@@ -139,7 +139,7 @@ describe("thesis 4.2.3: disruptive servers", () => {
     });
   });
 
-  test("a leader stays while a bare majority responds, and a learner's response does not count", () => {
+  test("a leader stays leader while a bare majority responds, and a learner's response does not count", () => {
     const voters = ["a", "b", "c", "d", "e"];
     const leader = new Bench({ id: "a", voters, learners: ["x"] }).makeLeader();
     for (let tick = 0; tick < 3 * ELECTION_TICKS; tick += 1) {

@@ -1,4 +1,7 @@
-/** Election priorities. They decide which node campaigns first and which is the target of a transfer, but never which may lead. */
+/**
+ * Tests election priorities. They decide which node campaigns first and which node receives a leadership transfer, but any voter
+ * may still become leader.
+ */
 import { describe, expect, test } from "vitest";
 import { enterJoint, encodeConfiguration, EntryKind } from "../src/index.ts";
 import { Bench, heartbeat, heartbeatResponse } from "./harness/bench.ts";
@@ -26,7 +29,7 @@ function extraDelay(priorities: Readonly<Record<string, number>>): number {
   return ticksToCampaign(node) - usual;
 }
 
-describe("the campaign delay by priority", () => {
+describe("the delay that a low election priority adds to a campaign", () => {
   test.each([
     { priorities: {}, waits: 0 },
     { priorities: { a: 50 }, waits: 0 },
@@ -36,12 +39,9 @@ describe("the campaign delay by priority", () => {
     { priorities: { a: 0 }, waits: 6 + 2 * ELECTION_TICKS },
     { priorities: { a: 0, b: 0, c: 0 }, waits: 0 },
     { priorities: { a: 40, b: 40, c: 40, stranger: 90 }, waits: 0 },
-  ])(
-    "with the priorities $priorities, node a waits $waits ticks longer before it campaigns",
-    ({ priorities, waits }) => {
-      expect(extraDelay(priorities)).toBe(waits);
-    },
-  );
+  ])("with the priorities $priorities is $waits ticks for node a", ({ priorities, waits }) => {
+    expect(extraDelay(priorities)).toBe(waits);
+  });
 
   test("is short after the link to the leader breaks, so that failover stays fast", () => {
     const failoverTicks = (priority: number): number => {
@@ -72,7 +72,7 @@ describe("the campaign delay by priority", () => {
   });
 });
 
-describe("a leader of lower priority", () => {
+describe("a leader that takes election priorities into account", () => {
   const WAIT = 10 * ELECTION_TICKS;
 
   function leader(priorities: Readonly<Record<string, number>>): Bench {
@@ -113,7 +113,7 @@ describe("a leader of lower priority", () => {
     bench.propose().acknowledge("b");
     for (let tick = 0; tick < 2 * WAIT; tick += 1) {
       run(bench, 1);
-      // The transfer must not even start, because it would block writes for nothing.
+      // The transfer must not even start, because it would block writes although it cannot succeed.
       expect(bench.core.status().transferTarget).toBeNull();
     }
     const withSilentTarget = leader({ c: 80 });

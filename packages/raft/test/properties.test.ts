@@ -22,7 +22,10 @@ function joint(voters: readonly string[], votersOutgoing: readonly string[]): Co
   return { voters, votersOutgoing, learners: [], learnersNext: [] };
 }
 
-/** The majority index by definition: for every candidate value, counts the voters that have reached it. */
+/**
+ * A naive reference implementation: returns the highest index that more than half of the voters have reached, by trying every
+ * index.
+ */
 function naiveMajorityIndex(voters: readonly string[], values: Record<string, number>): number {
   let best = 0;
   for (let candidate = 0; candidate <= 6; candidate += 1) {
@@ -88,7 +91,7 @@ describe("quorum arithmetic", () => {
     );
   });
 
-  test("a joint configuration's quorums intersect those of both simple configurations", async () => {
+  test("every quorum of a joint configuration intersects every quorum of the old configuration and of the new one", async () => {
     const some = fc.subarray(NAMES, { minLength: 1 });
     await fc.assert(
       fc.property(some, some, some, some, (before, after, one, other) => {
@@ -153,7 +156,7 @@ describe("the log in memory", () => {
     return log;
   }
 
-  test("the back-off point is the last position with a small enough term, as a linear search finds it", async () => {
+  test("lastIndexOfTermAtMost, which finds where to resume after a rejected append, agrees with a linear search", async () => {
     await fc.assert(
       fc.property(terms, fc.nat(30), fc.nat(35), fc.nat(6), (list, compacted, index, term) => {
         const log = logOf(list, compacted);
@@ -203,7 +206,7 @@ describe("the log in memory", () => {
     );
   });
 
-  test("a slice by bytes is the longest that fits, and at least one entry", async () => {
+  test("sliceBytes returns as many entries as fit in the byte limit, and always at least one", async () => {
     const sizes = fc.array(fc.nat(20), { minLength: 1, maxLength: 20 });
     await fc.assert(
       fc.property(sizes, fc.nat(60), fc.nat(19), (list, bytesMax, skip) => {
@@ -247,7 +250,7 @@ describe("the window of appends in flight", () => {
     );
   });
 
-  test("adding to a full window stops the node", () => {
+  test("throws if an append is added while it is full", () => {
     const window = new Inflights({ messagesMax: 1, bytesMax: 100 });
     window.add(1, 1);
     expect(() => window.add(2, 1)).toThrow(/inflightsFull/);

@@ -26,7 +26,7 @@ function follower(limits: { inflightMessagesMax?: number; inflightBytesMax?: num
 }
 
 describe("an append that arrives before its predecessors", () => {
-  test("is buffered, and acknowledged together with them", () => {
+  test("is buffered, and acknowledged together with its predecessors once they arrive", () => {
     const node = follower().step(appendOf(4), appendOf(3));
     expect(node.take("appendResponse")).toEqual([]);
     node.step(appendOf(2));
@@ -47,7 +47,7 @@ describe("an append that arrives before its predecessors", () => {
     expect(node.core.lastIndex()).toBe(2);
   });
 
-  test("is rejected if the buffer already holds three quarters of a window, since the missing append must be lost", () => {
+  test("is rejected once the buffer holds three quarters of inflightMessagesMax, because the missing append has then probably been lost", () => {
     const node = follower();
     for (let index = 3; index < 9; index += 1) {
       node.step(appendOf(index));
@@ -59,7 +59,7 @@ describe("an append that arrives before its predecessors", () => {
     expect(node.core.lastIndex()).toBe(8);
   });
 
-  test("is rejected beyond the window's byte limit", () => {
+  test("is rejected if buffering it would exceed inflightBytesMax", () => {
     const node = follower({ inflightBytesMax: 100 });
     node.step(appendOf(3, "x".repeat(60)));
     expect(node.take("appendResponse")).toEqual([]);
@@ -175,7 +175,7 @@ test.each([
   { window: 64, appendsMax: 2000, msMax: 1000 },
   { window: 4, appendsMax: 700, msMax: 6000 },
 ])(
-  "a backlog of 500 appends crosses a reordering network without a retransmission storm (window $window)",
+  "a backlog of 500 appends crosses a reordering network without a retransmission storm (at most $window appends in flight)",
   ({ window, appendsMax, msMax }) => {
     for (const seed of [1, 2, 3]) {
       const network = new JitteryNetwork({ seed, jitterMs: 20, window });

@@ -1,4 +1,4 @@
-/** Paper, section 7, and the rules for chunks in types.ts and ready.ts. */
+/** Tests snapshot transfer (Raft paper, section 7), including the rules for chunks that types.ts and ready.ts state. */
 import { describe, expect, test } from "vitest";
 import { snapshotChunksInFlightMax, type SnapshotMeta } from "../src/index.ts";
 import { append, appendResponse, Bench, chunk, heartbeatResponse } from "./harness/bench.ts";
@@ -46,7 +46,7 @@ function tickWithHeartbeats(leader: Bench, ticks: number): void {
 }
 
 describe("sending a snapshot", () => {
-  test("a snapshot is requested once for a follower that needs compacted entries", () => {
+  test("the leader requests a snapshot from its driver only once for a follower that needs compacted entries", () => {
     const leader = leaderThatNeedsSnapshot();
     expect(leader.wanted).toEqual([{ to: "c", minimumIndex: 5 }]);
     leader.propose();
@@ -68,7 +68,7 @@ describe("sending a snapshot", () => {
     expect(leader.wanted).toEqual([]);
   });
 
-  test("a small window of chunks is in flight, and the last chunk is marked", () => {
+  test("at most snapshotChunksInFlightMax chunks are in flight, and the last chunk is marked as done", () => {
     const leader = leaderThatNeedsSnapshot();
     leader.core.snapshotAvailable("c", metaAt(5));
     leader.drain();
@@ -85,7 +85,7 @@ describe("sending a snapshot", () => {
     ]);
   });
 
-  test("an empty snapshot is one empty last chunk", () => {
+  test("an empty snapshot is sent as one empty chunk that is marked as done", () => {
     const leader = leaderThatNeedsSnapshot();
     leader.core.snapshotAvailable("c", metaAt(5, 0));
     leader.drain();
@@ -94,7 +94,7 @@ describe("sending a snapshot", () => {
     ]);
   });
 
-  test("replication resumes after the snapshot once it is installed", () => {
+  test("once the snapshot is installed, replication resumes with the entries that follow it", () => {
     const leader = leaderThatNeedsSnapshot();
     leader.core.snapshotAvailable("c", metaAt(5));
     leader.drain().forget();
@@ -143,7 +143,7 @@ describe("sending a snapshot", () => {
     expect(leader.wanted).toHaveLength(1);
   });
 
-  test("a long transfer stays within its window and does not stall commits", () => {
+  test("a long transfer never exceeds the limit on chunks in flight, and does not stall commits", () => {
     const leader = leaderThatNeedsSnapshot();
     leader.core.snapshotAvailable("c", metaAt(5, 100_000));
     leader.drain();
@@ -193,7 +193,7 @@ describe("sending a snapshot", () => {
     expect(leader.wanted).toHaveLength(3);
   });
 
-  test("a snapshot that ends before the start of the log is not sent", () => {
+  test("a snapshot that is older than the start of the leader's log is not sent, and another one is requested", () => {
     const leader = leaderThatNeedsSnapshot();
     leader.core.snapshotAvailable("c", metaAt(4));
     leader.drain();
@@ -202,7 +202,7 @@ describe("sending a snapshot", () => {
     expect(leader.wanted).toHaveLength(2);
   });
 
-  test("every chunk of a snapshot that another node supplies names that node, and no older snapshot is requested afterwards", () => {
+  test("if another node supplies the snapshot, every chunk names that node as its source, and the leader sends no older snapshot afterwards", () => {
     const leader = leaderThatNeedsSnapshot();
     const source = { node: "b", incarnation: 7 };
     leader.core.snapshotAvailable("c", metaAt(9), source);
@@ -252,7 +252,7 @@ describe("receiving a snapshot", () => {
     ]);
   });
 
-  test("a chunk after a gap is dropped, and the response has the expected offset", () => {
+  test("a chunk that arrives after a gap is dropped, and the response gives the offset that the follower expects", () => {
     const node = new Bench({ id: "a" }).step(part(3, "def", true));
     expect(node.chunks).toEqual([]);
     expect(node.take("snapshotResponse")).toMatchObject([{ nextOffsetBytes: 0 }]);
@@ -296,7 +296,7 @@ describe("receiving a snapshot", () => {
     expect(node.take("appendResponse")).toMatchObject([{ success: true, matchIndex: 9 }]);
   });
 
-  test("a snapshot whose position is in the log commits up to it and keeps the later entries", () => {
+  test("if the log already has the snapshot's last entry, the node commits up to that entry and keeps the later entries", () => {
     const node = new Bench({ id: "a", entries: entriesOf(Array<number>(12).fill(1)) });
     node.step(part(0, "abc"));
     expect(node.core.status()).toMatchObject({ commitIndex: 9, lastIndex: 12 });

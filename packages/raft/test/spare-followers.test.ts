@@ -1,4 +1,7 @@
-/** Appends to a follower that the quorum does not need are batched, without delaying any client of that follower. */
+/**
+ * Tests that the leader holds back and batches appends to a follower that the quorum does not need, without delaying that
+ * follower's clients.
+ */
 import { describe, expect, test } from "vitest";
 import { waitingBytesMax } from "../src/spare-followers.ts";
 import { Bench, heartbeatResponse } from "./harness/bench.ts";
@@ -59,7 +62,7 @@ describe("a follower that the quorum does not need", () => {
     expect(sentTo(leader.drain(), "c")).toEqual([1]);
   });
 
-  test("gets entries without delay when the follower that the quorum needed does not respond", () => {
+  test("gets entries without delay once the other follower, which the quorum relied on, stops responding", () => {
     const leader = leaderOfThree().propose().tick().propose().tick();
     leader.acknowledge("c").forget();
     expect(leader.core.commitIndex()).toBe(leader.core.lastIndex());
@@ -77,17 +80,17 @@ describe("a follower that the quorum does not need", () => {
   });
 });
 
-describe("entries are not held back", () => {
+describe("the leader does not hold back entries", () => {
   test.each<[string, () => Bench]>([
     ["while the leader's own disk lags", () => lateDisk()],
     ["from a follower with a higher priority", () => withPriority("c")],
     ["from a learner", () => leaderOfThree({ voters: ["a", "b"], learners: ["c"] })],
-    ["if the option is not set", () => leaderOfThree({ limits: {} })],
+    ["if waitingEntriesMax is not set", () => leaderOfThree({ limits: {} })],
   ])("%s", (_, make) => {
     expect(sentTo(make().propose(), "c")).toEqual([1]);
   });
 
-  test("once they exceed 64 KiB", () => {
+  test("once the held-back entries exceed 64 KiB", () => {
     const leader = leaderOfThree().propose("x".repeat(waitingBytesMax));
     expect(sentTo(leader, "c")).toEqual([]);
     leader.propose("x");

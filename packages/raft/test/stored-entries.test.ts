@@ -1,4 +1,4 @@
-/** A leader whose driver reads compacted entries back from disk. */
+/** Tests a leader whose driver (the code that does its I/O) reads entries back from disk after they were compacted out of memory. */
 import { describe, expect, it } from "vitest";
 import { ForgottenTerms, forgottenTermsMax } from "../src/forgotten-terms.ts";
 import { RaftLog } from "../src/log.ts";
@@ -31,7 +31,7 @@ describe("a follower that needs entries from before the in-memory log", () => {
     expect([bench.wanted, bench.entriesWanted]).toEqual([[], []]);
   });
 
-  it("has one disk read in progress at a time, and none while its window is full", () => {
+  it("causes only one disk read at a time, and none while its limit on appends in flight is reached", () => {
     const bench = leaderOfLagging().propose();
     for (const index of [4, 5, 6, 7]) {
       bench.core.entriesRead({ to: "c", index }, [entryOf(index, 3)]);
@@ -45,7 +45,7 @@ describe("a follower that needs entries from before the in-memory log", () => {
     ["nothing", []],
     ["an entry that was replaced", [entryOf(4, 2)]],
     ["a gap", [entryOf(4, 3), entryOf(6, 3)]],
-  ])("gets a snapshot when the driver finds %s", (_what, entries) => {
+  ])("gets a snapshot instead if the driver's disk read returns %s", (_what, entries) => {
     const bench = leaderOfLagging();
     bench.core.entriesRead(FROM_FOUR, entries);
     expect(bench.drain().take("append")).toEqual([]);
@@ -61,7 +61,7 @@ describe("a follower that needs entries from before the in-memory log", () => {
     expect(bench.drain().take("snapshotChunk")).toHaveLength(1);
   });
 
-  it("does not get entries that were requested before its link broke", () => {
+  it("is not sent the result of a disk read that was requested before its link broke", () => {
     const bench = leaderOfLagging();
     bench.core.peerUnreachable("c");
     bench.core.entriesRead(FROM_FOUR, ENTRIES.slice(3));
@@ -100,7 +100,7 @@ describe("the terms of compacted entries", () => {
     },
   );
 
-  it("are remembered only for the latest forgottenTermsMax terms", () => {
+  it("are remembered only for the most recent terms, up to the limit forgottenTermsMax", () => {
     const log = logOf(Array.from({ length: forgottenTermsMax + 2 }, (_, at) => at + 2));
     const forgotten = new ForgottenTerms(START);
     forgotten.keep(log, log.lastIndex);

@@ -64,7 +64,7 @@ describe("an encrypted data directory", () => {
     expect(bytes.includes(Buffer.from(atRestKeys.current.bytes))).toBe(false);
   });
 
-  it("control: without encryption, the value and the vote are found", async () => {
+  it("is checked by a search that does find the value and the vote if encryption is off", async () => {
     const bytes = await bytesOnDisk(null);
     expect(bytes.includes(canary)).toBe(true);
     expect(bytes.includes(vote)).toBe(true);

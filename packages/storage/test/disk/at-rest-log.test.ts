@@ -19,7 +19,10 @@ import {
 
 const openEncrypted = openerOf(atRestKeys);
 
-/** Each record has a vote and one entry of the same size; four records fill a segment. */
+/**
+ * Writes a log of `count` records. Each record has a vote and one entry, all records have the same size, and four of them fill a
+ * segment.
+ */
 function writtenLog(count = 10, encryption: AtRestKeys | null = atRestKeys): FaultFileSystem {
   const disk = new FaultFileSystem();
   const { log } = open(disk, { encryption });
@@ -82,7 +85,7 @@ describe("an encrypted log that was tampered with", () => {
     };
     const whole = afterChange(disk, (segment) => swap(segment, 0, extent));
     expect(whole).toMatchObject({ code: "damaged", offsetBytes: first });
-    // Swaps only the bodies and their nonce bytes, under headers that match their positions.
+    // This time only the bodies and their nonces are swapped, so that each record header still matches its position.
     for (const from of [64, 48]) {
       const error = afterChange(disk, (segment) => {
         swap(segment, from, 56 - from);
@@ -112,7 +115,8 @@ describe("an encrypted log that was tampered with", () => {
     const [first, second] = recordsOf(disk.contents(segmentPath(1)));
     const bodyEnd = first + 64 + viewOf(disk.contents(segmentPath(1))).getUint32(first + 28, true);
     for (let at = first; at < bodyEnd; at += 1) {
-      // Skips the magic, checksums and end mark. They carry no data, and a wrong one is corruption, not forgery.
+      // The test skips the magic number, the checksums and the end mark. They carry no data, so a change to them is plain
+      // corruption and not a forgery.
       const offset = at - first;
       const isFrame = offset < 4 || (offset >= 40 && offset < 44) || (offset >= 56 && offset < 64);
       if (!isFrame) {
@@ -133,7 +137,7 @@ describe("an encrypted log that was tampered with", () => {
     const disk = writtenLog(2);
     for (let at = 0; at < 504; at += 1) {
       if (at >= 440 || (at >= 274 && at < 280)) {
-        // These bytes are unused.
+        // The format does not use these bytes, so changing them has no effect.
         continue;
       }
       const isFreeSlot = at >= keySlotAt(1) && at < keySlotAt(2);
@@ -160,7 +164,7 @@ describe("an encrypted log that was tampered with", () => {
     }
   });
 
-  it("S40: either reports a flipped bit anywhere in a small segment or returns the same entries", () => {
+  it("S40: is either refused or returns unchanged entries, whichever byte of a small segment has a flipped bit", () => {
     const disk = new FaultFileSystem();
     const { log } = openEncrypted(disk);
     log.append({ hardState: hardState(3), entries: entries(1, 2, 3, 100) });
@@ -236,8 +240,8 @@ describe("an encrypted log that was tampered with", () => {
   });
 });
 
-describe("an encrypted log and the keys it is opened with", () => {
-  it("S40: does not open for another node or another cluster with the same keys", () => {
+describe("an encrypted log", () => {
+  it("S40: does not open for another node or another cluster, even with the same keys", () => {
     const disk = writtenLog();
     const foreign = refusal(disk, { ...atRestKeys, nodeId: "another-node" });
     expect(foreign).toMatchObject({ code: "damaged", file: segmentPath(1) });
@@ -253,7 +257,7 @@ describe("an encrypted log and the keys it is opened with", () => {
     expect(storageErrorOf(() => open(disk, options)).message).toContain("made for another node");
   });
 
-  it("S40: gives a specific error for no keys, a missing key and a wrong key", () => {
+  it("S40: gives a specific error each for being opened without keys, with a key missing, and with a wrong key", () => {
     const disk = writtenLog();
     const cases = [
       { keys: null, code: "encrypted", text: "started without encryption at rest" },
@@ -296,7 +300,7 @@ describe("an encrypted log and the keys it is opened with", () => {
     expect(refusal(mixed).code).toBe("notEncrypted");
   });
 
-  it("S40: continues with encrypted segments after plaintext ones, while those are accepted", () => {
+  it("S40: can continue a plaintext log with encrypted segments, while acceptsPlainFiles is set", () => {
     const disk = writtenLog(6, null);
     const before = contentsOf(disk);
     const keys = keysOf(1, { acceptsPlainFiles: true });
@@ -338,8 +342,8 @@ describe("an encrypted log and the keys it is opened with", () => {
   });
 });
 
-describe("the keys of a log that is being written", () => {
-  it("S40: encrypts the next segment with a new node key, and needs both keys to read the log", () => {
+describe("a log that is open for writing", () => {
+  it("S40: encrypts its next segment with a new node key, and then needs both keys to be read", () => {
     const disk = new FaultFileSystem();
     const { log } = openEncrypted(disk);
     const write = (index: number): void => {
@@ -368,7 +372,7 @@ describe("the keys of a log that is being written", () => {
     expect(open(disk, { encryption: keysOf(2) }).recovered.entries).toHaveLength(written);
   });
 
-  it("rolls to a new segment without any write, with or without keys, and reads the empty segments back", () => {
+  it("can roll over to a new segment without any write, with or without encryption, and reads the empty segments back", () => {
     for (const encryption of [null, atRestKeys]) {
       const disk = new FaultFileSystem();
       const { log } = open(disk, { encryption });

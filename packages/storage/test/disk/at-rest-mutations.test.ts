@@ -83,7 +83,7 @@ function restampAll(disk: FaultFileSystem): void {
   }
 }
 
-it("S40: no change made without the key adds data to an encrypted log, even with valid checksums", () => {
+it("S40: an attacker without the key cannot add data to an encrypted log, even with valid checksums", () => {
   const { disk, states } = knownLog();
   const random = new SeededRandom(20_260_101);
   let refused = 0;

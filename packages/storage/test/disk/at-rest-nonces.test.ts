@@ -53,7 +53,10 @@ class NonceWatch implements FileSystem {
   syncDirectory = (directory: string): void => this.#disk.syncDirectory(directory);
 }
 
-/** Crashes while the second record is written, which may or may not tear it, then writes another record in its place or after it. */
+/**
+ * Crashes while the second record is being written, so that the record may be torn. After recovery, writes another record, which
+ * replaces a torn record or follows an intact one.
+ */
 function rewriteAfterCrash(seed: number, randomBytes: (count: number) => Uint8Array) {
   const disk = new FaultFileSystem();
   const watch = new NonceWatch(disk);
@@ -88,7 +91,7 @@ describe("nonces of log records", () => {
     expect(cut).toBeGreaterThan(10);
   });
 
-  it("control: the test detects a reused nonce", () => {
+  it("are detected as reused by this test's own check if the random source always returns the same bytes", () => {
     const reused = Array.from({ length: 20 }, (_, seed) => {
       const { watch, isCut } = rewriteAfterCrash(seed, (count) => new Uint8Array(count).fill(5));
       expect(watch.reused.length).toBe(isCut ? 1 : 0);
@@ -97,7 +100,7 @@ describe("nonces of log records", () => {
     expect(reused).toContain(1);
   });
 
-  it("S40: give the same file bytes for the same simulator seed, and different bytes for another", () => {
+  it("S40: come from the injected random source, so that the same seed gives the same file bytes and another seed gives different bytes", () => {
     const contents = (seed: number): string => {
       const random = new SeededRandom(seed);
       const disk = new FaultFileSystem();

@@ -76,7 +76,7 @@ function restamp(bytes: Uint8Array): void {
 }
 
 describe("an encrypted snapshot that was tampered with", () => {
-  it("control: the test's recomputed checksums match those of an intact file", async () => {
+  it("is simulated faithfully: the test's checksum recomputation leaves an intact file unchanged", async () => {
     const { disk, path } = await stored();
     const bytes = disk.contents(path);
     const before = bytes.slice();
@@ -190,8 +190,8 @@ describe("an encrypted snapshot that was tampered with", () => {
   });
 });
 
-describe("an encrypted snapshot and the keys it is opened with", () => {
-  it("S40: gives a specific error for no keys, a missing key and a wrong key", async () => {
+describe("an encrypted snapshot", () => {
+  it("S40: gives a specific error each for being opened without keys, with a key missing, and with a wrong key", async () => {
     const { disk, path } = await stored();
     expect(refusal(disk, path, { encryption: null }).code).toBe("encrypted");
     const missing = { ...keysOf(2), older: [] };
@@ -201,7 +201,7 @@ describe("an encrypted snapshot and the keys it is opened with", () => {
     expect(openOn(disk).latest()?.index).toBe(20);
   });
 
-  it("S40: may be plaintext only while plaintext files are accepted", async () => {
+  it("S40: can coexist with a plaintext snapshot only while acceptsPlainFiles is set", async () => {
     const { disk, path } = await stored(null);
     expect(refusal(disk, path).code).toBe("notEncrypted");
     const encryption = keysOf(1, { acceptsPlainFiles: true });
@@ -216,7 +216,7 @@ describe("an encrypted snapshot and the keys it is opened with", () => {
     expect(again.equals(Buffer.from(body))).toBe(true);
   });
 
-  it("S40: stays readable while it is rewritten under the same name with another key", async () => {
+  it("S40: can replace a plaintext snapshot of the same name, which stays readable throughout the rewrite", async () => {
     const { disk } = await stored(null);
     const opened = openOn(disk, { encryption: keysOf(1, { acceptsPlainFiles: true }) });
     const range = { offsetBytes: 300_000, lengthBytes: 100 };

@@ -1,4 +1,7 @@
-/** The segment files that store cold (on-disk) values, on a simulated disk: crashes, a full disk, and the use of file descriptors. */
+/**
+ * Tests the segment files that store cold values (values moved from memory to disk) on a simulated disk: crashes, a full disk, and
+ * the use of file descriptors.
+ */
 import { describe, expect, it } from "vitest";
 import { coldOpenFilesMax, coldSliceBytes } from "../../src/disk/cold/cold-files.ts";
 import { coldDecryptionBytesMax } from "../../src/disk/cold/cold-reader.ts";
@@ -107,34 +110,37 @@ describe("a crash at any step", () => {
     { name: "a replacement", change: write, before: true, after: true, keys: null },
     { name: "a rewrite", change: rewrite, before: true, after: true, keys: encryption },
     { name: "a removal", change: remove, before: true, after: false, keys: null },
-  ])("of $name leaves a complete file or none", async ({ change, before, after, keys }) => {
-    let crashes = 0;
-    for (let steps = 0, isDone = false; !isDone; steps++) {
-      expect(steps).toBeLessThan(20);
-      for (let seed = 0; seed < 8; seed++) {
-        const disk = new FaultFileSystem();
-        if (before) await write(open(disk), stored);
-        const store = open(disk, { encryption: keys });
-        disk.stepsLeft = steps;
-        isDone = await change(store, stored).then(
-          () => true,
-          () => false,
-        );
-        if (!isDone) crashes += 1;
-        disk.crash(new SeededRandom(100 * steps + seed));
-        const reopened = open(disk, { encryption: keys });
-        const isThere = reopened.has(stored.segment);
-        expect(isDone ? [after] : [before, after]).toContain(isThere);
-        expect(disk.list(directory)).toHaveLength(isThere ? 1 : 0);
-        expect(!isThere || (await holds(reopened, stored))).toBe(true);
+  ])(
+    "of $name leaves either a complete file or no file",
+    async ({ change, before, after, keys }) => {
+      let crashes = 0;
+      for (let steps = 0, isDone = false; !isDone; steps++) {
+        expect(steps).toBeLessThan(20);
+        for (let seed = 0; seed < 8; seed++) {
+          const disk = new FaultFileSystem();
+          if (before) await write(open(disk), stored);
+          const store = open(disk, { encryption: keys });
+          disk.stepsLeft = steps;
+          isDone = await change(store, stored).then(
+            () => true,
+            () => false,
+          );
+          if (!isDone) crashes += 1;
+          disk.crash(new SeededRandom(100 * steps + seed));
+          const reopened = open(disk, { encryption: keys });
+          const isThere = reopened.has(stored.segment);
+          expect(isDone ? [after] : [before, after]).toContain(isThere);
+          expect(disk.list(directory)).toHaveLength(isThere ? 1 : 0);
+          expect(!isThere || (await holds(reopened, stored))).toBe(true);
+        }
       }
-    }
-    expect(crashes).toBeGreaterThanOrEqual(16);
-  });
+      expect(crashes).toBeGreaterThanOrEqual(16);
+    },
+  );
 });
 
-describe("a write", () => {
-  it("leaves nothing after a full disk or a failed sync, and can be repeated", async () => {
+describe("writing a file of cold values", () => {
+  it("leaves no partial file after a full disk or a failed sync, and can be retried", async () => {
     const faults: [string, (disk: CountingDisk, isOn: boolean) => void][] = [
       ["ENOSPC", (disk, isOn) => void (disk.capacityBytes = isOn ? 1400 : Infinity)],
       ["ENOSPC", (disk, isOn) => void (disk.capacityBytes = isOn ? 900 : Infinity)],
@@ -157,7 +163,7 @@ describe("a write", () => {
     }
   });
 
-  it("is split into slices with intermediate syncs, and a long encrypted read is split into steps", async () => {
+  it("is split into slices with intermediate syncs, and reading the large encrypted file back is also split into steps", async () => {
     const { disk, store } = await filled(0, { encryption: keysOf(1) });
     const stored = sample(1, snapshotSyncBytes + 1);
     await write(store, stored);
@@ -168,7 +174,7 @@ describe("a write", () => {
   });
 });
 
-describe("reads", () => {
+describe("reads of cold values", () => {
   it.each([null, keysOf(1)])(
     "open a file once, and then take one system call each",
     async (encryption) => {
@@ -203,7 +209,7 @@ describe("reads", () => {
     await expect.poll(() => disk.descriptors).toBe(0);
   });
 
-  it("close the least recently used file", async () => {
+  it("close the least recently used file when the limit on open files is reached", async () => {
     const { disk, store, all } = await filled(3, { openFilesMax: 2 });
     for (const at of [0, 1, 0, 2, 0]) await read(store, all[at]);
     expect(disk.opens).toBe(3);
@@ -231,7 +237,7 @@ describe("reads", () => {
     await write(store, sample(21, 300));
   });
 
-  it("close an idle descriptor of asynchronous reads to free one for a synchronous read, and vice versa", async () => {
+  it("that are synchronous can take over an idle descriptor of asynchronous reads when no descriptor is left, and vice versa", async () => {
     const { disk, store, all } = await filled(3);
     disk.descriptorsMax = 1;
     const { segment, bytes } = all[1];
@@ -251,7 +257,7 @@ describe("reads", () => {
   });
 });
 
-it("a new node ID quarantines the encrypted files of cold values, and keeps the plain ones", async () => {
+it("quarantining a node's data, as happens before it gets a new node ID, sets aside the encrypted files of cold values and keeps the plaintext ones", async () => {
   const { disk, all } = await filled(1);
   const encrypted = sample(2, 300);
   await write(open(disk, { encryption: keysOf(1) }), encrypted);

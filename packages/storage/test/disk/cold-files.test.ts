@@ -1,4 +1,4 @@
-/** The segment files that store cold (on-disk) values, on a real disk. */
+/** Tests the segment files that store cold values (values moved from memory to disk) on a real disk. */
 import { createHash } from "node:crypto";
 import { copyFileSync, existsSync, mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
@@ -57,7 +57,7 @@ describe.each([
   ["plain", null],
   ["encrypted", keysOf(1)],
 ] as const)("%s files of cold values", (_, encryption) => {
-  it("get their directory at the first write, and are listed after a restart", async () => {
+  it("are stored in a directory that the first write creates, and are listed after a restart", async () => {
     const { directory, open, pathOf } = world({ encryption });
     const store = open();
     expect(existsSync(directory)).toBe(false);
@@ -74,7 +74,7 @@ describe.each([
     expect(readFileSync(pathOf(second)).includes(second.bytes.subarray(0, 32))).toBe(!encryption);
   });
 
-  it("return each range that is read in a separate buffer", async () => {
+  it("return each requested byte range in a buffer of its own, and refuse an invalid range", async () => {
     const store = world({ encryption }).open();
     const stored = sample(1, 2 * coldDecryptionBytesMax + 777);
     const { segment, bytes } = stored;
@@ -127,7 +127,7 @@ describe.each([
     expect(await read(store, truncated, [0, 9])).toEqual(truncated.bytes.subarray(0, 9));
   });
 
-  it("are refused in another cluster or group, and with a later version", async () => {
+  it("are refused if they belong to another cluster or Raft group, or have a later format version", async () => {
     const { open, pathOf } = world({ encryption });
     const stored = sample(1, 300);
     await write(open(), stored);
@@ -190,7 +190,7 @@ describe.each([
   });
 });
 
-it("version 1 of the format does not change", () => {
+it("version 1 of the file format for cold values does not change", () => {
   const stored = sampleOf(7, Buffer.alloc(40_000, "cold value"));
   const hashes = [null, keysOf(1)].map((encryption) => {
     const { open, pathOf, directory } = world({ encryption });
@@ -211,8 +211,8 @@ it("version 1 of the format does not change", () => {
   `);
 });
 
-describe("the encryption keys of files of cold values", () => {
-  it("cause a specific error code if they are absent, incomplete or wrong", async () => {
+describe("encrypted files of cold values", () => {
+  it("fail with a specific error code if the keys are absent, incomplete or wrong", async () => {
     const { open } = world();
     const [plain, encrypted] = [sample(1, 300), sample(2, 300)];
     const keys = keysOf(1);
@@ -235,7 +235,7 @@ describe("the encryption keys of files of cold values", () => {
     await expect(rewrite(lenient, plain)).rejects.toMatchObject({ code: "notEncrypted" });
   });
 
-  it("detect a changed block, a changed tag and swapped blocks", async () => {
+  it("are refused if a block or its authentication tag was changed, or if a block was replaced by another", async () => {
     const { open, pathOf } = world({ encryption: keysOf(1) });
     const store = open();
     const stored = sample(1, 3 * coldBlockBytes);
@@ -255,7 +255,7 @@ describe("the encryption keys of files of cold values", () => {
     }
   });
 
-  it("differ for each copy of a segment, and no two blocks have the same key stream", async () => {
+  it("never use the same key stream for two blocks, even across two copies of a segment", async () => {
     const { open, pathOf } = world({ encryption: keysOf(1) });
     const stored = sampleOf(1, Buffer.alloc(40 * coldBlockBytes));
     const starts = new Set<string>();
@@ -269,7 +269,7 @@ describe("the encryption keys of files of cold values", () => {
     expect(starts.size).toBe(80);
   });
 
-  it("can be rewrapped with a new node key while the file is open", async () => {
+  it("can have their data key rewrapped with a new node key while they are open", async () => {
     const { open, pathOf } = world({ encryption: keysOf(1) });
     const store = open();
     const stored = sample(1, 40_000);
@@ -286,7 +286,7 @@ describe("the encryption keys of files of cold values", () => {
     expect(await holds(open({ encryption: keysOf(2) }), stored)).toBe(true);
   });
 
-  it("are still reported as in use after a rotation until the writes that began with them have finished", async () => {
+  it("that are still being written with the old key after a rotation are reported by hasEarlierChanges until they are finished", async () => {
     const store = world({ encryption: keysOf(1) }).open();
     const [earlier, later] = [sample(1, 300), sample(2, 300)];
     const writing = write(store, earlier);

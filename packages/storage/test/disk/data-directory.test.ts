@@ -83,7 +83,7 @@ describe("the lock of a data directory", () => {
 
   it.skipIf(process.platform !== "linux")("is taken over from a zombie process", () =>
     withDirectory(async (directory) => {
-      // The shell execs a program that never reaps the child.
+      // The shell replaces itself with `sleep`, which never reaps the child, so the child becomes a zombie when it is killed.
       const script = '"$0" --input-type=module -e "$1" & exec sleep 60';
       const parent = spawn("sh", ["-c", script, process.execPath, holdingProgram(directory)], {
         stdio: ["ignore", "pipe", "inherit"],
@@ -112,7 +112,10 @@ describe("the lock of a data directory", () => {
 
 const hasPython = spawnSync("python3", ["-c", "import ctypes"]).status === 0;
 
-/** This state needs a program that can exit only its main thread, which Node.js cannot do. */
+/**
+ * These tests need a process whose main thread has exited while another thread still runs. Node.js cannot do that, so they use
+ * Python.
+ */
 describe.skipIf(process.platform !== "linux" || !hasPython)("a lock holder that is exiting", () => {
   /** Starts a process whose main thread has exited. Another thread runs until half a second after it receives a byte. */
   async function exitingOwner(directory: string): Promise<ChildProcessWithoutNullStreams> {
@@ -130,7 +133,7 @@ describe.skipIf(process.platform !== "linux" || !hasPython)("a lock holder that 
     return child;
   }
 
-  it("is awaited by lockDataDirectory", () =>
+  it("makes lockDataDirectory wait until its last thread has exited", () =>
     withDirectory(async (directory) => {
       const child = await exitingOwner(directory);
       await new Promise((written) => child.stdin.write("x", written));
@@ -140,7 +143,7 @@ describe.skipIf(process.platform !== "linux" || !hasPython)("a lock holder that 
       lock.release();
     }));
 
-  it("is awaited by dataDirectoryOwner", () =>
+  it("makes dataDirectoryOwner wait, and then report no owner", () =>
     withDirectory(async (directory) => {
       const child = await exitingOwner(directory);
       await new Promise((written) => child.stdin.write("x", written));

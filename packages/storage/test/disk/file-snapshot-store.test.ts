@@ -33,7 +33,7 @@ import {
 const directory = "/data/snapshots";
 const owner = { directory, clusterId: "cluster", groupId: 0 };
 
-/** The second key slot in the first sector of a file. */
+/** The byte range of the second key slot in a file's first sector. That slot is unused until the file's data key is rewrapped. */
 const freeKeySlot = { start: keySlotAt(1), end: keySlotAt(2) };
 
 type StoreOptions = typeof owner & { readonly encryption?: AtRestKeys | null };
@@ -62,7 +62,7 @@ for (const { mode, encryption } of modes) {
   });
 }
 
-describe.each(modes)("on a $mode disk", ({ encryption }) => {
+describe.each(modes)("with $mode snapshot files", ({ encryption }) => {
   const openOn = openerIn(encryption);
 
   /** Returns a disk with two snapshots, of which the newer has more than one block. */
@@ -77,7 +77,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
   describe("a large snapshot", () => {
     const half = new Uint8Array(snapshotSyncBytes / 2);
 
-    it("is synced while it is written, so that no log sync waits for all of it", async () => {
+    it("is synced several times while it is written, so that a sync of the Raft log never has to wait for the whole snapshot", async () => {
       const disk = new FaultFileSystem();
       const sink = openOn(disk).create(metaAt(10));
       const syncs = [];
@@ -108,7 +108,8 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
       const length = disk.contents(newest).length;
       for (let at = 0; at < length; at += at < 800 || at > length - 100 ? 1 : 9_973) {
         if (encryption !== null && at >= freeKeySlot.start && at < freeKeySlot.end) {
-          // A crash during `rewrapFile` can leave this slot corrupt. The other slot is the valid one.
+          // The test skips the unused key slot. A crash during `rewrapFile` can leave that slot corrupt, so corruption there is
+          // tolerated.
           continue;
         }
         const copy = disk.copy();
@@ -160,7 +161,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
     });
   });
 
-  describe("a crash while a snapshot is taken", () => {
+  describe("a crash or disk error while a snapshot is taken", () => {
     it("R16: leaves the old snapshot or the complete new one, at every step", async () => {
       const outcomes: Set<number> = new Set();
       for (let seed = 0; seed < 20; seed += 1) {
@@ -188,7 +189,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
       expect([...outcomes].toSorted((a, b) => a - b)).toEqual([10, 20]);
     });
 
-    it("R16: keeps the snapshot found after a process crash, even if power is lost later", async () => {
+    it("R16: does not lose the snapshot that was found after a process crash, even if power is lost later", async () => {
       for (let seed = 0; seed < 20; seed += 1) {
         for (let steps = 0; steps < 14; steps += 1) {
           const disk = new FaultFileSystem();
@@ -206,7 +207,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
       }
     });
 
-    it("reports a full disk to the writer and keeps the old snapshot", async () => {
+    it("is reported to the writer as ENOSPC if the disk is full, and the old snapshot is kept", async () => {
       const disk = new FaultFileSystem();
       const opened = openOn(disk);
       await store(opened, metaAt(10), bodyOf(1, 500));
@@ -222,7 +223,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
       expect(disk.list(directory)).toHaveLength(1);
     });
 
-    it("reports a failed sync and discards the snapshot", async () => {
+    it("is reported to the writer as EIO if a sync fails, and the new snapshot is discarded", async () => {
       const disk = new FaultFileSystem();
       const opened = openOn(disk);
       disk.failSyncs = true;
@@ -236,7 +237,7 @@ function openerIn(encryption: AtRestKeys | null): typeof openOn {
   return (disk, options) => openOn(disk, { ...owner, encryption, ...options });
 }
 
-describe("the snapshot store's limits", () => {
+describe("the snapshot store", () => {
   it("refuses metadata that is too long", () => {
     const meta = metaAt(1);
     const configuration = {

@@ -24,8 +24,8 @@ const freedBytes = 2 * removalSliceBytes + 100;
 const sizeBytes = sectorBytes + freedBytes;
 
 /**
- * Creates a file in its own folder that is larger than two slices (the amount freed in one step). `sizeNow` returns its size even
- * after it is unlinked.
+ * Creates, in a folder of its own, a file that is larger than two slices. A slice is the amount freed in one step. `sizeNow`
+ * returns the file's size even after the file is unlinked.
  */
 function largeFile(): { home: string; path: string; sizeNow: () => number } {
   const home = mkdtempSync(`${tmpdir()}/ferrite-removal-`);

@@ -87,7 +87,7 @@ describe("a full disk under the inline log writer", () => {
     expect(plain(open(disk).recovered.entries)).toEqual(plain(entries(1, 30, 1, 300)));
   });
 
-  it("O19: is reported while the segment still has space, so that a vote can still be stored", () => {
+  it("O19: is reported while the current segment still has space, so that a vote can still be stored", () => {
     const disk = new FaultFileSystem();
     const { time, reported, writer } = start(disk);
     disk.capacityBytes = disk.usedBytes();
@@ -101,7 +101,7 @@ describe("a full disk under the inline log writer", () => {
     expect(open(disk.copy()).recovered.hardState).toEqual(hardState(8));
   });
 
-  it("resumes writing when compaction frees space", () => {
+  it("stops blocking writes once compaction frees space", () => {
     const disk = new FaultFileSystem();
     const { time, reported, writer } = start(disk);
     for (let index = 1; index <= 20; index += 1) {
@@ -121,7 +121,7 @@ describe("a full disk under the inline log writer", () => {
     expect(reported.at(-1)).toBe("room");
   });
 
-  it("does not block close, and writes that do not fit are not acknowledged", () => {
+  it("does not keep the writer from closing, and writes that do not fit are not acknowledged", () => {
     const disk = new FaultFileSystem();
     const { time, writer } = start(disk);
     disk.capacityBytes = disk.usedBytes();
@@ -140,7 +140,7 @@ describe("a full disk under the inline log writer", () => {
 });
 
 describe("a failing disk under the inline log writer", () => {
-  it("R50: a failed sync is reported once and never retried", () => {
+  it("R50: is reported once when a sync fails, and the sync is never retried", () => {
     const disk = new FaultFileSystem();
     const { time, reported, writer } = start(disk);
     let durable = 0;

@@ -17,7 +17,7 @@ import {
 } from "./log-fixtures.ts";
 import { SeededRandom } from "./seeded-random.ts";
 
-describe.each(modes)("a corrupt $mode log", ({ encryption }) => {
+describe.each(modes)("recovery of the $mode log", ({ encryption }) => {
   const open = openerOf(encryption);
 
   /** Returns a fully synced log of a few segments, whose last record spans several sectors. */
@@ -62,7 +62,7 @@ describe.each(modes)("a corrupt $mode log", ({ encryption }) => {
     }
   }
 
-  it("R58: a changed byte anywhere in a synced log is reported or harmless, and never drops an entry silently", () => {
+  it("R58: either reports a changed byte anywhere in a synced log or returns all entries intact, and never drops an entry silently", () => {
     const { disk, count } = syncedLog();
     const intact = plain(open(disk.copy()).recovered.entries);
     expect(intact).toHaveLength(count);
@@ -87,7 +87,7 @@ describe.each(modes)("a corrupt $mode log", ({ encryption }) => {
     expect(reported).toBeGreaterThan(500);
   });
 
-  it("R58: a lost sector in a record before the last is reported with its offset", () => {
+  it("R58: reports a zeroed sector in a record other than the last, with its offset", () => {
     const { disk } = syncedLog();
     const { error } = openCorrupted(disk, segmentPath(1), (bytes) => {
       bytes.fill(0, 512, 1024);
@@ -96,7 +96,7 @@ describe.each(modes)("a corrupt $mode log", ({ encryption }) => {
     expect(error?.offsetBytes).toBe(512);
   });
 
-  it("R58: a record with a lost header in the last segment is reported if a later record is intact", () => {
+  it("R58: reports a lost record header in the last segment if a later record is intact", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     log.append({ hardState: null, entries: entries(1, 1) });
@@ -189,7 +189,7 @@ describe.each(modes)("a corrupt $mode log", ({ encryption }) => {
     expect(open(disk, { after: { index: 103, term: 2 } }).recovered.entries).toHaveLength(2);
   });
 
-  it("R10: opens after a crash at any step of a reset", () => {
+  it("R10: succeeds after a crash at any step of resetting the log to a snapshot", () => {
     let finished = false;
     for (let steps = 0; !finished; steps += 1) {
       const disk = new FaultFileSystem();
@@ -261,7 +261,7 @@ describe.each(modes)("a corrupt $mode log", ({ encryption }) => {
     expect(storageErrorOf(() => open(disk)).code).toBe("logGap");
   });
 
-  it("refuses files of another cluster or group, under the wrong name, or of a later version", () => {
+  it("refuses a segment that belongs to another cluster or Raft group, has the wrong file name, or has a later format version", () => {
     const { disk } = syncedLog();
     const code = (action: () => unknown): string => storageErrorOf(action).code;
     const foreign = storageErrorOf(() => open(disk.copy(), { clusterId: "another" }));
@@ -290,7 +290,8 @@ describe.each(modes)("a corrupt $mode log", ({ encryption }) => {
     log.append({ hardState: null, entries: entries(1, 1) });
     log.sync();
     const start = contentEnd(disk.contents(segmentPath(1)));
-    // This value is full of log records that are valid except for the salt, one for each offset at which the value may be stored.
+    // This value imitates log records at every 64-byte offset. The imitations are valid except that they lack the segment's random
+    // salt.
     const data = new Uint8Array(1600);
     for (let at = 0; at + 128 <= data.length; at += 64) {
       finishRecord(data.subarray(at, at + 128), {

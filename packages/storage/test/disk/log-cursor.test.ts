@@ -28,7 +28,7 @@ const history = fc.array(
   { minLength: 10, maxLength: 40 },
 );
 
-describe.each(modes)("a cursor in a log, $mode", ({ encryption }) => {
+describe.each(modes)("a cursor in the $mode log", ({ encryption }) => {
   const open = openerOf(encryption);
 
   function setUp(options: Partial<LogOptions> = {}) {
@@ -61,7 +61,7 @@ describe.each(modes)("a cursor in a log, $mode", ({ encryption }) => {
     return { disk, log, model, write, cursorAt, next, rest };
   }
 
-  it("returns the current entries from any index, including those that recovery left on disk, and no overwritten ones", async () => {
+  it("returns the entries from any index on, but none that were overwritten, and can read the older entries that recovery did not load into memory", async () => {
     let leftCount = 0;
     await fc.assert(
       fc.property(history, fc.nat(), (writes, from) => {
@@ -132,7 +132,7 @@ describe.each(modes)("a cursor in a log, $mode", ({ encryption }) => {
     expect(() => next(cursorAt(1, () => 1))).toThrow(/cannot be told apart/);
   });
 
-  it("skips a corrupt seal record at the end of a segment, as recovery does", () => {
+  it("skips a corrupt seal record (the marker at the end of a finished segment), as recovery does", () => {
     const { disk, log, model, write, cursorAt, rest } = setUp();
     for (let index = 1; index <= 20; index += 1) write(entries(index, 1, 1, 300));
     expect(log.segmentCount).toBeGreaterThan(1);

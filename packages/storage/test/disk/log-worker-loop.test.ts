@@ -18,7 +18,7 @@ import {
 
 const voteFile = "/data/votes";
 
-/** A disk on which each removed file occupies `fileBytes` until they are freed. */
+/** A disk on which each removed file goes on occupying `fileBytes` bytes until `free` releases them. */
 class SlowDisk extends FaultFileSystem implements UnlinkedSpace {
   fileBytes = 0;
   leftBytes = 0;
@@ -39,7 +39,10 @@ class SlowDisk extends FaultFileSystem implements UnlinkedSpace {
   }
 }
 
-/** Runs the worker's loop on this thread. Its requests are put into the ring beforehand. */
+/**
+ * Runs the loop of the log's worker on the test's own thread. The test puts its requests into the ring buffer before it calls
+ * `run`.
+ */
 class Bench {
   readonly disk: SlowDisk = new SlowDisk();
   readonly ring: LogRing = LogRing.create(65_536);
@@ -139,7 +142,7 @@ describe("the loop of the log's worker thread", () => {
     expect(recovered.hardState).toEqual(hardState(20));
   });
 
-  it("serves urgent requests and stores votes while writes wait for space, and those writes do not undo the votes", () => {
+  it("serves urgent requests and stores a vote while writes wait for disk space, and those writes do not overwrite the vote later", () => {
     const bench = new Bench({ voteFile });
     bench.disk.capacityBytes = bench.disk.usedBytes();
     for (let index = 1; index <= 20; index += 1) {
@@ -154,7 +157,7 @@ describe("the loop of the log's worker thread", () => {
     };
     bench.onAnswer = (id) => {
       if (id === 2) {
-        // The disk was full until now. The waiting writes continue, and they carry older votes.
+        // Frees the disk only now, so that the waiting writes, which carry older votes, are written after the new vote.
         bench.disk.capacityBytes = Infinity;
       }
     };
@@ -183,10 +186,13 @@ describe("the loop of the log's worker thread", () => {
     expect(open(bench.disk, { after }).recovered.entries).toHaveLength(6);
   });
 
-  describe("a compaction that removes two segments, each freed in two steps (slices)", () => {
+  describe("during a compaction that removes two segments and frees each in two steps (slices),", () => {
     const slice = removalSliceBytes;
 
-    /** Records each amount that is freed, in slices, and then calls `then` with the number of frees so far. */
+    /**
+     * Prepares the compaction. Each time space is freed, the amount is recorded in slices, and `then` is called with the number of
+     * frees so far.
+     */
     function compacting(then: (bench: Bench, count: number) => void): Bench {
       const bench = new Bench();
       for (let index = 1; index <= 9; index += 1) {
@@ -203,7 +209,7 @@ describe("the loop of the log's worker thread", () => {
       return bench;
     }
 
-    it("serves a write between two slices, and continues when no write is pending", () => {
+    it("serves a write between two slices, and goes on freeing when no write is pending", () => {
       const bench = compacting((running, count) => {
         if (count === 1) {
           expect(running.disk.exists(segmentPath(2))).toBe(true);
@@ -262,7 +268,7 @@ describe("the loop of the log's worker thread", () => {
     expect(bench.reported).toEqual(["full"]);
   });
 
-  it("S40: rolls to a new segment without a write and reports it, waiting for space on a full disk", () => {
+  it("S40: rolls over to a new segment on request without any write, waits for space if the disk is full, and reports when it has rolled over", () => {
     const bench = new Bench();
     bench.disk.capacityBytes = bench.disk.usedBytes();
     bench.onSpace = (full) => {
@@ -301,7 +307,7 @@ describe("the ring buffer that carries requests to the log's worker thread", () 
     let put = 0;
     let taken = 0;
     let wrong = 0;
-    // More than 2^32 bytes go through: the 32-bit positions wrap.
+    // More than 2^32 bytes pass through the ring, so that its 32-bit positions wrap around.
     while (taken * payloadBytes < 2 ** 32 + 1_000_000) {
       let at = ring.claim(MessageKind.write, payloadBytes);
       while (at !== -1) {

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { decodeMessagePack, encodeMessagePack } from "../../src/disk/formats/message-pack.ts";
 import { decodeSnapshotMeta, encodeSnapshotMeta } from "../../src/disk/formats/snapshot-meta.ts";
 
-/** Snapshot headers as the first releases wrote them, with an encoder that always gives maps a two-byte length. */
+/** Two MessagePack samples from a snapshot, as the first releases wrote them. Their encoder always gave maps a two-byte length. */
 const EARLIER_HEADER =
   "3gAGpmZvcm1hdAOoc2Vzc2lvbnORk9kkMDAwMDAwMDAtMDAwMC00MDAwLTgwMDAtMDAwMDAwMDAwMDAxy0HwAAAAAAAAB6Z0aW1lTXPLQnmziyyv" +
   "sACldXNlcnPeAASmZm9ybWF0AahyZXZpc2lvbgKmbmV4dElkAqV1c2Vyc5KSANkidXNlciBkZWZhdWx0IG9uIG5vcGFzcyB+KiAmKiArQGFsbJIB" +
@@ -13,8 +13,8 @@ const EARLIER_META =
   "3gADpWluZGV4y0HyoF8gAAAApHRlcm3NASytY29uZmlndXJhdGlvbt4ABKZ2b3RlcnOSoWGhYq52b3RlcnNPdXRnb2luZ5CobGVhcm5lcnORoWOs" +
   "bGVhcm5lcnNOZXh0kA==";
 
-describe("MessagePack", () => {
-  it("from earlier releases decodes to the same values", () => {
+describe("the MessagePack codec", () => {
+  it("decodes a snapshot header of earlier releases to the same values", () => {
     const id = "00000000-0000-4000-8000-000000000001";
     expect(decodeMessagePack(Buffer.from(EARLIER_HEADER, "base64"))).toStrictEqual({
       format: 3,
@@ -66,7 +66,7 @@ describe("MessagePack", () => {
     expect(decodeMessagePack(large)).toEqual([2 ** 32 - 1, 2 ** 32, -(2 ** 40)]);
   });
 
-  it("is refused if an array's length exceeds the data", () => {
+  it("refuses an array whose declared length exceeds the data", () => {
     expect(() => decodeMessagePack(Buffer.from("ddffffffff01", "hex"))).toThrow(
       /end of MessagePack data/,
     );

@@ -13,7 +13,7 @@ function withDirectory(test: (directory: string, fileSystem: NodeFileSystem) => 
 }
 
 describe("the real file system", () => {
-  it("reserves zeros up to a size, and extends an earlier reservation", () =>
+  it("extends a file with zeros up to the reserved size, and never shrinks it for a smaller reservation", () =>
     withDirectory((home, fileSystem) => {
       const handle = fileSystem.open(`${home}/file`, "create");
       handle.write(Uint8Array.of(7, 8), 0);
@@ -31,7 +31,7 @@ describe("the real file system", () => {
       handle.close();
     }));
 
-  it("keeps the system's error codes", () =>
+  it("passes on the operating system's error codes", () =>
     withDirectory((home, fileSystem) => {
       const code = (action: () => unknown): unknown => {
         try {

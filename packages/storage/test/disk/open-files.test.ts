@@ -51,7 +51,7 @@ const program = `
 `;
 
 it.skipIf(process.platform === "win32")(
-  "the log continues with its reserved descriptors, then waits for free ones, and loses nothing",
+  "a log that runs out of file descriptors reports the shortage, waits for free descriptors, and loses no write",
   () => {
     const home = mkdtempSync(`${tmpdir()}/ferrite-open-files-`);
     try {

@@ -1,6 +1,7 @@
 /**
- * Random corruption of random histories, in which every write was acknowledged (R42, R58). A repaired node keeps only correct entries,
- * records a floor (the log position it must regain) that covers all it lost, keeps its vote, and deletes no data.
+ * Applies random corruption to random histories of acknowledged writes (R42, R58). A repaired node must keep only correct entries,
+ * keep its vote and delete no data. It must also record a floor, the log position that it has to regain, which covers everything it
+ * lost.
  */
 import type { LogPosition } from "@ferrite/raft";
 import { describe, expect, it } from "vitest";
@@ -52,7 +53,7 @@ const corrupters: Record<string, Corrupter> = {
     Array.from({ length: random.between(2, 5) }, () =>
       corrupters["a bit flips"](disk, random),
     ).join(),
-  "a stretch is overwritten": (disk, random) => {
+  "a byte range is overwritten": (disk, random) => {
     const path = pick(random, dataFiles(disk));
     const bytes = disk.contents(path);
     const at = random.between(0, writtenBytes(bytes) - 1);
@@ -66,7 +67,7 @@ const corrupters: Record<string, Corrupter> = {
     disk.put(path, bytes.slice(0, keep));
     return `${path} cut to ${keep}`;
   },
-  "two files change places": (disk, random) => {
+  "two files are swapped": (disk, random) => {
     const [a, b] = [pick(random, dataFiles(disk)), pick(random, dataFiles(disk))];
     const [bytesOfA, bytesOfB] = [disk.contents(a).slice(), disk.contents(b).slice()];
     disk.put(a, bytesOfB);
@@ -76,7 +77,8 @@ const corrupters: Record<string, Corrupter> = {
   "a segment or snapshot is gone": (disk, random) => {
     const paths = dataFiles(disk);
     const segments = paths.filter((path) => path.endsWith(".log"));
-    // Never deletes the only segment: the loss of a whole log leaves no trace here and is detected elsewhere.
+    // The only segment is never deleted, because the loss of a whole log leaves no trace for the repair to find. Other code detects
+    // that case.
     const path = pick(
       random,
       segments.length > 1 ? paths : paths.filter((each) => each !== segments[0]),
@@ -87,7 +89,7 @@ const corrupters: Record<string, Corrupter> = {
     disk.discard(path);
     return `${path} gone`;
   },
-  "a write went to another place of its file": (disk, random) => {
+  "a sector is written to the wrong offset": (disk, random) => {
     const path = pick(random, dataFiles(disk));
     const bytes = disk.contents(path);
     const sectors = Math.ceil(writtenBytes(bytes) / 512);
@@ -101,7 +103,10 @@ function isAtLeast(a: LogPosition, b: LogPosition): boolean {
   return a.term > b.term || (a.term === b.term && a.index >= b.index);
 }
 
-/** Checks a start on a corrupt disk. Returns a description of the violation, or null. */
+/**
+ * Checks the outcome of starting a node on a corrupt disk against its true history. Returns a description of the violation, or
+ * null.
+ */
 function violationOf(start: Start, history: History): string | null {
   const { opened, owed } = start;
   if (opened === null) {
@@ -160,8 +165,8 @@ function filesOf(disk: FaultFileSystem): Map<string, string> {
   );
 }
 
-describe.each(modes)("on a $mode disk", ({ encryption }) => {
-  describe.each(Object.keys(corrupters))("after the corruption: %s", (name) => {
+describe.each(modes)("with $mode files", ({ encryption }) => {
+  describe.each(Object.keys(corrupters))("after this corruption: %s,", (name) => {
     it.each([
       ["with a vote file", true],
       ["without a vote file, as in an older directory", false],
@@ -197,7 +202,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
           ] += 1;
         }
         expect(counts.repaired).toBeGreaterThan(rounds / 20);
-        // With both slots of the vote file intact, a repair is always possible.
+        // These corruptions spare the vote file, so a node that has one can always be repaired.
         if (hasVotes) {
           expect(counts.uncertain).toBe(0);
         }
@@ -233,7 +238,7 @@ describe.each(modes)("on a $mode disk", ({ encryption }) => {
     }
   });
 
-  it("recovers the vote from one intact slot, but not if both slots and the log's tail are corrupt (R58)", () => {
+  it("a repair recovers the vote from one intact slot of the vote file, and changes nothing if both slots and the last log segment are corrupt (R58)", () => {
     const repairPaths = repairPathsWith(encryption);
     const disk = new FaultFileSystem();
     const history = liveThrough(disk, repairPaths, new SeededRandom(7));

@@ -35,7 +35,10 @@ function openStore(disk: FaultFileSystem, encryption: AtRestKeys | null): FileSy
   });
 }
 
-/** Returns a disk with a log of three segments, an empty reserved segment, a snapshot and a sealed file. */
+/**
+ * Returns a disk with a log of three segments, an empty reserved segment, a snapshot and a sealed file (a small file that is
+ * encrypted in one piece).
+ */
 async function diskWithAllFiles(encryption: AtRestKeys | null): Promise<FaultFileSystem> {
   const disk = new FaultFileSystem();
   const { log } = open(disk, { encryption });
@@ -78,7 +81,7 @@ function inventoryOf(disk: FaultFileSystem) {
   return { files, plain: total(false), encrypted: total(true), nodeKeyIds };
 }
 
-describe("rewrapping data keys", () => {
+describe("rewrapping a file's data key with a new node key", () => {
   it("S40: makes an older node key unnecessary, and changes nothing but the key slots", async () => {
     const disk = await diskWithAllFiles(atRestKeys);
     const { files } = atRestInventory(disk, paths);
@@ -97,7 +100,7 @@ describe("rewrapping data keys", () => {
     expect(storageErrorOf(() => open(disk, { encryption: atRestKeys })).code).toBe("missingKey");
   });
 
-  it("S40: a crash at any step leaves a file that opens, and the next call finishes", async () => {
+  it("S40: leaves a readable file after a crash at any step, and the next attempt finishes the work", async () => {
     const whole = await diskWithAllFiles(atRestKeys);
     const outcomes: Set<string> = new Set();
     for (const path of [segmentPath(2), sealedPath]) {
@@ -133,7 +136,7 @@ describe("rewrapping data keys", () => {
     expect(open(disk, { encryption: only }).recovered.entries).toHaveLength(2);
   });
 
-  it("S40: refuses a file without its key, and reports plaintext, unused and missing files", async () => {
+  it("S40: fails without the old key or on another node, and returns a distinct result for a plaintext, unused or missing file", async () => {
     const disk = await diskWithAllFiles(atRestKeys);
     const before = disk.contents(segmentPath(1)).slice();
     const missing = { ...keysOf(2), older: [] };

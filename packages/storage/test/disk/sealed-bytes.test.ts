@@ -53,7 +53,7 @@ describe("sealed files (small files that are encrypted in one piece)", () => {
     expect(openSealed(sealed)).toBe(openSealed(sealed, { clusterId: null }));
   });
 
-  it("S40: give a specific error for no keys, a missing key and a wrong key", () => {
+  it("S40: give a specific error each for being opened without keys, with a key missing, and with a wrong key", () => {
     const sealed = sealBytes(atRestKeys, file, contents);
     const code = (keys: AtRestKeys | null): string => {
       const error = storageErrorOf(() => openSealed(sealed, {}, keys));
@@ -82,7 +82,7 @@ describe("sealed files (small files that are encrypted in one piece)", () => {
       if (isFreeSlot) {
         expect(openSealed(changed)).toBe(openSealed(sealed));
       } else {
-        // Without its magic, the file counts as plaintext, which is not accepted.
+        // The first eight bytes are the magic number. Without it, the file counts as plaintext, which these keys do not accept.
         const expected = at < 8 ? "notEncrypted" : "damaged";
         expect(storageErrorOf(() => openSealed(changed)).code, `byte ${at}`).toBe(expected);
       }

@@ -20,7 +20,7 @@ import {
 import { SeededRandom } from "./seeded-random.ts";
 import { clusterIdBytesMax } from "../../src/disk/formats/file-header.ts";
 
-describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
+describe.each(modes)("the $mode segmented log", ({ encryption }) => {
   const open = openerOf(encryption);
 
   it("is empty on a new disk", () => {
@@ -103,7 +103,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(plain(open(disk).recovered.entries)).toEqual(plain([...expected, ...entries(6, 1, 2)]));
   });
 
-  it("keeps the later entry if one sync makes both durable", () => {
+  it("keeps the later of two entries with the same index if a single sync makes both durable", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     log.append({ hardState: null, entries: entries(1, 10, 1) });
@@ -143,7 +143,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(plain(recovered.entries)).toEqual(plain([...entries(1, 1), ...large, ...entries(3, 1)]));
   });
 
-  it("removes only segments that have no entry after the snapshot", () => {
+  it("removes on compaction only the segments that have no entry after the snapshot", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     for (let index = 1; index <= 100; index += 1) {
@@ -175,7 +175,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(recovered.entries).toEqual([]);
   });
 
-  it("restarts after a received snapshot", () => {
+  it("continues from the position of a received snapshot after a reset, also across a restart", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk);
     log.append({ hardState: hardState(2), entries: entries(1, 20, 1, 300) });
@@ -230,7 +230,7 @@ describe.each(modes)("a segmented log, $mode", ({ encryption }) => {
     expect(disk.open(segmentPath(2), "read").sizeBytes()).toBe(2 * firstSegmentBytes);
   });
 
-  it("reserves at most reserveSliceBytesMax after one write", () => {
+  it("reserves at most reserveSliceBytesMax bytes of the next segment after one write", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk, { segmentBytes: 4 * firstSegmentBytes });
     log.append({ hardState: null, entries: entries(1, 1, 1, 7_000_000) });

@@ -9,7 +9,10 @@ import { entries, modes, open, plain, storageErrorOf } from "./log-fixtures.ts";
 
 const MIB = 1024 * 1024;
 
-/** Counts written bytes. Like ext4, it can fail a sync and then lose all writes to that file until its space is allocated again. */
+/**
+ * Counts written bytes. Like ext4, it can fail a sync with ENOSPC and then lose all writes to that file until the file's space is
+ * allocated again.
+ */
 class ObservedFileSystem extends FaultFileSystem {
   writtenBytes = 0;
   allocatedBytes = 0;
@@ -54,18 +57,18 @@ function writeRecords(fileSystem: ObservedFileSystem, count: number, sizeBytes: 
   return fileSystem.writtenBytes / (count * sizeBytes);
 }
 
-describe("the space of log segments", () => {
-  it("is allocated without zeroing for large records, so that their bytes are written once", () => {
+describe("the disk space of a log segment", () => {
+  it("is preallocated without writing zeros if records are large, so that each byte is written only once", () => {
     expect(writeRecords(new ObservedFileSystem(), 40, 600_000)).toBeLessThan(1.15);
   });
 
-  it("is written as zeros for small records", () => {
+  it("is prefilled with zeros if records are small", () => {
     const fileSystem = new ObservedFileSystem();
     expect(writeRecords(fileSystem, 50, 100_000)).toBeGreaterThan(1.8);
     expect(fileSystem.allocatedBytes).toBe(0);
   });
 
-  it("is zeroed ahead of small records that follow large ones", () => {
+  it("is filled with zeros a little ahead of small records that follow large ones", () => {
     const fileSystem = new ObservedFileSystem();
     const { log } = open(fileSystem, { segmentBytes: 4 * MIB });
     const written = [...entries(1, 8, 1, 900_000), ...entries(9, 20)];
@@ -81,26 +84,31 @@ describe("the space of log segments", () => {
     expect(plain(open(fileSystem).recovered.entries)).toEqual(plain(written));
   });
 
-  it("is written as zeros where the file system cannot allocate", () => {
+  it("is prefilled with zeros if the file system does not support preallocation", () => {
     const fileSystem = new ObservedFileSystem();
     fileSystem.canAllocate = false;
     expect(writeRecords(fileSystem, 20, 600_000)).toBeGreaterThan(1.9);
   });
 
-  it.each(modes)("is allocated again after a sync that lacked space ($mode)", ({ encryption }) => {
-    const fileSystem = new ObservedFileSystem();
-    const { log } = open(fileSystem, { encryption });
-    log.append({ hardState: null, entries: entries(1, 2) });
-    fileSystem.isNextSyncFull = true;
-    expect(storageErrorOf(() => log.sync()).code).toBe("noSpace");
-    log.sync();
-    log.close();
-    expect(plain(open(fileSystem, { encryption }).recovered.entries)).toEqual(plain(entries(1, 2)));
-  });
+  it.each(modes)(
+    "is allocated again after a sync failed for lack of space ($mode)",
+    ({ encryption }) => {
+      const fileSystem = new ObservedFileSystem();
+      const { log } = open(fileSystem, { encryption });
+      log.append({ hardState: null, entries: entries(1, 2) });
+      fileSystem.isNextSyncFull = true;
+      expect(storageErrorOf(() => log.sync()).code).toBe("noSpace");
+      log.sync();
+      log.close();
+      expect(plain(open(fileSystem, { encryption }).recovered.entries)).toEqual(
+        plain(entries(1, 2)),
+      );
+    },
+  );
 });
 
-describe.runIf(process.platform === "linux")("allocating on the real disk", () => {
-  it("zeroes the range and extends the file, or changes nothing", () => {
+describe.runIf(process.platform === "linux")("preallocating space on the real disk", () => {
+  it("zeroes the range and extends the file, or changes nothing if the file system does not support it", () => {
     using folder = mkdtempDisposableSync(`${tmpdir()}/ferrite-allocation-`);
     const path = `${folder.path}/file`;
     const handle = new NodeFileSystem(null, null, spaceAllocation()).open(path, "create");
@@ -119,7 +127,7 @@ describe.runIf(process.platform === "linux")("allocating on the real disk", () =
     handle.close();
   });
 
-  it("throws the system's error", () => {
+  it("throws the operating system's error for an invalid file descriptor", () => {
     expect(() => spaceAllocation()!(-1, 0, 1)).toThrow(expect.objectContaining({ code: "EBADF" }));
   });
 });

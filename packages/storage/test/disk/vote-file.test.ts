@@ -8,7 +8,7 @@ import { SeededRandom } from "./seeded-random.ts";
 
 const path = "/data/votes";
 
-describe.each(modes)("the vote file on a $mode disk", ({ encryption }) => {
+describe.each(modes)("the $mode vote file", ({ encryption }) => {
   const random = new SeededRandom(1);
   const options: VoteFileOptions = {
     path,
@@ -56,7 +56,7 @@ describe.each(modes)("the vote file on a $mode disk", ({ encryption }) => {
     }
   });
 
-  it("R16: a crash during a write leaves the old vote or the new one", () => {
+  it("R16: holds the old vote or the new one after a crash during a write", () => {
     for (let seed = 1; seed <= 200; seed += 1) {
       const crash = new SeededRandom(seed);
       const disk = withVotes([{ term: 3, vote: "a" }]);
@@ -70,7 +70,7 @@ describe.each(modes)("the vote file on a $mode disk", ({ encryption }) => {
     }
   });
 
-  it("R16: a crash while a corrupt slot is repaired never leaves both slots corrupt", () => {
+  it("R16: keeps the vote if a crash interrupts the repair of a corrupt slot", () => {
     for (let seed = 1; seed <= 200; seed += 1) {
       const crash = new SeededRandom(seed);
       const disk = withVotes([{ term: 3, vote: "a" }]);
@@ -95,7 +95,7 @@ describe.each(modes)("the vote file on a $mode disk", ({ encryption }) => {
     expect(readVotes(disk, options).vote).toEqual({ term: 9, vote: "b" });
   });
 
-  it("is refused by another cluster or group", () => {
+  it("is refused if it belongs to another cluster or Raft group", () => {
     const disk = withVotes([{ term: 3, vote: "a" }]);
     const codeOf = (other: Partial<VoteFileOptions>): string =>
       storageErrorOf(() => readVotes(disk, { ...options, ...other })).code;
@@ -103,7 +103,7 @@ describe.each(modes)("the vote file on a $mode disk", ({ encryption }) => {
     expect(codeOf({ groupId: 4 })).toBe("foreignGroup");
   });
 
-  it("keeps a vote that a crash kept out of the log, and the reopened log adopts it", () => {
+  it("keeps a vote whose log record was lost in a crash, and the reopened log adopts that vote", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk, { encryption, voteFile: path });
     log.append({ entries: entries(1, 2), hardState: { term: 1, vote: "a", commit: 0 } });
@@ -118,7 +118,7 @@ describe.each(modes)("the vote file on a $mode disk", ({ encryption }) => {
     expect(again.recovered.entries).toHaveLength(2);
   });
 
-  it("is created from the log's vote in a directory that predates it", () => {
+  it("is created from the log's vote in an older data directory that has no vote file", () => {
     const disk = new FaultFileSystem();
     const before = open(disk, { encryption });
     before.log.append({ entries: [], hardState: { term: 6, vote: "c", commit: 0 } });
@@ -136,7 +136,7 @@ describe.each(modes)("the vote file on a $mode disk", ({ encryption }) => {
   });
 });
 
-describe("the vote file and its keys", () => {
+describe("the vote file under encryption at rest", () => {
   const options = (keys: VoteFileOptions["encryption"]): VoteFileOptions => ({
     path,
     clusterId,
@@ -145,7 +145,7 @@ describe("the vote file and its keys", () => {
     randomBytes: (length) => new Uint8Array(length).fill(length),
   });
 
-  it("opens with only the current key after a key change", () => {
+  it("needs only the new key after a key change", () => {
     const disk = new FaultFileSystem();
     const { log } = open(disk, { encryption: keysOf(1), voteFile: path });
     log.append({ entries: [], hardState: { term: 2, vote: "a", commit: 0 } });

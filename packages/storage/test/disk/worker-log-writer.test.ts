@@ -89,7 +89,7 @@ async function withLog(
 }
 
 describe("the log's worker thread", () => {
-  it("accepts more data than its ring holds, and single writes larger than the ring", () =>
+  it("accepts more data than its ring buffer holds, and single writes that are larger than the buffer", () =>
     withLog(async (home) => {
       const { writer } = await openLog(optionsIn(home), noEvents);
       const all = [];
@@ -107,7 +107,7 @@ describe("the log's worker thread", () => {
       await closed(again.writer);
     }));
 
-  it("keeps no part of a write if it is terminated between pieces, and resumes from the previous write", () =>
+  it("keeps no part of a large write if it is terminated before all pieces have arrived, so that the log reopens at the previous write", () =>
     withLog(async (home, events) => {
       const { writer } = await openLog(optionsIn(home), events);
       const before = entries(1, 1);
@@ -127,7 +127,7 @@ describe("the log's worker thread", () => {
       expect(plain(recoverCopy(home, null).entries)).toEqual(plain([...before, ...large.entries]));
     }));
 
-  it("acknowledges a write of many pieces once, and only when it is durable", () =>
+  it("acknowledges a large write that is sent in many pieces only once, and only when all of it is durable", () =>
     withLog(async (home, events) => {
       const { writer } = await openLog(optionsIn(home), events);
       const written = entries(1, 1, 1, 1_000_000);
@@ -174,7 +174,7 @@ describe("the log's worker thread", () => {
       expect(events.reported).toHaveLength(1);
     }));
 
-  it("rejects with the recovery's error and starts no worker when the log belongs to another cluster", () =>
+  it("is not started if the log belongs to another cluster: openLog rejects with the error from recovery", () =>
     withLog(async (home) => {
       const { writer } = await openLog(optionsIn(home), noEvents);
       await submitted(writer, 1, 3);

@@ -13,11 +13,12 @@ beforeEach(() => {
 });
 
 describe("a key's last access time (LRU)", () => {
-  it("has a resolution of one second, and is unknown after a restore from a snapshot", () => {
+  it("has a resolution of one second, and counts as maximally stale if it is unknown, as it is after a restore from a snapshot", () => {
     const clock = access.use(access.begin(NOW_MS), NOW_MS + 5000);
     expect(access.idleSeconds(clock, NOW_MS + 12_000)).toBe(7);
     expect(access.staleness(clock, NOW_MS + 12_000)).toBe(7);
-    // Reads use the leader's clock, which may go back when the leader changes.
+    // Reads use the leader's clock, which may go back when the leader changes. A last access in the future must then count as no
+    // idle time.
     expect(access.staleness(clock, NOW_MS)).toBe(0);
     expect([access.idleSeconds(0, NOW_MS), access.staleness(0, NOW_MS)]).toEqual([
       0,
@@ -26,7 +27,7 @@ describe("a key's last access time (LRU)", () => {
   });
 });
 
-it("converts an imported idle time or frequency to the current clock and policy", () => {
+it("an imported idle time or access frequency is converted to the current clock and eviction policy", () => {
   const use = { idleSeconds: 1000, frequency: 100 };
   expect(access.idleSeconds(access.brought(use, NOW_MS), NOW_MS)).toBe(1000);
   const ages = { idleSeconds: 2 ** 53, frequency: null };
@@ -56,7 +57,7 @@ describe("a key's access frequency (LFU)", () => {
     { logFactor: 10, uses: 100_000, from: 125, to: 160 },
     { logFactor: 10, uses: 1_000_000, from: 255, to: 255 },
   ])(
-    "is in the expected range after $uses uses with a factor of $logFactor",
+    "is in the expected range after $uses accesses with an lfu-log-factor of $logFactor",
     ({ logFactor, uses, from, to }) => {
       counting.logFactor = logFactor;
       const frequency = after(uses);

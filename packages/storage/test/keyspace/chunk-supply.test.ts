@@ -15,7 +15,10 @@ import { removeText, setText } from "./keyspace-model.ts";
 
 const DIRT = 0xa5;
 
-/** The worst case for the pre-faulting thread: it overwrites every chunk that it was given, as late as possible. */
+/**
+ * Simulates the pre-faulting thread, which touches new memory in advance so that the main thread avoids page faults. This is the
+ * worst case: it overwrites every chunk that it was given, as late as possible.
+ */
 class LateThread {
   readonly waiting: (() => void)[] = [];
 
@@ -37,8 +40,8 @@ function supplyWith(count: number) {
   return { thread, supply, chunks: Array.from({ length: count }, () => supply.take()) };
 }
 
-describe("the supply of memory chunks for the arena", () => {
-  it("pre-faults no chunks for a small arena, and a few chunks for a larger one", () => {
+describe("the supply of memory chunks for the keyspace's allocator (the arena)", () => {
+  it("pre-faults (touches in advance) no chunks for a small arena, and a few chunks for a larger one", () => {
     const { thread, supply } = supplyWith(SINGLE_CHUNKS_MAX);
     expect(thread.waiting).toEqual([]);
     supply.take();
@@ -81,7 +84,7 @@ describe("the supply of memory chunks for the arena", () => {
     [KEPT_CHUNKS_MAX, true],
     [KEPT_CHUNKS_MAX + 1, false],
   ])(
-    "after %d chunks of a region were used and returned, keeps the empty region: %s",
+    "keeps an emptied memory region only if few of its chunks were used: after %d chunks, the region is kept: %s",
     (used, isKept) => {
       // The pre-faulting thread holds one more chunk, so the test takes one fewer.
       const { supply, chunks } = supplyWith(SINGLE_CHUNKS_MAX + used - 1);
@@ -119,7 +122,7 @@ describe("the supply of memory chunks for the arena", () => {
   });
 });
 
-it("a keyspace has the same contents and accounting with or without pre-faulted chunks", () => {
+it("a keyspace has the same contents and memory accounting whether or not its memory chunks are pre-faulted", () => {
   const thread = new LateThread();
   const [plain, supplied] = [undefined, thread.touch].map((touchMemory) => {
     const keyspace = new Keyspace({ hashSeed: 7, touchMemory });

@@ -1,6 +1,6 @@
 /**
- * Cold values are stored on disk in segments, and their keys hold stubs that point to them. The state machine's property test
- * covers cold collections, because it has their commands.
+ * Cold values are stored on disk in segments, and their keys hold stubs that point to them. These tests cover strings. Cold
+ * collections are covered by the state machine's property test, which can run their commands.
  */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -79,7 +79,7 @@ function spill(keyspace: Keyspace, key: string, value: string): void {
 }
 
 describe("a keyspace with cold values", () => {
-  it("matches a Map model, and so do its snapshot and its incrementally computed state hash", async () => {
+  it("behaves like a plain Map under random operations, also in its snapshots and its incrementally computed state hash", async () => {
     const property = fc.property(steps, steps, steps, (before, duringSnapshot, duringHash) => {
       const coldValues = new CheckedValues();
       const keyspace = new Keyspace({ hashSeed: 7, coldValues });
@@ -112,7 +112,7 @@ describe("a keyspace with cold values", () => {
     await fc.assert(property, { numRuns: scaled(60) });
   });
 
-  it("keeps its pointers to on-disk values (stubs) intact when the arena is compacted during a snapshot", () => {
+  it("keeps its pointers to on-disk values (stubs) intact when its memory is compacted during a snapshot", () => {
     const coldValues = new CheckedValues();
     const keyspace = new Keyspace({ hashSeed: 7, coldValues });
     const keyOf = (number: number): string => String(number).padEnd(2000);
@@ -180,13 +180,13 @@ describe("a snapshot with cold values", () => {
     ["is empty", [0]],
     ["ends beyond its segment", [300, 2, 1]],
     ["names an unknown segment", [300, 3]],
-  ])("is refused if a stub %s", (_name, numbers) => {
+  ])("is refused if a stub (a pointer to a value on disk) %s", (_name, numbers) => {
     expect(() => restored(record, withStub(...numbers))).toThrow(
       expect.objectContaining({ code: "RESTORE_INVALID_VALUES" }),
     );
   });
 
-  it("is refused if a stub shares its bytes with another", () => {
+  it("is refused if two stubs (pointers to values on disk) point to the same bytes", () => {
     expect(() => restored(record, withStub(300, 1))).toThrow(
       expect.objectContaining({ code: "RESTORE_MALFORMED" }),
     );
@@ -202,7 +202,7 @@ describe("a snapshot with cold values", () => {
     );
   });
 
-  it("drops a segment that no stub uses, so that its file is deleted", () => {
+  it("drops on restore a segment that holds no key's value, so that its file can be deleted", () => {
     const sealed = [...record.sealed, [2, 10, 0] as const];
     const keyspace = restored({ ...record, sealed, openId: 3 }, withStub(300, 3));
     expect([...keyspace.cold.segments.sealed.keys()]).toEqual([id]);

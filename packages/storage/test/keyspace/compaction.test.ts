@@ -38,8 +38,8 @@ function fragmented(): Keyspace {
   return keyspace;
 }
 
-describe("fragmented entries", () => {
-  it("are compacted when memory runs short, so that as much fits as in an empty keyspace", () => {
+describe("keyspace entries in fragmented memory", () => {
+  it("are compacted when memory runs short, so that as much data fits as in an empty keyspace", () => {
     const keyspace = fragmented();
     const kept = keyspace.size;
     expect(keyspace.blockBytes).toBeLessThan(keyspace.blockBytesMax / 20);
@@ -110,7 +110,7 @@ describe("compaction without memory pressure", () => {
     }
   }
 
-  it("values of another size reuse the memory of removed ones, even if some remain in each slab", () => {
+  it("lets values of another size reuse the memory of removed values, even if some old values remain in each slab", () => {
     const keyspace = filled(40_000, 1000);
     const before = keyspace.reservedBytes;
     for (let number = 0; number < 40_000; number++) {
@@ -126,7 +126,7 @@ describe("compaction without memory pressure", () => {
     ["oldest first", (turn: number) => turn],
     ["newest first", (turn: number) => 19_999 - turn],
     ["in scattered order", (turn: number) => (turn * 7919) % 20_000],
-  ])("memory is released when most keys are removed, %s", (_, numberOf) => {
+  ])("releases memory when most keys are removed, %s", (_, numberOf) => {
     const keyspace = filled(20_000, 8000);
     for (let turn = 0; turn < 20_000; turn++) {
       keyspace.makeRoom();
@@ -141,7 +141,7 @@ describe("compaction without memory pressure", () => {
     ["slabs", 4000, 8000, COMPACTED_SLABS_MAX],
     // Each slab has 341 blocks in use, so compaction stops after the fourth slab, which takes it past MOVED_BLOCKS_MAX.
     ["blocks", 250_000, 60, 4],
-  ])("one command compacts a limited number of %s", (_, count, length, slabsMax) => {
+  ])("handles a limited number of %s per command", (_, count, length, slabsMax) => {
     const keyspace = filled(count, length);
     for (let number = 0; number < count; number += 2) removeText(keyspace, `old:${number}`);
     const before = keyspace.usedBytes;
@@ -150,7 +150,7 @@ describe("compaction without memory pressure", () => {
   });
 
   it.each([0, 500])(
-    "writes of %i bytes cause compaction work in proportion to their size",
+    "does work in proportion to the size of the writes, here of %i bytes each",
     (length) => {
       const keyspace = filled(100_000, 1000);
       const kept = Array.from({ length: 50_000 }, (_, half) => `old:${2 * half + 1}`);

@@ -23,7 +23,7 @@ it("operations on a small database do not scan all keys of a large one", () => {
   expect(keyspace.size).toBe(20_001);
 });
 
-it("clears one database and keeps another, also while a snapshot is taken", () => {
+it("flushing one database keeps another intact, and does not affect a snapshot in progress", () => {
   const keyspace = new Keyspace({ hashSeed: 7 });
   for (let number = 0; number < 10_000; number += 1) {
     for (const database of [0, 1]) {
@@ -72,7 +72,7 @@ it("RANDOMKEY picks the same keys after a restore, even if databases were swappe
   expect(drawnThere).toEqual(drawn);
 });
 
-it("swaps databases with their field expiry times while a snapshot is taken", () => {
+it("swapping databases also moves the expiry times of their hash fields, and does not affect a snapshot in progress", () => {
   const keyspace = new Keyspace({ hashSeed: 7 });
   const { hashes } = keyspace;
   const databases = [0, 1, 2];
@@ -104,7 +104,10 @@ it("swaps databases with their field expiry times while a snapshot is taken", ()
   expect(restored(snapshotOf(keyspace)).stateHash()).toBe(keyspace.stateHash());
 });
 
-/** Database 0 has `count` keys, and database 1 was lazily flushed `flushes` times with the same keys and a large set. */
+/**
+ * Returns a keyspace whose database 0 has `count` keys. Database 1 was filled with the same keys and a large set, and then flushed
+ * lazily, `flushes` times over.
+ */
 function lazilyFlushed(count: number, flushes: number): Keyspace {
   const keyspace = new Keyspace({ hashSeed: 7 });
   for (let round = 0; round <= flushes; round += 1) {
@@ -118,7 +121,7 @@ function lazilyFlushed(count: number, flushes: number): Keyspace {
   return keyspace;
 }
 
-it.each([1, 16, 17])("hides the keys of %i lazy flushes immediately", (flushes) => {
+it.each([1, 16, 17])("flushed keys are invisible immediately after %i lazy flushes", (flushes) => {
   const keyspace = lazilyFlushed(10, flushes);
   expect([keyspace.size, keyspace.volatileSize, keyspace.sizeOf(1)]).toEqual([10, 10, 0]);
   expect(findText(keyspace, "key:1", 0)).toBe(0);
@@ -133,7 +136,7 @@ it.each([1, 16, 17])("hides the keys of %i lazy flushes immediately", (flushes) 
   expect([keyspace.size, keyspace.hasWaste]).toEqual([0, false]);
 });
 
-it("restores a lazily flushed key from a version 4 snapshot as invisible, and does not export it", () => {
+it("a lazily flushed key in a snapshot of format version 4 stays invisible after a restore, and is not exported", () => {
   const entry = ["09", "00", "01000000", "01000000", "6b", "76"].join("");
   const bytes = Buffer.from(`464b53040100000000000000${entry}ff464b53040000000000000000ff`, "hex");
   const keyspace = restored(bytes);
@@ -162,7 +165,7 @@ it("a restored keyspace frees lazily flushed keys in the same small steps as the
   expect(keyspace.blockBytes).toBe(lazilyFlushed(3 * FREED_KEYS_PER_STEP, 0).blockBytes);
 });
 
-it("tracks whether any hash field has an expiry, through restores, swaps and flushes", () => {
+it("the keyspace tracks whether any hash field has an expiry, through restores, database swaps and flushes", () => {
   const keyspace = lazilyFlushed(10, 1);
   const { hashes } = keyspace;
   expect(hashes.haveDeadlines).toBe(false);
