@@ -1,4 +1,7 @@
-/** Short runs of `pnpm chaos`. It must find no violation in a correct cluster, and must find every injected one. */
+/**
+ * Runs the fault injection tool (`pnpm chaos`) briefly. The tool must report no violation in a correct cluster, and must detect
+ * every violation that is deliberately injected.
+ */
 import { spawn, type ChildProcess } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -53,7 +56,7 @@ function chaos(...words: readonly string[]): Run {
   return { child, output: () => output, ended };
 }
 
-/** Returns 0 if `--minutes` is missing or not a number. */
+/** Returns the value of the `--minutes` argument, or 0 if it is missing or not a number. */
 function minutesOf(words: readonly string[]): number {
   const at = words.indexOf("--minutes");
   return (at < 0 ? 0 : Number(words[at + 1])) || 0;
@@ -73,7 +76,7 @@ async function diagnoseAndKill(
   } else report("it has exited, but one of its child processes holds its output open");
   child.kill("SIGUSR2");
   await pause(DUMP_MS);
-  // A process that is already shutting down writes no diagnostic report, and the signal kills it.
+  // The directory may be empty, because a process that is already shutting down is killed by SIGUSR2 without writing a report.
   for (const name of existsSync(dumps) ? readdirSync(dumps) : []) {
     const dump = JSON.parse(readFileSync(join(dumps, name), "utf8"));
     report(JSON.stringify({ stack: dump.javascriptStack, handles: dump.libuv }));
@@ -84,20 +87,20 @@ async function diagnoseAndKill(
   child.stderr?.destroy();
 }
 
-/** The directory in which a failed run keeps its logs and data. Registers it for cleanup. */
+/** Returns the directory in which a failed run has kept its logs and data, and registers that directory for cleanup. */
 function keptDirectory(output: string): string {
   const directory = /logs and data are kept in (\S+)/.exec(output)?.[1] ?? "";
   if (directory.startsWith(tmpdir())) kept.push(directory);
   return directory;
 }
 
-/** The run's seed, faults and violations on one line, because the CI summary shows only a few lines of a failure. */
+/** Condenses the run's seed, faults and violations into one line, because the CI summary shows only a few lines of a failure. */
 function summaryOf(output: string): string {
   const lines = output.split("\n").filter((line) => line !== "" && !line.startsWith("|"));
   return lines.map((line) => line.trim().slice(0, SUMMARY_LINE_CHARACTERS_MAX)).join(" / ");
 }
 
-it(`finds no violation in ${MINUTES} minutes of all kinds of faults on three nodes`, async () => {
+it(`a chaos run finds no violation in ${MINUTES} minutes of all kinds of faults on three nodes`, async () => {
   const { output, ended } = chaos("--minutes", MINUTES);
   const code = await ended;
   const text = output();
@@ -122,7 +125,7 @@ it("reads without leases stay linearizable through partitions, pauses and crashe
   expect(code).toBe(0);
 });
 
-describe("an injected violation is detected", () => {
+describe("a chaos run detects the deliberately injected violation", () => {
   it.each([
     ["lost-write", /lists? .*: /],
     ["doubled-write", /duplicate: list:/],
@@ -139,7 +142,7 @@ describe("an injected violation is detected", () => {
   });
 });
 
-describe("a run leaves no process or mount behind", () => {
+describe("a chaos run leaves no process or mount behind", () => {
   it.each(["SIGINT", "SIGTERM"] as const)("after %s", async (signal) => {
     const { child, output, ended } = chaos("--minutes", "1", "--faults", "disk-full,pause");
     await until("a fault was injected", () => / s {2}(disk|pause)/.test(output()));
@@ -168,7 +171,7 @@ describe("a run leaves no process or mount behind", () => {
   });
 });
 
-it("exits with 2 and names the invalid argument", async () => {
+it("the chaos tool exits with code 2 for an invalid argument, and names the invalid value", async () => {
   for (const words of [
     ["--faults", "earthquake"],
     ["--nodes", "4"],
@@ -183,7 +186,7 @@ it("exits with 2 and names the invalid argument", async () => {
 const canUseNamespaces = isPossible({ network: true });
 if (!canUseNamespaces) report("no network namespaces here: the run in them is skipped");
 it.skipIf(!canUseNamespaces)(
-  "finds no violation when the nodes run in network namespaces",
+  "a chaos run finds no violation when the nodes run in network namespaces",
   async () => {
     const { output, ended } = chaos(
       "--network",
@@ -200,13 +203,16 @@ it.skipIf(!canUseNamespaces)(
   },
 );
 
-/** Process ids of the nodes that a run has started. */
+/** Returns the process IDs of a chaos run's child processes, which are its nodes. */
 function nodesOf(pid: number): number[] {
   const children = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8");
   return children.split(" ").filter(Boolean).map(Number);
 }
 
-/** Returns an empty list if the process has exited, such as a helper of the run or a node that a fault killed. */
+/**
+ * Returns a process's HOME directory as a one-element list. The list is empty if the process has already exited, for example
+ * because a fault killed it.
+ */
 function workingDirectory(pid: number): string[] {
   try {
     const words = readFileSync(`/proc/${pid}/environ`, "utf8").split("\0");
@@ -218,7 +224,7 @@ function workingDirectory(pid: number): string[] {
   }
 }
 
-/** Nodes that were not paused may have exited already. */
+/** Sends SIGCONT. A missing process is ignored, because nodes that were not paused may have exited already. */
 function resumeIfAlive(pid: number): void {
   try {
     process.kill(pid, "SIGCONT");

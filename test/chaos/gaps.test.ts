@@ -13,7 +13,7 @@ const FAULT: MadeFault = {
 };
 
 describe("the unavailability window of a fault", () => {
-  it("is the longest interval between two acknowledged writes that overlaps the fault", () => {
+  it("is the longest gap between consecutive acknowledged writes, among the gaps that overlap the fault", () => {
     const acknowledgedMs = [100, 900, 1400, 3900, 4300, 9000];
     expect(gapsOf(FAULT, [{ node: 1, acknowledgedMs }])).toEqual([2500]);
   });

@@ -16,7 +16,7 @@ const MEBIBYTE = 1024 ** 2;
 const TROUBLED = 0;
 const OTHERS = [1, 2];
 const NODES = [TROUBLED, ...OTHERS];
-/** Large enough for all writes of these tests, unless a test fills it. */
+/** The size of the data disk. It holds all writes of these tests, so it is full only when a test fills it on purpose. */
 const DISK_BYTES = 256 * MEBIBYTE;
 const SEGMENT_BYTES = MEBIBYTE;
 const DESCRIPTORS_MAX = 256;
@@ -68,7 +68,10 @@ afterAll(async () => {
   if (directory !== undefined) rmSync(directory, { recursive: true });
 });
 
-/** Writes more than the log preallocates, through a healthy node. */
+/**
+ * Writes four Raft log segments' worth of data through a healthy node. That exceeds the preallocated space, so every node needs new
+ * segment files.
+ */
 async function writeSegments(prefix: string): Promise<void> {
   const client = await cluster.client(OTHERS[0]);
   for (let at = 0; at < (4 * SEGMENT_BYTES) / VALUE.length; at++) {
@@ -81,7 +84,7 @@ function textOf(reply: RespValue): string {
   return reply instanceof RespError ? reply.text : JSON.stringify(reply);
 }
 
-/** Waits until the node has rejoined without help and has caught up. */
+/** Waits until the troubled node has rejoined the cluster on its own and can read the newest write. */
 async function waitUntilCaughtUp(): Promise<void> {
   await cluster.ready(TROUBLED);
   const client = await cluster.client(OTHERS[0]);
@@ -101,7 +104,7 @@ async function expectNoErrorsOnOthers(): Promise<void> {
 }
 
 it.skipIf(!canMount)(
-  "a node serves local reads while its data and log disks are full, and recovers when space is freed",
+  "a node serves local reads while the disks for its data and its log output are full, and recovers when space is freed",
   async () => {
     data.fill();
     logs.fill();
@@ -137,7 +140,8 @@ it.skipIf(!canMount)(
       const client = await RespClient.connect(port, "127.0.0.1").catch(() => null);
       if (client !== null) idle.push(client);
     }
-    // `maxclients` reserves some descriptors, but it does not limit connections to the HTTP port.
+    // RESP clients cannot use up all descriptors, because `maxclients` keeps some in reserve. HTTP connections are not subject to
+    // that limit, so they take the rest.
     const others = Array.from({ length: DESCRIPTORS_MAX }, () => connect(httpPort, "127.0.0.1"));
     for (const socket of others) socket.on("error", () => socket.destroy());
     const descriptors = `/proc/${cluster.pid(TROUBLED)}/fd`;
@@ -198,7 +202,7 @@ it.skipIf(!canMount)(
   TIMEOUT_MS,
 );
 
-it.skipIf(!canMount)("no node has lost an acknowledged write", async () => {
+it.skipIf(!canMount)("no node has lost an acknowledged write during the tests above", async () => {
   await load.stop();
   for (const node of NODES) expect(await load.violations(node)).toEqual([]);
 });

@@ -45,7 +45,7 @@ function verdictOf(...operations: readonly RegisterOperation[]): string {
   return checkLinearizable(operations, REGISTER).kind;
 }
 
-describe("linearizability of a register", () => {
+describe("the linearizability checker for a register", () => {
   it("accepts a sequential history", () => {
     expect(verdictOf(get([0, 1], null), set([2, 3], "a"), get([4, 5], "a"))).toBe("linearizable");
   });
@@ -70,7 +70,7 @@ describe("linearizability of a register", () => {
     expect(verdictOf(...history)).toBe("violation");
   });
 
-  it("rejects a read of a failed write (R06)", () => {
+  it("rejects a read that returns the value of a failed write (R06)", () => {
     expect(verdictOf(set([0, 1], "a", "fail"), get([2, 3], "a"))).toBe("violation");
     expect(verdictOf(set([0, 1], "a", "fail"), get([2, 3], null))).toBe("linearizable");
   });
@@ -88,7 +88,7 @@ describe("linearizability of a register", () => {
     expect(verdictOf(set([0, 5], "a"), get([5.001, 6], null))).toBe("violation");
   });
 
-  it("checks the reply of a compare-and-set", () => {
+  it("checks that the reply of a compare-and-set agrees with the register's value", () => {
     const swap = (value: "0" | "1"): RegisterOperation =>
       operation<RegisterInput, RegisterOutput>(
         [2, 3],
@@ -99,7 +99,7 @@ describe("linearizability of a register", () => {
     expect(verdictOf(set([0, 1], "a"), swap("0"), get([4, 5], "a"))).toBe("violation");
   });
 
-  it("returns undecided when the search reaches its step limit", () => {
+  it('returns "undecided" when its search reaches the step limit', () => {
     const writes = Array.from({ length: 14 }, (_, at) => set([0, 100], `v${at}`));
     const verdict = checkLinearizable([...writes, get([101, 102], "none of them")], REGISTER, 1000);
     expect(verdict.kind).toBe("undecided");
@@ -117,7 +117,7 @@ describe("linearizability of a register", () => {
   });
 });
 
-describe("linearizability of an append-only list", () => {
+describe("the linearizability checker for an append-only list", () => {
   type ListOperation = Operation<AppendInput, AppendOutput>;
   const append = (
     times: readonly [number, number],
@@ -157,12 +157,12 @@ describe("linearizability of an append-only list", () => {
     expect(verdict(...history)).toBe("violation");
   });
 
-  it("rejects a returned length that shows that an append was applied twice (R12)", () => {
+  it("rejects an append whose reply, the list's length, shows that the append was applied twice (R12)", () => {
     expect(verdict(append([0, 1], "a", { length: 2 }), read([2, 3], "a"))).toBe("violation");
     expect(verdict(append([0, 1], "a", { length: 1 }), read([2, 3], "a"))).toBe("linearizable");
   });
 
-  it("stays within the step limit with many unread appends of unknown outcome", () => {
+  it("reaches a verdict within its step limit, even if many appends have an unknown outcome and appear in no read", () => {
     const lost = Array.from({ length: 60 }, (_, at) =>
       append([at, Infinity], `lost${at}`, { outcome: "unknown" }),
     );

@@ -19,7 +19,10 @@ function transaction(
   return { client: 0, connection: 0, startMs, endMs, outcome, steps };
 }
 
-/** Makes all transactions concurrent, so that only their reads order them. */
+/**
+ * Returns the kinds of anomaly found in the given transactions. All of them run concurrently, so that only their reads constrain
+ * their order.
+ */
 function kindsOf(...steps: readonly (readonly ListStep[])[]): string[] {
   return kindsIn(steps.map((each) => transaction([0, 100], each)));
 }
@@ -82,7 +85,7 @@ describe("the Elle-style list-append checker", () => {
     expect(kinds).toContain("G-single");
   });
 
-  it("reports no lost update for an append that follows no read", () => {
+  it("reports no lost update if a transaction appends without reading the list first", () => {
     const kinds = kindsOf(
       [append("x", "1"), read("x", "1")],
       [read("x", "1"), append("x", "2")],
@@ -150,7 +153,7 @@ describe("the Elle-style list-append checker", () => {
     expect(kindsIn(history)).toEqual(["G-single-realtime"]);
   });
 
-  it("does not order a transaction with an unknown outcome before any other", () => {
+  it("does not assume that a transaction with an unknown outcome finished before later transactions began", () => {
     const history = [
       transaction([0, 1], [append("x", "1")], "unknown"),
       transaction([2, 3], [read("x")]),

@@ -35,7 +35,7 @@ describe("the checker of session guarantees", () => {
     expect(brokenBy(append("c"), read(2))).toEqual(["read your writes"]);
   });
 
-  it("does not require a read to show a failed write or one with an unknown outcome", () => {
+  it("does not require a read to show a write that failed or has an unknown outcome", () => {
     expect(brokenBy(append("c", { outcome: "unknown" }), read(2))).toEqual([]);
     expect(brokenBy(append("x", { outcome: "fail" }), read(2))).toEqual([]);
   });
@@ -48,11 +48,11 @@ describe("the checker of session guarantees", () => {
     expect(brokenBy(append("c"), append("b"))).toContain("monotonic writes");
   });
 
-  it("rejects a write that is ordered before data that the connection had read", () => {
+  it("rejects a write that is ordered before a write that the same connection had already read", () => {
     expect(brokenBy(read(3), append("b"))).toEqual(["writes follow reads"]);
   });
 
-  it("lets a read show a pipelined write of unknown outcome, unless the read returned before the write was sent", () => {
+  it("lets a read show a later pipelined write whose outcome is unknown, unless the read returned before that write was sent", () => {
     const unknown = append("b", { outcome: "unknown" });
     expect(brokenBy(read(3), unknown)).toEqual([]);
     expect(brokenBy(read(3), { ...unknown, startMs: 5, endMs: Infinity })).toEqual([

@@ -43,23 +43,23 @@ describe("the set checker", () => {
     expect(checkSet(history)).toEqual([]);
   });
 
-  it("finds an acknowledged element that is in no later read", () => {
+  it("reports an element as lost if its insertion was acknowledged but no later read contains it", () => {
     expect(checkSet([add([0, 1], "a"), read([2, 3])])).toEqual([{ kind: "lost", element: "a" }]);
   });
 
-  it("finds a stale read, which lacks an element that the next read has", () => {
+  it("reports a read as stale if it lacks an acknowledged element that the next read contains", () => {
     const history = [add([0, 1], "a"), read([2, 3]), read([4, 5], "a")];
     expect(checkSet(history)).toEqual([{ kind: "stale", element: "a" }]);
   });
 
-  it("finds an element that was read and then vanished, even if its add was not acknowledged", () => {
+  it("reports an element that was read and then vanished, even if its insertion was not acknowledged", () => {
     const unknown = add([0, Infinity], "a", "unknown");
     expect(checkSet([unknown, read([2, 3], "a"), read([4, 5])])).toEqual([
       { kind: "vanished", element: "a" },
     ]);
   });
 
-  it("finds an element whose add is missing, started later or failed", () => {
+  it("reports an element that a read contains although its insertion never happened, started later or failed", () => {
     expect(checkSet([read([0, 1], "a")])).toEqual([{ kind: "phantom", element: "a" }]);
     expect(checkSet([read([0, 1], "a"), add([2, 3], "a")])).toEqual([
       { kind: "phantom", element: "a" },

@@ -13,8 +13,8 @@ function report(
   return { node, appliedIndex, hash };
 }
 
-describe("state hashes (R32)", () => {
-  it("accepts equal hashes, and does not compare hashes of different indexes", () => {
+describe("the state hash checker (R32)", () => {
+  it("accepts equal hashes, and does not compare hashes taken at different Raft log indexes", () => {
     expect(
       checkStateHashes([report("n1", 5, "x"), report("n2", 5, "x"), report("n3", 6, "y")]),
     ).toEqual([]);

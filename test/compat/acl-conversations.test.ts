@@ -1,4 +1,7 @@
-/** Runs the conversations of acl-conversations.ts against redis-server and a running node, and compares every reply. */
+/**
+ * Sends the scripted request sequences (conversations) of acl-conversations.ts to redis-server and to a Ferrite node, and compares
+ * every reply.
+ */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { escapeBytes } from "../../packages/node/test/engine/commands/transcript.ts";
 import { TestCluster } from "../e2e/harness/cluster.ts";
@@ -14,7 +17,7 @@ import type { Session, Target } from "./target.ts";
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
 
 const missing = missingRedis();
-/** Stands for the reply when the server closed the connection instead. */
+/** A placeholder that is recorded instead of a reply when the server closes the connection. */
 const CLOSED = Buffer.from("<closed>");
 
 interface Exchange {
@@ -82,7 +85,7 @@ describe.skipIf(missing !== null)("ACL replies match redis-server's:", () => {
     expect(differences.join("\n")).toBe("");
   });
 
-  test("the commands in each category, among those that both servers have", async () => {
+  test("ACL CAT lists the same commands in each category, ignoring commands that only one server has", async () => {
     const [theirList, ourList] = (await ask("COMMAND", "LIST")).map((reply) => texts(reply));
     const common = new Set(theirList.filter((name) => ourList.includes(name)));
     // Skip the category "array", because Ferrite does not have Redis's array data type.
@@ -98,7 +101,7 @@ describe.skipIf(missing !== null)("ACL replies match redis-server's:", () => {
     }
   });
 
-  test("the length of the passwords from ACL GENPASS, which never repeat", async () => {
+  test("ACL GENPASS returns passwords of the same length, and Ferrite's passwords do not repeat", async () => {
     const passwords = new Set<string>();
     for (const bits of ["1", "4", "5", "8", "9", "128", "256", "1000", "4096"]) {
       const [theirs, ours] = await ask("ACL", "GENPASS", bits);
@@ -111,7 +114,7 @@ describe.skipIf(missing !== null)("ACL replies match redis-server's:", () => {
     expect([...passwords][0]).toHaveLength("$64\r\n".length + 64 + 2);
   });
 
-  test("ACL HELP, which has all of Redis's lines and may have more", async () => {
+  test("ACL HELP contains every line of Redis's help text", async () => {
     const [theirs, ours] = (await ask("ACL", "HELP")).map((reply) => texts(reply));
     expect(theirs.filter((line) => !ours.includes(line))).toEqual([]);
   });

@@ -51,7 +51,10 @@ const WORDS = [
   "COUNT",
   "ID",
 ];
-/** Redis finds the keys of these commands with special code, because their specifications are incomplete. */
+/**
+ * Redis finds the keys of these commands with command-specific code, because their key specifications are incomplete. The
+ * comparison leaves them out.
+ */
 const BY_CODE = ["bitfield", "delex", "migrate", "set", "sort", "sort_ro"];
 
 function items(node: ReplyNode | undefined): readonly ReplyNode[] {
@@ -154,12 +157,12 @@ function ours(command: KeyedCommand, words: readonly string[]): string {
 }
 
 /**
- * The result for an invalid key count. Redis then falls back to special code, which guesses the keys and reports no flags. Ferrite
- * allows such a request only to users with access to all keys.
+ * What `ours` returns if a request's key count argument is invalid. Redis then falls back to command-specific code, which guesses
+ * the keys and reports no flags. Ferrite allows such a request only for users who may access all keys.
  */
 const CONTRADICTION = "contradiction";
 
-/** Matches a result with no keys, or with keys that have no flags. */
+/** Matches the results that Redis gives when it cannot apply a key specification: no keys, or keys without flags. */
 const GUESSED = /^(none|[^ ]* (, [^ ]* )*)$/;
 
 /**
@@ -192,7 +195,7 @@ describe.skipIf(missing !== null)("With redis-server's own key specifications", 
     await redis.stop();
   });
 
-  test("Ferrite's key extraction finds the same keys as redis-server, for all Redis commands (S01, S07, F40, F48)", async () => {
+  test("Ferrite finds the keys that redis-server finds, for every command whose specifications are complete (S01, S07, F40, F48)", async () => {
     const [reply] = await session.exchange([encodeWords(["COMMAND"])]);
     const all = items(readReply(reply)!.node).flatMap(commandsOf);
     const keyed = all.filter(({ keySpecs }) => keySpecs.length > 0);

@@ -37,7 +37,10 @@ const OTHER_USERS = [
   "#x",
 ];
 
-/** Generates a value from a seed. fast-check shrinks a scenario's lists, but not their items. */
+/**
+ * Generates a value from a random seed. When a scenario fails, fast-check can then shorten its lists but does not shrink the
+ * individual values.
+ */
 function seeded<Value>(make: (random: Prng) => Value): fc.Arbitrary<Value> {
   return fc.noShrink(fc.nat()).map((seed) => make(new Prng(seed)));
 }
@@ -86,7 +89,7 @@ function passwordScenarios(): fc.Arbitrary<Scenario> {
   });
 }
 
-describe.skipIf(missing !== null)("Access control matches redis-server's", () => {
+describe.skipIf(missing !== null)("Ferrite's access control agrees with redis-server", () => {
   let redis: RedisServer;
   let cluster: TestCluster | undefined;
   let node: Target;
@@ -132,7 +135,7 @@ describe.skipIf(missing !== null)("Access control matches redis-server's", () =>
   }
 
   test(
-    "in what rules mean, how they are printed, and which requests they deny (D9)",
+    "on what ACL rules mean, how they are printed, and which requests they deny (D9)",
     { timeout: RUNS_TIMEOUT_MS },
     async () => {
       const [compared, denied] = await runScenarios(scenarios(words), RUNS);
@@ -142,14 +145,14 @@ describe.skipIf(missing !== null)("Access control matches redis-server's", () =>
   );
 
   test(
-    "in which password rules are accepted, and how many passwords result",
+    "on which password rules are valid, and how many passwords a user has afterwards",
     { timeout: RUNS_TIMEOUT_MS },
     async () => {
       await runScenarios(passwordScenarios(), Math.ceil(RUNS / 10));
     },
   );
 
-  test("canary: the comparison detects a server that allows a denied command", async () => {
+  test("except when the node is rigged to allow a denied command, which the comparison detects (negative control)", async () => {
     const lenient: Target = {
       name: "a node that denies no DEL",
       open: async (protocol) => allowingDel(await node.open(protocol)),

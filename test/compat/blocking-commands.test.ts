@@ -1,6 +1,7 @@
 /**
- * Blocking commands at redis-server and at a cluster, with the clients spread over its nodes. The test compares which clients get a
- * reply in each step, and every byte of it. COMPAT_SEEDS=n runs more seeds, and COMPAT_FIRST_SEED=n sets the first one.
+ * Sends the same blocking commands to redis-server and to a Ferrite cluster, with the clients spread over the cluster's nodes.
+ * After each step, the same clients must have received the same replies, byte for byte. COMPAT_SEEDS=n runs more seeds, and
+ * COMPAT_FIRST_SEED=n sets the first seed.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
@@ -20,34 +21,35 @@ type Line = readonly [client: number, words: string, waits?: "waits"];
 
 /** Scripted cases of the behaviour that applications rely on. */
 const CASES: Readonly<Record<string, readonly Line[]>> = {
-  "tries its keys in the order given": [
+  "a blocking pop tries its keys in the order given": [
     [0, "RPUSH low 1"],
     [0, "RPUSH high 2"],
     [1, "BLPOP high low 0"],
     [1, "BRPOP high low 0"],
   ],
-  "serves the longest-blocked client first, at whichever node": [
+  "the client that has been blocked longest is served first, whichever node it uses": [
     [1, "BLPOP q 0", "waits"],
     [2, "BLPOP q 0", "waits"],
     [3, "BLPOP q 0", "waits"],
     [4, "RPUSH q one two three four"],
     [4, "LRANGE q 0 -1"],
   ],
-  "serves a blocked client only after the whole push": [
+  "a blocked client is served only after all elements of a push have been added": [
     [1, "BLPOP q 0", "waits"],
     [0, "LPUSH q 1 2 3"],
     [0, "LRANGE q 0 -1"],
   ],
-  "refuses a wrong type at once, but ignores one that appears while the client is blocked": [
-    [0, "SET s x"],
-    [1, "BLPOP s 0"],
-    [1, "BLPOP empty s 0"],
-    [1, "BLPOP later 0", "waits"],
-    [0, "SET later x"],
-    [0, "DEL later"],
-    [0, "RPUSH later y"],
-  ],
-  "wakes a blocked client only after the transaction": [
+  "a key of the wrong type is an error at once, but is ignored if it appears while the client is blocked":
+    [
+      [0, "SET s x"],
+      [1, "BLPOP s 0"],
+      [1, "BLPOP empty s 0"],
+      [1, "BLPOP later 0", "waits"],
+      [0, "SET later x"],
+      [0, "DEL later"],
+      [0, "RPUSH later y"],
+    ],
+  "a transaction wakes a blocked client only after it has finished": [
     [1, "BLMOVE wait active RIGHT LEFT 0", "waits"],
     [0, "MULTI"],
     [0, "LPUSH wait job2"],
@@ -57,13 +59,13 @@ const CASES: Readonly<Record<string, readonly Line[]>> = {
     [0, "EXEC"],
     [0, "LRANGE active 0 -1"],
   ],
-  "lets the write of a woken client wake the next one": [
+  "the write of a woken client can wake another client": [
     [1, "BRPOPLPUSH one two 0", "waits"],
     [2, "BLPOP two 0", "waits"],
     [0, "LPUSH one x"],
     [0, "EXISTS one two"],
   ],
-  "ignores a deleted stream entry": [
+  "XREADGROUP ignores a deleted stream entry": [
     [0, "XGROUP CREATE s g $ MKSTREAM"],
     [0, "XADD s 666-1 field value"],
     [0, "XDEL s 666-1"],
@@ -71,13 +73,13 @@ const CASES: Readonly<Record<string, readonly Line[]>> = {
     [1, "XREADGROUP GROUP g worker BLOCK 0 STREAMS s >", "waits"],
     [0, "XADD s 667-1 field value"],
   ],
-  "moves nothing to a destination that is not a list": [
+  "BLMOVE moves nothing to a destination that is not a list": [
     [0, "SET text x"],
     [1, "BLMOVE q text LEFT LEFT 0", "waits"],
     [0, "RPUSH q a"],
     [0, "LRANGE q 0 -1"],
   ],
-  "replies nil after the timeout, and refuses an invalid timeout": [
+  "the reply is nil after the timeout, and an invalid timeout is refused": [
     [0, "BLPOP q 0.02"],
     [1, "BLMOVE q r LEFT LEFT 0.02"],
     [0, "BRPOPLPUSH q r 0.02"],
@@ -95,14 +97,14 @@ const CASES: Readonly<Record<string, readonly Line[]>> = {
     [0, "XREAD BLOCK x STREAMS s $"],
     [0, "XREAD BLOCK -1 STREAMS s $"],
   ],
-  "waits for members of sorted sets": [
+  "BZPOPMIN and BZMPOP pop sorted set members, and BZMPOP waits for them": [
     [0, "ZADD z 2 b 1 a"],
     [1, "BZPOPMIN none z 0"],
     [1, "BZMPOP 0 2 none later MAX COUNT 2", "waits"],
     [0, "ZADD later 1 a 2 b 3 c"],
     [0, "ZRANGE later 0 -1 WITHSCORES"],
   ],
-  "sees a list that is renamed or copied into place": [
+  "a blocked client is woken when a list is renamed or copied to its key": [
     [1, "BLPOP target 0", "waits"],
     [0, "RPUSH source v w"],
     [0, "RENAME source target"],
@@ -110,7 +112,7 @@ const CASES: Readonly<Record<string, readonly Line[]>> = {
     [0, "COPY target copied"],
     [0, "EXISTS target copied"],
   ],
-  "gives readers the entries after $, and all entries of a transaction at once": [
+  "XREAD with $ returns only new entries, and returns all entries of a transaction at once": [
     [0, "XADD s 1-0 old 1"],
     [1, "XREAD BLOCK 0 STREAMS s $", "waits"],
     [2, "XREAD COUNT 1 BLOCK 0 STREAMS none s 0 $", "waits"],
@@ -121,7 +123,7 @@ const CASES: Readonly<Record<string, readonly Line[]>> = {
     [1, "XREAD BLOCK 0 STREAMS s $", "waits"],
     [0, "XADD s MAXLEN 0 4-0 gone 1"],
   ],
-  "unblocks consumers with an error when their group or stream is removed": [
+  "blocked consumers get an error when their group or stream is removed": [
     [0, "XGROUP CREATE s g $ MKSTREAM"],
     [1, "XREADGROUP GROUP g c BLOCK 0 STREAMS s >", "waits"],
     [0, "XGROUP DESTROY s g"],
@@ -132,7 +134,7 @@ const CASES: Readonly<Record<string, readonly Line[]>> = {
       [0, words],
     ]),
   ],
-  "gives an entry to one consumer": [
+  "each stream entry goes to only one consumer of a group": [
     [0, "XGROUP CREATE s g $ MKSTREAM"],
     [1, "XREADGROUP GROUP g one BLOCK 0 STREAMS s >", "waits"],
     [2, "XREADGROUP GROUP g two COUNT 1 BLOCK 0 STREAMS s >", "waits"],
@@ -143,7 +145,10 @@ const CASES: Readonly<Record<string, readonly Line[]>> = {
   ],
 };
 
-/** Each case runs again after these steps: in another database, while database 0 has unrelated keys with the same names. */
+/**
+ * Setup for the second run of each case. It moves all clients to database 9 and leaves keys with the same names in database 0,
+ * which must not affect the result.
+ */
 const ELSEWHERE: readonly Line[] = [
   [0, "XADD s 999-0 other 1"],
   [0, "RPUSH q other"],
@@ -152,7 +157,7 @@ const ELSEWHERE: readonly Line[] = [
 
 /** Behaviour that was added in Redis 7.4. */
 const NEWER_CASES: Readonly<Record<string, readonly Line[]>> = {
-  "gives the last entry to readers that block with +": [
+  "a blocking XREAD with the ID + returns the last entry": [
     [1, "XREAD BLOCK 0 STREAMS s +", "waits"],
     [2, "XREAD COUNT 5 BLOCK 0 STREAMS none s + +", "waits"],
     [0, "MULTI"],
@@ -178,8 +183,8 @@ function shown({ client, words }: Step, replies: Answers): string {
 }
 
 /**
- * When one key wakes a client, Redis runs its whole request again, which fails if another of its keys has changed type meanwhile.
- * Ferrite serves the client from the key that woke it, so the conversations diverge here.
+ * Detects a known difference, at which the comparison of random steps stops. When one key wakes a client, Redis runs the whole
+ * request again, which fails if another of its keys has changed type. Ferrite serves the client from the key that woke it.
  */
 function hasRetryError(
   { client }: Step,
@@ -208,7 +213,10 @@ describe.skipIf(missing !== null)("Blocking commands match redis-server:", () =>
     await redis.stop();
   });
 
-  /** Runs the same steps on both. `next` returns the next step, given the blocked clients. */
+  /**
+   * Runs the same steps on redis-server and on the cluster, and compares the replies. `next` receives the blocked clients and
+   * returns the next step, or null at the end.
+   */
   async function compare(
     next: (waiting: ReadonlySet<number>) => Step | null,
     isGenerated = false,
@@ -252,7 +260,7 @@ describe.skipIf(missing !== null)("Blocking commands match redis-server:", () =>
   });
 
   test.each(Array.from({ length: seeds }, (_, at) => firstSeed + at))(
-    "random conversation %i",
+    "random sequence of commands with seed %i",
     async (seed) => {
       const steps = new WaitingSteps(new Prng(seed), CLIENTS);
       let left = STEPS;

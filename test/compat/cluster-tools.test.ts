@@ -82,21 +82,24 @@ describe.skipIf(skipTools)("redis-cli", () => {
     }
   });
 
-  test.each([0, 1, 2])("--scan, --bigkeys and --memkeys cover all keys: node %i", async (node) => {
-    const found = await cli(["--scan", "--pattern", "tool:*"], "", node);
-    expect(new Set(found.trim().split("\n")).size).toBe(KEYS + COLLECTIONS.length);
-    const sizes = await cli(["--bigkeys"], "", node);
-    expect(sizes).toContain(`Biggest string found '"tool:${KEYS - 1}"' has ${KEYS} bytes`);
-    expect(sizes).toContain(`Biggest   list found '"tool:list"' has 3 items`);
-    expect(sizes).toContain("1 streams with 1 entries");
-    expect(sizes).not.toMatch(/error|warning/i);
-    const memory = await cli(["--memkeys", "--memkeys-samples", "0"], "", node);
-    expect(memory).toMatch(/Biggest string found '"tool:\d+"' has \d+ bytes/);
-    expect(memory).toMatch(/Biggest stream found '"tool:stream"' has \d+ bytes/);
-    expect(memory).not.toMatch(/failed|error/i);
-  });
+  test.each([0, 1, 2])(
+    "covers all keys with --scan, --bigkeys and --memkeys on node %i",
+    async (node) => {
+      const found = await cli(["--scan", "--pattern", "tool:*"], "", node);
+      expect(new Set(found.trim().split("\n")).size).toBe(KEYS + COLLECTIONS.length);
+      const sizes = await cli(["--bigkeys"], "", node);
+      expect(sizes).toContain(`Biggest string found '"tool:${KEYS - 1}"' has ${KEYS} bytes`);
+      expect(sizes).toContain(`Biggest   list found '"tool:list"' has 3 items`);
+      expect(sizes).toContain("1 streams with 1 entries");
+      expect(sizes).not.toMatch(/error|warning/i);
+      const memory = await cli(["--memkeys", "--memkeys-samples", "0"], "", node);
+      expect(memory).toMatch(/Biggest string found '"tool:\d+"' has \d+ bytes/);
+      expect(memory).toMatch(/Biggest stream found '"tool:stream"' has \d+ bytes/);
+      expect(memory).not.toMatch(/failed|error/i);
+    },
+  );
 
-  test("--pipe does a mass insertion and counts every error", async () => {
+  test("does a mass insertion with --pipe, and counts the errors", async () => {
     const lines = Array.from({ length: 2000 }, (_, at) => `SET pipe:${at} ${at}\r\n`).join("");
     expect(await cli(["--pipe"], lines)).toContain("errors: 0, replies: 2000");
     const broken = "SET pipe:a 1\r\nINCR pipe:a x\r\nSET pipe:b 2\r\n";
@@ -104,7 +107,7 @@ describe.skipIf(skipTools)("redis-cli", () => {
     expect(result.output).toContain("errors: 1, replies: 3");
   });
 
-  test("--latency and --stat keep reporting until they are killed", async () => {
+  test("keeps reporting with --latency-history and --stat until it is killed", async () => {
     const latency = await runForAWhile(REDIS_CLI!, {
       words: ["-p", port(0), "--raw", "--latency-history", "-i", "1"],
       until: /^\d+ \d+ \d+\.\d+ \d+/m,
@@ -112,7 +115,7 @@ describe.skipIf(skipTools)("redis-cli", () => {
     expect(latency).toMatch(/^\d+ \d+ \d+\.\d+ \d+/m);
     const lines = await runForAWhile(REDIS_CLI!, {
       words: ["-p", port(0), "--stat", "-i", "0.02"],
-      // redis-cli buffers its output to a pipe in blocks of 4 KiB.
+      // redis-cli buffers piped output in blocks of 4 KiB, so the interval is short in order to fill a block quickly.
       until: /(\n\d+ .*){3}/,
     });
     const [, keys, memory, clients, blocked] = /\n(\d+) +([\d.]+[BKMG]) +(\d+) +(\d+)/.exec(lines)!;
@@ -140,7 +143,7 @@ describe.skipIf(skipTools)("redis-benchmark", () => {
   });
 });
 
-describe("Client libraries", () => {
+describe("Client libraries work with a cluster:", () => {
   test("ioredis passes its INFO ready check, sets its name and selects its database", async () => {
     const redis = new IoRedis({
       port: Number(port(1)),
@@ -182,7 +185,7 @@ describe("Client libraries", () => {
     },
   );
 
-  test("The commands that Redis Insight sends at startup all succeed", async () => {
+  test("the commands that Redis Insight sends at startup all succeed", async () => {
     const client = await cluster.client(0);
     const requests = [
       ["CLIENT", "SETNAME", "redisinsight-browser-1"],

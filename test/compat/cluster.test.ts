@@ -35,7 +35,7 @@ const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(4));
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const REQUESTS_PER_SEED = 150;
 const REQUESTS_PER_NODE = 10;
-/** How often a stream is sent to redis-server again when a connection reset has discarded replies. */
+/** The maximum number of times that a byte stream is resent to redis-server when a connection reset has discarded some replies. */
 const RESET_RETRIES = 20;
 const NODES = [0, 1, 2];
 const PASSWORD = "sesame";
@@ -48,7 +48,7 @@ const REFUSED_OF_VALKEY = [
   "commandlog",
 ];
 
-describe.skipIf(missing !== null)("A cluster replies as redis-server does", () => {
+describe.skipIf(missing !== null)("A cluster", () => {
   let redis: RedisServer;
   let redisPort: number;
   let cluster: TestCluster;
@@ -88,7 +88,10 @@ describe.skipIf(missing !== null)("A cluster replies as redis-server does", () =
     expect(result.compared).toBe(sequences.reduce((sum, { requests }) => sum + requests.length, 0));
   }
 
-  /** Sends the stream to both servers, first in one piece and then byte by byte. */
+  /**
+   * Sends the same bytes to both servers, first in one piece and then byte by byte, and compares the replies after normalizing them
+   * with `plain`.
+   */
   async function compareStreams(
     port: number,
     sent: string,
@@ -96,7 +99,8 @@ describe.skipIf(missing !== null)("A cluster replies as redis-server does", () =
   ): Promise<void> {
     for (const pieceBytes of [Infinity, 1]) {
       const ours = plain(await converse(port, sent, pieceBytes));
-      // Redis 8.8 misses an excessive length if the request arrives in pieces, and then waits for the argument.
+      // This request always goes to Redis in one piece. If it arrives in pieces, Redis 8.8 fails to notice the excessive length and
+      // waits for the argument.
       const theirPieceBytes = sent.includes("$16385") ? Infinity : pieceBytes;
       let theirs = plain(await converse(redisPort, sent, theirPieceBytes));
       for (let again = 0; again < RESET_RETRIES && isCutByReset(theirs, ours); again++) {
@@ -110,14 +114,14 @@ describe.skipIf(missing !== null)("A cluster replies as redis-server does", () =
     return sequencesOf(from, (random) => new CommandGenerator(random, profile));
   }
 
-  describe.each([2, 3] as const)("in RESP%d", (protocol) => {
-    test.each(NODES)("to pipelines of strings and keys through node %i", async (index) => {
+  describe.each([2, 3] as const)("replies as redis-server does in RESP%d", (protocol) => {
+    test.each(NODES)("to pipelined string and key commands sent through node %i", async (index) => {
       const from = firstSeed + 10_000 * protocol + 1000 * index;
       const theirs = await redis.target.open(protocol);
       await compare(theirs, await node(index).open(protocol), keySequences(from));
     });
 
-    test("to commands on keys of all types through all nodes in turn", async () => {
+    test("to commands for all data types, sent through each node in turn", async () => {
       const theirs = await redis.target.open(protocol);
       const ours = await openRotating(NODES.map(node), {
         protocol,
@@ -139,7 +143,7 @@ describe.skipIf(missing !== null)("A cluster replies as redis-server does", () =
       await compare(theirs, await node(index).open(protocol), sequences);
     });
 
-    test("to every command with zero to six arguments", async () => {
+    test("to each shared command when it is called with zero to six arguments", async () => {
       const requests = allArities();
       expect(requests.length).toBeGreaterThan(400);
       const theirs = await redis.target.open(protocol);
@@ -147,7 +151,7 @@ describe.skipIf(missing !== null)("A cluster replies as redis-server does", () =
     });
   });
 
-  test("canary: a wrong reply from one node is detected", async () => {
+  test("fails the comparison with redis-server if one of its replies is corrupted (negative control)", async () => {
     const theirs = await redis.target.open(2);
     const ours = await openRotating(NODES.map(node), { protocol: 2, requestsPerNode: 1 });
     const corrupted: Session = {
@@ -170,44 +174,50 @@ describe.skipIf(missing !== null)("A cluster replies as redis-server does", () =
     expect([...result.explained.values()]).toEqual([1]);
   });
 
-  describe.each(NODES)("to a raw byte stream, at node %i:", (index) => {
-    test.each([...TYPED_STREAMS, ...BROKEN_STREAMS, ...ENDING_STREAMS])(
-      "$name",
-      async ({ sent }) => {
+  describe.each(NODES)(
+    "replies as redis-server does to a raw byte stream sent to node %i:",
+    (index) => {
+      test.each([...TYPED_STREAMS, ...BROKEN_STREAMS, ...ENDING_STREAMS])(
+        "$name",
+        async ({ sent }) => {
+          const { port } = cluster.nodes[index];
+          const theirs = await converse(redisPort, sent);
+          expect(await converse(port, sent)).toBe(theirs);
+          expect(await converse(port, sent, 1)).toBe(theirs);
+        },
+      );
+    },
+  );
+
+  describe.each(NODES)(
+    "replies as redis-server does when a password is set, at node %i:",
+    (index) => {
+      let controls: Session[];
+      beforeAll(async () => {
+        controls = [await redis.target.open(2), await node(index).open(2)];
+        await setPassword(controls, PASSWORD);
+      });
+      afterAll(async () => {
+        await setPassword(controls, "");
+        for (const session of controls) await session.close();
+        // The next tests connect to other nodes without a password, so wait until every node has applied its removal.
+        await cluster.caughtUp();
+      });
+
+      test.each(PASSWORD_STREAMS)("$name", async ({ sent }) => {
         const { port } = cluster.nodes[index];
-        const theirs = await converse(redisPort, sent);
-        expect(await converse(port, sent)).toBe(theirs);
-        expect(await converse(port, sent, 1)).toBe(theirs);
-      },
-    );
-  });
+        await compareStreams(port, sent, (text) => withoutWrongPass(withoutIds(text)));
+      });
+    },
+  );
 
-  describe.each(NODES)("with a password set, at node %i:", (index) => {
-    let controls: Session[];
-    beforeAll(async () => {
-      controls = [await redis.target.open(2), await node(index).open(2)];
-      await setPassword(controls, PASSWORD);
-    });
-    afterAll(async () => {
-      await setPassword(controls, "");
-      for (const session of controls) await session.close();
-      // The next tests connect to other nodes without the password.
-      await cluster.caughtUp();
-    });
-
-    test.each(PASSWORD_STREAMS)("$name", async ({ sent }) => {
-      const { port } = cluster.nodes[index];
-      await compareStreams(port, sent, (text) => withoutWrongPass(withoutIds(text)));
-    });
-  });
-
-  test("The list of unsupported commands matches the Redis commands that Ferrite lacks, and each is refused as unknown", async () => {
+  test("lists as unsupported exactly the Redis and Valkey commands that it lacks, and refuses those Redis commands as unknown", async () => {
     const theirs = await redis.target.open(2);
     const ours = await node(0).open(2);
     const table = createCommandTable();
     const [list] = await theirs.exchange([encodeWords(["COMMAND", "LIST"])]);
     const absent = textsOf(list).filter((name) => table.byName(name) === null);
-    // ACL rules may name an unsupported command too.
+    // The list must be complete, so that ACL rules can name any of these commands.
     expect(UNSUPPORTED_COMMANDS.map(([name]) => name)).toEqual(
       [...absent, ...REFUSED_OF_VALKEY].toSorted(),
     );
@@ -221,7 +231,7 @@ describe.skipIf(missing !== null)("A cluster replies as redis-server does", () =
     await ours.close();
   });
 
-  test("Keys read by writes and scripts count as hits and misses, only at the client's node", async () => {
+  test("counts the keys that writes and scripts read as hits and misses, but only on the node that the client is connected to", async () => {
     const script = "redis.call('GET', 'hit') redis.call('GET', 'none') redis.call('DEL', 'copy')";
     const reads = ["GETEX hit EX 100", "GETDEL none", "SET hit 2 GET", "COPY hit copy"];
     const requests = [["FLUSHALL"], ["SET", "hit", "1"], ...reads.map((line) => line.split(" "))];
@@ -234,7 +244,7 @@ describe.skipIf(missing !== null)("A cluster replies as redis-server does", () =
     }
     const counts: string[] = [];
     for (const session of sessions) {
-      // After a write, the node has applied all earlier writes.
+      // The DEL makes the node catch up: once it has replied to a write, it has applied all earlier writes.
       const asked = [encodeWords(["DEL", "hit"]), encodeWords(["INFO", "stats"])];
       const [, info] = await session.exchange(asked);
       counts.push(
@@ -245,7 +255,7 @@ describe.skipIf(missing !== null)("A cluster replies as redis-server does", () =
     expect(counts).toEqual(["4,2", "4,2", "0,0", "0,0"]);
   });
 
-  test("CONFIG GET and INFO have the settings and fields that tools read", async () => {
+  test("provides the CONFIG GET settings and INFO fields that common tools read", async () => {
     const ours = await node(0).open(2);
     for (const name of ["maxmemory", "save", "appendonly", "databases", "maxclients", "timeout"]) {
       const [reply] = await ours.exchange([encodeWords(["CONFIG", "GET", name])]);
@@ -304,11 +314,14 @@ function sequencesOf(from: number, generator: (random: Prng) => { next(): string
   });
 }
 
-/** Commands that close or mute a connection, block, or have server-specific replies. Other tests cover them. */
+/**
+ * Commands left out of the argument count test, because they close or mute a connection, block, or have server-specific replies.
+ * Other tests cover them.
+ */
 const NOT_IN_ARITIES =
   /^(quit|client\|(kill|reply|list)|info|config\|rewrite|command|cluster|wait|failover|[ps]?(un)?subscribe)/;
 
-/** Every command that both servers have, with zero to six arguments. */
+/** Builds requests with zero to six arguments for every command that both servers have, apart from the two exclusion lists. */
 function allArities(): string[][] {
   const names = sharedCommandNames().filter(
     (name) => !NOT_IN_ARITIES.test(name) && !DIFFERENT_REPLIES.has(name),

@@ -1,4 +1,4 @@
-/** Files and payloads that Redis 8.8 and Valkey 9 write are imported intact. */
+/** Checks that Ferrite imports the RDB files and DUMP payloads of Redis 8.8 and Valkey 9 without loss. */
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
@@ -11,7 +11,7 @@ import { missingRedisOrValkey, REDIS_SERVER, startRedis, VALKEY_SERVER } from ".
 
 const LATER_MS = 4_102_444_800_123;
 const requests = (...lines: string[]): string[][] => lines.map((line) => line.split(" "));
-/** A value that does not compress, so that a thousand of them are imported in parts. */
+/** Returns a random, incompressible value. A collection of a thousand such values is large enough to be imported in several parts. */
 const long = (): string => randomBytes(500).toString("hex");
 const SIZES = [
   ["small", 3],
@@ -19,7 +19,7 @@ const SIZES = [
 ] as const;
 
 describe.skipIf(missingRedisOrValkey() !== null)(
-  "importing data from Redis 8.8 and Valkey 9",
+  "when data is imported from Redis 8.8 or Valkey 9,",
   () => {
     let node: OneNode;
     let ours: NodeSession;
@@ -51,7 +51,10 @@ describe.skipIf(missingRedisOrValkey() !== null)(
     const source = async (binary: string): Promise<NodeSession> =>
       start(binary, (await freePorts(1))[0]);
 
-    /** Imports the file and returns the import's report. A dry run must predict that report. */
+    /**
+     * Has the source server save an RDB file, imports the file and returns the import's report. Also checks that a dry run gives
+     * the same report.
+     */
     async function importFile(theirs: NodeSession): Promise<unknown> {
       await theirs.askOne("SAVE");
       const [, directory] = (await theirs.askOne("CONFIG", "GET", "dir")) as string[];
@@ -67,19 +70,24 @@ describe.skipIf(missingRedisOrValkey() !== null)(
       expect(await to.askOne("RESTORE", key, "0", payload, "REPLACE")).toBe("OK");
     }
 
-    test.each(SIZES)("a %s hash of Valkey keeps the expiry of its fields", async (_, count) => {
-      const theirs = await source(VALKEY_SERVER);
-      await theirs.ask(Array.from({ length: count }, (__, at) => ["HSET", "h", `f${at}`, long()]));
-      await theirs.askOne("HPEXPIREAT", "h", `${LATER_MS}`, "FIELDS", "1", "f1");
-      const reads = requests("HLEN h", "HGET h f1");
-      const expected = [[-1, LATER_MS], ...(await theirs.ask(reads))];
-      const state = (): Promise<unknown> =>
-        ours.ask([...requests("HPEXPIRETIME h FIELDS 2 f0 f1"), ...reads]);
-      await importFile(theirs);
-      expect(await state()).toEqual(expected);
-      await restore(theirs, ours, "h");
-      expect(await state()).toEqual(expected);
-    });
+    test.each(SIZES)(
+      "a %s hash from Valkey keeps the expiry times of its fields",
+      async (_, count) => {
+        const theirs = await source(VALKEY_SERVER);
+        await theirs.ask(
+          Array.from({ length: count }, (__, at) => ["HSET", "h", `f${at}`, long()]),
+        );
+        await theirs.askOne("HPEXPIREAT", "h", `${LATER_MS}`, "FIELDS", "1", "f1");
+        const reads = requests("HLEN h", "HGET h f1");
+        const expected = [[-1, LATER_MS], ...(await theirs.ask(reads))];
+        const state = (): Promise<unknown> =>
+          ours.ask([...requests("HPEXPIRETIME h FIELDS 2 f0 f1"), ...reads]);
+        await importFile(theirs);
+        expect(await state()).toEqual(expected);
+        await restore(theirs, ours, "h");
+        expect(await state()).toEqual(expected);
+      },
+    );
 
     test.each(SIZES)(
       "a %s stream keeps the entries released by XNACK and the idempotency IDs of XADD IDMP",
@@ -154,7 +162,7 @@ describe.skipIf(missingRedisOrValkey() !== null)(
       expect(await ours.ask(reads)).toEqual(await theirs.ask(reads));
     });
 
-    test("a string above 64 MiB is imported with default settings", async () => {
+    test("a string larger than 64 MiB is accepted with the default settings", async () => {
       const theirs = await source(REDIS_SERVER);
       const offsets = [0, 1_048_570, 33_333_333, 70_000_000];
       await theirs.ask([
@@ -171,7 +179,7 @@ describe.skipIf(missingRedisOrValkey() !== null)(
       expect(await ours.ask(reads)).toEqual(await theirs.ask(reads));
     });
 
-    test("importing snapshots of both nodes during Valkey's atomic slot migration gives the values of the slot's owner", async () => {
+    test("a key in the middle of Valkey's atomic slot migration is taken from the node that owns the slot, and skipped in the other node's file", async () => {
       const [fromPort, fromBus, toPort, toBus] = await freePorts(4);
       const member = (port: number, bus: number): Promise<NodeSession> =>
         start(

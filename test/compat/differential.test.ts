@@ -1,6 +1,6 @@
 /**
- * Sends random requests to redis-server and to our command table. Every difference between the replies must have an explanation.
- * COMPAT_SEEDS=n runs more seeds, and COMPAT_FIRST_SEED=n sets the first one.
+ * Sends random requests to redis-server and to Ferrite's command implementations, which run in this process. Every difference
+ * between the replies must be a known, explained one. COMPAT_SEEDS=n runs more seeds, and COMPAT_FIRST_SEED=n sets the first seed.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
@@ -11,7 +11,10 @@ import { encodeWords } from "./requests.ts";
 import { TableTarget } from "./table-target.ts";
 
 const missing = missingRedis();
-/** Seeds per profile. By default, the string profiles get more, because they exercise code that all commands share. */
+/**
+ * The number of seeds for each profile (a family of generated commands). By default, the string profiles get more seeds, because
+ * they exercise code that all commands share.
+ */
 const seedsWanted = process.env["COMPAT_SEEDS"];
 const STRING_PROFILES = /^(mixed|floats|patterns|subsequences)$/;
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
@@ -62,7 +65,7 @@ describe.skipIf(missing !== null)("redis-server and Ferrite", () => {
       const seeds = Number(seedsWanted ?? scaled(STRING_PROFILES.test(profile) ? 150 : 50));
       const theirs = await redis.target.open(protocol);
       const ours = await new TableTarget().open(protocol);
-      // Each protocol uses different seeds.
+      // RESP2 and RESP3 use different seeds, so that together they cover more requests.
       const from = firstSeed + (protocol - 2) * 1_000_000;
       const result = await compareSessions(theirs, ours, {
         profile,
@@ -76,7 +79,7 @@ describe.skipIf(missing !== null)("redis-server and Ferrite", () => {
     },
   );
 
-  test("canary: a differing reply is detected", async () => {
+  test("are reported as different if one reply is deliberately corrupted (negative control)", async () => {
     const theirs = await redis.target.open(2);
     const ours = await new TableTarget().open(2);
     const broken = {
@@ -97,24 +100,27 @@ describe.skipIf(missing !== null)("redis-server and Ferrite", () => {
     expect(result.differences[0]).toContain("request 20:");
   });
 
-  test.each([1, 2, 3, 5, 10, 1000])("find all keys by SCAN with COUNT %d", async (count) => {
-    const sessions = [await redis.target.open(2), await new TableTarget().open(2)];
-    const names = Array.from({ length: 500 }, (_, index) => `key:${index}`);
-    for (const session of sessions) {
-      await session.clear();
-      await session.exchange(names.map((name) => encodeWords(["SET", name, "v"])));
-      const found = new Set<string>();
-      let cursor = "0";
-      do {
-        const [reply] = await session.exchange([
-          encodeWords(["SCAN", cursor, "COUNT", String(count), "MATCH", "key:*"]),
-        ]);
-        const bulks = reply.toString("latin1").match(/(?<=\r\n)[^$*\r\n][^\r\n]*(?=\r\n)/g) ?? [];
-        cursor = bulks[0]!;
-        for (const name of bulks.slice(1)) found.add(name);
-      } while (cursor !== "0");
-      expect([...found].toSorted()).toEqual(names.toSorted());
-      await session.close();
-    }
-  });
+  test.each([1, 2, 3, 5, 10, 1000])(
+    "both return all keys in a full SCAN with COUNT %d",
+    async (count) => {
+      const sessions = [await redis.target.open(2), await new TableTarget().open(2)];
+      const names = Array.from({ length: 500 }, (_, index) => `key:${index}`);
+      for (const session of sessions) {
+        await session.clear();
+        await session.exchange(names.map((name) => encodeWords(["SET", name, "v"])));
+        const found = new Set<string>();
+        let cursor = "0";
+        do {
+          const [reply] = await session.exchange([
+            encodeWords(["SCAN", cursor, "COUNT", String(count), "MATCH", "key:*"]),
+          ]);
+          const bulks = reply.toString("latin1").match(/(?<=\r\n)[^$*\r\n][^\r\n]*(?=\r\n)/g) ?? [];
+          cursor = bulks[0]!;
+          for (const name of bulks.slice(1)) found.add(name);
+        } while (cursor !== "0");
+        expect([...found].toSorted()).toEqual(names.toSorted());
+        await session.close();
+      }
+    },
+  );
 });

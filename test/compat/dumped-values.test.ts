@@ -1,6 +1,6 @@
 /**
- * redis-server restores Ferrite's DUMP payloads and vice versa, and the restored key reads the same. The keys come from random
- * requests, and from collections that are too large for the packed encodings.
+ * Checks that redis-server restores Ferrite's DUMP payloads and vice versa, and that each restored key has the original value. The
+ * keys come from random requests, and from collections that are too large for the compact encodings.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
@@ -158,7 +158,10 @@ async function read(session: Session, key: string): Promise<unknown> {
   return name === "hash" ? pairsOf(texts).toSorted() : texts;
 }
 
-/** Omits the fields that depend on the storage layout, and the active time, which the older format lacks. */
+/**
+ * Returns the comparable parts of an XINFO STREAM reply. It omits the radix tree fields, which depend on the storage layout, and
+ * the consumers' `active-time`, which the older DUMP format lacks.
+ */
 function streamFacts(reply: ReplyNode): readonly string[] {
   const items = reply.kind === "aggregate" ? (reply.items ?? []) : [];
   return items

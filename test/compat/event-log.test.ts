@@ -1,4 +1,7 @@
-/** A stream used as an event log, as applications do: one producer, and workers of one consumer group at different nodes. */
+/**
+ * Uses a stream as an event log, as an application would: one producer writes, and two workers of one consumer group read through
+ * different nodes.
+ */
 import { Redis as IoRedis } from "ioredis";
 import { createClient } from "redis";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -72,7 +75,7 @@ async function workUntil(work: Work, isDone: () => boolean, done: number[]): Pro
   while (!isDone()) done.push(...(await work()));
 }
 
-describe("An event log with two workers of one group at different nodes", () => {
+describe("An event stream that two workers of one consumer group read through different nodes", () => {
   test("delivers each event to exactly one worker, in order, while the producer writes", async () => {
     await producer.xgroup("CREATE", STREAM, GROUP, "0", "MKSTREAM");
     const byFirst: number[] = [];
@@ -86,7 +89,7 @@ describe("An event log with two workers of one group at different nodes", () => 
     // Continue until both workers have events, because on a busy machine one worker's node may stall.
     while (events < EVENTS_MIN || byFirst.length === 0 || bySecond.length === 0) {
       const number = events++;
-      // Most replies are not awaited. The server assigns the IDs in request order.
+      // Only every 20th reply is awaited. The events stay in order, because the server assigns IDs in request order.
       const added = producer.xadd(STREAM, "*", "number", number, "item", `item ${number % 9}`);
       if (number % 20 === 0) await added;
     }
@@ -120,7 +123,7 @@ describe("An event log with two workers of one group at different nodes", () => 
     );
   });
 
-  test("is the same at every node", async () => {
+  test("has the same length and consumer group state on every node", async () => {
     const expected = {
       name: GROUP,
       consumers: 3,
@@ -130,7 +133,7 @@ describe("An event log with two workers of one group at different nodes", () => 
     };
     for (const node of [0, 1, 2]) {
       const client = connectIoRedis(node);
-      // A node may see writes made through other nodes slightly later.
+      // Retry, because a node may see writes made through other nodes slightly later.
       await eventually(async () => {
         const [group] = (await client.xinfo("GROUPS", STREAM)) as unknown[][];
         const pairs = Array.from({ length: group.length / 2 }, (_, at) =>

@@ -18,15 +18,15 @@ describe("an SSCAN reply", () => {
 
   test.each([
     ["lacks a member that Redis returns", step("4", "c"), step("0", "a", "b")],
-    ["has more than the whole set of Redis", step("0", "b"), step("0", "a", "b")],
+    ["has more members than Redis's complete result", step("0", "b"), step("0", "a", "b")],
     ["is a different partial result", step("4", "b"), step("2", "a", "b")],
     ["is an error", step("4", "b"), Buffer.from("-ERR no\r\n")],
-  ])("is an unexplained difference when it %s", (_, redis, ferrite) => {
+  ])("is an unexplained difference if Ferrite's reply %s", (_, redis, ferrite) => {
     expect(explainDifference(words, redis, ferrite)).toBeNull();
   });
 });
 
-describe("a nil from MEMORY USAGE where Redis reports a size", () => {
+describe("Ferrite's nil reply to MEMORY USAGE, where Redis reports a size,", () => {
   const explain = (earlier: string[]): string | null =>
     explainDifference(
       ["MEMORY", "USAGE", "key"],
@@ -62,7 +62,7 @@ test.each([
   ["ZRANGE z 0 -1 WITHSCORES", "a 0", "a -0", false],
   ["ZRANGE z 0 -1 WITHSCORES", "a -0", "a 0 b 1", false],
 ])(
-  "%s: the replies %s and %s are accepted as differing only in the sign of a zero score: %s",
+  "for %s, whether the replies %s and %s are accepted as differing only in the sign of a zero score: %s",
   (request, redis, ferrite, isExplained) => {
     const reason = explainDifference(request.split(" "), row(redis), row(ferrite));
     expect(reason).toBe(isExplained ? "0 and -0 are one score" : null);

@@ -1,4 +1,4 @@
-/** Each real server loads the file that `ferrite export --for` writes for it. */
+/** Checks that real Redis and Valkey servers load the files that `ferrite export --for` writes for them. */
 import { execFile } from "node:child_process";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
@@ -31,7 +31,7 @@ const USERS = {
 };
 const requests = (...lines: string[]): string[][] => lines.map((line) => line.split(" "));
 
-/** Converts a reply of alternating names and values. */
+/** Converts a reply of alternating names and values to an object. */
 function fieldsOf(reply: unknown): Record<string, unknown> {
   const words = reply as readonly unknown[];
   return Object.fromEntries(
@@ -169,14 +169,14 @@ describe.skipIf(missingRedisOrValkey() !== null)("an exported file", () => {
     await expectStream(theirs);
   });
 
-  test("for Redis 7.0 has the streams and functions, but no hash with expiring fields", async () => {
+  test("for Redis 7.0 has the streams and functions, but omits a hash with expiring fields", async () => {
     const { code, summary, theirs } = await exportTo(OLDER_REDIS_SERVER, "--for", "7.0");
     expect([code, summary]).toEqual([2, expect.stringContaining("1 hash with expiring fields")]);
     expect(await theirs.ask(requests("EXISTS session", "FCALL one 0"))).toEqual([0, 1]);
     await expectStream(theirs);
   });
 
-  test("for Redis 6.2 has streams in the oldest RDB encoding, and no functions", async () => {
+  test("for Redis 6.2 keeps a stream's pending entries, but omits function libraries", async () => {
     const { summary, theirs } = await exportTo(OLDER_REDIS_SERVER, "--for", "6.2");
     expect(summary).toMatch(/for Redis 5\.0 and later; left out: .*1 function library/);
     expect(await theirs.askOne("XPENDING", "jobs", "workers")).toMatchObject({ 0: 3 });
@@ -187,7 +187,7 @@ describe.skipIf(missingRedisOrValkey() !== null)("an exported file", () => {
     ["7.0", OLDER_REDIS_SERVER],
     ["valkey-9.1", VALKEY_SERVER],
   ])(
-    "comes with an ACL file that %s loads, whose users have no more permissions than in Ferrite",
+    "comes with an ACL file that the target server (%s) loads, and that gives no user more permissions than Ferrite does",
     async (target, binary) => {
       await ours.ask(
         requests(
@@ -241,9 +241,10 @@ describe.skipIf(missingRedisOrValkey() !== null)("an exported file", () => {
         // ACL DRYRUN reports a denial as a string. An error reply only means that the number of arguments is wrong.
         const denial = here[at];
         if (there[at] !== "OK" || typeof denial !== "string" || denial === "OK") return false;
-        // Redis 7.0 and Valkey check no key of a PFMERGE without sources, whatever the rules are.
+        // Not a gained permission: Redis 7.0 and Valkey check no key for a PFMERGE without source keys, whatever the ACL rules are.
         if (command === "pfmerge" && probes[at].length === 5) return false;
-        // With an invalid key count, Ferrite denies the request, and Redis refuses it when it runs.
+        // Not a gained permission: if the key count is invalid, Ferrite denies the request, while Redis allows it but fails when it
+        // runs.
         return !(countsKeys.has(command) && denial.includes("key"));
       });
       expect(gained.map((words) => words.join(" "))).toEqual([]);

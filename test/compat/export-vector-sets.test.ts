@@ -1,4 +1,4 @@
-/** Exports to Redis 8, and to Redis 7.0, which supports fewer types. */
+/** Tests `ferrite export` with vector sets: Redis 8 must be able to use them, and an export for Redis 7.0 must leave them out. */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { NodeSession } from "../../packages/cli/src/connection/node-session.ts";
@@ -12,7 +12,10 @@ import { missingRedis, OLDER_REDIS_SERVER, startRedis } from "./redis-server.ts"
 const DIMENSIONS = 48;
 const ELEMENTS = 2000;
 const QUERIES = 50;
-/** One vector set per storage form, and one whose vectors are all equal. */
+/**
+ * The VADD options of each vector set: one set for each quantization, one with reduced dimensions, and one whose vectors are all
+ * equal.
+ */
 const SETS: Readonly<Record<string, readonly string[]>> = {
   bytes: ["Q8"],
   floats: ["NOQUANT", "M", "8"],
@@ -23,7 +26,7 @@ const SETS: Readonly<Record<string, readonly string[]>> = {
 
 const missing = missingRedis();
 
-describe.skipIf(missing !== null)("The file of ferrite export", () => {
+describe.skipIf(missing !== null)("The file that `ferrite export` writes", () => {
   let node: OneNode;
   let ours: NodeSession;
   const random = new RandomVectors(DIMENSIONS, 40, 8);
@@ -31,7 +34,8 @@ describe.skipIf(missing !== null)("The file of ferrite export", () => {
   beforeAll(async () => {
     node = await OneNode.start();
     ours = openSession(Number(node.port));
-    // Retry, because a new cluster accepts BF.ADD only once its feature level has risen.
+    // Retry, because a new cluster accepts BF.ADD only after it has raised its feature level (the cluster-wide version that enables
+    // newer commands).
     await eventually(async () => expect(await ours.askOne("BF.ADD", "seen", "a")).toBe(1));
     await ours.ask([
       ["SET", "text", "1"],
@@ -72,7 +76,7 @@ describe.skipIf(missing !== null)("The file of ferrite export", () => {
     const redis = await startRedis(port, exported["path"] as string);
     const theirs = openSession(port);
     try {
-      // Redis refuses DBSIZE while it loads the file.
+      // Retry, because Redis refuses DBSIZE while it loads the file.
       await eventually(async () => expect(await theirs.askOne("DBSIZE")).toBe(8));
       for (const name of Object.keys(SETS)) await compare(theirs, name);
       expect(await theirs.askOne("VEMB", "small", "zero")).toEqual(["0", "0"]);
@@ -92,7 +96,8 @@ describe.skipIf(missing !== null)("The file of ferrite export", () => {
       ["VEMB", name, "e7", "RAW"],
       ["VGETATTR", name, "e6"],
       ["VGETATTR", name, "e7"],
-      // Only this set is searched: sums of floats may differ in their last digit, and binary vectors have ties.
+      // Search results are compared only for the Q8 set "bytes". Float scores may differ in the last digit, and binary vectors
+      // produce ties.
       ...(name === "bytes" ? [["VSIM", name, "ELE", "e1", "COUNT", "20", "TRUTH"]] : []),
     ];
     expect(await theirs.ask(same), name).toEqual(await ours.ask(same));
@@ -118,7 +123,7 @@ describe.skipIf(missing !== null)("The file of ferrite export", () => {
     expect(await theirs.askOne("VCARD", name)).toBe(ELEMENTS - 299);
   }
 
-  test("is compatible with an older Redis on request, and the export reports what it leaves out", async () => {
+  test("loads into Redis 7.0 if it was exported with --for 7.0, and the export reports the keys that it left out", async () => {
     const exported = await exportFile("--for", "7.0");
     expect(exported).toMatchObject({
       keys: 1,

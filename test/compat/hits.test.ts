@@ -1,4 +1,4 @@
-/** Random requests count the same `keyspace_hits` and `keyspace_misses` in redis-server and in our command table. */
+/** Checks that random requests add the same amounts to `keyspace_hits` and `keyspace_misses` in redis-server and in Ferrite. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
@@ -29,7 +29,10 @@ const PROFILES: readonly Profile[] = [
 ];
 /** Redis counts each key of these commands twice. */
 const COUNTED_TWICE: ReadonlySet<string> = new Set(["XREAD", "XREADGROUP"]);
-/** Redis also counts its internal lookups: the type of each scanned key, and a set that is popped entirely. */
+/**
+ * These commands are not compared, because Redis also counts their internal lookups: SCAN looks up each key's type, and SPOP looks
+ * up a set again when it pops all members.
+ */
 const NOT_COMPARED: ReadonlySet<string> = new Set(["SCAN", "SPOP"]);
 const STATISTICS = encodeWords(["INFO", "stats"]);
 const RESET = encodeWords(["CONFIG", "RESETSTAT"]);
@@ -46,7 +49,10 @@ describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
   });
   afterAll(() => redis.stop());
 
-  /** Compares the counts up to the first request whose reply differs, as that of a command with a random result may. */
+  /**
+   * Compares the hit and miss counts of each request. Stops at the first differing reply, for example from a command with a random
+   * result, because the two data sets may differ from then on.
+   */
   async function compare(requests: readonly string[][]): Promise<Comparison> {
     const session = await redis.target.open(2);
     await session.clear();
@@ -62,7 +68,7 @@ describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
       const reply = ours.run(encodeWords(words));
       if (!reply.equals(replies[3 * index + 1])) break;
       const name = words[0].toUpperCase();
-      // The number of lookups before an error is unspecified.
+      // Requests that fail are skipped, because the number of lookups before an error is unspecified.
       if (reply.toString("latin1", 0, 1) === "-" || NOT_COMPARED.has(name)) continue;
       compared++;
       const times = COUNTED_TWICE.has(name) ? 2 : 1;

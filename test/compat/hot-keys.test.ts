@@ -1,4 +1,7 @@
-/** HOTKEYS replies as Redis 8.6 does, at a follower and in a sharded cluster. Only times are masked. */
+/**
+ * Checks that HOTKEYS replies as it does in Redis 8.6, both at a follower and in a sharded cluster. Only timing values are left out
+ * of the comparison.
+ */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { RawClient, request } from "../../packages/node/test/server/redis/support/raw-client.ts";
 import { TestCluster, until } from "../e2e/harness/cluster.ts";
@@ -19,7 +22,7 @@ async function connect(port: number): Promise<RawClient> {
   return client;
 }
 
-/** Returns the replies to these requests, whose words are separated by spaces, without the figures that are times. */
+/** Sends each line as a request, with its words separated by spaces. Returns the replies with all timing values removed. */
 async function replies(
   port: number,
   protocol: string,
@@ -41,19 +44,22 @@ async function expectSame(protocol: string, lines: readonly string[]): Promise<v
   expect(await replies(ferrite, protocol, lines)).toEqual(await replies(redis, protocol, lines));
 }
 
-/** Returns requests that run HOTKEYS START with each of these argument lists, read the session's state and reset it. */
+/**
+ * For each ending, returns requests that start a tracking session with `prefix` and that ending, stop it, read its results and
+ * reset it.
+ */
 function starts(prefix: string, endings: readonly string[]): string[] {
   return endings.flatMap((ending) => [`${prefix} ${ending}`.trim(), ...RESULTS, "HOTKEYS RESET"]);
 }
 
-/** Returns the keys of `by-cpu-time-us`, the last field of a session that tracks only CPU. */
+/** Runs the requests in a session that tracks only CPU time, and returns the keys in the order in which `by-cpu-time-us` ranks them. */
 async function keysByCpu(port: number, lines: readonly string[]): Promise<string[]> {
   const all = await replies(port, "2", ["HOTKEYS START METRICS 1 CPU", ...lines, ...RESULTS]);
   const [, keys] = all.at(-1)!.split("by-cpu-time-us");
   return [...keys.matchAll(/\r\n(\w+)\r\n:\d+/g)].map(([, key]) => key);
 }
 
-describe.skipIf(missing !== null)("without shards", () => {
+describe.skipIf(missing !== null)("HOTKEYS in a cluster without shards", () => {
   let redis: RedisServer;
   let cluster: TestCluster;
   let leader: number;
@@ -70,8 +76,8 @@ describe.skipIf(missing !== null)("without shards", () => {
     await cluster.close();
   });
 
-  describe.each(["2", "3"])("in RESP%s", (protocol) => {
-    test("the arguments of START are checked", async () => {
+  describe.each(["2", "3"])("matches Redis in RESP%s", (protocol) => {
+    test("when it validates the arguments of START", async () => {
       const metrics =
         "|METRICS|COUNT 1|METRICS 0|METRICS 3 CPU NET X|METRICS x|METRICS 1|METRICS 2 CPU|METRICS 1 X|METRICS 2 X CPU|metrics 2 net cpu|METRICS 2 CPU CPU|METRICS 2 NET NET|METRICS 1 CPU NET";
       const options =
@@ -82,7 +88,7 @@ describe.skipIf(missing !== null)("without shards", () => {
       ]);
     });
 
-    test("a session starts, stops and is reset", async () => {
+    test("when a tracking session is started, stopped and reset", async () => {
       const inspection = ["HOTKEYS GET", "INFO hotkeys"];
       const wrong = ["HOTKEYS", "HOTKEYS X", "HOTKEYS GET X", "HOTKEYS STOP X", "HOTKEYS RESET X"];
       await expectSame(protocol, [
@@ -104,7 +110,7 @@ describe.skipIf(missing !== null)("without shards", () => {
       ]);
     });
 
-    test("the bytes of reads, writes, errors and scripts are those of Redis", async () => {
+    test("in the network bytes that it counts for reads, writes, errors and scripts", async () => {
       const script = "EVAL redis.call('SET','undeclared',1);return(ARGV[1]) 1 declared argument";
       await expectSame(protocol, [
         "FLUSHALL",
@@ -133,7 +139,7 @@ describe.skipIf(missing !== null)("without shards", () => {
       ]);
     });
 
-    test("the subcommands have the flags, categories and tips of Redis", async () => {
+    test("in the flags, ACL categories and tips that COMMAND INFO lists for its subcommands", async () => {
       const names = ["start", "stop", "get", "reset", "help"];
       await expectSame(
         protocol,
@@ -142,9 +148,10 @@ describe.skipIf(missing !== null)("without shards", () => {
     });
   });
 
-  // In a transaction, the figures of Redis 8.6 are not the sizes of the requests and replies, so they are not compared.
+  // This test does not compare with Redis 8.6, whose byte counts inside a transaction do not match the actual sizes of the requests
+  // and replies.
   test.each(["SET written v", "EXISTS written"])(
-    "a transaction with %s counts each command",
+    "counts each command of a transaction that begins with %s",
     async (first) => {
       const lines = ["DEL written", START, "MULTI", first, "GET r", "EXEC", ...RESULTS];
       const results = (await replies(ports[1], "2", lines)).at(-1)!;
@@ -158,7 +165,7 @@ describe.skipIf(missing !== null)("without shards", () => {
     { waits: ["BLPOP", "k", "0"], feeds: ["RPUSH", "k", "element"] },
     { waits: ["XREAD", "BLOCK", "0", "STREAMS", "k", "0"], feeds: ["XADD", "k", "1-1", "f", "v"] },
   ])(
-    "a $waits.0 that blocks is counted once, including the bytes of its reply",
+    "counts a blocked $waits.0 once, including the bytes of its reply",
     async ({ waits, feeds }) => {
       await replies(ports[1], "2", ["DEL k", START]);
       const [waiter, feeder] = [await connect(ports[1]), await connect(ports[1])];
@@ -172,14 +179,14 @@ describe.skipIf(missing !== null)("without shards", () => {
     },
   );
 
-  test("the key of the slowest command ranks first by CPU time", async () => {
+  test("ranks the key of the slowest command first by CPU time", async () => {
     const lines = ["GET a", "EVAL for\ti=1,3e6\tdo\tend 1 slow", "SET b 1"];
     const keys = await keysByCpu(ports[1], lines);
     expect(keys[0]).toBe("slow");
     expect(keys.toSorted()).toEqual(["a", "b", "slow"]);
   });
 
-  test("a node counts only the requests of its own clients", async () => {
+  test("counts only the requests of the node's own clients", async () => {
     await replies(ports[1], "2", [START]);
     await cluster.call(leader, "SET", "elsewhere", "1");
     await cluster.caughtUp();
@@ -188,7 +195,7 @@ describe.skipIf(missing !== null)("without shards", () => {
     expect(fields.slice(-2)).toEqual(["by-net-bytes", []]);
   });
 
-  test("HOTKEYS is refused in scripts and for users without @admin", async () => {
+  test("is refused in scripts, and for a user without @admin unless the subcommand is granted", async () => {
     const [fromScript, , , denied, , , , granted] = await replies(ports[1], "2", [
       "EVAL return(redis.call('HOTKEYS','GET')) 0",
       "ACL SETUSER app on nopass +@all -@admin",
@@ -205,7 +212,7 @@ describe.skipIf(missing !== null)("without shards", () => {
   });
 });
 
-describe.skipIf(missing !== null)("with shards", () => {
+describe.skipIf(missing !== null)("HOTKEYS in a sharded cluster", () => {
   let redis: RedisServer;
   let cluster: ShardedCluster;
   beforeAll(async () => {
@@ -226,17 +233,20 @@ describe.skipIf(missing !== null)("with shards", () => {
     await cluster.close();
   });
 
-  test.each(["2", "3"])("SLOTS is checked and reported in RESP%s", async (protocol) => {
-    const slots =
-      "0|16385|x|1|2 1|1 -1|1 x|1 16384|2 1 1|1 8192|2 9000 9000|1 1 SLOTS 1 2|1 1 2|4 5 3 4 9 SAMPLE 2|2 0 8191 COUNT 3";
-    await expectSame(protocol, [
-      ...starts(START, ["", "SAMPLE 3"]),
-      ...starts("HOTKEYS START METRICS 2 CPU NET SLOTS", slots.split("|")),
-    ]);
-  });
+  test.each(["2", "3"])(
+    "validates and reports the SLOTS option as Redis does, in RESP%s",
+    async (protocol) => {
+      const slots =
+        "0|16385|x|1|2 1|1 -1|1 x|1 16384|2 1 1|1 8192|2 9000 9000|1 1 SLOTS 1 2|1 1 2|4 5 3 4 9 SAMPLE 2|2 0 8191 COUNT 3";
+      await expectSame(protocol, [
+        ...starts(START, ["", "SAMPLE 3"]),
+        ...starts("HOTKEYS START METRICS 2 CPU NET SLOTS", slots.split("|")),
+      ]);
+    },
+  );
 
-  test("only keys of the selected slots are counted", async () => {
-    // The tag "b" has the slot 3300, and "c" has 7365.
+  test("counts only the keys in the selected hash slots", async () => {
+    // The keys "b" and "{b}2" are in hash slot 3300, and "c" is in slot 7365.
     const requests = ["SET b 1", "MGET b {b}2", "SET c 1", "GET c"];
     await expectSame("3", [`${START} SLOTS 1 3300`, ...requests, ...RESULTS]);
   });

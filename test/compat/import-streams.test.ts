@@ -1,4 +1,4 @@
-/** Imports the data that Redis 8 stores in a different format from 7.0. */
+/** Imports streams from Redis 8, which stores them in a different format than Redis 7.0 does. */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { NodeSession } from "../../packages/cli/src/connection/node-session.ts";

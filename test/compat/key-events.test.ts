@@ -1,6 +1,7 @@
 /**
- * Sends random requests to redis-server and to our command table. Both must emit the same keyspace events in the same order, and
- * invalidate the same keys. COMPAT_SEEDS=n runs more seeds, and COMPAT_FIRST_SEED=n sets the first one.
+ * Sends random requests to redis-server and to Ferrite's command implementations. Both must emit the same keyspace events in the
+ * same order, and invalidate the same keys for client-side caching. COMPAT_SEEDS=n runs more seeds, and COMPAT_FIRST_SEED=n sets
+ * the first seed.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
@@ -17,9 +18,12 @@ import { encodeWords } from "./requests.ts";
 const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(10));
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const REQUESTS_PER_SEED = 100;
-/** The classes of `notify-keyspace-events`. Every other seed enables only some of them, which checks each event's class. */
+/**
+ * The event classes of `notify-keyspace-events`. Odd seeds enable only a random subset, which checks that each event belongs to the
+ * right class.
+ */
 const CLASSES = "g$lshzxetdn";
-/** This class is always enabled, because its events explain some invalidations. */
+/** The class of `expired` events is always enabled, because the comparison needs those events to explain some invalidations. */
 const EXPIRED = "x";
 /** The maximum length of a request or its events in a failure message. */
 const SHOWN_CHARACTERS = 300;
@@ -55,7 +59,7 @@ describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
     await redis.stop();
   });
 
-  /** The first difference in the requests of a seed, or null. */
+  /** Runs the requests on both servers. Returns a description of the first unexplained difference in their events, or null. */
   async function compare(seed: number, requests: readonly string[][]): Promise<string | null> {
     const random = new Prng(seed);
     const some = CLASSES.replaceAll(/./g, (letter) =>
@@ -117,7 +121,7 @@ describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
     expect(restored).toEqual({ events: ["new b", "restore b"], changed: ["b"] });
   });
 
-  test("emit the same events for blocking commands that do not block", async () => {
+  test("emit the same events for blocking commands that find data at once", async () => {
     const requests = [
       "RPUSH l 1 2 3",
       "BLPOP none l 1",

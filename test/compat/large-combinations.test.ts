@@ -1,6 +1,6 @@
 /**
- * Unions, intersections and differences of sets and sorted sets of very different sizes, which the general request generator seldom
- * produces.
+ * Compares unions, intersections and differences with those of redis-server. The sets and sorted sets vary widely in size, which is
+ * rare in the general random requests.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
@@ -26,7 +26,7 @@ function requestsOf(prng: Prng): string[][] {
     Array.from({ length: 1 + prng.below(3) }, () => prng.pick(keys));
   const some = (keys: readonly string[]): string[] =>
     prng.oneIn(4)
-      ? // Name more source keys than OWN_READERS_MAX, because the sources beyond that limit share their readers.
+      ? // Name more source keys than OWN_READERS_MAX. The keys beyond that limit get no dedicated iterator, so they take a separate code path.
         [...Array<string>(OWN_READERS_MAX - 1).fill(prng.pick(keys)), ...few(keys), ...few(keys)]
       : few(keys);
   const requests = [

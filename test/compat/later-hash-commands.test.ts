@@ -1,4 +1,7 @@
-/** Sends random HGETDEL, HGETEX and HSETEX requests to redis-server and to our command table. COMPAT_SEEDS=n runs more seeds. */
+/**
+ * Sends random HGETDEL, HGETEX and HSETEX requests to redis-server and to Ferrite, and compares the results. COMPAT_SEEDS=n runs
+ * more seeds.
+ */
 import { expect, test } from "vitest";
 import { scaled } from "../depth.ts";
 import { Evaluator } from "../../packages/node/test/engine/commands/evaluator.ts";
@@ -13,7 +16,7 @@ const missing = missingRedis();
 const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? scaled(150));
 const REQUESTS = 100;
 const FIELDS = ["a", "b", "c", "EX", "FIELDS"];
-/** Valid times are either in the past or far in the future, because the two servers read their clocks at different moments. */
+/** Each valid expiry time is either immediate or far in the future, because the two servers read their clocks at different moments. */
 const TIMES = ["0", "100000000", "99999999999999", "-1", "x", ""];
 const MOMENTS = ["0", "1", "4102444800", "4102444800000", "99999999999999999", "-1", "x"];
 
@@ -68,13 +71,13 @@ function next(random: Prng): string[] {
   }
 }
 
-/** Masks TTLs, so that only their presence is compared. */
+/** Masks all positive integers in a reply, because TTLs can differ slightly between the two servers. */
 function withoutTimes(reply: Buffer): string {
   return reply.toString("latin1").replaceAll(/:[1-9]\d*\r/g, ":later\r");
 }
 
 test.skipIf(missing !== null).each([2, 3] as const)(
-  "redis-server 8 and Ferrite give the same replies and hold the same fields (RESP%i)",
+  "redis-server 8 and Ferrite give the same replies to HGETDEL, HGETEX and HSETEX, and hold the same fields afterwards (RESP%i)",
   async (protocol) => {
     const redis = await startRedis();
     try {
@@ -104,7 +107,7 @@ test.skipIf(missing !== null).each([2, 3] as const)(
 );
 
 test.skipIf(missing !== null)(
-  "redis-server 8 and Ferrite emit the same keyspace events and invalidations",
+  "redis-server 8 and Ferrite emit the same keyspace events and invalidations for HGETDEL, HGETEX and HSETEX",
   async () => {
     const redis = await startRedis();
     try {

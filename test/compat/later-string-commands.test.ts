@@ -1,4 +1,4 @@
-/** Conditional writes, digests and the newer bit operations, compared with redis-server. */
+/** Compares Ferrite's conditional writes, digests and newer bit operations with those of redis-server. */
 import { expect, test } from "vitest";
 import { scaled } from "../depth.ts";
 import { Prng } from "./prng.ts";
@@ -55,34 +55,38 @@ function request(): string[] {
   ]);
 }
 
-test.skipIf(missing !== null)("redis-server 8 and Ferrite give the same replies", async () => {
-  // XXH3 treats several ranges of lengths differently, and has blocks of 1,024 bytes.
-  const lengths = [...Array.from({ length: 330 }).keys(), 1023, 1024, 1025, 2048, 2049, 50_000];
-  const words = [
-    ...lengths.flatMap((length) => [
-      ["SET", "a", bytes(length)],
-      ["DIGEST", "a"],
-    ]),
-    ...Array.from({ length: scaled(10_000) }, () => [
-      request(),
-      ["MGET", "a", "b", "c"],
-      ["EXPIRETIME", key()],
-    ]).flat(),
-  ];
-  const redis = await startRedis();
-  try {
-    const theirs = await redis.target.open(2);
-    const ours = await new TableTarget().open(2);
-    const requests = words.map(encodeWords);
-    const expected = await theirs.exchange(requests);
-    const actual = await ours.exchange(requests);
-    await theirs.close();
-    const at = expected.findIndex((reply, index) => !reply.equals(actual[index]));
-    expect(
-      actual[at]?.toString("latin1"),
-      words.slice(Math.max(0, at - 3), at + 1).join("; "),
-    ).toBe(expected[at]?.toString("latin1"));
-  } finally {
-    await redis.stop();
-  }
-});
+test.skipIf(missing !== null)(
+  "redis-server 8 and Ferrite give the same replies to conditional SET, DELEX, MSETEX, DIGEST and the newer BITOP operations",
+  async () => {
+    // DIGEST uses the XXH3 hash, which has separate code for several ranges of input length and works in blocks of 1,024 bytes. These
+    // lengths cover each case.
+    const lengths = [...Array.from({ length: 330 }).keys(), 1023, 1024, 1025, 2048, 2049, 50_000];
+    const words = [
+      ...lengths.flatMap((length) => [
+        ["SET", "a", bytes(length)],
+        ["DIGEST", "a"],
+      ]),
+      ...Array.from({ length: scaled(10_000) }, () => [
+        request(),
+        ["MGET", "a", "b", "c"],
+        ["EXPIRETIME", key()],
+      ]).flat(),
+    ];
+    const redis = await startRedis();
+    try {
+      const theirs = await redis.target.open(2);
+      const ours = await new TableTarget().open(2);
+      const requests = words.map(encodeWords);
+      const expected = await theirs.exchange(requests);
+      const actual = await ours.exchange(requests);
+      await theirs.close();
+      const at = expected.findIndex((reply, index) => !reply.equals(actual[index]));
+      expect(
+        actual[at]?.toString("latin1"),
+        words.slice(Math.max(0, at - 3), at + 1).join("; "),
+      ).toBe(expected[at]?.toString("latin1"));
+    } finally {
+      await redis.stop();
+    }
+  },
+);

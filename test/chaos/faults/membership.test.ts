@@ -1,4 +1,7 @@
-/** A membership fault ends only when none of its changes is pending, even if another fault overlaps with it. */
+/**
+ * Tests the chaos faults that remove or demote a cluster member. Such a fault must not end while one of its membership changes is
+ * pending, even if another fault overlaps with it.
+ */
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { pause, until } from "../../e2e/harness/cluster.ts";
 import { Prng } from "../../sim/world/prng.ts";
@@ -8,7 +11,7 @@ import type { AimedFault } from "./fault.ts";
 import { membership } from "./membership.ts";
 import { others } from "./partitions.ts";
 
-/** Long enough to expose a membership fault that ends too early. */
+/** How long the overlapping fault lasts. It is long enough to expose a membership fault that ends too early. */
 const OTHER_FAULT_MS = 1_500;
 
 let machines: Machines;
@@ -34,7 +37,7 @@ function aimed(name: string, node: number): AimedFault {
   return kind.aim({ machines, random: new Prng(1), free: [node], leader: null })!;
 }
 
-it("a membership fault waits for a removal that a hung disk delays, and then adds the node back", async () => {
+it("the `member-removed` fault waits until a removal that a hung disk has delayed completes, and then adds the node back", async () => {
   const [removed, hung] = followers;
   const pidBefore = machines.cluster.pid(removed);
   const fault = aimed("member-removed", removed);
@@ -47,7 +50,7 @@ it("a membership fault waits for a removal that a hung disk delays, and then add
   expect(machines.unexpectedEnds).toEqual([]);
 });
 
-it("a membership fault does not restart a demoted node that another fault has killed", async () => {
+it("the `member-demoted` fault does not restart its node if another fault has killed that node", async () => {
   const [demoted] = followers;
   const fault = aimed("member-demoted", demoted);
   await fault.begin();

@@ -1,4 +1,7 @@
-/** The proxy applies each link fault, and only in the requested direction. */
+/**
+ * Tests the TCP proxy through which chaos runs inject network faults. It must apply each fault, and only in the requested
+ * direction.
+ */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
@@ -91,7 +94,7 @@ it("the proxy passes bytes in both directions", async () => {
   await reports(1, "heard well");
 });
 
-it("the proxy buffers the bytes of a partitioned direction, and delivers them when the partition heals", async () => {
+it("the proxy buffers the bytes sent in a blocked direction, and delivers them when the partition heals", async () => {
   const child = await connected(1);
   const heal = await network.impair([{ from: 1, to: 0, isCut: true }]);
   child.send("lost?");
@@ -111,7 +114,7 @@ it("the proxy identifies the dialing node, so partitioning one node does not aff
   await until("the second node's bytes arrive", () => received === "two");
 });
 
-it("the proxy leaves a connection half-open until the partition heals if the peer dies during the partition", async () => {
+it("if a node dies during a partition, the proxy leaves its connection half-open until the partition heals", async () => {
   const child = await connected(1);
   const heal = await network.impair([
     { from: 1, to: 0, isCut: true },
@@ -158,7 +161,7 @@ it("the proxy resets only the connections between the two given nodes", async ()
   await until("the second node's bytes arrive", () => received === "there");
 });
 
-it("the proxy refuses connections to a stopped node, but does not respond while that node is partitioned", async () => {
+it("the proxy refuses connections to a stopped node, but leaves them hanging while a partition blocks the link to that node", async () => {
   listener.close();
   await network.nodeEnded(0);
   dial(1);

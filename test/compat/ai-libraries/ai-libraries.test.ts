@@ -1,4 +1,7 @@
-/** Unmodified AI libraries and object mappers across a failover. AI_LIBRARIES names the folder that clients/install.sh has filled. */
+/**
+ * Runs unmodified AI libraries and object mappers against a cluster during a failover. The environment variable AI_LIBRARIES names
+ * the directory into which clients/install.sh has installed them.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo } from "node:net";
@@ -12,7 +15,7 @@ import { report, TestCluster, until } from "../../e2e/harness/cluster.ts";
 const INSTALLED = process.env["AI_LIBRARIES"] ?? "";
 if (INSTALLED === "") process.stderr.write("skipped: AI_LIBRARIES is not set\n");
 
-/** Rounds of writes that must be acknowledged before the failover, and again after it. */
+/** Each client program writes in a loop. This many iterations must be acknowledged before the failover, and again after it. */
 const ROUNDS_PER_PHASE = 15;
 const PHASE_TIMEOUT_MS = 120_000;
 
@@ -29,7 +32,7 @@ const NO_REMOTE_LOOKUPS = {
 
 const python = (environment: string): string => join(INSTALLED, environment, "bin/python");
 
-/** Stands in for a load balancer, and returns its port. */
+/** Starts a TCP proxy that stands in for a load balancer, and returns the proxy's port. */
 async function startBalancer(targetPort: () => number): Promise<number> {
   const server = createServer({ noDelay: true }, (client) => {
     const node = connect({ host: "127.0.0.1", port: targetPort(), noDelay: true });

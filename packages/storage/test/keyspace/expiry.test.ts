@@ -37,7 +37,7 @@ describe("expiry", () => {
     expect(keyspace.volatileSize).toBe(0);
   });
 
-  it("KEEPTTL does not keep an expiry that has passed", () => {
+  it("clears an expiry time that has passed, even if the write uses KEEPTTL", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     setText(keyspace, "a", "1", { expireAtMs: 1000 });
     const ref = setText(keyspace, "a", "2", { expireAtMs: -1, nowMs: 1001 });
@@ -66,7 +66,7 @@ describe("expiry", () => {
     expect(collect(keyspace, 5000, ALL)).toEqual([]);
   });
 
-  it("examines only keys with an expiry", () => {
+  it("examines only keys that have an expiry time when it collects expired keys", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     for (let number = 0; number < 1000; number += 1) {
       setText(keyspace, `key:${number}`, "x");
@@ -121,7 +121,7 @@ describe("expiry", () => {
     keyspace.checkInvariants();
   });
 
-  it("averages the TTL of unexpired keys", () => {
+  it("reports the average TTL of the keys that have not expired yet", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     expect(keyspace.averageTtlMs(0, 0)).toBe(0);
     for (let number = 0; number < 2000; number += 1) {
@@ -135,7 +135,7 @@ describe("expiry", () => {
   });
 });
 
-describe("the access clock", () => {
+describe("the access clock of a key", () => {
   it("counts seconds since the last write or touch", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     const nowMs = 1_800_000_000_000;

@@ -8,7 +8,7 @@ import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
 import { keyOf, setText } from "./keyspace-model.ts";
 
-/** An index of numbered keys whose hashes a test chooses. */
+/** A hash index of the keys "key:0", "key:1" and so on. The test supplies the hash function, so that it can force collisions. */
 class Numbered {
   readonly entries: EntryStore = new EntryStore();
   readonly index: HashIndex = new HashIndex(this.entries);
@@ -78,7 +78,7 @@ const SHAPES: Record<string, Shape> = {
   "equal in the first 20 bits": { hashOf: (number) => (number * 977) % 2048, count: 3000 },
 };
 
-describe("the index", () => {
+describe("the hash index of keys", () => {
   for (const [name, { hashOf, count }] of Object.entries(SHAPES)) {
     it(`finds and removes keys whose hashes are ${name}`, () => {
       const numbered = new Numbered(hashOf);
@@ -102,7 +102,7 @@ describe("the index", () => {
     });
   }
 
-  it("uses about 11 bytes per key while it grows and shrinks", () => {
+  it("uses less than 13 bytes per key while it grows, and less than 17 while it shrinks", () => {
     const hasher = new KeyHasher(1);
     const bytes = Buffer.alloc(4);
     const numbered = new Numbered((number) => {
@@ -153,7 +153,7 @@ describe("the index", () => {
     );
   });
 
-  it("control: its invariant check detects a slot with the wrong hash", () => {
+  it("fails its invariant check if a slot holds the wrong hash (negative control)", () => {
     const numbered = new Numbered((number) => number * 1000);
     for (let number = 0; number < 100; number += 1) {
       numbered.add(number);
@@ -188,7 +188,7 @@ describe("the hash of keys", () => {
     }
   });
 
-  it("spreads numbered keys evenly: no 64th of the range is off by more than a fifth", () => {
+  it("spreads numbered keys evenly: each of 64 equal hash ranges gets its expected number of keys, within 20%", () => {
     const hasher = new KeyHasher(99);
     const parts = new Uint32Array(64);
     for (let number = 0; number < 64_000; number += 1) {
@@ -202,7 +202,7 @@ describe("the hash of keys", () => {
 });
 
 describe("RANDOMKEY", () => {
-  /** A fixed sequence of numbers in [0, 1). */
+  /** Returns a pseudo-random generator of numbers in [0, 1). Its seed is fixed, so the tests are repeatable. */
   function sequence(): () => number {
     let state = 1;
     return () => {

@@ -1,4 +1,7 @@
-/** Applies the same operations to hashes and to Maps. The limits are small, so that many hashes become trees. */
+/**
+ * Applies the same operations to Redis hashes and to JavaScript Maps, and compares the results. The size limits of the compact
+ * encoding are set low, so that many hashes are converted to B+ trees.
+ */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
@@ -77,12 +80,12 @@ class Pair {
     this.nowMs += ms;
   }
 
-  /** Removes expired fields, as the leader's expiry entries do. */
+  /** Removes expired fields. In a cluster, the leader triggers this removal through the Raft log. */
   sweep(): void {
     const { hashes } = this.keyspace;
     const due: number[] = [];
     hashes.visitDue(this.nowMs, Infinity, (ref) => due.push(ref));
-    // A change invalidates references, so the keys are read first.
+    // A sweep invalidates references to keys, so all key names are read before the first sweep.
     const keys = due.map((ref) => keyOf(this.keyspace, ref));
     for (const key of keys) {
       hashes.sweep(findText(this.keyspace, key, this.nowMs), this.nowMs);
@@ -112,7 +115,7 @@ class Pair {
     this.model.delete(key);
   }
 
-  /** Continues with a keyspace restored from a snapshot. */
+  /** Replaces the keyspace with a copy restored from its snapshot, and checks that the state hash is unchanged. */
   restore(): void {
     const hash = this.keyspace.stateHash();
     this.keyspace = restored(snapshotOf(this.keyspace));

@@ -13,7 +13,7 @@ const COLLIDING = {
     buffer.subarray(start, end).reduce((sum, byte) => (sum * 31 + byte) % 701, 0) * 3_000_000,
 };
 
-it("the index of key groups finds exactly the live keys of each group, whatever changes while and after it is built", async () => {
+it("the index of key groups (such as hash slots) finds exactly the live keys of each group, even if keys change while or after the index is built", async () => {
   const actions = fc.array(fc.noBias(fc.tuple(fc.nat(99), fc.nat(1500))), {
     maxLength: 300,
     size: "max",

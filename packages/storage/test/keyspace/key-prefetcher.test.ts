@@ -24,7 +24,7 @@ function fetched({ prefetcher }: Keyspace, keys: readonly Buffer[]): number {
 }
 
 describe("prefetching keys", () => {
-  it("reaches the entry of each existing key, and no other", () => {
+  it("finds every key that exists, and no key that is absent", () => {
     const keys = keysOf(20_000);
     const keyspace = keyspaceWith(keys);
     for (let at = 0; at < keys.length; at += 20) {
@@ -43,7 +43,7 @@ describe("prefetching keys", () => {
     expect(keyspace.stateHash()).toBe(before);
   });
 
-  it("skips long keys, and keys beyond PREFETCHED_KEYS_MAX", () => {
+  it("skips keys longer than 128 bytes, and keys queued after the first PREFETCHED_KEYS_MAX", () => {
     const keys = keysOf(PREFETCHED_KEYS_MAX + 1);
     const long = [Buffer.alloc(128, "k"), Buffer.alloc(129, "k")];
     const keyspace = keyspaceWith([...keys, ...long]);

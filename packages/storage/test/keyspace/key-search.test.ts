@@ -1,4 +1,7 @@
-/** Keys with a common prefix are found at their rank, whatever bytes follow them in their page. */
+/**
+ * Tests the search for a key in a page (B+ tree node). Keys with a common prefix must be found at the right rank, whatever bytes
+ * follow them in the page.
+ */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
@@ -9,7 +12,7 @@ import { checkTree } from "../../src/keyspace/pages/whole-tree.ts";
 import { TreeRoot } from "../../src/keyspace/pages/tree-root.ts";
 import { range } from "./keyspace-model.ts";
 
-/** Bytes at which signed and unsigned order differ, or a key and its zero padding could be confused. */
+/** Byte values that provoke comparison bugs: 0x7f, 0x80 and 0xff sort differently if read as signed, and 0 looks like padding. */
 const edgeBytes = fc.array(fc.constantFrom(0, 1, 0x7f, 0x80, 0xff), { maxLength: 5 });
 const edges = fc.oneof(
   { weight: 40, arbitrary: edgeBytes },
@@ -56,12 +59,12 @@ describe("Keys with a common prefix", () => {
     },
   );
 
-  it("are also skipped correctly where reading a full machine word would overrun the Buffer", () => {
+  it("are skipped correctly by a search for a greater key, even at the end of a Buffer, where a full machine word cannot be read", () => {
     const pages = new Pages({});
     const { entries } = pages.live.store;
     const count = 3000;
     const bytes = Buffer.from("\u0007stream1".repeat(count), "latin1");
-    // A page of this size has its own Buffer, which ends with the last key.
+    // A page (B+ tree node) this large gets its own Buffer, so no bytes follow the last key.
     const page = pages.find(pages.make(bytes.length));
     entries.writeValue(page, bytes, 0, bytes.length);
     const search = new KeySearch();

@@ -38,7 +38,7 @@ describe("the keyspace", () => {
     await fc.assert(property, { numRuns: scaled(40) });
   });
 
-  it("control: the test detects a removal that leaves the index unchanged", () => {
+  it("fails the model test if a removal does not update the hash index (negative control)", () => {
     const remove = vi.spyOn(HashIndex.prototype, "remove").mockImplementation(() => undefined);
     try {
       expect(() =>

@@ -193,7 +193,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("A list", () => {
-  it("matches an array model, packed and in pages", async () => {
+  it("matches an array model, both in the compact encoding and as a B+ tree", async () => {
     await fc.assert(
       fc.property(
         fc.constantFrom(-1, -2, -5, 128),
@@ -218,21 +218,24 @@ describe("A list", () => {
     [-2, 2166],
     [-5, 16_342],
     [128, 2166],
-  ])("sizes its pages according to list-max-listpack-size %d", (listPackedSize, leafBytes) => {
-    const live = new LiveEntries(new KeyHasher(7), {});
-    const pages = new Pages({});
-    const limits = { ...defaultCollectionLimits(), listPackedSize };
-    const { writer } = new Lists(new CollectionEntries(live, pages, limits));
-    writer.beginNew(textRange(KEY), "end", NOW_MS);
-    const element = Buffer.from("a word of 19 bytes!");
-    const count = 20_000;
-    for (let n = 0; n < count; n += 1) writer.bulkRange(element, 0, element.length);
-    writer.end();
-    const full = Math.ceil(count / Math.floor(leafBytes / (element.length + 1)));
-    // Allows for a few inner pages and the metadata page.
-    expect(pages.count).toBeGreaterThanOrEqual(full);
-    expect(pages.count).toBeLessThan(full * 1.05 + 3);
-  });
+  ])(
+    "sizes its pages (B+ tree nodes) according to list-max-listpack-size %d",
+    (listPackedSize, leafBytes) => {
+      const live = new LiveEntries(new KeyHasher(7), {});
+      const pages = new Pages({});
+      const limits = { ...defaultCollectionLimits(), listPackedSize };
+      const { writer } = new Lists(new CollectionEntries(live, pages, limits));
+      writer.beginNew(textRange(KEY), "end", NOW_MS);
+      const element = Buffer.from("a word of 19 bytes!");
+      const count = 20_000;
+      for (let n = 0; n < count; n += 1) writer.bulkRange(element, 0, element.length);
+      writer.end();
+      const full = Math.ceil(count / Math.floor(leafBytes / (element.length + 1)));
+      // The upper bound allows for the tree's inner nodes and for the page that holds the metadata.
+      expect(pages.count).toBeGreaterThanOrEqual(full);
+      expect(pages.count).toBeLessThan(full * 1.05 + 3);
+    },
+  );
 
   it.each(["", "element:"])("uses little memory for numbers with the prefix '%s'", (stem) => {
     const keyspace = new Keyspace({ hashSeed: 7 });

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { MemberList } from "../../src/keyspace/values/member-list.ts";
 import { textRange } from "./keyspace-model.ts";
 
-/** Most members share their hash with others. */
+/** A deliberately poor hash function with only three values, so that most members collide. */
 const poorHasher = {
   hash: (_: Uint8Array, start: number, end: number) => ((end - start) % 3) << 29,
 };
@@ -27,7 +27,7 @@ function compare<T>(left: T, right: T): number {
   return Number(left > right) - Number(left < right);
 }
 
-it("A member list has each member once, in insertion order or sorted by score or hash", async () => {
+it("A member list holds each member once, keeps the insertion order, and can be sorted by score or by hash", async () => {
   await fc.assert(
     fc.property(added, (members) => {
       const list = new MemberList(poorHasher);

@@ -18,7 +18,7 @@ import { findText, removeText, setText, textRange, valueOf } from "./keyspace-mo
 
 const EMPTY_BYTES = new Keyspace({ hashSeed: 7 }).usedBytes;
 
-describe("size classes", () => {
+describe("the allocator's size classes", () => {
   it("give every size the smallest block that holds it, wasting about a fifth of it at most", () => {
     for (let size = 9; size <= BLOCK_BYTES_MAX; size += 1) {
       const sizeClass = sizeClassOf(size);
@@ -35,7 +35,7 @@ describe("size classes", () => {
   });
 });
 
-describe("the arena", () => {
+describe("the arena allocator", () => {
   it("never allocates overlapping blocks, and frees all memory", async () => {
     const step = fc.record({
       size: fc.oneof(
@@ -73,7 +73,7 @@ describe("the arena", () => {
     );
   });
 
-  it("control: detects a double free and a free with the wrong size", () => {
+  it("detects a double free and a free with the wrong size (negative control)", () => {
     const arena = new Arena();
     const one = arena.allocate(100);
     const blocks = new Map([[one, 100]]);
@@ -99,7 +99,7 @@ describe("the arena", () => {
     checkArena(arena, new Map(addresses.map((address) => [address, BLOCK_BYTES_MAX])));
   });
 
-  it("returns whole chunks to the system", () => {
+  it("releases its memory chunks to the system when all blocks are freed", () => {
     const arena = new Arena();
     const addresses = Array.from({ length: 1000 }, () => arena.allocate(BLOCK_BYTES_MAX));
     expect(arena.reservedBytes).toBeGreaterThan(15 * CHUNK_BYTES);
@@ -118,7 +118,7 @@ function expectDisjoint(blocks: ReadonlyMap<number, number>): void {
   }
 }
 
-describe("memory of the keyspace", () => {
+describe("the memory usage of the keyspace", () => {
   it("returns to its initial size when all keys are removed, whatever their sizes", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     const lengthOf = (number: number): number =>
@@ -143,7 +143,7 @@ describe("memory of the keyspace", () => {
     expect(keyspace.usedBytes).toBe(EMPTY_BYTES);
   });
 
-  it("is reused after deletes, so repeated writes of the same amount do not accumulate", () => {
+  it("does not grow when the same amount of data is repeatedly written and deleted", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     const peaks: number[] = [];
     for (let round = 0; round < 6; round += 1) {
@@ -167,7 +167,7 @@ describe("memory of the keyspace", () => {
     expect(keyspace.usedBytes / count).toBeLessThan(110);
   });
 
-  it("that is reported for an entry includes its value, even a long value", () => {
+  it("is reported per key with the size of the value included, even for a long value", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     for (const length of [0, 64, 5000, 16_384, 1_000_000]) {
       const bytes = keyspace.entryBytes(setText(keyspace, "key", "v".repeat(length)));
@@ -176,7 +176,7 @@ describe("memory of the keyspace", () => {
     }
   });
 
-  it("has spare capacity for a growing value, so that an append does not copy it each time", () => {
+  it("includes spare capacity for a growing value, so that most appends do not copy the value", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     let ref = setText(keyspace, "log", "v".repeat(100_000));
     let moves = 0;
@@ -191,8 +191,8 @@ describe("memory of the keyspace", () => {
   });
 });
 
-describe("limits of the keyspace", () => {
-  it("refuses keys and values beyond 512 MiB, and changes nothing", () => {
+describe("the keyspace's validation", () => {
+  it("refuses keys and values larger than 512 MiB, and leaves the data unchanged", () => {
     const keyspace = new Keyspace({ hashSeed: 7 }, { hash: () => 5 });
     const ref = setText(keyspace, "a", "1");
     const tooLong = expect.objectContaining({ code: "TOO_LONG" });
@@ -207,7 +207,7 @@ describe("limits of the keyspace", () => {
     expect(valueOf(keyspace, findText(keyspace, "a", 0)).toString()).toBe("1");
   });
 
-  it("throws on an entry of an unknown type", () => {
+  it("throws if a key's stored type is unknown", () => {
     const entries = new EntryStore();
     const fields = { database: 0, typeByte: 3, epoch: 1, accessClock: 2, expireAtMs: 0 };
     const ref = entries.create(fields, Buffer.from("k"), 0, 1, 0);

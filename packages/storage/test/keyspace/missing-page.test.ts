@@ -6,12 +6,12 @@ import { restored, snapshotOf } from "./snapshot-taking.ts";
 import { textRange } from "./keyspace-model.ts";
 
 const NOW_MS = 1_800_000_000_000;
-/** An ID that no page has, because IDs count up from 1. */
+/** An ID that no page (B+ tree node) has, because page IDs count up from 1. */
 const UNUSED_ID = Buffer.from("feffffffffff", "hex");
 
 /**
- * Builds two hashes with expiring fields. Each has its own trees, and an entry in the shared tree of field expiry times (the
- * calendar).
+ * Builds a keyspace with two hashes whose fields expire. Each hash has its own B+ trees, and is also listed in the index of field
+ * expiry times that all hashes share.
  */
 function withExpiringFields(): Keyspace {
   const keyspace = new Keyspace({ hashSeed: 7 });
@@ -53,7 +53,7 @@ function deadlinesOf(keyspace: Keyspace): Record<string, number> {
   return fields;
 }
 
-describe("A snapshot from which a page is missing", () => {
+describe("A snapshot from which a page (B+ tree node) is missing", () => {
   const snapshot = snapshotOf(withExpiringFields());
   const outcomes = pageIdOffsets(snapshot).map((offset) => {
     const damaged = Buffer.from(snapshot);
@@ -77,13 +77,13 @@ describe("A snapshot from which a page is missing", () => {
     }
   });
 
-  it("loads completely if the missing page is the metadata page or one of the two pages of the field expiry calendar", () => {
+  it("loads completely if the missing page is the metadata page or one of the two pages of the index of field expiry times", () => {
     const complete = outcomes.filter(({ lost }) => lost.length === 0);
     expect(complete).toHaveLength(3);
     for (const { damaged } of complete) expect(restored(damaged).size).toBe(2);
   });
 
-  it("is refused with the name of the key, unless the caller accepts the loss", () => {
+  it("is refused by default if a key would be lost, with an error that names the key", () => {
     for (const { damaged, lost } of outcomes.filter((outcome) => outcome.lost.length > 0)) {
       const message = expect.stringContaining(`"${lost[0]}" in database 0`);
       const refusal = expect.objectContaining({ code: "RESTORE_INVALID_VALUES", message });

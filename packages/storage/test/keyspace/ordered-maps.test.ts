@@ -23,7 +23,7 @@ it("Small ordered maps that share a host map's memory account for their share, a
   expect(map.rank(keyAt(999))).toBe(999);
 });
 
-it("Ordered maps that outgrow the shared host map move to their own memory with all entries", () => {
+it("Ordered maps that outgrow the memory shared with a host map move to their own memory and keep all their entries", () => {
   const host = new OrderedMaps();
   const maps = new OrderedMaps(host);
   const [pairs, keys] = [maps.newMap(PAIRS), maps.newMap({ ...PAIRS, element: "key" })];

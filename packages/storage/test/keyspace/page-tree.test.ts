@@ -1,4 +1,4 @@
-/** Applies the same operations to page trees and to arrays, and compares them. */
+/** Applies the same operations to a B+ tree (whose nodes are called pages) and to an array, and compares the results. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
@@ -13,13 +13,13 @@ import { TreeCursor, TreeWalk, type TreeElement } from "../../src/keyspace/pages
 import { TreeRoot, type TreeShape } from "../../src/keyspace/pages/tree-root.ts";
 import { range } from "./keyspace-model.ts";
 
-/** Small leaves, so that few elements make a tall tree. */
+/** The leaves are kept small, so that a few elements are enough to build a tall tree. */
 const LEAF_BYTES_MAX = 40;
 
 class Pair {
   readonly pages = new Pages({});
   readonly tree: PageTree;
-  /** The same tree as `tree` if its elements are ordered by position instead of by key. */
+  /** Gives access by position. If the elements are ordered by position instead of by key, this is the same object as `tree`. */
   readonly rows: RowTree;
   readonly root = new TreeRoot();
   readonly shape: TreeShape;
@@ -68,7 +68,10 @@ class Pair {
     this.elements.splice(position, count);
   }
 
-  /** Checks the last element through the tree that makes the changes, because it caches the path to its end. */
+  /**
+   * Checks the last element. It reads through `tree`, which made the changes, so that a stale cached path to the last leaf is
+   * detected.
+   */
   expectLast(): void {
     const last = this.elements.at(-1);
     if (last === undefined) return;
@@ -94,7 +97,10 @@ class Pair {
     this.pages.live.store.checkInvariants((ref) => this.pages.live.hashOf(ref));
   }
 
-  /** Seeking a key just after an element, even the last of a leaf, finds the next element, and `next` finds the one after that. */
+  /**
+   * For each element, checks that seeking a slightly greater key finds the following element, also across leaves, and that `next`
+   * then finds the one after that.
+   */
   #expectBehindEach(): void {
     const { tree, root, elements } = this;
     const isAt = (isThere: boolean, rank: number): boolean =>
@@ -216,25 +222,26 @@ async function run(element: TreeShape["element"], steps: fc.Arbitrary<Step>): Pr
   );
 }
 
-describe("A tree of pages", () => {
-  it("keeps pairs sorted by key", async () => await run("pair", keyed));
-  it("keeps keys sorted", async () => await run("key", keyed));
-  it("keeps values at their positions", async () => await run("value", listed));
+describe("A B+ tree", () => {
+  it("keeps key-value pairs sorted by key", async () => await run("pair", keyed));
+  it("keeps keys without values sorted", async () => await run("key", keyed));
+  it("keeps list elements in order under insertions, replacements and removals by position", async () =>
+    await run("value", listed));
 
-  it("keeps its pages full when it grows at one end", () => {
+  it("keeps its leaves nearly full when it grows at one end", () => {
     for (const atStart of [true, false]) {
       const pair = new Pair("value");
       const value = Buffer.from("123456789");
       for (let n = 0; n < 1000; n += 1) {
         pair.rows.insert(pair.root, atStart ? 0 : n, rowOf(value));
       }
-      // Four elements of ten bytes fit into a leaf.
+      // A leaf holds four elements of ten bytes, so 1,000 elements need at least 250 leaves.
       const leaves = checkTree(pair.pages, pair.shape, pair.root);
       expect(leaves).toBeLessThan(250 * 1.1);
     }
   });
 
-  it("adds and removes the neighbors of a long element without copying it", () => {
+  it("adds and removes the neighbors of a long element without copying the long element", () => {
     const pair = new Pair("key");
     const long = Buffer.alloc(1_000_000, "m");
     pair.put(long, long);
@@ -251,7 +258,7 @@ describe("A tree of pages", () => {
     pair.expectLast();
   });
 
-  it("estimates its memory use within a tenth", () => {
+  it("estimates its memory usage within 10%", () => {
     const pair = new Pair("pair", 1000);
     for (let n = 0; n < 2000; n += 1) pair.put(Buffer.from(`${n}`), Buffer.alloc(n % 30));
     const { entries, index } = pair.pages.live.store;
@@ -261,7 +268,7 @@ describe("A tree of pages", () => {
     expect(estimate).toBeLessThan(usedBytes * 1.1);
   });
 
-  it("is copied into separate pages", () => {
+  it("can be copied, and the copy stays intact when the original is freed", () => {
     const pair = new Pair("pair");
     for (let n = 0; n < 300; n += 1) pair.put(Buffer.from(`${n}`), Buffer.from(`${n * n}`));
     const copy = new TreeRoot();

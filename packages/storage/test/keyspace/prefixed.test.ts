@@ -1,4 +1,7 @@
-/** Skipping a given number of consecutive length-prefixed strings, including runs of equal length. */
+/**
+ * Tests `passStrings`, which skips a given number of consecutive length-prefixed strings. The inputs include runs of strings of
+ * equal length.
+ */
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
@@ -16,13 +19,16 @@ function plain(length: number): Buffer {
   return bytes;
 }
 
-/** Several strings for each kind of prefix. Long strings begin with the same byte whatever their length. */
+/**
+ * Several strings for each encoding of the length prefix. Long strings of different lengths share their first byte, so that byte
+ * alone does not give the length.
+ */
 const STRINGS: readonly Buffer[] = [
   ...[0, 1, 2, 247, 248, 249, 65_535, 65_536, 65_537].map(plain),
   ...Array.from(DIGITS_MARKED_BYTES, (bytes, at) => Buffer.alloc(1 + bytes, DIGITS_MARK_MIN + at)),
 ];
 
-it("finds where each of several consecutive strings begins, and where the last one ends", async () => {
+it("`passStrings` finds where each of several consecutive length-prefixed strings begins, and where the last one ends", async () => {
   const runs = fc.array(fc.tuple(fc.nat(STRINGS.length - 1), fc.nat(4)), { maxLength: 6 });
   await fc.assert(
     fc.property(runs, (drawn) => {

@@ -47,7 +47,7 @@ function record(
 
 const END = Buffer.from([255]);
 
-/** Restores from the bytes, checks that the attempt leaves nothing behind, and returns the error message. */
+/** Tries to restore from `bytes` and returns the error message. Throws if the attempt leaves any keys or memory behind. */
 function refusal(bytes: Buffer): string {
   const keyspace = new Keyspace({ hashSeed: 7 });
   const restore = keyspace.restore();
@@ -66,7 +66,7 @@ function refusal(bytes: Buffer): string {
   return message;
 }
 
-describe("restore", () => {
+describe("restoring a keyspace", () => {
   it("reads a snapshot that is split into chunks of any size", async () => {
     const keyspace = example();
     const bytes = snapshotOf(keyspace);
@@ -138,7 +138,7 @@ describe("restore", () => {
     }
   });
 
-  it("refuses lengths beyond the limits", () => {
+  it("refuses a key or value whose declared length exceeds the limit", () => {
     const bytes = Buffer.concat([start(1), record("a", "1"), END]);
     const longKey = Buffer.from(bytes);
     longKey.writeUInt32LE(KEY_BYTES_MAX + 1, START_BYTES + 2);
@@ -159,14 +159,14 @@ describe("restore", () => {
     for (let sent = 0; sent < 16; sent += 1) {
       restore.write(piece);
     }
-    // 1 MiB of the value has arrived. It is in a 2 MiB buffer, after smaller buffers that total the same. The index is presized for at
-    // most 16,384 segments.
+    // Only 1 MiB of the value has arrived. The limits below allow for a 2 MiB buffer that holds it, another 2 MiB for the earlier,
+    // smaller buffers, and the hash index, which is preallocated with at most 16,384 segments.
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(24 * 1024 * 1024);
     expect(keyspace.usedBytes).toBeLessThan(12 * 1024 * 1024);
     expect(() => restore.end()).toThrow(KeyspaceError);
   });
 
-  it("throws a typed error or restores a valid state from corrupt and hostile bytes (S28)", async () => {
+  it("either throws a typed error or yields a valid state when the snapshot is corrupt or malicious (S28)", async () => {
     const bytes = snapshotOf(example());
     const damage = fc.array(
       fc.record({
@@ -228,7 +228,7 @@ describe("restore", () => {
     expect(() => ended.write(END)).toThrow(closed);
   });
 
-  it("resets the idle time of all entries", () => {
+  it("resets the idle time of every key", () => {
     const copy = restored(snapshotOf(example()));
     copy.forEach(0, (ref) => expect(copy.idleSeconds(ref, 1_800_000_000_000)).toBe(0));
   });

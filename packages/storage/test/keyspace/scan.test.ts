@@ -6,7 +6,7 @@ import { Keyspace } from "../../src/keyspace/keyspace.ts";
 import { restored, snapshotOf } from "./snapshot-taking.ts";
 import { keyOf, removeText, setText } from "./keyspace-model.ts";
 
-/** Calls `between` after each SCAN call. Returns how often each key was visited. */
+/** Runs a complete SCAN, calling `between` after each step. Returns the number of times that each key was visited. */
 function scanAll(
   keyspace: Keyspace,
   options: { readonly count: number; readonly between?: (call: number) => void },
@@ -43,7 +43,7 @@ describe("SCAN", () => {
     }
   });
 
-  it("returns every key that exists throughout exactly once, while the index grows and shrinks", async () => {
+  it("returns each key exactly once if the key exists for the whole scan, even while the hash index grows and shrinks", async () => {
     const change = fc.record({
       at: fc.integer({ min: 1, max: 60 }),
       add: fc.boolean(),
@@ -87,7 +87,7 @@ describe("SCAN", () => {
     );
   });
 
-  it("control: the test detects a cursor that skips keys", () => {
+  it("misses keys if its cursor is made to jump ahead (negative control)", () => {
     const keyspace = filled(500);
     const scan = keyspace.scan.bind(keyspace);
     keyspace.scan = (cursor, count, nowMs, visit) => {
@@ -97,7 +97,7 @@ describe("SCAN", () => {
     expect(scanAll(keyspace, { count: 10 }).size).toBeLessThan(500);
   });
 
-  it("visits about as many keys as asked for", () => {
+  it("visits about as many keys in one call as COUNT asks for", () => {
     const keyspace = filled(5000);
     let visited = 0;
     keyspace.scan(0n, 100, 0, () => (visited += 1));
@@ -122,7 +122,7 @@ describe("SCAN", () => {
     } while (cursor !== 0n);
   });
 
-  it("accepts any 64-bit cursor, and ends at one that is out of range", () => {
+  it("accepts any 64-bit cursor, and ends the scan if the cursor is out of range", () => {
     const keyspace = filled(100);
     for (const cursor of [BigInt(HASH_END), 2n ** 63n, 2n ** 64n - 1n, -1n]) {
       expect(keyspace.scan(cursor, 10, 0, () => expect.unreachable())).toBe(0n);

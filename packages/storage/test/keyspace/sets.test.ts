@@ -71,7 +71,7 @@ class Pair {
     expect(removeText(this.keyspace, key, NOW_MS)).toBe(this.model.delete(key));
   }
 
-  /** Continues with a keyspace restored from a snapshot. */
+  /** Replaces the keyspace with a copy restored from its snapshot, and checks that the state hash is unchanged. */
   restore(): void {
     const hash = this.keyspace.stateHash();
     this.keyspace = restored(snapshotOf(this.keyspace));
@@ -132,7 +132,10 @@ class Pair {
   }
 }
 
-/** Returns the intersection of two large sets, or null if they cannot be walked side by side. */
+/**
+ * Computes the intersection of two large sets by iterating over both in parallel. Returns null if the sets do not support that
+ * method.
+ */
 function readShared(keyspace: Keyspace, left: string, right: string): string[] | null {
   const one = keyspace.sets.open(findText(keyspace, left, NOW_MS), 0);
   const other = keyspace.sets.open(findText(keyspace, right, NOW_MS), 1);
@@ -166,7 +169,7 @@ const text = fc.oneof(
     arbitrary: fc.constantFrom("", "007", "-0", "9223372036854775808", "\x00\xff", "x".repeat(65)),
   },
 );
-/** Either only integers, or only text. */
+/** Each batch of members holds either only integers or only text, so that some sets keep the intset encoding. */
 const members = fc.oneof(
   { weight: 20, arbitrary: fc.array(integer, { minLength: 1, maxLength: 8 }) },
   { weight: 4, arbitrary: fc.array(text, { minLength: 1, maxLength: 60 }) },
@@ -209,11 +212,12 @@ describe("Sets", () => {
           seen.add(`${pair.keyspace.sets.encodingName(ref)} ${pair.keyspace.valueLength(ref)}`);
         });
       }),
-      // A member that is too long to be packed guarantees a tree, which random steps almost always produce, but not always.
+      // The assertion below needs a set that is stored as a B+ tree. Random steps do not always produce one, so this example forces
+      // it with a member that is too long for the compact encoding.
       { numRuns: 40, examples: [[[(pair: Pair) => pair.add("a", ["x".repeat(65)])]]] },
     );
     expect([...seen].some((set) => set.startsWith("intset"))).toBe(true);
-    // The set's stored value has 13 bytes when it is the root of a tree, so this checks that a tree occurred.
+    // Checks that some set was stored as a B+ tree: the key's value is then the 13-byte reference to the tree's root.
     expect(seen).toContain("hashtable 13");
   });
 
@@ -245,7 +249,7 @@ describe("Sets", () => {
 
 type Hash = (bytes: Uint8Array, start: number, end: number) => number;
 
-/** Wraps a hash function so that non-numeric keys get their own hashes. */
+/** Applies `hash` only to the numeric members. The key names "left" and "right" are hashed by their first letter instead. */
 function named(hash: Hash): Hash {
   return (bytes, start, end) => (bytes[start] > 0x39 ? bytes[start] : hash(bytes, start, end));
 }

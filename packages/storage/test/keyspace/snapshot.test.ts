@@ -33,7 +33,7 @@ const scripts = fc.record({
   ),
 });
 
-/** Takes a snapshot while `during` runs, and compares its contents with the state at its start. */
+/** Takes a snapshot while the steps in `during` run, and checks that it holds the state from the moment when it began. */
 function run(script: { before: readonly Operation[]; during: readonly Step[] }): void {
   const pair = {
     keyspace: new Keyspace({ hashSeed: 7 }),
@@ -61,7 +61,8 @@ function run(script: { before: readonly Operation[]; during: readonly Step[] }):
   expect(copy.stateHash()).toBe(hashThen);
   pair.keyspace.checkInvariants();
   expectSame(pair.keyspace, pair.model);
-  // The next snapshot must have all changes, which shows that no entry was left marked with the wrong snapshot number (epoch).
+  // A second snapshot must contain all changes. This shows that the first one left no key marked with a wrong epoch (snapshot
+  // number).
   expectSame(restored(snapshotOf(pair.keyspace)), pair.model);
 }
 
@@ -74,11 +75,11 @@ function filled(count: number): Keyspace {
 }
 
 describe("a snapshot", () => {
-  it("holds the state at its start, byte for byte, whatever is written meanwhile", async () => {
+  it("holds exactly the state from the moment when it began, whatever is written while it runs", async () => {
     await fc.assert(fc.property(scripts, run), { numRuns: scaled(50) });
   });
 
-  it("control: the test detects a write that does not save the entry's previous contents for the snapshot", () => {
+  it("fails if a write does not first save the key's old contents for it (negative control)", () => {
     const mustSave = vi.spyOn(SnapshotWriter.prototype, "mustSave").mockReturnValue(false);
     const script = {
       before: [{ kind: "grow", count: 100, first: 0 } as const],
@@ -92,7 +93,7 @@ describe("a snapshot", () => {
     run(script);
   });
 
-  it("control: the test detects a key that was created after the start", () => {
+  it("fails if a key that was created after it began is marked as older (negative control)", () => {
     const keyspace = filled(10);
     const snapshot = keyspace.beginSnapshot();
     const ref = setText(keyspace, "new", "x");
@@ -102,7 +103,7 @@ describe("a snapshot", () => {
     expect(() => finish(snapshot, out)).toThrow(/misses or repeats/u);
   });
 
-  it("continues with the old state after a clear, and frees that state at the end", () => {
+  it("still writes the old data if the keyspace is cleared while it runs, and frees that data when it ends", () => {
     const keyspace = filled(5000);
     const hashThen = keyspace.stateHash();
     const usedBefore = keyspace.usedBytes;
@@ -118,13 +119,13 @@ describe("a snapshot", () => {
     expect(keyspace.usedBytes).toBe(new Keyspace({ hashSeed: 7 }).usedBytes);
   });
 
-  it("exceeds a slice's byte and slot budget by at most one entry", () => {
+  it("exceeds the budget of a step, in bytes or in hash index slots, by at most one key", () => {
     const keyspace = filled(3000);
     const snapshot = keyspace.beginSnapshot();
     const out = new CollectedBytes();
     const before = out.bytes().length;
     snapshot.step(out, { slots: 50, bytes: 1_000_000 });
-    // 50 slots hold 50 entries at most, of less than 50 bytes each here.
+    // 50 slots of the hash index hold at most 50 keys, and each key here takes less than 50 bytes in the snapshot.
     expect(out.bytes().length - before).toBeLessThan(50 * 50);
     out.beginSlice();
     snapshot.step(out, { slots: 1_000_000, bytes: 500 });
@@ -132,7 +133,7 @@ describe("a snapshot", () => {
     snapshot.cancel();
   });
 
-  it("writes a long value in slices and keeps its bytes while it is changed in place", () => {
+  it("writes a long value in several steps, and keeps the original bytes if the value is modified in between", () => {
     const keyspace = new Keyspace({ hashSeed: 7 });
     const long = "x".repeat(1_000_000);
     setText(keyspace, "long", long);
@@ -152,7 +153,7 @@ describe("a snapshot", () => {
     expect(valueOf(keyspace, ref).toString()).toBe("y".repeat(500_000) + "x".repeat(500_000));
   });
 
-  it("counts saved copies of changed entries as used memory until they are written", () => {
+  it("counts its copies of modified keys as used memory until it has written them", () => {
     const keyspace = filled(1000);
     const before = keyspace.usedBytes;
     const snapshot = keyspace.beginSnapshot();
@@ -169,7 +170,7 @@ describe("a snapshot", () => {
     expect(copy.size).toBe(0);
   });
 
-  it("runs one at a time, and cancelling it lets the next one begin", () => {
+  it("cannot begin while another snapshot runs, but can once the other is cancelled", () => {
     const keyspace = filled(100);
     const snapshot = keyspace.beginSnapshot();
     expect(() => keyspace.beginSnapshot()).toThrow(
@@ -183,7 +184,7 @@ describe("a snapshot", () => {
     expect(restored(snapshotOf(keyspace)).stateHash()).toBe(keyspace.stateHash());
   });
 
-  it("is complete after 70,000 cancelled snapshots have wrapped the epoch counter", () => {
+  it("is still complete after 70,000 cancelled snapshots have made the snapshot counter (epoch) wrap around", () => {
     const keyspace = filled(20);
     for (let number = 0; number < 70_000; number += 1) {
       keyspace.beginSnapshot().cancel();
@@ -201,7 +202,7 @@ describe("a snapshot", () => {
   });
 });
 
-it("a long value is overwritten in place by one of the same length, unless a snapshot needs it", () => {
+it("a long value is overwritten in place by a value of the same length, unless a running snapshot still needs the old value", () => {
   const keyspace = new Keyspace({ hashSeed: 7 });
   const set = (letter: string, length = 100_000): Buffer =>
     keyspace.valueBuffer(setText(keyspace, "key", letter.repeat(length)));

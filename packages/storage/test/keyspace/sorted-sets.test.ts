@@ -70,7 +70,7 @@ class Pair {
     expect([{ member, score }]).toEqual(this.members.splice(rank, 1));
   }
 
-  /** Continues with a keyspace restored from a snapshot. */
+  /** Replaces the keyspace with a copy restored from its snapshot, and checks that the state hash is unchanged. */
   restore(): void {
     const hash = this.keyspace.stateHash();
     this.keyspace = restored(snapshotOf(this.keyspace));
@@ -181,7 +181,7 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("A sorted set", () => {
-  it("matches a sorted array model, packed and in pages", async () => {
+  it("matches a sorted array model, both in the compact encoding and as a B+ tree", async () => {
     await fc.assert(
       fc.property(fc.array(steps, { maxLength: 250, size: "max" }), (chosen) => {
         const pair = new Pair();
@@ -195,7 +195,7 @@ describe("A sorted set", () => {
     );
   });
 
-  it("stays packed up to its limits, and never becomes packed again", () => {
+  it("keeps the compact encoding up to the member limit, and does not return to that encoding when it shrinks again", () => {
     const pair = new Pair();
     for (let n = 0; n < LIMITS.sortedSetPackedEntriesMax; n += 1) pair.put(`m${n}`, n);
     expect(pair.keyspace.sortedSets.isPacked(pair.ref)).toBe(true);

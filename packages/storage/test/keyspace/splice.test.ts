@@ -15,7 +15,10 @@ function valueOf({ store: { entries } }: LiveEntries, ref: number): Buffer {
   return entries.valueBuffer(ref).subarray(start, start + entries.valueLength(ref));
 }
 
-/** A few distinct lengths, so that blocks are shared and reused, plus all lengths around NARROW_VALUE_BYTES_MAX. */
+/**
+ * Either one of a few fixed lengths, so that memory blocks get reused, or a length near NARROW_VALUE_BYTES_MAX, above which a value
+ * is stored in another format.
+ */
 const lengths = fc.oneof(
   fc.constantFrom(0, 1, 30, 31, 600),
   fc.integer({ min: NARROW_VALUE_BYTES_MAX - 8, max: NARROW_VALUE_BYTES_MAX + 8 }),
@@ -28,7 +31,7 @@ const changes = fc.record({
 });
 
 describe("A value in which a byte range is replaced (spliced)", () => {
-  it("keeps its other bytes and its expiry, and is found after it has moved", async () => {
+  it("keeps its other bytes and its expiry time, and can still be looked up after it has moved in memory", async () => {
     await fc.assert(
       fc.property(fc.array(changes, { maxLength: 200, size: "max" }), (chosen) => {
         const pages = new Pages({});

@@ -1,6 +1,6 @@
 /**
- * Snapshots from releases in which XTRIM did not update a stream's head (its metadata) if it removed only a row (a block of
- * entries) whose entries were all deleted.
+ * Tests the repair of snapshots written by older releases. There, XTRIM failed to update a stream's metadata if it removed only a
+ * row (a block of stream entries) whose entries had all been deleted.
  */
 import { describe, expect, it } from "vitest";
 import { Keyspace } from "../../src/keyspace/keyspace.ts";
@@ -28,7 +28,10 @@ function fill({ streams }: Keyspace, key: string, rows: number, value = "v"): vo
   streams.close();
 }
 
-/** Empties the given row and all earlier ones, then removes it. `isWritten` says whether the head is written afterwards. */
+/**
+ * Empties the given row and all earlier rows, then removes the given row. If `isWritten` is false, the stream's metadata is not
+ * updated afterwards, which reproduces the old bug.
+ */
 function trim(keyspace: Keyspace, key: string, row: number, isWritten: boolean): void {
   const { streams } = keyspace;
   const before = (time: number): number =>
@@ -49,8 +52,8 @@ function expectRepaired(prepare: (keyspace: Keyspace, isWritten: boolean) => voi
   expect(restored(snapshotOf(stale)).stateHash()).toBe(right.stateHash());
 }
 
-describe("A stream whose metadata (head) was not updated after a trim", () => {
-  it("is repaired by a restore, for any trimmed row and any size of tree", () => {
+describe("A stream whose metadata was not updated after a trim", () => {
+  it("is repaired by a restore, whichever block of entries was trimmed, in short and long streams", () => {
     for (const rows of [1, 2, 3, 80]) {
       for (let row = 1; row <= rows; row += 1) {
         expectRepaired((keyspace, isWritten) => {
@@ -61,7 +64,7 @@ describe("A stream whose metadata (head) was not updated after a trim", () => {
     }
   });
 
-  it("is matched with its own pages, among streams with the same IDs and other stale streams", () => {
+  it("is reconnected to its own B+ tree nodes by a restore, even if other streams have the same entry IDs or are also stale", () => {
     expectRepaired((keyspace, isWritten) => {
       fill(keyspace, "alike", 2, "a");
       fill(keyspace, "s", 2);
@@ -71,7 +74,7 @@ describe("A stream whose metadata (head) was not updated after a trim", () => {
     });
   });
 
-  it("is refused if its pages cannot be distinguished from another stream's", () => {
+  it("makes the restore fail if its B+ tree nodes cannot be distinguished from another stream's", () => {
     const keyspace = empty();
     for (const key of ["a", "b"]) {
       fill(keyspace, key, 2, key);

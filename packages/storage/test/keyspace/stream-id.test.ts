@@ -2,7 +2,10 @@ import { expect, it } from "vitest";
 import { StreamId } from "../../src/keyspace/values/stream/stream-id.ts";
 
 const MAX = 2n ** 64n - 1n;
-/** Ascending values on both sides of the sign bit and of the boundary of each 32-bit word. */
+/**
+ * Values for either 64-bit half of a stream ID, in ascending order. They lie on both sides of 2^31, 2^32 and 2^63, where comparing
+ * 32-bit words could go wrong.
+ */
 const HALVES = [
   0n,
   1n,
@@ -19,20 +22,20 @@ const IDS = HALVES.flatMap((time) =>
   }),
 );
 
-it("orders IDs as unsigned numbers", () => {
+it("stream IDs are ordered as unsigned numbers", () => {
   for (const [position, { id }] of IDS.entries()) {
     const orders = IDS.map((other) => Math.sign(id.compare(other.id)));
     expect(orders).toEqual(IDS.map((_, other) => Math.sign(position - other)));
   }
 });
 
-it("recognizes the first ID, and the last ID of a millisecond", () => {
+it("a stream ID reports whether it is 0-0, and whether it is the last possible ID of its millisecond", () => {
   for (const [position, { id, number }] of IDS.entries()) {
     expect([id.isFirst, id.isLastOfTime]).toEqual([position === 0, number === MAX]);
   }
 });
 
-it("writes and reads the bytes of an ID at an unaligned offset", () => {
+it("a stream ID can be written and read at an unaligned byte offset", () => {
   const words = new DataView(new ArrayBuffer(20));
   for (const { id } of IDS) {
     id.writeWordsTo(words, 3);

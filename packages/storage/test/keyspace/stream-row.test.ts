@@ -1,4 +1,4 @@
-/** Compares skipping entries without decoding them with reading each entry. */
+/** Checks that the reader of a block of stream entries skips exactly the right entries, although it does not decode them. */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
@@ -6,7 +6,7 @@ import { RowWriter } from "../../src/keyspace/values/stream/row-writer.ts";
 import { STREAM_ID_BYTES, StreamId } from "../../src/keyspace/values/stream/stream-id.ts";
 import { RowReader } from "../../src/keyspace/values/stream/stream-row.ts";
 
-/** Values near the points at which an ID needs one more byte. */
+/** Values for either half of a stream ID, near the sizes at which its encoding needs one more byte. */
 const half = fc
   .tuple(fc.constantFrom(0n, 0xfen, 0xfffen, 0x1_0000_00fen, 2n ** 64n - 4n), fc.bigInt(0n, 3n))
   .map(([base, more]) => base + more);
@@ -23,7 +23,10 @@ const anyEntry = fc.record({
 });
 type Entry = typeof anyEntry extends fc.Arbitrary<infer Made> ? Made : never;
 
-/** A row of entries that is usually sorted by ID. Some are not, because XSETID allows entries in any order. */
+/**
+ * A block of stream entries. Most generated blocks are sorted by ID, but some are not, because XSETID can leave entries out of
+ * order.
+ */
 const anyRow = fc
   .tuple(fc.array(anyEntry, { minLength: 1, maxLength: 12 }), fc.nat(3))
   .map(([entries, dice]) =>
@@ -62,7 +65,7 @@ function from(entries: readonly Entry[], stays: (entry: Entry) => boolean): stri
 }
 
 describe("The reader of a row (a block of stream entries)", () => {
-  it("skips exactly the entries before an ID", async () => {
+  it("skips exactly the entries that precede a given ID", async () => {
     const property = fc.property(anyRow, anyId, (entries, id) => {
       const reader = opened(entries);
       reader.passBefore(id);
@@ -71,7 +74,7 @@ describe("The reader of a row (a block of stream entries)", () => {
     await fc.assert(property, { numRuns: scaled(2000) });
   });
 
-  it("skips exactly the deleted entries at its start", async () => {
+  it("skips exactly the deleted entries at the start of the row", async () => {
     const property = fc.property(anyRow, (entries) => {
       const reader = opened(entries);
       reader.passDeleted();

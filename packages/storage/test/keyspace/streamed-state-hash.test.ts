@@ -24,8 +24,8 @@ function filled(random: SeededRandom, count: number): Keyspace {
   return keyspace;
 }
 
-describe("the state hash computed in slices (R32)", () => {
-  it("equals the full hash at its start, whatever is written meanwhile", () => {
+describe("an incremental computation of the state hash (R32)", () => {
+  it("yields the hash of the state at the moment when it began, whatever is written while it runs", () => {
     for (let seed = 1; seed <= 10; seed += 1) {
       const random = new SeededRandom(seed);
       const keyspace = filled(random, random.between(0, 900));
@@ -48,7 +48,7 @@ describe("the state hash computed in slices (R32)", () => {
     }
   });
 
-  it("differs if one bit of one value is flipped", () => {
+  it("yields a different hash if one bit of one value is flipped", () => {
     const keyspace = filled(new SeededRandom(5), 300);
     const before = keyspace.stateHash();
     const key = Buffer.from("key 7");

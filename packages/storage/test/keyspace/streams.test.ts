@@ -1,4 +1,7 @@
-/** Applies the same operations to streams and to arrays. Rows (blocks of entries) are short, so that few entries fill many rows. */
+/**
+ * Applies the same operations to streams and to arrays, and compares the results. The blocks that store stream entries are kept
+ * small, so that a few entries fill many blocks.
+ */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { scaled } from "../../../../test/depth.ts";
@@ -153,7 +156,10 @@ class Pair {
     this.keyspace.moveTo(copied, textRange(KEY), NOW_MS);
   }
 
-  /** Starts a snapshot that runs while the stream changes. The next call finishes and checks it. */
+  /**
+   * The first call starts a snapshot, which stays open while the stream changes. The next call finishes that snapshot and checks
+   * it.
+   */
   snapshot(): void {
     if (this.#running === null) {
       const hash = this.keyspace.stateHash();
@@ -168,7 +174,7 @@ class Pair {
     expect(restored(finish(snapshot, out)).stateHash()).toBe(hash);
   }
 
-  /** Continues with a keyspace restored from a snapshot. */
+  /** Replaces the keyspace with a copy restored from its snapshot, and checks that the state hash is unchanged. */
   restore(): void {
     if (this.#running !== null) this.snapshot();
     const hash = this.keyspace.stateHash();
@@ -266,7 +272,10 @@ function tryToRead(snapshot: Buffer): number | null {
 
 const position = fc.nat({ max: 1000 });
 const consumer = fc.constantFrom("a", "b", "c");
-/** Values on both sides of the length limits for a shared prefix (stem) and its digits. */
+/**
+ * Streams store a value such as "job:12" compactly, as a shared text prefix and a numeric suffix. These values lie on both sides of
+ * the length limits of the two parts.
+ */
 const stemmed = fc
   .tuple(
     fc.constantFrom("job", "job", "job", "jo", "jobs", "s".repeat(40), "s".repeat(41)),
@@ -320,7 +329,7 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("Streams", () => {
-  it("match an array model in their entries and their groups' pending entries", async () => {
+  it("hold the same entries and the same pending entries as a simple model, under any operations", async () => {
     await fc.assert(
       fc.property(fc.array(steps, { maxLength: 250, size: "max" }), (chosen) => {
         const pair = new Pair();
@@ -334,7 +343,7 @@ describe("Streams", () => {
     );
   });
 
-  it("are either refused or readable after a bit flip in a snapshot", () => {
+  it("are either refused by the restore or still readable if one bit of their snapshot is flipped", () => {
     const pair = new Pair();
     for (let n = 0; n < 12; n += 1)
       pair.append(1, n % 5 === 0 ? ["other", "x", "y", "z"] : ["f", "12", "g", "job:1"]);

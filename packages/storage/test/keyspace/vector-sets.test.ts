@@ -47,7 +47,7 @@ function textRange(text: string): ByteRange {
   return { buffer: Buffer.from(text), start: 0, end: text.length };
 }
 
-/** A vector set under the key "v", and a model of its elements by name, oldest first. */
+/** Pairs a vector set, stored under the key "v", with a Map that models it. The Map holds the elements by name, oldest first. */
 class Pair {
   readonly keyspace = new Keyspace({ hashSeed: 7 });
   readonly model = new Map<string, Element>();
@@ -111,7 +111,7 @@ function contentsOf(keyspace: Keyspace, key = "v"): readonly (readonly [string, 
 }
 
 describe("A vector set", () => {
-  it("matches a Map model in content and insertion order, and so does a concurrent snapshot", async () => {
+  it("matches a Map model in content and insertion order, and a snapshot taken during writes holds the earlier state", async () => {
     const scripts = fc.tuple(
       fc.array(steps, { maxLength: 150, size: "max" }),
       fc.array(steps, { maxLength: 80, size: "max" }),
@@ -147,7 +147,7 @@ describe("A vector set", () => {
     return pair;
   }
 
-  it("has a unique ID, which changes on a copy and is kept on a rename", () => {
+  it("has a unique ID: a copy gets a new ID, and a renamed set keeps its ID", () => {
     const { keyspace } = filled();
     const { vectorSets } = keyspace;
     const uidOf = (key: string): number => {
@@ -186,7 +186,7 @@ describe("A vector set", () => {
     expect(vectorSets.next()).toBe(false);
   });
 
-  it("is refused by a restore if a name points to another element", () => {
+  it("is refused by a restore if an element's name is corrupted in the snapshot", () => {
     const { keyspace } = filled();
     const bytes = Buffer.concat([snapshotOf(keyspace)].flat());
     const at = bytes.lastIndexOf("element 7");
