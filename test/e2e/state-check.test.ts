@@ -7,7 +7,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { TestCluster, until } from "./harness/cluster.ts";
 
 const PRELOAD = fileURLToPath(new URL("harness/flipped-bit.ts", import.meta.url));
-/** The unbundled output of `npm run build`, because the preload patches one of the program's modules. */
+/** The unbundled build of the CLI. The bundle would not work, because PRELOAD has to patch one of the server's modules. */
 const PROGRAM = fileURLToPath(new URL("../../packages/cli/dist/bin.js", import.meta.url));
 const WRITES = 200;
 

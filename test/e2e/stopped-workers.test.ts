@@ -4,12 +4,15 @@ import { TestCluster, pause, until } from "./harness/cluster.ts";
 import { ConnectionLost } from "./harness/resp-client.ts";
 import { settled } from "./load/outcome.ts";
 
-/** How long the commit is delayed. A shutdown that did not wait for replies would finish sooner (see `partingMs`). */
+/**
+ * How long the test delays the commit. This exceeds `partingMs` (the time that a stopping node gives its clients to disconnect), so
+ * a node that did not wait for pending replies would exit before the commit.
+ */
 const SLOW_COMMIT_MS = 600;
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  // The timeouts are longer than the time for which the test pauses the leader.
+  // These timeouts exceed the time for which the test pauses the leader, so that no election starts and no write times out.
   const settings = { "election-timeout-ms": "2000", "proposal-timeout-ms": "8000" };
   cluster = await TestCluster.start({ settings });
   await cluster.newestLevel();
@@ -18,7 +21,10 @@ afterAll(async () => {
   await cluster.close();
 });
 
-/** Stops a follower while its workers' requests cannot be committed, and returns their replies. */
+/**
+ * Sends the blocking `requests` to a follower, and stops that follower while the other nodes are paused and nothing can be
+ * committed. Returns the replies.
+ */
 async function stopUnderWorkers(
   requests: readonly string[],
   workers: "stay" | "leave",
@@ -76,7 +82,7 @@ it("a stopping node pushes back the elements that were popped for clients that h
   expect(await cluster.call(0, "ZPOPMIN", "set")).toEqual(["job", "1"]);
 });
 
-it("a member that is removed first acknowledges every write of its clients that was applied (O08)", async () => {
+it("a member that is being removed acknowledges all applied writes of its clients before it disconnects them (O08)", async () => {
   const leader = await cluster.leader();
   const going = cluster.nodes[(leader + 1) % cluster.nodes.length];
   const clients = await Promise.all(Array.from({ length: 8 }, () => cluster.client(going.index)));
@@ -84,7 +90,7 @@ it("a member that is removed first acknowledges every write of its clients that 
   const counting = clients.map(async (client) => {
     while (typeof (await settled(client.call("INCR", "count"))) === "number") acknowledged++;
   });
-  // A node that has just started can be removed before it has replied to its first write.
+  // Wait for some replies first. Otherwise a node that has just started could be removed before it has acknowledged any write.
   await expect.poll(() => acknowledged).toBeGreaterThan(clients.length);
   await cluster.call(leader, "FERRITE.MEMBER", "REMOVE", going.name);
   await Promise.all(counting);

@@ -1,4 +1,7 @@
-/** Tests how a real node reports tiering in INFO, the metrics, the doctor and KEY_INFO. */
+/**
+ * Tests how a real node reports tiering in INFO, the metrics, `ferrite doctor` and KEY_INFO. Hot values are in memory, and cold
+ * values are on disk.
+ */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { FERRITE, TestCluster, until } from "./harness/cluster.ts";
 import { eventually } from "./harness/eventually.ts";
@@ -31,7 +34,10 @@ async function tierOf(key: string, command = "FERRICSTORE.KEY_INFO"): Promise<un
   return facts[facts.indexOf("hot_cache_status") + 1];
 }
 
-/** Eviction order is approximate, so an old key may still be hot. */
+/**
+ * Returns the first key from `key:<first>` on whose value is on disk. The search is needed because values move to disk only roughly
+ * in order of age.
+ */
 async function coldKeyFrom(first: number): Promise<string> {
   for (let at = first; at < KEYS; at++) {
     if ((await tierOf(`key:${at}`)) === "cold") return `key:${at}`;
@@ -44,7 +50,7 @@ async function doctor(): Promise<string> {
   return (await runProgram(process.execPath, words)).output.replaceAll(/\s+/g, " ");
 }
 
-it("KEY_INFO distinguishes cold values from hot ones without reading them", async () => {
+it("KEY_INFO distinguishes cold values (on disk) from hot values (in memory) without a disk read", async () => {
   const key = await coldKeyFrom(0);
   expect(await tierOf(key, "KEYINFO")).toBe("cold");
   expect([await fact("cache_misses"), await fact("blocking_reads")]).toEqual([0, 0]);
@@ -52,7 +58,7 @@ it("KEY_INFO distinguishes cold values from hot ones without reading them", asyn
   expect(await tierOf(key)).toBe("hot");
 });
 
-it("the hit rate counts the lookups that needed no disk read, also after CONFIG RESETSTAT", async () => {
+it("the hit rate is the share of lookups that needed no disk read, and CONFIG RESETSTAT does not reset it", async () => {
   const key = await coldKeyFrom(100);
   for (let read = 0; read < 4; read++) expect(await cluster.call(0, "GET", key)).toBe(VALUE);
   const lookups = Number((await cluster.info(0, "stats")).get("keyspace_hits"));

@@ -67,14 +67,14 @@ async function expectEverywhere(expected: readonly RespValue[]): Promise<void> {
 }
 
 it(
-  "keeps vector sets through a snapshot, and through a kill of all nodes",
+  "vector sets are equal on all nodes after one node catches up from a snapshot, and after all nodes are killed and restarted",
   async () => {
     await writeThrough(0, 0);
     await expectEverywhere(await repliesOf(0));
     const away = ((await cluster.leader()) + 1) % NODES.length;
     await cluster.end(away, "SIGKILL");
     const there = (away + 1) % NODES.length;
-    // More writes than the log retains.
+    // Write more than the Raft log retains, so that the killed node needs a snapshot to catch up.
     for (let round = 1; round < ROUNDS; round++) await writeThrough(there, round * ELEMENTS);
     cluster.spawn(away);
     await cluster.ready(away);

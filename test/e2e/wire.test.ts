@@ -27,7 +27,7 @@ beforeAll(async () => {
     },
   });
   for (const node of cluster.nodes) await writeThrough(node.port, node.index);
-  // Catching up sends the data once more.
+  // Restart a node that has missed writes, so that the recording also covers catch-up traffic.
   await cluster.end(0, "SIGKILL");
   await writeThrough(cluster.nodes[1].port, 0);
   cluster.spawn(0);
@@ -48,7 +48,7 @@ async function connect(port: number): Promise<RespClient> {
   return client;
 }
 
-/** Writes every third key-value pair. */
+/** Writes every third key-value pair, starting at `offset`, through the given port. */
 async function writeThrough(port: number, offset: number): Promise<void> {
   const client = await connect(port);
   const commands = keys.flatMap((key, at) => (at % 3 === offset ? [["SET", key, values[at]]] : []));
@@ -75,13 +75,14 @@ describe("the traffic between nodes", () => {
     report(
       `${recorded.length} bytes recorded between the nodes, for ${payloadBytes} bytes of keys and values`,
     );
-    // The data did pass through these proxies, at least once to each of the two other nodes.
+    // Check that the data really passed through the proxies, at least once to each follower. Otherwise finding nothing would prove
+    // nothing.
     expect(recorded.length).toBeGreaterThan(2 * payloadBytes);
     for (const proxy of peerProxies) expect(proxy.recorded.length).toBeGreaterThan(0);
     expect(found(recorded, [...keys, ...values, PASSWORD, CLUSTER_TOKEN])).toEqual([]);
   });
 
-  it("self-check: the same search finds keys and the password in a client's plaintext traffic", () => {
+  it("is checked with a search that does find the keys and the password in a client's plaintext traffic (self-check)", () => {
     const { recorded } = clientProxy;
     const written = keys.filter((_, at) => at % 3 === 0);
     expect(found(recorded, written)).toEqual(written);
@@ -110,7 +111,7 @@ describe("the password", () => {
     }
   });
 
-  it("set by CONFIG SET appears in no log line or file", async () => {
+  it("appears in no log line or file of the node after CONFIG SET has changed it", async () => {
     const changed = `changed-${randomBytes(12).toString("hex")}`;
     const client = await connect(cluster.nodes[2].port);
     expect(await client.call("CONFIG", "SET", "requirepass", changed)).toBe("OK");

@@ -19,7 +19,7 @@ import { announceSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";
 import { mutateStream } from "./mutate.ts";
 import { threadMs } from "./thread-time.ts";
 
-/** FUZZ_FACTOR=10 gives 200,000 rounds. */
+/** The number of mutated files to test. The environment variable FUZZ_FACTOR multiplies it. */
 const ROUNDS = rounds(20_000);
 const PARSE_MS_MAX = 1000;
 /** An unsalted SHA-256 hash, as Redis stores passwords. */
@@ -106,7 +106,7 @@ interface Verdict {
   readonly isTaken: boolean;
 }
 
-/** Parses the file. `problem` describes a violation, or is null. */
+/** Parses the file and checks the result. `problem` describes what the parser did wrong, or is null. */
 async function checkFile(read: Parse, bytes: Buffer): Promise<Verdict> {
   const startedMs = threadMs();
   let parsed: ParsedAclFile;
@@ -177,7 +177,10 @@ function checkErrors(
   return null;
 }
 
-/** Whether the secret occurs only as a password rule. Elsewhere in the line, or in quotes, the parser cannot recognize it. */
+/**
+ * Whether the secret occurs in the line only as `>secret` or `<secret`, without quotes. Elsewhere the parser cannot recognize it as
+ * a password, and may echo it.
+ */
 function isOnlyInPasswordRules(line: string): boolean {
   if (/["']/.test(line)) return false;
   return line
@@ -189,7 +192,7 @@ function isOnlyInPasswordRules(line: string): boolean {
 describe("A mutated ACL file", () => {
   beforeAll(() => announceSeed("ACL file"));
 
-  test("yields all its users, or is refused with line numbers (F55, F58, F59, D6)", async () => {
+  test("yields users that survive a save and reload, or is refused with line numbers (F55, F58, F59, D6)", async () => {
     let taken = 0;
     for (let round = 1; round <= ROUNDS; round++) {
       const random = roundRandom(round);
@@ -231,7 +234,7 @@ describe("A mutated ACL file", () => {
     }
   });
 
-  test("canary: detects an exception, a slow parser, a wrong line number, an echoed password and lost users", async () => {
+  test("fails the checks if the parser throws, is slow, reports a wrong line number, echoes a password or loses users (canary)", async () => {
     const refusing =
       (lineNumber: number, message: string): Parse =>
       () => ({ ok: false, errors: [{ lineNumber, message }] });

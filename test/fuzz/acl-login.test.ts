@@ -1,6 +1,6 @@
 /**
- * Sends mutated user names and passwords to the authenticator, and compares its decisions with a model that knows the passwords. It
- * never throws, all refusals have the same text, and a stored hash never works as a password.
+ * Sends mutated user names and passwords to the authenticator, and compares its decisions with a model that knows the passwords.
+ * The authenticator must never throw, must give every refusal the same text, and must not accept a stored hash as a password.
  */
 import { beforeAll, describe, expect, test } from "vitest";
 import { createUserTable, fastDigest, hashDigestSync } from "@ferrite/acl";
@@ -18,13 +18,13 @@ import { announceSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";
 import { mutateStream, randomBytes } from "./mutate.ts";
 import { threadMs } from "./thread-time.ts";
 
-/** FUZZ_FACTOR=10 gives 400,000 rounds. */
+/** The number of logins to test. The environment variable FUZZ_FACTOR multiplies it. */
 const ROUNDS = rounds(40_000);
-/** Concurrent logins, so that checks of the same password overlap. */
+/** This many logins run concurrently, so that checks of the same password overlap. */
 const CONCURRENT_LOGINS = 20;
 const LOGIN_MS_MAX = 1000;
 
-/** Byte strings, including some that a client can send but a person cannot type. */
+/** The passwords to try, as byte strings. Some contain bytes that a client can send but a person cannot type. */
 const PASSWORDS = [
   "",
   "secret",
@@ -117,7 +117,7 @@ function changed(text: string, random: Prng): string {
 function isRight({ name, password }: { name: string; password: string }): boolean {
   const account = ACCOUNTS.find((each) => each.name === name);
   if (account === undefined || !account.isEnabled) return false;
-  // The server compares passwords as bytes.
+  // The round trip through latin1 reduces the password to the bytes that are sent, because the server compares bytes.
   return (
     account.isOpen || account.passwords.includes(Buffer.from(password, "latin1").toString("latin1"))
   );
@@ -152,7 +152,7 @@ function fail(fields: Record<string, unknown>, message: string): never {
 /** The only error that a refused client may get. */
 const REFUSAL = "WRONGPASS invalid username-password pair or user is disabled.";
 
-/** Attempts the login. `problem` describes a violation, or is null. */
+/** Attempts the login and checks the result against the model. `problem` describes what the authenticator did wrong, or is null. */
 async function checkLogin(
   check: Check,
   { name, password }: { readonly name: string; readonly password: string },
@@ -209,7 +209,7 @@ describe("A login with a mutated name or password", () => {
     expect(acceptedCount).toBeLessThan(ROUNDS / 2);
   });
 
-  test("canary: detects an authenticator that decides wrongly, returns a different error or throws", async () => {
+  test("fails the checks if the authenticator decides wrongly, returns a different error or throws (canary)", async () => {
     const table = tableOf(ACCOUNTS);
     const user = table.get("alice")!;
     const wrong = { name: "alice", password: "sec" };

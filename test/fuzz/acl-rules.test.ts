@@ -1,6 +1,7 @@
 /**
- * Sends mutated ACL rules to the user table, which applies them on every node, and to `prepareRules`, which prepares them for the log.
- * A change is either applied completely, or refused without effect and with a one-line error that contains no secret.
+ * Sends mutated ACL rules to the user table, which applies them on every node, and to `prepareRules`, which hashes their passwords
+ * before they enter the Raft log. A change is either applied completely, or refused without effect and with a one-line error that
+ * contains no secret.
  */
 import { beforeAll, describe, expect, test } from "vitest";
 import { createUserTable, prepareRules } from "@ferrite/acl";
@@ -22,12 +23,12 @@ import { announceSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";
 import { mutateStream, randomBytes } from "./mutate.ts";
 import { threadMs } from "./thread-time.ts";
 
-/** FUZZ_FACTOR=10 gives 400,000 rounds. */
+/** The number of rule changes to test. The environment variable FUZZ_FACTOR multiplies it. */
 const ROUNDS = rounds(40_000);
 const PREPARED_ROUNDS = rounds(5000);
 const REPLICA_ROUNDS = rounds(5000);
 const TABLE_ROUNDS = 200;
-/** The limit for one change of a few hundred bytes, on a busy machine. */
+/** The CPU time that one change may take. The limit is generous, so that it also holds on a busy machine. */
 const CHANGE_MS_MAX = 1000;
 
 const TOKENS = [
@@ -140,7 +141,7 @@ const DEFAULT_LINE = "user default off";
 
 type SetUser = Pick<UserTable, "setUser">;
 
-/** Applies the change. `problem` describes a violation, or is null. */
+/** Applies the change and checks the result. `problem` describes what the user table did wrong, or is null. */
 function checkChange(
   table: UserTable,
   { name, rules }: Change,
@@ -193,7 +194,7 @@ function checkRefusal(text: string, rules: readonly string[], isUnchanged: boole
 describe("Mutated ACL rules", () => {
   beforeAll(() => announceSeed("ACL rules"));
 
-  test("are applied completely and survive printing and parsing, or change nothing (F27, S06)", () => {
+  test("either produce a user that survives printing and parsing, or are refused and change nothing (F27, S06)", () => {
     let taken = 0;
     let table = createUserTable(CATALOGUE);
     for (let round = 1; round <= ROUNDS; round++) {
@@ -232,7 +233,7 @@ describe("Mutated ACL rules", () => {
     }
   });
 
-  test("contain no plaintext password once they are prepared for the log (S13)", async () => {
+  test("contain no plaintext password once `prepareRules` has prepared them for the Raft log (S13)", async () => {
     let prepared = 0;
     for (let round = 1; round <= PREPARED_ROUNDS; round++) {
       const { rules } = changeOf(roundRandom(-round));
@@ -273,7 +274,7 @@ describe("Mutated ACL rules", () => {
     }
   });
 
-  test("canary: detects a table that throws, applies half a change, echoes a password, accepts garbage or is slow", () => {
+  test("fail the checks if the user table throws, applies half a change, echoes a password, accepts an invalid rule or is slow (canary)", () => {
     const table = createUserTable(CATALOGUE);
     const found = (setUser: UserTable["setUser"], rules: readonly string[] = ["on"]): string => {
       return checkChange(table, { name: "alice", rules }, { setUser }).problem ?? "";

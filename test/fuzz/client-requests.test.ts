@@ -58,7 +58,7 @@ const TOKENS = [
   "*2\r\n$7\r\nCOMMAND\r\n$4\r\nDOCS\r\n",
 ];
 
-/** SETRANGE may legitimately create a value of 512 MB. */
+/** SETRANGE is left out because a valid call may create a value of 512 MB, which would exceed this test's memory limit. */
 const NOT_SENT = /^setrange$/i;
 
 function traffic(random: Prng): Buffer {
@@ -124,7 +124,7 @@ describe("A node that receives malformed requests", () => {
     const attackers = ROUNDS * CONNECTIONS;
     report(`${attackers} connections: ${answered} got a reply, ${closed} were closed by the node`);
     report(`memory grew by ${Math.round((rssBytes() - startRssBytes) / MEBIBYTE)} MiB`);
-    // Otherwise the mutations are too heavy or too light to test much.
+    // Many connections must get a reply, and some must be closed. Otherwise the mutations are too heavy or too light to test much.
     expect(answered).toBeGreaterThan(attackers / 4);
     expect(closed).toBeGreaterThan(attackers / 20);
     await until("only the witness and the asking client are connected", async () => {
@@ -137,15 +137,15 @@ describe("A node that receives malformed requests", () => {
     );
   });
 
-  test("canary: detects a server that drops connections or sends wrong replies", async () => {
+  test("fails the checks if it drops other connections or sends them wrong replies (canary)", async () => {
     const one = attackOf(roundRandom(1));
     const broken: Attack = { connections: [...one.connections, [Buffer.from("*-9\r\n")]] };
     const expectFound = async (defect: Defect, words: RegExp): Promise<void> => {
       const server = await startDefective(defect);
       const other = await WellBehavedClient.connect(server.port);
       await other.check();
-      // Send the malformed request twice. Sockets are not served in the order of the writes, so the well-behaved client may be
-      // served before the first one takes effect.
+      // Send the malformed request twice. The server may serve sockets in any order, so it may reply to the well-behaved client
+      // before the first malformed request has triggered the defect.
       const attackTwice = async (): Promise<unknown> => {
         await attack(server.port, other, broken);
         return attack(server.port, other, broken);

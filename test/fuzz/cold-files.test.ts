@@ -1,7 +1,7 @@
 /**
  * Corrupts a real directory of values that tiering has moved to disk. Every read must either fail with an error that names the
- * file, or return as many bytes as were requested. An encrypted file returns only the bytes that were stored; for an unencrypted
- * file, the caller compares checksums.
+ * file, or return as many bytes as were requested. A read of an encrypted file must never return altered bytes. A read of an
+ * unencrypted file may, because the caller verifies checksums.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -14,7 +14,7 @@ import { announceSeed, roundName, roundRandom, rounds } from "./fuzz-seed.ts";
 import { randomBytes } from "./mutate.ts";
 
 const ROUNDS = rounds(1000);
-/** The last sample spans three blocks. */
+/** The contents of the files. The last one spans three encryption blocks, so that reads across block boundaries are tested. */
 const SAMPLES = [1, 700, 700, 40_000].map((length, at) =>
   sampleOf(at + 1, randomBytes(length, roundRandom(-at - 1))),
 );
@@ -23,7 +23,10 @@ const home = mkdtempSync(join(tmpdir(), "ferrite-fuzz-cold-"));
 beforeAll(() => announceSeed("cold files"));
 afterAll(() => rmSync(home, { recursive: true, force: true }));
 
-/** Corrupts the files in every round, and returns how many reads failed and the rounds in which one returned other bytes. */
+/**
+ * Corrupts and reads the files ROUNDS times. Returns the number of failed reads, and a description of each corruption after which a
+ * read returned altered bytes.
+ */
 async function fuzz(
   name: string,
   encryption: AtRestKeys | null,

@@ -1,4 +1,7 @@
-/** Checks the properties of command-laws.ts for every read and write command, with documented and edge-case arguments. */
+/**
+ * Checks the invariants in command-laws.ts (such as "exactly one reply") for every read and write command, with documented and
+ * edge-case arguments.
+ */
 import { expect, test, vi } from "vitest";
 import type {
   WriteCommand,
@@ -20,7 +23,7 @@ function brokenIn(random: Prng, among = commands): string[] {
   return laws.brokenBy(requests.slice(0, BEFORE_SNAPSHOT), requests.slice(BEFORE_SNAPSHOT));
 }
 
-test("no command violates a property, and over 95% of the commands succeed at least once", () => {
+test("no command violates an invariant on random requests, and over 95% of the commands succeed at least once", () => {
   announceSeed("command laws");
   for (let round = 0; round < ROUNDS; round++) {
     expect(brokenIn(roundRandom(round)), roundName(round)).toEqual([]);
@@ -54,11 +57,14 @@ const CANARIES: readonly (readonly [law: string, command: string, ...steps: Run[
   ["the states differ", "append", ({ reply }) => reply.ok()],
 ];
 
-test.for(CANARIES)("canary: %s", ([law, name, ...steps]) => {
-  vi.spyOn(laws.node.table.byName(name) as WriteCommand, "run").mockImplementation((context) => {
-    for (const step of steps) step(context);
-  });
-  const among = commands.filter((command) => command.name === name || command.name === "set");
-  const broken = [1, 2, 3, 4, 5].flatMap((seed) => brokenIn(new Prng(seed), among));
-  expect(broken).toContainEqual(expect.stringContaining(law));
-});
+test.for(CANARIES)(
+  "canary: a deliberately broken command is reported with the violation '%s'",
+  ([law, name, ...steps]) => {
+    vi.spyOn(laws.node.table.byName(name) as WriteCommand, "run").mockImplementation((context) => {
+      for (const step of steps) step(context);
+    });
+    const among = commands.filter((command) => command.name === name || command.name === "set");
+    const broken = [1, 2, 3, 4, 5].flatMap((seed) => brokenIn(new Prng(seed), among));
+    expect(broken).toContainEqual(expect.stringContaining(law));
+  },
+);

@@ -74,7 +74,7 @@ function isOnlyAfterRequirepass(content: string): boolean {
 
 type Parse = (sources: ConfigSources, host: HostFacts) => unknown;
 
-/** Parses the file. `problem` describes a violation, or is null. */
+/** Parses the file and checks the result. `problem` describes what the parser did wrong, or is null. */
 function checkFile(parse: Parse, content: string): { problem: string | null; refused: boolean } {
   const startedMs = threadMs();
   let refused = false;
@@ -87,7 +87,7 @@ function checkFile(parse: Parse, content: string): { problem: string | null; ref
     for (const { source, text } of error.problems) {
       const match = /^ferrite\.conf:(\d+)$/.exec(source);
       const line = Number(match?.[1]);
-      // A conflict between settings may be attributed to a default value.
+      // The parser may blame a conflict between settings on a default value, which has no line number.
       const hasValidSource = source === "default" || (line >= 1 && line <= lines);
       if (!hasValidSource || text === "")
         return { problem: `a problem without a valid line or text: ${source}`, refused };
@@ -127,7 +127,7 @@ describe("A mutated configuration file", () => {
     }
   });
 
-  test("canary: detects an unexpected exception, a slow parser, a wrong line number and an echoed password", () => {
+  test("fails the checks if the parser throws an unexpected error, is slow, reports a wrong line number or echoes a password (canary)", () => {
     const refusing =
       (source: string, text: string): Parse =>
       () => {
@@ -151,7 +151,7 @@ describe("A mutated configuration file", () => {
     expect(checkFile(slow, "a").problem).toMatch(/^it took/);
   });
 
-  test("every setting is documented, and three generated files cover more than half of them", () => {
+  test("is generated from settings that are all documented, and three generated files cover more than half of the settings", () => {
     const path = fileURLToPath(new URL("../../docs/reference/configuration.md", import.meta.url));
     const documentation = readFileSync(path, "utf8");
     const names = Object.values(SETTINGS).map(({ name }) => name);

@@ -97,7 +97,7 @@ describe("A node with a corrupt data directory", () => {
     return isPrefix && size === count ? count : -1;
   }
 
-  /** Describes a violation in the node's reaction to the corruption, or returns null. */
+  /** Checks how the node reacted to the corruption. Returns a description of what the node did wrong, or null. */
   function checkOutcome(damage: Damage, outcome: Outcome): string | null {
     if (outcome.kind === "refused") {
       const named = [...whole.keys()].some((name) => outcome.log.includes(name));
@@ -113,8 +113,8 @@ describe("A node with a corrupt data directory", () => {
   }
 
   /**
-   * Compares only data files. The node rewrites its identity and takes its lock before it reads its data, and it deletes a snapshot
-   * that was incomplete when it was killed.
+   * Lists the data files that the node has changed. Other files may change even in a refused start: the node rewrites its identity
+   * file, takes its lock and deletes an incomplete snapshot.
    */
   function changedFiles(files: Files): string[] {
     const after = readFiles(dataDir);
@@ -124,13 +124,13 @@ describe("A node with a corrupt data directory", () => {
     );
   }
 
-  /** If all data files are gone, the node legitimately starts as a new one. */
+  /** Whether the corruption has removed all data files. In that case, the node is right to start as a new, empty node. */
   function isEmptied(files: Files): boolean {
     const ours = /^identity\.json$|^genesis\.json$|\.log$|\/snapshot-\d+-\d+$/;
     return ![...files.keys()].some((path) => ours.test(path));
   }
 
-  test("starts with all writes from the intact fixture, which has a log and a snapshot", async () => {
+  test("starts with all writes if the test skips the corruption (control run with a Raft log and a snapshot)", async () => {
     const names = [...whole.keys()];
     expect(names.filter((name) => name.endsWith(".log")).length).toBeGreaterThan(0);
     expect(names.filter((name) => name.includes("snapshot-")).length).toBeGreaterThan(0);
@@ -171,7 +171,7 @@ describe("A node with a corrupt data directory", () => {
     }
   });
 
-  test("canary: detects wrong data, unexplained loss, and a refusal that names no file or changes files", () => {
+  test("fails the checks if it serves wrong data, loses writes without a torn write, or refuses to start but names no file or changes files (canary)", () => {
     const damage = { what: "nothing", files: whole };
     expect(checkOutcome(damage, { kind: "started", count: -1 })).toBe("wrong data");
     expect(checkOutcome(damage, { kind: "started", count: WRITES - 1 })).toMatch(

@@ -1,6 +1,7 @@
 /**
- * Mutated DUMP payloads with a recomputed checksum. RESTORE either accepts one, or refuses it and leaves the key unchanged. It never
- * throws, and allocates memory for the bytes present rather than for declared lengths.
+ * Tests RESTORE with mutated DUMP payloads whose checksum was recomputed. RESTORE must either accept a payload, or refuse it and
+ * leave the key unchanged. It must never throw, and must allocate memory according to the payload's real size, not the lengths that
+ * the payload declares.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { payloadFooter } from "@ferrite/node/rdb";
@@ -16,13 +17,16 @@ const ROUNDS = rounds(2000);
 const FOOTER_BYTES = 10;
 const RESTORE_MS_MAX = 1000;
 /**
- * The bytes that a restore may allocate per payload byte. It allows for LZF's highest expansion with a tree entry per one-byte element, plus one
- * slab per block size.
+ * The bytes that RESTORE may allocate per payload byte. The worst case is maximal LZF compression of one-byte elements that each
+ * need a tree entry. The slack below allows for one allocator slab per block size.
  */
 const GROWTH_MAX = 200;
 const GROWTH_SLACK_BYTES = 1024 * 1024;
 
-/** Covers both the packed encodings of small values and the encodings of large ones. */
+/**
+ * Commands that create the values to dump. The values cover both the packed encodings of small values and the encodings of large
+ * values.
+ */
 const VALUES: readonly (readonly string[])[] = [
   ["SET", "string", "compresses well ".repeat(20)],
   ["RPUSH", "list", "one", "2", "-70000", "x".repeat(100)],

@@ -39,7 +39,10 @@ const PATH_TOKENS = [
 ];
 const STEPS_MAX = 1_000_000;
 
-/** Valid JSON that Ferrite refuses: unpaired surrogates, numbers beyond a double and crossed limits. */
+/**
+ * Matches the errors for JSON that is valid but that Ferrite refuses: unpaired surrogates, numbers outside the range of a double,
+ * and documents that exceed a limit.
+ */
 const STRICTER = /invalid escape|out of range|at most|limit/;
 
 type Parse = (bytes: Buffer) => JsonValue;
@@ -53,7 +56,7 @@ function attempt<Result>(run: () => Result, expected: new (text: string) => Erro
   }
 }
 
-/** Returns whether the text was accepted. */
+/** Checks that `parse` agrees with JSON.parse on the text, and returns whether `parse` accepted the text. */
 function checkText(bytes: Buffer, parse: Parse, name: string): boolean {
   const value = attempt(() => parse(bytes), JsonError);
   const expected = attempt((): unknown => JSON.parse(bytes.toString()), SyntaxError);
@@ -87,7 +90,7 @@ test("the parser accepts the same texts as JSON.parse, apart from its stricter l
   expect(accepted).toBeGreaterThan(count / 50);
 });
 
-test("canary: detects a parser that accepts too much or too little, or returns the wrong value", () => {
+test("canary: the comparison with JSON.parse detects a parser that accepts invalid text, refuses valid text or returns a wrong value", () => {
   const refuse: Parse = () => {
     throw new JsonError("expected value");
   };
@@ -96,7 +99,7 @@ test("canary: detects a parser that accepts too much or too little, or returns t
   expect(() => checkText(Buffer.from("1"), () => 2, "canary")).toThrow("canary");
 });
 
-test("a JSON path selects only values of the document, counts each against the work budget and changes nothing", () => {
+test("a mutated JSON path selects only values of the document, counts them against the work limit, and leaves the document unchanged", () => {
   const root = parseJson(Buffer.from(TEXTS[0]));
   const before = printJson(root);
   const parts = new Set(valuesIn(root));

@@ -13,12 +13,15 @@ import { mutateStream, piecesOf } from "./mutate.ts";
 
 const ROUNDS = rounds(1500);
 const MEBIBYTE = 1024 ** 2;
-/** A keyspace presizes its index for the declared key count, up to 9 MiB (EXPECTED_DEPTH_MAX). */
+/**
+ * The memory that a restored keyspace may use. It allows for the index, which is presized for the declared key count and can take
+ * up to 9 MiB (EXPECTED_DEPTH_MAX).
+ */
 const USED_BYTES_MAX = 16 * MEBIBYTE;
 const REFUSALS = new Set(["RESTORE_MALFORMED", "RESTORE_INVALID_VALUES"]);
 const KEYS = ["", "a", "key:1", "key:2", "\xff\x00", "long".repeat(300), "K".repeat(17_000)];
 
-/** The part of a keyspace that the test uses. The canaries pass defective implementations. */
+/** The keyspace methods that the checks use, so that the canary tests can pass in deliberately defective implementations. */
 type Subject = Pick<Keyspace, "restore" | "size" | "usedBytes" | "checkInvariants" | "forEach">;
 
 function exampleSnapshot(random: Prng): Buffer {
@@ -41,7 +44,10 @@ function exampleSnapshot(random: Prng): Buffer {
   return snapshotOf(keyspace);
 }
 
-/** Returns a snapshot that consists mostly of stubs (references to values on disk) and their headers. */
+/**
+ * Returns a snapshot whose values have moved to disk, so that it holds mostly references to them, and the matching table of segment
+ * files.
+ */
 function coldSnapshot(random: Prng): { bytes: Buffer; record: ColdRecord } {
   const keyspace = new Keyspace({ hashSeed: 7 });
   for (let at = 0; at < 12; at++) {
@@ -140,7 +146,7 @@ describe("A mutated keyspace snapshot", () => {
     expect(refused).toBeLessThan(ROUNDS);
   });
 
-  test("allocates no memory for huge declared lengths", () => {
+  test("is refused without a matching allocation if it declares huge lengths", () => {
     const before = process.memoryUsage().arrayBuffers;
     for (let round = 0; round < 20; round++) {
       const bytes = exampleSnapshot(roundRandom(round)).subarray(0, 40);
@@ -152,7 +158,7 @@ describe("A mutated keyspace snapshot", () => {
     }
   });
 
-  test("canary: detects a restore that keeps the keys of a refused snapshot", () => {
+  test("fails the checks if the restore refuses it but keeps its keys (canary)", () => {
     const intact = exampleSnapshot(roundRandom(1));
     const forgetful = new Keyspace({ hashSeed: 7 });
     const subject = withoutValues(forgetful);
@@ -163,7 +169,7 @@ describe("A mutated keyspace snapshot", () => {
     expect(restoreInto(subject, [intact]).problem).toMatch(/keys are left/);
   });
 
-  test("canary: detects a key missing from the index, and an unexpected exception", () => {
+  test("fails the checks if the restored keyspace skips a key in iteration, or if the restore throws an unexpected error (canary)", () => {
     const intact = exampleSnapshot(roundRandom(1));
     const lossy = new Keyspace({ hashSeed: 7 });
     let isFirst = true;
@@ -190,7 +196,7 @@ function withoutValues(keyspace: Keyspace): Subject {
       return keyspace.usedBytes;
     },
     checkInvariants: () => keyspace.checkInvariants(),
-    // A changed header may put a key into another database.
+    // Scan all databases, because a mutated header may move a key into another database.
     forEach: (nowMs, visit) => {
       let cursor = 0n;
       do cursor = keyspace.scanAll(cursor, 100, nowMs, visit);

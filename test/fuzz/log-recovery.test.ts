@@ -1,6 +1,6 @@
 /**
- * Corrupts a real log directory with a known history, as a disk or an operator might. Opening it either fails with an error that names
- * the file and changes nothing, or recovers a state that was once durable. It never deletes a file.
+ * Corrupts a real Raft log directory with a known history, as a disk or an operator might. Opening the log must either fail with an
+ * error that names the file and change nothing, or recover a state that was once durable. Recovery must never delete a file.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -50,7 +50,7 @@ const openReally: Open = (directory) => {
   return recovered;
 };
 
-/** Writes entries, some of which overwrite earlier ones, and votes. Syncs each write and records the state after it. */
+/** Builds a log from votes and entries, some of which overwrite earlier entries. Syncs each write and records the state after it. */
 function makeLog(random: Prng): KnownLog {
   const directory = join(home, "original");
   rmSync(directory, { recursive: true, force: true });
@@ -75,7 +75,7 @@ function makeLog(random: Prng): KnownLog {
   return { files: readFiles(directory), states };
 }
 
-/** Opens the corrupt log, and describes a violation or returns null. */
+/** Opens the corrupt log and checks the result. Returns a description of what the recovery did wrong, or null. */
 function checkRecovery(known: KnownLog, damage: Damage, open: Open): string | null {
   const directory = join(home, "damaged");
   writeFiles(directory, damage.files);
@@ -109,19 +109,19 @@ function checkRefusal(error: unknown, directory: string, files: Files): string |
     : `refused, but changed files: ${error.message}`;
 }
 
-describe("A corrupt log", () => {
+describe("A corrupt Raft log", () => {
   let known: KnownLog;
   beforeAll(() => {
     announceSeed("log recovery");
     known = makeLog(roundRandom(0));
   });
 
-  test("recovers the last state from the intact fixture, which has several segments", () => {
+  test("is recovered to its last state if the test skips the corruption (control run with several segment files)", () => {
     expect(known.files.size).toBeGreaterThan(4);
     expect(checkRecovery(known, { what: "nothing", files: known.files }, openReally)).toBeNull();
   });
 
-  test("is refused with the file's name, or recovers a state that it once had", () => {
+  test("is refused with an error that names the file, or is recovered to a state that was once durable", () => {
     let refused = 0;
     for (let round = 1; round <= ROUNDS; round++) {
       const random = roundRandom(round);
@@ -138,18 +138,18 @@ describe("A corrupt log", () => {
       const problem = checkRecovery(known, damage, open);
       expect(problem, `${roundName(round)}: ${damage.what}`).toBeNull();
     }
-    // Otherwise the corruption is too mild for the test to prove anything.
+    // Many logs must be refused. Otherwise the corruption is too mild for the test to prove anything.
     expect(refused).toBeGreaterThan(ROUNDS / 4);
   });
 
-  test("canary: detects altered data with a valid checksum", () => {
+  test("fails the checks if a record was altered and given a valid checksum (canary)", () => {
     const files = withForgedRecord(known.files);
     expect(checkRecovery(known, { what: "forged", files }, openReally)).toMatch(
       /cut|never existed/,
     );
   });
 
-  test("canary: detects a recovery that loses an entry, deletes a file, or changes files when it refuses", () => {
+  test("fails the checks if its recovery loses an entry, deletes a file, or refuses the log but changes files (canary)", () => {
     const less: Open = (directory) => {
       const recovered = openReally(directory);
       return { ...recovered, entries: recovered.entries.slice(0, -1) };
@@ -172,7 +172,10 @@ describe("A corrupt log", () => {
   });
 });
 
-/** Alters the body of the last record and recomputes its checksums, which imitates a recovery that does not verify them. */
+/**
+ * Alters the body of the last record and recomputes the record's checksums. The effect is the same as that of a recovery that does
+ * not verify checksums.
+ */
 function withForgedRecord(files: Files): Files {
   const name = [...files].findLast(([, bytes]) => lastRecordAt(bytes) !== null)![0];
   const bytes = Buffer.from(files.get(name)!);

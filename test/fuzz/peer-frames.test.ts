@@ -55,7 +55,7 @@ function decode(pieces: readonly Buffer[], read: Read): Decoded[] {
   return decoded;
 }
 
-/** Decodes the bytes. `problem` describes a violation, or is null. */
+/** Decodes the bytes and checks the result. `problem` describes what the decoder did wrong, or is null. */
 function checkFrames(
   pieces: readonly Buffer[],
   read: Read,
@@ -106,7 +106,7 @@ describe("The peer frame decoder", () => {
     for (let round = 1; round <= ROUNDS; round++) {
       const random = roundRandom(-round);
       const bytes = randomBytes(1 + random.below(200), random);
-      // A plausible header gets further into the decoder than random bytes would.
+      // Give half of the inputs a plausible header, because purely random bytes are rejected before they reach most of the decoder.
       if (random.oneIn(2) && bytes.length >= 8) {
         bytes.writeUInt32LE(bytes.length - 4, 0);
         bytes.writeUInt32LE(random.below(60), 4);
@@ -117,7 +117,7 @@ describe("The peer frame decoder", () => {
     }
   });
 
-  test("canary: detects a reader without a bounds check", () => {
+  test("fails the checks if it reads beyond the end of a buffer (canary)", () => {
     const careless: Read = (kind, reader, ends) => {
       const raw = Object.create(reader) as FrameReader;
       // Imitates a missing bounds check by reading beyond the buffer.
@@ -128,7 +128,7 @@ describe("The peer frame decoder", () => {
     expect(checkFrames([vote], careless).problem).toMatch(/^threw /);
   });
 
-  test("canary: detects a message that the format cannot represent", () => {
+  test("fails the checks if it returns a message that the format cannot represent (canary)", () => {
     const inventive: Read = () => ({
       kind: "copiesAnswer",
       requestId: 1,

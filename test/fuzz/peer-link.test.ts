@@ -45,8 +45,8 @@ const ROUNDS = rounds(120);
 const IMPERSONATED = 2;
 const HEADER_BYTES = 20;
 /**
- * The incarnation (process run number) that the test claims. It lies between those of the impersonated node's first and second
- * start (INCARNATIONS_PER_START).
+ * The incarnation (the number that identifies one run of a node's process) that the test claims. It lies between the impersonated
+ * node's real incarnations at its first and second start (see INCARNATIONS_PER_START).
  */
 const OWN_INCARNATION = 2 ** 30 + 1000;
 const NO_CONFIGURATION = { voters: [], votersOutgoing: [], learners: [], learnersNext: [] };
@@ -150,7 +150,10 @@ describe("A node that receives malformed frames from a peer with a valid certifi
     };
   }
 
-  /** A hello with another node ID is valid: it means that the member lost its disk, and the new ID would replace the old one. */
+  /**
+   * Whether a mutated hello has another valid node ID. The test skips such a hello, because it is not malformed: it says that the
+   * member has lost its disk, and the new ID would replace the old one.
+   */
   function isOfAnotherDisk(bytes: Buffer): boolean {
     const [, id] =
       /"nodeId":"([\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})"/i.exec(bytes.toString("latin1")) ?? [];
@@ -220,7 +223,7 @@ describe("A node that receives malformed frames from a peer with a valid certifi
     expect(refused).toBeLessThan(pieceRounds);
   });
 
-  test("survives corrupt batches, and applies the intact batches that follow", async () => {
+  test("survives corrupt batches of forwarded writes, and applies the intact batches that follow", async () => {
     let counted = 0;
     for (let round = 1; round <= ROUNDS; round++) {
       const random = roundRandom(2000 + round);
@@ -228,19 +231,19 @@ describe("A node that receives malformed frames from a peer with a valid certifi
       const leadership = await leadershipOf(await cluster.leader());
       const peer = await admitted(leadership.leader);
       peer.send({ kind: "forward", batch: damagedBatch(sealedBatch(incarnation, 1), random) });
-      // The corrupt batch may or may not have been accepted as sequence number 1.
+      // Send intact batches with the sequence numbers 1 and 2, because the corrupt batch may or may not have used up number 1.
       peer.send({ kind: "forward", batch: sealedBatch(incarnation, 1) });
       peer.send({ kind: "forward", batch: sealedBatch(incarnation, 2) });
       await sendAll(peer, []);
       if (round % 20 === 0) await expectHealthy();
-      // Only a leader accepts batches, and it may lose them if it steps down.
+      // Count on the batches being applied only if the term is unchanged, because a leader that steps down may lose them.
       if ((await leadershipOf(leadership.leader)).term === leadership.term) counted++;
     }
     await expectHealthy();
     expect(counted).toBeGreaterThan(ROUNDS / 2);
     const leader = await cluster.leader();
     expect(Number(await cluster.call(leader, "GET", COUNTER))).toBeGreaterThanOrEqual(counted);
-    // A restarted node must be able to replay these entries, and the impersonated node must be able to rejoin.
+    // Check that a restarted node can replay the log entries of the corrupt batches, and that the impersonated node can rejoin.
     await cluster.end(leader, "SIGKILL");
     cluster.spawn(leader);
     cluster.spawn(IMPERSONATED);
@@ -253,7 +256,7 @@ describe("A node that receives malformed frames from a peer with a valid certifi
     return { leader: node, term: (await cluster.status(node)).get("term") };
   }
 
-  test("canary: detects a node that has died", async () => {
+  test("fails the health check if its process has died (canary)", async () => {
     await cluster.end(0, "SIGKILL");
     await expect(expectHealthy()).rejects.toThrow();
     cluster.spawn(0);
@@ -327,7 +330,7 @@ describe("A node that receives malformed frames from a peer with a valid certifi
     return Buffer.concat(writer.take());
   }
 
-  /** Mutates anything except the incarnation, because a batch with a false incarnation is well-formed. */
+  /** Mutates a batch but keeps its incarnation field. A batch with a false incarnation would be well-formed, and so out of scope. */
   function damagedBatch(batch: Buffer, random: Prng): Buffer {
     const damaged = mutateStream(batch, random, ["\xff\xff\xff\xff", "*", "$", "\r\n", "-1"]);
     if (damaged.length >= 32) batch.copy(damaged, 24, 24, 32);

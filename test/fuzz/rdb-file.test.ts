@@ -16,7 +16,7 @@ const ROUNDS = rounds(10_000);
 const READ_MS_MAX = 1000;
 const CHECKSUM_BYTES = 8;
 const VALUE_BYTES_MAX = 512 * 1024 * 1024;
-/** The most that a file of one kilobyte can yield at LZF's highest expansion. */
+/** The limit on the decoded bytes of one file. A file of one kilobyte cannot yield more, even with maximal LZF compression. */
 const HELD_BYTES_MAX = 1024 * 1024;
 
 const FILES = ["redis-6.2", "redis-7.0", "redis-7.2", "redis-7.4", "redis-8.8", "valkey-9.1"].map(
@@ -55,7 +55,7 @@ async function read(bytes: Buffer): Promise<Outcome> {
   }
 }
 
-/** Describes a violation, or returns null. */
+/** Checks the outcome of reading the file. Returns a description of what the reader did wrong, or null. */
 function problemOf({ error, heldBytes }: Outcome, bytes: Buffer): string | null {
   if (heldBytes > HELD_BYTES_MAX) return `${heldBytes} bytes came out of ${bytes.length}`;
   if (error === null) return null;
@@ -83,7 +83,7 @@ describe("Mutated RDB files", () => {
     expect(readToEndCount).toBeLessThan(ROUNDS);
   });
 
-  test("canary: detects an unexpected exception, an offset outside the file and excessive output", () => {
+  test("fail the checks if the reader throws an unexpected error, reports an offset outside the file or returns too much data (canary)", () => {
     const bytes = Buffer.alloc(10);
     expect(problemOf({ error: new TypeError("x"), heldBytes: 0 }, bytes)).toContain("it threw");
     expect(problemOf({ error: new RdbError(11, "x"), heldBytes: 0 }, bytes)).toContain("byte 11");

@@ -183,7 +183,7 @@ test("a mutated aggregation or hybrid search gets a result or an error", () => {
   expect(accepted / QUERY_ROUNDS).toBeLessThan(0.85);
 });
 
-test("a mutated definition is refused, or can be restored, described and searched", () => {
+test("a mutated FT.CREATE is refused, or creates an index that survives a snapshot and works with FT.SEARCH and FT.INFO", () => {
   const node = filledNode();
   const { searchIndexes } = node.evaluator;
   let accepted = 0;
@@ -205,7 +205,7 @@ test("a mutated definition is refused, or can be restored, described and searche
   expect(accepted / DEFINITION_ROUNDS).toBeLessThan(0.85);
 });
 
-test("canary: detects a search that replies twice", () => {
+test("canary: the checks detect an FT.SEARCH that replies twice", () => {
   const node = filledNode();
   const command = node.evaluator.table.byName("ft.search") as ReadCommand;
   vi.spyOn(command, "run").mockImplementation(({ reply }) => {

@@ -18,7 +18,7 @@ import { randomBytes } from "./mutate.ts";
 const ROUNDS = rounds(1000);
 const BLOCK_BYTES = 256 * 1024;
 const TRAILER_BYTES = 32;
-/** The last body spans two blocks. */
+/** The body sizes of the stored snapshots. The last body spans two checksum blocks, so that more than one block checksum is tested. */
 const BODY_BYTES = [0, 700, BLOCK_BYTES + 9000];
 
 const home = mkdtempSync(join(tmpdir(), "ferrite-fuzz-snapshots-"));
@@ -58,7 +58,7 @@ async function readBody(opened: SnapshotStore): Promise<Buffer> {
   });
 }
 
-/** Opens the corrupt snapshots, and describes a violation or returns null. */
+/** Opens the corrupt directory and checks the result. Returns a description of what the snapshot store did wrong, or null. */
 async function checkOpening(known: Known, damage: Damage, open: Open): Promise<string | null> {
   const directory = join(home, "damaged");
   writeFiles(directory, damage.files);
@@ -95,14 +95,14 @@ describe("A corrupt snapshot directory", () => {
     known = await makeSnapshots();
   });
 
-  test("returns the newest snapshot from the intact fixture", async () => {
+  test("yields the newest snapshot if the test skips the corruption (control run)", async () => {
     expect(known.files.size).toBe(BODY_BYTES.length);
     expect(
       await checkOpening(known, { what: "nothing", files: known.files }, openReally),
     ).toBeNull();
   });
 
-  test("is refused with the file's name, or returns the stored bytes", async () => {
+  test("is refused with an error that names the file, or yields exactly the stored bytes", async () => {
     let refused = 0;
     for (let round = 1; round <= ROUNDS; round++) {
       const damage = damageFiles(known.files, roundRandom(round));
@@ -119,7 +119,7 @@ describe("A corrupt snapshot directory", () => {
     expect(refused).toBeGreaterThan(ROUNDS / 4);
   });
 
-  test("canary: detects an altered body with valid checksums", async () => {
+  test("fails the checks if a snapshot's body was altered and given valid checksums (canary)", async () => {
     const [name, original] = [...known.files].at(-1)!;
     const bytes = Buffer.from(original);
     const bodyBytes = BODY_BYTES.at(-1)!;
@@ -136,7 +136,7 @@ describe("A corrupt snapshot directory", () => {
     );
   });
 
-  test("canary: detects a store that skips a corrupt snapshot", async () => {
+  test("fails the checks if the store falls back from a corrupt snapshot to an older one (canary)", async () => {
     const [name, bytes] = [...known.files].at(-1)!;
     const files = new Map([...known.files, [name, bytes.subarray(0, 100)]]);
     const lenient: Open = async (directory) => {

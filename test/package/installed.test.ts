@@ -35,13 +35,13 @@ beforeAll(async () => {
   });
 });
 afterAll(async () => {
-  // If the package could not be built, no installation has begun.
+  // Settle every promise, because no installation has begun if the package could not be built.
   for (const one of Object.values(installed)) one.begin(() => Promise.resolve(""));
   await Promise.allSettled(Object.values(installed).map(({ folder }) => folder));
   outside.remove();
 });
 
-/** A promise of an installation's folder. `begin` starts the installation. */
+/** Returns a promise of an installation's folder, and a function `begin` that starts the installation and so settles the promise. */
 function later(): { readonly folder: Promise<string>; begin(work: () => Promise<string>): void } {
   const { promise, resolve } = Promise.withResolvers<string>();
   // Avoids an unhandled rejection. The test that awaits the folder gets the error.
@@ -89,7 +89,7 @@ describe("the package", () => {
     await expectItWorks(await installed.pnpmFile.folder);
   });
 
-  test("includes `ferrite dev`, whose three nodes replicate keys, gossip and serve the console", async () => {
+  test("includes `ferrite dev`, whose three nodes replicate keys, gossip, run a full-text search and serve the web console", async () => {
     const folder = await installed.npmFile.folder;
     const ports = await freeClusterPorts(3);
     const ferrite = await LaunchedFerrite.start({
@@ -110,7 +110,7 @@ describe("the package", () => {
           return fields[fields.indexOf("neighbours") + 1] === 2;
         });
       }
-      // The stemmer is loaded from a file of its own.
+      // A search for "runs" finds "running" only if the package includes the stemmer, which is loaded from a separate file.
       await clients[0].call("HSET", "doc", "text", "running");
       await until(
         "indexes exist",
@@ -128,7 +128,7 @@ describe("the package", () => {
     }
   });
 
-  test("downloads a runtime once on Node.js 20, and runs `ferrite dev` on it", async () => {
+  test("downloads a newer Node.js once when it is started on Node.js 20, and runs `ferrite dev` and `ferrite start` on that runtime", async () => {
     const program = join(await installed.npmFile.folder, "node_modules/.bin/ferrite");
     const node = await outside.node("20.20.2");
     const folder = outside.folder("old-runtime");
@@ -166,7 +166,7 @@ describe("the package", () => {
     await expectEndsWithLauncher(single, ports.base);
   });
 
-  test("runs the manual's examples as TypeScript and JavaScript, and they type-check", async () => {
+  test("runs the manual's TypeScript and JavaScript examples, and its types let the TypeScript examples compile", async () => {
     const folder = await installed.npmFile.folder;
     linkDependencies(folder);
     const tested = writeExample(folder, "Tests with Vitest", "vitest.test");

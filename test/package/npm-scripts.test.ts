@@ -1,4 +1,7 @@
-/** The repository's npm scripts on Node.js 20, where the nodes run on the toolchain's Node.js. */
+/**
+ * Tests that killing one of the repository's npm scripts stops the Ferrite nodes. A script may run on Node.js 20, while the nodes
+ * run on the repository's own Node.js.
+ */
 import { realpathSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, test } from "vitest";
@@ -13,7 +16,8 @@ const outside = new Outside();
 let node: string;
 
 beforeAll(async () => {
-  // Otherwise the scripts could install the packages again, into a store in the test's temporary home directory.
+  // Install and build first. Otherwise the scripts under test could reinstall the packages, into a store in the test's temporary
+  // home directory.
   await prepare();
   node = await outside.node("20.20.2");
 });

@@ -15,7 +15,7 @@ const BACKUP_TESTS = "ferrite-backup-alerts-tests.yaml";
 const backupTests = readFileSync(join(folder, BACKUP_TESTS), "utf8");
 const alerts = [...rules.matchAll(/^ +- alert: (\w+)$/gm)].map(([, name = ""]) => name);
 
-/** promtool is in Debian's prometheus package. CI requires it, so that these tests are not always skipped. */
+/** These tests are skipped if promtool (from Debian's prometheus package) is missing, except in CI, where they must always run. */
 const isMissing = spawnSync("promtool", ["--version"]).error !== undefined;
 const mayBeSkipped = process.env["CI"] !== "true";
 

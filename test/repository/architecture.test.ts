@@ -44,7 +44,7 @@ describe("Files that ARCHITECTURE.md names", () => {
     expect(missingFiles(page)).toEqual([]);
   });
 
-  test("canary: are reported when they do not exist", () => {
+  test("are reported if they do not exist (canary)", () => {
     expect(missingFiles("`packages/raft/src/types.ts`, `ready.ts`, `gone.ts`")).toEqual([
       "gone.ts",
     ]);

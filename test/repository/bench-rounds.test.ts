@@ -6,7 +6,7 @@ import { wakeupRows } from "../bench/rows/wakeup-rows.ts";
 import type { Side } from "../bench/rows/row.ts";
 import { fullSettings } from "../bench/settings.ts";
 
-/** The measured servers in order, and the pauses between them in ms. */
+/** Records what the benchmark does, in order: the name of each measured server, and the length of each pause in ms. */
 const steps = vi.hoisted((): (string | number)[] => []);
 vi.mock("node:timers/promises", () => ({
   setTimeout: (pauseMs: number) => Promise.resolve(steps.push(pauseMs)),
@@ -28,6 +28,6 @@ it("the benchmark waits for one server to become idle before it measures the oth
 });
 
 it("the benchmark pauses between measurements long enough for an idle node to start garbage collection", () => {
-  // Add one interval, because the interval in which the load stops does not count as idle.
+  // Add one sampling interval (MOMENT_MS), because the node does not count the interval in which the load stops as idle.
   expect(fullSettings.settleMs).toBeGreaterThan((REST_MOMENTS + 1) * MOMENT_MS);
 });

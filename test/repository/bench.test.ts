@@ -50,7 +50,7 @@ describe("ReplyCounter", () => {
 });
 
 describe("RequestUnit", () => {
-  test("encodes a SET whose key is overwritten in place", () => {
+  test("encodes a SET, and writes the key number into the encoded bytes", () => {
     const unit = new RequestUnit(job);
     unit.setKey(0, 4711);
     expect(unit.bytes.toString()).toBe(
@@ -85,7 +85,7 @@ describe("RequestUnit", () => {
   });
 });
 
-test("Sequential keys occur once each; random keys repeat for the same seed and cover the range", () => {
+test("keysInOrder yields each key once, and keysDrawn covers the key range and repeats its sequence for the same seed", () => {
   const order = keysInOrder(2);
   expect([order.next(), order.next(), order.next()]).toEqual([0, 1, -1]);
   const first = keysDrawn(10, 5);
@@ -97,7 +97,7 @@ test("Sequential keys occur once each; random keys repeat for the same seed and 
   expect(Math.max(...drawn)).toBe(9);
 });
 
-test("A percentile is off by at most two percent", () => {
+test("LatencyHistogram reports percentiles with an error of at most two percent", () => {
   const histogram = new LatencyHistogram();
   for (let at = 1; at <= 1000; at++) {
     histogram.record(at / 100);
@@ -107,7 +107,7 @@ test("A percentile is off by at most two percent", () => {
   expect(histogram.maxMs).toBe(10);
 });
 
-test("The median of an even number of values is the mean of the two middle ones", () => {
+test("The median is the middle value, the mean of the two middle values for an even count, and NaN for no values", () => {
   expect(median([9, 1, 5])).toBe(5);
   expect(median([4, 1, 3, 2])).toBe(2.5);
   expect(median([])).toBeNaN();
@@ -126,7 +126,7 @@ test("Byte fields of Protocol Buffers survive a round trip", () => {
   expect(() => decodeFields(Buffer.from([8, 0x96]))).toThrow("cut off");
 });
 
-test("SteadyGenerator logs in, keeps its rate regardless of the replies, and counts error replies", async () => {
+test("SteadyGenerator logs in, sends requests at roughly the configured rate, and counts error replies", async () => {
   const received: string[] = [];
   const server = createServer((socket) => {
     socket.on("error", () => undefined);

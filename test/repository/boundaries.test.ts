@@ -10,14 +10,14 @@ function check(tree: PlantedTree) {
   return tree.run(GATE, "--root", tree.root);
 }
 
-test("A tree that respects the layers passes, and the allowed imports are printed", () => {
+test("The boundary check passes a source tree that respects the layers, and prints the allowed imports", () => {
   const { exitCode, output } = check(plantPackages(new PlantedTree()));
   expect(output).toContain("cli      may import node, acl");
   expect(output).toMatch(/boundaries: 0 imports in \d+ files, 0 not allowed/);
   expect(exitCode).toBe(0);
 });
 
-describe("An import that violates the layers is reported", () => {
+describe("An import that violates the layers", () => {
   test.each([
     ["raft/src/a.ts", `import { x } from "@ferrite/storage";`, "not declared"],
     ["raft/src/a.ts", `import { readFileSync } from "node:fs";`, "pure"],
@@ -43,12 +43,12 @@ describe("An import that violates the layers is reported", () => {
     ["node/src/a.ts", `import left from "left-pad";`, "not declared"],
     ["node/src/a.ts", `import { readFileSync } from "fs";`, "node: in front"],
     ["cli/src/a.ts", `import { x } from "@ferrite/raft";`, "not declared"],
-  ])("%s: %s", (file, statement, reason) => {
+  ])("is reported in %s: %s", (file, statement, reason) => {
     const tree = plantPackages(new PlantedTree()).write(`packages/${file}`, `${statement}\n`);
     expect(checkBoundaries(tree.root).problems).toEqual([expect.stringContaining(reason)]);
   });
 
-  test("and the check fails", () => {
+  test("makes the check fail with the file and line", () => {
     const tree = plantPackages(new PlantedTree());
     tree.write("packages/raft/src/a.ts", `import "node:fs";\n`);
     const { exitCode, output } = check(tree);
@@ -57,7 +57,7 @@ describe("An import that violates the layers is reported", () => {
   });
 });
 
-describe("An import cycle is reported, even of type imports", () => {
+describe("The check for import cycles", () => {
   const types = (file: string): string => `import type { T } from "${file}";\nexport type { T };\n`;
 
   test.each([
@@ -78,17 +78,20 @@ describe("An import cycle is reported, even of type imports", () => {
       { "a/a.ts": "../b/a.ts", "b/b.ts": "../c/a.ts", "c/c.ts": "../a/b.ts" },
       "cli/src",
     ],
-  ])("%s", (_, files: Readonly<Record<string, string>>, folder) => {
-    const tree = plantPackages(new PlantedTree());
-    for (const [file, imported] of Object.entries(files)) {
-      tree.write(`packages/cli/src/${file}`, types(imported));
-    }
-    const { exitCode, output } = check(tree);
-    expect(output).toMatch(new RegExp(`^packages/${folder}: .* is a circle`, "m"));
-    expect(exitCode).toBe(1);
-  });
+  ])(
+    "reports a cycle %s, even of type imports",
+    (_, files: Readonly<Record<string, string>>, folder) => {
+      const tree = plantPackages(new PlantedTree());
+      for (const [file, imported] of Object.entries(files)) {
+        tree.write(`packages/cli/src/${file}`, types(imported));
+      }
+      const { exitCode, output } = check(tree);
+      expect(output).toMatch(new RegExp(`^packages/${folder}: .* is a circle`, "m"));
+      expect(exitCode).toBe(1);
+    },
+  );
 
-  test("and of overlapping cycles the shortest is reported, with its imports", () => {
+  test("reports the shortest of overlapping cycles, with its imports", () => {
     const tree = plantPackages(new PlantedTree());
     const folder = "packages/storage/src/disk";
     tree.write(`${folder}/a.ts`, types("./b.ts")).write(`${folder}/b.ts`, types("./c.ts"));
@@ -98,7 +101,7 @@ describe("An import cycle is reported, even of type imports", () => {
     ]);
   });
 
-  test("but imports in only one direction are not a cycle", () => {
+  test("accepts imports that go in only one direction", () => {
     const tree = plantPackages(new PlantedTree());
     tree.write("packages/cli/src/user/a.ts", types("../certs/b.ts") + types("./b.ts"));
     tree.write("packages/cli/src/user/b.ts", types("../certs/b.ts"));
@@ -106,7 +109,7 @@ describe("An import cycle is reported, even of type imports", () => {
   });
 });
 
-test("A forbidden dependency is reported in package.json, even without an import", () => {
+test("The boundary check reports a forbidden dependency in package.json, even without an import", () => {
   const manifest = { name: "@ferrite/acl", dependencies: { "@ferrite/node": "workspace:*" } };
   const tree = plantPackages(new PlantedTree());
   tree.write("packages/acl/package.json", JSON.stringify(manifest));
@@ -115,13 +118,13 @@ test("A forbidden dependency is reported in package.json, even without an import
   ]);
 });
 
-test("The check fails if it finds no files", () => {
+test("The boundary check fails if it finds no files", () => {
   const { exitCode, output } = check(new PlantedTree());
   expect(output).toContain("nothing was checked");
   expect(exitCode).toBe(1);
 });
 
-test("Import statements in comments and strings are ignored", () => {
+test("findImports ignores import statements in comments and strings", () => {
   const text = [
     "/* import a from 'a'; */",
     "// import b from 'b'",

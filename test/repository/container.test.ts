@@ -19,7 +19,7 @@ const { version } = JSON.parse(
   readFileSync(new URL("../../package.json", import.meta.url), "utf8"),
 ) as { readonly version: string };
 const folder = fileURLToPath(new URL("../../deploy/docker", import.meta.url));
-/** chroot needs root. */
+/** The tests of the image run only as root, because they need chroot. */
 const isRoot = process.geteuid?.() === 0;
 
 function checkHealth(port: number): Promise<{ readonly code: number; readonly text: string }> {
@@ -57,20 +57,20 @@ function makeImage(): string {
   return image;
 }
 
-test.runIf(isRoot)("the program runs with only the files in the image", async () => {
+test.runIf(isRoot)("`ferrite` runs with only the files in the image", async () => {
   const image = makeImage();
   const printed = execFileSync("chroot", [image, "/usr/local/bin/ferrite", "--version"], {
     encoding: "utf8",
   });
   expect(printed.trim()).toBe(version);
   await expectAwsSdk("chroot", image, "/usr/local/bin/ferrite");
-  // A library that only shards load must be in the image too.
+  // Start a sharded cluster too, because it loads a library that other nodes do not, and the image must contain that library.
   const programOf = (): string => join(image, "usr/local/lib/ferrite/bin.js");
   await (await ShardedCluster.start({ programOf })).close();
 });
 
 test.runIf(isRoot)(
-  "a node that runs from the image's files serves every file of the console, and stems words",
+  "a node that runs from the image's files serves the web console's files, and finds the stemmer for full-text search",
   async () => {
     const image = makeImage();
     const [port, httpPort] = await freePorts(2);
@@ -109,19 +109,22 @@ test.runIf(isRoot)(
   },
 );
 
-test.runIf(isRoot)("the image has every file that the program references, all in ASCII", () => {
-  const program = join(makeImage(), "usr/local/lib/ferrite");
-  const names = new Set(["bin.js"]);
-  for (const name of names) {
-    const text = readFileSync(join(program, name));
-    // A single non-ASCII character doubles the memory that V8 needs for the file's source text.
-    expect(isAscii(text), name).toBe(true);
-    // A worker's module is named without its extension.
-    const references = text.toString().matchAll(/"\.\/([\w-]+(?=\.js")|[\w-]+-worker(?="))/g);
-    for (const [, other] of references) names.add(`${other}.js`);
-  }
-  expect(names).toContain("gossip-worker.js");
-});
+test.runIf(isRoot)(
+  "the image has every JavaScript file that bin.js references directly or indirectly, and these files contain only ASCII",
+  () => {
+    const program = join(makeImage(), "usr/local/lib/ferrite");
+    const names = new Set(["bin.js"]);
+    for (const name of names) {
+      const text = readFileSync(join(program, name));
+      // A single non-ASCII character doubles the memory that V8 needs for the file's source text.
+      expect(isAscii(text), name).toBe(true);
+      // Match worker modules separately, because the code refers to them without the .js extension.
+      const references = text.toString().matchAll(/"\.\/([\w-]+(?=\.js")|[\w-]+-worker(?="))/g);
+      for (const [, other] of references) names.add(`${other}.js`);
+    }
+    expect(names).toContain("gossip-worker.js");
+  },
+);
 
 test("compose.yaml mounts only files that exist", () => {
   const { services } = parse(readFileSync(join(folder, "compose.yaml"), "utf8"), {

@@ -40,7 +40,10 @@ function filesNamedIn(page: string): readonly string[] {
   return [...page.matchAll(/`([\w@][\w@./-]*\.(?:ts|mjs|md))`/g)].map(([, name = ""]) => name);
 }
 
-/** Issue numbers and sections of papers, which the reader would have to look up elsewhere. */
+/**
+ * Matches citations of issue numbers and of sections of papers. Pages must avoid them, because the reader would have to look them
+ * up elsewhere.
+ */
 const CITED_ELSEWHERE =
   /\/(?:issues|pull)\/\d|\bissues? #?\d|\b(?:thesis|paper)\b[^.]*\b\d+\.\d|\b(?:section|figure) \d/i;
 
@@ -104,7 +107,7 @@ test("the index of the manual lists every page", () => {
   expect(listed.toSorted()).toEqual(manual.toSorted());
 });
 
-test("canary: a missing file, a missing heading and a cited number are detected", () => {
+test("canary: the checks detect a link to a missing file or heading, and a cited issue or section number", () => {
   const there = "# One\n\n## Who is `who`, today?\n";
   const read = (path: string): string | null => (path === "docs/there.md" ? there : null);
   const of = (target: string): boolean => linkResolves("docs/here.md", target, read);

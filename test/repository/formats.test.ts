@@ -9,7 +9,7 @@ import { listFiles } from "../../scripts/source-files.ts";
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const page = readFileSync(join(root, "CONTRIBUTING.md"), "utf8");
 
-/** A row of the table: the format, the file that writes it, its version and the commit. */
+/** Matches a row of the table, whose columns are the format, the source file that writes it, the version and the commit. */
 const ROW = /^\| [^|]+ \| `([^`]+\.ts)` \| (\d+) \| `(?:[0-9a-f]{7}|next)` \|$/gm;
 /** How a source file declares a version: as a constant, or as the field "format" of a JSON file. */
 const DECLARED = [
@@ -23,7 +23,7 @@ function versionIn(source: string): number | null {
   return found.length === 0 ? null : Math.max(...found.map(([, version]) => Number(version)));
 }
 
-test("the table lists every format with its newest version", () => {
+test("the table in CONTRIBUTING.md lists every format with its newest version", () => {
   const sources = listFiles(root, "packages", [".ts"]).filter((path) => path.includes("/src/"));
   const declared = sources.flatMap((path) => {
     const version = versionIn(readFileSync(join(root, path), "utf8"));
@@ -37,7 +37,7 @@ test("the table lists every format with its newest version", () => {
   expect([...newest].map(([path, version]) => `${path}: ${version}`).toSorted()).toEqual(declared);
 });
 
-test("canary: the newest of several versions counts, and other numbers do not", () => {
+test("canary: versionIn returns the newest of several declared versions, and ignores unrelated constants", () => {
   expect(versionIn("const FORMAT = 2;\nconst FORMAT_WITH_MEMBERS = 3;\n")).toBe(3);
   expect(versionIn("  format: z.union([z.literal(1), z.literal(2)]),\n")).toBe(2);
   expect(versionIn("const VERSION = 0xa0;\nconst FORMATS_MAX = 9;\n")).toBe(null);

@@ -7,7 +7,7 @@ import { PlantedTree, repository } from "./planted-tree.ts";
 
 const steps = [...tiers.values()].flat(3);
 
-/** The arguments with which the test tiers run the check. */
+/** Returns the program and the arguments with which CI runs the named check. */
 function gateArguments(name: string): [string, ...string[]] {
   const [program, ...args] = steps.find((step) => step.name === name)?.args ?? [];
   if (program === undefined) {
@@ -16,16 +16,16 @@ function gateArguments(name: string): [string, ...string[]] {
   return [program, ...args];
 }
 
-describe("format", () => {
+describe("The format check", () => {
   test.each([
     ["export const a: number = 1;\n", 0],
     ["export const a : number=1\n", 1],
-  ])("%j exits with %i", (text, exitCode) => {
+  ])("on the source text %j exits with %i", (text, exitCode) => {
     const tree = new PlantedTree().write("src/a.ts", text);
     expect(tree.run(...gateArguments("format")).exitCode).toBe(exitCode);
   });
 
-  test("The check does not modify files", () => {
+  test("does not modify files", () => {
     const text = "export const a : number=1\n";
     const tree = new PlantedTree().write("src/a.ts", text);
     tree.run(...gateArguments("format"));
@@ -33,14 +33,14 @@ describe("format", () => {
   });
 });
 
-describe("types", () => {
+describe("The type check", () => {
   const pure = `{ "extends": "./tsconfig.base.json", "include": ["src"], "compilerOptions": { "rootDir": "src", "outDir": "dist" } }`;
   test.each([
-    ["a correct program", "export const a: number = 1;\n", null],
-    ["a wrong type", `export const a: number = "one";\n`, "TS2322"],
-    ["an enum, which type stripping cannot run", "export enum A {\n  B,\n}\n", "TS1294"],
-    ["a timer in a package without Node's types", "setTimeout(() => {}, 1);\n", "TS2304"],
-    ["Node's modules in such a package", `import "node:fs";\n`, "TS2882"],
+    ["accepts a correct program", "export const a: number = 1;\n", null],
+    ["rejects a wrong type", `export const a: number = "one";\n`, "TS2322"],
+    ["rejects an enum, which type stripping cannot run", "export enum A {\n  B,\n}\n", "TS1294"],
+    ["rejects a timer in a package without Node's types", "setTimeout(() => {}, 1);\n", "TS2304"],
+    ["rejects node:fs in a package without Node's types", `import "node:fs";\n`, "TS2882"],
   ])("%s", (_, text, code) => {
     const tree = new PlantedTree().write("package.json", `{ "type": "module" }`);
     tree.write("tsconfig.json", pure).write("src/a.ts", text);
@@ -50,7 +50,7 @@ describe("types", () => {
   });
 });
 
-describe("knip", () => {
+describe("The check for unused code (knip)", () => {
   const manifest = JSON.stringify({ name: "planted", type: "module", workspaces: ["packages/*"] });
   const member = JSON.stringify({ name: "@ferrite/raft", type: "module", main: "src/index.ts" });
   function plant(): PlantedTree {
@@ -59,7 +59,7 @@ describe("knip", () => {
     return tree.write("packages/raft/package.json", member);
   }
 
-  test("An unused file is reported", () => {
+  test("reports an unused file", () => {
     const tree = plant().write("packages/raft/src/index.ts", "export const a: number = 1;\n");
     tree.write("packages/raft/src/forgotten.ts", "export const b: number = 1;\n");
     const { exitCode, output } = tree.run(...gateArguments("knip"));
@@ -67,7 +67,7 @@ describe("knip", () => {
     expect(exitCode).not.toBe(0);
   });
 
-  test("An unused export is reported", () => {
+  test("reports an unused export", () => {
     const tree = plant();
     tree.write("packages/raft/src/index.ts", `export { wanted } from "./parts.ts";\n`);
     tree.write(
@@ -81,7 +81,7 @@ describe("knip", () => {
   });
 });
 
-test("Every step of every tier names a program that exists", () => {
+test("Every step of every test tier runs a script or executable that exists", () => {
   const missing = steps
     .map((step) => step.args.find((arg) => /\.(ts|mjs|js)$|\/bin\//.test(arg)) ?? step.name)
     .filter((program) => !existsSync(join(repository, program)));

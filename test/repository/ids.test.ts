@@ -1,4 +1,7 @@
-/** test/ids.md explains every id in use, such as R12, and lists as tested only ids that a test names. */
+/**
+ * Tests refer to known bugs and expected behaviours by IDs such as R12. test/ids.md must explain every ID in use, and may list an
+ * ID as tested only if a test names it.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -11,20 +14,20 @@ const root = fileURLToPath(new URL("../..", import.meta.url));
 const { shown, waiting } = readExplainedIds();
 const explained = new Set([...shown, ...waiting]);
 
-/** This file is excluded, because its ids are only examples. */
+/** The files to search for IDs. test/ids.md defines the IDs and this file has only examples, so both are excluded. */
 const files = listFiles(root, ".", [".ts", ".md"]).filter((path) => {
   return !path.endsWith("/ids.md") && !path.endsWith("repository/ids.test.ts");
 });
 const used = new Map(files.map((path) => [path, idsIn(readFileSync(join(root, path), "utf8"))]));
 
-test("every id in use is explained", () => {
+test("every ID in use is explained in test/ids.md", () => {
   const unknown = [...used].flatMap(([path, ids]) => {
     return ids.filter((id) => !explained.has(id)).map((id) => `${path}: ${id}`);
   });
   expect(unknown).toEqual([]);
 });
 
-test("every explained id is named by a test or listed as not yet tested", () => {
+test("every ID in test/ids.md is named by a test or listed as not yet tested", () => {
   const inTests = new Set([...used].flatMap(([path, ids]) => (isTest(path) ? ids : [])));
   expect(shown.length).toBeGreaterThan(200);
   expect(shown.filter((id) => !inTests.has(id))).toEqual([]);
@@ -32,7 +35,7 @@ test("every explained id is named by a test or listed as not yet tested", () => 
   expect(explained.size).toBe(shown.length + waiting.length);
 });
 
-test("canary: an id must be a whole word, and a table row counts only if it has an explanation", () => {
+test("canary: the ID parsers accept an ID only as a whole word, and a table row only if it has an explanation", () => {
   expect(idsIn("(F1, F27) R12-late, 0xF1, C350, F271x, C0")).toEqual(["F1", "F27", "R12"]);
   const page =
     "| R01 | a fault |\n| R02 |\n\n## Waiting for what they are about\n\n| S04 | a | b |\n";

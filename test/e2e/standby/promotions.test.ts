@@ -16,7 +16,7 @@ const isSuperseded = ({ dataDir }: RegionNode) => existsSync(join(dataDir, "supe
 const ready = (nodes: readonly RegionNode[]) =>
   Promise.all(nodes.map(({ shard, index }) => shard.ready(index)));
 
-it("a promotion keeps encrypted cold values and users, survives a restart with the old seeds, and can be repeated", async () => {
+it("a promotion keeps the users and the encrypted values on disk, survives a restart with the old seed addresses, and can be repeated in the other direction", async () => {
   const directory = mkdtempSync(join(tmpdir(), "ferrite-key-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const keyFile = join(directory, "kek");
@@ -146,7 +146,7 @@ it("a promotion waits for a shard whose standby node is down", async () => {
   expect(await writers.missingAt(west[0])).toEqual([]);
 }, 150_000);
 
-it("the nodes of a shard that was left out of a promotion stop when they return, and refuse to start again", async () => {
+it("the nodes of a shard that was left out of a promotion stop when they return, and refuse a later start", async () => {
   regions = await TwoRegions.start({ shards: 2, nodes: 1 });
   const [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
   const yes = await regions.confirmation();
@@ -178,7 +178,8 @@ it("a promotion completes even if each standby node is killed and restarted part
   const promoting = regions.promote(west[0], ...yes);
   const isLeaving = ({ dataDir }: RegionNode) =>
     ["recovered", "before-recovery-1"].some((name) => existsSync(join(dataDir, name)));
-  // The node that is the source of the data leaves the old cluster first.
+  // The node that supplies the promoted cluster's data leaves the old cluster first, so the loop kills the nodes in the order in
+  // which they leave.
   for (const waiting = new Set(west); waiting.size > 0;) {
     await until("a node leaves the old cluster", () => [...waiting].some(isLeaving));
     const node = [...waiting].find(isLeaving)!;

@@ -17,7 +17,7 @@ async function announcedPorts({ shard, index }: RegionNode): Promise<number[]> {
   return Array.from(lines.matchAll(/:(\d+)@/g), ([, port]) => Number(port));
 }
 
-it("the primary region announces no standby node of any shard to clients", async () => {
+it("a node of the primary region lists no standby node of any shard in CLUSTER NODES", async () => {
   const east = regions.nodesOf("east").map(({ port }) => port);
   await until("all voters are listed", async () => {
     const ports = await announcedPorts(regions.nodesOf("east")[0]);
@@ -40,14 +40,14 @@ it("all shards switch to the standby region and back without a lost write", asyn
   expect([writers.errors, await writers.missingAt(node)]).toEqual([[], []]);
 });
 
-it("a node without contact to another shard sends clients to one of that shard's voters, also after a region switch", async () => {
+it("a node that cannot reach another shard lists a current voter of that shard in CLUSTER NODES after a region switch", async () => {
   const [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
   const switchTo = async (region: string): Promise<void> => {
     const result = await regions.ferrite(west[0], "standby", "switch", region);
     expect(result.exitCode, result.errorOutput).toBe(0);
   };
   await switchTo("west");
-  // The slot map reflects a membership change within a few seconds.
+  // The slot map takes a few seconds to reflect the new voters, so wait for that before killing nodes.
   await until("the slot map lists a new voter first", async () => {
     const { shards } = (await regions.cluster.list(0, west[0].index))!;
     return shards[1].members[0].name === west[2].name;
@@ -83,7 +83,7 @@ it("promoting the standby during a slot move keeps the keys, and the former regi
   expect(promoted.output, promoted.errorOutput).toContain("with the voters s0n3, s0n4, s1n3, s1n4");
   expect(await writers.missingAt(west[0])).toEqual([]);
 
-  // The old first shard returns while the new first shard is down, so the new second shard contacts the old first shard.
+  // Restart the old shard 0 while the promoted shard 0 is down, so that the promoted shard 1 contacts the old shard 0.
   await Promise.all(west.slice(0, 2).map(({ shard, index }) => shard.end(index, "SIGKILL")));
   for (const node of east.slice(0, 2)) regions.spawn(node);
   const [, , { shard, index }] = west;
@@ -99,7 +99,7 @@ it("promoting the standby during a slot move keeps the keys, and the former regi
   await until("all old members have stopped", () =>
     east.every((node) => node.shard.log(node.index).includes("has been promoted in place of")),
   );
-  // The second shard serves again once it has reached its own first shard.
+  // The promoted shard 1 accepts writes again once it has reached the promoted shard 0.
   await until(
     "a write succeeds",
     async () => (await client.call("SET", "after", "promotion")) === "OK",

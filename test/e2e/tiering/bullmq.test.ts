@@ -14,7 +14,7 @@ import {
 
 const JOBS = 60;
 
-it("processes all jobs on disk without blocking the event loop on a disk read, and counts each command once", async () => {
+it("BullMQ processes all jobs that are on disk, no disk read blocks the event loop, and commandstats counts each HINCRBY of its scripts once", async () => {
   const cluster = await startTiered({ maxmemory: "256mb", "debug-spill-bytes": "256" });
   const node = ((await cluster.leader()) + 1) % 3;
   const connection = {
@@ -44,7 +44,7 @@ it("processes all jobs on disk without blocking the event loop on a disk read, a
   expect(await blockingReads(cluster)).toBe(0);
   expect(await tieringInfo(cluster, node, "cache_misses")).toBeGreaterThanOrEqual(JOBS);
   expect(await tieringInfo(cluster, node, "hit_rate")).toBeLessThan(1);
-  // Activating a job and completing it each increment one of the job's counters.
+  // BullMQ calls HINCRBY twice per job: once when it activates the job, and once when it completes the job.
   expect((await cluster.info(node, "commandstats")).get("cmdstat_hincrby")).toMatch(
     `calls=${2 * JOBS},`,
   );

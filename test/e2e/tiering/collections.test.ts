@@ -1,4 +1,4 @@
-/** Real nodes whose collections exceed their memory. */
+/** Tests tiering on real nodes whose lists, hashes and streams exceed `maxmemory`. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { afterEach, expect, it } from "vitest";
 import { until, type TestCluster } from "../harness/cluster.ts";
@@ -37,7 +37,7 @@ async function fits(): Promise<void> {
   await cluster.caughtUp();
 }
 
-it("moves collections that were written before tiering was enabled to disk, compacts their segments, and reads them after a restart", async () => {
+it("tiering moves existing and new collections to disk, compacts their segment files, and reads the collections back after a restart", async () => {
   cluster = await startTiered({ maxmemory: "64mb", maxdisk: "0" });
   const keys = range(1, 1001);
   await write(0, keys, (key) => [
@@ -83,7 +83,7 @@ it("moves collections that were written before tiering was enabled to disk, comp
   await expectEqualStates(cluster);
 });
 
-it("takes a snapshot after small writes have read much data from disk, so that a restart need not read that data again", async () => {
+it("a node takes a snapshot after small writes have read much data from disk, so that a restart need not read that data again", async () => {
   cluster = await startTiered({ "snapshot-log-bytes": "4mb" });
   await write(0, range(1, 4001), (key) => ["XADD", "events", `${key}`, "body", valueOf(key)]);
   await cluster.call(0, "XGROUP", "CREATE", "events", "group", "0");
@@ -97,7 +97,7 @@ it("takes a snapshot after small writes have read much data from disk, so that a
   await until("a snapshot is taken", async () => (await saves()) > before);
 });
 
-it("repairs a corrupt page of a list from another member, and reports the key if a page is corrupt on all members", async () => {
+it("a node repairs a corrupt page (a group of list elements on disk) from another member, and reports the key if a page is corrupt on all members", async () => {
   cluster = await startTiered({ maxmemory: "256mb", "debug-spill-bytes": "256" });
   await cluster.call(0, "RPUSH", "queue", ...range(0, 12).map((at) => valueOf(at)));
   await onDisk(cluster);
@@ -105,7 +105,8 @@ it("repairs a corrupt page of a list from another member, and reports the key if
     await cluster.call(node, "SAVE");
     const [path] = segmentFiles(cluster, node);
     const bytes = readFileSync(path);
-    // A page holds three elements. Each node loses either the first or the second page, and all nodes lose the last two.
+    // A page holds three elements. Corrupt the first or the second page on each node, so that both can be repaired, and the last
+    // two pages on all nodes, so that neither can.
     for (const at of [3 * (node % 2), 6, 9]) bytes[bytes.indexOf(valueOf(at))] ^= 1;
     writeFileSync(path, bytes);
   }

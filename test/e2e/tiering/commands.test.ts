@@ -24,7 +24,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-it("prefetches the values of reads, writes, transactions and scripts from disk", async () => {
+it("reads, writes, transactions and scripts load their values from disk without blocking the event loop", async () => {
   for (const key of ["a", "b", "c", "d", "e", "f"]) await client.call("SET", key, LONG);
   await client.call("RPUSH", "list", ...range(0, 200).map(String));
   await client.call("HSET", "hash", ...range(0, 50).flatMap((at) => [`f${at}`, "value"]));
@@ -48,7 +48,7 @@ it("prefetches the values of reads, writes, transactions and scripts from disk",
   expect(await blockingReads(cluster)).toBe(0);
 });
 
-it("prefetches the values that SORT refers to from disk", async () => {
+it("SORT loads the values of its BY and GET patterns from disk without blocking the event loop", async () => {
   const ids = range(0, 100).map((id) => `id${id}`);
   await client.call("RPUSH", "ids", ...ids);
   for (const id of ids) await client.call("SET", `text:${id}`, LONG + id);
@@ -64,7 +64,7 @@ it("prefetches the values that SORT refers to from disk", async () => {
   expect(await blockingReads(cluster)).toBe(0);
 });
 
-it("indexes, searches and aggregates documents on disk", async () => {
+it("search commands index, find and aggregate documents that are on disk without blocking the event loop", async () => {
   await Promise.all(
     range(0, 1000).map((id) =>
       client.call("JSON.SET", `doc:${id}`, "$", JSON.stringify({ id, text: LONG })),
@@ -104,7 +104,7 @@ it("indexes, searches and aggregates documents on disk", async () => {
   expect(await blockingReads(cluster)).toBe(0);
 });
 
-it("does not treat moving a value to disk as a change to its key", async () => {
+it("moving a value to disk does not trigger WATCH, and keeps the key's TTL and approximate MEMORY USAGE", async () => {
   await client.call("CONFIG", "SET", "debug-spill-bytes", "0");
   await client.call("SET", "watched", LONG, "EX", "1000");
   const usage = await client.call("MEMORY", "USAGE", "watched");
@@ -128,18 +128,18 @@ it("does not treat moving a value to disk as a change to its key", async () => {
   await other.call("CONFIG", "SET", "maxmemory", "256mb", "debug-spill-bytes", "256");
 });
 
-it("loads a script's undeclared keys from disk without blocking the event loop", async () => {
+it("a script loads undeclared keys from disk without blocking the event loop", async () => {
   await Promise.all(range(0, 300).map((id) => client.call("SET", `s:${id}`, LONG)));
   await onDisk(cluster);
   const script = "local n = 0 for i = 0, 299 do n = n + #redis.call('GET', 's:' .. i) end return n";
   await client.call("CONFIG", "RESETSTAT");
-  // EVAL_RO runs as a read instead of through the log, because the node has cached the script by then.
+  // EVAL runs first and caches the script on the node, so that EVAL_RO can run as a read instead of through the Raft log.
   for (const name of ["EVAL", "EVAL_RO"]) expect(await client.call(name, script, "0")).toBe(90_000);
   expect(await client.call("INFO", "commandstats")).toContain("cmdstat_get:calls=600,");
   expect(await blockingReads(cluster)).toBe(0);
 });
 
-it("loads the pages of large collections from disk without blocking the event loop, for every kind of read", async () => {
+it("commands on a large list, hash and stream load the elements from disk without blocking the event loop", async () => {
   const ids = range(1, 2001).map(String);
   await client.call("RPUSH", "long", ...ids.map((id) => id + LONG));
   await client.call("HSET", "wide", ...ids.flatMap((id) => [id, id + LONG]));
@@ -167,7 +167,7 @@ it("loads the pages of large collections from disk without blocking the event lo
   expect(await blockingReads(cluster)).toBe(0);
 });
 
-it("loads the pages for an HMGET of many fields without blocking the event loop", async () => {
+it("an HMGET of many fields loads the values from disk without blocking the event loop", async () => {
   const fields = range(0, 400).map(String);
   const value = LONG.repeat(40);
   await client.call("HSET", "long-fields", ...fields.flatMap((field) => [field, field + value]));

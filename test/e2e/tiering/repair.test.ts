@@ -29,7 +29,7 @@ afterEach(async () => {
   disk = null;
 });
 
-/** Flips a bit of a value in the node's file. */
+/** Flips one bit of the value of `key` in the node's segment file. */
 function corrupt(node: number, key: number): void {
   for (const path of segmentFiles(cluster, node)) {
     const bytes = readFileSync(path);
@@ -41,7 +41,7 @@ function corrupt(node: number, key: number): void {
   throw new Error(`no file holds key ${key}`);
 }
 
-it("repairs corrupt, truncated and deleted segment files when a read or a write needs them", async () => {
+it("a node repairs corrupt, truncated and deleted segment files when a read or a write needs them", async () => {
   cluster = await startTiered(AT_ONCE);
   await fill(cluster, 0, KEYS);
   await onDisk(cluster);
@@ -64,7 +64,7 @@ it("repairs corrupt, truncated and deleted segment files when a read or a write 
   }
 });
 
-it("replaces a file that was deleted while the node had it open", async () => {
+it("a node restores a segment file that was deleted while the node had it open", async () => {
   cluster = await startTiered(AT_ONCE);
   await fill(cluster, 0, KEYS);
   await onDisk(cluster);
@@ -74,11 +74,14 @@ it("replaces a file that was deleted while the node had it open", async () => {
   await until("the file is back", async () => segmentFiles(cluster, 1).includes(path));
 });
 
-/** This script copies the value of a key that it does not declare to the key "copy", after writes that must take effect only once. */
+/**
+ * Copies the value of the undeclared key ARGV[1] to the key "copy". The INCR and PUBLISH before the copy reveal whether a rerun of
+ * the script repeats its effects.
+ */
 const COPYING = `redis.call('INCR', 'runs') redis.call('PUBLISH', 'copies', ARGV[1])
   return select(2, pcall(function() return redis.call('SET', 'copy', redis.call('GET', ARGV[1])) end))`;
 
-it("reruns a script, a transaction and SORT after repairing a corrupt value that they read", async () => {
+it("a script, a transaction and SORT that read a corrupt value succeed after its repair, and take effect only once", async () => {
   cluster = await startTiered(AT_ONCE);
   await fill(cluster, 0, KEYS);
   await cluster.call(0, "RPUSH", "ids", "150");
@@ -102,7 +105,7 @@ it("reruns a script, a transaction and SORT after repairing a corrupt value that
     ["INCR", "runs"],
   ]);
   expect(await Promise.all(replies)).toEqual([2, "OK", "OK", "QUEUED", "QUEUED", [4, "OK"], 1, 6]);
-  // Messages are ordered per publisher, and k10 comes from another connection.
+  // Messages are ordered only per publisher. The message for k10 comes from another connection, so it may arrive at any position.
   const [other, first, second] = ["k10", "k50", "k100"].map((key) => ["message", "copies", key]);
   expect(await messages).toBeOneOf([
     [other, first, second],
@@ -114,14 +117,15 @@ it("reruns a script, a transaction and SORT after repairing a corrupt value that
   await expectEqualStates(cluster);
 });
 
-it("repairs a corrupt value of an undeclared key when a script that reads it is replayed at startup", async () => {
+it("a node repairs a corrupt value at startup when a replayed script reads that value through an undeclared key", async () => {
   cluster = await startTiered({ ...AT_ONCE, "log-cache-bytes": "1mb" });
   await fill(cluster, 0, KEYS);
   await onDisk(cluster);
   const leader = await cluster.leader();
   const victim = (leader + 1) % 3;
   await cluster.call(victim, "SAVE");
-  // The writes between the two scripts make the first script replay before Raft has started, and the second one after.
+  // The writes between the two scripts overflow the log cache, so the restarted node replays the first script before Raft has
+  // started, and the second script afterwards.
   await cluster.call(leader, "EVAL", COPYING, "0", "k10");
   await fill(cluster, leader, range(200, 1000));
   await cluster.call(leader, "EVAL", COPYING, "0", "k100");
@@ -135,7 +139,7 @@ it("repairs a corrupt value of an undeclared key when a script that reads it is 
   await expectEqualStates(cluster);
 });
 
-it("fails a script that reads an undeclared key whose value is corrupt on all nodes, and keeps all nodes running", async () => {
+it("a script fails if it reads an undeclared key whose value is corrupt on all nodes, and all nodes keep running", async () => {
   cluster = await startTiered(AT_ONCE);
   await fill(cluster, 0, KEYS);
   await onDisk(cluster);
@@ -150,7 +154,7 @@ it("fails a script that reads an undeclared key whose value is corrupt on all no
     expect(await Promise.all(replies)).toEqual([2 * node + 1, expect.any(RespError), 2 * node + 2]);
   }
   await expectEqualStates(cluster);
-  // After its restart, this node replays the log and skips the failed scripts.
+  // Restart one node to check that it skips the failed scripts when it replays the Raft log.
   await cluster.end(1, "SIGKILL");
   cluster.spawn(1);
   await cluster.ready(1);
@@ -158,7 +162,7 @@ it("fails a script that reads an undeclared key whose value is corrupt on all no
   await expectEqualStates(cluster);
 });
 
-it("refuses only the requests for a value that is lost on all nodes, and lets clients overwrite that value", async () => {
+it("a single node refuses only the requests that need a corrupt value, and lets clients delete or overwrite that value", async () => {
   cluster = await startTiered(AT_ONCE, { nodes: 1 });
   await fill(cluster, 0, KEYS);
   await onDisk(cluster);
@@ -177,7 +181,7 @@ it("refuses only the requests for a value that is lost on all nodes, and lets cl
   await expectValues(cluster, 0, KEYS);
 });
 
-it("fetches a full snapshot if the peers have deleted a segment that a restarted node needs", async () => {
+it("a restarted node exits if its peers have deleted a segment file that it needs for a repair, and recovers all data at its next start", async () => {
   cluster = await startTiered(AT_ONCE);
   await fill(cluster, 0, KEYS);
   await onDisk(cluster);
@@ -204,7 +208,7 @@ it("fetches a full snapshot if the peers have deleted a segment that a restarted
   await expectEqualStates(cluster);
 });
 
-it("sends a follower that has fallen behind only the segments that it lacks", async () => {
+it("a follower that catches up through a snapshot fetches only the segment files that it lacks", async () => {
   cluster = await startTiered({
     "snapshot-log-bytes": "1mb",
     "log-segment-bytes": "1mb",
@@ -227,7 +231,7 @@ it("sends a follower that has fallen behind only the segments that it lacks", as
 });
 
 it.skipIf(!SmallDisk.isPossible())(
-  "replies NOSPACE when segments fill the disk, and loses nothing",
+  "a node replies NOSPACE when segment files fill the disk, and loses no acknowledged write",
   async () => {
     const mounted = (disk = SmallDisk.mount(48 * MEBIBYTE)!);
     const settings = {

@@ -1,4 +1,4 @@
-/** The semantic cache with more entries than its memory holds. */
+/** Tests the semantic cache with more entries than fit into memory, so that tiering moves most of them to disk. */
 import { expect, it, onTestFinished } from "vitest";
 import { blockingReads, range, startTiered, tieringInfo, valueOf } from "./tiered-data.ts";
 
@@ -12,7 +12,7 @@ function embeddingOf(at: number): number[] {
   return Array.from(Buffer.from(valueOf(at, 1), "hex").subarray(0, DIMENSIONS), (n) => n - 127.5);
 }
 
-it("finds entries on disk by embedding, question and ID, also after a restart", async () => {
+it("the semantic cache finds entries that are on disk by embedding and by question text, also after a restart, and can invalidate them", async () => {
   const cluster = await startTiered({}, { nodes: 1, environment: { FERRITE_AUTH_TOKEN: TOKEN } });
   onTestFinished(() => cluster.close());
   const post = async (path: string, body: Fields): Promise<Fields> => {
@@ -53,7 +53,8 @@ it("finds entries on disk by embedding, question and ID, also after a restart", 
   expect(Number(/used_memory_search_indexes:(\d+)/.exec(memory)![1])).toBeGreaterThan(
     ENTRIES * DIMENSIONS,
   );
-  // An insert checks the dimension against the namespace's newest entry.
+  // An insert compares its dimension with that of the namespace's newest entry. In the "idle" namespace, this entry is on disk by
+  // now, and reading it must not block.
   await insert(1, { model_id: "idle" });
   expect(await blockingReads(cluster)).toBe(0);
 

@@ -1,4 +1,4 @@
-/** Two tiered shards, each with several times its `maxmemory` of data. */
+/** Tests two shards with tiering, each of which stores several times its `maxmemory` of data. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { BATCH_BYTES_MAX } from "../../../packages/node/src/cluster/shards/pending-keys.ts";
 import { hasSlot, slotOf } from "../../../packages/node/src/engine/shards/slots.ts";
@@ -9,12 +9,12 @@ import { blockingReads, forKeys, MEBIBYTE, range, tieringInfo, valueOf } from ".
 const MEMORY_BYTES = 8 * MEBIBYTE;
 const STRINGS = range(0, 10_000);
 /**
- * Each of these values is larger than one chunk of a slot move. Half of them share a slot that moves, and together they exceed the
- * target shard's memory.
+ * The numbers of the large values. Each value exceeds one batch of a slot move. Half of them share a slot that moves, and together
+ * they exceed the target shard's memory.
  */
 const LARGE = range(0, 80);
 const DOCUMENTS = range(0, 2000);
-/** A list and a hash of this length exceed the memory too, and their slot moves. */
+/** The element numbers of one list and one hash. Both collections also exceed `maxmemory`, and they are in a slot that moves. */
 const ELEMENTS = range(0, 2500);
 
 const largeKeyOf = (key: number): string => `{${"ab"[key % 2]}}${key}`;
@@ -61,7 +61,7 @@ async function expectNoBlockingRead(): Promise<void> {
   for (const shard of cluster.shards) expect(await blockingReads(shard)).toBe(0);
 }
 
-it("moves slots without running out of memory or blocking on the disk", async () => {
+it("a rebalance moves values that are on disk without exceeding maxmemory or blocking the event loop on a disk read", async () => {
   for (const shard of cluster.shards) {
     expect(await tieringInfo(shard, 0, "cold_bytes")).toBeGreaterThan(3 * MEMORY_BYTES);
     expect(await tieringInfo(shard, 0, "hot_bytes")).toBeLessThan(MEMORY_BYTES);
@@ -73,7 +73,7 @@ it("moves slots without running out of memory or blocking on the disk", async ()
   await expectNoBlockingRead();
 });
 
-it("moves collections whose pages are on disk to another shard", async () => {
+it("a rebalance moves a list and a hash whose elements are on disk to another shard", async () => {
   expect(await cluster.shards[1].call(0, "LLEN", "{a}list")).toBe(ELEMENTS.length);
   const listed = await forOwners(ELEMENTS, (at) => ["LINDEX", "{a}list", `${at}`]);
   expect(ELEMENTS.filter((at) => listed[at] !== valueOf(at, 1))).toEqual([]);
@@ -82,7 +82,7 @@ it("moves collections whose pages are on disk to another shard", async () => {
   await expectNoBlockingRead();
 });
 
-it("searches and aggregates the on-disk documents of both shards", async () => {
+it("FT.SEARCH and FT.AGGREGATE cover the on-disk documents of both shards", async () => {
   const page = range(100, 150);
   expect(
     await cluster.call("FT.SEARCH", "docs", "@id:[100 149]", "SORTBY", "id", "LIMIT", "0", "50"),

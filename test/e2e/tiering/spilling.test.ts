@@ -23,7 +23,7 @@ const NODES = [0, 1, 2];
 let cluster: TestCluster;
 afterEach(() => cluster.close());
 
-it("reads every value on every node, also after kill -9 and on a wiped node", async () => {
+it("every node returns every value, also after kill -9 of all nodes and the deletion of one node's segment files", async () => {
   cluster = await startTiered({ "snapshot-log-bytes": "8mb", "log-segment-bytes": "1mb" });
   await Promise.all(
     NODES.map((node) =>
@@ -51,7 +51,7 @@ it("reads every value on every node, also after kill -9 and on a wiped node", as
   await expectEqualStates(cluster);
 });
 
-it("reclaims the space of overwritten, modified and deleted values", async () => {
+it("every node reclaims the disk space of overwritten, modified and deleted values", async () => {
   cluster = await startTiered();
   await fill(cluster, 0, KEYS);
   const versions = KEYS.map(() => 0);
@@ -82,7 +82,7 @@ it("reclaims the space of overwritten, modified and deleted values", async () =>
     await until("no file is left", async () => segmentFiles(cluster, node).length === 0);
 });
 
-it("replies OOM only at the maxdisk quota, and accepts writes again when the quota is raised", async () => {
+it("writes fail with OOM only when both maxmemory and the maxdisk quota are used up, and succeed again when the quota is raised", async () => {
   cluster = await startTiered({ maxdisk: "0" });
   const fillUp = async (from: number): Promise<number> => {
     for (let key = from; key < 10_000; key += 50) {
@@ -109,7 +109,7 @@ it("replies OOM only at the maxdisk quota, and accepts writes again when the quo
   await expectValues(cluster, 2, range(0, withDisk + 1000));
 });
 
-it("evicts keys only at the maxdisk quota, and no more than necessary", async () => {
+it("allkeys-lru evicts keys only once the maxdisk quota is reached, and keeps the memory and the quota nearly full", async () => {
   cluster = await startTiered({ maxdisk: "8mb", "maxmemory-policy": "allkeys-lru" });
   await fill(cluster, 0, range(0, 2500));
   expect(await cluster.call(0, "DBSIZE")).toBe(2500);
@@ -120,7 +120,7 @@ it("evicts keys only at the maxdisk quota, and no more than necessary", async ()
   await expectEqualStates(cluster);
 });
 
-it("replies OOM when keys and short values fill the memory", async () => {
+it("writes fail with OOM when the memory is full of keys whose values are too short to move to disk", async () => {
   cluster = await startTiered();
   const replies = await forKeys(cluster, 1, range(0, 25_000), (key) => [
     "SET",

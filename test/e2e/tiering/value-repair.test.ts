@@ -1,4 +1,7 @@
-/** Real nodes whose copies of one segment are all corrupt. */
+/**
+ * Tests the repair of single values on real nodes, when every node's copy of the same segment (a file of values on disk) is
+ * corrupt.
+ */
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -57,7 +60,7 @@ async function repaired(node: number): Promise<void> {
 const doctor = async (node: number): Promise<string> =>
   JSON.stringify(await cluster.call(node, "FERRITE.DOCTOR"));
 
-it("applies writes when each node has a different flipped bit in one segment, and restores the files", async () => {
+it("the nodes apply writes and restore their files when each has a different flipped bit in the same segment file", async () => {
   await start();
   const intact = readFileSync(segmentFiles(cluster, 0)[0]);
   for (const node of NODES) flip(node, node);
@@ -72,13 +75,14 @@ it("applies writes when each node has a different flipped bit in one segment, an
   await expectEqualStates(cluster);
 });
 
-it("rebuilds an encrypted segment from copies that each have a different corrupt block", async () => {
+it("the nodes rebuild an encrypted segment file from copies that each have a different corrupt block", async () => {
   const directory = mkdtempSync(join(tmpdir(), "ferrite-key-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const keyFile = join(directory, "kek");
   writeFileSync(keyFile, randomBytes(32).toString("base64"), { mode: 0o600 });
   await start({ "at-rest-key-file": keyFile, "at-rest-encryption": "yes" });
-  // The last block, which holds the keys from 12 on, is corrupt everywhere.
+  // Corrupt a different block on each node. Also corrupt the last block (keys 12 to 14) on all nodes, so that its three values are
+  // lost.
   for (const node of NODES) for (const key of [4 * node + 1, 13]) flip(node, key);
   for (const node of NODES) await expectValues(cluster, node, range(0, 12));
   await until("three values are lost", async () => (await doctor(0)).includes("3 cold values"));
@@ -90,7 +94,7 @@ it("rebuilds an encrypted segment from copies that each have a different corrupt
   expect(await tieringInfo(cluster, 0, "written_bytes")).toBe(before);
 });
 
-it("reports the key of a value that is lost on all nodes, and restores all other values to a node whose segment file was deleted", async () => {
+it("FERRITE.DOCTOR names the key of a value that is lost on all nodes, and a node whose segment file was deleted recovers all other values", async () => {
   await start();
   for (const node of [0, 1]) for (const key of [node, 7]) flip(node, key);
   await cluster.end(2, "SIGTERM");

@@ -24,7 +24,7 @@ const programs = mkdtempSync(join(tmpdir(), "ferrite-manual-"));
 const path = pathWithFerrite(programs, FERRITE);
 afterAll(() => rmSync(programs, { recursive: true, force: true }));
 
-/** Installs the package where every user can run it. */
+/** Installs the package in a folder that every system user can read, and returns the path of `ferrite`. */
 async function installedProgram(): Promise<string> {
   const outside = new Outside();
   onTestFinished(() => outside.remove());
@@ -54,11 +54,11 @@ describe.skipIf(!canHaveMachine())("The manual", () => {
   it.each(PAGES)("shows commands that behave as described: %s", async (page) => {
     const text = readFileSync(join(ROOT, page), "utf8");
     const problems = await problemsOf(text, READERS[page] ?? {}, page);
-    // Reports abbreviate an array but print the message in full, so the problems are passed as the message too.
+    // Vitest abbreviates an array in its report but prints the message in full, so pass the problems as the message too.
     expect(problems, problems.join("\n")).toEqual([]);
   });
 
-  it("canary: the mistakes on a deliberately wrong page are reported", async () => {
+  it("is run by a checker that reports every mistake on a deliberately wrong page (canary)", async () => {
     const page = [
       "# Planted",
       "```sh",
@@ -110,17 +110,14 @@ describe.skipIf(!canHaveMachine())("The manual", () => {
     ]);
   });
 
-  it.each(PAGES)(
-    "has the shard commands of a page in code blocks that this test runs: %s",
-    (page) => {
-      const text = readFileSync(join(ROOT, page), "utf8");
-      const run = shownCommands(text).map((command) => command.text);
-      const shown = text.match(/(?<=^ *)ferrite (?:shard |.*--shard).*?(?= +#|$)/gm) ?? [];
-      expect(shown.filter((line) => !run.some((command) => command.includes(line)))).toEqual([]);
-    },
-  );
+  it.each(PAGES)("shows shard commands only in code blocks that this test runs: %s", (page) => {
+    const text = readFileSync(join(ROOT, page), "utf8");
+    const run = shownCommands(text).map((command) => command.text);
+    const shown = text.match(/(?<=^ *)ferrite (?:shard |.*--shard).*?(?= +#|$)/gm) ?? [];
+    expect(shown.filter((line) => !run.some((command) => command.includes(line)))).toEqual([]);
+  });
 
-  it("has every page that READERS lists", () => {
+  it("contains every page for which readers.ts defines a test setup", () => {
     expect(Object.keys(READERS).filter((page) => !PAGES.includes(page))).toEqual([]);
   });
 });

@@ -1,6 +1,6 @@
 /**
- * Tests how `ferrite member add` and the doctor report mistakes in a setup, on servers in network namespaces
- * (servers.sh).
+ * Tests how `ferrite member add` and `ferrite doctor` report mistakes in a setup. servers.sh simulates the servers with network
+ * namespaces.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -14,7 +14,10 @@ import { canHaveMachine, Machine } from "./machine.ts";
 const ROOT = resolve(import.meta.dirname, "../../..");
 const TIMEOUT_MS = 300_000;
 
-/** `start NAME ADDRESS [OPTION...]` runs a node from the folder of `ferrite init`. */
+/**
+ * Starts a cluster of two nodes, and defines the shell function `start NAME ADDRESS [OPTION...]`, which runs a node from the folder
+ * that `ferrite init` created for it.
+ */
 const SETUP = `${ROOT}/test/promises/manual/servers.sh create 10.0.0.{1,2} 10.1.0.{1,2,3}
   ferrite init a=10.0.0.1 b=10.0.0.2 && ferrite init w1=10.1.0.1,region=west w2=10.1.0.2,region=west
   start() {
@@ -79,7 +82,10 @@ describe.skipIf(!canHaveMachine())("A cluster with TLS and users", { timeout: TI
     rmSync(programs, { recursive: true });
   });
 
-  /** Runs the suggested commands for these checks, and returns them. */
+  /**
+   * Runs the commands that `ferrite doctor` suggests for the given checks, verifies that they fix the findings, and returns the
+   * commands.
+   */
   async function followAdvice(options: string, checks: readonly string[]): Promise<string[]> {
     const password = (await succeeds("cat ~/secrets/admin.password")).trim();
     const found = (await doctor(options)).filter(({ check }) => checks.includes(check));
@@ -110,7 +116,7 @@ describe.skipIf(!canHaveMachine())("A cluster with TLS and users", { timeout: TI
     await succeeds("unset FERRITE_PASSWORD; cd");
   });
 
-  it("reports why a new node does not join, and completes the membership change once that is fixed", async () => {
+  it("reports why a new node cannot join or be reached, and adds the node once its address is fixed", async () => {
     const add = "ferrite member add w1 w2 --learner --wait-timeout 60";
     expect(await fails(`${add} --wait-timeout 2`)).toContain(
       "w1: it has not contacted the cluster",
@@ -148,7 +154,7 @@ describe.skipIf(!canHaveMachine())("A cluster with TLS and users", { timeout: TI
     expect(await succeeds("ferrite member add w1 w2 --learner")).toContain("add w2: done");
   });
 
-  it("gets a report from `ferrite doctor` if a standby's certificate lacks its address", async () => {
+  it("gets a report from `ferrite doctor` if a standby node's certificate does not cover that node's address", async () => {
     const uncovered = async (options = ""): Promise<Finding[]> =>
       (await doctor(options)).filter(({ check }) => check === "certificate-address");
     const expected = [{ symptom: expect.stringContaining("of w1 does not cover 10.1.0.1") }];

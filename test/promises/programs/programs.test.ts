@@ -14,7 +14,7 @@ import { runOnNewCluster, surveyOffers, type Survey } from "./survey.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 
-/** Intended changes: the message that reports each one, and its reason. */
+/** Intended changes to the public interface. Each key is the message that reports a change, and its value is the reason. */
 const CORRECTED: Readonly<Record<string, string>> = {
   'the command "ferrite.backup|stored" has arity "-3" and not "3"':
     "it also takes the interval of a log archive",
@@ -22,11 +22,14 @@ const CORRECTED: Readonly<Record<string, string>> = {
     "it also takes several names",
 };
 
-/** COMMAND describes these commands as Redis 8.8 does. */
+/** Matches intended changes to the output of COMMAND, which now describes these commands as Redis 8.8 does. */
 const AS_IN_REDIS_8 =
   /^the command "(?:(?:blmove|b[lr]pop|brpoplpush|bzpopm(?:ax|in))" has flags|wait(?:aof)?" has (?:flags|categories)|command\|getkeys(?:andflags)?" has arity) /;
 
-/** Without shards or Sentinel ports, no node is a replica. The changelog has the upgrade step. */
+/**
+ * Matches the replica fields that INFO has lost on purpose: without shards or Sentinel ports, every node now reports itself as a
+ * master (see the changelog).
+ */
 const REPLICA_FIELD =
   /^the report "INFO everything" has lost "(?:master_(?:host|port|link_status|last_io_seconds_ago|sync_in_progress)|slave_\w+|replica_announced)"/;
 
@@ -60,26 +63,26 @@ describe.skipIf(!canRun)("Programs of the latest release", () => {
   });
 });
 
-describe("An incompatible change is detected", () => {
+describe("The comparison with a recorded interface", () => {
   const recorded: Surface = { command: { get: { arity: "2", words: ["A", "B"] } } };
   it.each([
     ["a removed name", { command: {} }, 'the command "get" is gone'],
     ["a removed category", {}, 'the command "get" is gone'],
     [
-      "a changed fact",
+      "a changed property",
       { command: { get: { arity: "-2", words: ["A", "B"] } } },
       'the command "get" has arity "-2" and not "2"',
     ],
     [
-      "a shorter list",
+      "a list that has lost an element",
       { command: { get: { arity: "2", words: ["B"] } } },
       'the command "get" has lost "A" of its words',
     ],
-  ])("%s", (_, today: Surface, message) => {
+  ])("reports %s", (_, today: Surface, message) => {
     expect(lossesSince(recorded, today)).toEqual([message]);
   });
 
-  it("but an addition is not reported", () => {
+  it("does not report an addition", () => {
     const today = { command: { get: { arity: "2", words: ["A", "B", "C"] }, set: { arity: "3" } } };
     expect(lossesSince(recorded, today)).toEqual([]);
   });

@@ -1,4 +1,4 @@
-/** An upgrade makes reads linearizable, unless an operator has chosen `session`. */
+/** An upgrade changes the default read consistency to `linearizable`, unless an operator has explicitly chosen `session`. */
 import { expect, it, onTestFinished } from "vitest";
 import { FERRITE, TestCluster, until } from "../../e2e/harness/cluster.ts";
 import { LATEST_RELEASE, releasedProgram } from "./released-program.ts";
@@ -6,10 +6,10 @@ import { LATEST_RELEASE, releasedProgram } from "./released-program.ts";
 const SETTING = "default-read-consistency";
 
 it.for([
-  { source: "the log", settings: {}, command: ["PING"] },
+  { source: "the Raft log", settings: {}, command: ["PING"] },
   { source: "the configuration", settings: { [SETTING]: "session" }, command: ["SAVE"] },
 ])(
-  "an upgrade keeps the read consistency `session` if it was chosen in $source",
+  "an upgrade keeps the read consistency `session` if that choice is recorded in $source",
   { timeout: 300_000 },
   async ({ settings, command }) => {
     let program = releasedProgram(LATEST_RELEASE);

@@ -1,4 +1,7 @@
-/** Release 0.1.0 has no work limit, so its log can hold a command that runs for many minutes. Safe mode recovers such a cluster. */
+/**
+ * Release 0.1.0 does not limit the work of a request, so its Raft log can hold a command that hangs a node after every restart.
+ * Safe mode pauses before that command, so that an operator can skip it.
+ */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
@@ -32,7 +35,10 @@ async function readyz(index: number): Promise<string> {
   );
 }
 
-/** Kills the nodes while they execute the hanging command. They run the current version from their next start. */
+/**
+ * Starts a cluster of release 0.1.0, sends it a command that hangs, and kills the nodes. From their next start on, the nodes run
+ * the current version.
+ */
 async function hangOldRelease(nodes: number): Promise<void> {
   let program = releasedProgram("3a89860");
   cluster = await TestCluster.start({ nodes, programOf: () => program });
@@ -71,7 +77,10 @@ async function restartIfHung(index: number): Promise<boolean> {
   return true;
 }
 
-/** Supervises the nodes until all respond and a quorum is in safe mode. */
+/**
+ * Restarts hung nodes until all nodes respond and a quorum is in safe mode. Returns one node in safe mode, its number of restarts,
+ * and the log position of the hanging command.
+ */
 async function reachSafeMode(): Promise<{ held: number; position: string; kills: number }> {
   const kills = cluster.nodes.map(() => 0);
   let texts: string[] = [];
@@ -148,7 +157,7 @@ it(
     expect(await ferrite("audit", "verify", join(dataDir, "audit"))).toMatchObject({ exitCode: 0 });
     expect(auditLog(0) + cluster.log(0)).not.toContain("scores");
 
-    // A restart and a disaster recovery both read the original entry from the disk.
+    // The skipped command is still in the Raft log on disk, so check that neither a restart nor `ferrite recover` runs it.
     await cluster.endAll();
     startAll();
     await expectAllWrites();

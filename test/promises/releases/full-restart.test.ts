@@ -1,4 +1,7 @@
-/** A cluster of a release before the previous one refuses a rolling upgrade, and is upgraded by restarting all its nodes. */
+/**
+ * A cluster that is older than the latest release refuses a rolling upgrade to the current version, and is upgraded by restarting
+ * all its nodes at once.
+ */
 import { expect, it, onTestFinished } from "vitest";
 import {
   FEATURE_LEVEL_MAX,
@@ -18,7 +21,7 @@ function reaches(cluster: TestCluster, index: number, level: number): Promise<vo
 }
 
 it.for(Object.entries(RELEASE_LEVELS).filter(([, level]) => level < RELEASED_LEVEL))(
-  "upgrades three nodes of %s by a full restart, and refuses a rolling upgrade",
+  "three nodes of the release at commit %s refuse a rolling upgrade, and can be upgraded by a full restart",
   TIMEOUT,
   async ([commit, level]) => {
     const released = releasedProgram(commit);
@@ -33,7 +36,7 @@ it.for(Object.entries(RELEASE_LEVELS).filter(([, level]) => level < RELEASED_LEV
     await reaches(cluster, 0, level);
     expect(await cluster.call(0, "INCR", "count")).toBe(1);
 
-    // A single upgraded node is refused. The others keep serving, and it can be downgraded again.
+    // The old nodes refuse a single upgraded node and keep serving. The upgraded node can then be downgraded again.
     await cluster.end(0, "SIGTERM");
     programs[0] = FERRITE;
     cluster.spawn(0);
@@ -45,7 +48,7 @@ it.for(Object.entries(RELEASE_LEVELS).filter(([, level]) => level < RELEASED_LEV
     await cluster.ready(0);
     expect(await cluster.call(0, "INCR", "count")).toBe(3);
 
-    // A quorum of upgraded nodes serves all commands of the previous release.
+    // After the full restart, two of the three nodes suffice to serve the commands of the latest release, such as JSON.SET.
     for (const { index } of cluster.nodes) await cluster.end(index, "SIGKILL");
     programs.fill(FERRITE);
     for (const index of [0, 1]) cluster.spawn(index);
@@ -67,41 +70,45 @@ it.for(Object.entries(RELEASE_LEVELS).filter(([, level]) => level < RELEASED_LEV
   },
 );
 
-it.for([0, 1])("upgrades two shards of 0.2.0, starting with shard %i", TIMEOUT, async (early) => {
-  const released = releasedProgram("1e3d5e2");
-  const programs = [released, released];
-  const cluster = new ShardedCluster({ settings: { shards: "2", "join-token": JOIN_TOKEN } });
-  onTestFinished(() => cluster.close());
-  for (const id of [0, 1]) await cluster.prepareShard({ programOf: () => programs[id] });
-  await Promise.all([0, 1].map((id) => cluster.startShard(id)));
-  // The second shard serves its key once half of the slots have moved there.
-  for (const [id, key] of [
-    [1, "{a}"],
-    [0, "{b}"],
-  ] as const) {
-    await until(
-      `shard ${id} has stored ${key}`,
-      async () => (await cluster.shards[id].call(0, "SET", key, key)) === "OK",
-    );
-  }
-  await until("all moves have ended", async () => {
-    const list = await cluster.shards[0].call(0, "FERRITE.SHARD", "LIST");
-    return JSON.stringify(list).includes('"moves",[]');
-  });
-  const upgrade = async (id: number): Promise<void> => {
-    await cluster.shards[id].end(0, "SIGTERM");
-    programs[id] = FERRITE;
-    cluster.shards[id].spawn(0);
-  };
+it.for([0, 1])(
+  "two shards of release 0.2.0 keep their keys through an upgrade that starts with shard %i",
+  TIMEOUT,
+  async (early) => {
+    const released = releasedProgram("1e3d5e2");
+    const programs = [released, released];
+    const cluster = new ShardedCluster({ settings: { shards: "2", "join-token": JOIN_TOKEN } });
+    onTestFinished(() => cluster.close());
+    for (const id of [0, 1]) await cluster.prepareShard({ programOf: () => programs[id] });
+    await Promise.all([0, 1].map((id) => cluster.startShard(id)));
+    // Retry the writes, because shard 1 accepts its key only after half of the slots have moved there.
+    for (const [id, key] of [
+      [1, "{a}"],
+      [0, "{b}"],
+    ] as const) {
+      await until(
+        `shard ${id} has stored ${key}`,
+        async () => (await cluster.shards[id].call(0, "SET", key, key)) === "OK",
+      );
+    }
+    await until("all moves have ended", async () => {
+      const list = await cluster.shards[0].call(0, "FERRITE.SHARD", "LIST");
+      return JSON.stringify(list).includes('"moves",[]');
+    });
+    const upgrade = async (id: number): Promise<void> => {
+      await cluster.shards[id].end(0, "SIGTERM");
+      programs[id] = FERRITE;
+      cluster.shards[id].spawn(0);
+    };
 
-  await upgrade(early);
-  await cluster.shards[1].says(0, ADVICE);
+    await upgrade(early);
+    await cluster.shards[1].says(0, ADVICE);
 
-  await upgrade(1 - early);
-  for (const shard of cluster.shards) {
-    await shard.ready(0);
-    await shard.newestLevel();
-  }
-  await cluster.settled(2);
-  for (const key of ["{a}", "{b}"]) expect(await cluster.call("GET", key)).toBe(key);
-});
+    await upgrade(1 - early);
+    for (const shard of cluster.shards) {
+      await shard.ready(0);
+      await shard.newestLevel();
+    }
+    await cluster.settled(2);
+    for (const key of ["{a}", "{b}"]) expect(await cluster.call("GET", key)).toBe(key);
+  },
+);

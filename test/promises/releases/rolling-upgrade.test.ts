@@ -53,7 +53,10 @@ describe("A cluster of the latest release", () => {
     await cluster?.close();
   });
 
-  /** Writes through every node while the versions are mixed. */
+  /**
+   * Runs many kinds of commands through every node while the cluster has mixed versions, and checks that all nodes reach the same
+   * state.
+   */
   async function useMixed(): Promise<void> {
     rounds++;
     await rollout.expectConsistency("lease");
@@ -76,7 +79,10 @@ describe("A cluster of the latest release", () => {
     await rollout.expectEqualStates();
   }
 
-  /** Moves new values to disk. Every node reads them, and also those that another mix of versions has stored. */
+  /**
+   * Moves a new value to disk, and checks that every node can read it and the values that earlier calls stored under other mixes of
+   * versions.
+   */
   async function useColdValues(): Promise<void> {
     const value = "cold ".repeat(400);
     const spill = (bytes: string): Promise<RespValue> =>
@@ -95,8 +101,8 @@ describe("A cluster of the latest release", () => {
   }
 
   /**
-   * In a cluster mixed with release 0.3.0, the work limit must stop a script at the same write on every node, and its earlier writes
-   * must remain.
+   * Checks that `request-work-limit` aborts a script but keeps the script's earlier writes. The caller then compares the states,
+   * because the old and the new version must abort at the same write.
    */
   async function reachWorkLimit(): Promise<void> {
     const steps = async (): Promise<number> => Number(await cluster.call(0, "GET", "steps"));
@@ -142,7 +148,7 @@ describe("A cluster of the latest release", () => {
       await rollout.exchange(index, "today's");
       await useMixed();
     }
-    // A rollback is possible until the feature level rises.
+    // The feature level (the feature set that the whole cluster has enabled) has not risen yet, so a rollback is still possible.
     expect(await rollout.levels()).toEqual([RELEASED_LEVEL, RELEASED_LEVEL, RELEASED_LEVEL]);
     await rollout.takeSnapshot(1);
     await rollout.exchange(1, "released");

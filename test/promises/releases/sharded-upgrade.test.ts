@@ -39,7 +39,7 @@ async function startRelease(): Promise<void> {
   expect(await Promise.all(TAGS.map((tag) => cluster.ownerOf(tag)))).toEqual([0, 1]);
 }
 
-/** Replaces the program of one node while clients write to both shards. */
+/** Restarts one node on the given version while clients write to both shards. */
 function exchange(shardId: number, index: number, version: Version): Promise<void> {
   return rollouts[shardId].exchange(index, version, [rollouts[1 - shardId].load([0])]);
 }
@@ -100,7 +100,8 @@ describe("Two shards of the latest release", () => {
       await cluster.shards[0].newestLevel();
       await expectOneCluster();
 
-      // Slots move only to a shard whose version can store every kind of data that the source shard can.
+      // Shard 0 is upgraded but shard 1 is not, so this slot move must be refused: the target's version must be able to store every
+      // kind of data that the source can.
       await cluster.call("SET", "{b}kept", "value");
       const target = (await cluster.shards[1].call(0, "CLUSTER", "MYID")) as string;
       const slot = String(Number(await cluster.call("CLUSTER", "KEYSLOT", "{b}")));

@@ -1,6 +1,6 @@
 /**
- * Backups that a released version wrote are restored intact. Each format has a folder here, named after the commit that wrote it.
- * `record.ts` records a new one.
+ * Tests that the current version restores the backups of earlier releases. Each release has a folder here, named after its commit.
+ * `record.ts` records the backups of a new release.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,7 +15,7 @@ import { contentsAt, readContents, type StoredContents } from "../stored-data/co
 import { unpack } from "../stored-data/unpack.ts";
 import { RESTORED_NAME, TEST_KEY } from "./test-key.ts";
 
-/** The cluster removes an expired user shortly after the start. */
+/** The test polls the restored contents, because the cluster removes an expired user only shortly after the start. */
 const SETTLED = { timeout: 100_000, interval: 200 };
 const KINDS = [
   { file: "plain.backup", contents: "contents.json" },
@@ -30,7 +30,7 @@ const cases = Object.keys(RELEASE_LEVELS)
   .flatMap((format) => KINDS.map((kind) => ({ ...kind, format })))
   .filter(({ format, file }) => existsSync(join(import.meta.dirname, format, file)));
 
-it("has backups of every kind", () => {
+it("the fixtures include every kind of backup", () => {
   expect(new Set(cases.map(({ file }) => file)).size).toBe(KINDS.length);
 });
 
@@ -43,41 +43,44 @@ async function restore(backup: string, directory: string): Promise<void> {
   expect(restored).toMatchObject({ exitCode: 0, errorOutput: "" });
 }
 
-describe.each(cases)("$file of $format", ({ format, file, contents }) => {
-  it("is restored with every key, expiry time, user and cluster-wide setting", async () => {
-    const source = join(import.meta.dirname, format);
-    const text = readFileSync(join(source, contents), "utf8");
-    const stored = JSON.parse(text) as StoredContents;
-    const folder = mkdtempSync(join(tmpdir(), "ferrite-promises-"));
-    const ports = await freeClusterPorts(1);
-    const client = new Redis({ port: ports.clients[0], lazyConnect: true });
-    let ferrite: LaunchedFerrite | null = null;
-    try {
-      if (file.endsWith(".tar.gz")) unpack(join(source, file), folder);
-      else await restore(join(source, file), join(folder, "restored"));
-      ferrite = await LaunchedFerrite.start({
-        program: FERRITE,
-        folder,
-        words: [
-          "start",
-          "--data-dir",
-          "restored",
-          "--node-name",
-          RESTORED_NAME,
-          "--port",
-          `${ports.clients[0]}`,
-          "--http-port",
-          `${ports.http[0]}`,
-        ],
-        httpPorts: ports.http,
-      });
-      const read = (): Promise<StoredContents> =>
-        readContents(client, Object.keys(stored.settings));
-      await expect.poll(read, SETTLED).toEqual(contentsAt(stored, Date.now()));
-    } finally {
-      client.disconnect();
-      await ferrite?.end("SIGTERM");
-      rmSync(folder, { recursive: true, force: true });
-    }
-  });
-});
+describe.each(cases)(
+  "The fixture $file, written by commit $format,",
+  ({ format, file, contents }) => {
+    it("is restored with every key, expiry time, user and cluster-wide setting", async () => {
+      const source = join(import.meta.dirname, format);
+      const text = readFileSync(join(source, contents), "utf8");
+      const stored = JSON.parse(text) as StoredContents;
+      const folder = mkdtempSync(join(tmpdir(), "ferrite-promises-"));
+      const ports = await freeClusterPorts(1);
+      const client = new Redis({ port: ports.clients[0], lazyConnect: true });
+      let ferrite: LaunchedFerrite | null = null;
+      try {
+        if (file.endsWith(".tar.gz")) unpack(join(source, file), folder);
+        else await restore(join(source, file), join(folder, "restored"));
+        ferrite = await LaunchedFerrite.start({
+          program: FERRITE,
+          folder,
+          words: [
+            "start",
+            "--data-dir",
+            "restored",
+            "--node-name",
+            RESTORED_NAME,
+            "--port",
+            `${ports.clients[0]}`,
+            "--http-port",
+            `${ports.http[0]}`,
+          ],
+          httpPorts: ports.http,
+        });
+        const read = (): Promise<StoredContents> =>
+          readContents(client, Object.keys(stored.settings));
+        await expect.poll(read, SETTLED).toEqual(contentsAt(stored, Date.now()));
+      } finally {
+        client.disconnect();
+        await ferrite?.end("SIGTERM");
+        rmSync(folder, { recursive: true, force: true });
+      }
+    });
+  },
+);

@@ -1,4 +1,7 @@
-/** Data directories with an unusual history, as releases left them. Each `record-*.ts` in this folder describes one history. */
+/**
+ * Tests that the current version opens data directories that earlier releases left in an unusual state. Each `record-*.ts` in this
+ * folder describes and records one such directory.
+ */
 import { describe, expect, it, onTestFinished } from "vitest";
 import { atDepth } from "../../depth.ts";
 import { FERRITE } from "../../e2e/harness/cluster.ts";
@@ -9,7 +12,7 @@ import { FAR_MS } from "../stored-data/moments.ts";
 import { unpack } from "../stored-data/unpack.ts";
 import { pathOf, readRecording, RecordedNodes, UNCOMMITTED_KEY } from "./recording.ts";
 
-/** Expired fields are removed shortly after the start. */
+/** The tests poll, because some work happens only shortly after the start, such as the removal of expired hash fields. */
 const SETTLED = { timeout: 100_000, interval: 200 };
 
 async function prepared(count: number, archive?: string): Promise<RecordedNodes> {
@@ -20,8 +23,8 @@ async function prepared(count: number, archive?: string): Promise<RecordedNodes>
 }
 
 /**
- * Runs the check on a single node three times: after the first start, after a log replay that includes the rise to the current feature
- * level, and after loading a snapshot of the current version.
+ * Runs `check` on a single node three times: after the first start, after a restart that replays the Raft log including the upgrade
+ * to the current feature level, and after a restart from a snapshot of the current version.
  */
 async function checkAcrossRestarts(
   nodes: RecordedNodes,
@@ -39,12 +42,13 @@ async function checkAcrossRestarts(
 }
 
 it.each(atDepth(["efd6799"], ["3a89860", "1e3d5e2", "efd6799"]))(
-  "replays the stopped scripts of a killed cluster of %s to the state that its clients saw",
+  "the Raft log of a killed cluster of commit %s, which contains aborted scripts, replays to the state that the clients saw",
   async (commit) => {
     const { contents, leader = 0 } = readRecording(`stopped-scripts-${commit}`);
     const nodes = await prepared(3, `stopped-scripts-${commit}`);
     const { cluster } = nodes;
-    // The old leader has the longer log, so it wins against one follower and commits its last script.
+    // Start the old leader with only one follower. The old leader has the longer log, so it wins the election and commits its last,
+    // uncommitted script.
     await nodes.start([leader, (leader + 1) % 3]);
     await nodes.start([(leader + 2) % 3]);
     await cluster.newestLevel();
@@ -64,13 +68,13 @@ it.each(atDepth(["efd6799"], ["3a89860", "1e3d5e2", "efd6799"]))(
   },
 );
 
-it("opens a directory that has run under every release in turn", async () => {
+it("a data directory that every release has used in turn opens with all its contents", async () => {
   const { contents } = readRecording("every-release");
   expect(contents.keys["levels"].value).toBe(`${Object.values(RELEASE_LEVELS).join()},`);
   const nodes = await prepared(1, "every-release");
   await checkAcrossRestarts(nodes, async () => {
     expect(await nodes.contents()).toEqual(contentsAt(contents, Date.now()));
-    // Only the index that release 0.3.0 created stems its words.
+    // Only the index that release 0.3.0 created ("alias") uses stemming. The older "index10" must still match only the exact word.
     const matches = async (index: string, query: string): Promise<unknown> =>
       ((await nodes.run("FT.SEARCH", index, query, "NOCONTENT")) as unknown[])[0];
     expect(await matches("index10", "running")).toBe(2);
@@ -79,7 +83,7 @@ it("opens a directory that has run under every release in turn", async () => {
   });
 });
 
-describe("Hashes that release 0.3.0 dropped from its index of field deadlines", () => {
+describe("Hashes that a bug in release 0.3.0 dropped from the index of field expiry times", () => {
   const expected: StoredContents = contentsAt(
     readRecording("unlisted-hashes").contents,
     Date.now(),
@@ -90,7 +94,8 @@ describe("Hashes that release 0.3.0 dropped from its index of field deadlines", 
     expect(Math.abs(deadlineMs - FAR_MS)).toBeLessThan(60_000);
     await checkAcrossRestarts(nodes, async () => {
       expect(await nodes.run("HPEXPIRETIME", "h", "FIELDS", "1", "b")).toEqual([deadlineMs]);
-      // No client has touched the expired hashes, so the node removes them only if they are in the index of deadlines.
+      // Check that the hashes are back in the expiry index. No client has touched the expired ones, so the node can find and remove
+      // them only through that index.
       const keyCount = async (): Promise<number> =>
         [...(await nodes.cluster.info(0, "keyspace")).values()]
           .map((line) => Number(/keys=(\d+)/.exec(line)![1]))
@@ -100,11 +105,14 @@ describe("Hashes that release 0.3.0 dropped from its index of field deadlines", 
     });
   }
 
-  it.each(["snapshot", "log"])("open from the %s with their deadlines", async (source) => {
-    await expectIntact(await prepared(1, `unlisted-hashes-in-${source}`));
-  });
+  it.each(["snapshot", "log"])(
+    "are loaded from the %s with their field expiry times",
+    async (source) => {
+      await expectIntact(await prepared(1, `unlisted-hashes-in-${source}`));
+    },
+  );
 
-  it("are verified and restored from a backup with their deadlines", async () => {
+  it("pass `ferrite backup verify`, and are restored from the backup with their field expiry times", async () => {
     const nodes = await prepared(1);
     const backup = pathOf("unlisted-hashes.backup");
     const { dataDir, name } = nodes.cluster.nodes[0];

@@ -8,7 +8,7 @@ import { FERRITE } from "../../e2e/harness/cluster.ts";
 import { unpack } from "../stored-data/unpack.ts";
 import { reachLevel, SCHEMA, withNode } from "./sample.ts";
 
-/** One index is in the snapshot, and the other in the log. */
+/** The fixture has one search index in its snapshot and the other only in its Raft log, so that both ways of loading are tested. */
 const INDEXES = ["saved", "logged"];
 const NEARBY = "@at:[13.4 52.5 1 km]";
 
@@ -34,7 +34,7 @@ async function behaviourOf(client: Redis, index: string): Promise<unknown> {
   };
 }
 
-it("keeps the defaults of an index of release 0.2.0 until it is created again", async () => {
+it("a search index of release 0.2.0 keeps its old query dialect, stemming and result order until it is dropped and created again", async () => {
   const folder = unpacked("1e3d5e2");
   await withNode(FERRITE, folder, async (ask, client) => {
     await reachLevel(ask, LEVEL_0_3);
@@ -54,7 +54,7 @@ it("keeps the defaults of an index of release 0.2.0 until it is created again", 
   });
 });
 
-it("opens the altered indexes, new indexes and aliases of release 0.3.0", async () => {
+it("search indexes and aliases that release 0.3.0 altered or created keep their fields and their search behaviour", async () => {
   await withNode(FERRITE, unpacked("efd6799"), async (_ask, client) => {
     for (const index of INDEXES) {
       expect(await behaviourOf(client, index)).toEqual(LEGACY);

@@ -30,7 +30,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-it("the source node, started with a promotion order of release 0.3.0, forms a new cluster once and keeps its keys", async () => {
+it("the standby node that supplies the data, started with a stored promotion order of release 0.3.0, forms a new cluster only once and keeps its keys", async () => {
   const clusterIds = [stored(SOURCE, "genesis.json").clusterId];
   for (let start = 0; start < 2; start++) {
     const node = await startNode({ config: configOf(SOURCE) });
@@ -44,7 +44,7 @@ it("the source node, started with a promotion order of release 0.3.0, forms a ne
   expect([clusterIds[1] === clusterIds[0], clusterIds[1] === clusterIds[2]]).toEqual([false, true]);
 });
 
-it("the other node keeps its files until it knows the new cluster, and completes an interrupted replacement of them", async () => {
+it("a standby node that does not supply the data keeps its identity until it knows the promoted cluster, and can finish an interrupted switch to that cluster", async () => {
   const before = stored(OTHER, "identity.json");
   await leaveCluster(orderOf(OTHER)!, configOf(OTHER), silentLogger());
   expect(stored(OTHER, "identity.json")).toEqual(before);
@@ -54,7 +54,7 @@ it("the other node keeps its files until it knows the new cluster, and completes
   await leaveCluster(order, configOf(OTHER), silentLogger());
   const after = stored(OTHER, "identity.json");
   expect(after).toMatchObject({ hasLog: false, formerIds: [before.id] });
-  // A crash before the last rename leaves the new identity in recovered/.
+  // Simulate a crash before the last rename, which leaves the new identity file in recovered/.
   mkdirSync(join(folder, OTHER, "recovered"));
   renameSync(join(folder, OTHER, "identity.json"), join(folder, OTHER, "recovered/identity.json"));
   await leaveCluster(order, configOf(OTHER), silentLogger());
@@ -68,7 +68,7 @@ it("the other node keeps its files until it knows the new cluster, and completes
   ]).toEqual([false, true]);
 });
 
-it("the source node's order expires after ORDER_LIFETIME_MS, but the other node's does not", () => {
+it("a stored promotion order expires after ORDER_LIFETIME_MS on the node that supplies the data, but not on the other standby node", () => {
   vi.spyOn(Date, "now").mockReturnValue(
     stored(SOURCE, "promotion.json").orderedAtMs + ORDER_LIFETIME_MS + 60_000,
   );

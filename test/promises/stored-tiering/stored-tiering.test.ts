@@ -8,9 +8,9 @@ import { withNode } from "../stored-search/sample.ts";
 import { isDeleted, KEY_COUNT, pagedSampleOf, sampleOf } from "./sample.ts";
 
 it.each([
-  ["the cold values of release 0.3.0", "efd6799", sampleOf],
-  ["cold pages", "cold-pages", pagedSampleOf],
-])("opens %s", async (_title, name, sample) => {
+  ["values that release 0.3.0 moved to disk", "efd6799", sampleOf],
+  ["collections that are stored on disk in several parts", "cold-pages", pagedSampleOf],
+])("the current version reads %s, also after a restart", async (_title, name, sample) => {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-stored-tiering-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   unpack(join(import.meta.dirname, `${name}.tar.gz`), folder);

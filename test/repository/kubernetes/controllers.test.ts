@@ -1,4 +1,7 @@
-/** The chart under the real StatefulSet controller and scheduler. The tests report pod readiness in place of a kubelet. */
+/**
+ * Tests the Helm chart with the real StatefulSet controller and scheduler. No kubelet runs, so the tests set the readiness of pods
+ * themselves.
+ */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
@@ -55,7 +58,10 @@ class Release {
     await server.call("DELETE", this.#pod(ordinal));
   }
 
-  /** A finalizer keeps the pod terminating and ready, as the shutdown of a node does. */
+  /**
+   * Deletes the pod, but adds a finalizer that keeps it terminating and ready. This imitates a Ferrite node that is still shutting
+   * down.
+   */
   async beginEviction(ordinal: number): Promise<void> {
     await server.call("PATCH", this.#pod(ordinal), { metadata: { finalizers: ["test/shutdown"] } });
     await this.deletePod(ordinal);
@@ -99,16 +105,17 @@ class Release {
   }
 }
 
-describe.skipIf(canNotRun)("Kubernetes controllers", () => {
+describe.skipIf(canNotRun)("On a real Kubernetes control plane,", () => {
   const guarded = new Release("guarded");
   const evicted = new Release("evicted");
   beforeAll(async () => {
     server = await ApiServer.start();
     server.startControllers();
-    // The API server loads policies once a second, so these releases are installed well before their tests.
+    // Install these releases well before their tests, because the API server loads new admission policies only once a second.
     await evicted.install(ROOT);
     await guarded.install(ROOT);
-    // The machines have no zone labels, and the scheduler favours the large one.
+    // Create machines without zone labels and of very different sizes, so that the scheduler would put all pods on the large one
+    // without anti-affinity.
     for (const [name, size] of Object.entries({ large: 256, small: 4, tiny: 3 })) {
       await server.call("POST", "/api/v1/nodes", {
         metadata: { name, labels: { "kubernetes.io/hostname": name } },
@@ -118,7 +125,7 @@ describe.skipIf(canNotRun)("Kubernetes controllers", () => {
   });
   afterAll(() => server.close());
 
-  test("canary: without the rollout guard, the controller deletes a ready pod while another is down", async () => {
+  test("the StatefulSet controller deletes a ready pod while another is down, if the chart's rollout guard (an admission policy) is disabled (canary)", async () => {
     const release = new Release("unguarded");
     await release.install(ROOT, "rolloutGuard.enabled=false");
     await server.call("PATCH", "/apis/apps/v1/namespaces/unguarded/statefulsets/ferrite", {
@@ -151,13 +158,13 @@ describe.skipIf(canNotRun)("Kubernetes controllers", () => {
     await release.setReady(0);
     await release.upgrade("updateStrategy=RollingUpdate");
     await release.expectTags("new", "old", "new");
-    // A rollout that is stuck at its first pod can be corrected.
+    // Check that another upgrade can correct a rollout that is stuck at its first replaced pod.
     await release.upgrade("image.tag=fixed");
     await release.expectTags("new", "old", "fixed");
     await release.upgrade("updateStrategy=OnDelete");
   });
 
-  test("the rollout guard pauses a rollout whenever a pod is down, but allows repairs and scaling", async () => {
+  test("the rollout guard (an admission policy) pauses a rollout whenever a pod is down, but allows deleting the broken pod and scaling down", async () => {
     await guarded.upgrade("image.tag=new");
     await guarded.expectRefusal(2);
     await guarded.expectTags("old", "old", "old");
@@ -166,7 +173,8 @@ describe.skipIf(canNotRun)("Kubernetes controllers", () => {
     await guarded.setReady(0);
     await guarded.expectTags("new", "old", "new");
 
-    // A pod fails in the middle of the rollout. The controller limits its events, so its status shows that it has reacted.
+    // Fail a pod in the middle of the rollout. The controller rate-limits its events, so wait for the StatefulSet's status instead
+    // of a refusal event.
     await guarded.setReady(0, false);
     const set = (): Promise<unknown> =>
       server.call("GET", "/apis/apps/v1/namespaces/guarded/statefulsets/ferrite");
@@ -214,7 +222,7 @@ describe.skipIf(canNotRun)("Kubernetes controllers", () => {
     await server.call("DELETE", `${sets}/ferrite-s2`);
     await release.upgrade("shards=2");
 
-    // No kubelet runs the jobs, so Helm stops at the first of them.
+    // No kubelet runs the pre-upgrade jobs, so Helm times out at the first job. The test only checks that job's definition.
     const flags = ["-n", "sharded", "--reuse-values", "--set", "replicas=1", "--timeout", "1s"];
     await server.call("PATCH", `${sets}/ferrite`, { spec: { replicas: 1 } });
     await expect(server.helm("upgrade", "ferrite", join(ROOT, CHART), ...flags)).rejects.toThrow(
@@ -240,23 +248,26 @@ describe.skipIf(canNotRun)("Kubernetes controllers", () => {
     ["three-machines", "preferred", {}, ["large", "small", "tiny"]],
     ["one-machine", "preferred", oneMachine, ["large", "large", "large"]],
     ["too-few-machines", "required", oneMachine, ["large", "none", "none"]],
-  ])("the scheduler places pods: %s, %s", async (namespace, mode, changes, machines) => {
-    await server.makeNamespace(namespace);
-    const set = renderChart(`podAntiAffinity=${mode}`).find(({ kind }) => kind === "StatefulSet");
-    const { metadata, spec } = (
-      set!.spec as { template: { metadata: object; spec: { volumes: object[] } } }
-    ).template;
-    for (const name of ["a", "b", "c"]) {
-      await server.call("POST", `/api/v1/namespaces/${namespace}/pods`, {
-        metadata: { ...metadata, name },
-        spec: { ...spec, ...changes, volumes: [...spec.volumes, { name: "data", emptyDir: {} }] },
-      });
-    }
-    const placed = async (): Promise<string[]> =>
-      (await list<Pod>(namespace, "pods"))
-        .filter(({ status }) => status.conditions !== undefined)
-        .map((pod) => pod.spec.nodeName ?? "none")
-        .toSorted();
-    await expect.poll(placed, WAIT).toEqual(machines);
-  });
+  ])(
+    "the scheduler places three pods as expected in the case %s, with podAntiAffinity=%s",
+    async (namespace, mode, changes, machines) => {
+      await server.makeNamespace(namespace);
+      const set = renderChart(`podAntiAffinity=${mode}`).find(({ kind }) => kind === "StatefulSet");
+      const { metadata, spec } = (
+        set!.spec as { template: { metadata: object; spec: { volumes: object[] } } }
+      ).template;
+      for (const name of ["a", "b", "c"]) {
+        await server.call("POST", `/api/v1/namespaces/${namespace}/pods`, {
+          metadata: { ...metadata, name },
+          spec: { ...spec, ...changes, volumes: [...spec.volumes, { name: "data", emptyDir: {} }] },
+        });
+      }
+      const placed = async (): Promise<string[]> =>
+        (await list<Pod>(namespace, "pods"))
+          .filter(({ status }) => status.conditions !== undefined)
+          .map((pod) => pod.spec.nodeName ?? "none")
+          .toSorted();
+      await expect.poll(placed, WAIT).toEqual(machines);
+    },
+  );
 });

@@ -34,7 +34,7 @@ const COMPLETE = [
 const OTHER_REGION =
   "otherRegions[0].name=ferrite-west,otherRegions[0].domain=west.local,otherRegions[0].cidr=10.1.0.0/16";
 
-/** Settings that the chart also sets itself. */
+/** Values for settings that the chart also sets itself, to test that the user's values override the chart's. */
 const OWN_SETTINGS = ["settings.maxmemory=100mb", "settings.tls-auth-clients=yes"];
 
 /** Indexes the manifests by kind and name, and normalizes irrelevant differences: the order of lists, and Helm's labels. */
@@ -51,8 +51,8 @@ function comparable(manifests: readonly Manifest[]): Readonly<Record<string, unk
 }
 
 /**
- * Removes the rollout guard's namespace selector and annotations. Only Helm knows the namespace, and only Helm needs an
- * annotation to keep the guard.
+ * Removes the namespace selector and the annotations from the rollout guard (the admission policy that pauses rollouts), so that it
+ * can be compared with the Kustomize version. Only Helm knows the namespace, and only Helm needs an annotation to keep the guard.
  */
 function withoutReleaseScope(manifest: Manifest): Manifest {
   if (!manifest.kind.startsWith("ValidatingAdmissionPolicy")) return manifest;
@@ -113,13 +113,13 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     ["overlays/standard", STANDARD],
     ["overlays/openshift", [...STANDARD, "arbitraryUser=true"]],
     ["overlays/complete", COMPLETE],
-  ])("are identical to the chart's: %s", (folder, values) => {
+  ])("are the same from Kustomize and from Helm: %s", (folder, values) => {
     const fromFolder = comparable(renderFolder(folder));
     expect(Object.keys(fromFolder).length).toBeGreaterThan(7);
     expect(comparable(renderChart(...values).map(withoutReleaseScope))).toEqual(fromFolder);
   });
 
-  test("monitoring.labels reach the objects that Prometheus selects", () => {
+  test("put monitoring.labels on the objects that Prometheus selects", () => {
     const chart = renderChart("monitoring.enabled=true", "monitoring.labels.release=stack");
     const selected = chart.filter(({ metadata }) => metadata.labels?.["release"] === "stack");
     expect(selected.map(({ kind }) => kind).toSorted()).toEqual([
@@ -129,7 +129,7 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
   });
 
   test.each(["shards=2", "sentinel.enabled=true"])(
-    "clusterDomain is used in every DNS name: %s",
+    "use clusterDomain in every DNS name: %s",
     (value) => {
       const chart = JSON.stringify(renderChart(value, "clusterDomain=example.org"));
       expect(chart).toContain("svc.example.org:6379");
@@ -140,7 +140,7 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     },
   );
 
-  test("a chart version with build metadata, as Flux makes it, gives a valid label", () => {
+  test("have a valid chart label if the chart version has build metadata, which Flux adds", () => {
     const { root } = new PlantedTree();
     const chart = join(import.meta.dirname, "../../../deploy/helm/ferrite");
     const version = `1.0.0+${"a".repeat(48)}.1`;
@@ -149,13 +149,13 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     expect(text.toString()).toMatch(/helm\.sh\/chart: ferrite-1\.0\.0_a{48}\n/);
   });
 
-  test("arbitraryUser leaves every user and group ID to the platform", () => {
+  test("leave every user and group ID to the platform if arbitraryUser is set", () => {
     const ids = /"(?:runAsUser|runAsGroup|fsGroup)"/;
     expect(JSON.stringify(renderChart(...COMPLETE))).toMatch(ids);
     expect(JSON.stringify(renderChart(...COMPLETE, "arbitraryUser=true"))).not.toMatch(ids);
   });
 
-  test("by default, no two voters share a machine and rollouts are guarded", () => {
+  test("by default keep the pods on separate machines, and bind the admission policies that guard rollouts", () => {
     for (const manifests of [renderChart(), renderFolder("base")]) {
       expect(podOf(manifests).spec["affinity"]).toMatchObject({
         podAntiAffinity: {
@@ -169,7 +169,7 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     }
   });
 
-  test("anti-affinity is added to the rules in `affinity`", () => {
+  test("add the chart's anti-affinity rule to the user's rules in `affinity`", () => {
     const key = "requiredDuringSchedulingIgnoredDuringExecution";
     const chart = renderChart(
       "podAntiAffinity=required",
@@ -182,7 +182,7 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     });
   });
 
-  test("a container reads the password only at startup, so the guide restarts the pods after a password change", () => {
+  test("pass the password in an environment variable, so the guide restarts the pods after a password change", () => {
     expect(containerOf(renderChart()).env).toContainEqual({
       name: "FERRITE_PASSWORD",
       valueFrom: { secretKeyRef: { name: "ferrite-auth", key: "password" } },
@@ -194,7 +194,7 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     expect(guide).toMatch(/### Changing the password[\s\S]*rollout restart[\s\S]*## Upgrading/);
   });
 
-  test("a backup job with its own user gets neither the main password nor the nodes' key", () => {
+  test("give a backup job with its own user neither the main password nor the nodes' private key", () => {
     const values = ["enabled=true", "s3Url=s3://bucket/shop", "user=backup", "existingSecret=own"];
     const { spec } = backupPodOf(renderChart(...values.map((value) => `backup.${value}`)));
     expect(spec).toMatchObject({
@@ -212,32 +212,32 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     expect(JSON.stringify(spec)).not.toContain("ferrite-auth");
   });
 
-  test("the backup job writes an unencrypted backup of an encrypted cluster only on request", () => {
+  test("let the backup job write an unencrypted backup of an encrypted cluster only if backup.allowPlaintext is set", () => {
     const jobOf = (...values: string[]) => JSON.stringify(backupPodOf(renderChart(...values)));
     expect(jobOf(...COMPLETE)).not.toContain("--allow-plaintext");
     expect(jobOf(...COMPLETE, "backup.allowPlaintext=true")).toContain("--allow-plaintext");
   });
 
-  test("the Sentinel component defines its variables before the address that uses them", () => {
+  test("define POD_NAME and POD_NAMESPACE before the announced address that uses them, in the overlay with Sentinel", () => {
     const names = containerOf(renderFolder("overlays/complete")).env.map(({ name }) => name);
     expect(names.slice(0, names.indexOf("FERRITE_CLIENT_ANNOUNCE"))).toEqual(
       expect.arrayContaining(["POD_NAME", "POD_NAMESPACE"]),
     );
   });
 
-  test("settings reach the node in its own syntax, whatever type YAML gives them", () => {
+  test("pass YAML booleans and large numbers in `settings` to the node in the syntax that the node expects", () => {
     const chart = renderChart("settings.lease-reads=true", "settings.log-cache-bytes=134217728");
     const container = containerOf(chart);
     expect(container.env).toContainEqual({ name: "FERRITE_LEASE_READS", value: "yes" });
     expect(container.env).toContainEqual({ name: "FERRITE_LOG_CACHE_BYTES", value: "134217728" });
   });
 
-  test("a setting overrides the chart's own value, and no variable is defined twice", () => {
+  test("let a value in `settings` override the chart's own value, without defining the variable twice", () => {
     const { env } = containerOf(renderChart(...OWN_SETTINGS));
     const named = (name: string): readonly unknown[] => env.filter((each) => each.name === name);
     expect(named("FERRITE_MAXMEMORY")).toEqual([{ name: "FERRITE_MAXMEMORY", value: "100mb" }]);
     expect(named("FERRITE_TLS_AUTH_CLIENTS")).toMatchObject([{ value: "yes" }]);
-    // Kubernetes expands only variables that are defined earlier.
+    // POD_IP must stay first, because Kubernetes expands only variables that are defined earlier.
     expect(env[0].name).toBe("POD_IP");
   });
 
@@ -245,26 +245,29 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     ["4gb", "10Gi"],
     ["5gb", "11Gi"],
     ["600g", "1T"],
-  ])("maxdisk %s reaches the nodes with a volume of %s", (value, size) => {
+  ])("pass maxdisk %s to the nodes if the volume size is %s", (value, size) => {
     const { env } = containerOf(renderChart(`maxdisk=${value}`, `storage.size=${size}`));
     expect(env).toContainEqual({ name: "FERRITE_MAXDISK", value });
     expect(renderChart(...BASE, "maxdisk=null")).toEqual(renderChart(...BASE));
   });
 
-  test.each(["yes", "true"])("with http-tls %s, probes and Prometheus use TLS", (value) => {
-    const chart = renderChart(`settings.http-tls=${value}`, "monitoring.enabled=true");
-    const probe = { httpGet: { scheme: "HTTPS" } };
-    expect(containerOf(chart)).toMatchObject({
-      startupProbe: probe,
-      livenessProbe: probe,
-      readinessProbe: probe,
-    });
-    expect(chart.find(({ kind }) => kind === "ServiceMonitor")?.spec).toMatchObject({
-      endpoints: [{ scheme: "https", tlsConfig: { ca: { secret: { name: "ferrite-tls" } } } }],
-    });
-  });
+  test.each(["yes", "true"])(
+    "make the probes and Prometheus use TLS if http-tls is %s",
+    (value) => {
+      const chart = renderChart(`settings.http-tls=${value}`, "monitoring.enabled=true");
+      const probe = { httpGet: { scheme: "HTTPS" } };
+      expect(containerOf(chart)).toMatchObject({
+        startupProbe: probe,
+        livenessProbe: probe,
+        readinessProbe: probe,
+      });
+      expect(chart.find(({ kind }) => kind === "ServiceMonitor")?.spec).toMatchObject({
+        endpoints: [{ scheme: "https", tlsConfig: { ca: { secret: { name: "ferrite-tls" } } } }],
+      });
+    },
+  );
 
-  test("clients reach the semantic cache through the Service, and the network policy allows it", () => {
+  test("expose the semantic cache's port in the Service and the network policy", () => {
     const chart = renderChart("answers.enabled=true", "http.tokensSecret=ferrite-http");
     expect(containerOf(chart)).toMatchObject({
       env: expect.arrayContaining([{ name: "FERRITE_ANSWERS_PORT", value: "3000" }]),
@@ -278,7 +281,7 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     });
   });
 
-  test("semanticCache is an alias of answers, also if the other key is missing", () => {
+  test("are the same with `semanticCache.enabled` as with its alias `answers.enabled`, also if the other key is missing", () => {
     const tokens = "http.tokensSecret=ferrite-http";
     const wanted = renderChart(...BASE, tokens, "answers.enabled=true");
     expect(wanted).not.toEqual(renderChart(...BASE, tokens));
@@ -297,13 +300,16 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     { values: ["service.sessionAffinity=None"], affinity: "None" },
     { values: ["service.type=LoadBalancer"], affinity: "None" },
     { values: ["service.type=NodePort", "service.sessionAffinity=ClientIP"], affinity: "ClientIP" },
-  ])("the affinity of the Service is $affinity with $values", ({ values, affinity }) => {
-    const { spec } = comparable(renderChart(...values))["Service ferrite"] as Manifest;
-    expect(spec).toMatchObject({ sessionAffinity: affinity });
-    expect(Object.hasOwn(spec as object, "sessionAffinityConfig")).toBe(affinity === "ClientIP");
-  });
+  ])(
+    "give the Service the session affinity $affinity for the values $values",
+    ({ values, affinity }) => {
+      const { spec } = comparable(renderChart(...values))["Service ferrite"] as Manifest;
+      expect(spec).toMatchObject({ sessionAffinity: affinity });
+      expect(Object.hasOwn(spec as object, "sessionAffinityConfig")).toBe(affinity === "ClientIP");
+    },
+  );
 
-  test("values from a release without the semantic cache render the same manifests", () => {
+  test("are unchanged if the semantic cache's values are missing, as in an upgrade from an older chart", () => {
     expect(renderChart(...BASE, "answers=null", "semanticCache=null")).toEqual(
       renderChart(...BASE),
     );
@@ -312,15 +318,18 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
   test.each([
     "metricsNamespaces=null",
     String.raw`metricsNamespaces.kubernetes\.io/metadata\.name=null`,
-  ])("an empty namespace selector for metrics admits no namespace rather than all: %s", (value) => {
-    const policies = renderChart(`networkPolicy.${value}`).filter(
-      ({ kind }) => kind === "NetworkPolicy",
-    );
-    expect(policies.map(({ metadata }) => metadata.name)).toEqual([
-      "ferrite-clients",
-      "ferrite-peers",
-    ]);
-  });
+  ])(
+    "admit no namespace to the metrics port, rather than all, if the namespace selector is empty: %s",
+    (value) => {
+      const policies = renderChart(`networkPolicy.${value}`).filter(
+        ({ kind }) => kind === "NetworkPolicy",
+      );
+      expect(policies.map(({ metadata }) => metadata.name)).toEqual([
+        "ferrite-clients",
+        "ferrite-peers",
+      ]);
+    },
+  );
 
   test.each([
     ["answers.enabled=true", "needs http.tokensSecret"],
@@ -345,11 +354,11 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     ["replica=5", "replica"],
     ["replicas=many", "replicas"],
     ["resources.limits.memory=plenty", "specify it in Gi or Mi"],
-  ])("invalid values are refused with an error that names the problem: %s", (value, name) => {
+  ])("are not rendered from invalid values, and the error names the problem: %s", (value, name) => {
     expect(() => renderChart(value)).toThrow(name);
   });
 
-  test("the network policies admit another region, and the certificate covers the announced DNS name", () => {
+  test("admit another region in the network policies, and cover the announced DNS name in the certificate", () => {
     const byName = comparable(renderChart(OTHER_REGION, "region=east,join=ferrite"));
     const from = expect.arrayContaining([{ ipBlock: { cidr: "10.1.0.0/16" } }]);
     const domain = "ferrite-nodes.ferrite.svc.cluster.local";
@@ -372,7 +381,7 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
   describe("with shards", () => {
     const values = [...STANDARD, "monitoring.enabled=true"];
 
-    test("each shard's objects select only its pods, but all shards reach each other", () => {
+    test("make each shard's objects select only that shard's pods, but let all shards reach each other", () => {
       const chart = renderChart(...values, "shards=2");
       const byName = comparable(chart);
       for (const name of ["ferrite", "ferrite-s1"]) {
@@ -415,7 +424,7 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     });
 
     test.each([1, 2])(
-      "lowering the count to %i under Argo CD deletes no object of a shard",
+      "keep Argo CD from deleting the objects of removed shards when `shards` is lowered to %i",
       (count) => {
         const before = comparable(renderChart(...values, "shards=3"));
         const after = comparable(renderChart(...values, `shards=${count}`));
@@ -424,7 +433,7 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
             metadata: { annotations: { "argocd.argoproj.io/sync-options": "Prune=false" } },
           });
         }
-        // Only the first shard uses these.
+        // Of the remaining objects, only the first shard's may change, so that the other shards do not restart.
         const changed = Object.keys(after).filter(
           (name) => !isDeepStrictEqual(before[name], after[name]),
         );
@@ -432,7 +441,7 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
       },
     );
 
-    test("the nodes accept their environment, and adding a shard restarts no shard other than the first", () => {
+    test("give the nodes valid settings, and leave the second shard's StatefulSet unchanged when a third shard is added", () => {
       const setsOf = (count: number): Manifest[] =>
         renderChart(...values, `shards=${count}`).filter(({ kind }) => kind === "StatefulSet");
       const [first, further] = setsOf(2);
@@ -447,12 +456,12 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
       expect(setsOf(3)[1]).toEqual(further);
     });
 
-    test("values from a release without shards render one shard", () => {
+    test("have one shard if the value `shards` is missing, as in an upgrade from an older chart", () => {
       expect(renderChart(...BASE, "shards=null")).toEqual(renderChart(...BASE));
     });
   });
 
-  describe("against a real API server", () => {
+  describe("on a real API server", () => {
     let server: ApiServer;
     beforeAll(async () => {
       server = await ApiServer.start();

@@ -1,6 +1,6 @@
 /**
- * Real nodes with the environment of two releases, each with two shards of two pods. Free ports on loopback replace the pods'
- * addresses and DNS names, and local files replace the volumes.
+ * Runs real nodes with the environment variables that two Helm releases would give them. Each release has two shards of two pods.
+ * Free loopback ports replace the pods' addresses and DNS names, and local files replace the volumes.
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
@@ -66,7 +66,7 @@ test.skipIf(canNotRun)(
             FERRITE_TLS_CERT_FILE: certFile,
             FERRITE_TLS_KEY_FILE: keyFile,
             FERRITE_TLS_CA_CERT_FILE: caFile,
-            // These settings suit a busy machine.
+            // A long election timeout, no gossip and cheap password hashes keep the test stable on a busy machine.
             FERRITE_ELECTION_TIMEOUT_MS: "2000",
             FERRITE_GOSSIP_PORT: "no",
             FERRITE_PASSWORD_HASH_ITERATIONS: "1000",
