@@ -18,14 +18,14 @@ function plant(files: Readonly<Record<string, string>>): PlantedTree {
   return tree;
 }
 
-test("Code without violations passes", () => {
+test("The linter passes code without violations", () => {
   const tree = plant({ "packages/raft/src/a.ts": "export const answer: number = 1;\n" });
   const { exitCode, output } = tree.run(GATE, "--type-aware");
   expect(output).toContain("0 errors");
   expect(exitCode).toBe(0);
 });
 
-describe("A violation is reported", () => {
+describe("The linter", () => {
   const impure = {
     clock: ["no-restricted-globals", "export const now: number = Date.now();\n"],
     dice: ["no-restricted-properties", "export const dice: number = Math.random();\n"],
@@ -78,16 +78,16 @@ describe("A violation is reported", () => {
     findings = (JSON.parse(run.output) as { diagnostics: Finding[] }).diagnostics;
   });
 
-  test("and the check fails", () => {
+  test("exits with 1 if it finds violations", () => {
     expect(exitCode).toBe(1);
   });
 
-  test.each(violations)("%s in %s", (rule, path) => {
+  test.each(violations)("reports a violation of %s in %s", (rule, path) => {
     const codes = findings.filter((finding) => finding.filename === path).map(({ code }) => code);
     expect(codes).toContainEqual(expect.stringContaining(`(${rule})`));
   });
 
-  test("but the purity rules do not apply outside the pure modules", () => {
+  test("allows Date.now() outside the modules that must be deterministic", () => {
     const tree = plant({ "packages/node/src/clock.ts": impure.clock[1] });
     expect(tree.run(GATE, "--type-aware").exitCode).toBe(0);
   });

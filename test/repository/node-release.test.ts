@@ -9,12 +9,12 @@ test.each([
   ["24.24.0", false],
   ["25.1.0", false],
   ["26.0.0", true],
-])("Node.js %s is usable without the toolchain's copy: %s", (version, usable) => {
+])("Whether an installed Node.js %s can run Ferrite: %s", (version, usable) => {
   expect(isUsableRelease(version)).toBe(usable);
   expect(releaseProblem(version) === null).toBe(usable);
 });
 
-test("The toolchain's Node.js version is usable", () => {
+test("The Node.js version that the repository's toolchain pins can run Ferrite", () => {
   const { nodeVersion } = toolchainVersions(repository);
   expect(isUsableRelease(nodeVersion)).toBe(true);
 });

@@ -73,29 +73,32 @@ const TASK_ENVIRONMENT: Readonly<Record<string, string>> = {
   ),
 };
 
-test("nomad is installed in CI", () => {
+test("Nomad is installed in CI, so that the tests below are not skipped there", () => {
   expect(process.env["CI"] === "true" ? nomad : "").not.toBeNull();
 });
 
 describe.skipIf(nomad === null)("The Nomad job", () => {
-  it.each([null, 26_380])("starts nodes with valid settings and Sentinel port %s", async (port) => {
-    const { Templates } = await taskOf(
-      "vault_address=https://vault.example.org:8200",
-      `sentinel_port=${port ?? 0}`,
-    );
-    const template = Templates.find(({ DestPath }) => DestPath.endsWith("/ferrite.conf"));
-    const content = filledIn(template?.EmbeddedTmpl ?? "", TASK_ENVIRONMENT);
-    const host = { hostname: "n", workingDirectory: "/", isTerminal: false };
-    const { config, warnings } = parseConfig({ file: { path: "ferrite.conf", content } }, host);
-    expect(config).toMatchObject({
-      nodeName: "ferrite-1",
-      atRestEncryption: true,
-      tlsPort: 20_000,
-      sentinelTlsPort: port,
-      maxMemoryBytes: 512 * 1024 * 1024,
-    });
-    expect(warnings).toEqual([]);
-  });
+  it.each([null, 26_380])(
+    "renders valid node settings if the Sentinel port is %s",
+    async (port) => {
+      const { Templates } = await taskOf(
+        "vault_address=https://vault.example.org:8200",
+        `sentinel_port=${port ?? 0}`,
+      );
+      const template = Templates.find(({ DestPath }) => DestPath.endsWith("/ferrite.conf"));
+      const content = filledIn(template?.EmbeddedTmpl ?? "", TASK_ENVIRONMENT);
+      const host = { hostname: "n", workingDirectory: "/", isTerminal: false };
+      const { config, warnings } = parseConfig({ file: { path: "ferrite.conf", content } }, host);
+      expect(config).toMatchObject({
+        nodeName: "ferrite-1",
+        atRestEncryption: true,
+        tlsPort: 20_000,
+        sentinelTlsPort: port,
+        maxMemoryBytes: 512 * 1024 * 1024,
+      });
+      expect(warnings).toEqual([]);
+    },
+  );
 
   it.each([
     ["", 0],
@@ -143,12 +146,13 @@ describe.skipIf(nomad === null)("The Nomad job", () => {
     });
     expect(template(1, "/node.pem")?.EmbeddedTmpl).toContain("common_name=ferrite-s1-%s");
     expect(template(1, "/seeds")?.EmbeddedTmpl).toContain('"ferrite-s1-peer"');
-    // A restart in the first shard must not restart all nodes of the others at once.
+    // The list of the first shard's addresses must not trigger restarts. Otherwise one restart in the first shard would restart all
+    // nodes of the other shards at once.
     expect(template(1, "/first-shard")).toMatchObject({ ChangeMode: "noop" });
     await expect(groupsOf("shards=0")).rejects.toThrow("from 1 to 256");
   });
 
-  it("runs a standby whose shards join the other region and form no cluster", async () => {
+  it("can run a standby region, in which a shard with seed addresses joins the other region instead of forming a new cluster", async () => {
     const standby = ["shards=2", "region=west", "node_prefix=ferrite-west"];
     const groups = await groupsOf(...standby, 'seeds=["10.9.0.1:16380,10.9.0.2:16380",""]');
     const textOf = (id: number, file: string): string =>
@@ -168,7 +172,7 @@ describe.skipIf(nomad === null)("The Nomad job", () => {
       expectedMembers: null,
       clusterToken: "default/ferrite",
     });
-    // An empty entry lets a new shard form its group.
+    // The second shard's entry in `seeds` is empty, so that shard forms a new Raft group of three members.
     expect(configOf(1)).toMatchObject({ nodeName: "ferrite-west-s1-1", expectedMembers: 3 });
     expect(textOf(1, "/node.pem")).toContain("common_name=ferrite-west-s1-%s");
     expect(textOf(1, "/first-shard")).toContain("ferrite-west-{{ . }}=");
@@ -222,9 +226,9 @@ describe.skipIf(nomad === null)("The Nomad job", () => {
   });
 });
 
-describe("The scripts for Vault and volumes", () => {
+describe("The scripts that prepare Vault and the volumes", () => {
   it.each(SCRIPTS)(
-    "%s prints its usage for --help and when run without arguments",
+    "print their usage for --help and when run without arguments: %s",
     async (script) => {
       const asked = await runProgram(script, ["--help"]);
       expect(asked).toMatchObject({ exitCode: 0, output: expect.stringContaining("Usage:") });
@@ -253,7 +257,7 @@ case "$2" in
 esac
 `;
 
-test("an unreachable Vault is not mistaken for one without a CA", async () => {
+test("prepare-vault.sh fails if Vault is unreachable, instead of generating a new CA", async () => {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-vault-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const vault = join(folder, "vault");
@@ -267,6 +271,6 @@ test("an unreachable Vault is not mistaken for one without a CA", async () => {
   expect(readFileSync(`${vault}.calls`, "utf8")).not.toContain("generate");
 });
 
-test("the job contains no password or token", () => {
+test("the Nomad job file contains no password or token", () => {
   expect(readFileSync(JOB, "utf8")).not.toMatch(/requirepass|auth-token|>\w/);
 });

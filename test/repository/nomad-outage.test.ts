@@ -1,6 +1,7 @@
 /**
- * Real Nomad agents render the job's templates while Vault or the Nomad server is down. One client has deploy/nomad/client.hcl
- * and one does not. Vault is a mock with short leases, and the task only sleeps.
+ * Real Nomad agents render the job's templates while Vault or the Nomad server is down. One Nomad client uses
+ * deploy/nomad/client.hcl, which makes it retry through an outage, and the other does not. Vault is a mock with short leases, and
+ * the task only sleeps.
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
@@ -15,14 +16,14 @@ import { findProgram, runProgram } from "../e2e/harness/program.ts";
 const DEPLOY = join(import.meta.dirname, "../../deploy/nomad");
 const WAIT = { timeout: 200_000, interval: 250 };
 const CLIENTS = ["plain", "configured"] as const;
-/** Nomad's default allows 12 retries. */
+/** This log text shows that a client has gone past Nomad's default limit of 12 retries. */
 const PAST_THE_LIMIT = "retry attempt 14 ";
 const canNotRun = findProgram("nomad") === null && process.env["CI"] !== "true";
 
 let folder = "";
 let ports: readonly number[] = [];
 const agents = new Map<string, { readonly child: ChildProcess; log: string }>();
-/** Null while Vault is sealed. */
+/** The CA chain that the mock Vault returns, or null to make Vault reply that it is sealed. */
 let chain: string | null = "first";
 
 const vault = createServer(({ url = "" }, response) => {
@@ -129,7 +130,7 @@ async function runTemplate(file: string): Promise<void> {
     Driver: "raw_exec",
     Config: { command: "/bin/sleep", args: ["600"] },
     Vault,
-    // The change mode of ferrite.conf decides whether Nomad reacts to the failure of any template.
+    // Always include ferrite.conf, because its change mode decides whether Nomad reacts to the failure of any template.
     Templates: Templates.filter(({ DestPath }) =>
       [file, "ferrite.conf"].includes(basename(DestPath)),
     ),
@@ -146,10 +147,16 @@ async function runTemplate(file: string): Promise<void> {
   }
 }
 
-/** Templates do not write to `tmp`. A late render can create `local` or `secrets` again after Nomad has collected a task. */
+/**
+ * Lists the tasks that Nomad has not yet garbage-collected. It looks for their `tmp` folders, because a late template render can
+ * recreate `local` or `secrets` after the collection.
+ */
 const uncollectedTasks = (): string[] => globSync("*/data/alloc/*/task/tmp", { cwd: folder });
 
-/** Tasks outlive their agent, and their secrets directories stay mounted until Nomad collects them. */
+/**
+ * Purges all jobs before the agents stop. Tasks would outlive their agent, and their secrets directories stay mounted until Nomad
+ * garbage-collects them.
+ */
 async function removeJobs(): Promise<void> {
   for (const { ID } of await call<{ ID: string }[]>("GET", "jobs"))
     await call("DELETE", `job/${ID}?purge=true`);
@@ -177,7 +184,7 @@ describe.skipIf(canNotRun)("Real Nomad agents", () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  test("the second shard is given the names and addresses of the first shard's nodes", async () => {
+  test("give the second shard the names and addresses of the first shard's nodes", async () => {
     const words = ["job", "run", "-output", "-var", "shards=2", join(DEPLOY, "ferrite.nomad.hcl")];
     const { Job } = JSON.parse((await runProgram("nomad", words)).output) as {
       Job: {
@@ -210,7 +217,7 @@ describe.skipIf(canNotRun)("Real Nomad agents", () => {
     await vi.waitFor(removeJobs, WAIT);
   });
 
-  test("only a client with client.hcl keeps its task running while Vault is sealed", async () => {
+  test("keep a task running while Vault is sealed only if the Nomad client uses client.hcl", async () => {
     await runTemplate("ca.pem");
     chain = null;
     try {
@@ -228,7 +235,7 @@ describe.skipIf(canNotRun)("Real Nomad agents", () => {
     expect(await allocationsOf("configured-ca.pem")).toMatchObject(UNDISTURBED);
   });
 
-  test("only a client with client.hcl keeps its task running while the server is down", async () => {
+  test("keep a task running while the Nomad server is down only if the Nomad client uses client.hcl", async () => {
     await runTemplate("seeds");
     agents.get("configured")!.log = "";
     await stopAgent("server");

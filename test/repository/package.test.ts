@@ -42,7 +42,7 @@ beforeEach(() => {
 const written = (path: string): string => readFileSync(join(tree.root, "dist", path), "utf8");
 
 describe("The package", () => {
-  test("bundles our packages, and leaves third-party code as dependencies", async () => {
+  test("bundles the workspace packages, and leaves third-party code as dependencies", async () => {
     expect(await assemble(tree.root)).toEqual(["@scope/late", "pino", "stemmer", "zod"]);
     expect(readdirSync(join(tree.root, "dist/cli")).toSorted()).toEqual([
       "bin.js",
@@ -64,7 +64,7 @@ describe("The package", () => {
     );
   });
 
-  test("must list exactly the dependencies that it imports, in the versions that our packages use", () => {
+  test("must list exactly the dependencies that it imports, in the versions that the workspace packages use", () => {
     const manifest = (dependencies: Record<string, string>) => ({
       name: "planted",
       version: "1.0.0",
@@ -95,7 +95,7 @@ describe("The package's launcher", () => {
     },
   );
 
-  test("reports that it was installed without being compiled", () => {
+  test("reports that the package was installed without being compiled", () => {
     tree.write("scripts/package/ferrite.cjs", readFileSync(program, "utf8"));
     const copy = join(tree.root, "scripts/package/ferrite.cjs");
     const { status, stderr } = spawnSync(process.execPath, [copy, "dev"], { encoding: "utf8" });

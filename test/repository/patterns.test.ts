@@ -1,6 +1,6 @@
 /**
- * A regular expression that takes quadratic time can block a node for minutes on a long input. During apply it blocks every node, and
- * does so again at each restart.
+ * A regular expression that takes quadratic time can block a node for minutes on a long input. If it runs while a Raft log entry is
+ * applied, it blocks every node, and blocks them again whenever they replay the entry.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ const root = fileURLToPath(new URL("../..", import.meta.url));
 
 /** Slow patterns that are allowed because their input is always short. */
 const SHORT_INPUT_PATTERNS: readonly string[] = [
-  // Matches only the node's own name.
+  // This pattern is applied only to the node's own name.
   String.raw`packages/node/src/config/founders.ts: ^([^.]*?)(?:0|[1-9]\d*)(\..*)?$`,
 ];
 
@@ -34,15 +34,19 @@ function slowPatterns(source: string): readonly string[] {
   return slow;
 }
 
-test("the product has no pattern that takes quadratic time", { timeout: 120_000 }, () => {
-  const sources = listFiles(root, "packages", [".ts"]).filter((path) => path.includes("/src/"));
-  const slow = sources.flatMap((path) =>
-    slowPatterns(readFileSync(join(root, path), "utf8")).map((pattern) => `${path}: ${pattern}`),
-  );
-  expect(slow).toEqual(SHORT_INPUT_PATTERNS);
-});
+test(
+  "the source code has no regular expression that can take quadratic time, except those in SHORT_INPUT_PATTERNS",
+  { timeout: 120_000 },
+  () => {
+    const sources = listFiles(root, "packages", [".ts"]).filter((path) => path.includes("/src/"));
+    const slow = sources.flatMap((path) =>
+      slowPatterns(readFileSync(join(root, path), "utf8")).map((pattern) => `${path}: ${pattern}`),
+    );
+    expect(slow).toEqual(SHORT_INPUT_PATTERNS);
+  },
+);
 
-test("canary: detects digits that two quantifiers can both match, and a repetition that is retried at every position", () => {
+test("canary: slowPatterns reports two kinds of quadratic regular expression, but not their linear equivalents", () => {
   const source = String.raw`const all: RegExp[] = [/^\d+\.?\d*$/, /0+$/, /^\d+(?:\.\d*)?$/, /(?<!0)0+$/];`;
   expect(slowPatterns(source)).toEqual([String.raw`^\d+\.?\d*$`, "0+$"]);
 });

@@ -35,7 +35,7 @@ function programStep(args: readonly string[], timeoutMs: number): Step {
 }
 
 describe("A vitest suite", () => {
-  test("counts what passed, failed and was skipped", async () => {
+  test("reports the numbers of passed, failed and skipped tests", async () => {
     const result = await runSuite({
       "a.test.ts": `test("a", () => {});\ntest("b", () => expect(1).toBe(2));\ntest.skip("c", () => {});\n`,
     });
@@ -86,11 +86,11 @@ describe("A vitest suite", () => {
   });
 });
 
-describe("A program", () => {
+describe("A step of the test runner that runs a plain program", () => {
   test.each([
     ["passes with exit code 0", "process.exitCode = 0", 1, 0],
-    ["fails with any other", "process.exitCode = 3", 0, 1],
-    ["fails by a signal", "process.kill(process.pid, 'SIGKILL')", 0, 1],
+    ["fails with any other exit code", "process.exitCode = 3", 0, 1],
+    ["fails if a signal kills the program", "process.kill(process.pid, 'SIGKILL')", 0, 1],
   ])("%s", async (_, script, passed, failed) => {
     const { root } = new PlantedTree();
     const step = programStep(["--eval", script], 30_000);
@@ -98,7 +98,7 @@ describe("A program", () => {
     expect(result).toMatchObject({ passed, failed });
   });
 
-  test("that exceeds its timeout is killed and fails", async () => {
+  test("is killed and fails if it exceeds its timeout", async () => {
     const { root } = new PlantedTree();
     const step = programStep(["--eval", "setInterval(() => {}, 1000)"], 200);
     const result = await runStep(root, step, new ResultFile(root, false), quiet);
@@ -106,13 +106,14 @@ describe("A program", () => {
   });
 });
 
-test("A step's nice value is added to the runner's, and the step's result counts as usual", async () => {
+test("The test runner adds a step's nice value to its own when it runs the step, and still reports the step's result", async () => {
   const tree = new PlantedTree();
   const { root } = tree;
   // Compare with the parent's current priority, which may have changed since the test began.
   const compare =
     "const { getPriority } = require('node:os'); process.exitCode = getPriority() === Math.min(19, getPriority(process.ppid) + 3) ? 0 : 1";
-  // The process starts before its priority is set, so it waits for a file that is written afterwards.
+  // The runner sets the priority only after the process has started, so the process waits for a file that the test writes
+  // afterwards.
   const waiting = `const look = setInterval(() => { if (!require('node:fs').existsSync('begun')) return; clearInterval(look); ${compare} }, 5)`;
   const step = { ...programStep(["--eval", waiting], 30_000), niceness: 3 };
   const running = runStep(root, step, new ResultFile(root, false), quiet);
@@ -123,7 +124,7 @@ test("A step's nice value is added to the runner's, and the step's result counts
   expect(failed).toBe(getPriority() === constants.priority.PRIORITY_LOW ? 0 : 1);
 });
 
-test("The last line has the totals, and an appending run adds to the previous results", () => {
+test("The last line of the test runner's summary has the totals, and a run in append mode adds to the previous results", () => {
   const { root } = new PlantedTree();
   const counts = { skipped: 0, durationMs: 1, failures: [] };
   new ResultFile(root, false).add({ name: "a", passed: 2, failed: 0, ...counts });

@@ -7,7 +7,7 @@ import { PlantedTree } from "./planted-tree.ts";
 const GATE = "scripts/tidy.ts";
 const longest = "export {};\n".repeat(FILE_LINES_MAX);
 
-test("A tree that follows the rules passes", () => {
+test("The tidiness check passes a source tree that follows its rules", () => {
   const tree = new PlantedTree().write("a.md", "# Title\n\n```sh\n# comment\n```\n");
   tree.write("src/a.ts", longest).write("a.bin", "x".repeat(BLOB_SIZE_BYTES_MAX));
   const { exitCode, output } = tree.run(GATE, "--root", tree.root);
@@ -15,12 +15,12 @@ test("A tree that follows the rules passes", () => {
   expect(exitCode).toBe(0);
 });
 
-test("The top-level data folder of the README's single node is ignored, but a data folder elsewhere is checked", () => {
+test("The tidiness check ignores the top-level data folder, which the README's single node creates, but checks a data folder elsewhere", () => {
   const tree = new PlantedTree().write("data/log/1.log", "x").write("test/data/log/1.log", "x");
   expect(checkTidiness(tree.root).problems).toEqual([expect.stringMatching(/^test\/data\/log/)]);
 });
 
-describe("A violated rule is reported", () => {
+describe("The tidiness check", () => {
   const unfinished = ["TO", "DO"].join("");
   const focused = ["test", "only"].join(".");
   const folder = ["", "tmp", "data"].join("/");
@@ -38,12 +38,12 @@ describe("A violated rule is reported", () => {
     ["testsAreFound", "packages/raft/src/a.test.ts", "export {};\n"],
     ["testsAreFound", "test/house/a.spec.ts", "export {};\n"],
     ["exactVersions", "packages/raft/package.json", `{"dependencies":{"a":"^1.0.0"}}`],
-  ])("%s in %s", (rule, path, text) => {
+  ])("reports a violation of the rule %s in %s", (rule, path, text) => {
     const tree = new PlantedTree().write(path, text);
     expect(checkTidiness(tree.root).problems).toEqual([expect.stringContaining(`(${rule})`)]);
   });
 
-  test("and the check fails", () => {
+  test("exits with 1 if a rule is violated", () => {
     const tree = new PlantedTree().write("a.md", "no title\n");
     const { exitCode, output } = tree.run(GATE, "--root", tree.root);
     expect(output).toContain("1 problems");

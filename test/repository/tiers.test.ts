@@ -15,7 +15,7 @@ function filesOfTier(tier: string): string[] {
     .flatMap(({ name }) => testFiles(name as SuiteName, tier));
 }
 
-test("Every test file runs in some tier, and .ci/run runs none twice", () => {
+test("Every test file runs in some test tier, and no file runs in both the quick tier and the CI tier", () => {
   const [quick, ci, long] = ["quick", "ci", "long"].map(filesOfTier);
   expect([...new Set([...quick, ...ci, ...long])].toSorted()).toEqual(all.toSorted());
   expect(quick.filter((file) => ci.includes(file))).toEqual([]);
@@ -27,6 +27,9 @@ test("A property test runs in the quick tier, and again in the long tier", () =>
   expect(filesOfTier("long")).toContain(property);
 });
 
-test.each([...MOVED.ci, ...MOVED.long])("%s matches a test file", (glob) => {
-  expect(findTests([glob])).not.toEqual([]);
-});
+test.each([...MOVED.ci, ...MOVED.long])(
+  "The glob %s, which moves tests to a slower tier, matches a test file",
+  (glob) => {
+    expect(findTests([glob])).not.toEqual([]);
+  },
+);

@@ -1,6 +1,6 @@
 /**
- * Security checklist items that can be checked over the wire on one node, and that no other test covers. README.md says how to find the
- * tests of the other items.
+ * Tests the items of the security checklist that a client can check on a single node and that no other test covers. README.md in
+ * this folder says how to find the tests of the other items.
  */
 import { createHash } from "node:crypto";
 import { spawnSync } from "node:child_process";
@@ -68,7 +68,7 @@ describe("Logging in", () => {
     );
   });
 
-  test("with the stored hash or a plain SHA-256 of the password fails, as no legacy format is accepted (D4)", async () => {
+  test("fails if the client sends the stored hash or a SHA-256 hash in place of the password (D4)", async () => {
     const rules = ["reset", "on", `>${PASSWORD}`, "+@all", "~*"];
     expect(await ask(admin, "ACL", "SETUSER", "stored", ...rules)).toBe('"OK"');
     const line = replyText(await admin.call("ACL", "LIST"));
@@ -84,7 +84,7 @@ describe("Logging in", () => {
     expect(await ask(admin, "ACL", "DELUSER", "stored")).toBe("1");
   });
 
-  test("must succeed before a write in the same pipeline is run (F9)", async () => {
+  test("must succeed before a write in the same pipeline is accepted (F9)", async () => {
     const rules = ["resetpass", `>${PASSWORD}`];
     expect(await ask(admin, "ACL", "SETUSER", "default", ...rules)).toBe('"OK"');
     const client = await connect();
@@ -216,7 +216,7 @@ describe("An error reply", () => {
     ];
     raw.push(requests.map(encode).join("") + encode(["ECHO", "the end"]));
     await raw.receives("the end");
-    // One error line per request, so no input has injected a reply.
+    // There must be exactly one error line per request. An extra line would mean that the echoed input has injected a reply.
     const lines = raw.received.split("\r\n").slice(0, -3);
     raw.close();
     expect(lines).toHaveLength(requests.length);
@@ -224,7 +224,7 @@ describe("An error reply", () => {
     expect(await ask(client, "ACL", "WHOAMI")).toBe('"user"');
   });
 
-  test("to a null argument closes only that connection, and empty or negative-length requests are ignored (S21)", async () => {
+  test("is sent for a null argument and closes only that connection, while empty and negative-length requests get no reply (S21)", async () => {
     const raw = await RawClient.connect(cluster.nodes[0].port);
     await raw.send("*0\r\n\r\n   \r\n*-1\r\n");
     for (const byte of encode(["PING"])) await raw.send(byte);
@@ -237,7 +237,7 @@ describe("An error reply", () => {
 });
 
 describe("The HTTP and peer ports", () => {
-  test("metrics and health checks need no authentication, set no cookie and reveal no ACL rules (D12)", async () => {
+  test("serve metrics and health checks without authentication, but set no cookie and reveal no ACL rules (D12)", async () => {
     await userWith("~secret-pattern", "+get");
     const { httpPort } = cluster.nodes[0];
     for (const path of ["/metrics", "/health", "/livez", "/readyz"]) {
@@ -248,7 +248,7 @@ describe("The HTTP and peer ports", () => {
     }
   });
 
-  test("a node with peers refuses to start without certificates, instead of using a default secret (D14)", async () => {
+  test("never use a default secret: a node with peers refuses to start without peer certificates (D14)", async () => {
     const directory = mkdtempSync(join(tmpdir(), "ferrite-security-"));
     const [port, peerPort, otherPort] = await freePorts(3);
     const flags = ["port", String(port), "peer-port", String(peerPort), "http-port", "no"];

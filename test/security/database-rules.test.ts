@@ -35,7 +35,7 @@ it.each([
   "EVAL return 0",
   "MOVE a 1",
 ])(
-  "denies %s in database 0, where a connection starts, if the user may not access that database",
+  "%s is denied in database 0, where every connection starts, if the user may not access that database",
   async (line) => {
     expect(await as("db=1,2", "PING", "PUBLISH a b", line)).toMatchObject(["PONG", 0, DENIED]);
   },
@@ -51,7 +51,7 @@ it.each([
   "MONITOR",
   "FERRITE.BACKUP BEGIN",
 ])(
-  "denies %s, which involves a forbidden database, even when an allowed database is selected",
+  "%s is denied because it involves a forbidden database, even though an allowed database is selected",
   async (line) => {
     expect(await as("db=1,2", "SELECT 1", "SET a 1", "SWAPDB 1 2", line)).toMatchObject([
       "OK",
@@ -62,7 +62,7 @@ it.each([
   },
 );
 
-it("checks permissions against the database chosen by SELECT in pipelines, transactions and scripts", async () => {
+it("permissions are checked against the database that SELECT has chosen in a pipeline, a transaction or a script", async () => {
   const rules = "db=0 (db=1 +select +get ~*)";
   expect(await as(rules, "SET b 1", "SELECT 1", "GET b", "SET b 1")).toMatchObject([
     "OK",
@@ -90,7 +90,7 @@ it.each([
   ["db=1", ["q", "e"]],
   ["db=0", DENIED],
 ])(
-  "rechecks the permissions of a blocked client after its rule changes to %s",
+  "a blocked client's database permission is checked again when its key gets data, after its rule has changed to %s",
   async (rule, expected) => {
     const replies = as("db=1,2", "SELECT 1", "BLPOP q 0");
     await until(
@@ -103,7 +103,7 @@ it.each([
   },
 );
 
-it("lists database rules only where they restrict access, and keeps them across a restart", async () => {
+it("database rules survive a restart, and ACL LIST shows them only where they restrict access", async () => {
   await as("db=5 db=2,1 (resetdbs) (db=3 alldbs)");
   await admin("SAVE");
   await cluster.end(0, "SIGKILL");
@@ -123,6 +123,6 @@ it.each([
   ["db=a", "Syntax"],
   ["db=-1", "out of range"],
   ["db=16", "out of range"],
-])("refuses the rule %s", async (rule, cause) => {
+])("ACL SETUSER refuses the invalid database rule %s", async (rule, cause) => {
   expect(await admin(`ACL SETUSER u ${rule}`)).toMatchObject(containing(cause));
 });

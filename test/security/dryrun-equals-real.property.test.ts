@@ -44,7 +44,7 @@ const NEEDS_OWN_CONNECTION =
 /** Commands that may stop the node, or change users, files or settings. They are sent only if they will be denied. */
 const UNSAFE_IF_ALLOWED =
   /^(shutdown|failover|client\|pause|acl\|(load|save|setuser|deluser)|config\|(set|rewrite))$/;
-/** With other arguments, these commands would block. */
+/** Fixed arguments for WAIT and WAITAOF, which could block with random arguments. */
 const FIXED_ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   wait: ["0", "0"],
   waitaof: ["0", "0", "0"],
@@ -208,7 +208,7 @@ test(
   },
 );
 
-test("self-check: a reply that contradicts DRYRUN is detected", () => {
+test("self-check: `contradicts` detects a real reply that differs from the prediction of DRYRUN", () => {
   const command = "$57\r\nUser ada has no permissions to run the 'del' command\r\n";
   const real = "-NOPERM User ada has no permissions to run the 'del' command\r\n";
   expect(contradicts(command, real)).toBe(false);

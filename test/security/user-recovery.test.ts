@@ -98,7 +98,7 @@ describe("ferrite user recover", () => {
     },
   );
 
-  it("replaces a lost password on an encrypted single node, but only with its key", async () => {
+  it("replaces a lost password on an encrypted single node, but only if it is given the node's key-encryption key", async () => {
     const fixture = await prepareCluster(1, { settings: { requirepass: "lost" } });
     const { cluster } = fixture;
     onTestFinished(() => cluster.close());
@@ -138,7 +138,7 @@ describe("ferrite user recover", () => {
     const client = await cluster.connect(0, options);
     onTestFinished(() => client.close());
     expect(await client.call("ACL", "SETUSER", "default", "off")).toBe("OK");
-    // The user stays an administrator without a password, because its certificate authenticates it.
+    // Removing the password must not trigger the lockout warning, because the user can still log in with a certificate.
     expect(await client.call("ACL", "SETUSER", "jürgen", "resetpass")).toBe("OK");
     await cluster.base.end(0, "SIGTERM");
     expect(cluster.base.log(0)).not.toContain(WARNING);

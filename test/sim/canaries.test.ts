@@ -1,4 +1,7 @@
-/** The canaries have their own file, so that they run in parallel with the other simulator tests. */
+/**
+ * Plants known defects (canaries) in the simulated cluster, to show that the simulator's checks detect them. These tests have their
+ * own file, so that they run in parallel with the other simulator tests.
+ */
 import { describe, expect, it } from "vitest";
 import { CANARIES } from "./world/canary.ts";
 import { simulate } from "./world/world.ts";
@@ -7,8 +10,8 @@ import { simulate } from "./world/world.ts";
 const SEEDS_MAX = 400;
 
 /**
- * For each planted defect, a seed that is known to catch it, which saves minutes. `pnpm sim --canary NAME` finds one. If that seed
- * fails to catch the defect, all seeds are tried.
+ * For each planted defect, a seed that is known to expose it. Trying this seed first saves minutes; if it no longer works, all
+ * seeds are tried. `pnpm sim --canary NAME` finds such a seed.
  */
 const KNOWN_SEEDS: Readonly<Record<string, number | undefined>> = {
   "commit-old-term": 20,

@@ -86,12 +86,12 @@ describe("the check of the clients' history against the final values", () => {
     expect(problemsOf([append("a")], reads, ["a"])[0]).toContain("went back in time");
   });
 
-  it("R21: finds a node on which reads go back in time across connections", () => {
+  it("finds a node on which reads go back in time across connections (R21)", () => {
     const reads = [read(["a"]), read([], { connection: 2, client: 7, startMs: 30, endMs: 31 })];
     expect(problemsOf([append("a")], reads, ["a"])[0]).toContain("node node1 went back in time");
   });
 
-  it("lets another connection read older data from another node in session mode", () => {
+  it("accepts that, in session mode, another connection reads older data from another node", () => {
     const reads = [read(["a"]), read([], { connection: 2, node: "node2", startMs: 30, endMs: 31 })];
     expect(problemsOf([append("a")], reads, ["a"])).toEqual([]);
   });
@@ -107,7 +107,7 @@ describe("the check of the clients' history against the final values", () => {
     expect(problemsOf([late], [read(["a"], { mode: "linearizable" })], ["a"])).not.toEqual([]);
   });
 
-  it("splits a value into fixed-length tokens", () => {
+  it("splits a value into the fixed-length tokens that the clients appended", () => {
     expect(splitTokens("0000000100000002")).toEqual(["00000001", "00000002"]);
   });
 });

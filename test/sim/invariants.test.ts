@@ -61,7 +61,7 @@ describe("the invariant of one membership change at a time", () => {
     expect(() => invariant.logWritten(leader, mirror(), both)).toThrow(Violation);
   });
 
-  it("ignores the entries that a follower receives", () => {
+  it("does not apply to the entries that a follower receives from its leader", () => {
     const invariant = new OneChangeAtATime();
     const follower = { ...leader, role: "follower" };
     expect(() =>
@@ -70,7 +70,7 @@ describe("the invariant of one membership change at a time", () => {
   });
 });
 
-describe("the invariant that limits voting", () => {
+describe("the invariant that restricts which nodes may grant a vote", () => {
   it("accepts votes from the initial members and from voters of a configuration in the log", () => {
     const invariant = new VotesInBounds([ID("a")]);
     const granted = vote("voteResponse", { granted: true });

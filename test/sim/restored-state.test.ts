@@ -28,7 +28,10 @@ const FAMILIES: readonly Profile[] = [
   "types",
 ];
 
-/** A node's commands and keyspace. The random generator is reseeded for each request, as it is for each log entry. */
+/**
+ * A minimal node that consists of a command evaluator and its keyspace. The random generator is reseeded for each request, as a
+ * real node does for each log entry.
+ */
 class Node {
   readonly evaluator: Evaluator;
   #random = new Prng(0);
@@ -68,25 +71,28 @@ function restored(from: Keyspace): Keyspace {
   return keyspace;
 }
 
-describe("A node restored from a snapshot equals one that replayed the log", () => {
-  it.each(FAMILIES)("with %s", (profile) => {
-    for (let seed = 1; seed <= SEEDS; seed++) {
-      const generator = new CommandGenerator(new Prng(seed), profile);
-      const replayed = new Node();
-      const other = new Node();
-      for (let number = 0; number < REQUESTS; number++) {
-        const words = generator.next();
-        // The second node periodically restores a snapshot of the first.
-        if (number % 50 === 10) {
-          other.evaluator.keyspace = restored(replayed.evaluator.keyspace);
+describe("A node that is restored from a snapshot", () => {
+  it.each(FAMILIES)(
+    "has the same replies and state as a node that ran every request, for the command family %s",
+    (profile) => {
+      for (let seed = 1; seed <= SEEDS; seed++) {
+        const generator = new CommandGenerator(new Prng(seed), profile);
+        const replayed = new Node();
+        const other = new Node();
+        for (let number = 0; number < REQUESTS; number++) {
+          const words = generator.next();
+          // Replace the second node's data with a snapshot of the first node's data every 50 requests.
+          if (number % 50 === 10) {
+            other.evaluator.keyspace = restored(replayed.evaluator.keyspace);
+          }
+          const answer = replayed.run(words, number);
+          if (number < 10) continue;
+          expect({ words, answer: other.run(words, number) }).toEqual({ words, answer });
         }
-        const answer = replayed.run(words, number);
-        if (number < 10) continue;
-        expect({ words, answer: other.run(words, number) }).toEqual({ words, answer });
+        const { keyspace } = other.evaluator;
+        keyspace.checkInvariants();
+        expect(keyspace.stateHash()).toBe(replayed.evaluator.keyspace.stateHash());
       }
-      const { keyspace } = other.evaluator;
-      keyspace.checkInvariants();
-      expect(keyspace.stateHash()).toBe(replayed.evaluator.keyspace.stateHash());
-    }
-  });
+    },
+  );
 });

@@ -4,7 +4,7 @@ import { keptSeeds } from "./regression-seeds.ts";
 import type { SimulationResult } from "./world/simulation.ts";
 import { simulate } from "./world/world.ts";
 
-/** A small sample. `pnpm sim --seeds N` runs more. */
+/** The number of seeds to simulate. This is a small sample; `pnpm sim --seeds N` runs more. */
 const SEEDS = 12;
 
 /** Every common fault kind must occur within this many seeds. main.ts checks the rare kinds in longer runs. */
@@ -40,7 +40,7 @@ describe("the simulated cluster", () => {
     },
   );
 
-  it("passes with only the first half of a run's faults, and gives the same trace with no fault limit", async () => {
+  it("passes when a seed's faults are limited to the first half, and gives the seed's usual trace when the limit is infinite", async () => {
     const whole = await firstRun(5);
     const part = await simulate({ seed: 5, strikesMax: Math.floor(whole.strikes / 2) });
     expect(part.problems).toEqual([]);
@@ -48,7 +48,7 @@ describe("the simulated cluster", () => {
     expect((await simulate({ seed: 5, strikesMax: Infinity })).traceHash).toBe(whole.traceHash);
   });
 
-  it("parses the dated regression seeds of seeds.txt", () => {
+  it("has regression seeds in seeds.txt, each with a date and a description", () => {
     expect(keptSeeds().length).toBeGreaterThan(0);
     for (const { history } of keptSeeds()) expect(history).toMatch(/^\d{4}-\d\d-\d\d\s+\S/);
   });

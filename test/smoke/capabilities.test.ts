@@ -1,6 +1,6 @@
 /**
- * One short test of every major capability, on one cluster of three real processes with mutual TLS,
- * gossip and encryption at rest. The tests run in order. The suites of `.ci/run` cover the details.
+ * One short test of every major capability, on one cluster of three real processes with mutual TLS, gossip and encryption at rest.
+ * The tests run in order. The suites of `.ci/run` cover the details.
  */
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
@@ -71,23 +71,23 @@ it.each([
   ["VADD vectors VALUES 2 1 0 a", "VSIM vectors VALUES 2 1 1", ["a"]],
   [`JSON.SET json $ {"a":[1,2]}`, "JSON.GET json $.a[1]", "[2]"],
   ["FT.CREATE index PREFIX 1 no-such: SCHEMA t TAG", "FT.SEARCH index *", [0]],
-])("replicates %s to every node", async (write, read, expected) => {
+])("the cluster replicates %s to every node", async (write, read, expected) => {
   await cluster.call(0, ...write.split(" "));
   for (const node of NODES) expect(await cluster.call(node, ...read.split(" "))).toEqual(expected);
 });
 
-it("expires keys", async () => {
+it("a key that was set with an expiry on one node expires on another", async () => {
   expect(await cluster.call(0, "SET", "brief", "1", "PX", "50")).toBe("OK");
   await eventually(async () => expect(await cluster.call(1, "EXISTS", "brief")).toBe(0));
 });
 
-it("runs transactions and scripts", async () => {
+it("the cluster runs transactions and scripts", async () => {
   const replies = await connect(1).multi().incr("counter").incrby("counter", 2).exec();
   expect(replies?.map(([, reply]) => reply)).toEqual([1, 3]);
   expect(await connect(2).eval("return redis.call('INCR', KEYS[1])", 1, "counter")).toBe(4);
 });
 
-it("serves a blocking command and a subscriber from another node", async () => {
+it("a push and a PUBLISH on one node reach a blocked client and a subscriber on other nodes", async () => {
   const popped = connect(1).blpop("jobs", 0);
   const subscriber = connect(2);
   await subscriber.subscribe("news");
@@ -101,7 +101,7 @@ it("serves a blocking command and a subscriber from another node", async () => {
   });
 });
 
-it("finds a semantic cache entry through another node", async () => {
+it("a semantic cache entry that was inserted through one node is found through another", async () => {
   const [first, second] = cluster.nodes.map(({ httpPort }) => ({ port: httpPort }));
   const query = { model_id: "model", embedding: [0.5, 0.25, 0.1] };
   await post(first, "/insert", { ...query, query_text: "question", response: "cached" });
@@ -109,7 +109,7 @@ it("finds a semantic cache entry through another node", async () => {
   expect(found).toMatchObject({ hit: true, response: "cached" });
 });
 
-it("enforces a new user's rules on another node and records the change in the audit log", async () => {
+it("a new user's rules apply on another node, and the audit log records the change", async () => {
   await cluster.call(0, "ACL", "SETUSER", "shop", "on", ">secret", "~shop:*", "+@all");
   const client = connect(1);
   await eventually(() => client.auth("shop", "secret"));
@@ -119,7 +119,7 @@ it("enforces a new user's rules on another node and records the change in the au
   expect(records).toContainEqual(expect.stringContaining("~shop:*"));
 });
 
-it("serves metrics, the console, gossip and the status command", async () => {
+it("a node serves metrics, the web console, gossip data and `ferrite status`", async () => {
   const get = async (path: string): Promise<string> =>
     await (await fetch(`http://127.0.0.1:${cluster.nodes[0].httpPort}${path}`)).text();
   expect(await get("/metrics")).toContain("ferrite_build_info");
@@ -131,7 +131,7 @@ it("serves metrics, the console, gossip and the status command", async () => {
   expect(await ferrite("status", ...to(0))).toContain("node3");
 });
 
-it("loses no acknowledged write when the leader is killed", async () => {
+it("the cluster loses no acknowledged write when the leader is killed", async () => {
   const leader = await cluster.leader();
   const load = new Load(cluster, { name: "load", nodes: NODES.filter((node) => node !== leader) });
   await load.start();
@@ -144,7 +144,7 @@ it("loses no acknowledged write when the leader is killed", async () => {
   for (const node of NODES) expect(await load.violations(node)).toEqual([]);
 });
 
-it("keeps its data, encrypted, when all nodes are killed", async () => {
+it("the data is encrypted on disk, and survives a kill of all nodes", async () => {
   const value = randomBytes(16).toString("hex");
   expect(await cluster.call(0, "SET", "durable", value)).toBe("OK");
   await cluster.endAll();
@@ -155,14 +155,14 @@ it("keeps its data, encrypted, when all nodes are killed", async () => {
   expect(await cluster.call(1, "GET", "durable")).toBe(value);
 });
 
-it("adds a member", async () => {
+it("`ferrite member add` adds a node, which then has the existing data", async () => {
   cluster.spawn(3);
   await ferrite("member", "add", "node4", ...to(0));
   await cluster.ready(3);
   expect(await cluster.call(3, "GET", "string")).toBe("value");
 });
 
-it("restores a backup into a new cluster", async () => {
+it("a backup can be restored into a new cluster", async () => {
   const backup = join(cluster.directory, "smoke.backup");
   const keyFile = join(cluster.directory, "at-rest.key");
   await ferrite("backup", backup, "--key-file", keyFile, ...to(0));

@@ -33,14 +33,14 @@ beforeAll(async () => {
 afterAll(() => fixture.cluster.close());
 
 describe("three nodes with encryption at rest", () => {
-  it("store no key or value in plaintext while they write and take snapshots, and users and patterns only in logs (S40)", async () => {
+  it("never store a key or value in plaintext during writes and snapshots, and show user names and ACL patterns only in the audit and server logs (S40)", async () => {
     const { cluster } = fixture;
     await cluster.call(0, "ACL", "SETUSER", USER, "on", ">pw-of-nobody", `~${PATTERN}:*`, "+get");
     const found: string[] = [];
     const load = { isWriting: true };
     const scanning = (async () => {
       while (load.isWriting) {
-        // This also scans segments and snapshots while they are being written.
+        // Scan during the writes, so that Raft log segments and snapshots are also checked while they are incomplete.
         for (const word of [KEY, VALUE]) found.push(...filesWith(cluster.directory, word));
         await new Promise((resolve) => setTimeout(resolve, 50));
       }
@@ -94,7 +94,8 @@ describe("three nodes with encryption at rest", () => {
   it("send a snapshot to a lagging node, which encrypts it with its own keys (S40)", async () => {
     const { cluster } = fixture;
     await cluster.end(2, "SIGKILL");
-    // Writes more than the log retains for lagging nodes, which is about the size of the state.
+    // Write more than the Raft log retains for a lagging node (about the size of the data), so that the killed node needs a
+    // snapshot.
     for (let round = 0; round < 5; round++) {
       await fill(cluster, 0, { prefix: `${KEY}:more`, text: VALUE, count: 3000 });
     }
@@ -123,7 +124,7 @@ describe("three nodes with encryption at rest", () => {
     const ours = namesIn(cluster, 1, "log").at(-1)!;
     const path = join(cluster.nodes[1].dataDir, "log", ours);
     const kept = readFileSync(path);
-    // Keeps the name that the file has on the source node, in case the two nodes' names differ.
+    // Copy the file under the name that it has on the source node, because the two nodes' newest segments may have different names.
     copyFileSync(
       join(cluster.nodes[0].dataDir, "log", theirs),
       join(cluster.nodes[1].dataDir, "log", theirs),

@@ -19,7 +19,7 @@ const NODES = [0, 1, 2];
 const COUNT = 600;
 const TIERING = ["maxmemory", "16mb", "maxdisk", "1gb", "debug-spill-bytes", "256"];
 
-it("encrypts existing and new segments, drops the old key, and reads every value after a restart (S40)", async () => {
+it("the nodes encrypt existing and new files of values on disk, drop the old key after a rotation, and read every value after a restart (S40)", async () => {
   const fixture = await prepareCluster(NODES.length);
   const { cluster } = fixture;
   onTestFinished(() => cluster.close());
@@ -70,7 +70,8 @@ it("encrypts existing and new segments, drops the old key, and reads every value
       expect(await cluster.call(node, "MGET", ...keys)).toEqual(keys.map(() => value));
     }
     expect(filesWith(dataOf(node), CANARY)).toEqual([]);
-    // A file that the node could not decrypt would have been logged by name and fetched from a peer.
+    // Check that no value came from a peer: a node would have logged the name of any file that it could not decrypt and had to
+    // fetch.
     expect(cluster.log(node)).not.toContain("cold/values-");
   }
 
@@ -82,11 +83,12 @@ it("encrypts existing and new segments, drops the old key, and reads every value
   expect(output).toMatch(/at-rest\.json is missing, but \S+cold\/values-\S+ is encrypted/);
 });
 
-it("refetches a corrupt segment from a peer, so that encryption or a key rotation can finish (S40)", async () => {
+it("a node fetches a corrupt file of on-disk values again from a peer, so that encryption or a key rotation can finish (S40)", async () => {
   const fixture = await prepareCluster(NODES.length);
   const { cluster } = fixture;
   onTestFinished(() => cluster.close());
-  // Corrupts the newest segment file, because the background verification would find a corrupt oldest file first.
+  // Corrupts the node's newest segment file. In the oldest file, background verification would find the corruption before the
+  // encryption does.
   const corruptSegment = async (node: number, position: number): Promise<void> => {
     // Takes a snapshot, so that replaying the log does not read the segment.
     for (const each of NODES) expect(await cluster.call(each, "SAVE")).toBe("OK");

@@ -31,8 +31,8 @@ beforeAll(async () => {
 afterAll(() => fixture.cluster.close());
 
 /**
- * Expects a start to fail, and returns its output. Only the files in `counted` may change: a problem in the log is found only after
- * the node has incremented its start counter in identity.json.
+ * Expects a start to fail, and returns its output. Only the files in `counted` may change. This exception is needed because the
+ * node increments the start counter in identity.json before it reads its Raft log.
  */
 async function refusal(
   more: Readonly<Record<string, string>>,
@@ -112,7 +112,7 @@ describe("an encrypted data directory", () => {
     await fixture.stop();
   });
 
-  it("refuses a plaintext file once all files are encrypted, even its own former segment (S40)", async () => {
+  it("does not open with a plaintext file once all files are encrypted, even if that file is a former log segment of the same node (S40)", async () => {
     const once = await prepareCluster(1);
     try {
       await once.start({});

@@ -73,8 +73,8 @@ describe("enabling encryption", () => {
   });
 });
 
-describe("rotation under load", () => {
-  it("rotates node keys and key-encryption keys on all nodes, and no write fails (S40)", async () => {
+describe("key rotation", () => {
+  it("replaces the node keys and the key-encryption key on all nodes under load, and no write fails (S40)", async () => {
     fixture = await prepareCluster(3);
     const { cluster, keyFile } = fixture;
     await fixture.start();
@@ -122,7 +122,7 @@ describe("rotation under load", () => {
     }
   });
 
-  it("retires the old key: restoring the old keyring or an old segment makes the start fail (S40)", async () => {
+  it("retires the old key, so that the node refuses to start if the old keyring or an old log segment is put back (S40)", async () => {
     fixture = await prepareCluster(1);
     const { cluster, keyFile } = fixture;
     await fixture.start();
@@ -171,7 +171,7 @@ describe("a key-encryption key in the environment", () => {
 });
 
 describe("a key-encryption key in Vault", () => {
-  it("delays the start while Vault is sealed, and can be rotated and moved to a file while the node runs (S40)", async () => {
+  it("delays the node's start while Vault is sealed, and can be rotated or replaced by a key file while the node runs (S40)", async () => {
     vault = await FakeVault.start();
     fixture = await prepareCluster(1);
     const { cluster, keyFile } = fixture;

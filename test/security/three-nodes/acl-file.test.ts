@@ -62,7 +62,7 @@ async function startAll(cluster: TestCluster): Promise<void> {
   await Promise.all(NODES.map((node) => cluster.ready(node)));
 }
 
-describe("ACL SAVE and ACL LOAD on one of three nodes", () => {
+describe("With three nodes that each have their own ACL file,", () => {
   let cluster: TestCluster;
   let administrator: RespClient;
   beforeAll(async () => {
@@ -74,12 +74,12 @@ describe("ACL SAVE and ACL LOAD on one of three nodes", () => {
     await cluster?.close();
   });
 
-  it("LOAD without a file fails and changes nothing (F52)", async () => {
+  it("ACL LOAD fails and changes nothing if the file does not exist (F52)", async () => {
     expect(errorText(await administrator.call("ACL", "LOAD"))).toMatch(/^ERR There is no ACL file/);
     expect(await administrator.call("ACL", "USERS")).toEqual(["default"]);
   });
 
-  it("SAVE writes a sorted file with hashed passwords and mode 0600, on that node only, and leaves no temporary file (F50)", async () => {
+  it("ACL SAVE writes a sorted file with hashed passwords and mode 0600 on the client's node only, and leaves no temporary file (F50)", async () => {
     for (const name of ["zoe", "adam"]) {
       expect(
         await administrator.call(
@@ -108,7 +108,7 @@ describe("ACL SAVE and ACL LOAD on one of three nodes", () => {
     expect(existsSync(fileOf(cluster, 1))).toBe(false);
   });
 
-  it("LOAD changes the users on all nodes, and disconnects only the removed users (F99, S08, D8)", async () => {
+  it("ACL LOAD on one node changes the users on all nodes, and disconnects only the removed users (F99, S08, D8)", async () => {
     const zoe = await cluster.client(2);
     expect(await zoe.call("AUTH", "zoe", "zoe-password")).toBe("OK");
     const adam = await cluster.client(1);
@@ -129,7 +129,7 @@ describe("ACL SAVE and ACL LOAD on one of three nodes", () => {
     adam.close();
   });
 
-  it("LOAD of a file with a bad line, a plaintext password or no default user changes nothing and names the problem (F53, F54, F55)", async () => {
+  it("ACL LOAD changes nothing and names the problem if the file has an invalid line, a plaintext password or no default user (F53, F54, F55)", async () => {
     const good = readFileSync(fileOf(cluster, 0));
     const before = await cluster.call(1, "ACL", "LIST");
     for (const [lines, text] of [
@@ -217,7 +217,7 @@ describe("a new cluster", () => {
     return cluster;
   }
 
-  it("takes its initial users from one node's file, with Redis's SHA-256 password hashes (F99, S15)", async () => {
+  it("takes its initial users from one node's ACL file, and accepts Redis's SHA-256 password hashes there (F99, S15)", async () => {
     const seeded = await prepared();
     writeFile(seeded, 1, ["user default off nopass", userLine("first", "first-password")]);
     await startAll(seeded);
@@ -230,7 +230,7 @@ describe("a new cluster", () => {
     }
   });
 
-  it("takes its initial users from just one of several files, and the other nodes log that theirs differ", async () => {
+  it("takes its initial users from just one of several different ACL files, and the other nodes log that their files differ", async () => {
     const seeded = await prepared();
     for (const node of NODES) {
       writeFile(seeded, node, [
@@ -278,7 +278,7 @@ describe("a new cluster", () => {
         seeded.log(node).includes("requirepass differs from the default user's password"),
       );
     }
-    // CONFIG GET reports the cluster-wide value too.
+    // Check that CONFIG GET reports the cluster-wide requirepass, not the value in the node's own environment.
     const client = await seeded.client(0);
     await client.call("AUTH", `password-of-node${winners[0] + 1}`);
     expect(await client.call("CONFIG", "SET", "requirepass", "")).toBe("OK");

@@ -53,7 +53,10 @@ async function search(node: number, ...words: readonly string[]): Promise<AuditR
     .map((line) => JSON.parse(line) as AuditRecord);
 }
 
-/** From FERRITE.AUDIT STATUS: the node's ID and sequence number, and the anchored sequence number of each node. */
+/**
+ * Returns the node's ID and its latest audit sequence number, and for each node the sequence number of its last anchor
+ * (checkpoint).
+ */
 async function auditStatus(node: number): Promise<{
   readonly nodeId: string;
   readonly sequence: number;
@@ -162,7 +165,7 @@ describe("the audit log of a cluster", () => {
     expect(JSON.stringify(records)).not.toMatch(/mallory-password|pbkdf2/);
   });
 
-  it("attributes to each client only its own change, when many change one user at once", async () => {
+  it("records each concurrent change to one user separately, with the user's rules before and after that change", async () => {
     const changes = Array.from({ length: 12 }, (_, at) => `~k${at}`);
     await Promise.all(
       changes.map((rule, at) => cluster.call(at % 3, "ACL", "SETUSER", "carol", rule)),
@@ -199,7 +202,8 @@ describe("the audit log of a cluster", () => {
     await cluster.newestLevel();
     await cluster.call(0, "ACL", "SETUSER", "nokeys", "on", ">a-long-password", "+get");
     const hashOfNode = new Map<string, string>();
-    // After many denials from one address, a node only counts further ones for a few seconds, so this retries.
+    // Retry until every node has a record. After many denials from one address, a node counts further denials for a few seconds
+    // without recording them.
     await until("every node has recorded a denial", async () => {
       for (const node of NODES) {
         const client = await cluster.client(node);
@@ -249,7 +253,7 @@ describe("the audit log of a cluster", () => {
     });
   });
 
-  it("reports a failed search that names the node that is down, but still returns the other nodes' records", async () => {
+  it("can be searched while a node is down: the search returns the other nodes' records, names the missing node and exits with 1", async () => {
     await cluster.end(2, "SIGKILL");
     const result = await ferrite(
       "audit",
@@ -270,7 +274,8 @@ describe("the audit log of a cluster", () => {
 describe("the audit files of a stopped node", () => {
   let witness: readonly string[];
   beforeAll(async () => {
-    // Waits until the records so far are anchored, so that a truncation can be detected.
+    // Wait until the cluster has stored an anchor (a checkpoint) of the records so far. Only an anchor lets the verification detect
+    // a truncation.
     await until("node3's chain is anchored", async () => {
       const [own, other] = await Promise.all([auditStatus(2), auditStatus(0)]);
       return (other.anchors.get(own.nodeId) ?? 0) >= own.sequence - 1;
@@ -279,7 +284,7 @@ describe("the audit files of a stopped node", () => {
     witness = ["--node", `127.0.0.1:${cluster.nodes[0].port}`];
   });
 
-  it("pass verification, also against the cluster's anchor, after a kill and a graceful stop (S51)", async () => {
+  it("pass verification and match the cluster's anchor (stored checkpoint), after an earlier kill and a graceful stop (S51)", async () => {
     const result = await ferrite("audit", "verify", auditDirectoryOf(2), ...witness);
     expect(result.errorOutput).toBe("");
     expect(result.output).toMatch(/^ok .* anchor \d+ matches/);
@@ -310,7 +315,7 @@ describe("the audit files of a stopped node", () => {
     expect(result.output).toMatch(/^BROKEN .*missing/);
   });
 
-  it("fail verification after a truncation, which only the cluster's anchor can reveal (S51)", async () => {
+  it("fail verification after a truncation, but only when they are compared with the cluster's anchor (stored checkpoint) (S51)", async () => {
     const { directory, file } = copyOfAuditLog(2, "cut");
     const bytes = readFileSync(file);
     const half = bytes.indexOf("\n", Math.floor(bytes.length / 2)) + 1;
@@ -322,7 +327,7 @@ describe("the audit files of a stopped node", () => {
     expect(witnessed.output).toMatch(/^BROKEN .*ends at/);
   });
 
-  it("are checked at the next start, and a truncation is recorded as an anchor mismatch (S51)", async () => {
+  it("are checked at the node's next start, which records a truncation as the audit event audit.anchor.mismatch (S51)", async () => {
     const files = readdirSync(auditDirectoryOf(2)).filter((name) => name.endsWith(".jsonl"));
     const file = join(auditDirectoryOf(2), files.sort().at(-1)!);
     const bytes = readFileSync(file);

@@ -10,10 +10,13 @@ import { RespClient, RespError, type RespValue } from "../../e2e/harness/resp-cl
 import { settled } from "../../e2e/load/outcome.ts";
 import { Load } from "../../e2e/load/load.ts";
 
-/** More than the password hashing queue holds. The excess attempts are refused at once. */
+/** More connections than the password hashing queue can hold, so that the node must refuse some attempts at once. */
 const CONNECTIONS = 5000;
 const ATTEMPTS = 10_000;
-/** The kernel drops connections beyond the accept backlog of 511. */
+/**
+ * The number of connections that are opened at a time. It stays below the accept backlog of 511, beyond which the kernel drops
+ * connections.
+ */
 const CONNECTING_MAX = 400;
 const TIMEOUT_MS = 900_000;
 /** The allowed replies: the password is wrong, or too many are being checked. */
@@ -22,14 +25,14 @@ const REFUSAL =
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  // Enough iterations to keep the hashing thread busy. Disk stalls are not under test: the three nodes share one disk, and a leader
-  // whose disk stalls for an election timeout would correctly step down (R50).
+  // The iteration count is high enough to keep the hashing thread busy. The disk stall timeout is long because the three nodes
+  // share one disk, and a leader whose disk stalls would correctly step down (R50), which is not under test here.
   cluster = await TestCluster.start({
     settings: {
       "password-hash-iterations": "20000",
       "proposal-timeout-ms": "30000",
       "disk-stall-timeout-ms": "30000",
-      // When other suites run in parallel, heartbeats are late even without a flood.
+      // The election timeout is long because heartbeats are late even without a flood when other test suites run in parallel.
       "election-timeout-ms": "5000",
     },
   });

@@ -25,16 +25,19 @@ import { forEachPiece, isMemoryReadable } from "./support/process-memory.ts";
 const NODES = [0, 1, 2];
 const PRELOAD = fileURLToPath(new URL("support/heap-snapshots.cjs", import.meta.url));
 const WRITES = 1500;
-/** The path is relative to the cluster's directory. */
+/** The file of HTTP tokens, relative to the cluster's directory. */
 const TOKEN_FILE = "http-tokens";
 /** A harmless text that must be found, to prove that the search works. */
 const BAIT = "bait-that-may-be-found-everywhere";
 /**
- * This user logs in on every node, so the test does not search for its password: client input stays in freed memory until that is
- * reused.
+ * The name and password of the user that inspects every node. The test does not search for this password, because every node
+ * receives it, and client input stays in freed memory until that memory is reused.
  */
 const INSPECTOR = ["asker", "told-to-every-node"] as const;
-/** The main thread keeps the current configuration: the node's startup settings, and its CONFIG SET values. */
+/**
+ * Matches the findings that are allowed: the main thread must keep the secrets in the node's startup settings and CONFIG SET
+ * values.
+ */
 const OWN_CONFIGURATION =
   /^(requirepass-file|requirepass-environment|config-set|cluster-token|join-token|auth-token) \(plain\) in the heap of main\./;
 
@@ -47,7 +50,7 @@ let password: string;
 /** The node to which the test's clients send the secrets. */
 let entryNode: number;
 let administrator: RespClient;
-/** A MONITOR connection to that node. */
+/** A MONITOR connection to `entryNode`. */
 let monitor: RawClient;
 
 const inFile = canaries.password("requirepass-file");
@@ -126,8 +129,8 @@ async function logIn(name: string, secret: string): Promise<void> {
   client.close();
 }
 
-describe("valid passwords are accepted", () => {
-  it("from the configuration, where exactly one node's requirepass applies", async () => {
+describe("a valid password", () => {
+  it("is accepted from the configuration, where exactly one node's requirepass applies", async () => {
     const replies = await onNewConnection(["AUTH", inFile], ["AUTH", inEnvironment]);
     expect(replies.filter((reply) => reply === 'no error: "OK"')).toHaveLength(1);
     password = replies[0].startsWith("no error") ? inFile : inEnvironment;
@@ -137,7 +140,7 @@ describe("valid passwords are accepted", () => {
     await monitor.receives("+OK\r\n+OK\r\n");
   });
 
-  it("from ACL SETUSER, as plaintext or SHA-256, and can be removed again", async () => {
+  it("is accepted from ACL SETUSER as plaintext or as a SHA-256 hash, and can be removed again", async () => {
     const plain = canaries.password("setuser");
     const second = canaries.password("setuser-second");
     const hashed = canaries.password("setuser-hash");
@@ -153,7 +156,7 @@ describe("valid passwords are accepted", () => {
     expect(hello).not.toContain("WRONGPASS");
   });
 
-  it("from CONFIG SET requirepass", async () => {
+  it("is accepted from CONFIG SET requirepass", async () => {
     password = canaries.password("config-set");
     await ok("CONFIG", "SET", "requirepass", password);
     await ok("AUTH", password);
@@ -163,7 +166,7 @@ describe("valid passwords are accepted", () => {
     );
   });
 
-  it("from ACL LOAD, and ACL SAVE then writes them as PBKDF2 hashes", async () => {
+  it("is accepted from ACL LOAD, and ACL SAVE then writes it as a PBKDF2 hash", async () => {
     const loaded = canaries.password("acl-file");
     const file = join(cluster.nodes[entryNode].dataDir, "acl.conf");
     await ok("ACL", "SAVE");
@@ -177,7 +180,7 @@ describe("valid passwords are accepted", () => {
     expect(readFileSync(file, "utf8")).toMatch(/^user loaded .*#pbkdf2/m);
   });
 
-  it("except as plaintext in an ACL file, and the error does not repeat them", async () => {
+  it("is refused as plaintext in an ACL file, and the error does not repeat it", async () => {
     const file = join(cluster.nodes[entryNode].dataDir, "acl.conf");
     const good = readFileSync(file);
     const plain = canaries.password("acl-file-plain");
@@ -189,8 +192,8 @@ describe("valid passwords are accepted", () => {
   });
 });
 
-describe("the test sends wrong or misplaced passwords", () => {
-  it("in AUTH and HELLO", async () => {
+describe("wrong or misplaced passwords, which later tests search for,", () => {
+  it("are refused in AUTH and HELLO, and the errors do not repeat them", async () => {
     const wrong = canaries.password("wrong");
     const replies = await onNewConnection(
       ["AUTH", wrong],
@@ -204,7 +207,7 @@ describe("the test sends wrong or misplaced passwords", () => {
     expect(canaries.in(replies.join("\n"), "the errors")).toEqual([]);
   });
 
-  it("in inline commands, including a misspelled AUTH", async () => {
+  it("are refused in inline commands, including a misspelled AUTH", async () => {
     const typed = canaries.password("inline");
     const client = await RawClient.connect(cluster.nodes[entryNode].port);
     await client.send(`AUTH plain ${typed}\r\n`);
@@ -214,7 +217,7 @@ describe("the test sends wrong or misplaced passwords", () => {
     client.close();
   });
 
-  it("in invalid ACL rules", async () => {
+  it("are refused in invalid ACL rules", async () => {
     const refused = canaries.password("refused-rule");
     const texts: string[] = [];
     for (const rules of [
@@ -227,10 +230,11 @@ describe("the test sends wrong or misplaced passwords", () => {
       texts.push(errorText(await administrator.call("ACL", "SETUSER", "plain", ...rules)));
     }
     for (const text of texts) expect(text).toMatch(/^ERR Error in ACL SETUSER modifier/);
-    // As in Redis, the error repeats the bad rule to the client that sent it. The audit log and the server log must not.
+    // These replies are not searched, because, as in Redis, the error repeats the invalid rule to the client that sent it. Later
+    // tests check that the audit log and the server log do not.
   });
 
-  it("by unauthenticated and unauthorized clients", async () => {
+  it("are refused when unauthenticated or unauthorized clients try to set them", async () => {
     const denied = canaries.password("denied");
     const unauthenticatedReplies = await onNewConnection(
       ["ACL", "SETUSER", "x", `>${denied}`],
@@ -248,7 +252,7 @@ describe("the test sends wrong or misplaced passwords", () => {
     expect(asLimited.slice(1, 3).every((text) => text.startsWith("NOPERM "))).toBe(true);
   });
 
-  it("in ACL DRYRUN and ACL EXPLAIN", async () => {
+  it("are also sent in ACL DRYRUN and ACL EXPLAIN", async () => {
     const asked = canaries.password("asked");
     await administrator.call("ACL", "DRYRUN", "limited", "AUTH", "limited", asked);
     await administrator.call("ACL", "DRYRUN", "limited", "CONFIG", "SET", "requirepass", asked);
@@ -289,7 +293,7 @@ describe("HTTP tokens are never echoed", () => {
   });
 });
 
-describe("after all these secrets were sent", () => {
+describe("after the tests above have sent their passwords and tokens,", () => {
   beforeAll(async () => {
     await ok("ACL", "SETUSER", INSPECTOR[0], "on", `>${INSPECTOR[1]}`, "~*", "+@all");
     await ok("SET", "bait", BAIT);
@@ -366,7 +370,8 @@ describe("after all these secrets were sent", () => {
   });
 
   it("no secret is in any thread's heap, except for the current configuration in the main thread (F101)", async () => {
-    // The hashing thread runs only for a while after a job.
+    // Make the node hash a password, because the hashing thread exists only for a short time after a job and its heap must be
+    // searched too.
     await ok("ACL", "SETUSER", "hashed", ">a password that is no canary");
     for (const node of NODES) process.kill(cluster.pid(node), "SIGUSR2");
     await until("heap snapshots are written", () =>
@@ -392,7 +397,7 @@ describe("after all these secrets were sent", () => {
     expect(found.filter((each) => !OWN_CONFIGURATION.test(each))).toEqual([]);
   });
 
-  it("no secret that was sent to one node is in the process memory of another (F101)", () => {
+  it("no secret that was sent to one node is in the process memory of another node (F101)", () => {
     const other = 0;
     const pid = cluster.pid(other);
     if (!isMemoryReadable(pid)) {
@@ -413,7 +418,7 @@ describe("after all these secrets were sent", () => {
     expect(leaked, leaked.join("\n")).toEqual([]);
   });
 
-  it("no secret is in any file after the nodes stop: log, snapshots, ACL file, audit log and output (S13, F101, D2)", async () => {
+  it("no secret is in any file after the nodes stop, including the Raft log, snapshots, ACL file, audit log and server output (S13, F101, D2)", async () => {
     administrator.close();
     await Promise.all(NODES.map((node) => cluster.end(node, "SIGTERM")));
     const own = [...["node1.conf", TOKEN_FILE].map((name) => join(cluster.directory, name)), heaps];

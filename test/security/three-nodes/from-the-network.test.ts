@@ -1,5 +1,5 @@
 /**
- * Remote clients, which get no implicit trust: protected mode (S24), password guessing (S14, S26), and connections that never
+ * Tests how a node treats remote clients: protected mode (S24), password guessing (S14, S26), and connections that never
  * authenticate (S23). Local clients must always be able to connect.
  */
 import { join } from "node:path";
@@ -16,7 +16,7 @@ const NODE = 1;
 const WRONGPASS = "WRONGPASS invalid username-password pair or user is disabled.";
 /** The number of failed logins that are not delayed: three that are always allowed, and the one that starts the throttling. */
 const FREE_FAILURES = 4;
-/** The delays of the following attempts (auth-throttle). */
+/** The delays that `auth-throttle` imposes on the login attempts after the first FREE_FAILURES. */
 const DELAYS_MS = [100, 200, 400, 800];
 /** The value of auth-throttle-max-delay-ms. */
 const DELAY_MS_MAX = 10_000;
@@ -77,13 +77,16 @@ async function auditLog(): Promise<string> {
 }
 
 /**
- * A delay counts from the previous failure, whose reply may arrive late on a busy machine. So the delays are summed, and measured from
- * just before the last undelayed guess was sent.
+ * Checks that failed logins are delayed. The node counts each delay from the previous failure, whose reply may arrive late on a
+ * busy machine. So this class sums the delays, and measures from just before the last undelayed guess was sent.
  */
 class Guesses {
   readonly #startedAtMs = performance.now();
   #owedMs = 0;
-  /** Call after a reply. Adds its delay, expects that the sum has elapsed, and returns the elapsed time. */
+  /**
+   * Call this after each reply. Adds `delayMs` to the sum of delays, expects that at least this sum has elapsed, and returns the
+   * elapsed time.
+   */
   answeredAfter(delayMs: number): number {
     this.#owedMs += delayMs - CLOCK_SLACK_MS;
     const tookMs = performance.now() - this.#startedAtMs;
@@ -179,7 +182,8 @@ describe.skipIf(address === null)("remote password guessing", () => {
     };
     let delayMs = DELAYS_MS.at(-1)!;
     const state = { isOver: true };
-    // If the delay ends before these checks do, the machine stalled. Retry with the next guess, which waits twice as long.
+    // If the delayed guess gets its reply before `othersAreServed` finishes, the machine may have stalled. Retry with the next
+    // guess, which waits twice as long.
     while (state.isOver) {
       expect(delayMs, "other clients must not wait for the guesser").toBeLessThan(DELAY_MS_MAX);
       delayMs = Math.min(2 * delayMs, DELAY_MS_MAX);
@@ -247,14 +251,15 @@ describe.skipIf(address === null)("clients that never authenticate", () => {
     await ok(administrator.call("CONFIG", "SET", "unauthenticated-clients-max", "1000"));
   });
 
-  it("are closed after auth-timeout-ms, unlike authenticated ones (S23)", async () => {
+  it("are disconnected after auth-timeout-ms, while authenticated clients stay connected (S23)", async () => {
     const alice = await fromNetwork();
     await ok(alice.call("AUTH", "alice", "alice-password"));
     await ok(administrator.call("CONFIG", "SET", "auth-timeout-ms", "600"));
     const { tookMs } = await timed(async () => (await silentFromNetwork()).readUntilClosed());
     report(`a client that says nothing was closed after ${Math.round(tookMs)} ms`);
     expect(tookMs).toBeGreaterThanOrEqual(600 - CLOCK_SLACK_MS);
-    // A client that sends commands without authenticating is closed too. On a busy machine, it may time out before it sends any.
+    // A client that sends commands without authenticating is disconnected too. Repeat until one command is refused, because on a
+    // busy machine the timeout may pass before any is sent.
     let refused = 0;
     while (refused === 0) {
       const talking = await fromNetwork();

@@ -9,10 +9,10 @@ import { settled } from "../../e2e/load/outcome.ts";
 
 const NODES = [0, 1, 2];
 const WORKER_RULES = ["on", ">worker-password", "~*", "+@all"];
-/** Rounds in which a user is deleted and recreated while its writes are in flight. */
+/** How many times the test deletes and recreates a user while that user's writes are in flight. */
 const ROUNDS = 20;
 const WRITES_IN_FLIGHT = 200;
-/** Long enough to log in on every node. */
+/** The lifetime of the expiring user, which leaves enough time to log in on every node. */
 const LIFE_SECONDS = 8;
 
 let cluster: TestCluster;
@@ -104,7 +104,7 @@ describe("a user with expire-in", () => {
     await until("the guest's connections are closed", () => guests.every(({ isOpen }) => !isOpen));
     const tookMs = performance.now() - startedAtMs;
     report(`a user of ${LIFE_SECONDS} s was cut off on all nodes after ${Math.round(tookMs)} ms`);
-    // The expiry time is rounded to a whole second.
+    // Allow for one second less, because the expiry time is rounded to a whole second.
     expect(tookMs).toBeGreaterThan((LIFE_SECONDS - 1) * 1000 - 100);
     for (const administrator of administrators) {
       expect(await administrator.call("ACL", "GETUSER", "guest")).toBeNull();

@@ -5,10 +5,13 @@ import { TestCluster, pause, report } from "../../e2e/harness/cluster.ts";
 import { RespError, type RespClient } from "../../e2e/harness/resp-client.ts";
 import { REVOCATIONS, Revocations, type Revocation } from "./support/revocations.ts";
 
-/** FERRITE_LEADER_KILLS=20 selects the full run. */
+/** The number of leader kills. Set FERRITE_LEADER_KILLS=20 for the full run. */
 const KILLS = Number(process.env["FERRITE_LEADER_KILLS"] ?? scaled(5));
 const NODES = [0, 1, 2];
-/** The delays between the revocation request and the kill. They cover about the time that a revocation takes. */
+/**
+ * The delays between the revocation request and the kill. They span roughly the duration of a revocation, so that the kill hits
+ * different stages of it.
+ */
 const MOMENTS_MS = [0, 1, 2, 4, 8, 16];
 const RETRY_MS = 5;
 const TIMEOUT_MS = 600_000;

@@ -1,6 +1,7 @@
 /**
- * A partitioned node cannot learn of a revocation. It accepts the old credentials for acl-max-staleness-ms, then rejects all requests
- * with the reason, and applies the new rules once the partition heals (S09). This keeps one set of rules in force across the cluster.
+ * A partitioned node cannot learn of a revocation. It accepts the old credentials for acl-max-staleness-ms, then rejects requests
+ * with an error that explains why, and applies the new rules once the partition heals (S09). This bounds the time for which revoked
+ * credentials work anywhere in the cluster.
  */
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
@@ -15,7 +16,10 @@ import {
   type Revocation,
 } from "./support/revocations.ts";
 
-/** FERRITE_PARTITIONS=8 runs each kind of revocation twice for each role. */
+/**
+ * The number of partitions per test. With FERRITE_PARTITIONS=8, each kind of revocation runs twice with a follower partitioned, and
+ * twice with the leader.
+ */
 const PARTITIONS = Number(process.env["FERRITE_PARTITIONS"] ?? 2);
 const STALENESS_MS = 2000;
 const NODES = [0, 1, 2];
@@ -83,7 +87,10 @@ async function errorsOnNewConnection(node: number): Promise<string[]> {
 
 interface Round {
   readonly answerMs: number;
-  /** Returns when the node's last successful command was sent, relative to the partition and to the revocation's OK. */
+  /**
+   * How many ms after the start of the partition the node's last successful command was sent. The next field measures from the
+   * revocation's OK.
+   */
   readonly servedAfterCutMs: number;
   readonly servedAfterOkMs: number;
 }
@@ -130,7 +137,7 @@ describe.each([
   ["the leader", () => cluster.leader()],
 ])("when partitioned from both other nodes, %s", (role, find) => {
   it(
-    `rejects all requests at most ${STALENESS_MS} ms after a revocation's OK, with the reason, and applies the new rules once healed (S09)`,
+    `stops serving a revoked user at most ${STALENESS_MS} ms after the revocation's OK, rejects requests with an explanation, and applies the new rules after the partition (S09)`,
     async () => {
       const revocations = new Revocations(cluster, SHAPES);
       const rounds: Round[] = [];
@@ -159,7 +166,7 @@ describe.each([
   );
 });
 
-it("a node that is partitioned only from the leader lets a revoked user neither publish nor receive the third node's messages", async () => {
+it("a follower that is partitioned only from the leader stops a revoked user from publishing, and from receiving messages that the other follower publishes", async () => {
   await until("the first node leads", async () => {
     await cluster.call(0, "FERRITE.LEADER", "TRANSFER", cluster.nodes[0].name);
     return (await cluster.leader()) === 0;

@@ -1,6 +1,6 @@
 /**
- * Once a revocation is acknowledged on one node, it holds on all nodes, whatever the user is sending to them at that time (S03, S09,
- * F42, F44, F96, F97).
+ * Once a revocation is acknowledged on one node, it holds on all nodes, whatever the user is sending to them at that time (S03,
+ * S09, F42, F44, F96, F97).
  */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { scaled } from "../../depth.ts";
@@ -8,7 +8,7 @@ import { TestCluster, report } from "../../e2e/harness/cluster.ts";
 import type { RespClient } from "../../e2e/harness/resp-client.ts";
 import { REVOCATIONS, Revocations } from "./support/revocations.ts";
 
-/** FERRITE_REVOCATIONS=1000 selects the full run. */
+/** The number of revocations. Set FERRITE_REVOCATIONS=1000 for the full run. */
 const COUNT = Number(process.env["FERRITE_REVOCATIONS"] ?? scaled(100));
 const NODES = [0, 1, 2];
 const TIMEOUT_MS = 600_000;
@@ -58,7 +58,7 @@ it(
   TIMEOUT_MS,
 );
 
-it("self-check: the checker reports the reads and writes of a user whose revocation was never sent", async () => {
+it("self-check: if the test only pretends to revoke a user, the checks report that user's successful reads and writes", async () => {
   const revocations = new Revocations(cluster);
   await revocations.grant(administrators[0]);
   revocations.revoked(REVOCATIONS[0]);

@@ -12,7 +12,7 @@ import { RespClient, RespError, type RespValue } from "../../e2e/harness/resp-cl
 const NODES = [0, 1, 2];
 const LOADING = /^LOADING /;
 const VALUE = "x".repeat(1000);
-/** More writes than the log retains. */
+/** More writes than the Raft log retains, so that a node that misses them needs a snapshot. */
 const WRITES = 4000;
 const BATCH = 200;
 
@@ -67,7 +67,7 @@ async function expectUsers(node: number): Promise<void> {
   client.close();
 }
 
-describe("users of three nodes, never saved to a file (F100, D8)", () => {
+describe("the ACL users of three nodes, which were never saved to a file (F100, D8),", () => {
   it("exist on every node, whichever node created them (F96)", async () => {
     for (const node of NODES) await expectUsers(node);
     expect(await userLines(1)).toEqual(await userLines(0));
@@ -101,7 +101,7 @@ describe("users of three nodes, never saved to a file (F100, D8)", () => {
   });
 });
 
-describe("a node that restarts after the entries it needs were compacted", () => {
+describe("a node that restarts after the Raft log entries that it needs were compacted", () => {
   it("gets users and revocations with the snapshot, and never accepts a deleted user meanwhile (F100, S09)", async () => {
     const leader = await cluster.leader();
     const lagging = (leader + 1) % 3;
@@ -124,7 +124,7 @@ describe("a node that restarts after the entries it needs were compacted", () =>
     ).toBe("OK");
     const writer = await cluster.client(leader);
     for (let first = 0; first < WRITES; first += BATCH) {
-      // Overwrites the same keys, because a leader retains as much log as the size of its state.
+      // Overwrite the same keys to keep the data small, because a leader retains as many bytes of Raft log as its data takes.
       const writes = Array.from({ length: BATCH }, (_, at) => ["SET", `w:${at}`, VALUE]);
       expect(new Set(await Promise.all(writer.pipeline(writes)))).toEqual(new Set(["OK"]));
     }

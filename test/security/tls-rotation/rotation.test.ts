@@ -18,9 +18,9 @@ const OPERATIONS_PER_SECOND = Number(process.env["FERRITE_ROTATION_RATE"] ?? 3_0
 const NODES = [0, 1, 2];
 const CLIENTS_PER_NODE = 5;
 const INTERVAL_MS = 50;
-/** Every second client reconnects regularly, because only new connections see a new certificate. */
+/** Every second client reconnects after this many pipelines, because only new connections see a new certificate. */
 const PIPELINES_PER_CONNECTION = 20;
-/** The reply as `pingOver` formats it. */
+/** The reply to PING, as `pingOver` formats it. */
 const PONG = '"PONG"';
 let cluster: TestCluster;
 let deployment: Deployment;
@@ -62,7 +62,10 @@ function clientOf(user: string, node: number, number: number): SteadyClient {
   });
 }
 
-/** Returns the reply to PING over TLS, or the error. In TLS 1.3, a client is refused only after its side of the handshake. */
+/**
+ * Returns the reply to PING over TLS, or the error. The PING is needed because in TLS 1.3 a client learns of a refusal only after
+ * it has finished its side of the handshake.
+ */
 async function pingOver(port: number, options: ConnectionOptions): Promise<string> {
   try {
     const client = await RespClient.connectTls(port, options);
@@ -84,7 +87,7 @@ async function serials(): Promise<string[]> {
   );
 }
 
-/** Deploys a new pair on each node in this order, and waits until the node serves it. */
+/** Deploys a new certificate and key on the nodes in the given order, and waits each time until the node serves the new certificate. */
 async function rotateLeaves(order: readonly number[]): Promise<void> {
   for (const node of order) {
     const [before] = [(await serials())[node]];
@@ -97,7 +100,7 @@ async function rotateLeaves(order: readonly number[]): Promise<void> {
 }
 
 describe("under load over mutual TLS on all nodes", () => {
-  it("leaf certificates rotate twice, the CA rotates once, one client is revoked, and no other client fails (S33, S34, S35)", async () => {
+  it("no other client fails while the node certificates rotate twice, the CA rotates once and one client is revoked (S33, S34, S35)", async () => {
     const workers = NODES.flatMap((node) =>
       Array.from({ length: CLIENTS_PER_NODE }, (_, number) => clientOf("worker", node, number)),
     );
@@ -148,7 +151,8 @@ describe("under load over mutual TLS on all nodes", () => {
         `${Math.round(goneMs)} ms after its list was there (made in ${Math.round(deployedAtMs - revokedAtMs)} ms)`,
     );
     expect(workers.flatMap((client) => client.failures)).toEqual([]);
-    // No increment was lost or duplicated. The read is linearizable, because this node may lag behind the last acknowledgements.
+    // Check that no increment was lost or duplicated. The read must be linearizable, because this node may lag behind the last
+    // acknowledgements.
     const reader = await cluster.client(0);
     expect(await reader.call("FERRITE.CONSISTENCY", "linearizable")).toBe("OK");
     for (const client of [...workers, ...victims]) {
@@ -161,10 +165,10 @@ describe("under load over mutual TLS on all nodes", () => {
     expect(last.every((serial, node) => serial !== first[node])).toBe(true);
   });
 
-  it("every node then refuses the revoked client, and certificates from the old CA", async () => {
+  it("every node refuses the revoked client and certificates from the old CA after the rotation", async () => {
     for (const node of NODES) {
       for (const [user, connection] of [["victim", null] as const, ["worker", old] as const]) {
-        // Uses the current CA bundle, so that only the client's own certificate can be refused.
+        // Trust the current CA bundle, so that a failure can only come from the node refusing the client's certificate.
         const current = deployment.connection(user, cluster.nodes[node].name);
         const options = {
           ...current,

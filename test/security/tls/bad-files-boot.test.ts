@@ -1,6 +1,6 @@
 /**
- * Invalid certificate files at startup: the node exits, names the file and the remedy, and leaves its data unchanged (F85, S33). With
- * valid files, it then starts with all its data.
+ * A node that has invalid certificate files at startup exits, names the file and the remedy, and leaves its data unchanged (F85,
+ * S33). Once the files are valid, the node starts with all its data.
  */
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
@@ -94,7 +94,7 @@ async function refusesToStart(node: number, use: Use, bad: BadFiles): Promise<vo
 
 describe("a node does not start (F85, S33)", () => {
   it.concurrent.each(rows)(
-    "with $what for $setting, reports the cause, and leaves its data unchanged (F85, S33)",
+    "with $what in the $setting settings, and it reports the cause and leaves its data unchanged (F85, S33)",
     async ({ use, bad }) => await lanes.use((node) => refusesToStart(node, use, bad)),
   );
 
@@ -126,7 +126,7 @@ describe("a node does not start (F85, S33)", () => {
   });
 });
 
-it("with valid files, all nodes start and serve their earlier data over TLS (F78)", async () => {
+it("once the files are valid again, all nodes start and serve their earlier data over TLS (F78)", async () => {
   for (const node of NODES) cluster.spawn(node);
   await Promise.all(NODES.map((node) => cluster.ready(node)));
   const client = cluster.pki.client("alice");

@@ -22,7 +22,7 @@ const NODES = [0, 1, 2];
 const NAMES: Readonly<Record<Use, "clients" | "peers">> = { tls: "clients", peer: "peers" };
 const PREFIXES: Readonly<Record<Use, string>> = { tls: "tls", peer: "peer-tls" };
 
-/** The tests run concurrently, one per lane (see support/lanes.ts), because they wait for seconds and use little CPU. */
+/** Six tests run at a time, one for each node and kind of certificate (client or peer), because they mostly wait and use little CPU. */
 vi.setConfig({ maxConcurrency: 6 });
 
 let cluster: TlsCluster;
@@ -39,7 +39,7 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-/** Alternates between client and peer certificates, to keep all lanes busy. */
+/** The test cases. They alternate between client and peer certificates, so that tests of both kinds can run concurrently. */
 const rows = BAD_FILES.filter(({ hasPassphrase }) => hasPassphrase !== true).flatMap((bad) =>
   (bad.uses ?? (["tls", "peer"] as const)).map((use) => {
     return { what: bad.what, setting: PREFIXES[use], use, bad };
@@ -166,7 +166,7 @@ async function keepsTheOldPair(node: number, use: Use, bad: BadFiles): Promise<v
 
 describe("a running node (S33, F84)", () => {
   it.concurrent.each(rows)(
-    "with $what for $setting keeps its previous pair, reports the problem, and loads the next valid pair (S33, F84)",
+    "keeps its previous certificate if it finds $what in the $setting settings, reports the problem, and loads the next valid files (S33, F84)",
     async ({ use, bad }) => await lanes[use].use((node) => keepsTheOldPair(node, use, bad)),
   );
 });
@@ -175,7 +175,7 @@ describe("a key with a passphrase (S33)", () => {
   const wrong = BAD_FILES.find(({ hasPassphrase }) => hasPassphrase === true)!;
 
   it.each(["tls", "peer"] as const)(
-    "is accepted by CONFIG SET for %s only with the right passphrase, and stays in use if the passphrase file later becomes wrong (S33, F81)",
+    "is accepted by CONFIG SET for the %s certificate only with the right passphrase, and stays in use if the passphrase file later becomes wrong (S33, F81)",
     async (use) => {
       const prefix = PREFIXES[use];
       const pairPaths = elsewhere(1, use);
@@ -212,7 +212,7 @@ describe("a key with a passphrase (S33)", () => {
   );
 });
 
-it("afterwards, every node still serves, and no peer link was lost (S33)", async () => {
+it("after all these invalid files, every node still accepts writes over TLS, and no peer link was lost (S33)", async () => {
   const client = cluster.pki.client("alice");
   for (const node of NODES) {
     expect(await cluster.attempt(node, client.options, "SET after 1\r\n")).toBe("+OK");

@@ -105,7 +105,7 @@ function serialOf({ made }: ClientFiles): string {
   return hex.length % 2 === 0 ? hex : `0${hex}`;
 }
 
-describe("the common name (S30, F86)", () => {
+describe("a client certificate's common name (S30, F86)", () => {
   it("authenticates a client from its first command on every node, and the audit log names the certificate (F86, S50)", async () => {
     const alice = cluster.pki.client("alice");
     const fingerprint = new X509Certificate(alice.made.pem).fingerprint256.replaceAll(":", "");
@@ -134,8 +134,8 @@ describe("the common name (S30, F86)", () => {
   });
 
   const ambiguous: readonly (readonly [string, Buffer])[] = [
-    ["a NUL byte in it", sequence(commonName(utf8("alice\0.evil.example")))],
-    ["a line break in it", sequence(commonName(utf8("alice\r\n")))],
+    ["an embedded NUL byte", sequence(commonName(utf8("alice\0.evil.example")))],
+    ["an embedded line break", sequence(commonName(utf8("alice\r\n")))],
     ["two common names", sequence(commonName(utf8("bob")), commonName(utf8("alice")))],
     ["the same common name twice", sequence(commonName(utf8("alice")), commonName(utf8("alice")))],
     [
@@ -151,7 +151,7 @@ describe("the common name (S30, F86)", () => {
       "a BMPString with a NUL character",
       sequence(commonName(der(BMP, Buffer.from("alice\0", "utf16le").swap16()))),
     ],
-    ["a subject that lacks it", sequence(set(attribute(ORGANIZATION, utf8("alice"))))],
+    ["a subject that has no common name", sequence(set(attribute(ORGANIZATION, utf8("alice"))))],
     ["an empty subject", sequence()],
   ];
   it.each(ambiguous)("is refused on every node with %s (S30)", async (_what, subject) => {
@@ -236,7 +236,7 @@ describe("subject alternative names (S30, F86)", () => {
     ],
   ];
   it.each(kinds)(
-    "%s, enabled by CONFIG SET, accepts only a certificate with exactly one valid name, on every node (S30, F86)",
+    "of the kind %s, once selected by CONFIG SET, authenticate a client on every node only if its certificate has exactly one valid name of that kind (S30, F86)",
     async (kind, good, user, bad) => {
       await cluster.configureAll("tls-auth-clients-user", kind);
       for (const node of NODES) expect(await whoIs(node, good())).toBe(user);

@@ -28,7 +28,7 @@ interface BadClient {
   readonly what: string;
   /** The reason in the metric's label and in the log line. */
   readonly reason: string;
-  /** The IDs from test/ids.md. */
+  /** The IDs of the bugs and requirements that this case covers (see test/ids.md). */
   readonly ids: string;
   readonly make: (pki: TestAuthority) => ConnectionOptions;
 }
@@ -142,13 +142,13 @@ async function isRefusedAndReported(
   );
 }
 
-describe("tls-auth-clients yes, the default once a CA is configured", () => {
-  it("accepts a valid certificate on every node (F80)", async () => {
+describe("a node with tls-auth-clients yes, which is the default once a CA is configured,", () => {
+  it("accepts a client with a valid certificate (F80)", async () => {
     for (const node of NODES) expect(await cluster.attempt(node, alice.options)).toBe("+PONG");
   });
 
   it.each(BAD_CLIENTS)(
-    "refuses a client with $what on every node, and logs, counts and audits the reason ($ids)",
+    "refuses a client with $what, and logs, counts and audits the reason ($ids)",
     async ({ make, reason }) => {
       const options = make(cluster.pki);
       for (const node of NODES) {
@@ -171,7 +171,7 @@ describe("tls-auth-clients yes, the default once a CA is configured", () => {
   });
 });
 
-describe("a revocation list that is past its next update (S35)", () => {
+describe("a revocation list whose nextUpdate time has passed (S35)", () => {
   function publish(changes: Parameters<typeof makeList>[1]): void {
     const list = makeList(cluster.pki.authority, { revoked: [REVOKED_SERIAL], ...changes });
     for (const node of NODES) cluster.write(node, "clients.crl", list);
@@ -196,7 +196,7 @@ describe("a revocation list that is past its next update (S35)", () => {
     }
   });
 
-  it("disconnects and refuses all clients of its CA when tls-crl-stale is refuse, until there is a fresh list (S35)", async () => {
+  it("makes the nodes disconnect and refuse all clients of its CA when tls-crl-stale is refuse, until there is a fresh list (S35)", async () => {
     const open = await Promise.all(NODES.map((node) => cluster.connect(node, alice.options)));
     await cluster.configureAll("tls-crl-stale", "refuse");
     await until("they are closed", () => open.every((client) => !client.isOpen));
@@ -215,8 +215,8 @@ describe("a revocation list that is past its next update (S35)", () => {
   });
 });
 
-describe("tls-auth-clients, changed with CONFIG SET", () => {
-  it("set to optional accepts a client without a certificate, but refuses an invalid certificate (F80, F81)", async () => {
+describe("using CONFIG SET to change tls-auth-clients", () => {
+  it("to optional makes the nodes accept a client without a certificate, but still refuse an invalid certificate (F80, F81)", async () => {
     await cluster.configureAll("tls-auth-clients", "optional");
     for (const node of NODES) {
       expect(await cluster.attempt(node, cluster.pki.anonymous)).toBe("+PONG");
@@ -228,7 +228,7 @@ describe("tls-auth-clients, changed with CONFIG SET", () => {
     }
   });
 
-  it("set to no accepts clients whatever certificate they have (F81)", async () => {
+  it("to no makes the nodes accept clients whatever certificate they have (F81)", async () => {
     await cluster.configureAll("tls-auth-clients", "no");
     for (const node of NODES) {
       for (const { make, what } of BAD_CLIENTS) {
@@ -237,7 +237,7 @@ describe("tls-auth-clients, changed with CONFIG SET", () => {
     }
   });
 
-  it("set back to yes closes the existing connections without a certificate on every node (F81, F82)", async () => {
+  it("back to yes closes the existing connections without a certificate on every node (F81, F82)", async () => {
     const without = await Promise.all(
       NODES.map((node) => cluster.connect(node, cluster.pki.anonymous)),
     );
@@ -254,7 +254,7 @@ describe("tls-auth-clients, changed with CONFIG SET", () => {
   });
 });
 
-describe("require-tls (F75, S38)", () => {
+describe("when require-tls (F75, S38)", () => {
   /** Sends a request to the plaintext port, and returns all that arrives until the server closes the connection. */
   async function inTheClear(node: number, request: string): Promise<string> {
     const client = await RawClient.connect(cluster.base.nodes[node].port);
@@ -263,11 +263,11 @@ describe("require-tls (F75, S38)", () => {
     return client.received;
   }
 
-  it("when off, the plaintext port serves commands (F75)", async () => {
+  it("is off, the plaintext port serves commands (F75)", async () => {
     for (const node of NODES) expect(await cluster.admin(node, "SET", "plain", "1")).toBe("OK");
   });
 
-  it("when turned on, existing plaintext connections get an error for their next command, and are closed (F75, F81)", async () => {
+  it("is turned on, existing plaintext connections get an error for their next command, and are closed (F75, F81)", async () => {
     const before = await Promise.all(NODES.map((node) => cluster.base.client(node)));
     for (const client of before) expect(await client.call("GET", "plain")).toBe("1");
     for (const node of NODES) {
@@ -291,7 +291,7 @@ describe("require-tls (F75, S38)", () => {
     ["an unknown command", "NOSUCH\r\n"],
     ["FERRITE.STATUS", "FERRITE.STATUS\r\n"],
   ])(
-    "when on, %s in plaintext is refused on every node, and the connection is closed (F75)",
+    "is on, %s in plaintext is refused on every node, and the connection is closed (F75)",
     async (_what, request) => {
       for (const node of NODES) {
         expect(await inTheClear(node, `${request}PING\r\n`)).toBe(TLS_REQUIRED);
@@ -299,7 +299,7 @@ describe("require-tls (F75, S38)", () => {
     },
   );
 
-  it("when on, PING, HELLO and QUIT still work in plaintext, as do HTTP health checks (F75)", async () => {
+  it("is on, PING, HELLO and QUIT still work in plaintext, as do HTTP health checks (F75)", async () => {
     for (const node of NODES) {
       expect(await inTheClear(node, "PING\r\nQUIT\r\n")).toBe("+PONG\r\n+OK\r\n");
       expect(await inTheClear(node, "HELLO 2\r\nQUIT\r\n")).toMatch(/^\*14\r\n[^]*\+OK\r\n$/);
@@ -309,7 +309,7 @@ describe("require-tls (F75, S38)", () => {
     }
   });
 
-  it("when on, TLS and the Unix socket still work, and refusals are counted and audited (F75, F95)", async () => {
+  it("is on, TLS and the Unix socket still work, and refusals are counted and audited (F75, F95)", async () => {
     for (const node of NODES) {
       expect(await cluster.attempt(node, alice.options, "GET plain\r\n")).toBe("$1");
       const local = await RespClient.connectUnix(socketOf(cluster, node));
@@ -324,7 +324,7 @@ describe("require-tls (F75, S38)", () => {
     }
   });
 
-  it("when turned off again over TLS, the plaintext port serves commands again (F75, F81)", async () => {
+  it("is turned off over a TLS connection, the plaintext port serves commands again (F75, F81)", async () => {
     for (const node of NODES) {
       const secure = await cluster.connect(node, alice.options);
       expect(await secure.call("CONFIG", "GET", "require-tls")).toEqual(["require-tls", "yes"]);

@@ -1,4 +1,4 @@
-/** Client libraries that authenticate at a restarted node before it has reached its peers. */
+/** Tests client libraries that log in to a restarted node before that node has reached its peers. */
 import { Redis } from "ioredis";
 import { createClient } from "redis";
 import { expect, it, onTestFinished } from "vitest";
@@ -33,7 +33,8 @@ it("clients that log in during startup keep their queued commands, and are check
   );
   const ofNodeRedis = [
     createClient({ url: `redis://shop:sesame@${host}:${port}`, RESP: 3 }),
-    // Certificate login is tested only with node-redis. ioredis would keep its queue anyway, as a refusal closes the connection.
+    // Certificate login is tested only with node-redis. A refused certificate login closes the connection, and ioredis keeps its
+    // queued commands in that case anyway.
     createClient({ socket: { ...tls, tls: true, host, port: cluster.tlsPorts[node] }, RESP: 3 }),
   ];
   onTestFinished(() => {
@@ -41,7 +42,7 @@ it("clients that log in during startup keep their queued commands, and are check
     for (const client of ofNodeRedis) client.destroy();
   });
   const clients = [...ofIoredis, ...ofNodeRedis];
-  // The next two lines can ignore errors, because any error also shows in the replies.
+  // Connection errors can be ignored here, because they also show in the replies that the test checks.
   for (const client of clients) client.on("error", () => undefined);
   for (const client of ofNodeRedis) client.connect().catch(() => undefined);
   const replies = clients.map(async (client) => ({
@@ -53,7 +54,8 @@ it("clients that log in during startup keep their queued commands, and are check
 
   for (const [at, expected] of ["^OK$", "WRONGPASS", "^OK$", "^OK$"].entries()) {
     const { text, afterMs } = await replies[at];
-    // On a busy machine, the election may take longer than the node keeps early logins waiting.
+    // Allow LOADING for a late reply. The node holds an early login for only EARLY_LOGINS_MS, and on a busy machine the election
+    // may take longer.
     const late = afterMs >= EARLY_LOGINS_MS ? "|LOADING" : "";
     expect.soft(text, `client ${at}`).toMatch(new RegExp(expected + late));
   }

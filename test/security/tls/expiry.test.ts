@@ -8,13 +8,16 @@ import type { RespClient } from "../../e2e/harness/resp-client.ts";
 
 const NODES = [0, 1, 2];
 /**
- * The certificate's lifetime: long enough to load it and open links, and short enough to wait for. If it is too short, the test
- * doubles it.
+ * The certificate's lifetime. It must be long enough to load the certificate and open links, and short enough to wait for the
+ * expiry. `beforeExpiry` doubles it if it proves too short.
  */
 const LIFE_MS = 6000;
 /** Extra lifetime for a node that starts with the certificate. */
 const START_MS = 9000;
-/** Certificates expire on whole seconds, and open connections are checked once a second. */
+/**
+ * How long after an expiry a node has certainly checked its connections. Certificates expire on whole seconds, and the check runs
+ * once a second.
+ */
 const CHECK_DELAY_MS = 2500;
 let cluster: TlsCluster;
 
@@ -30,7 +33,10 @@ function soonMs(lifeMs: number): number {
   return Math.ceil((Date.now() + lifeMs) / 1000) * 1000;
 }
 
-/** Runs `work` with an expiry time. If that passes before `work` is done, retries with twice the lifetime. */
+/**
+ * Runs `work` with the expiry time of a new certificate. If that time passes before `work` is done, retries with twice the
+ * lifetime.
+ */
 async function beforeExpiry<Done>(
   lifeMs: number,
   work: (untilMs: number) => Promise<Done>,
@@ -57,7 +63,7 @@ describe("a client certificate that expires while it is in use (S33)", () => {
     return clients;
   }
 
-  it("closes its connections on every node, and no others (S33)", async () => {
+  it("makes every node close the connections that use this certificate, and no others (S33)", async () => {
     const others = await Promise.all(
       NODES.map((node) => cluster.connect(node, cluster.pki.client("alice").options)),
     );
@@ -82,7 +88,7 @@ describe("a client certificate that expires while it is in use (S33)", () => {
     }
   });
 
-  it("keeps its connections with tls-close-expired no, but cannot open new ones (S33)", async () => {
+  it("leaves existing connections open with tls-close-expired no, but is refused for new connections (S33)", async () => {
     await cluster.configureAll("tls-close-expired", "no");
     const { untilMs, done: clients } = await beforeExpiry(LIFE_MS, connectAll);
     await waitUntilTime(untilMs + CHECK_DELAY_MS);
@@ -99,7 +105,7 @@ describe("a client certificate that expires while it is in use (S33)", () => {
 });
 
 describe("a node's server certificate that expires (F79)", () => {
-  it("is refused by verifying clients, while the node keeps running and warns until it is renewed (F79, S33)", async () => {
+  it("is refused by clients that verify it, while the node keeps running and warns until the certificate is renewed (F79, S33)", async () => {
     const alice = cluster.pki.client("alice");
     const open = await cluster.connect(0, alice.options);
     const { untilMs } = await beforeExpiry(LIFE_MS, async (endMs) => {
@@ -165,14 +171,14 @@ describe("a node's peer certificate that expires (S31, S33)", () => {
     return started.untilMs;
   }
 
-  it("keeps its links with tls-close-expired no (S33)", async () => {
+  it("leaves the node's existing links open with tls-close-expired no (S33)", async () => {
     const untilMs = await startedWithBriefCertificate("no");
     await waitUntilTime(untilMs + CHECK_DELAY_MS);
     await until("it is ready", isReady);
     expect(await cluster.admin(BRIEF, "SET", "after-its-end", "1")).toBe("OK");
   });
 
-  it("closes its links on both sides with a reason, until it is renewed (S31, S33)", async () => {
+  it("disconnects the node from its peers until the certificate is renewed, and both sides report the reason (S31, S33)", async () => {
     const untilMs = await startedWithBriefCertificate("yes");
     await waitUntilTime(untilMs);
     await until("it knows no leader", async () => !(await isReady()));

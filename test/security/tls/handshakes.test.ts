@@ -24,7 +24,7 @@ const WEAK_CIPHERS = [
   "AECDH-AES128-SHA",
 ];
 const STRONG_CIPHERS = ["ECDHE-ECDSA-AES128-GCM-SHA256", "ECDHE-ECDSA-CHACHA20-POLY1305"];
-/** Lifts the system's restrictions on the client, so that the server is the side that refuses. */
+/** An OpenSSL cipher option that lets the client offer weak protocols and ciphers, so that the server is the side that refuses. */
 const ANYTHING = "@SECLEVEL=0";
 
 const REDIS_CLI = findProgram("redis-cli");
@@ -81,15 +81,18 @@ describe.skipIf(skipOpenssl)("openssl s_client", () => {
   it.each([
     ["1.0", "-tls1"],
     ["1.1", "-tls1_1"],
-  ])("is refused with TLS %s by every node, and counted (F83, S36)", async (_name, word) => {
-    for (const node of NODES) {
-      const before = await failures(node, "protocolVersion");
-      const text = await handshake(node, { words: [word, "-cipher", `DEFAULT:${ANYTHING}`] });
-      expect(text).toMatch(/alert protocol version/);
-      expect(text).not.toContain("PONG");
-      expect(await failures(node, "protocolVersion")).toBe(before + 1);
-    }
-  });
+  ])(
+    "is refused with TLS %s by every node, which counts the failure in its metrics (F83, S36)",
+    async (_name, word) => {
+      for (const node of NODES) {
+        const before = await failures(node, "protocolVersion");
+        const text = await handshake(node, { words: [word, "-cipher", `DEFAULT:${ANYTHING}`] });
+        expect(text).toMatch(/alert protocol version/);
+        expect(text).not.toContain("PONG");
+        expect(await failures(node, "protocolVersion")).toBe(before + 1);
+      }
+    },
+  );
 
   it("cannot renegotiate with TLS 1.2 (S36)", async () => {
     for (const node of NODES) {
@@ -111,13 +114,13 @@ describe.skipIf(skipOpenssl)("openssl s_client", () => {
     }
   });
 
-  it.each(STRONG_CIPHERS)("may use %s (S36)", async (cipher) => {
+  it.each(STRONG_CIPHERS)("can connect with the cipher %s (S36)", async (cipher) => {
     const text = await handshake(1, { words: ["-tls1_2", "-cipher", cipher] });
     expect(text).toContain("+PONG");
     expect(text).toMatch(new RegExp(`Cipher( is|\\s*:) ${cipher}`));
   });
 
-  it.each(WEAK_CIPHERS)("is refused if it offers only %s (S36)", async (cipher) => {
+  it.each(WEAK_CIPHERS)("is refused if it offers only the weak cipher %s (S36)", async (cipher) => {
     const before = await failures(1, "cipher");
     const words = ["-tls1_2", "-cipher", `${cipher}:${ANYTHING}`];
     const text = await handshake(1, { words });
@@ -186,7 +189,7 @@ describe.skipIf(skipRedisCli)("redis-cli --tls", () => {
   });
 });
 
-describe("libraries over mutual TLS", () => {
+describe("with mutual TLS,", () => {
   it("ioredis is authenticated by its certificate on every node, and handles pipelines, binary values and AUTH (F74, F86)", async () => {
     const binary = Buffer.from(Array.from({ length: 256 }, (_, at) => at));
     for (const node of NODES) {
@@ -227,7 +230,7 @@ describe("libraries over mutual TLS", () => {
     }
   });
 
-  it("reject a server certificate from a CA that they do not trust (F79)", async () => {
+  it("a client rejects a server certificate from a CA that it does not trust (F79)", async () => {
     const { ca: _ca, ...withoutAuthority } = alice.options;
     for (const node of NODES) {
       expect(await cluster.attempt(node, withoutAuthority)).toMatch(
@@ -237,7 +240,7 @@ describe("libraries over mutual TLS", () => {
   });
 });
 
-describe("no downgrade (S38)", () => {
+describe("to prevent downgrades between TLS and plaintext (S38),", () => {
   it("plaintext on the TLS port runs no command, and is counted and logged on every node (S38)", async () => {
     for (const node of NODES) {
       const before = await failures(node, "notTls");

@@ -125,7 +125,7 @@ describe("an unauthorized connection to the peer port (S31)", () => {
     },
   );
 
-  it("with one member's valid certificate cannot impersonate another member (S32, S31)", async () => {
+  it("cannot use one member's valid certificate to impersonate another member (S32, S31)", async () => {
     const files = cluster.pki.files(cluster.pki.node("node2"));
     const { peerPort } = cluster.base.nodes[0];
     const peer = await RawPeer.connect(`127.0.0.1:${peerPort}`, files, "localhost");
@@ -158,7 +158,7 @@ describe("an unauthorized connection to the peer port (S31)", () => {
   });
 });
 
-describe("a malformed or unusual certificate crashes no node (S30)", () => {
+describe("every node survives a certificate (S30)", () => {
   const hostile: readonly (readonly [string, () => ConnectionOptions])[] = [
     [
       "no subject and no issuer",
@@ -203,15 +203,18 @@ describe("a malformed or unusual certificate crashes no node (S30)", () => {
     }
   }
 
-  it.each(hostile)("with %s, on any port (S30)", async (_what, make) => {
-    for (const node of NODES) {
-      await connectToEachPort(node, make());
-      expect(cluster.base.isRunning(node)).toBe(true);
-      expect(await cluster.admin(node, "PING")).toBe("PONG");
-    }
-  });
+  it.each(hostile)(
+    "that has %s, on the TLS port and on the peer port (S30)",
+    async (_what, make) => {
+      for (const node of NODES) {
+        await connectToEachPort(node, make());
+        expect(cluster.base.isRunning(node)).toBe(true);
+        expect(await cluster.admin(node, "PING")).toBe("PONG");
+      }
+    },
+  );
 
-  it("with a flipped bit at any position, on any port (S30)", async () => {
+  it("that has a flipped bit at one of many positions, on the TLS port and on the peer port (S30)", async () => {
     const made = cluster.pki.client("alice", { dnsNames: ["alice"] }).made;
     let shown = 0;
     for (let at = 0; at < MUTATIONS; at++) {
@@ -241,7 +244,7 @@ describe("a malformed or unusual certificate crashes no node (S30)", () => {
   }
 });
 
-it("afterwards, no peer link was lost, and writes reach every node (S31)", async () => {
+it("after all these unauthorized connections, no peer link was lost, and a write reaches every node (S31)", async () => {
   await cluster.admin(0, "SET", "whole", "yes");
   for (const node of NODES) {
     await until(

@@ -1,6 +1,6 @@
 /**
- * `ferrite certs revoke`: all nodes close a revoked client's connections and refuse to resume its sessions, without affecting other
- * clients (S35). A revoked node loses its links, and cannot rejoin until it has a new certificate.
+ * Tests `ferrite certs revoke`. All nodes close a revoked client's connections and refuse to resume its TLS sessions, without
+ * affecting other clients (S35). A revoked node loses its peer links, and cannot rejoin until it has a new certificate.
  */
 import { copyFileSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
@@ -161,7 +161,7 @@ describe("a revoked node (S35, S31)", () => {
   it("loses its links and is refused, also after a restart, while the others keep serving (S35, S31)", async () => {
     await cluster.admin(0, "SET", "before", "1");
     await certs("revoke", "node3");
-    // The revoked node does not get the list, so that the others must enforce it.
+    // Give the revocation list only to the other nodes, to check that they enforce it without the revoked node's help.
     for (const node of OTHERS) publish(cluster, node);
     await until("node3 knows no leader", async () => !(await isReady(REVOKED)));
     for (const node of OTHERS) {

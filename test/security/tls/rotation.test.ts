@@ -17,7 +17,10 @@ import { fingerprintOf, shownBy } from "./support/shown-certificate.ts";
 import { getOverTls, TlsCluster } from "./tls-cluster.ts";
 
 const NODES = [0, 1, 2];
-/** The delay between the two files: long enough to be seen as two changes, and too short to be reported as an error. */
+/**
+ * The delay between writing the key file and the certificate file. It is long enough for the node to see two changes, but too short
+ * for the node to report the mismatch as an error.
+ */
 const BETWEEN_FILES_MS = 700;
 
 /** A directory laid out like a Kubernetes secret volume: its files are symlinks through `..data`, which is swapped atomically. */
@@ -80,7 +83,7 @@ function renewed(node: number): Made {
 }
 
 describe("an updated Kubernetes secret (S33, F76, F84)", () => {
-  it("is presented to new RESP and HTTPS connections on every node, and existing connections stay open (S33, F76, F84)", async () => {
+  it("gives new RESP and HTTPS connections the new certificate on every node, while existing connections stay open (S33, F76, F84)", async () => {
     const open = await Promise.all(NODES.map((node) => cluster.connect(node, alice.options)));
     for (let turn = 0; turn < 2; turn++) {
       const made = NODES.map(renewed);
@@ -114,7 +117,7 @@ describe("an updated Kubernetes secret (S33, F76, F84)", () => {
     }
   });
 
-  it("with another CA admits that CA's clients, and disconnects those that are no longer trusted (S33, S34)", async () => {
+  it("makes the node accept the clients of a newly added CA, and disconnect the clients of a removed CA (S33, S34)", async () => {
     const secret = secrets.get(0)!;
     const open = await cluster.connect(0, alice.options);
     const directory = join(cluster.base.directory, "other");
@@ -142,7 +145,7 @@ describe("an updated Kubernetes secret (S33, F76, F84)", () => {
   });
 });
 
-describe("two files that are written one after the other, as Vault's agent does (S33, F84)", () => {
+describe("a key file and a certificate file that are written one after the other, as Vault's agent does (S33, F84),", () => {
   it.each([
     ["the key first", ["key", "crt"]],
     ["the certificate first", ["crt", "key"]],
@@ -201,7 +204,7 @@ describe("HTTP over TLS (S33, S38)", () => {
     },
   );
 
-  it("is rejected by a client that does not trust its CA", async () => {
+  it("is rejected by a client that does not trust the server's CA", async () => {
     const { httpPort } = cluster.base.nodes[0];
     await expect(getOverTls(httpPort, "/readyz", { servername: "localhost" })).rejects.toThrow(
       /self-signed|unable to (verify|get)/,

@@ -14,7 +14,7 @@ import { runOf } from "./runs.ts";
 import { SCENARIOS } from "./scenarios/all.ts";
 
 const explained = readExplainedIds();
-/** The ids that start with R, which stand for known bugs of other systems. */
+/** The IDs in test/ids.md that start with R, which stand for known bugs of other replicated stores. */
 const KNOWN_BUGS = [...explained.shown, ...explained.waiting].filter((id) => id.startsWith("R"));
 
 function hunt(name: string, hunts: readonly Hunt[]): ReturnType<typeof spawnSync> {
@@ -28,9 +28,9 @@ function mutationOf(id: string): Mutation {
   return MUTATIONS.find((mutation) => mutation.id === id)!;
 }
 
-describe("the mutations", () => {
+describe("the mutations (source patches that plant a known bug for the simulator to catch)", () => {
   it.each(MUTATIONS.map((mutation) => [mutation.id, mutation] as const))(
-    "%s applies to the current source, and the result parses",
+    "include %s, which applies to the current source and leaves valid syntax",
     (_id, mutation) => {
       for (const [file, patches] of patchesByFile(mutation)) {
         expect(() => stripTypeScriptTypes(patchSource(sourceOf(file), patches))).not.toThrow();
@@ -38,7 +38,7 @@ describe("the mutations", () => {
     },
   );
 
-  it("patch only production code, have unique IDs and name existing kinds of run", () => {
+  it("patch only production code, have unique IDs and name only simulations that exist", () => {
     expect(new Set(MUTATIONS.map(({ id }) => id)).size).toBe(MUTATIONS.length);
     for (const { patches, hunts } of MUTATIONS) {
       for (const { file } of patches) expect(file).toMatch(/^packages\/\w+\/src\/.+\.ts$/);
@@ -55,11 +55,14 @@ describe("the mutations", () => {
   });
 });
 
-describe("the scenarios", () => {
-  it.each([...SCENARIOS.keys()])("%s passes without a mutation", async (name) => {
-    const run = runOf(name);
-    for (let seed = 1; seed <= 3; seed++) expect(await run(seed)).toEqual([]);
-  });
+describe("the simulator's scenarios for catching mutations", () => {
+  it.each([...SCENARIOS.keys()])(
+    "include %s, which passes on the unmodified code",
+    async (name) => {
+      const run = runOf(name);
+      for (let seed = 1; seed <= 3; seed++) expect(await run(seed)).toEqual([]);
+    },
+  );
 
   it("are each used by at least one mutation", () => {
     const used = new Set(MUTATIONS.flatMap(({ hunts }) => hunts.map((each) => each.in)));
@@ -68,7 +71,7 @@ describe("the scenarios", () => {
   });
 });
 
-describe("the process that runs one mutation", () => {
+describe("hunt.ts, which runs simulations against one mutation,", () => {
   it("reports the check that caught the mutation", () => {
     const child = hunt("R12", mutationOf("R12").hunts);
     const { caught } = JSON.parse(String(child.stdout)) as HuntResult;
@@ -114,7 +117,7 @@ describe("the name of the check that reported a problem", () => {
     expect(checkName(sentence)).toBe(name);
   });
 
-  it("is null if the patched code itself is broken", () => {
+  it("is null if the problem is only a TypeError in the patched code", () => {
     expect(checkName("node1 stopped: TypeError: x is not a function")).toBeNull();
   });
 });

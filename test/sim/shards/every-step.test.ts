@@ -3,7 +3,7 @@ import { MOVE_FAULTS } from "./move-faults.ts";
 import { simulateMove } from "./move-run.ts";
 
 it.each(MOVE_FAULTS.map((fault, seed) => ({ ...fault, seed })))(
-  "a slot move under load ends correctly after the fault $fault when the step $step is $moment (seed $seed)",
+  "a slot move under load ends correctly after the fault '$fault' when the move's step '$step' is $moment (seed $seed)",
   ({ seed }) => {
     expect(simulateMove(seed)).toEqual([]);
   },

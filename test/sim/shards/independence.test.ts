@@ -1,4 +1,7 @@
-/** How a shard behaves without the others, and how the first shard reports it. */
+/**
+ * Tests how a shard behaves when it cannot reach the other shards, and how the first shard, which keeps the slot map and the users,
+ * reports that.
+ */
 import {
   BEHIND_AFTER_MS,
   FIRST_CONTACT_MS,
@@ -64,7 +67,7 @@ it("the other shards serve without interruption when the first shard stops reply
   shards.until("the restart", () => servingNodes(shards, 1) + servingNodes(shards, 2) === 6);
 });
 
-it("the first shard refuses key commands without a majority of the shards, but accepts repair commands", () => {
+it("the first shard, when isolated from a majority of the shards, fails its majority check but still accepts a change of the slot map", () => {
   const shards = startCluster(12);
   isolate(shards, 0);
   shards.run(STALENESS_MS);
@@ -77,7 +80,7 @@ it("the first shard refuses key commands without a majority of the shards, but a
   shards.until("the majority", () => !firstService(shards).isMinority);
 });
 
-it("when two shards are partitioned, the first shard keeps serving and the second stops", () => {
+it("when the two shards of a cluster are partitioned from each other, the first shard keeps serving and the second stops", () => {
   const shards = startCluster(13, 2);
   isolate(shards, 1);
   shards.run(STALENESS_MS);
@@ -91,7 +94,7 @@ it("when two shards are partitioned, the first shard keeps serving and the secon
   ]);
 });
 
-it("a first shard restored from a backup serves its slots only after the isolated group that it replaces has stopped", () => {
+it("a first shard that is restored from a backup waits before it serves, so that its isolated former Raft group has time to stop", () => {
   const shards = startCluster(14);
   const former = shards.groups[0];
   const backup = saveState(former.leader.replica!.machine);
@@ -118,7 +121,7 @@ it("a first shard restored from a backup serves its slots only after the isolate
   expect(others.map((node) => servesKeys(shards, node))).toEqual([false, false]);
 });
 
-it("a restored first shard accepts no write while a shard that owned no slots at the time of the backup is unreachable", () => {
+it("a first shard that is restored from a backup claims no slots while it cannot reach a shard that owned none at the time of the backup", () => {
   const shards = startCluster(15, 2);
   const move = (slots: SimShards["groups"][number]["owned"], to: number): void => {
     changeMap(shards, { kind: "move", slots, to });
@@ -140,12 +143,13 @@ it("a restored first shard accepts no write while a shard that owned no slots at
   expect(saveState(shards.groups[1].leader.replica!.machine).keys.has("{a}old")).toBe(true);
 });
 
-it("a shard that a repair has dropped from the slot map regains its slots only after an operator adds it again", () => {
+it("a shard that was dropped from the slot map after a restore of the first shard regains its slots only when an operator adds it again", () => {
   const shards = startCluster(16);
   const [first, , absent] = shards.groups;
   const backup = saveState(first.leader.replica!.machine);
   for (const node of [...first.nodes, ...absent.nodes]) node.kill();
-  // The absent shard's own log still says that it owns the slots that the repair takes away.
+  // Tell the simulation's checks that the absent shard will lose its slots, although that shard's own Raft log still says that it
+  // owns them.
   const slots = absent.owned;
   absent.owned = [];
   shards.groups.pop();
@@ -181,7 +185,7 @@ it("a shard with a quorum serves without the first shard, even after a restart",
   expect(servingNodes(shards, 1)).toBe(0);
 });
 
-it("with the isolation rule serve, a restarted shard waits only briefly for an unreachable first shard", () => {
+it("with acl-isolated-shards serve, a restarted shard waits only briefly for an unreachable first shard", () => {
   const shards = startWithServe(8);
   isolate(shards, 2);
   restart(shards.groups[2].nodes);
@@ -190,7 +194,7 @@ it("with the isolation rule serve, a restarted shard waits only briefly for an u
   shards.until("the restart", () => servingNodes(shards, 2) === 3, 2 * FIRST_CONTACT_MS);
 });
 
-it("with the isolation rule serve, a group that was replaced while isolated stops once it reaches the first shard", () => {
+it("with acl-isolated-shards serve, a shard's Raft group that was replaced while isolated stops serving once it reaches the first shard", () => {
   const shards = startWithServe(9);
   const former = shards.groups[2];
   const backup = saveState(former.leader.replica!.machine);
@@ -209,7 +213,7 @@ it("with the isolation rule serve, a group that was replaced while isolated stop
   expect(refusals()).toEqual(["CLUSTERDOWN", "CLUSTERDOWN"]);
 });
 
-it("a restored first shard whose slot map lacks a majority of the shards does not stop those shards", () => {
+it("a shard keeps serving although a restored first shard refuses it, if the restored slot map lacks a majority of the shards", () => {
   const shards = startCluster(10);
   const [first, second] = shards.groups;
   const state = saveState(first.leader.replica!.machine);
@@ -227,7 +231,7 @@ it("a restored first shard whose slot map lacks a majority of the shards does no
   expect(servingNodes(shards, 1)).toBe(3);
 });
 
-it("with the isolation rule serve, a user expires on an isolated shard", () => {
+it("with acl-isolated-shards serve, an isolated shard keeps serving but stops accepting a user that expires", () => {
   const shards = startWithServe(2);
   const { leader } = shards.groups[2];
   const rules = [
@@ -242,7 +246,7 @@ it("with the isolation rule serve, a user expires on an isolated shard", () => {
   expect([servingNodes(shards, 2), leader.acceptedUsers()]).toEqual([3, []]);
 });
 
-it("with the isolation rule serve, an ACL change waits only briefly for an isolated shard, which is reported as behind until it returns", () => {
+it("with acl-isolated-shards serve, an ACL change waits only briefly for an isolated shard, which is reported as behind until it returns", () => {
   const shards = startWithServe(3);
   const behind = (): unknown => shards.services.get(shards.groups[0].leader)!.shardsBehind;
   const waitedMs = (): number => {
@@ -265,7 +269,7 @@ it("with the isolation rule serve, an ACL change waits only briefly for an isola
   expect(shards.groups[2].leader.acceptedUsers()).toHaveLength(1);
 });
 
-it("the first shard remembers across a restart which shards stop serving when isolated", () => {
+it("a restarted first shard still knows that an isolated shard stops serving, so an ACL change succeeds without that shard", () => {
   const shards = startCluster(4);
   shards.run(STALENESS_MS);
   isolate(shards, 2);
@@ -297,7 +301,7 @@ it("a shard's former Raft group serves no client when it returns after being rep
   expect(serving()).toBe(0);
 });
 
-it("a removed shard stops serving, and reports the refusal although other nodes of the first shard are down", () => {
+it("a removed shard stops serving, and keeps reporting that it was removed although one node of the first shard is down", () => {
   const shards = startCluster(6);
   const [first, , removed] = shards.groups;
   changeMap(shards, { kind: "remove", id: 2 });

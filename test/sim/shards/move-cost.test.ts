@@ -6,7 +6,7 @@ import { checkStates, DEFAULT_USER, isLeaderIdle, startCluster } from "./sim-clu
 const SLOT = slotOf(Buffer.from("{b}"));
 const MOVED_KEYS = 300;
 
-/** How often the source's leader reads the name of a stored key while it moves one slot. */
+/** Moves one slot, and returns how many times the source shard's leader read the name of a stored key. */
 function keysRead(otherKeys: number): number {
   const shards = startCluster(1);
   const client = new ClusterClient(shards);

@@ -9,7 +9,7 @@ it.each([
   ["target loses power", "prepare"],
   ["first is recovered", "give"],
 ] as const)(
-  "a slot move under load ends correctly after the fault %s at the step %s",
+  "a slot move under load ends correctly after the fault '%s' at the move's step '%s'",
   (fault, step) => {
     expect(simulateMove(seedOf(fault, step))).toEqual([]);
   },

@@ -1,4 +1,7 @@
-/** A pipeline that is in flight when its slot is frozen keeps its order, whether the move completes or not. */
+/**
+ * A slot move freezes its slot just before it changes the owner. A pipeline that is in flight at that moment must keep its order,
+ * whether the move completes or not.
+ */
 import { slotOf } from "@ferrite/node/simulation";
 import { expect, it } from "vitest";
 import { commandBytes } from "../world/command-bytes.ts";
@@ -6,11 +9,11 @@ import { ReplyReader, type SimReply } from "../world/edge/reply-reader.ts";
 import { ClusterClient } from "./cluster-client.ts";
 import { checkStates, DEFAULT_USER, isLeaderIdle, startCluster } from "./sim-cluster.ts";
 
-/** The first shard has the slots of `{b}` and `{f}`, and tries to give the former to the second shard. */
+/** The slot of `{b}`, which the first shard tries to move to the second shard. The slot of `{f}` stays on the first shard. */
 const SLOT = slotOf(Buffer.from("{b}"));
 const MOVED = expect.stringMatching(/^MOVED 3300 10\.0\.1\./) as unknown;
 const OVERTAKEN = expect.stringMatching(/^ERR the request did not run, because a later/) as unknown;
-/** The delay after which the source shard receives the target's reply to its last batch. */
+/** How long the target's reply to the last batch of keys is delayed. The slot stays frozen for that time. */
 const DECISION_MS = 120;
 
 function plain(reply: SimReply): unknown {
@@ -19,8 +22,9 @@ function plain(reply: SimReply): unknown {
 }
 
 /**
- * A follower of the source receives nothing for `deafMs` after the freeze, so it forwards the `early` requests. The
- * `late` requests follow after 80 ms. If the follower is still partitioned then, they reach the leader only afterwards.
+ * Sends a pipeline to a follower of the source shard during a slot move. For `deafMs` after the freeze, the follower receives
+ * nothing from its leader, so it does not know of the freeze and forwards the `early` requests. The `late` requests follow after 80
+ * ms. If the follower is still partitioned then, they reach the leader only when the partition heals.
  */
 function run(scene: {
   readonly isAbandoned: boolean;
@@ -125,7 +129,7 @@ it.each([
   },
 );
 
-it("a write is refused without effect if its node forwards a later write before learning that the slot is frozen", () => {
+it("a write that hits a frozen slot is refused without effect if its node has already forwarded a later write of the same client", () => {
   const requests = { early: ["RPUSH {b} 1"], late: ["RPUSH {b} 2"] };
   expect(run({ isAbandoned: true, ...requests, deafMs: 900 })).toEqual({
     replies: [OVERTAKEN, 2],

@@ -8,7 +8,7 @@ import type { Step } from "./move-faults.ts";
 import { checkStates, DEFAULT_USER, firstMap, isLeaderIdle, startCluster } from "./sim-cluster.ts";
 import { CHANGED_KEYS_MAX } from "./sim-shards.ts";
 
-/** The first shard keeps the lowest slots, and gives this one to the second. */
+/** The key whose slot the tests move from the first shard to the second. */
 const KEY = "{b}";
 const SLOTS: SlotRanges = [[slotOf(Buffer.from(KEY)), slotOf(Buffer.from(KEY))]];
 
@@ -66,14 +66,14 @@ const stopped = (reason: RegExp) => ({
   value: "value",
 });
 
-it("a value that does not fit into a frame moves in chunks", () => {
+it("a value that is too large for one message between shards is moved in chunks", () => {
   const { client, move } = scene();
   client.ask("SETRANGE", `${KEY}large`, String(1024 * 1024), "x");
   expect(move()).toEqual({ failure: null, owner: 1, value: "value" });
   expect(client.ask("GETRANGE", `${KEY}large`, "-2", "-1")).toMatchObject({ text: "\0x" });
 });
 
-it("a key whose name does not fit into a frame stops the move with an error that names the key", () => {
+it("a key whose name is too large for one message between shards stops the move with an error that names the key", () => {
   const { client, move } = scene();
   client.ask("SET", KEY.padEnd(800_000, "k"), "value");
   expect(move()).toEqual(
@@ -85,14 +85,14 @@ it.each([
   ["allkeys-lru", { failure: null, owner: 1, value: "value" }],
   ["noeviction", stopped(/earlier chunks of its value are missing/)],
 ])(
-  "if a partly copied value disappears at the target, the outcome depends on the eviction policy: %s",
+  "if a partly copied value disappears at the target shard, the move completes only if the policy allows eviction: %s",
   (policy, outcome) => {
     const { shards, client, send, move } = scene();
     const { nodes, leader } = shards.groups[1];
     send(leader, "CONFIG", "SET", "maxmemory-policy", policy);
     const key = Buffer.from(`${KEY}large`);
     client.ask("SETRANGE", String(key), String(1024 * 1024), "x");
-    // The chunks are far apart, so all nodes lose the value at the same log position.
+    // High latency keeps the chunks far apart, so that all nodes of the target lose the value between the same two chunks.
     shards.links.latencyMs = { low: 100, high: 100 };
     shards.onStep = (step, moment) => {
       if (step !== "import" || moment !== "applied") return;
@@ -105,20 +105,24 @@ it.each([
   },
 );
 
-it.each([3000, -3000])("a target whose clock is off by %i ms gets no slots", (offsetMs) => {
-  const { shards, move } = scene();
-  for (const node of shards.groups[offsetMs > 0 ? 1 : 0].nodes) node.clock.jump(Math.abs(offsetMs));
-  shards.run(500);
-  expect(move()).toEqual(stopped(/clocks of the two shards differ/));
-});
+it.each([3000, -3000])(
+  "a move stops if the target shard's clock differs from the source's by %i ms",
+  (offsetMs) => {
+    const { shards, move } = scene();
+    for (const node of shards.groups[offsetMs > 0 ? 1 : 0].nodes)
+      node.clock.jump(Math.abs(offsetMs));
+    shards.run(500);
+    expect(move()).toEqual(stopped(/clocks of the two shards differ/));
+  },
+);
 
-it("a target at its memory limit gets no slots", () => {
+it("a move stops if the target shard is at its memory limit", () => {
   const { shards, move } = scene();
   shards.memoryRefusal = "OOM";
   expect(move()).toEqual(stopped(/memory limit/));
 });
 
-it("a move stops if more keys change than it can track", () => {
+it("a move stops if more keys change during the copy than the source shard can track", () => {
   const { shards, once, send, move } = scene();
   const pairs = Array.from({ length: CHANGED_KEYS_MAX + 1 }, (_, index) => [`${KEY}${index}`, ""]);
   shards.links.latencyMs = { low: 20, high: 20 };
@@ -136,7 +140,7 @@ it("a move can be cancelled while its target is down", () => {
   expect(move()).toEqual(stopped(/cancelled/));
 });
 
-it("a move can be cancelled while its source is down, but waits for the source if the target is ready to take the slots", () => {
+it("a move can be cancelled while its source shard is down, but the cancellation waits for the source if the target is already prepared to take the slots", () => {
   for (const step of ["open", "give"] as const) {
     const { shards, service, once } = scene();
     const [, source, target] = shards.groups;
@@ -160,7 +164,7 @@ it("a move can be cancelled while its source is down, but waits for the source i
   }
 });
 
-it("moves between different pairs of shards run at the same time, and raise the epochs of both sides", () => {
+it("moves between different pairs of shards run at the same time, and raise the epoch of every shard involved", () => {
   const shards = startCluster(1, 4);
   const { groups } = shards;
   const client = new ClusterClient(shards);
@@ -207,7 +211,7 @@ it.each([
   },
 );
 
-it("a request for a slot whose move is undecided times out without running", () => {
+it("a request for a moving slot times out without running while the target shard does not know whether the move has completed", () => {
   const { shards, once, send, begin } = scene();
   let replies: string[] = [];
   // The target has the keys, but the source's decision does not reach it.

@@ -1,6 +1,6 @@
 /**
- * Values and collection pages that tiering has moved to disk return to memory when they are read often. The clients read on a
- * follower, unless a test says otherwise.
+ * Tests that data which tiering has moved to disk returns to memory when it is read often. This covers whole values and pages
+ * (groups of elements of a large collection). The clients read on a follower, unless a test says otherwise.
  */
 import { describe, expect, it } from "vitest";
 import { playScenario } from "../mutations/scenarios/scenario.ts";
@@ -24,7 +24,7 @@ class Cluster {
   readonly stage: Stage;
   readonly leader: SimNode;
   readonly follower: SimNode;
-  /** The largest size of the data on any node after a round of reads. */
+  /** The largest in-memory size of the data that any node has had after a repetition of the reads. */
   peakBytes = 0;
   readonly #data: TieredData;
 
@@ -62,7 +62,7 @@ class Cluster {
     }
   }
 
-  /** The number of values and pages on disk that these reads need on the leader. */
+  /** Runs the reads on the leader, and returns how many distinct values and pages they had to read from disk. */
   coldReads(commands: readonly Words[]): number {
     const { segments } = this.keyspace.cold;
     const { onRead } = segments;
@@ -98,7 +98,7 @@ function play(script: (cluster: Cluster) => void): void {
   expect(playScenario(scenario, 1)).toEqual([]);
 }
 
-describe("a frequently read value on disk returns to memory", () => {
+describe("frequently read data on disk returns to memory", () => {
   const element = (n: number): string => String(n).padEnd(500, "e");
   it.each<[string, Words[], Words[]]>([
     ["strings", sets(300), gets(0, 30)],
@@ -113,17 +113,17 @@ describe("a frequently read value on disk returns to memory", () => {
       numbers(0, 10).map((n) => ["HGET", "hash", `f${n}`]),
     ],
     [
-      "pages in the backlog of a list",
+      "pages in the middle of a long list",
       numbers(0, 300).map((n) => ["RPUSH", "list", ...numbers(20 * n, 20 * n + 20).map(element)]),
       [["LRANGE", "list", "2900", "3100"]],
     ],
-  ])("%s", (_name, writes, reads) => {
+  ])("for %s", (_name, writes, reads) => {
     play((cluster) => {
       cluster.ask(writes);
       expect(cluster.coldReads(reads)).toBeGreaterThan(reads.length / 2);
       cluster.repeat(60, reads);
       expect(cluster.coldReads(reads)).toBe(0);
-      // Later writes displace other values.
+      // Check that further writes push other values to disk, not the frequently read ones.
       cluster.repeat(10, [...reads, writes.at(-1)!]);
       expect(cluster.coldReads(reads)).toBe(0);
     });
@@ -154,14 +154,15 @@ it("a scan that reads each value several times in a row moves no value back to m
   });
 });
 
-it("a working set larger than memory causes few moves to disk", () => {
+it("repeatedly reading more data than fits into memory causes few writes to disk", () => {
   play((cluster) => {
     cluster.ask(sets(200));
     cluster.stage.run(1000);
     const { files } = cluster.leader.cold.tier;
     const before = files.writtenBytes;
     cluster.repeat(100, gets(0, 200));
-    // The clients have read about 45 MB from disk.
+    // The clients have read about 45 MB from disk, so a node that swapped each of those values into memory would have written far
+    // more than this limit.
     expect(files.writtenBytes - before).toBeLessThan(MAX_MEMORY_BYTES / 4);
   });
 });
